@@ -8,7 +8,6 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
 import type { ClusterNode } from '../cluster/run-node.js'
 import type { LoadedConfig } from '../config/load-config.js'
 import { printListenAddress } from '../config/option-parsers.js'
@@ -25,15 +24,9 @@ import type { HttpSettings } from './http/http-settings.js'
 import { RefusalLog } from './http/refusal-log.js'
 import { toHttpSettings } from './http-options.js'
 import { type DaemonLog, openLog } from './open-log.js'
+import { paceGarbage } from './pace-garbage.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
-
-/**
- * Node lets garbage grow to several times of the heap in use. A server with less memory than this has no room for that, and
- * collects garbage more often: with 1 GiB and 100,000 series, this took 200 MiB less.
- */
-const SMALL_MEMORY_BYTES = 4 * 2 ** 30
-const HEAP_GROWTH_PERCENT = 40
 
 export interface RunningServer {
   /** `http://127.0.0.1:8086`, with the port that was really bound. */
@@ -115,7 +108,7 @@ async function serve(
   const dataDir = values['data.dir']
   log.info('opening', { version, dataDir, pid: process.pid, node: process.version })
   const startedMs = performance.now()
-  if (values['memory.limit'] < SMALL_MEMORY_BYTES) setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
+  paceGarbage(values['memory.limit'])
   // The mask also applies to files that LevelDB and DuckDB write.
   process.umask(0o777 & ~(await makePrivateDirectory(dataDir)).directory)
   const faults = openFaults(values, options, log)

@@ -1,0 +1,34 @@
+/**
+ * Tells V8 how far the heap may grow between two full collections. V8 allows a share of the heap in use, and counts new buffers
+ * against it. Our heap is small and writes bring many buffers: left alone, V8 collects everything five times a second, which takes a
+ * quarter of the processor time. With more room, the buffers go in the cheap collections of young objects.
+ */
+
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+
+/** V8 collects young buffers at 32 MiB, and a memtable adds 64 MiB that stay. */
+const ROOM_BYTES_MAX = 96 * 2 ** 20
+const ROOM_SHARE_OF_MEMORY = 1 / 16
+
+/** A server with less memory than this collects a large heap more often: with 1 GiB and 100,000 series, this took 200 MiB less. */
+const SMALL_MEMORY_BYTES = 4 * 2 ** 30
+const SMALL_GROWTH_PERCENT = 40
+const GROWTH_PERCENT = 100
+
+/** Goes on as long as the process lives. */
+export function paceGarbage(memoryBytes: number): void {
+  const setGrowth = (): void =>
+    setFlagsFromString(`--heap-growing-percent=${growthPercentOf(getHeapStatistics().used_heap_size, memoryBytes)}`)
+  setGrowth()
+  new PerformanceObserver((list) => {
+    const kinds = list.getEntries().map((entry) => (entry as { detail?: NodeGCPerformanceDetail }).detail?.kind)
+    if (kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) setGrowth()
+  }).observe({ entryTypes: ['gc'] })
+}
+
+export function growthPercentOf(heapBytes: number, memoryBytes: number): number {
+  const roomBytes = Math.min(ROOM_BYTES_MAX, memoryBytes * ROOM_SHARE_OF_MEMORY)
+  const percentMin = memoryBytes < SMALL_MEMORY_BYTES ? SMALL_GROWTH_PERCENT : GROWTH_PERCENT
+  return Math.max(percentMin, Math.round((100 * roomBytes) / heapBytes))
+}
