@@ -3,6 +3,7 @@
  * line. When a client always sends the same fields in the same order, the parser finds them without a lookup.
  */
 
+import { haveSameBytes } from '../domain/have-same-bytes.js'
 import type { ColumnBuilder, MeasurementBuilder } from '../domain/point-batch-builder.js'
 import { BACKSLASH, COMMA, EQUALS, NEWLINE, QUOTE, SPACE } from './bytes.js'
 
@@ -18,15 +19,14 @@ const PROBE_COUNT_MAX = 16
 export class ShapeField {
   /** The name as the line spells it, with its `=`. */
   readonly spelling: Uint8Array
-  /** Its whole words, little-endian. */
-  readonly words: Int32Array
+  readonly view: DataView
   readonly hash: number
   column: ColumnBuilder
   next: ShapeField | null = null
 
   constructor(spelling: Uint8Array, hash: number, column: ColumnBuilder) {
     this.spelling = spelling
-    this.words = new Int32Array(spelling.slice(0, spelling.length & ~3).buffer)
+    this.view = new DataView(spelling.buffer, spelling.byteOffset, spelling.length)
     this.hash = hash
     this.column = column
   }
@@ -93,13 +93,10 @@ export function startsWith(body: Uint8Array, pos: number, spelling: Uint8Array):
   return true
 }
 
-/** As `startsWith`, four bytes at a time. */
-export function isSpelled(view: DataView, pos: number, field: ShapeField): boolean {
-  const { spelling, words } = field
-  if (pos + spelling.length > view.byteLength) return false
-  for (let i = 0; i < words.length; i++) if (view.getInt32(pos + 4 * i, true) !== words[i]) return false
-  for (let i = words.length * 4; i < spelling.length; i++) if (view.getUint8(pos + i) !== spelling[i]) return false
-  return true
+/** As `startsWith`, but faster. `view` shows the body. */
+export function isSpelled(body: Uint8Array, view: DataView, pos: number, field: ShapeField): boolean {
+  const { length } = field.spelling
+  return pos + length <= body.length && haveSameBytes(field.view, 0, view, pos, length)
 }
 
 /**

@@ -7,6 +7,7 @@
  * Every scan here stops at a newline, so a newline must follow somewhere in the body.
  */
 
+import { haveSameBytes } from '../domain/have-same-bytes.js'
 import type { ColumnBuilder } from '../domain/point-batch-builder.js'
 import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
 import { BodyStrings } from './body-strings.js'
@@ -51,10 +52,15 @@ export class LineContext {
  */
 export function parseKnownLine(context: LineContext, start: number): number {
   const { body, view } = context
-  const keyEnd = scanSpelling(context, body, view, start)
-  if (keyEnd < 0) return -1
-  const ordinal = context.table.spellings.find(context.hash, view, start, keyEnd - start)
-  if (ordinal < 0) return -1
+  const { spellings } = context.table
+  let keyEnd = start + spellings.expectedLength
+  let ordinal = keyEnd < body.length && body[keyEnd] === SPACE ? spellings.findExpected(view, start) : -1
+  if (ordinal < 0) {
+    keyEnd = scanSpelling(context, body, view, start)
+    if (keyEnd < 0) return -1
+    ordinal = spellings.find(context.hash, view, start, keyEnd - start)
+    if (ordinal < 0) return -1
+  }
   const shape = shapeOf(context, ordinal)
   if (shape === null || shape.builder.rowCount === shape.builder.rowCapacity) return -1
 
@@ -65,7 +71,7 @@ export function parseKnownLine(context: LineContext, start: number): number {
   let pos = keyEnd + 1
   for (;;) {
     let field: ShapeField | null = previous === null ? shape.first : previous.next
-    if (field === null || !isSpelled(view, pos, field)) {
+    if (field === null || !isSpelled(body, view, pos, field)) {
       field = shape.find(body, pos)
       if (field === null) return giveUp(touched, touchedCount, row)
       if (previous === null) shape.first = field
@@ -182,9 +188,9 @@ function parseBoolean(booleans: Uint8Array, row: number, body: Uint8Array, start
 
 /** Puts the timestamp into the context and returns the position of the newline after it; -1 for anything unusual. */
 function parseTimestampText(context: LineContext, start: number): number {
-  const { body } = context
-  if (context.timeLength > 0 && isSame(context.view, context.timeStart, start, context.timeLength)) {
-    return start + context.timeLength - 1
+  const { body, view, timeStart, timeLength } = context
+  if (timeLength > 0 && start + timeLength <= body.length && haveSameBytes(view, timeStart, view, start, timeLength)) {
+    return start + timeLength - 1
   }
   const { timestamp } = context
   // The next call overwrites the value, so forget the text that it belongs to.
@@ -194,14 +200,6 @@ function parseTimestampText(context: LineContext, start: number): number {
   context.timeStart = start
   context.timeLength = end + 1 - start
   return end
-}
-
-function isSame(view: DataView, a: number, b: number, length: number): boolean {
-  if (b + length > view.byteLength) return false
-  let i = 0
-  for (; i + 4 <= length; i += 4) if (view.getInt32(a + i) !== view.getInt32(b + i)) return false
-  for (; i < length; i++) if (view.getUint8(a + i) !== view.getUint8(b + i)) return false
-  return true
 }
 
 /** Converts the timestamp to nanoseconds. Returns false when the result is outside InfluxDB's range or near its ends. */

@@ -4,10 +4,8 @@
  * chunk. The caller has to remember the length.
  */
 
-import { endianness } from 'node:os'
 import { assert } from '../domain/errors.js'
-
-assert(endianness() === 'LE', 'keys are compared as little-endian words')
+import { haveSameBytes } from '../domain/have-same-bytes.js'
 
 const CHUNK_BITS = 18
 /** 256 KiB: several times the longest key, and little waste in a small database. */
@@ -17,9 +15,9 @@ const CHUNK_WORDS = 1 << WORD_BITS
 const WORD_MASK = CHUNK_WORDS - 1
 
 export class KeyArena {
-  /** `#chunks` and `#words` are two views of the same memory. */
+  /** `#chunks` and `#views` are two views of the same memory. */
   readonly #chunks: Uint8Array[] = []
-  readonly #words: Int32Array[] = []
+  readonly #views: DataView[] = []
   #used = CHUNK_BYTES
 
   get byteCount(): number {
@@ -32,7 +30,7 @@ export class KeyArena {
     if (this.#used + length > CHUNK_BYTES) {
       const memory = new ArrayBuffer(CHUNK_BYTES)
       this.#chunks.push(new Uint8Array(memory))
-      this.#words.push(new Int32Array(memory))
+      this.#views.push(new DataView(memory))
       this.#used = 0
     }
     const chunk = this.#chunks.length - 1
@@ -48,29 +46,8 @@ export class KeyArena {
     return this.#chunks[ref >>> WORD_BITS].subarray(offset, offset + length)
   }
 
-  /** Whether the key of `length` bytes at `ref` equals the bytes of `view` from `start` on. */
+  /** Whether the key of `length` bytes at `ref` equals the bytes of `view` from `start` on. The view must have so many. */
   equals(ref: number, length: number, view: DataView, start: number): boolean {
-    if (start + length > view.byteLength) return false
-    const word = ref & WORD_MASK
-    return isSame(this.#words[ref >>> WORD_BITS], this.#chunks[ref >>> WORD_BITS], word, view, start, length)
+    return haveSameBytes(this.#views[ref >>> WORD_BITS], (ref & WORD_MASK) * 4, view, start, length)
   }
-}
-
-/** Compares four bytes at a time, because most keys are 50 to 250 bytes long. */
-function isSame(
-  words: Int32Array,
-  bytes: Uint8Array,
-  firstWord: number,
-  view: DataView,
-  start: number,
-  length: number,
-): boolean {
-  const wholeWords = length >>> 2
-  for (let i = 0; i < wholeWords; i++) {
-    if (words[firstWord + i] !== view.getInt32(start + 4 * i, true)) return false
-  }
-  for (let i = wholeWords * 4; i < length; i++) {
-    if (bytes[firstWord * 4 + i] !== view.getUint8(start + i)) return false
-  }
-  return true
 }
