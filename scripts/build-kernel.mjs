@@ -14,7 +14,8 @@ const target = new URL('../src/engine/parquet/kernel/compiled.ts', import.meta.u
 const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-kernel-'))
 try {
   const binary = path.join(folder, 'kernel.wasm')
-  const flags = ['-O3', '--noAssert', '--runtime', 'stub', '--initialMemory', '1', '--outFile', binary]
+  // 8 MiB, of which the system provides only what is used. When the memory grows, V8 throws away all code that uses typed arrays.
+  const flags = ['-O3', '--noAssert', '--runtime', 'stub', '--initialMemory', '128', '--outFile', binary]
   const command = ['exec', '--yes', `--package=${COMPILER}`, '--', 'asc', 'index.ts', ...flags]
   execFileSync('npm', command, { cwd: sources, stdio: 'inherit' })
   const bytes = readFileSync(binary)

@@ -7,18 +7,15 @@ import type { DaemonParts } from './run-daemon.js'
 export async function loadDaemonParts(): Promise<DaemonParts> {
   const [{ openEngine }, { rehearse }, { startHttpServer }, { startServices }] = await Promise.all([
     import('../engine/index.js'),
-    import('./rehearse.js'),
+    import('./rehearsal/rehearse.js'),
     import('./http/start-http-server.js'),
     import('./services/start-services.js'),
   ])
   return {
-    openEngine: async (options) => {
-      const engine = await openEngine(options)
-      // A node of a cluster may have to begin anew before anybody asks it.
-      if (options.agreement === undefined) await rehearse(engine)
-      return engine
-    },
-    startHttpServer,
+    openEngine,
+    // A node of a cluster may have to begin anew before anybody asks it.
+    startHttpServer: (engine, settings, log, activity, faults) =>
+      startHttpServer(engine, settings, log, activity, faults, settings.cluster === undefined ? rehearse : undefined),
     startServices,
   }
 }

@@ -175,6 +175,8 @@ export interface Engine extends CatalogWriter {
   readonly continuousQueries: ContinuousQueryRunner
   /** In order of their start. */
   runningQueries(): readonly QueryInfo[]
+  /** Decodes the newest files into the cache at full speed, for about so long at most. For a time in which nobody asks. */
+  warmUp(durationMs: number): Promise<void>
   /** Clears the statistics of statements. */
   forgetStatements(): void
   /** As KILL QUERY: throws `invalid` or `conflict` with InfluxDB's words. */

@@ -232,7 +232,7 @@ class LocalEngine implements Engine, WritePath {
     const { monotonicMs, log } = state.options
     this.#queries = new RunningQueries(monotonicMs, state.queryMemory)
     this.#fileWatch = new FileWatch(state, () => this.#isBusy())
-    this.#warmUp = new WarmUp(state, () => this.#isBusy())
+    this.#warmUp = new WarmUp(state, () => this.#queries.isBusy || this.#isBusy())
     this.damages = {
       list: () => state.damages.list(),
       accept: (ids) => acceptDamages(state, ids),
@@ -359,6 +359,10 @@ class LocalEngine implements Engine, WritePath {
 
   runningQueries(): readonly QueryInfo[] {
     return this.#queries.list()
+  }
+
+  warmUp(durationMs: number): Promise<void> {
+    return this.#warmUp.hurry(durationMs)
   }
 
   forgetStatements(): void {

@@ -7,7 +7,7 @@
 import type { Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { createGzip, gzip, constants as zlibConstants } from 'node:zlib'
+import { createGzip, gzip, gzipSync, constants as zlibConstants } from 'node:zlib'
 import type { QueryEvent } from '../../engine/index.js'
 import { reuse } from './encode/byte-writer.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
@@ -18,6 +18,8 @@ const pack = promisify<Buffer, { level: number }, Buffer>(gzip)
 const NOTHING: Buffer = Buffer.alloc(0)
 
 const GZIP = { level: zlibConstants.Z_BEST_SPEED }
+/** Packing so much takes less time than a trip to the thread pool. */
+const SYNC_BYTES_MAX = 16 * 1024
 
 /** Resolves with the number of bytes before packing; rejects when the client has left. */
 export async function sendPieces(
@@ -59,7 +61,8 @@ async function sendWhole(exchange: Exchange, contentType: string, body: Buffer):
     exchange.body(200, contentType, body)
     return
   }
-  exchange.body(200, contentType, await pack(body, GZIP), 'Content-Encoding', 'gzip')
+  const packed = body.length <= SYNC_BYTES_MAX ? gzipSync(body, GZIP) : await pack(body, GZIP)
+  exchange.body(200, contentType, packed, 'Content-Encoding', 'gzip')
 }
 
 interface Sink {

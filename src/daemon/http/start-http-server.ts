@@ -56,6 +56,7 @@ export async function startHttpServer(
   log: EngineLog,
   activity: ServerActivity = new ServerActivity(),
   faults: FaultBoard | null = null,
+  beforeListening?: (context: ServerContext) => Promise<void>,
 ): Promise<RunningHttpServer> {
   const context = createContext(engine, settings, log, activity, faults)
   const noteEnd = (certificate: ServerCertificate | null): void => {
@@ -90,6 +91,7 @@ export async function startHttpServer(
     if (failure !== null) refusedByTls.add(failure, { client: clientOf(socket) })
     answerClientError(error, socket)
   })
+  await beforeListening?.(context)
   await listen(server, settings)
   const address = server.address() as AddressInfo
   const bindAddress = hostOf(address)

@@ -5,7 +5,8 @@ export function firstNotBelow<T extends bigint | number>(
   to: number,
   value: T,
 ): number {
-  let [start, end] = [from, to]
+  let start = from
+  let end = to
   while (start < end) {
     const middle = (start + end) >>> 1
     if (valueAt(middle) < value) start = middle + 1

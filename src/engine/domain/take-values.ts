@@ -1,12 +1,23 @@
 /** Copies rows of a column in the given order. The copy has no bitmap when all of them have a value. */
 
 import { type Column, isValid, setValid, validityWordCount } from './column.js'
-import { emptyColumn } from './empty-column.js'
+import { emptyValues } from './empty-column.js'
+import { halvesOf, INLINE_VALUES_MAX } from './halves-of.js'
 
 export function takeValues(column: Column, rows: ArrayLike<number>): Column {
-  const out = emptyColumn(column.type, rows.length)
-  for (let i = 0; i < rows.length; i++) out.values[i] = column.values[rows[i]]
-  return { ...out, validity: takeValidity(column.validity, rows) } as Column
+  const { type } = column
+  const values = emptyValues(type, rows.length)
+  if (type === 'string' || type === 'boolean' || rows.length <= INLINE_VALUES_MAX) {
+    for (let i = 0; i < rows.length; i++) values[i] = column.values[rows[i]]
+  } else takeHalves(halvesOf(column.values), rows, halvesOf(values as Float64Array))
+  return { type, values, validity: takeValidity(column.validity, rows) } as Column
+}
+
+function takeHalves(source: Int32Array, rows: ArrayLike<number>, target: Int32Array): void {
+  for (let i = 0; i < rows.length; i++) {
+    target[2 * i] = source[2 * rows[i]]
+    target[2 * i + 1] = source[2 * rows[i] + 1]
+  }
 }
 
 function takeValidity(validity: Uint32Array | null, rows: ArrayLike<number>): Uint32Array | null {

@@ -38,6 +38,21 @@ export interface DecodedSeriesKey {
 }
 
 export function decodeSeriesKey(key: Uint8Array): DecodedSeriesKey {
+  const text = bytesText(key)
+  return text.includes('\\') ? decodeEscapedKey(key) : splitPlainKey(text)
+}
+
+function splitPlainKey(key: string): DecodedSeriesKey {
+  const parts = key.split(',')
+  const tags: Tag[] = []
+  for (let i = 1; i < parts.length; i++) {
+    const equals = parts[i].indexOf('=')
+    tags.push([parts[i].slice(0, equals), parts[i].slice(equals + 1)])
+  }
+  return { measurement: parts[0], tags }
+}
+
+function decodeEscapedKey(key: Uint8Array): DecodedSeriesKey {
   let pos = unescapedIndexOf(key, 0, COMMA)
   const measurement = decodeMeasurement(key.subarray(0, pos))
   const tags: Tag[] = []

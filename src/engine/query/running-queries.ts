@@ -10,6 +10,8 @@ import type { Statement } from '../influxql/ast.js'
 import { printStatement } from '../influxql/print-statement.js'
 import type { QueryResources } from './pace.js'
 
+const BURST_GAP_MS = 100
+
 /** A snapshot of a running query, as plain data. */
 export interface QueryInfo {
   readonly id: number
@@ -62,6 +64,7 @@ export class RunningQueries implements QueryResources {
   readonly #monotonicMs: () => number
   readonly #entries = new Map<number, Entry>()
   #lastId = 0
+  #lastStartedMs = Number.NEGATIVE_INFINITY
 
   constructor(monotonicMs: () => number, memory: MemoryBudget = new MemoryBudget(Number.POSITIVE_INFINITY)) {
     this.#monotonicMs = monotonicMs
@@ -73,12 +76,18 @@ export class RunningQueries implements QueryResources {
     return this.#monotonicMs()
   }
 
-  start(start: QueryStart): RunningQuery {
+  start({ statements, database, user }: QueryStart): RunningQuery {
     const id = ++this.#lastId
     const controller = new AbortController()
     const progress = { readRowCount: 0, answeredRowCount: 0, heldBytes: 0 }
-    this.#entries.set(id, { ...start, startedMs: this.#monotonicMs(), controller, progress })
+    this.#lastStartedMs = this.#monotonicMs()
+    this.#entries.set(id, { statements, database, user, startedMs: this.#lastStartedMs, controller, progress })
     return { id, progress, controller, finish: () => void this.#entries.delete(id) }
+  }
+
+  /** Whether a query runs, or another is likely to follow at once: the panels of a dashboard ask one after the other. */
+  get isBusy(): boolean {
+    return this.#entries.size > 0 || this.#monotonicMs() - this.#lastStartedMs < BURST_GAP_MS
   }
 
   /** Sorted by start. Statements are printed only here, not when they run. */

@@ -66,7 +66,8 @@ function frameOf(plan: SelectPlan, series: FrameSeries, rows: FrameRows, isParti
 }
 
 function timeColumn(plan: SelectPlan, { times, rowCount }: FrameRows): ResultColumn {
-  return { name: plan.timeName, column: { type: 'time', values: times.subarray(0, rowCount), validity: null } }
+  const values = times.length === rowCount ? times : times.subarray(0, rowCount)
+  return { name: plan.timeName, column: { type: 'time', values, validity: null } }
 }
 
 export function sliceRows(rows: FrameRows, start: number, end: number): FrameRows {

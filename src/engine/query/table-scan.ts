@@ -148,15 +148,16 @@ function checkSeriesCount(selections: readonly { readonly series: Uint32Array }[
 export function* rowsOf(scan: TableScan, refs: readonly PlanRef[], scanned: GroupRows): Steps<Rows> {
   const { rowCount, timestamps } = scanned
   const tags = refs.some(({ kind }) => kind === 'tag') ? onlyTags(scan, scanned.group) : null
-  const tagValues = new TagValues(
-    scan.seriesTable,
-    refs.filter(({ kind }) => kind === 'tag').map(({ name }) => name),
-  )
+  let tagValues: TagValues | null = null
   const columns: Column[] = []
-  for (const [i, ref] of refs.entries()) {
+  for (let i = 0; i < refs.length; i++) {
+    const ref = refs[i]
     if (ref.kind === 'field') columns.push(fieldColumn(scan.scanColumns[i], ref.type, scanned))
     else if (tags !== null) columns.push(constantStrings(findTag(tags, ref.name), rowCount))
-    else columns.push(yield* tagColumn(tagValues.readerOf(ref.name), scanned))
+    else {
+      tagValues ??= new TagValues(scan.seriesTable, refs)
+      columns.push(yield* tagColumn(tagValues.readerOf(ref.name), scanned))
+    }
     if (i % COLUMNS_PER_STEP === COLUMNS_PER_STEP - 1) yield null
   }
   return { rowCount, times: timestamps, columns }
@@ -183,9 +184,9 @@ class TagValues {
   readonly #keys: readonly string[]
   readonly #values = new Map<number, readonly (string | null)[]>()
 
-  constructor(seriesTable: SeriesTable, keys: readonly string[]) {
+  constructor(seriesTable: SeriesTable, refs: readonly PlanRef[]) {
     this.#seriesTable = seriesTable
-    this.#keys = keys
+    this.#keys = refs.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
   }
 
   /** Returns a function that tells the value of this key for a series; null = none. */
@@ -216,6 +217,6 @@ function* tagColumn(tagOf: (ordinal: number) => string | null, { rowCount, serie
 }
 
 function findTag(tags: readonly Tag[], key: string): string | null {
-  for (const [tagKey, value] of tags) if (tagKey === key) return value
+  for (let i = 0; i < tags.length; i++) if (tags[i][0] === key) return tags[i][1]
   return null
 }

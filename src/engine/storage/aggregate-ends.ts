@@ -4,23 +4,17 @@
  */
 
 import { emptyValues } from '../domain/empty-column.js'
-import type { SeriesTable } from '../metadata/series-table.js'
 import { betterOf, type Candidate } from '../query/operators/choose-row.js'
-import type { AggregateCall, AggregateRequest, GroupAggregates, ScanRequest } from '../query/scan.js'
-import type { FileReader } from './file-reader.js'
-import { type NarrowScan, openNarrowScan } from './scan-narrow.js'
+import type { AggregateCall, AggregateRequest, GroupAggregates, GroupRows, ScanRequest } from '../query/scan.js'
+import { openNarrowScan } from './scan-narrow.js'
+import type { NarrowContext } from './series-reader.js'
 import type { SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
 
 /** DuckDB finds the first of more rows sooner. */
 const FAR_ROWS_MIN = 50_000
 
-export interface EndsContext {
-  readonly reader: FileReader
-  readonly seriesTable: SeriesTable
-  readonly rowCountMax: number
-  readonly pause: () => Promise<void>
-}
+type NarrowScan = AsyncIterable<GroupRows>
 
 export function asksForEnds({ calls, window }: AggregateRequest, { filter }: GroupSurvey): boolean {
   return (
@@ -30,7 +24,7 @@ export function asksForEnds({ calls, window }: AggregateRequest, { filter }: Gro
 
 /** Returns null when reading the ends would not be cheaper than reading all rows. */
 export async function openEnds(
-  { reader, seriesTable, rowCountMax, pause }: EndsContext,
+  context: NarrowContext,
   set: SourceSet,
   request: AggregateRequest,
   survey: GroupSurvey,
@@ -59,21 +53,20 @@ export async function openEnds(
       isDescending: call.function === 'last',
       rowLimitPerGroup: 1,
     }
-    const scan = await openNarrowScan(reader, set, ofCall, { ...survey, isSeriesEach: true }, seriesTable, rowCountMax)
+    const scan = await openNarrowScan(context, set, ofCall, { ...survey, isSeriesEach: true })
     if (scan === null) return null
     scans.push(scan)
   }
-  return aggregate(scans, request, groupOf, pause)
+  return aggregate(scans, request, groupOf)
 }
 
 async function* aggregate(
   scans: readonly NarrowScan[],
   request: AggregateRequest,
   groupOf: readonly number[],
-  pause: () => Promise<void>,
 ): AsyncGenerator<GroupAggregates> {
   const chosen: Map<number, Candidate>[] = []
-  for (const [i, scan] of scans.entries()) chosen.push(await chooseByGroup(scan, request.calls[i], groupOf, pause))
+  for (const [i, scan] of scans.entries()) chosen.push(await chooseByGroup(scan, request.calls[i], groupOf))
   for (let group = 0; group < request.groups.length; group++) {
     const found = chosen.map((byGroup) => byGroup.get(group))
     if (found.some((candidate) => candidate !== undefined)) yield oneRow(request, group, found)
@@ -84,10 +77,9 @@ async function chooseByGroup(
   scan: NarrowScan,
   call: AggregateCall,
   groupOf: readonly number[],
-  pause: () => Promise<void>,
 ): Promise<Map<number, Candidate>> {
   const chosen = new Map<number, Candidate>()
-  for await (const { group: place, timestamps, columns } of scan.run(pause)) {
+  for await (const { group: place, timestamps, columns } of scan) {
     const [column] = columns
     const candidate = { value: column.values[0], timeNs: timestamps[0] }
     const group = groupOf[place]

@@ -13,6 +13,7 @@ import { type BlockTimes, blockTimesOf } from './block-times.js'
 import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
 import { type ChunkRead, decodeChunks } from './decode-chunks.js'
 import type { OpenFiles } from './open-files.js'
+import type { ReadBytes } from './read-bytes.js'
 import { type SeriesRuns, seriesRunsOf } from './series-runs.js'
 
 export interface StoredColumn {
@@ -35,45 +36,51 @@ type Piece = CompactColumn | SeriesRuns | BlockTimes
 
 interface ColumnRead {
   readonly column: StoredColumn
+  /** Among the wanted columns. */
+  readonly index: number
   /** Integers go to the narrowest array that holds them. */
   readonly narrow: NarrowType | undefined
   /** Null when DuckDB has to read it. */
   readonly chunk: ChunkRead<Piece> | null
 }
 
-export class BlockLoader {
-  readonly #duckdb: Duckdb
-  readonly #openFiles: OpenFiles
-  readonly #absolute: (file: FileEntry) => string
-  readonly #pause: () => Promise<void>
+/** The ways to the bytes of files. */
+export interface FileAccess {
+  readonly duckdb: Duckdb
+  readonly openFiles: OpenFiles
+  readonly readBytes: ReadBytes
+  readonly absolute: (file: FileEntry) => string
+  readonly pause: () => Promise<void>
+}
 
-  constructor(duckdb: Duckdb, openFiles: OpenFiles, absolute: (file: FileEntry) => string, pause: () => Promise<void>) {
-    this.#duckdb = duckdb
-    this.#openFiles = openFiles
-    this.#absolute = absolute
-    this.#pause = pause
+export class BlockLoader {
+  readonly #access: FileAccess
+
+  constructor(access: FileAccess) {
+    this.#access = access
   }
 
   /** Of the series, returns where each one begins, and of the times runs of equal steps. */
   async load(place: BlockPlace, wanted: readonly StoredColumn[]): Promise<Piece[]> {
     const rowCount = place.layout.groupStarts[place.block + 1] - place.layout.groupStarts[place.block]
-    const reads = wanted.map((column) => planRead(column, place, rowCount))
+    const reads = wanted.map((column, index) => planRead(column, index, place, rowCount))
     const others = reads.filter(({ chunk }) => chunk === null)
-    const [decoded, collected] = await Promise.all([
-      this.#decode(place.file, reads),
-      others.length === 0 ? [] : this.#collect(place, rowCount, others),
-    ])
-    return reads.map((read) => decoded.get(read) ?? collected[others.indexOf(read)])
+    const ours = reads.filter(({ chunk }) => chunk !== null).sort((a, b) => a.chunk!.offset - b.chunk!.offset)
+    const pieces: Piece[] = []
+    for (const some of [ours, others]) {
+      if (some.length === 0) continue
+      const loaded = await (some === ours ? this.#decode(place.file, some) : this.#collect(place, rowCount, some))
+      for (let i = 0; i < some.length; i++) pieces[some[i].index] = loaded[i]
+    }
+    return pieces
   }
 
-  async #decode(file: FileEntry, reads: readonly ColumnRead[]): Promise<Map<ColumnRead, Piece>> {
-    const ours = reads.filter(({ chunk }) => chunk !== null).sort((a, b) => a.chunk!.offset - b.chunk!.offset)
-    if (ours.length === 0) return new Map()
-    const chunks = ours.map(({ chunk }) => chunk!)
-    const pieces = await this.#openFiles.use(this.#absolute(file), (handle) =>
-      decodeChunks(handle, chunks, this.#pause),
+  #decode(file: FileEntry, reads: readonly ColumnRead[]): Promise<Piece[]> {
+    const { openFiles, readBytes, absolute, pause } = this.#access
+    const chunks = reads.map(({ chunk }) => chunk!)
+    return openFiles.use(absolute(file), (handle) =>
+      decodeChunks((offset, byteCount) => readBytes(handle, offset, byteCount), chunks, pause),
     )
-    return new Map(ours.map((read, i) => [read, pieces[i]]))
   }
 
   async #collect(
@@ -93,8 +100,8 @@ export class BlockLoader {
     const rows = isNumberHidden
       ? `LIMIT ${rowCount} OFFSET ${first}`
       : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
-    await this.#duckdb.collect(
-      `SELECT ${names.join(', ')} FROM ${fileRelation(this.#absolute(file))} ${rows}`,
+    await this.#access.duckdb.collect(
+      `SELECT ${names.join(', ')} FROM ${fileRelation(this.#access.absolute(file))} ${rows}`,
       collector,
     )
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
@@ -106,11 +113,11 @@ export function fileRelation(path: string): string {
   return `read_parquet(${quoteString(path)}, hive_partitioning = false)`
 }
 
-function planRead(column: StoredColumn, { layout, block }: BlockPlace, rowCount: number): ColumnRead {
+function planRead(column: StoredColumn, index: number, { layout, block }: BlockPlace, rowCount: number): ColumnRead {
   const { isDecoded, offsets, byteCounts, bounds } = layout.columns.get(column.column)!
   const isBounded = column.type === 'integer' && bounds !== null
   const narrow = isBounded ? narrowTypeOf(bounds.min[block], bounds.max[block]) : undefined
-  if (!isDecoded) return { column, narrow, chunk: null }
+  if (!isDecoded) return { column, index, narrow, chunk: null }
   const decode = (bytes: Uint8Array, unpack: Unpack): Piece => {
     const isKept = column !== SERIES && column !== TIME
     const room = isKept ? roomForRead(column, narrow, rowCount) : scratchFor(column, rowCount)
@@ -118,7 +125,7 @@ function planRead(column: StoredColumn, { layout, block }: BlockPlace, rowCount:
     decodeChunk(bytes, unpack, decoded)
     return pieceOf(column, { type: column.type, ...decoded })
   }
-  return { column, narrow, chunk: { offset: offsets[block], byteCount: byteCounts[block], decode } }
+  return { column, index, narrow, chunk: { offset: offsets[block], byteCount: byteCounts[block], decode } }
 }
 
 function roomForRead({ type }: StoredColumn, narrow: NarrowType | undefined, rowCount: number): CollectedColumn {

@@ -4,7 +4,7 @@
  */
 
 import { firstNotBelow } from '../domain/first-not-below.js'
-import { KERNEL_START, kernel, place, placeAfter } from '../parquet/kernel/kernel.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../parquet/kernel/kernel.js'
 import type { TimeOf } from './visible-runs.js'
 
 export interface BlockTimes {
@@ -25,7 +25,7 @@ const ROWS_PER_RUN_MIN = 8
 /** Does not keep `times`. */
 export function blockTimesOf(times: BigInt64Array): BlockTimes {
   const countMax = Math.ceil(times.length / ROWS_PER_RUN_MIN)
-  const firstsAt = place(new Uint8Array(times.buffer, times.byteOffset, times.byteLength), KERNEL_START)
+  const firstsAt = placeValues(times, 0, times.length, KERNEL_START)
   const stepsAt = placeAfter(firstsAt, countMax * 8)
   const startsAt = placeAfter(stepsAt, countMax * 8)
   placeAfter(startsAt, countMax * 4)
@@ -52,18 +52,38 @@ export function timeReader({ values, runs }: BlockTimes): TimeOf {
   }
 }
 
+/** Returns the first of the rows `[from, to)` that is not before `timeNs`, or `to`. Their times are ascending. */
+export function firstRowFrom(times: BlockTimes, from: number, to: number, timeNs: bigint): number {
+  const timeOf = timeReader(times)
+  if (from === to || timeOf(to - 1) < timeNs) return to
+  const aheadNs = timeNs - timeOf(from)
+  if (aheadNs <= 0n) return from
+  const { runs } = times
+  if (runs === null || runOf(runs.starts, from) !== runOf(runs.starts, to - 1)) {
+    return firstNotBelow(timeOf, from, to, timeNs)
+  }
+  const stepNs = BigInt.asUintN(64, runs.steps[runOf(runs.starts, from)])
+  return from + Number((aheadNs - 1n) / stepNs) + 1
+}
+
 /** Returns the times of the rows `[from, to)`. */
 export function timesOf(times: BlockTimes, from: number, to: number): BigInt64Array {
   if (times.runs === null) return times.values.slice(from, to)
-  const { starts, steps } = times.runs
-  const timeOf = timeReader(times)
-  placeAfter(KERNEL_START, (to - from) * 8)
+  placeTimes(times, from, to, KERNEL_START)
+  return new BigInt64Array(kernelBytes().buffer, KERNEL_START, to - from).slice()
+}
+
+/** Writes the times of the rows `[from, to)` into the kernel's memory, and returns the next free place. */
+export function placeTimes({ values, runs }: BlockTimes, from: number, to: number, at: number): number {
+  if (runs === null) return placeValues(values, from, to, at)
+  const { starts, steps } = runs
+  const free = placeAfter(at, (to - from) * 8)
   for (let row = from, run = runOf(starts, from); row < to; run++) {
-    const end = Math.min(to, starts[run + 1] ?? to)
-    kernel.fillSteps(KERNEL_START + (row - from) * 8, end - row, timeOf(row), steps[run])
+    const end = run + 1 < starts.length ? Math.min(to, starts[run + 1]) : to
+    kernel.fillSteps(at + (row - from) * 8, end - row, values[run] + BigInt(row - starts[run]) * steps[run], steps[run])
     row = end
   }
-  return new BigInt64Array(kernel.memory.buffer, KERNEL_START, to - from).slice()
+  return free
 }
 
 /** Returns the last run that does not start after the row. */

@@ -4,8 +4,10 @@
  */
 
 import { type Column, validityWordCount } from '../domain/column.js'
+import { halvesOf, INLINE_VALUES_MAX } from '../domain/halves-of.js'
 import { copyBits } from '../duckdb/column-appender.js'
 import type { CollectedColumn } from '../duckdb/column-collector.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../parquet/kernel/kernel.js'
 
 export interface CompactColumn extends CollectedColumn {
   readonly byteCount: number
@@ -39,7 +41,7 @@ export function compactColumn(column: CollectedColumn): CompactColumn {
 }
 
 /** Returns rows `[from, to)` as a separate column. */
-export function expandColumn(column: CompactColumn, from: number, to: number): Column {
+export function expandColumn(column: CollectedColumn, from: number, to: number): Column {
   const { type, values } = column
   const validity = sliceValidity(column.validity, from, to)
   if (type === 'integer' && !(values instanceof BigInt64Array)) {
@@ -49,7 +51,7 @@ export function expandColumn(column: CompactColumn, from: number, to: number): C
 }
 
 function narrowest(values: BigInt64Array): BigInt64Array | Int8Array | Int16Array | Int32Array {
-  const halves = new Int32Array(values.buffer, values.byteOffset, values.length * 2)
+  const halves = halvesOf(values)
   let min = 0
   let max = 0
   for (let i = 0; i < values.length; i++) {
@@ -68,24 +70,21 @@ function narrowest(values: BigInt64Array): BigInt64Array | Int8Array | Int16Arra
   return narrow
 }
 
-/** V8 keeps arrays up to this length inside its heap. Using their `buffer` would move them out. */
-const INLINE_VALUES_MAX = 8
-
 function widen(values: Int8Array | Int16Array | Int32Array, from: number, to: number): BigInt64Array {
-  const wide = new BigInt64Array(to - from)
-  if (wide.length <= INLINE_VALUES_MAX) {
-    for (let i = 0; i < wide.length; i++) wide[i] = BigInt(values[from + i])
+  const count = to - from
+  if (count <= INLINE_VALUES_MAX) {
+    const wide = new BigInt64Array(count)
+    for (let i = 0; i < count; i++) wide[i] = BigInt(values[from + i])
     return wide
   }
-  const halves = new Int32Array(wide.buffer)
-  for (let i = from; i < to; i++) {
-    halves[2 * (i - from)] = values[i]
-    halves[2 * (i - from) + 1] = values[i] >> 31
-  }
-  return wide
+  const target = placeValues(values, from, to, KERNEL_START)
+  placeAfter(target, count * 8)
+  kernel.widen(KERNEL_START, values.BYTES_PER_ELEMENT, count, target)
+  return new BigInt64Array(kernelBytes().buffer, target, count).slice()
 }
 
-function sliceValidity(validity: Uint32Array | null, from: number, to: number): Uint32Array | null {
+/** Returns the bits of the rows `[from, to)`. */
+export function sliceValidity(validity: Uint32Array | null, from: number, to: number): Uint32Array | null {
   if (validity === null) return null
   const slice = new Uint32Array(validityWordCount(to - from))
   copyBits(validity, from, slice, to - from)

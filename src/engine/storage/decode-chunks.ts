@@ -1,6 +1,5 @@
 /** Reads column chunks of a file and decodes them, without DuckDB. */
 
-import type { FileHandle } from 'node:fs/promises'
 import type { Unpack } from '../parquet/decode-chunk.js'
 
 export interface ChunkRead<T> {
@@ -23,15 +22,15 @@ async function openZstd(): Promise<Unpack> {
 
 /** `chunks` are in the order of the file. Calls `pause` after each one, which takes a fraction of a millisecond. */
 export async function decodeChunks<T>(
-  file: FileHandle,
+  read: (offset: number, byteCount: number) => Promise<Uint8Array>,
   chunks: readonly ChunkRead<T>[],
   pause: () => Promise<void>,
 ): Promise<T[]> {
   zstd ??= openZstd()
   const unpack = await zstd
   const decoded: T[] = []
-  const spans = await Promise.all(spansOf(chunks).map((span) => readSpan(file, span)))
-  for (const { bytes, offset, chunks: ofSpan } of spans) {
+  for (const { offset, end, chunks: ofSpan } of spansOf(chunks)) {
+    const bytes = await read(offset, end - offset)
     for (const chunk of ofSpan) {
       const start = chunk.offset - offset
       decoded.push(chunk.decode(bytes.subarray(start, start + chunk.byteCount), unpack))
@@ -58,11 +57,4 @@ function spansOf<T>(chunks: readonly ChunkRead<T>[]): Span<T>[] {
     } else spans.push({ offset: chunk.offset, end, chunks: [chunk] })
   }
   return spans
-}
-
-async function readSpan<T>(file: FileHandle, { offset, end, chunks }: Span<T>) {
-  const bytes = Buffer.allocUnsafeSlow(end - offset)
-  const { bytesRead } = await file.read(bytes, 0, bytes.length, offset)
-  if (bytesRead < bytes.length) throw new Error('a column chunk ends early')
-  return { bytes, offset, chunks }
 }

@@ -7,23 +7,24 @@
 import { assert } from '../domain/errors.js'
 import { firstNotBelow } from '../domain/first-not-below.js'
 import type { TimeRange } from '../domain/time-range.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import { type FileLayout, readLayout } from '../parquet/read-layout.js'
 import type { FileColumn, FileEntry } from '../registry/file-entry.js'
-import { BlockLoader, fileRelation, SERIES, type StoredColumn, TIME } from './block-loader.js'
+import { BlockLoader, type FileAccess, fileRelation, SERIES, type StoredColumn, TIME } from './block-loader.js'
 import type { BlockTimes } from './block-times.js'
 import type { ColumnCache } from './column-cache.js'
 import type { CompactColumn } from './compact-column.js'
 import { type ColumnPiece, concatColumns } from './concat-columns.js'
-import type { OpenFiles } from './open-files.js'
 import type { SeriesRuns } from './series-runs.js'
+
+/** A scan may decode so much however small the cache is. */
+const SCAN_BYTES_MIN = 16 * 2 ** 20
 
 /** A row group: which series it has, and the columns that were asked for. */
 export interface Block {
   readonly series: SeriesRuns
   readonly times: BlockTimes
-  readonly columns: readonly CompactColumn[]
+  readonly columns: readonly (CompactColumn | null)[]
 }
 
 interface SeriesIds {
@@ -51,34 +52,25 @@ export function blocksOf({ columns, groupStarts }: FileLayout, seriesId: bigint,
 }
 
 export class FileReader {
-  readonly #duckdb: Duckdb
   readonly #cache: ColumnCache<CachedPiece>
-  readonly #openFiles: OpenFiles
-  readonly #absolute: (file: FileEntry) => string
+  readonly #access: FileAccess
   readonly #loader: BlockLoader
 
-  constructor(
-    duckdb: Duckdb,
-    cache: ColumnCache<CachedPiece>,
-    openFiles: OpenFiles,
-    absolute: (file: FileEntry) => string,
-    pause: () => Promise<void>,
-  ) {
-    this.#duckdb = duckdb
+  constructor(cache: ColumnCache<CachedPiece>, access: FileAccess) {
     this.#cache = cache
-    this.#openFiles = openFiles
-    this.#absolute = absolute
-    this.#loader = new BlockLoader(duckdb, openFiles, absolute, pause)
+    this.#access = access
+    this.#loader = new BlockLoader(access)
   }
 
   /** A scan that decodes more bytes than this would push everything else out of the cache. */
   get scanByteCountMax(): number {
-    return this.#cache.byteCountMax / 2
+    return Math.max(SCAN_BYTES_MIN, this.#cache.byteCountMax / 2)
   }
 
   layout(file: FileEntry): Promise<FileLayout> {
     return this.#cached(`${file.id}/layout`, async () => {
-      const layout = await this.#openFiles.use(this.#absolute(file), (handle) => readLayout(handle, file.byteCount))
+      const { openFiles, absolute } = this.#access
+      const layout = await openFiles.use(absolute(file), (handle) => readLayout(handle, file.byteCount))
       assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
       return layout
     })
@@ -87,10 +79,10 @@ export class FileReader {
   /** All series of a file. */
   seriesIds(file: FileEntry): Promise<SeriesIds> {
     return this.#cached(`${file.id}/series`, async () => {
-      const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${fileRelation(this.#absolute(file))} ORDER BY 1`
+      const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${fileRelation(this.#access.absolute(file))} ORDER BY 1`
       const pieces: ColumnPiece[] = []
       let count = 0
-      for await (const { rowCount, columns } of this.#duckdb.stream(sql, [], ['unsigned'], null)) {
+      for await (const { rowCount, columns } of this.#access.duckdb.stream(sql, [], ['unsigned'], null)) {
         pieces.push({ columns, from: 0, to: rowCount })
         count += rowCount
       }
@@ -118,23 +110,33 @@ export class FileReader {
     }
   }
 
-  /** Returns columns of a block. Reads all that the cache lacks together. */
-  async block(file: FileEntry, layout: FileLayout, block: number, fields: readonly FileColumn[]): Promise<Block> {
-    const asked: StoredColumn[] = [SERIES, TIME, ...fields]
-    // A query may read a field as two types.
-    const wanted = new Map(asked.map((column) => [column.column, column]))
-    const pieces = new Map([...wanted.keys()].map((name) => [name, this.#cache.peek(`${file.id}/${block}/${name}`)]))
-    const missing = [...wanted.values()].filter(({ column }) => pieces.get(column) === undefined)
-    if (missing.length > 0) {
+  /** Returns columns of a block, and null for null. Reads all that the cache lacks together. */
+  async block(
+    file: FileEntry,
+    layout: FileLayout,
+    block: number,
+    fields: readonly (FileColumn | null)[],
+  ): Promise<Block> {
+    const prefix = `${file.id}/${block}/`
+    const asked = [SERIES, TIME, ...fields]
+    let found = asked.map((each) => each && this.#cache.get(prefix + each.column))
+    if (found.includes(undefined)) {
+      // A query may read a field as two types.
+      const missing = [...new Set(asked)].filter(
+        (each): each is StoredColumn => each !== null && this.#cache.peek(prefix + each.column) === undefined,
+      )
       const loaded = this.#loader.load({ file, layout, block }, missing)
-      for (const [i, { column }] of missing.entries()) {
+      for (let i = 0; i < missing.length; i++) {
         const piece = loaded.then((all) => all[i])
-        pieces.set(column, this.#cache.load(`${file.id}/${block}/${column}`, piece))
+        void this.#cache.load(prefix + missing[i].column, piece)
       }
+      found = await Promise.all(asked.map((each) => each && this.#cache.peek(prefix + each.column)))
     }
-    const found = await Promise.all(asked.map(({ column }) => pieces.get(column)))
-    const [series, times, ...columns] = found as [SeriesRuns, BlockTimes, ...CompactColumn[]]
-    return { series, times, columns }
+    return {
+      series: found[0] as SeriesRuns,
+      times: found[1] as BlockTimes,
+      columns: found.slice(2) as Block['columns'],
+    }
   }
 
   async #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {

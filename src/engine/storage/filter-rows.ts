@@ -18,15 +18,24 @@ export function* filterRows(rows: GroupRows, group: ScanGroup, request: ScanRequ
     return index < 0 ? null : rows.columns[index]
   }
   const passes = compilePartFilters(group, columnOf)
-  const kept: number[] = []
-  for (let row = 0; row < rows.rowCount; row++) {
-    if (passes(rows.series[row], row)) kept.push(row)
-    if (row % FILTERED_PER_STEP === FILTERED_PER_STEP - 1) yield null
-  }
+  const kept = yield* findPassing(rows.rowCount, (row) => passes(rows.series[row], row))
   return kept.length === rows.rowCount ? rows : yield* takeRows(rows, kept)
 }
 
-export function* takeRows(rows: GroupRows, kept: readonly number[]): Steps<GroupRows> {
+export function* findPassing(rowCount: number, passes: (row: number) => boolean): Steps<number[]> {
+  const kept: number[] = []
+  for (let from = 0; from < rowCount; from += FILTERED_PER_STEP) {
+    addPassing(kept, passes, from, Math.min(rowCount, from + FILTERED_PER_STEP))
+    yield null
+  }
+  return kept
+}
+
+function addPassing(kept: number[], passes: (row: number) => boolean, from: number, to: number): void {
+  for (let row = from; row < to; row++) if (passes(row)) kept.push(row)
+}
+
+function* takeRows(rows: GroupRows, kept: readonly number[]): Steps<GroupRows> {
   return {
     group: rows.group,
     rowCount: kept.length,

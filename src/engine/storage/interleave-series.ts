@@ -5,6 +5,7 @@
 
 import { type Column, isValid, setValid, validityWordCount } from '../domain/column.js'
 import { emptyValues } from '../domain/empty-column.js'
+import { halvesOf } from '../domain/halves-of.js'
 
 export function haveSameTimes(times: readonly BigInt64Array[]): boolean {
   const [first, ...others] = times.map((each) => Buffer.from(each.buffer, each.byteOffset, each.byteLength))
@@ -24,10 +25,9 @@ export function interleaveColumns(columns: readonly Column[]): Column {
 
 type Lanes = unknown[] | Int32Array | Uint8Array
 
-/** As halves, 64-bit integers are copied without an object for each. */
 function lanesOf(values: Column['values']): Lanes {
   if (Array.isArray(values) || values instanceof Uint8Array) return values
-  return new Int32Array(values.buffer, values.byteOffset, values.byteLength / 4)
+  return halvesOf(values)
 }
 
 function interleave(sources: readonly Lanes[], width: number, target: Lanes): void {

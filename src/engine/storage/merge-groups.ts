@@ -16,7 +16,7 @@ export interface GroupSegment {
 
 export function* mergeGroups(group: number, segments: readonly GroupSegment[], request: ScanRequest): Steps<GroupRows> {
   const { isDescending, fields } = request
-  if (segments.length === 1 && !isDescending) {
+  if (segments.length === 1 && (!isDescending || segments[0].segment.times.length === 1)) {
     const { series, segment } = segments[0]
     const rowCount = segment.times.length
     const { times, columns } = segment

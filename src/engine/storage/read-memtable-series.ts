@@ -4,15 +4,16 @@
  */
 
 import { castColumn } from '../domain/cast-column.js'
-import type { Column } from '../domain/column.js'
-import { missingColumn } from '../domain/empty-column.js'
+import { type Column, isValid, setValid } from '../domain/column.js'
+import { emptyColumn, missingColumn } from '../domain/empty-column.js'
+import { halvesOf, INLINE_VALUES_MAX } from '../domain/halves-of.js'
 import { indexByName } from '../domain/index-by-name.js'
 import { mapColumnsInSteps, type Steps } from '../domain/steps.js'
 import { isInside, type TimeRange } from '../domain/time-range.js'
 import { hidesSeries } from '../domain/tombstone.js'
 import type { HiddenRows, MemtableChunk, MemtableTable } from '../memtable/memtable-table.js'
 import type { ScanField } from '../query/scan.js'
-import { gather, type SeriesSegment } from './series-segment.js'
+import type { SeriesSegment } from './series-segment.js'
 import type { MemtableSource } from './source-set.js'
 
 export interface MemtableRead {
@@ -36,37 +37,70 @@ export function* readMemtableSeries(
   newestCountMax: number,
 ): Steps<MemtableRead> {
   const hiding = hidden.filter(({ tombstone }) => hidesSeries(tombstone, seriesId))
-  const found: number[] = []
-  let isCut = false
-  let walkedCount = 0
-  let oldestNs = range.endNs
-  for (let row = rows.newestRowOf(series); row >= 0; ) {
-    const chunk = rows.chunkOf(row)
-    const timeNs = chunk.timestamps[row - chunk.firstRow]
-    if (timeNs < range.startNs && rows.isOrdered) break
-    if (row < rowCount && timeNs >= range.startNs && timeNs < range.endNs && !isHidden(hiding, row, timeNs)) {
-      isCut = rows.isOrdered && found.length >= newestCountMax && timeNs !== oldestNs
-      if (isCut) break
-      found.push(row)
-      oldestNs = timeNs
-    }
-    row = chunk.previous[row - chunk.firstRow]
-    if (++walkedCount % WALKED_PER_STEP === 0) yield null
-  }
-  found.reverse()
-  const chunks = found.map((row) => rows.chunkOf(row))
-  const timeOf = (k: number): bigint => chunks[k].timestamps[found[k] - chunks[k].firstRow]
-  if (!rows.isOrdered) sortByTime(found, chunks)
-  const times = new BigInt64Array(found.length)
-  for (let k = 0; k < found.length; k++) times[k] = timeOf(k)
+  const walk = new SeriesWalk(rows, series, { rowCount, range, hiding, newestCountMax })
+  while (!walk.goOn()) yield null
+  const found = walk.found.reverse()
+  if (!rows.isOrdered) sortByTime(rows, found)
+  const parts = splitByChunk(rows, found)
+  const times = readColumn(parts, 'time', ({ timestamps }) => ({ type: 'time', values: timestamps, validity: null }))
   const indexOf = indexByName(rows.fields)
   const columns = yield* mapColumnsInSteps(fields, found.length, (field) => {
     const index = indexOf(field.name)
     return index < 0
       ? missingColumn(field.type, found.length)
-      : castColumn(readColumn(chunks, found, index, rows.fields[index].type), field.type)
+      : castColumn(
+          readColumn(parts, rows.fields[index].type, (chunk) => chunk.columns[index]),
+          field.type,
+        )
   })
-  return { segment: { times, columns }, isCut }
+  return { segment: { times: times.values as BigInt64Array, columns }, isCut: walk.isCut }
+}
+
+interface WantedRows {
+  readonly rowCount: number
+  readonly range: TimeRange
+  readonly hiding: readonly HiddenRows[]
+  readonly newestCountMax: number
+}
+
+class SeriesWalk {
+  /** The newest first. */
+  readonly found: number[] = []
+  isCut = false
+  readonly #rows: MemtableTable
+  readonly #wanted: WantedRows
+  #next: number
+
+  constructor(rows: MemtableTable, series: number, wanted: WantedRows) {
+    this.#rows = rows
+    this.#wanted = wanted
+    this.#next = rows.newestRowOf(series)
+  }
+
+  /** Follows some thousand links. Returns true at the end. */
+  goOn(): boolean {
+    const rows = this.#rows
+    const { found } = this
+    const { rowCount, range, hiding, newestCountMax } = this.#wanted
+    for (let step = 0; this.#next >= 0; step++) {
+      if (step === WALKED_PER_STEP) return false
+      const row = this.#next
+      const { timestamps, previous, firstRow } = rows.chunkOf(row)
+      const timeNs = timestamps[row - firstRow]
+      if (timeNs < range.startNs && rows.isOrdered) break
+      this.#next = previous[row - firstRow]
+      if (row >= rowCount || !isInside(range, timeNs) || (hiding.length > 0 && isHidden(hiding, row, timeNs))) continue
+      this.isCut = found.length >= newestCountMax && rows.isOrdered && timeNs !== timeOf(rows, found.at(-1)!)
+      if (this.isCut) break
+      found.push(row)
+    }
+    return true
+  }
+}
+
+function timeOf(rows: MemtableTable, row: number): bigint {
+  const { timestamps, firstRow } = rows.chunkOf(row)
+  return timestamps[row - firstRow]
 }
 
 /** `hiding` has the deletes that hide rows of this series. */
@@ -103,28 +137,61 @@ export function hasVisibleRow(rows: MemtableTable, series: number, seriesId: big
 }
 
 /** Sorts by time, then by arrival. */
-function sortByTime(found: number[], chunks: MemtableChunk[]): void {
-  const order = found.map((row, k) => ({
-    row,
-    chunk: chunks[k],
-    timeNs: chunks[k].timestamps[row - chunks[k].firstRow],
-  }))
+function sortByTime(rows: MemtableTable, found: number[]): void {
+  const order = found.map((row) => ({ row, timeNs: timeOf(rows, row) }))
   order.sort((a, b) => (a.timeNs < b.timeNs ? -1 : a.timeNs > b.timeNs ? 1 : a.row - b.row))
-  for (let k = 0; k < order.length; k++) {
-    found[k] = order[k].row
-    chunks[k] = order[k].chunk
+  for (let k = 0; k < order.length; k++) found[k] = order[k].row
+}
+
+/** The found rows that one chunk has: where each is in the chunk, and where it goes in the segment. */
+interface ChunkRows {
+  readonly chunk: MemtableChunk
+  readonly sources: number[]
+  readonly targets: number[]
+}
+
+function splitByChunk(rows: MemtableTable, found: readonly number[]): ChunkRows[] {
+  const parts: ChunkRows[] = []
+  let part: ChunkRows | undefined
+  for (let k = 0; k < found.length; k++) {
+    const chunk = rows.chunkOf(found[k])
+    if (part?.chunk !== chunk) part = partOf(parts, chunk)
+    part.sources.push(found[k] - chunk.firstRow)
+    part.targets.push(k)
   }
+  return parts
+}
+
+function partOf(parts: ChunkRows[], chunk: MemtableChunk): ChunkRows {
+  for (const part of parts) if (part.chunk === chunk) return part
+  return parts[parts.push({ chunk, sources: [], targets: [] }) - 1]
 }
 
 function readColumn(
-  chunks: readonly MemtableChunk[],
-  found: readonly number[],
-  index: number,
+  parts: readonly ChunkRows[],
   type: Column['type'],
+  columnOf: (chunk: MemtableChunk) => Column | undefined,
 ): Column {
-  const absent = missingColumn(type, 1)
-  return gather(type, found.length, (k) => {
-    const column = chunks[k].columns[index]
-    return column === undefined ? [absent, 0] : [column, found[k] - chunks[k].firstRow]
-  })
+  const rowCount = parts.reduce((sum, { targets }) => sum + targets.length, 0)
+  const isDense = parts.every(({ chunk }) => columnOf(chunk)?.validity === null)
+  const out = isDense ? emptyColumn(type, rowCount) : missingColumn(type, rowCount)
+  const isByValue = type === 'string' || type === 'boolean' || rowCount <= INLINE_VALUES_MAX
+  const halves = isByValue ? null : halvesOf(out.values as Float64Array)
+  for (const { chunk, sources, targets } of parts) {
+    const column = columnOf(chunk)
+    if (column === undefined) continue
+    if (halves !== null) moveHalves(halvesOf(column.values as Float64Array), sources, halves, targets)
+    else for (let k = 0; k < sources.length; k++) out.values[targets[k]] = column.values[sources[k]]
+    if (out.validity === null) continue
+    for (let k = 0; k < sources.length; k++)
+      if (isValid(column.validity, sources[k])) setValid(out.validity, targets[k])
+  }
+  return out
+}
+
+function moveHalves(from: Int32Array, sources: readonly number[], to: Int32Array, targets: readonly number[]): void {
+  for (let k = 0; k < sources.length; k++) {
+    to[2 * targets[k]] = from[2 * sources[k]]
+    to[2 * targets[k] + 1] = from[2 * sources[k] + 1]
+  }
 }

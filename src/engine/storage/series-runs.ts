@@ -1,7 +1,7 @@
 /** Where the rows of each series are among rows that are sorted by series. */
 
 import { firstNotBelow } from '../domain/first-not-below.js'
-import { KERNEL_START, kernel, place, placeAfter } from '../parquet/kernel/kernel.js'
+import { KERNEL_START, kernel, placeAfter, placeValues } from '../parquet/kernel/kernel.js'
 import type { RowRun } from './visible-runs.js'
 
 export interface SeriesRuns {
@@ -16,7 +16,7 @@ const RUN_BYTES = 12
 
 /** `rows` has the series id of each row. */
 export function seriesRunsOf(rows: BigUint64Array): SeriesRuns {
-  const runsAt = place(new Uint8Array(rows.buffer, rows.byteOffset, rows.byteLength), KERNEL_START)
+  const runsAt = placeValues(rows, 0, rows.length, KERNEL_START)
   const startsAt = placeAfter(runsAt, rows.byteLength)
   placeAfter(startsAt, rows.length * 4)
   const count = kernel.findRuns(KERNEL_START, rows.length, runsAt, startsAt)

@@ -32,14 +32,13 @@ import {
   shardGroupsOf,
 } from './merge-shard-group.js'
 import { OpenFiles } from './open-files.js'
+import { pacer } from './pacer.js'
+import { makeReadBytes } from './read-bytes.js'
 import { seriesInSource, tagsInFile } from './series-in-files.js'
 import type { StorageOptions, StorageParts } from './storage-parts.js'
 import { type FileHold, StoredFiles } from './stored-files.js'
 import { TableReader } from './table-reader.js'
 import { TableState } from './table-state.js'
-
-/** The work on the event loop between two pauses. */
-const PAUSE_MS = 4
 
 /**
  * The rows that a delete hides: those of these series (null = all) in this range, in every table for which `isMeant` is
@@ -342,7 +341,13 @@ export class Storage {
     let tableNumber = 0
     const nextTableName = (): string => `t${tableNumber++}`
     const pause = pacer(monotonicMs)
-    const fileReader = new FileReader(duckdb, this.#cache, this.#openFiles, (file) => files.absolute(file), pause)
+    const fileReader = new FileReader(this.#cache, {
+      duckdb,
+      openFiles: this.#openFiles,
+      readBytes: makeReadBytes(monotonicMs),
+      absolute: (file) => files.absolute(file),
+      pause,
+    })
     const logFault = (action: string, error: unknown): void =>
       log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
     return {
@@ -364,14 +369,4 @@ function firstFreeId(files: readonly FileEntry[], tombstones: readonly Tombstone
   for (const { id } of files) free = Math.max(free, id + 1)
   for (const { fileIds } of tombstones) for (const id of fileIds) free = Math.max(free, id + 1)
   return free
-}
-
-/** Lets the event loop run if the last pause was more than a few milliseconds ago. */
-function pacer(monotonicMs: () => number): () => Promise<void> {
-  let lastPauseMs = monotonicMs()
-  return async () => {
-    if (monotonicMs() - lastPauseMs < PAUSE_MS) return
-    await new Promise((resolve) => setImmediate(resolve))
-    lastPauseMs = monotonicMs()
-  }
 }

@@ -72,6 +72,8 @@ const PASSING_ERRORS = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN'])
 
 export class StoredFiles {
   readonly #options: StoredFilesOptions
+  /** With a separator at its end. Joining paths anew for each file of each query takes too long. */
+  readonly #folder: string
   /** By file id, because the registry's copy of an entry pins the same file. */
   readonly #pins = new Pins<number>()
   readonly #checks = new Map<number, FileCheck>()
@@ -82,10 +84,11 @@ export class StoredFiles {
 
   constructor(options: StoredFilesOptions) {
     this.#options = options
+    this.#folder = path.join(options.dataDir, path.sep)
   }
 
   absolute(file: FileEntry): string {
-    return path.join(this.#options.dataDir, file.path)
+    return this.#folder + file.path
   }
 
   /** Keeps the files on disk until the returned function is called. */

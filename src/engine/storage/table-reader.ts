@@ -12,11 +12,13 @@ import type { AggregateRequest, GroupAggregates, GroupRows, Scanner, ScanRequest
 import type { FileEntry } from '../registry/file-entry.js'
 import { aggregateBySql, isPushable } from './aggregate-by-sql.js'
 import { asksForEnds, openEnds } from './aggregate-ends.js'
+import { openNarrowAggregate, planBuckets } from './aggregate-narrow.js'
 import type { RelationField } from './compile-relation.js'
 import { digestRows } from './digest-rows.js'
 import { findDisorder } from './find-disorder.js'
 import { type SqlScanContext, scanBySql } from './scan-by-sql.js'
 import { openNarrowScan } from './scan-narrow.js'
+import type { NarrowContext } from './series-reader.js'
 import {
   coveredShare,
   EMPTY_SOURCE_SET,
@@ -51,14 +53,13 @@ export class TableReader implements Scanner {
     const { set, release } = await this.#open(request.table, request.range)
     try {
       if (set.sources.length === 0 || request.groups.length === 0) return
-      const context = this.#scanContext(request.table.database, signal)
-      const { pause, seriesTable } = context
-      const survey = await surveyGroups(request.groups, pause)
-      const rowCountMax = this.#parts.options.narrowRowCountMax
-      const narrow = await openNarrowScan(this.#parts.fileReader, set, request, survey, seriesTable, rowCountMax)
-      if (narrow !== null) return yield* narrow.run(pause)
+      const { database } = request.table
+      const context = this.#narrowContext(database, signal)
+      const survey = await surveyGroups(request.groups, context.pause)
+      const narrow = await openNarrowScan(context, set, request, survey)
+      if (narrow !== null) return yield* narrow
       await stageSources(set)
-      yield* scanBySql(context, set, request, survey, signal)
+      yield* scanBySql(this.#scanContext(database, signal), set, request, survey, signal)
     } catch (error) {
       throw await this.#parts.files.explain(filesOf(set), error)
     } finally {
@@ -70,28 +71,29 @@ export class TableReader implements Scanner {
     if (request.groups.length === 0) return null
     const survey = await surveyGroups(request.groups, this.#pauseOf(signal))
     if (!isPushable(request, survey)) return null
+    const set = this.#select(request.table, request.range)
+    const needsSql = !asksForEnds(request, survey) && planBuckets(set, request, survey) === null
     // For few rows, returning them costs less than planning SQL.
-    const isNarrow = this.#estimateRowCount(request, survey) < this.#parts.options.narrowRowCountMax
-    return isNarrow && !asksForEnds(request, survey) ? null : this.#aggregate(request, survey, signal)
+    if (needsSql && this.#estimateRowCount(set, request, survey) < this.#parts.options.narrowRowCountMax) return null
+    return this.#aggregate(request, survey, signal)
   }
 
   /** Estimates the rows of the request, as if all series had the same number of rows, evenly spread over time. */
-  #estimateRowCount({ table: name, range }: AggregateRequest, { seriesCount }: GroupSurvey): number {
-    const table = this.#parts.tables.get(tableKey(name))
-    if (table === undefined) return 0
-    const allSeriesCount = Math.max(1, this.#parts.options.seriesCountOf(name.database, name.measurement))
-    const share = Math.min(1, seriesCount / allSeriesCount)
+  #estimateRowCount({ sources }: SourceSet, { table, range }: AggregateRequest, survey: GroupSurvey): number {
     let rowCount = 0
-    for (const source of this.#sourcesOf(table)) rowCount += rowCountOf(source) * coveredShare(spanOf(source), range)
-    return rowCount * share
+    for (const source of sources) rowCount += rowCountOf(source) * coveredShare(spanOf(source), range)
+    return rowCount * this.#shareOf(table, survey)
+  }
+
+  /** The part of the measurement's series that a request asks for. */
+  #shareOf({ database, measurement }: TableName, { seriesCount }: GroupSurvey): number {
+    return Math.min(1, seriesCount / Math.max(1, this.#parts.options.seriesCountOf(database, measurement)))
   }
 
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */
   sourceCounts(name: TableName, range: TimeRange): SourceCounts {
-    const table = this.#parts.tables.get(tableKey(name))
     const counts = { memoryRowCount: 0, fileCount: 0, fileRowCount: 0, rowGroupCount: 0, fileByteCount: 0 }
-    if (table === undefined) return counts
-    for (const source of selectSources(this.#sourcesOf(table), range).sources) {
+    for (const source of this.#select(name, range).sources) {
       if (source.kind === 'memtable') counts.memoryRowCount += source.rowCount
       else {
         counts.fileCount++
@@ -120,10 +122,7 @@ export class TableReader implements Scanner {
 
   /** Returns the table's files that overlap the range, oldest first. */
   filesIn(name: TableName, range: TimeRange): FileEntry[] {
-    const table = this.#parts.tables.get(tableKey(name))
-    if (table === undefined) return []
-    const sources = table.files.map((file) => this.#fileSource(table, file))
-    return filesOf(selectSources(sources, range))
+    return filesOf(this.#select(name, range))
   }
 
   /** Returns those of `candidates` that still have rows in the table's files. */
@@ -215,8 +214,11 @@ export class TableReader implements Scanner {
     try {
       if (set.sources.length === 0) return
       const { database, measurement } = request.table
-      const ends = asksForEnds(request, survey) ? await this.#openEnds(set, request, survey, signal) : null
-      if (ends !== null) return yield* ends
+      const context = this.#narrowContext(database, signal)
+      const narrow = asksForEnds(request, survey)
+        ? await openEnds(context, set, request, survey)
+        : await openNarrowAggregate(context, set, request, survey, this.#shareOf(request.table, survey))
+      if (narrow !== null) return yield* narrow
       await stageSources(set)
       const allSeriesCount = this.#parts.options.seriesCountOf(database, measurement)
       yield* aggregateBySql(this.#scanContext(database, signal), set, request, survey, allSeriesCount, signal)
@@ -227,17 +229,9 @@ export class TableReader implements Scanner {
     }
   }
 
-  #openEnds(set: SourceSet, request: AggregateRequest, survey: GroupSurvey, signal: AbortSignal) {
-    const { pause, seriesTable } = this.#scanContext(request.table.database, signal)
-    const { fileReader: reader, options } = this.#parts
-    return openEnds({ reader, seriesTable, rowCountMax: options.narrowRowCountMax, pause }, set, request, survey)
-  }
-
   /** Returns the sources of a table, pinned and checked. Throws `corrupt` for a damaged file. */
   async #open(name: TableName, range: TimeRange): Promise<{ set: SourceSet; release: () => void }> {
-    const table = this.#parts.tables.get(tableKey(name))
-    if (table === undefined) return { set: EMPTY_SOURCE_SET, release: () => {} }
-    const set = selectSources(this.#sourcesOf(table), range)
+    const set = this.#select(name, range)
     const files = filesOf(set)
     const memtables = set.sources.filter((source) => source.kind === 'memtable')
     const unpinFiles = this.#parts.files.pin(files)
@@ -255,9 +249,14 @@ export class TableReader implements Scanner {
     return { set, release }
   }
 
-  /** Oldest first. */
-  #sourcesOf(table: TableState): Source[] {
-    return [...table.files.map((file) => this.#fileSource(table, file)), ...this.#parts.generations.sourcesOf(table)]
+  #select(name: TableName, range: TimeRange): SourceSet {
+    const table = this.#parts.tables.get(tableKey(name))
+    if (table === undefined) return EMPTY_SOURCE_SET
+    const sources: Source[] = []
+    for (const file of table.files) {
+      if (file.maxNs >= range.startNs && file.minNs < range.endNs) sources.push(this.#fileSource(table, file))
+    }
+    return selectSources(sources.concat(this.#parts.generations.sourcesOf(table)), range)
   }
 
   #fileSource(table: TableState, file: FileEntry): FileSource {
@@ -268,6 +267,16 @@ export class TableReader implements Scanner {
     return async () => {
       await this.#parts.pause()
       throwIfEnded(signal)
+    }
+  }
+
+  #narrowContext(database: string, signal: AbortSignal): NarrowContext {
+    const { fileReader, options } = this.#parts
+    return {
+      reader: fileReader,
+      seriesTable: options.seriesTableOf(database),
+      rowCountMax: options.narrowRowCountMax,
+      pause: this.#pauseOf(signal),
     }
   }
 
@@ -283,7 +292,7 @@ export class TableReader implements Scanner {
 }
 
 function filesOf({ sources }: SourceSet): FileEntry[] {
-  return sources.flatMap((source) => (source.kind === 'file' ? [source.file] : []))
+  return sources.filter((source) => source.kind === 'file').map(({ file }) => file)
 }
 
 /** Copies memtable rows to DuckDB. Only queries that run there need this. */

@@ -45,11 +45,22 @@ export class WarmUp {
     await this.#running
   }
 
+  /** Works without rests. Up to half of the time goes to finding where series lie, also in older files. */
+  async hurry(durationMs: number): Promise<void> {
+    const { monotonicMs } = this.#state.options
+    const endMs = monotonicMs() + durationMs
+    const isOver = (): boolean => this.#waits.isStopped || monotonicMs() >= endMs
+    const isHalfOver = (): boolean => isOver() || monotonicMs() >= endMs - durationMs / 2
+    const files = this.#newFiles()
+    for (const file of files) if (!isHalfOver()) await this.#decode(file, 0, isHalfOver, 0).catch(() => {})
+    for (const file of files) if (!isOver()) await this.#warm(file, isOver, 0)
+  }
+
   async #run(): Promise<void> {
     while (!this.#waits.isStopped) {
       const files = this.#state.storage.hasRoomToWarm ? this.#newFiles() : []
       await this.#survey(files[0] ?? null)
-      if (!this.#isBusy()) for (const file of files) await this.#warm(file)
+      for (const file of files) if (!this.#isBusy()) await this.#warm(file, this.#isBusy, REST_FACTOR)
       await this.#waits.wait(LOOK_MS)
     }
   }
@@ -72,12 +83,12 @@ export class WarmUp {
     if (newest === null || newest === this.#surveyed) return
     this.#surveyed = newest
     // Whoever needs a file that cannot be read gets the error.
-    await this.#decode(newest, 0, () => false).catch(() => {})
+    await this.#decode(newest, 0, () => false, REST_FACTOR).catch(() => {})
   }
 
-  async #warm(file: FileEntry): Promise<void> {
+  async #warm(file: FileEntry, isOver: () => boolean, restFactor: number): Promise<void> {
     try {
-      await this.#decode(file, FIELDS_MAX, this.#isBusy)
+      await this.#decode(file, FIELDS_MAX, isOver, restFactor)
       this.#seenIds.add(file.id)
     } catch (error) {
       if (!(error instanceof Stopped)) this.#seenIds.add(file.id)
@@ -85,11 +96,12 @@ export class WarmUp {
   }
 
   /** Throws `Stopped` when `isOver`. */
-  async #decode(file: FileEntry, fieldCountMax: number, isOver: () => boolean): Promise<void> {
+  async #decode(file: FileEntry, fieldCountMax: number, isOver: () => boolean, restFactor: number): Promise<void> {
     const { storage, options } = this.#state
     let startedMs = options.monotonicMs()
     await storage.warm(file, fieldCountMax, async () => {
-      await this.#waits.wait(Math.min(BLOCK_MS_MAX, options.monotonicMs() - startedMs) * REST_FACTOR)
+      const restMs = Math.min(BLOCK_MS_MAX, options.monotonicMs() - startedMs) * restFactor
+      if (restMs > 0) await this.#waits.wait(restMs)
       if (this.#waits.isStopped || isOver()) throw new Stopped()
       startedMs = options.monotonicMs()
     })

@@ -105,6 +105,7 @@ export class FakeEngine implements Engine {
     return []
   }
   killQuery(): void {}
+  async warmUp(): Promise<void> {}
   forgetStatements(): void {}
   readonly observe: EngineInsight = {
     writeRefusal: () => null,

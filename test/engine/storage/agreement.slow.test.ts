@@ -28,6 +28,7 @@ const STATEMENTS = [
   'SELECT f FROM m WHERE i > 2 LIMIT 99999999999999999999',
   'SELECT i::float / i, i, i::float FROM m',
   'SELECT count(f), sum(i), mean(i), min(f), max(i), spread(f) FROM m',
+  'SELECT sum(w), mean(w), min(w), max(w), first(w), last(f), count(w) FROM m WHERE time >= 3 AND time < 60 GROUP BY time(9ns), dc',
   'SELECT count(*) FROM m GROUP BY host',
   'SELECT sum(i), count(s), count(b) FROM m WHERE time >= 0 AND time < 60 GROUP BY time(10ns), dc',
   'SELECT mean(f), max(f), min(i) FROM m WHERE time >= 5 AND time < 55 GROUP BY time(7ns,3ns), host fill(none)',
@@ -94,7 +95,7 @@ afterEach(async () => {
 })
 
 for (const [way, seriesCount, narrowRowCountMax, seeds, statements] of [
-  ['cached blocks', 6, 100_000, [1], STATEMENTS],
+  ['cached blocks', 6, 100_000, [1], [...STATEMENTS, ...PUSHABLE]],
   ['SQL scans', 300, 1, [4], STATEMENTS],
   ['SQL aggregates', 20, 0, [5], [...STATEMENTS, ...PUSHABLE]],
 ] as const) {

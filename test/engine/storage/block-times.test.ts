@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { blockTimesOf, timeReader, timesOf } from '../../../src/engine/storage/block-times.js'
+import { blockTimesOf, firstRowFrom, timeReader, timesOf } from '../../../src/engine/storage/block-times.js'
 
 const EARLIEST = -(2n ** 63n) + 2n
 const LATEST = 2n ** 63n - 2n
@@ -27,6 +27,19 @@ test('times without an interval are kept as they are', () => {
 test.each([0, 1, 2])('a block may have %i rows', (length) => {
   const rows = BigInt64Array.from({ length }, (_, i) => BigInt(i))
   expectSame(blockTimesOf(rows), rows)
+})
+
+test.each([
+  ['one run', (i: number) => BigInt(i) * 10n],
+  ['two runs', (i: number) => BigInt(i < 50 ? i : i + 7) * 10n],
+  ['no runs', (i: number) => BigInt(i ** 2)],
+])('the first row from a time on is found in %s', (_, timeOf) => {
+  const rows = BigInt64Array.from({ length: 120 }, (_, i) => timeOf(i))
+  const times = blockTimesOf(rows)
+  for (let timeNs = -1n; timeNs < 1300n; timeNs++) {
+    const expected = 5 + rows.slice(5, 100).filter((each) => each < timeNs).length
+    expect(firstRowFrom(times, 5, 100, timeNs)).toBe(expected)
+  }
 })
 
 function expectSame(times: ReturnType<typeof blockTimesOf>, rows: BigInt64Array): void {

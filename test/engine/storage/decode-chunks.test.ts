@@ -13,6 +13,7 @@ import {
 } from '../../../src/engine/parquet/decode-chunk.js'
 import { type FileLayout, readLayout } from '../../../src/engine/parquet/read-layout.js'
 import { decodeChunks } from '../../../src/engine/storage/decode-chunks.js'
+import { makeReadBytes } from '../../../src/engine/storage/read-bytes.js'
 
 const ROWS = 20_000
 
@@ -112,7 +113,12 @@ test.each([0, 1, 2, 3])('the numbers of row group %i are what DuckDB reads', asy
     }
     return { offset: offsets[group], byteCount: byteCounts[group], decode }
   })
-  const columns = await decodeChunks(handle, chunks, async () => {})
+  const read = makeReadBytes(() => 0)
+  const columns = await decodeChunks(
+    (offset, byteCount) => read(handle, offset, byteCount),
+    chunks,
+    async () => {},
+  )
   for (const [i, { values, validity }] of columns.entries()) {
     const found = Array.from(values as ArrayLike<number | bigint>, (value, row) =>
       isValid(validity, row) ? value : null,

@@ -7,11 +7,16 @@
 /** Answers are sent in pieces of about this size: encoding one takes 2-3 ms, and other requests run in between. */
 export const PIECE_BYTES = 128 * 1024
 
-const FIRST_BYTES = 4096
+/** For longer texts one call into native code is faster than a loop. */
+export const LOOP_LENGTH_MAX = 48
+
+/** Node cuts buffers below 4 KiB from a pool. */
+const FIRST_BYTES = 4000
 /** A piece may be longer than its size by a few rows. */
 const ROOMY_BYTES = PIECE_BYTES + PIECE_BYTES / 4
 const IDLE_COUNT_MAX = 16
 
+const NO_BYTES: Buffer = Buffer.alloc(0)
 const idle: Buffer[] = []
 
 /** Takes back a piece that `take` gave away. Nobody may read it any more. */
@@ -28,14 +33,15 @@ export class ByteWriter {
   reserve(byteCount: number): void {
     const needed = this.length + byteCount
     if (needed <= this.bytes.length) return
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.bytes.length * 2))
+    const grown = Buffer.allocUnsafe(Math.max(needed, FIRST_BYTES, this.bytes.length * 2))
     this.bytes.copy(grown, 0, 0, this.length)
     this.bytes = grown
   }
 
   ascii(text: string): void {
     this.reserve(text.length)
-    this.length += this.bytes.write(text, this.length, 'latin1')
+    if (text.length > LOOP_LENGTH_MAX) this.length += this.bytes.write(text, this.length, 'latin1')
+    else for (let i = 0; i < text.length; i++) this.bytes[this.length++] = text.charCodeAt(i)
   }
 
   utf8(text: string): void {
@@ -58,8 +64,7 @@ export class ByteWriter {
   take(): Buffer {
     const taken = this.bytes.subarray(0, this.length)
     // After a full piece, more will probably follow.
-    this.bytes =
-      this.length >= PIECE_BYTES ? (idle.pop() ?? Buffer.allocUnsafeSlow(ROOMY_BYTES)) : Buffer.allocUnsafe(FIRST_BYTES)
+    this.bytes = this.length >= PIECE_BYTES ? (idle.pop() ?? Buffer.allocUnsafeSlow(ROOMY_BYTES)) : NO_BYTES
     this.length = 0
     return taken
   }

@@ -3,7 +3,7 @@
  * other text stays UTF-8, and half of a surrogate pair becomes \ufffd.
  */
 
-import type { ByteWriter } from './byte-writer.js'
+import { type ByteWriter, LOOP_LENGTH_MAX } from './byte-writer.js'
 
 const QUOTE = 34
 const BACKSLASH = 92
@@ -13,9 +13,6 @@ const SPACE = 32
 const IS_PLAIN = new Uint8Array(128)
 for (let code = SPACE; code < 128; code++) IS_PLAIN[code] = 1
 for (const special of '"\\<>&') IS_PLAIN[special.charCodeAt(0)] = 0
-
-/** For longer texts one call into native code is faster than a loop. */
-const LOOP_LENGTH_MAX = 48
 
 export function writeJsonString(writer: ByteWriter, text: string): void {
   // Six bytes (\u003c) is the most that one UTF-16 unit can take.

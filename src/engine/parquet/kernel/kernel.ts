@@ -8,7 +8,7 @@ declare const WebAssembly: {
   readonly Instance: new (module: object) => { readonly exports: unknown }
 }
 
-/** All but the encoding, the counts and the size are places in `memory`. */
+/** Numbers other than encodings, kinds, counts and sizes are places in `memory`. */
 interface Kernel {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pageCount: number): void }
   decodePage(
@@ -26,6 +26,27 @@ interface Kernel {
   findRuns(values: number, count: number, runs: number, starts: number): number
   findSteps(values: number, count: number, firsts: number, steps: number, starts: number, runCountMax: number): number
   fillSteps(target: number, count: number, first: bigint, step: bigint): void
+  widen(values: number, size: number, count: number, target: number): void
+  findBuckets(times: number, count: number, base: bigint, interval: bigint, runs: number): void
+  foldRows(kind: number, values: number, size: number, presence: number, totals: number): void
+  listBuckets(
+    totals: number,
+    callCount: number,
+    bucketCount: number,
+    base: bigint,
+    interval: bigint,
+    numbers: number,
+    starts: number,
+  ): number
+  finishTotals(
+    kind: number,
+    hasFloats: boolean,
+    totals: number,
+    numbers: number,
+    count: number,
+    target: number,
+    presence: number,
+  ): number
 }
 
 const module = new WebAssembly.Module(Buffer.from(KERNEL, 'base64'))
@@ -38,17 +59,32 @@ const MEMORY_PAGE_BYTES = 65_536
 /** The kernel may look at a few bytes behind what it reads. */
 const SLACK_BYTES = 16
 
+let memory = new Uint8Array(kernel.memory.buffer)
+
+/** All of the kernel's memory. Valid until it grows. */
+export function kernelBytes(): Uint8Array<ArrayBuffer> {
+  return memory
+}
+
+/** Like `place`, for the values `[from, to)` of a typed array. */
+export function placeValues(values: NodeJS.TypedArray, from: number, to: number, at: number): number {
+  const size = values.BYTES_PER_ELEMENT
+  return place(new Uint8Array(values.buffer, values.byteOffset + from * size, (to - from) * size), at)
+}
+
 /** Copies bytes into the kernel's memory, and returns the next place for values of 8 bytes. */
 export function place(bytes: Uint8Array, at: number): number {
   const next = placeAfter(at, bytes.length)
-  new Uint8Array(kernel.memory.buffer).set(bytes, at)
+  memory.set(bytes, at)
   return next
 }
 
 /** Makes room for so many bytes, and returns the next place for values of 8 bytes. What was there stays. */
 export function placeAfter(at: number, byteCount: number): number {
   const next = Math.ceil((at + byteCount + SLACK_BYTES) / 8) * 8
-  const missing = next - kernel.memory.buffer.byteLength
-  if (missing > 0) kernel.memory.grow(Math.ceil(missing / MEMORY_PAGE_BYTES))
+  if (next > memory.length) {
+    kernel.memory.grow(Math.ceil((next - memory.length) / MEMORY_PAGE_BYTES))
+    memory = new Uint8Array(kernel.memory.buffer)
+  }
   return next
 }

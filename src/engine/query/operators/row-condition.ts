@@ -10,6 +10,7 @@
 import { toInteger } from '../../domain/cast-column.js'
 import { type Column, isValid } from '../../domain/column.js'
 import { compileRegex } from '../../domain/compile-regex.js'
+import { halvesOf } from '../../domain/halves-of.js'
 import type { BinaryOperator, Expr } from '../../influxql/ast.js'
 import { operandsOf } from '../../influxql/logic-chain.js'
 import type { Call, VarRef } from '../../influxql/walk-expr.js'
@@ -98,6 +99,8 @@ function compileCall({ name, args }: Call, columnOf: ColumnLookup, missingBoolea
 
 function compileBinary(expr: Binary, columnOf: ColumnLookup, missingBoolean: MissingBoolean): RowFunction {
   if (expr.op === 'AND' || expr.op === 'OR') return compileLogic(expr, expr.op, columnOf, missingBoolean)
+  const threshold = compileThreshold(expr, columnOf)
+  if (threshold !== null) return threshold
   const lhs = compileRow(expr.lhs, columnOf, missingBoolean)
   if (expr.op === '=~' || expr.op === '!~') {
     const matches = compileMatch(expr.rhs)
@@ -116,6 +119,22 @@ function compileBinary(expr: Binary, columnOf: ColumnLookup, missingBoolean: Mis
     const b = rhs(row)
     return applyOperator(op, orFalse(a, b, ifLeftMissing), orFalse(b, a, ifRightMissing))
   }
+}
+
+/**
+ * The most common condition, an integer field against a number, without an object for each value. Returns null for others. Below 2^53, integers
+ * compare as their floats do.
+ */
+function compileThreshold({ op, lhs, rhs }: Binary, columnOf: ColumnLookup): RowFunction | null {
+  if (!isComparison(op) || lhs.kind !== 'varref' || (rhs.kind !== 'number' && rhs.kind !== 'integer')) return null
+  const limit = Number(rhs.value)
+  const column = columnOf(lhs)
+  if (column?.type !== 'integer' || Math.abs(limit) > Number.MAX_SAFE_INTEGER) return null
+  if (lhs.type === 'string' || lhs.type === 'boolean') return null
+  const { validity } = column
+  const halves = halvesOf(column.values)
+  return (row) =>
+    isValid(validity, row) && applyToFloats(op, halves[2 * row + 1] * 2 ** 32 + (halves[2 * row] >>> 0), limit)
 }
 
 function isName(expr: Expr): boolean {

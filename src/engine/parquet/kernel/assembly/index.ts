@@ -1,7 +1,9 @@
-/** The parts of reading Parquet that have to be fast from the first call on. */
+/** The parts of reading and aggregating Parquet that have to be fast from the first call on. */
 
 export { decodePage } from './decode-page'
 export { fillSteps, findSteps } from './equal-steps'
 export { findRuns } from './find-runs'
+export { findBuckets, finishTotals, foldRows, listBuckets } from './fold-rows'
 export { readFooter } from './read-footer'
 export { readPageHeader } from './read-page-header'
+export { widen } from './widen'

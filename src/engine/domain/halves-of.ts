@@ -1,0 +1,7 @@
+/** V8 keeps typed arrays of up to so many 64-bit values inside its heap. Using their `buffer` moves them out, which takes a microsecond. */
+export const INLINE_VALUES_MAX = 8
+
+/** Shows 64-bit values as two halves each, the low one first. So a loop moves integers without making an object of each. */
+export function halvesOf(values: BigInt64Array | BigUint64Array | Float64Array): Int32Array {
+  return new Int32Array(values.buffer, values.byteOffset, values.length * 2)
+}

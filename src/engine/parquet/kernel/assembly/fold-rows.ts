@@ -1,0 +1,168 @@
+/**
+ * Aggregates numbers by bucket of time. Each call of a function has a total for each bucket:
+ * `| count of values i64 | value i64 or f64 | high half of a sum of integers, or the time of the value, i64 |`.
+ */
+
+const COUNT: i32 = 0
+const SUM: i32 = 1
+const MEAN: i32 = 2
+const MIN: i32 = 3
+const MAX: i32 = 4
+const FIRST: i32 = 5
+
+const TOTAL_BYTES: usize = 24
+
+/** What `findBuckets` was given, and the end of what it has written. */
+let rowTimes: usize = 0
+let runsStart: usize = 0
+let runsEnd: usize = 0
+
+/** Cuts ascending times into buckets, for the next calls of `foldRows`. Writes the number and the end of each to `runs`, in eight bytes. */
+export function findBuckets(times: usize, count: i32, base: i64, interval: u64, runs: usize): void {
+  rowTimes = times
+  runsStart = runs
+  for (let row = 0; row < count; runs += 8) {
+    const bucket = ((timeOf(row) - base) as u64) / interval
+    const start = base + ((bucket * interval) as i64)
+    while (row < count && ((timeOf(row) - start) as u64) < interval) row++
+    store<i32>(runs, bucket as i32)
+    store<i32>(runs, row, 4)
+  }
+  runsEnd = runs
+}
+
+function timeOf(row: i32): i64 {
+  return load<i64>(rowTimes + ((row as usize) << 3))
+}
+
+/** Adds values to the totals of their buckets. `size`: bytes of an integer, 0 for floats. `presence` has a bit for each row, or is 0. */
+export function foldRows(kind: i32, values: usize, size: i32, presence: usize, totals: usize): void {
+  let from: i32 = 0
+  for (let run = runsStart; run < runsEnd; run += 8) {
+    const total = totals + (load<i32>(run) as usize) * TOTAL_BYTES
+    const end = load<i32>(run, 4)
+    while (from < end) {
+      let to = presence === 0 ? end : from
+      while (to < end && ((load<u8>(presence + ((to >>> 3) as usize)) >>> ((to & 7) as u8)) & 1) === 1) to++
+      if (to === from) to++
+      else if (size === 0) fold<f64, f64>(kind, values, from, to, total)
+      else if (size === 1) fold<i8, i64>(kind, values, from, to, total)
+      else if (size === 2) fold<i16, i64>(kind, values, from, to, total)
+      else if (size === 4) fold<i32, i64>(kind, values, from, to, total)
+      else fold<i64, i64>(kind, values, from, to, total)
+      from = to
+    }
+  }
+}
+
+/** All rows `[from, to)` have a value, and there is at least one. */
+function fold<Stored, Wide>(kind: i32, values: usize, from: i32, to: i32, total: usize): void {
+  const isNew = load<i64>(total) === 0
+  store<i64>(total, load<i64>(total) + ((to - from) as i64))
+  if (kind === COUNT) return
+  const step = sizeof<Stored>()
+  const start = values + (from as usize) * step
+  const end = values + (to as usize) * step
+  if (kind === SUM || kind === MEAN) {
+    add<Stored>(start, end, total)
+    return
+  }
+  let best = isNew ? (load<Stored>(start) as Wide) : load<Wide>(total, 8)
+  if (kind === MIN) {
+    for (let at = start; at < end; at += step) {
+      const value = load<Stored>(at) as Wide
+      best = select<Wide>(value, best, value < best)
+    }
+  } else if (kind === MAX) {
+    for (let at = start; at < end; at += step) {
+      const value = load<Stored>(at) as Wide
+      best = select<Wide>(value, best, value > best)
+    }
+  } else {
+    const value = load<Stored>(kind === FIRST ? start : end - step) as Wide
+    const time = timeOf(kind === FIRST ? from : to - 1)
+    const known = load<i64>(total, 16)
+    const isNearer = kind === FIRST ? time < known : time > known
+    if (!(isNew || isNearer || (time === known && value > best))) return
+    best = value
+    store<i64>(total, time, 16)
+  }
+  store<Wide>(total, best, 8)
+}
+
+function add<Stored>(start: usize, end: usize, total: usize): void {
+  if (isFloat<Stored>()) {
+    let sum = load<f64>(total, 8)
+    for (let at = start; at < end; at += 8) sum += load<f64>(at)
+    store<f64>(total, sum, 8)
+  } else if (sizeof<Stored>() === 8) {
+    for (let at = start; at < end; at += 8) addExactly(load<i64>(at), total)
+  } else {
+    let sum: i64 = 0
+    for (let at = start; at < end; at += sizeof<Stored>()) sum += load<Stored>(at) as i64
+    addExactly(sum, total)
+  }
+}
+
+function addExactly(value: i64, total: usize): void {
+  const low = load<u64>(total, 8) + (value as u64)
+  store<u64>(total, low, 8)
+  store<i64>(total, load<i64>(total, 16) + (value >> 63) + (low < (value as u64) ? 1 : 0), 16)
+}
+
+/** Writes the numbers and the start times of the buckets in which any call has a value. Returns how many there are. */
+export function listBuckets(
+  totals: usize,
+  callCount: i32,
+  bucketCount: i32,
+  base: i64,
+  interval: i64,
+  numbers: usize,
+  starts: usize,
+): i32 {
+  let found: usize = 0
+  for (let bucket = 0; bucket < bucketCount; bucket++) {
+    let call = 0
+    while (call < callCount && load<i64>(totals + ((call * bucketCount + bucket) as usize) * TOTAL_BYTES) === 0) call++
+    if (call === callCount) continue
+    store<i32>(numbers + (found << 2), bucket)
+    store<i64>(starts + (found << 3), base + (bucket as i64) * interval)
+    found++
+  }
+  return found as i32
+}
+
+/** Writes the result of a call for each listed bucket, and a bit for each that has one. Returns how many have. */
+export function finishTotals(
+  kind: i32,
+  hasFloats: bool,
+  totals: usize,
+  numbers: usize,
+  count: i32,
+  target: usize,
+  presence: usize,
+): i32 {
+  memory.fill(presence, 0, (((count + 31) >>> 5) as usize) << 2)
+  let presentCount: i32 = 0
+  for (let row: usize = 0; row < (count as usize); row++) {
+    const total = totals + (load<i32>(numbers + (row << 2)) as usize) * TOTAL_BYTES
+    const valueCount = load<i64>(total)
+    store<i64>(target + (row << 3), kind === COUNT ? valueCount : load<i64>(total, 8))
+    if (valueCount === 0) continue
+    presentCount++
+    store<u8>(presence + (row >>> 3), load<u8>(presence + (row >>> 3)) | (1 << ((row & 7) as u8)))
+    if (kind !== MEAN) continue
+    const sum = hasFloats ? load<f64>(total, 8) : nearestFloat(load<u64>(total, 8), load<i64>(total, 16))
+    store<f64>(target + (row << 3), sum / (valueCount as f64))
+  }
+  return presentCount
+}
+
+/** Rounds an integer of 128 bits only once: the lowest of its 64 leading bits also stands for all behind them. */
+function nearestFloat(low: u64, high: i64): f64 {
+  if (high < 0) return -nearestFloat(~low + 1, ~high + (low === 0 ? 1 : 0))
+  if (high === 0) return low as f64
+  const room = clz<u64>(high as u64)
+  const leading = ((high as u64) << room) | (low >>> (64 - room)) | (low << room === 0 ? 0 : 1)
+  return (leading as f64) * (((1 as u64) << (64 - room)) as f64)
+}

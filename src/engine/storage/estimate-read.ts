@@ -1,0 +1,70 @@
+/** Guesses from the footers of files what a read without SQL would cost. */
+
+import type { SeriesTable } from '../metadata/series-table.js'
+import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
+import type { FileLayout } from '../parquet/read-layout.js'
+import type { ScanRequest } from '../query/scan.js'
+import { blocksOf, type FileReader } from './file-reader.js'
+import { coveredShare } from './source-set.js'
+
+/** In the cache, floats take 8 bytes, most integers 1 to 4, and times at a fixed interval hardly any. */
+const VALUE_BYTES = 4
+
+export interface ReadEstimate {
+  /** Rows that the read returns. Of a block with several series it counts one row for each: the footer tells no more. */
+  readonly readCount: number
+  /** Rows of the blocks that it needs. */
+  readonly decodedCount: number
+}
+
+/** How many rows of the request's fields one read may decode. */
+export function decodedCountMaxOf({ scanByteCountMax }: FileReader, { fields }: ScanRequest): number {
+  return scanByteCountMax / (VALUE_BYTES * (fields.length + 1))
+}
+
+/** For all rows of the request's series. */
+export function estimateRead(
+  layouts: readonly FileLayout[],
+  { groups, range }: ScanRequest,
+  seriesTable: SeriesTable,
+): ReadEstimate {
+  const ids: bigint[] = []
+  for (const { parts } of groups) {
+    for (const { series } of parts) for (const ordinal of series) ids.push(seriesTable.idOf(ordinal))
+  }
+  let readCount = 0
+  let decodedCount = 0
+  for (const layout of layouts) {
+    const series = layout.columns.get(SERIES_COLUMN)?.bounds ?? null
+    const times = layout.columns.get(TIME_COLUMN)?.bounds ?? null
+    const touched = new Set<number>()
+    for (const id of ids) {
+      for (const block of blocksOf(layout, id, range)) {
+        const rowCount = layout.groupStarts[block + 1] - layout.groupStarts[block]
+        if (!touched.has(block)) decodedCount += rowCount
+        touched.add(block)
+        if (series !== null && series.min[block] !== series.max[block]) readCount++
+        else if (times === null) readCount += rowCount
+        else readCount += rowCount * coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range)
+      }
+    }
+  }
+  return { readCount, decodedCount }
+}
+
+/** For the first rows of each series. Mostly one block of one file has them. This takes the largest file. */
+export function estimateFirstRows(
+  layouts: readonly FileLayout[],
+  { rowLimitPerGroup }: ScanRequest,
+  seriesCount: number,
+): ReadEstimate {
+  let storedCount = 0
+  let decodedCount = 0
+  for (const { groupStarts } of layouts) {
+    const blockCount = groupStarts.length - 1
+    const rowCount = groupStarts[blockCount]
+    storedCount += rowCount
+    decodedCount = Math.max(decodedCount, rowCount * Math.min(1, seriesCount / blockCount))
+  }
+  return { readCount: Math.min(storedCount, seriesCount * rowLimitPerGroup), decodedCount }
+}

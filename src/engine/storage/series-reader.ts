@@ -1,0 +1,246 @@
+/** Reads single series without SQL: from cached blocks of the files, and by the links of the memtables. */
+
+import { STAMP_FIELD } from '../domain/stamp-field.js'
+import { finishWith, type Steps } from '../domain/steps.js'
+import { hiddenRanges } from '../domain/tombstone.js'
+import type { SeriesTable } from '../metadata/series-table.js'
+import type { FileLayout } from '../parquet/read-layout.js'
+import type { ScanField, ScanRequest } from '../query/scan.js'
+import type { FileColumn } from '../registry/file-entry.js'
+import { firstRowFrom, timeReader } from './block-times.js'
+import { type Block, blocksOf, type FileReader } from './file-reader.js'
+import { findFields } from './find-fields.js'
+import { countPresent, dropUncertain, type NearSource, type SeriesRead, sortByNearEnd } from './first-rows.js'
+import { orderSlices } from './order-slices.js'
+import { readMemtableSeries } from './read-memtable-series.js'
+import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
+import { findSeries } from './series-runs.js'
+import { joinSegments, mergeSegments, type SeriesSegment } from './series-segment.js'
+import { sortByStamp } from './sort-by-stamp.js'
+import { type FileSource, hasStamps, type MemtableSource, type SourceSet } from './source-set.js'
+import { cutHidden, cutRuns, type RowRun } from './visible-runs.js'
+
+/** Sources beyond this make too many small reads. */
+const SOURCES_MAX = 32
+
+export interface NarrowContext {
+  readonly reader: FileReader
+  readonly seriesTable: SeriesTable
+  /** DuckDB reads more rows than this. 0: it reads all. */
+  readonly rowCountMax: number
+  /** Called between steps; what it throws ends the read. */
+  readonly pause: () => Promise<void>
+}
+
+interface OpenFile {
+  readonly kind: 'file'
+  readonly source: FileSource
+  readonly layout: FileLayout
+  /** Column of each field, or null. */
+  readonly columns: readonly (FileColumn | null)[]
+  /** Held for the length of the read, unless they are far more than was expected: many series share a block. */
+  readonly blocks: Map<number, Block>
+}
+
+type OpenSource = OpenFile | MemtableSource
+
+/** Returns null when only DuckDB can read the sources. */
+export async function openSeriesReader(
+  context: NarrowContext,
+  set: SourceSet,
+  request: ScanRequest,
+): Promise<SeriesReader | null> {
+  if (context.rowCountMax === 0 || set.sources.length > SOURCES_MAX) return null
+  const fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
+  const sources: OpenSource[] = []
+  for (const source of set.sources) {
+    if (source.kind === 'memtable') {
+      if (findFields(source.fields, fields) === null) return null
+      sources.push(source)
+      continue
+    }
+    const stored = source.file.columns.filter(({ kind }) => kind === 'field')
+    const columns = findFields(stored, fields)
+    if (columns === null) return null
+    sources.push({ kind: 'file', source, layout: await context.reader.layout(source.file), columns, blocks: new Map() })
+  }
+  return new SeriesReader(context, set, sources, fields, request)
+}
+
+/** Whether, of a point that several rows have, the highest stamp wins, and not the later source. */
+export function isRanked(set: SourceSet): boolean {
+  return set.dirtySpans.length > 0 && hasStamps(set)
+}
+
+export class SeriesReader {
+  readonly #context: NarrowContext
+  readonly #set: SourceSet
+  /** Oldest first. */
+  readonly #sources: readonly OpenSource[]
+  /** Of the request, and the stamp behind them when the sources are ranked. */
+  readonly #fields: readonly ScanField[]
+  readonly #request: ScanRequest
+  #nearestFirst: readonly NearSource[] | null = null
+  #readByteCount = 0
+
+  constructor(
+    context: NarrowContext,
+    set: SourceSet,
+    sources: readonly OpenSource[],
+    fields: readonly ScanField[],
+    request: ScanRequest,
+  ) {
+    this.#context = context
+    this.#set = set
+    this.#sources = sources
+    this.#fields = fields
+    this.#request = request
+  }
+
+  get layouts(): FileLayout[] {
+    return this.#sources.filter((source) => source.kind === 'file').map(({ layout }) => layout)
+  }
+
+  /** Returns all rows of a series in the range, in the order of time, each point once. */
+  async read(ordinal: number): Promise<RowSlice[]> {
+    const { seriesTable, pause } = this.#context
+    const seriesId = seriesTable.idOf(ordinal)
+    const slices: RowSlice[] = []
+    for (const source of this.#sources) {
+      if (source.kind === 'memtable') {
+        const read = await this.#readMemtable(source, ordinal, Number.POSITIVE_INFINITY)
+        if (read !== null) slices.push(sliceOf(read.segment))
+        continue
+      }
+      for (const number of blocksOf(source.layout, seriesId, this.#request.range)) {
+        const block = source.blocks.get(number) ?? (await this.#readBlock(source, number))
+        for (const run of this.#visibleRuns(source, block, seriesId)) slices.push(cut(block, run))
+      }
+    }
+    const { dirtySpans } = this.#set
+    if (this.#sources.length === 1 && dirtySpans.length === 0) return slices
+    return await finishWith(
+      orderSlices(slices, dirtySpans, (tangled) => this.#merge(tangled)),
+      pause,
+    )
+  }
+
+  *#merge(slices: readonly RowSlice[]): Steps<SeriesSegment> {
+    const segments = slices.map((slice) => segmentOf(slice, this.#fields))
+    return yield* mergeSegments(this.#fields.at(-1) === STAMP_FIELD ? [yield* sortByStamp(segments)] : segments)
+  }
+
+  /**
+   * Returns at least as many rows with a value as the request's limit asks for, if there are so many; null when there are no rows.
+   * Reads only the sources that it needs. They must not be ranked.
+   */
+  async readFirst(ordinal: number): Promise<SeriesSegment | null> {
+    const { rowLimitPerGroup, isDescending, outputFieldCount } = this.#request
+    const nearestFirst = (this.#nearestFirst ??= sortByNearEnd(this.#set, this.#request))
+    // Rows without a value of any wanted field, and points that several sources have, take up some of what was read.
+    for (let rowCountMax = rowLimitPerGroup; ; rowCountMax *= 4) {
+      const reads: (SeriesRead & { readonly age: number })[] = []
+      let merged: SeriesSegment | null = null
+      for (let i = 0; i < nearestFirst.length; i++) {
+        const { age } = nearestFirst[i]
+        const source = this.#sources[age]
+        const read = await (source.kind === 'file'
+          ? this.#readFileEnd(source, ordinal, rowCountMax)
+          : this.#readMemtable(source, ordinal, isDescending ? rowCountMax : Number.POSITIVE_INFINITY))
+        if (read !== null) {
+          reads.push({ segment: read.segment, isCut: read.isCut, age })
+          const segments = reads.sort((a, b) => a.age - b.age).map(({ segment }) => segment)
+          const isOneRow = segments.length === 1 && read.segment.times.length === 1
+          merged = isOneRow ? read.segment : await finishWith(mergeSegments(segments), this.#context.pause)
+        }
+        if (merged === null) continue
+        const known = dropUncertain(merged, reads, nearestFirst[i + 1]?.nearNs ?? null, isDescending)
+        if (countPresent(known, outputFieldCount, rowLimitPerGroup) >= rowLimitPerGroup) return known
+      }
+      if (!reads.some(({ isCut }) => isCut)) return merged
+    }
+  }
+
+  /** Counts the rows of the blocks that `readFirst` is likely to decode for the request's series. Stops above `rowCountMax`. */
+  async countNearestRows(rowCountMax: number): Promise<number> {
+    const { reader, seriesTable, pause } = this.#context
+    const { groups, range, isDescending } = this.#request
+    let sought = groups.flatMap(({ parts }) => parts.flatMap(({ series }) => [...series]))
+    let rowCount = 0
+    for (const { age } of sortByNearEnd(this.#set, this.#request)) {
+      const source = this.#sources[age]
+      if (source.kind === 'memtable') {
+        sought = sought.filter((ordinal) => source.rows.newestRowOf(ordinal) < 0)
+        continue
+      }
+      const { layout } = source
+      const touched = new Map<number, Block>()
+      const absent: number[] = []
+      for (const ordinal of sought) {
+        const seriesId = seriesTable.idOf(ordinal)
+        const number = blocksOf(layout, seriesId, range).at(isDescending ? -1 : 0)
+        if (number !== undefined && !touched.has(number)) {
+          rowCount += layout.groupStarts[number + 1] - layout.groupStarts[number]
+          if (rowCount > rowCountMax) return rowCount
+          touched.set(number, await reader.block(source.source.file, layout, number, []))
+        }
+        if (number === undefined || findSeries(touched.get(number)!.series, seriesId) === null) absent.push(ordinal)
+      }
+      sought = absent
+      await pause()
+    }
+    return rowCount
+  }
+
+  async #readMemtable(source: MemtableSource, ordinal: number, newestCountMax: number): Promise<SeriesRead | null> {
+    const { seriesTable, pause } = this.#context
+    const { range } = this.#request
+    const steps = readMemtableSeries(source, ordinal, seriesTable.idOf(ordinal), range, this.#fields, newestCountMax)
+    const read = await finishWith(steps, pause)
+    return read.segment.times.length === 0 ? null : read
+  }
+
+  /** Returns the first `rowCountMax` rows in the order of the answer. */
+  async #readFileEnd(file: OpenFile, ordinal: number, rowCountMax: number): Promise<SeriesRead | null> {
+    const { isDescending, range } = this.#request
+    const seriesId = this.#context.seriesTable.idOf(ordinal)
+    const numbers = blocksOf(file.layout, seriesId, range)
+    const segments: SeriesSegment[] = []
+    let isCut = false
+    let room = rowCountMax
+    for (const number of isDescending ? numbers.reverse() : numbers) {
+      if (room === 0) isCut = true
+      if (isCut) break
+      const block = file.blocks.get(number) ?? (await this.#readBlock(file, number))
+      const first = cutRuns(this.#visibleRuns(file, block, seriesId), room, isDescending)
+      if (first.runs.length === 0) continue
+      const segment = joinSegments(first.runs.map((run) => segmentOf(cut(block, run), this.#fields)))
+      segments.push(segment)
+      isCut = first.isCut
+      room -= segment.times.length
+    }
+    if (segments.length === 0) return null
+    return { segment: joinSegments(isDescending ? segments.reverse() : segments), isCut }
+  }
+
+  #visibleRuns({ source }: OpenFile, { series, times }: Block, seriesId: bigint): RowRun[] {
+    const { startNs, endNs } = this.#request.range
+    const rows = findSeries(series, seriesId)
+    if (rows === null) return []
+    const from = startNs <= source.file.minNs ? rows.from : firstRowFrom(times, rows.from, rows.to, startNs)
+    const to = endNs > source.file.maxNs ? rows.to : firstRowFrom(times, from, rows.to, endNs)
+    return cutHidden({ from, to }, timeReader(times), hiddenRanges(source.hidden, seriesId))
+  }
+
+  async #readBlock({ source, layout, columns, blocks }: OpenFile, number: number): Promise<Block> {
+    const { reader } = this.#context
+    const block = await reader.block(source.file, layout, number, columns)
+    this.#readByteCount += block.columns.reduce((sum, column) => sum + (column?.byteCount ?? 0), block.times.byteCount)
+    if (this.#readByteCount <= 2 * reader.scanByteCountMax) blocks.set(number, block)
+    return block
+  }
+}
+
+function cut({ times, columns }: Block, { from, to }: RowRun): RowSlice {
+  return { times, columns, from, to }
+}
