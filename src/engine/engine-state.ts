@@ -266,6 +266,11 @@ export class EngineState {
     }
   }
 
+  /** Records the changes that the disk has refused before. */
+  async recordOwed(): Promise<void> {
+    if (this.#owed.length > 0) await this.takeTurn(() => this.#record([]))
+  }
+
   /** Records that files hold all rows up to this record of the WAL. */
   recordFlushed(sequence: bigint): Promise<void> {
     return this.takeTurn(() => this.#record(this.flushedTo(sequence)))

@@ -84,7 +84,8 @@ export class LocalReplica implements Replica {
 
   settledIndex(): number {
     const { wal } = this.#parts.state.stores
-    if (this.logEnd >= this.#sample.sequence) {
+    // A full disk may have refused the last records of the sample. The log gives their sequences to later ones.
+    if (this.logEnd >= this.#sample.sequence || wal.nextSequence <= this.#sample.sequence) {
       this.#settledIndex = this.#sample.index
       this.#sample = { sequence: wal.nextSequence - 1n, index: this.appliedIndex }
     }

@@ -56,6 +56,8 @@ export class MetadataChanges {
         this.#state.meta = meta
         await this.#removeStored(command.rows)
       }
+      // After a full disk, the second attempt finds no rows to remove. The registry still lacks what the first one did.
+      await this.#state.recordOwed()
       await this.#carryOut(command, meta, [{ kind: 'set-applied', index }])
       this.#state.appliedIndex = index
     })
@@ -70,6 +72,7 @@ export class MetadataChanges {
       // First, because a node that stops in between does all of this again.
       this.#state.meta = { ...this.#state.meta, removals }
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
+      await this.#state.recordOwed()
       await this.#state.stores.registry.apply([
         { kind: 'set-meta', state: meta },
         { kind: 'set-applied', index },
