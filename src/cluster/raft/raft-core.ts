@@ -165,6 +165,12 @@ export class RaftCore {
     return this.#log.members
   }
 
+  /** Whether the removal of the node is committed. Before that, a new leader may take it back. */
+  isRemovedForGood(node: NodeId): boolean {
+    if (!this.members.removed?.includes(node)) return false
+    return this.#membersAt(this.#commitIndex).removed?.includes(node) === true
+  }
+
   /** True for a leader that has committed an entry of its own term, and so knows all committed entries. */
   get hasCommittedInTerm(): boolean {
     return this.#role === 'leader' && this.#log.termAt(this.#commitIndex) === this.term
@@ -504,7 +510,7 @@ export class RaftCore {
   }
 
   #appendOwn(proposal: Proposal): void {
-    this.#append([{ ...proposal, index: this.#log.lastIndex + 1, term: this.term }])
+    this.#append([{ index: this.#log.lastIndex + 1, term: this.term, ...proposal }])
     if (proposal.kind === 'members') this.#followMembers()
     this.#sendToAll()
   }
@@ -556,6 +562,8 @@ export class RaftCore {
     // A late or repeated answer still tells how far the member is. But it triggers no further message: each would start
     // a sequence of its own.
     if (message.round !== progress.round || !progress.isWaiting) return
+    // The member has lost entries that it had confirmed. It would refuse the same message again, so that waits for the next heartbeat.
+    if (!message.isAccepted && message.refusedIndex <= progress.matchIndex && !progress.isTakingSnapshot) return
     progress.isWaiting = false
     const isBehind = progress.nextIndex <= this.#log.lastIndex || progress.toldCommitIndex < this.#commitIndex
     if (isBehind) this.#sendEntries(message.from, progress)
@@ -571,6 +579,7 @@ export class RaftCore {
 
   #advanceCommit(): void {
     const log = this.#log
+    if (this.#commitIndex === log.lastIndex) return
     const matched = log.members.voters.map((id) =>
       id === this.id ? log.lastIndex : (this.#progress.get(id)?.matchIndex ?? 0),
     )
@@ -590,7 +599,7 @@ export class RaftCore {
   }
 
   #send(message: Unaddressed): void {
-    this.#outbox.push({ ...message, from: this.id, term: this.term } as Message)
+    this.#outbox.push({ from: this.id, term: this.term, ...message } as Message)
   }
 }
 

@@ -74,6 +74,10 @@ export class ScriptedNodes {
     start: (words) => {
       for (const id of words.map(Number)) this.#start(id)
     },
+    /** `term 3 9`: node 3 is down, and has lost an election in this term. */
+    term: ([id, term]) => {
+      this.#disks.get(Number(id))!.vote = { term: Number(term), votedFor: Number(id) }
+    },
     /** `gone 1 2 3`: nobody listens any more where node 1 did, as nodes 2 and 3 see it. */
     gone: ([lost, ...words]) => {
       for (const id of words) this.#running.get(Number(id))?.step({ kind: 'gone', node: Number(lost) }, this.#nowMs)
