@@ -58,6 +58,8 @@ export class ClusterChanges {
     const { id, raft, condition, peerOf, nowMs } = this.#parts
     const endMs = nowMs() + CHANGE_MS_MAX
     while (nowMs() < endMs) {
+      // A closed condition does not wait, so this loop would block the process.
+      if (condition.isClosed) throw new HyperbyteError('unavailable', 'this node stops')
       const { leader } = raft.core
       const peer = leader === null ? null : peerOf(leader)
       const answer = leader === id ? await this.propose(data) : peer && (await this.#ask(peer, data))
