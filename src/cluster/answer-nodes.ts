@@ -88,7 +88,7 @@ export class NodeAnswers implements NodeRequests {
       }
       throw new HyperbyteError('conflict', 'the two nodes belong to different clusters')
     }
-    if (members.removed?.includes(sender.node)) {
+    if (raft.core.isRemovedForGood(sender.node)) {
       throw new HyperbyteError('forbidden', `node ${sender.node} was removed`)
     }
     if (to !== identity.node) {
@@ -131,6 +131,8 @@ export class NodeAnswers implements NodeRequests {
       gate.exclude(`node ${reader} has more of its log than node ${origin} itself: its directory is an old copy`)
       throw new HyperbyteError('conflict', `the log of node ${origin} ends at ${replica.logEnd}`)
     }
+    // A reader that is behind would count as a witness, and would take this log for complete.
+    if (gate.fault !== null) throw new HyperbyteError('conflict', `node ${origin} takes no part any more`)
     acks.hear(reader, after, replica.sharedEnd, nowMs())
     condition.changed()
     await condition.wait(() => replica.sharedEnd > after, Math.min(waitMs, LOG_WAIT_MS_MAX))

@@ -50,6 +50,8 @@ export interface MemberParts {
   /** Makes what asks other nodes. Each request has what `sender` returns. */
   readonly connect: (sender: () => Sender) => NodeClient
   readonly version: string
+  /** The newest version of the protocol that this node speaks; absent: that of this program. */
+  readonly protocolVersion?: number
   readonly dataDir: string
   /** Free bytes of the disk. */
   readonly readRoom: () => Promise<number>
@@ -128,7 +130,8 @@ export class Member implements Agreement {
     }
     const onGone = (node: NodeId): void => this.#raft.take({ kind: 'gone', node })
     const lastIndex = (): number => this.#raft.core.lastIndex
-    this.#puller = new LogPuller({ ...shared, replica, lastIndex, nowMs, onGone, onFault })
+    const mayStore = (): boolean => this.#mayStore()
+    this.#puller = new LogPuller({ ...shared, replica, lastIndex, mayStore, nowMs, onGone, onFault })
     this.#outbox = new Outbox({
       client: this.#client,
       peerOf,
@@ -212,7 +215,7 @@ export class Member implements Agreement {
       onFault,
     })
     const versionOf = (node: NodeId): number => {
-      if (node === this.#id) return PROTOCOL_VERSION
+      if (node === this.#id) return parts.protocolVersion ?? PROTOCOL_VERSION
       return isInContact(node) ? this.#peers.versionOf(node) : 0
     }
     this.#level = new ClusterLevel({ ...shared, core, replica, changes, versionOf, onFault })
@@ -250,6 +253,16 @@ export class Member implements Agreement {
     while (!this.#condition.isClosed) {
       if (await this.#condition.wait(hasMajority, WITNESS_MS)) return this.#raft.allowVote()
     }
+  }
+
+  /**
+   * An older copy of this node's directory shows by a log that is shorter than the others remember. Received records make the log longer,
+   * and would hide that. So they wait until another voter has read on.
+   */
+  #mayStore(): boolean {
+    if (this.#gate.fault !== null) return false
+    const others = this.#members.voters.filter((node) => node !== this.#id)
+    return others.length === 0 || others.some((node) => this.#acks.positionOf(node) !== null)
   }
 
   /** Waits until the nodes in contact have this node's log, so that nothing is only here while it is down. */
@@ -444,7 +457,7 @@ export class Member implements Agreement {
       appliedIndex,
       settledIndex: this.settled.indexHere(),
       clock: replica.clock,
-      version: PROTOCOL_VERSION,
+      version: this.#parts.protocolVersion ?? PROTOCOL_VERSION,
       level: Math.max(replica.level, OLDEST_VERSION),
     }
   }

@@ -35,6 +35,8 @@ export interface PullParts {
   readonly appliedIndex: () => number
   /** Of this node's Raft log. */
   readonly lastIndex: () => number
+  /** False while this node's own log must not grow. Changes with `condition`. */
+  readonly mayStore: () => boolean
   readonly nowMs: () => number
   /** Null while nobody has told where the node is. */
   readonly peerOf: (node: NodeId) => Peer | null
@@ -113,12 +115,17 @@ export class LogPuller {
     return sourcesOf(this.#members, this.#parts.id)
   }
 
+  /** Nodes of which records may still come. */
+  get #origins(): NodeId[] {
+    const { removed = [] } = this.#members
+    return [...this.#sources, ...removed.filter((node) => !this.#inherited.has(node))]
+  }
+
   /** Begins to read the logs of new members, and what these have of the logs of removed ones. */
   follow(members: Members): void {
     if (this.#isClosed) return
     this.#members = members
-    const unheard = (members.removed ?? []).filter((node) => !this.#inherited.has(node))
-    for (const node of [...this.#sources, ...unheard]) {
+    for (const node of this.#origins) {
       if (!this.#loops.has(node)) this.#loops.set(node, this.#read(node))
     }
   }
@@ -155,11 +162,24 @@ export class LogPuller {
     await Promise.all(this.#loops.values())
   }
 
+  /** A new leader may take back a change of members. So a node can leave the list and come back, with or without a removal. */
   async #read(node: NodeId): Promise<void> {
+    do {
+      if (this.#sources.includes(node)) await this.#readMember(node)
+      else await this.#readRemoved(node)
+    } while (!this.#isClosed && this.#origins.includes(node))
+    this.#cut.delete(node)
+    this.#loops.delete(node)
+  }
+
+  async #readMember(node: NodeId): Promise<void> {
     const { nowMs, peerOf, onFault } = this.#parts
     let lastFault = ''
     let heardMs = nowMs()
     this.#direct.add(node)
+    this.#inherited.delete(node)
+    this.#settled.delete(node)
+    this.#unread.delete(node)
     while (!this.#isClosed && this.#sources.includes(node)) {
       try {
         const peer = peerOf(node)
@@ -189,14 +209,14 @@ export class LogPuller {
         if (isAway) await this.#readElsewhere(node, false)
       }
     }
-    // It was removed.
     this.#direct.delete(node)
-    while (!this.#isClosed && !(await this.#readElsewhere(node, false))) await sleep(RETRY_MS)
+  }
+
+  async #readRemoved(node: NodeId): Promise<void> {
+    if (!(await this.#readElsewhere(node, false))) return await sleep(RETRY_MS)
     this.#unread.set(node, 0n)
-    this.#cut.delete(node)
     this.#inherited.add(node)
     this.#settled.set(node, Number.POSITIVE_INFINITY)
-    this.#loops.delete(node)
   }
 
   /**
@@ -230,7 +250,7 @@ export class LogPuller {
   }
 
   async #readPiece(peer: Peer, origin: NodeId): Promise<Rest> {
-    const { replica, condition, appliedIndex, nowMs } = this.#parts
+    const { replica, condition, appliedIndex, mayStore, nowMs } = this.#parts
     const after = replica.positionOf(origin)
     const waitMs = peer.node === origin ? WAIT_MS : 0
     const answer = await this.#ask(peer, { origin, after, byteCountMax: PIECE_BYTES_MAX, waitMs })
@@ -242,7 +262,8 @@ export class LogPuller {
     let currentMs = answer.through >= answer.end ? nowMs() : undefined
     if (answer.records.length > 0) {
       // First the databases that the records are for.
-      if (!(await condition.wait(() => appliedIndex() >= answer.schema, SCHEMA_MS_MAX))) return rest(after)
+      if (!(await condition.wait(() => appliedIndex() >= answer.schema && mayStore(), SCHEMA_MS_MAX)))
+        return rest(after)
       const stamp = await replica.applyLog(origin, answer.records)
       currentMs ??= nowMs() - Number((replica.clock - stamp) / NS_PER_MS)
     }

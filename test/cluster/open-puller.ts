@@ -13,6 +13,7 @@ export function openPuller(members: Members, replica: Partial<Replica>, readLog:
     condition: new Condition(),
     appliedIndex: () => 1,
     lastIndex: () => 1,
+    mayStore: () => true,
     nowMs: () => 0,
     peerOf: (node) => ({ node, address: '' }),
     onGone: () => {},
