@@ -43,8 +43,8 @@ export function* valuesOf(bytes: Uint8Array): Generator<WrittenValue> {
     for (let row = 0; row < rowCount; row++) {
       for (const { name: field, type, values, validity } of fields) {
         if (!isValid(validity, row)) continue
-        const point = { measurement, series: keys[ordinals[row]], timeNs: timestamps[row] }
-        yield { ...point, stamp, agreedIndex, field, type, value: String(values[row]) }
+        const [series, timeNs] = [keys[ordinals[row]], timestamps[row]]
+        yield { measurement, series, timeNs, stamp, agreedIndex, field, type, value: String(values[row]) }
       }
     }
   }
@@ -79,9 +79,10 @@ export function valuesByRule(
 
 /** Knows conditions of the form `host = 'a'`, and `_name =~ /^m$/` before them. */
 export function isRemoved(value: WrittenValue, { index, measurement, range, condition }: RowRemoval): boolean {
+  if (index <= value.agreedIndex || !isInside(range, value.timeNs)) return false
   const isMeant = measurement === '' || measurement === value.measurement
   const host = condition?.match(/host = '(.*)'/)?.[1] ?? ''
   const name = condition?.match(/\^(.*)\$/)?.[1] ?? value.measurement
   const isChosen = value.series.includes(`host=${host}`) && name === value.measurement
-  return index > value.agreedIndex && isMeant && isChosen && isInside(range, value.timeNs)
+  return isMeant && isChosen
 }

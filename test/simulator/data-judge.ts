@@ -8,6 +8,8 @@ import { type MetaCommand, rowsRemovedBy } from '../../src/engine/index.js'
 import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
 import { isForOtherNodes, readRecordHead } from '../../src/engine/wal/wal-record.js'
 import { isRemoved, valuesByRule, valuesOf, type WrittenValue } from '../engine/written-values.js'
+import { DISK_FULL } from './model-disk.js'
+import { FILE_DAMAGED } from './model-storage.js'
 import { BrokenRule } from './raft-judge.js'
 
 interface StoredRecord {
@@ -23,6 +25,10 @@ interface Answered {
 }
 
 export class DataJudge {
+  /** Members that have only ever run the old version. */
+  readonly neverUpgraded = new Set<NodeId>()
+  /** Values of the writes that got a 503. */
+  readonly #turnedAway = new Set<string>()
   readonly #records: StoredRecord[] = []
   readonly #changes = new Map<number, MetaCommand>()
   readonly #refused = new Set<number>()
@@ -42,9 +48,21 @@ export class DataJudge {
     return [...this.#stamps.values()]
   }
 
-  /** The disks of this world have no faults that a node could report. */
   sawFault(text: string): void {
     this.#fault ??= text
+  }
+
+  /** A node may only log the errors that the simulator has caused. */
+  sawError(text: string): void {
+    if (!text.includes(DISK_FULL) && !text.includes(FILE_DAMAGED)) this.sawFault(text)
+  }
+
+  checkFaults(): void {
+    if (this.#fault !== null) throw new BrokenRule(this.#fault)
+  }
+
+  sequencesOf(node: NodeId): readonly bigint[] {
+    return this.#records.filter(({ origin }) => origin === node).map(({ sequence }) => sequence)
   }
 
   /** Some node has begun to apply it. */
@@ -62,6 +80,9 @@ export class DataJudge {
   }
 
   sawChange(command: MetaCommand, index: number): void {
+    if (command.kind === 'raise-level' && this.neverUpgraded.size > 0) {
+      this.sawFault(`the level rises before the upgrade of node ${[...this.neverUpgraded]}`)
+    }
     if (!this.#refused.has(index)) this.#changes.set(index, command)
   }
 
@@ -82,13 +103,17 @@ export class DataJudge {
     this.#writes.set(value, answered)
   }
 
+  sawTurnedAway(value: string): void {
+    this.#turnedAway.add(value)
+  }
+
   sawDeleted(startNs: bigint, answered: Answered): void {
     this.#deletes.set(startNs, answered)
   }
 
   /** `hasRecord`: whether some member has it. Throws when a confirmed write is lost. */
   expected(hasRecord: (origin: NodeId, sequence: bigint) => boolean): ReadonlyMap<string, string> {
-    if (this.#fault !== null) throw new BrokenRule(this.#fault)
+    this.checkFaults()
     const kept: WrittenValue[] = []
     for (const { origin, sequence, values } of this.#records) {
       if (hasRecord(origin, sequence)) kept.push(...values)
@@ -96,6 +121,8 @@ export class DataJudge {
         throw new BrokenRule(`record ${sequence} of node ${origin} was confirmed and is lost`)
       }
     }
+    const refused = kept.find(({ value }) => this.#turnedAway.has(value))
+    if (refused !== undefined) throw new BrokenRule(`the value ${refused.value} was refused and is stored`)
     this.#checkOrder(kept)
     return valuesByRule(kept, this.#removals)
   }

@@ -15,7 +15,9 @@ import type { RecordMark } from '../../src/engine/domain/record-mark.js'
 import { EngineState, type EngineStores } from '../../src/engine/engine-state.js'
 import type { Agreement, Consistency, EngineLog, EngineOptions, MetaCommand, Replica } from '../../src/engine/index.js'
 import { MetadataChanges } from '../../src/engine/metadata-changes.js'
+import { DiskRecovery } from '../../src/engine/recovery/disk-recovery.js'
 import type { PendingRemovals } from '../../src/engine/recovery/pending-removal.js'
+import type { FileEntry } from '../../src/engine/registry/file-entry.js'
 import { replayLog } from '../../src/engine/replay-wal.js'
 import { RowDeletions } from '../../src/engine/row-deletions.js'
 import type { Storage } from '../../src/engine/storage/storage.js'
@@ -28,8 +30,9 @@ import { testEngineOptions } from '../engine/open-test-engine.js'
 import type { DataJudge } from './data-judge.js'
 import { type DataPlant, mergeOf } from './data-plants.js'
 import type { Dice } from './dice.js'
+import { ModelDisk } from './model-disk.js'
 import { ModelRegistry } from './model-registry.js'
-import { ModelStorage } from './model-storage.js'
+import { type ModelFile, ModelStorage } from './model-storage.js'
 import { type LogDisk, ModelWal } from './model-wal.js'
 import type { StampedValue } from './newest-values.js'
 import { type Listener, type NodeNetwork, SimulatedClient } from './node-network.js'
@@ -44,7 +47,36 @@ const FORGETTING_MS = 1000
 const DIGEST_MS = 1000
 const COMPARING_MS = 3000
 
-export interface DataNodeOptions {
+/** Of all nodes in all runs: only a copy has the hash of another file. */
+let fileCount = 0
+
+/** The disk keeps no space back. */
+const NO_RESERVE = {
+  freeByteCount: Number.POSITIVE_INFINITY,
+  refusal: 'full',
+  look: async () => {},
+  giveUp: async () => false,
+  hasRoom: async () => true,
+  restore: async () => true,
+}
+
+export interface NodeSettings {
+  readonly syncMs: number
+  readonly writeMs: number
+  readonly flushAgeMs: number
+  readonly keptCount: number
+  readonly raftLogBytesMax: number
+  /** Of the wall clock; absent: 1. */
+  readonly clockSpeed?: number
+}
+
+interface DiskImage {
+  readonly batches: ModelRegistry['history']
+  readonly records: LogDisk['records']
+  readonly raft: StoredNode
+}
+
+export interface DataNodeOptions extends NodeSettings {
   /** Where others reach it. */
   readonly address: string
   readonly time: VirtualTime
@@ -53,11 +85,6 @@ export interface DataNodeOptions {
   /** Without an identity, it joins the cluster of `others`. */
   readonly raft: StoredNode
   readonly others: readonly string[]
-  readonly syncMs: number
-  readonly writeMs: number
-  readonly flushAgeMs: number
-  readonly keptCount: number
-  readonly raftLogBytesMax: number
   readonly plants: ReadonlySet<DataPlant>
   readonly judge: DataJudge
   readonly log: EngineLog
@@ -69,28 +96,35 @@ interface Running extends Listener {
   readonly state: EngineState
   readonly storage: ModelStorage
   readonly flusher: Flusher
+  readonly changes: MetadataChanges
   readonly path: WritePath
 }
 
 export class DataNode {
   readonly address: string
   readonly #options: DataNodeOptions
-  readonly #registry: ModelRegistry
+  readonly disk: ModelDisk
+  #registry: ModelRegistry
   readonly #logDisk: LogDisk
   readonly #raftDisk: RaftDisk
   /** How far its wall clock is ahead. */
   clockAheadMs = 0
+  /** Of the protocol. */
+  version = PROTOCOL_VERSION
+  isStopping = false
+  /** Its disk is an old image. */
+  isSetBack = false
   #process: SimulatedProcess | null = null
   #running: Running | null = null
-  #fileCount = 0
 
   constructor(options: DataNodeOptions) {
     const { address, syncMs, keptCount, judge, raft } = options
     this.address = address
     this.#options = options
-    this.#registry = new ModelRegistry(syncMs)
-    this.#logDisk = { records: [], syncMs, keptCount, onStored: (bytes) => judge.sawStored(this.id, bytes) }
-    this.#raftDisk = new RaftDisk(raft, syncMs)
+    this.disk = new ModelDisk(syncMs)
+    this.#registry = new ModelRegistry(this.disk)
+    this.#logDisk = { records: [], device: this.disk, keptCount, onStored: (bytes) => judge.sawStored(this.id, bytes) }
+    this.#raftDisk = new RaftDisk(raft, this.disk)
   }
 
   /** 0 until it has joined a cluster. */
@@ -103,14 +137,60 @@ export class DataNode {
     return this.#running
   }
 
+  get members(): readonly ClusterNodeDocument[] {
+    return this.#running?.member.view.overview().nodes ?? []
+  }
+
+  get files(): readonly FileEntry[] {
+    return [...(this.#running?.storage.tables() ?? [])].flatMap(({ files }) => files)
+  }
+
+  get hasDamage(): boolean {
+    return this.files.some(({ id }) => this.disk.damagedIds.has(id))
+  }
+
+  /** For the next start. */
+  install(version: number): void {
+    this.version = version
+    if (version === PROTOCOL_VERSION) this.#options.judge.neverUpgraded.delete(this.id)
+  }
+
+  takeImage(): DiskImage {
+    return { batches: [...this.#registry.history], records: this.#logDisk.records, raft: this.#raftDisk.stored }
+  }
+
+  /** Call it while the node is down. */
+  restore({ batches, records, raft }: DiskImage): void {
+    this.isSetBack = true
+    this.#registry = new ModelRegistry(this.disk, batches)
+    this.#logDisk.records = records
+    this.#raftDisk.stored = raft
+  }
+
+  /** An operator makes room on the disk first. */
   start(): void {
     if (this.#process !== null) return
+    this.disk.makeRoom()
+    this.#registry.isBroken = false
     const process = new SimulatedProcess(this.#options.time)
     this.#process = process
     process.run(() => void this.#start(process))
   }
 
+  /** Stops in order, and calls `onEnd` when the process has ended. */
+  stop(onEnd: () => void): void {
+    if (this.#running === null || this.isStopping) return
+    const { process, member } = this.#running
+    this.isStopping = true
+    process.watch(() => {
+      this.crash()
+      onEnd()
+    })
+    process.run(() => void member.close())
+  }
+
   crash(): void {
+    this.isStopping = false
     this.#process?.kill()
     this.#process = null
     this.#running = null
@@ -125,9 +205,9 @@ export class DataNode {
   }
 
   async #start(process: SimulatedProcess): Promise<void> {
-    const { address, time, dice, network, writeMs, plants, judge, log } = this.#options
+    const { address, time, dice, network, writeMs, plants, judge, log, clockSpeed = 1 } = this.#options
     const nowMs = (): number => time.nowMs
-    const nowNs = (): bigint => START_NS + BigInt(Math.floor((time.nowMs + this.clockAheadMs) * 1e6))
+    const nowNs = (): bigint => START_NS + BigInt(Math.floor((time.nowMs * clockSpeed + this.clockAheadMs) * 1e6))
     const wal = new ModelWal(this.#logDisk, await this.#registry.flushedSequence(), nowNs)
     // What the engine asks of its node before that has started: only its number.
     const agreement = { node: this.id } as Agreement
@@ -140,17 +220,17 @@ export class DataNode {
       agreement,
       log,
     }
-    const reserve = { freeByteCount: Number.POSITIVE_INFINITY }
-    const stores = { registry: this.#registry, wal, reserve } as unknown as EngineStores
+    const stores = { registry: this.#registry, wal, reserve: NO_RESERVE } as unknown as EngineStores
     const state = new EngineState(options, stores)
     if (plants.has('stamps-used-again')) state.clock.hear = () => {}
     await state.load()
     if (!state.hasStamps) await state.beginStamps()
     const storage = new ModelStorage({
       state,
-      files: [...this.#registry.storedFiles.values()],
+      disk: this.disk,
+      files: await this.#loadFiles(state),
       tombstones: [...this.#registry.storedTombstones.values()],
-      nextHash: () => `${address}.${this.#fileCount++}`,
+      nextHash: () => String(fileCount++),
       writeMs,
       merge: mergeOf(plants),
       isCopyWhole: !plants.has('copies-without-deletes'),
@@ -163,7 +243,7 @@ export class DataNode {
     await replayLog(state, changes, deletions, flusher, noRemovals)
     await state.saveShardGroups()
     const turns = new EventLoopTurns()
-    const disk = { change: (run: () => Promise<void>) => run() }
+    const disk = new DiskRecovery({ state, flusher, changes, deletions })
     const digests = new RowDigests(state, DIGEST_MS)
     const replica = new WatchedReplica({ state, changes, flusher, disk, digests, turns }, judge, plants)
     if (plants.has('handed-on-over-a-gap')) state.received.startOf = () => wal.truncatedSequence
@@ -176,6 +256,7 @@ export class DataNode {
       address,
       connect: (sender) => new SimulatedClient(network, process, sender, plants),
       version: '',
+      protocolVersion: plants.has('level-raised-too-early') ? PROTOCOL_VERSION : this.version,
       dataDir: '',
       readRoom: async () => Number.POSITIVE_INFINITY,
       writeConsistency: 'quorum',
@@ -197,7 +278,12 @@ export class DataNode {
       change: (command: MetaCommand) => member.change(command),
       catchUp: () => member.catchUp(),
     })
-    setInterval(() => flusher.flushIfDue(), FLUSH_LOOK_MS)
+    setInterval(() => {
+      flusher.flushIfDue()
+      if (state.isReadOnly) void disk.recover()
+      // Queries read all files.
+      if (this.disk.damagedIds.size > 0) for (const file of this.files) storage.verify(file)
+    }, FLUSH_LOOK_MS)
     setInterval(() => void digests.finish(), DIGEST_MS)
     if (plants.has('removals-forgotten-by-age')) {
       setInterval(() => Object.assign(state, { meta: { ...state.meta, removals: [] } }), FORGETTING_MS)
@@ -210,8 +296,21 @@ export class DataNode {
       state,
       storage,
       flusher,
+      changes,
       path: pathOf(state, flusher, turns, (mark) => this.#planted(mark)),
     }
+  }
+
+  /** As the engine does, it forgets files whose policy was dropped just before a crash. */
+  async #loadFiles(state: EngineState): Promise<readonly ModelFile[]> {
+    const { storedFiles } = this.#registry
+    const dropped = [...storedFiles.values()].filter(
+      ({ table }) => !state.policy(table.database, table.retentionPolicy),
+    )
+    if (dropped.length > 0)
+      await this.#registry.apply(dropped.map(({ id, sha256 }) => ({ kind: 'remove-file', id, sha256 })))
+    for (const file of storedFiles.values()) state.openShardGroup(file)
+    return [...storedFiles.values()]
   }
 
   /** What a record says that its writer knew. */
@@ -237,24 +336,42 @@ export class DataNode {
   }
 
   /** Resolves when the write is confirmed. */
-  async write(lines: string): Promise<void> {
+  async write(lines: string, wanted: Consistency = 'quorum'): Promise<void> {
     const { member, state, path } = this.#running!
-    const isAlone = this.#options.plants.has('quorum-of-reachable-nodes') && !reachesOthers(member)
-    const consistency: Consistency = isAlone ? 'one' : 'quorum'
+    const isAlone = this.#options.plants.has('quorum-of-reachable-nodes') && this.refusalOf(wanted) !== null
+    const consistency: Consistency = isAlone ? 'one' : wanted
     const request = {
       database: 'db',
       retentionPolicy: '',
       precision: 'ns',
       format: 'line-protocol',
       nowNs: 0n,
+      body: Buffer.from(lines),
     } as const
-    const write = () => writePoints(path, { ...request, body: Buffer.from(lines) })
+    const write = () => writePoints(path, request)
     const { message } = await writeInCluster(member, state, write, consistency)
     if (message !== null) throw new Error(message)
+    if (this.isSetBack) this.#options.judge.sawFault(`${this.address} confirms a write with an old image of its disk`)
   }
 
   async change(command: MetaCommand): Promise<void> {
-    await this.#running!.member.change(command)
+    await this.#running!.changes.propose(command)
+  }
+
+  /** Null = the node takes such writes. */
+  refusalOf(consistency: Consistency): string | null {
+    try {
+      this.#running!.member.checkWrite(consistency)
+      return null
+    } catch (error) {
+      return (error as Error).message
+    }
+  }
+
+  /** By force. The caller asks again when it has failed. */
+  askToRemove(id: NodeId): void {
+    const running = this.#running
+    running?.process.after(0, () => void running.member.takeOut(id, true).catch(() => {}))
   }
 
   async flush(): Promise<void> {
@@ -269,15 +386,6 @@ export class DataNode {
 
   shown(): readonly StampedValue[] {
     return this.#running!.storage.newest()
-  }
-}
-
-function reachesOthers(member: Member): boolean {
-  try {
-    member.checkWrite('quorum')
-    return true
-  } catch {
-    return false
   }
 }
 

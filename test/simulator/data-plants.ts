@@ -37,6 +37,8 @@ export const DATA_PLANTS = [
   'position-before-records',
   /** A record says that its writer knew a removal on which the nodes have not agreed yet. */
   'removal-known-too-early',
+  /** The leader raises the level of the cluster while a member has the old version. */
+  'level-raised-too-early',
 ] as const
 
 export type DataPlant = (typeof DATA_PLANTS)[number]

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { DATA_PLANTS, type DataPlant } from './data-plants.js'
 import { runDataWorld } from './data-world.js'
+import { BrokenRule } from './raft-judge.js'
+import { KnownLimit } from './settle-cluster.js'
 import { failureOf } from './shrink.js'
 
 /** Each takes a sixth of a second. */
@@ -15,7 +17,8 @@ test('all nodes end with what was confirmed and not deleted, whatever is cut off
       confirmedCount += (await runDataWorld({ seed })).confirmedCount
     })
     const again = `npm run simulate -- --world data --seed ${seed}`
-    if (failure !== null) throw new Error(`${again}: ${failure.message}`, { cause: failure })
+    if (failure !== null && !(failure instanceof KnownLimit))
+      throw new Error(`${again}: ${failure.message}`, { cause: failure })
   }
   expect(confirmedCount).toBeGreaterThan(50 * SEED_COUNT)
 })
@@ -26,14 +29,14 @@ test('a seed gives the same run each time', async () => {
   expect(await runDataWorld({ seed: 8 })).not.toEqual(first)
 })
 
-/** In long-absence.test.ts. */
-const SCRIPTED: readonly DataPlant[] = ['silent-nodes-not-awaited']
+/** In scripts.slow.test.ts. */
+const SCRIPTED: readonly DataPlant[] = ['silent-nodes-not-awaited', 'old-records-taken', 'handed-on-over-a-gap']
 
 test.each(DATA_PLANTS.filter((plant) => !SCRIPTED.includes(plant)))('a planted fault is found: %s', async (plant) => {
   const plants = new Set([plant])
   let failure: Error | null = null
-  for (let seed = 1; seed <= PLANTED_SEED_COUNT && failure === null; seed++) {
+  for (let seed = 1; seed <= PLANTED_SEED_COUNT && !(failure instanceof BrokenRule); seed++) {
     failure = await failureOf(() => runDataWorld({ seed, plants }))
   }
-  expect(failure).not.toBeNull()
+  expect(failure).toBeInstanceOf(BrokenRule)
 })

@@ -1,8 +1,8 @@
 /** The registry of a simulated engine: the changes of the real one on plain values. A batch is on disk as a whole or not at all. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { MetaChange, Registry } from '../../src/engine/registry/registry.js'
 import type { TombstoneEntry } from '../../src/engine/registry/tombstone-entry.js'
+import type { ModelDisk } from './model-disk.js'
 import type { ModelFile } from './model-storage.js'
 
 type Reads = Pick<
@@ -24,8 +24,13 @@ type Reads = Pick<
 export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   readonly storedFiles = new Map<number, ModelFile>()
   readonly storedTombstones = new Map<number, TombstoneEntry>()
-  /** Half the time that the disk takes for a batch. */
-  readonly #halfSyncMs: number
+  /** The disk has refused the last batch. */
+  isBroken = false
+  /** All batches that are on the disk. */
+  readonly history: (readonly MetaChange[])[]
+  readonly #disk: ModelDisk
+  readonly #damages = new Map<number, unknown>()
+  #lastDamageId = 0
   readonly #shardGroups = new Map<number, unknown>()
   readonly #types = new Map<string, unknown>()
   readonly #series = new Map<string, Map<string, Uint8Array>>()
@@ -37,15 +42,23 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   #hasStamps = false
   #stamp = 0n
 
-  constructor(syncMs: number) {
-    this.#halfSyncMs = syncMs / 2
+  constructor(disk: ModelDisk, history: readonly (readonly MetaChange[])[] = []) {
+    this.#disk = disk
+    this.history = [...history]
+    for (const change of history.flat()) this.#put(change)
   }
 
   async apply(changes: readonly MetaChange[]): Promise<void> {
-    await sleep(this.#halfSyncMs)
-    for (const change of changes) this.#put(change)
-    // A crash may come here as well: nobody has heard of it yet.
-    await sleep(this.#halfSyncMs)
+    try {
+      await this.#disk.sync(() => {
+        this.history.push(changes)
+        for (const change of changes) this.#put(change)
+      })
+      this.isBroken = false
+    } catch (error) {
+      this.isBroken = true
+      throw error
+    }
   }
 
   #put(change: MetaChange): void {
@@ -98,6 +111,13 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
         return
       case 'set-stamp':
         this.#stamp = change.stamp
+        return
+      case 'put-damage':
+        this.#damages.set(change.id, change.damage)
+        this.#lastDamageId = change.lastId
+        return
+      case 'remove-damage':
+        this.#damages.delete(change.id)
         return
       case 'forget-removed':
         return
@@ -154,6 +174,6 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   }
 
   async damages(): Promise<{ damages: unknown[]; lastId: number }> {
-    return { damages: [], lastId: 0 }
+    return { damages: [...this.#damages.values()], lastId: this.#lastDamageId }
   }
 }

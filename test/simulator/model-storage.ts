@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import type { TableName } from '../../src/engine/domain/table-name.js'
 import { tableKey } from '../../src/engine/domain/table-name.js'
 import { isInside } from '../../src/engine/domain/time-range.js'
@@ -23,7 +24,10 @@ import {
 import type { Storage } from '../../src/engine/storage/storage.js'
 import type { StorageParts } from '../../src/engine/storage/storage-parts.js'
 import { TableState } from '../../src/engine/storage/table-state.js'
+import type { ModelDisk } from './model-disk.js'
 import { newestValues, placeOf, type StampedValue } from './newest-values.js'
+
+export const FILE_DAMAGED = 'does not match its checksum'
 
 export interface ModelFile extends FileEntry {
   readonly values: readonly StampedValue[]
@@ -37,6 +41,7 @@ interface ModelMemtable {
 
 export interface ModelStorageOptions {
   readonly state: EngineState
+  readonly disk: ModelDisk
   readonly files: readonly ModelFile[]
   readonly tombstones: readonly TombstoneEntry[]
   /** Returns a text that no file had before, on any node. */
@@ -95,11 +100,12 @@ export class ModelStorage implements StoragePart {
     }
     this.#nextFileId =
       1 + Math.max(0, ...files.map(({ id }) => id), ...tombstones.flatMap(({ fileIds }) => [...fileIds]))
+    for (const id of options.disk.damagedIds) if (id >= this.#nextFileId) options.disk.damagedIds.delete(id)
     this.#nextTombstoneId = 1 + Math.max(0, ...tombstones.map(({ id }) => id))
     // What the engine's code needs of them when there are no files on a disk, and no DuckDB.
     this.#parts = {
       tables: this.#tables,
-      files: { retire: () => {} },
+      files: { retire: (gone: readonly FileEntry[]) => this.#retire(gone) },
       generations: { markLate: () => {} },
       options: { fileFaults: state.fileDamages },
     } as unknown as StorageParts
@@ -132,11 +138,11 @@ export class ModelStorage implements StoragePart {
     this.#current.lastSequence = sequence
     for (let row = 0; row < rowCount; row++) {
       const key = Buffer.from(seriesTable.keyOf(series[row])).toString()
-      const point = { series: key, seriesId: seriesTable.idOf(series[row]), timeNs: timestamps[row] }
+      const [seriesId, timeNs] = [seriesTable.idOf(series[row]), timestamps[row]]
       for (const field of fields) {
         if (isStampField(field) || !isValid(field.validity, row)) continue
         const stamp = stamps[row] as bigint
-        values.push({ ...point, field: field.name, value: String(field.values[row]), stamp })
+        values.push({ series: key, seriesId, timeNs, field: field.name, value: String(field.values[row]), stamp })
       }
     }
   }
@@ -158,10 +164,28 @@ export class ModelStorage implements StoragePart {
 
   // Files.
 
+  async #writeFile(): Promise<void> {
+    await sleep(this.#options.writeMs)
+    this.#options.disk.checkRoom()
+  }
+
+  /** Returns false for a damaged file, and reports it. */
+  verify(file: FileEntry): boolean {
+    const { disk, state } = this.#options
+    if (!disk.damagedIds.has(file.id)) return true
+    state.fileDamages.found(file, { kind: 'damaged-file', text: `file ${file.id} ${FILE_DAMAGED}` })
+    return false
+  }
+
+  #retire(files: readonly FileEntry[]): void {
+    const { fileDamages } = this.#options.state
+    for (const file of files) if (fileDamages.isFaulty(file)) fileDamages.over(file)
+  }
+
   async flushOldest(): ReturnType<Storage['flushOldest']> {
     const memtable = this.#frozen.at(0)
     if (memtable === undefined) return null
-    await sleep(this.#options.writeMs)
+    await this.#writeFile()
     let added: readonly ModelFile[] = []
     return {
       get added() {
@@ -202,11 +226,13 @@ export class ModelStorage implements StoragePart {
     place: Pick<FileEntry, 'table' | 'bucketStartNs' | 'level'> & { readonly sequence: bigint },
     values: readonly StampedValue[],
   ): ModelFile {
-    const { sequence, ...rest } = place
+    const { table, bucketStartNs, level, sequence } = place
     const times = values.map(({ timeNs }) => timeNs)
     const id = this.#nextFileId++
     return {
-      ...rest,
+      table,
+      bucketStartNs,
+      level,
       id,
       path: String(id),
       sha256: this.#options.nextHash(),
@@ -229,8 +255,9 @@ export class ModelStorage implements StoragePart {
       const { tombstones } = table
       const [{ bucketStartNs }] = plan
       const { level, maxSequence: sequence } = plan[plan.length - 1]
+      if (!plan.every((file) => this.verify(file))) return null
       const visible = plan.flatMap((file) => visibleIn(table, file as ModelFile))
-      await sleep(this.#options.writeMs)
+      await this.#writeFile()
       const place = { table: table.name, bucketStartNs, level: level + 1, sequence }
       const merged = visible.length === 0 ? null : this.#file(place, this.#options.merge(visible))
       return { merge, change: mergeChange(this.#parts, table, plan, merged, tombstones) }
@@ -261,10 +288,11 @@ export class ModelStorage implements StoragePart {
       this.#tables.delete(key)
       for (const { tables } of [...this.#frozen, this.#current]) tables.delete(key)
     }
+    const removed = dropped.flatMap(({ files }) => files)
     const tombstones = dropped.flatMap((table) =>
       table.tombstones.map((tombstone): TombstoneChange => ({ kind: 'remove-tombstone', tombstone })),
     )
-    return { removed: dropped.flatMap(({ files }) => files), tombstones, finish: () => {} }
+    return { removed, tombstones, finish: () => this.#retire(removed) }
   }
 
   tables(): ReturnType<Storage['tables']> {
@@ -301,7 +329,7 @@ export class ModelStorage implements StoragePart {
   async copyBucket({ files, announce }: Parameters<Storage['copyBucket']>[0]): Promise<readonly FileEntry[]> {
     const copies = files.map((file) => ({ ...file, id: this.#nextFileId++ }))
     await announce(copies)
-    await sleep(this.#options.writeMs)
+    await this.#writeFile()
     return copies
   }
 
@@ -362,6 +390,8 @@ export class ModelStorage implements StoragePart {
       hasRowsInMemory: (table, range) => this.#inMemory(table).some(({ timeNs }) => isInside(range, timeNs)),
       hasRowsInFiles: async () => true,
       digest: async (table, range) => {
+        const isWhole = this.filesOf(table).every((file) => this.verify(file))
+        if (!isWhole) throw new HyperbyteError('corrupt', `a file ${FILE_DAMAGED}`)
         const values = newestValues(inFiles(table).filter(({ timeNs }) => isInside(range, timeNs)))
         const texts = values.map((value) => `${placeOf(value)}=${value.value}`)
         return values.length === 0 ? '' : `${values.length} ${texts.sort().join()}`

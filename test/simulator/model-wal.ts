@@ -1,10 +1,11 @@
 /** The write-ahead log of a simulated engine. Records wait for the sync before them; a crash loses what is not synced. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
+import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import { RecentRecords } from '../../src/engine/wal/recent-records.js'
 import type { ReplayedRecord } from '../../src/engine/wal/replay-groups.js'
 import type { Wal, WalSnapshot } from '../../src/engine/wal/wal.js'
 import { sealRecord } from '../../src/engine/wal/wal-record.js'
+import { DISK_FULL, type ModelDisk } from './model-disk.js'
 
 interface StoredRecord {
   readonly sequence: bigint
@@ -14,7 +15,7 @@ interface StoredRecord {
 /** What survives a crash. */
 export interface LogDisk {
   records: readonly StoredRecord[]
-  readonly syncMs: number
+  readonly device: ModelDisk
   /** So many records of the log stay when their rows are in files. */
   readonly keptCount: number
   /** Called when a record is on disk. */
@@ -23,11 +24,13 @@ export interface LogDisk {
 
 interface Pending extends StoredRecord {
   readonly resolve: (sequence: bigint) => void
+  readonly reject: (error: unknown) => void
 }
 
 type WalPart = Pick<
   Wal,
   | 'append'
+  | 'reopen'
   | 'replay'
   | 'snapshot'
   | 'truncate'
@@ -48,8 +51,7 @@ type WalPart = Pick<
 
 export class ModelWal implements WalPart {
   readonly isKept = true
-  readonly isBroken = false
-  readonly isReadOnly = false
+  isBroken = false
   readonly byteCount = 0
   readonly keptByteCount = 0
   readonly pendingByteCount = 0
@@ -73,6 +75,18 @@ export class ModelWal implements WalPart {
     this.nextSequence = this.acknowledgedSequence + 1n
   }
 
+  get isReadOnly(): boolean {
+    return this.isBroken
+  }
+
+  async reopen(): Promise<boolean> {
+    if (!this.isBroken) return true
+    if (this.#disk.device.isFull) return false
+    this.nextSequence = this.acknowledgedSequence + 1n
+    this.isBroken = false
+    return true
+  }
+
   get sharedSequence(): bigint {
     return this.#recent.sharedSequence
   }
@@ -82,10 +96,11 @@ export class ModelWal implements WalPart {
   }
 
   append(bytes: Uint8Array, timeNs = this.#nowNs()): Promise<bigint> {
+    if (this.isBroken) return Promise.reject(new HyperbyteError('no-space', DISK_FULL))
     const sequence = this.nextSequence++
     sealRecord(bytes, sequence, timeNs)
-    return new Promise((resolve) => {
-      this.#pending.push({ sequence, bytes, resolve })
+    return new Promise((resolve, reject) => {
+      this.#pending.push({ sequence, bytes, resolve, reject })
       if (!this.#isWriting) void this.#write()
     })
   }
@@ -94,10 +109,16 @@ export class ModelWal implements WalPart {
     this.#isWriting = true
     while (this.#pending.length > 0) {
       const group = this.#pending.splice(0)
-      await sleep(this.#disk.syncMs / 2)
-      this.#disk.records = [...this.#disk.records, ...group.map(({ sequence, bytes }) => ({ sequence, bytes }))]
-      for (const { bytes } of group) this.#disk.onStored(bytes)
-      await sleep(this.#disk.syncMs / 2)
+      try {
+        await this.#disk.device.sync(() => {
+          this.#disk.records = this.#disk.records.concat(group)
+          for (const { bytes } of group) this.#disk.onStored(bytes)
+        })
+      } catch (error) {
+        this.isBroken = true
+        for (const { reject } of [...group, ...this.#pending.splice(0)]) reject(error)
+        break
+      }
       this.acknowledgedSequence = group[group.length - 1].sequence
       this.#recent.add(group, Buffer.concat(group.map(({ bytes }) => bytes)))
       for (const { sequence, resolve } of group) resolve(sequence)
@@ -126,7 +147,7 @@ export class ModelWal implements WalPart {
   }
 
   async truncate(sequence: bigint): Promise<void> {
-    const end = sequence - BigInt(this.#disk.keptCount)
+    const end = sequence - BigInt(this.isBroken ? 0 : this.#disk.keptCount)
     if (end <= this.truncatedSequence) return
     this.truncatedSequence = end
     this.#disk.records = this.#disk.records.filter((record) => record.sequence > end)

@@ -16,8 +16,9 @@ export function placeOf({ series, timeNs, field }: StampedValue): string {
 export function newestValues(values: Iterable<StampedValue>): StampedValue[] {
   const newest = new Map<string, StampedValue>()
   for (const value of values) {
-    const known = newest.get(placeOf(value))
-    if (known === undefined || value.stamp >= known.stamp) newest.set(placeOf(value), value)
+    const place = placeOf(value)
+    const known = newest.get(place)
+    if (known === undefined || value.stamp >= known.stamp) newest.set(place, value)
   }
   return [...newest.values()]
 }

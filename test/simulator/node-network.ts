@@ -7,6 +7,7 @@ import type {
   BucketRequest,
   DigestAnswer,
   DigestRequest,
+  Holdings,
   JoinAnswer,
   JoinRequest,
   LogAnswer,
@@ -16,6 +17,7 @@ import type {
   ProposalAnswer,
   Sender,
 } from '../../src/cluster/transport/requests.js'
+import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import type { BucketFiles } from '../../src/engine/index.js'
 import { parseJson, printJson } from '../../src/engine/registry/json-with-bigint.js'
 import type { DataPlant } from './data-plants.js'
@@ -85,6 +87,7 @@ export class NodeNetwork {
         }
         listener.process.run(() => {
           const answering = async (): Promise<T> => {
+            if (sender.version < listener.answers.level) throw new HyperbyteError('unsupported', 'the node is too old')
             // Who asks to join has no number yet.
             if (peer.node !== 0) listener.answers.greet(sender, peer.node)
             return await call(listener.answers)
@@ -155,6 +158,16 @@ export class SimulatedClient extends NodeClient {
     const silenceMs = request.waitMs + SILENCE_MS_MAX
     const answer = await this.#ask(peer, (requests, node) => requests.readLog(node, request), silenceMs)
     return answer !== null && this.#plants.has('records-before-database') ? { ...answer, schema: 0 } : answer
+  }
+
+  /** A stopping node closes its client last, so the process ends here. */
+  override close(): Promise<void> {
+    this.#process.kill()
+    return new Promise(() => {})
+  }
+
+  override readHoldings(peer: Peer): Promise<Holdings> {
+    return this.#ask(peer, (requests) => requests.readHoldings())
   }
 
   override askBuckets(peer: Peer, request: BucketRequest): Promise<BucketOffer> {

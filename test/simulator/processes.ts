@@ -39,6 +39,7 @@ export class SimulatedProcess {
   }
 
   kill(): void {
+    if (this.#isKilled) return
     this.#isKilled = true
     for (const tell of this.#onKill) tell()
   }
@@ -64,16 +65,28 @@ export class SimulatedProcess {
 export async function play(time: VirtualTime, endMs: number): Promise<void> {
   const restore = replaceTimers()
   try {
-    while (time.runNext(endMs)) {
-      if (running === null) continue
-      // Promises that can go on do so before the next round of the event loop.
-      await new Promise((resolve) => real.setImmediate(resolve))
-      running = null
-    }
+    await new Promise<void>((resolve, reject) => runTurns(time, endMs, resolve, reject))
   } finally {
     running = null
     restore()
   }
+}
+
+/** Node runs a tick that a promise has asked for when no promise can go on any more. That costs less than a round of the event loop. */
+function runTurns(time: VirtualTime, endMs: number, onEnd: () => void, onFault: (error: unknown) => void): void {
+  const resolved = Promise.resolve()
+  const endTurn = (): void => process.nextTick(next)
+  const next = (): void => {
+    running = null
+    try {
+      while (running === null && time.runNext(endMs));
+      if (running === null) onEnd()
+      else void resolved.then(endTurn)
+    } catch (error) {
+      onFault(error)
+    }
+  }
+  real.setImmediate(next)
 }
 
 class Timer {

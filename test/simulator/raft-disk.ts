@@ -1,10 +1,10 @@
 /** What a simulated node keeps of Raft and of its cluster. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import type { RaftEffects } from '../../src/cluster/raft/raft-core.js'
 import { EMPTY_SNAPSHOT } from '../../src/cluster/raft/raft-log.js'
 import type { NodeIdentity, StoredNode } from '../../src/cluster/raft/raft-store.js'
+import type { ModelDisk } from './model-disk.js'
 
 /** What a member of a new cluster knows. */
 export function foundingState(node: NodeId, addresses: ReadonlyMap<NodeId, string>): StoredNode {
@@ -22,15 +22,18 @@ export const NO_CLUSTER: StoredNode = {
 
 export class RaftDisk {
   stored: StoredNode
-  readonly #syncMs: number
+  readonly #disk: ModelDisk
 
-  constructor(stored: StoredNode, syncMs: number) {
+  constructor(stored: StoredNode, disk: ModelDisk) {
     this.stored = stored
-    this.#syncMs = syncMs
+    this.#disk = disk
   }
 
-  async save({ vote, snapshot, entries }: RaftEffects['persist'], isReset: boolean): Promise<void> {
-    await sleep(this.#syncMs / 2)
+  save(persist: RaftEffects['persist'], isReset: boolean): Promise<void> {
+    return this.#disk.sync(() => this.#put(persist, isReset))
+  }
+
+  #put({ vote, snapshot, entries }: RaftEffects['persist'], isReset: boolean): void {
     const { stored } = this
     const start = snapshot ?? stored.snapshot
     const kept = isReset ? [] : stored.entries.filter(({ index }) => index > start.index)
@@ -41,7 +44,6 @@ export class RaftDisk {
       snapshot: start,
       entries: [...kept.filter(({ index }) => index < end), ...entries],
     }
-    await sleep(this.#syncMs / 2)
   }
 
   async saveIdentity(identity: NodeIdentity, addresses: ReadonlyMap<NodeId, string>): Promise<void> {

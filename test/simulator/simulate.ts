@@ -4,6 +4,8 @@
  *
  *   npm run simulate -- --minutes 10                     new seeds of both worlds for ten minutes
  *   npm run simulate -- --world data --seed 4711         one seed, with what happens in it
+ *
+ * docs/simulator.md has all flags.
  */
 
 import { parseArgs } from 'node:util'
@@ -11,12 +13,15 @@ import { DATA_PLANTS, type DataPlant } from './data-plants.js'
 import { runDataWorld } from './data-world.js'
 import { RAFT_PLANTS, type RaftPlant } from './raft-plants.js'
 import { runRaftWorld } from './raft-world.js'
+import { KnownLimit } from './settle-cluster.js'
 import { type Faults, failureOf, shrinkFaults } from './shrink.js'
 
 interface World {
   readonly plants: readonly string[]
   run(faults: Faults, plants: readonly string[], tell?: (line: string) => void): unknown
 }
+
+const PROGRESS_SEED_COUNT = 1000
 
 const WORLDS: Readonly<Record<string, World>> = {
   raft: {
@@ -26,8 +31,7 @@ const WORLDS: Readonly<Record<string, World>> = {
   },
   data: {
     plants: DATA_PLANTS,
-    run: (faults, plants, tell = () => {}) =>
-      runDataWorld({ ...faults, plants: new Set(plants as readonly DataPlant[]), tell }),
+    run: (faults, plants, tell) => runDataWorld({ ...faults, plants: new Set(plants as readonly DataPlant[]), tell }),
   },
 }
 
@@ -38,6 +42,8 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '1000' },
     minutes: { type: 'string' },
     from: { type: 'string', default: '1' },
+    'keep-going': { type: 'boolean' },
+    shrink: { type: 'boolean' },
     plant: { type: 'string' },
   },
 })
@@ -51,28 +57,48 @@ if (names.length === 0 || (values.seed !== undefined && names.length > 1)) {
   for (const name of Object.keys(WORLDS)) console.error(`  ${name}: ${WORLDS[name].plants.join(', ')}`)
   process.exit(2)
 }
-process.exitCode = await (values.seed === undefined ? search() : tellSeed(names[0], { seed: Number(values.seed) }))
+process.exitCode = await (values.seed === undefined ? search() : tellSeed(names[0], Number(values.seed), values.shrink))
 
-async function tellSeed(name: string, faults: Faults): Promise<number> {
-  const failure = await failureOf(() => WORLDS[name].run(faults, plants, console.log))
-  console.log(failure === null ? `seed ${faults.seed} is clean` : `seed ${faults.seed}: ${failure.message}`)
+async function tellSeed(name: string, seed: number, isShrunk = false): Promise<number> {
+  const { run } = WORLDS[name]
+  const faults = isShrunk ? await shrinkFaults({ seed }, (fewer) => run(fewer, plants)) : { seed }
+  const failure = await failureOf(() => run(faults, plants, console.log))
+  console.log(failure === null ? `seed ${seed} is clean` : `seed ${seed}: ${failure.message}`)
   return failure === null ? 0 : 1
 }
 
 async function search(): Promise<number> {
+  // Nodes refuse much in a storm, and nobody reads where.
+  Error.stackTraceLimit = 0
   const endMs = values.minutes === undefined ? Number.POSITIVE_INFINITY : Date.now() + 60_000 * Number(values.minutes)
   const first = Number(values.from)
-  const count = values.minutes === undefined ? Number(values.seeds) : Number.POSITIVE_INFINITY
-  let seed = first
-  for (; seed < first + count && Date.now() < endMs; seed++) {
+  const last = values.minutes === undefined ? first + Number(values.seeds) - 1 : Number.POSITIVE_INFINITY
+  const counts = { clean: 0, limit: 0, broken: 0 }
+  for (let seed = first; ; seed++) {
     for (const name of names) {
-      if ((await failureOf(() => WORLDS[name].run({ seed }, plants))) === null) continue
-      console.log('a rule is broken; with as few faults as it needs:')
-      await tellSeed(name, await shrinkFaults({ seed }, (fewer) => WORLDS[name].run(fewer, plants)))
-      console.log(`again: npm run simulate -- --world ${name} --seed ${seed}`)
-      return 1
+      const outcome = await runSeed(name, seed)
+      counts[outcome]++
+      if (outcome === 'broken' && !values['keep-going']) return await tellBroken(name, seed)
     }
+    const isOver = seed >= last || Date.now() >= endMs
+    const sum = `${counts.clean} runs clean, ${counts.limit} at a known limit, ${counts.broken} broken`
+    if (isOver || seed % PROGRESS_SEED_COUNT === 0)
+      console.log(`${names.join(' and ')}, seeds ${first} to ${seed}: ${sum}`)
+    if (isOver) return counts.broken === 0 ? 0 : 1
   }
-  console.log(`${seed - first} seeds from ${first} on are clean in ${names.join(' and ')}`)
-  return 0
+}
+
+async function runSeed(name: string, seed: number): Promise<'clean' | 'limit' | 'broken'> {
+  const failure = await failureOf(() => WORLDS[name].run({ seed }, plants))
+  if (failure === null) return 'clean'
+  const outcome = failure instanceof KnownLimit ? 'limit' : 'broken'
+  console.log(`${name}, seed ${seed}, ${outcome}: ${failure.message}`)
+  return outcome
+}
+
+async function tellBroken(name: string, seed: number): Promise<number> {
+  console.log('with as few faults as it needs:')
+  await tellSeed(name, seed, true)
+  console.log(`again: npm run simulate -- --world ${name} --seed ${seed}${plant ? ` --plant ${plant}` : ''}`)
+  return 1
 }

@@ -15,6 +15,8 @@ export class WatchedReplica extends LocalReplica {
   readonly #judge: DataJudge
   readonly #plants: ReadonlySet<DataPlant>
   readonly #state: EngineState
+  /** Changes that a full disk has interrupted. */
+  readonly #begun = new Set<number>()
 
   constructor(parts: LocalReplicaParts, judge: DataJudge, plants: ReadonlySet<DataPlant>) {
     super(parts)
@@ -50,7 +52,8 @@ export class WatchedReplica extends LocalReplica {
   override async applyChange(command: MetaCommand, index: number): Promise<void> {
     this.#judge.sawChange(command, index)
     await super.applyChange(command, index).catch((error) => {
-      this.#judge.sawRefused(index)
+      if (error.code !== 'no-space' && !this.#begun.has(index)) this.#judge.sawRefused(index)
+      this.#begun.add(index)
       throw error
     })
     if (this.#plants.has('old-records-taken')) this.#state.meta = { ...this.#state.meta, forgottenIndex: 0 }

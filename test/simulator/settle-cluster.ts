@@ -1,0 +1,134 @@
+/**
+ * The end of every run with data. Faults stop, and an operator removes lost nodes. Then all nodes must have all records, forget their
+ * removals and show what the judge expects. At last all of them crash, and must show the same from their disks.
+ */
+
+import type { NodeId } from '../../src/cluster/raft/messages.js'
+import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
+import type { DataCluster } from './data-cluster.js'
+import type { DataNode } from './data-node.js'
+import { placeOf } from './newest-values.js'
+import { play } from './processes.js'
+import { BrokenRule } from './raft-judge.js'
+
+/** Nodes whose logs are cut copy files from each other, one after the other. */
+const QUIET_MS_MAX = 120_000
+const LOOK_MS = 1000
+const START_MS = 50
+
+/** The cluster does not heal without an operator, for a reason that docs/simulator.md names. */
+export class KnownLimit extends Error {}
+
+/** Returns the values that all nodes show, by their place. Throws `BrokenRule` or `KnownLimit`. */
+export async function settleCluster(cluster: DataCluster): Promise<ReadonlyMap<string, string>> {
+  const { time, judge } = cluster
+  calm(cluster)
+  await waitUntilWhole(cluster)
+  const ends = new Map(cluster.nodes.map(({ id }) => [id, endOf(cluster, id)]))
+  const expected = judge.expected((origin, sequence) => ends.get(origin)! >= sequence)
+  for (const node of cluster.alive) checkShown(node, expected, 'after the quiet')
+  cluster.tell('all nodes crash')
+  for (const node of cluster.alive) {
+    node.crash()
+    time.after(0, () => node.start())
+  }
+  while (cluster.alive.some(({ running }) => running === null)) await play(time, time.nowMs + START_MS)
+  for (const node of cluster.alive) checkShown(node, expected, 'after the last start')
+  return expected
+}
+
+function calm(cluster: DataCluster): void {
+  cluster.tell('quiet')
+  cluster.network.isCalm = true
+  cluster.network.cutLinks.clear()
+  for (const node of cluster.lost) node.crash()
+  for (const node of cluster.alive) {
+    node.disk.makeRoom()
+    if (node.version < PROTOCOL_VERSION || node.isStopping) node.crash()
+    node.install(PROTOCOL_VERSION)
+    node.resume()
+    cluster.time.after(0, () => node.start())
+  }
+}
+
+async function waitUntilWhole(cluster: DataCluster): Promise<void> {
+  const { time, judge } = cluster
+  const endMs = time.nowMs + QUIET_MS_MAX
+  for (;;) {
+    await play(time, time.nowMs + LOOK_MS)
+    judge.checkFaults()
+    const lack = findLack(cluster)
+    if (lack === null) return
+    removeStrangers(cluster)
+    if (time.nowMs < endMs) continue
+    if (isDamagedAndNeeded(cluster)) throw new KnownLimit('a node has a damaged file, and rows that no log has')
+    throw new BrokenRule(`${lack} after two quiet minutes`)
+  }
+}
+
+/** Members without a running node: lost ones, and numbers that a joining node got but never heard. */
+function strangersOf({ alive }: DataCluster, node: DataNode): readonly NodeId[] {
+  return node.members.map(({ id }) => id).filter((id) => !alive.some((each) => each.id === id))
+}
+
+function removeStrangers(cluster: DataCluster): void {
+  const leader = cluster.alive.find(({ running }) => running?.member.isLeader)
+  if (leader === undefined) return
+  // A joining node may be about to hear one of these numbers.
+  const [id] = strangersOf(cluster, leader)
+  if (id !== undefined && cluster.alive.every((node) => node.id !== 0)) leader.askToRemove(id)
+}
+
+/** Null = the cluster is whole. */
+function findLack(cluster: DataCluster): string | null {
+  const down = cluster.alive.find(({ running }) => running === null)
+  if (down !== undefined) return `${down.address} is down`
+  for (const node of cluster.alive) {
+    const lack = lackOf(cluster, node)
+    if (lack !== null) return `${node.address} ${lack}`
+  }
+  return null
+}
+
+function lackOf(cluster: DataCluster, node: DataNode): string | null {
+  const { replica, state } = node.running!
+  const { lastChange } = cluster.judge
+  if (replica.appliedIndex < lastChange) return `has changes up to ${replica.appliedIndex} of ${lastChange}`
+  const origin = cluster.nodes.find(({ id }) => positionOf(node, id) < endOf(cluster, id) && id !== node.id)
+  if (origin !== undefined) return `lacks records of node ${origin.id}`
+  if (node.hasDamage) return 'has a damaged file'
+  if (replica.countRemovals(lastChange) > 0) return 'still lists removals'
+  if (strangersOf(cluster, node).length > 0) return 'counts with a lost node'
+  if (replica.level < PROTOCOL_VERSION) return 'is at the level of the old version'
+  if (state.isReadOnly) return 'takes its disk for full'
+  const refusal = node.refusalOf('all')
+  return refusal && `refuses writes (${refusal})`
+}
+
+function positionOf({ id, running }: DataNode, origin: NodeId): bigint {
+  if (running === null) return 0n
+  return id === origin ? running.replica.sharedEnd : running.replica.positionOf(origin)
+}
+
+/** The last record of the log of `origin` that some node has. */
+function endOf({ alive }: DataCluster, origin: NodeId): bigint {
+  return alive.map((node) => positionOf(node, origin)).reduce((end, position) => (position > end ? position : end))
+}
+
+/** A node gives out no files while one is damaged, and takes a repair only from a node that has all its records. */
+function isDamagedAndNeeded({ alive, nodes }: DataCluster): boolean {
+  const damaged = alive.find((node) => node.hasDamage)
+  if (damaged === undefined) return false
+  const needsIt = (other: DataNode): boolean =>
+    other.refusalOf('one') !== null &&
+    nodes.some(({ id }) => id !== other.id && positionOf(other, id) < positionOf(damaged, id))
+  return alive.every((other) => other === damaged || needsIt(other))
+}
+
+function checkShown(node: DataNode, expected: ReadonlyMap<string, string>, when: string): void {
+  const shown = new Map(node.shown().map((value) => [placeOf(value), value.value]))
+  for (const place of new Set([...expected.keys(), ...shown.keys()])) {
+    if (shown.get(place) === expected.get(place)) continue
+    throw new BrokenRule(`${node.address} shows ${shown.get(place)} at ${place}, not ${expected.get(place)}, ${when}`)
+  }
+}
