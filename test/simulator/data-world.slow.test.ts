@@ -7,7 +7,7 @@ import { failureOf } from './shrink.js'
 
 /** Each takes a sixth of a second. */
 const SEED_COUNT = 100
-/** The rarest one needs 33. */
+/** The rarest one needs 21. */
 const PLANTED_SEED_COUNT = 200
 
 test('all nodes end with what was confirmed and not deleted, whatever is cut off, killed or lost', async () => {
@@ -21,6 +21,13 @@ test('all nodes end with what was confirmed and not deleted, whatever is cut off
       throw new Error(`${again}: ${failure.message}`, { cause: failure })
   }
   expect(confirmedCount).toBeGreaterThan(50 * SEED_COUNT)
+})
+
+/** Each of them has found a fault of the program. */
+const FOUND_SEEDS = [80, 250, 430, 484]
+
+test.each(FOUND_SEEDS)('seed %i stays clean', async (seed) => {
+  expect(await failureOf(() => runDataWorld({ seed }))).toBeNull()
 })
 
 test('a seed gives the same run each time', async () => {

@@ -13,6 +13,8 @@ import { BrokenRule } from './raft-judge.js'
 
 /** Nodes whose logs are cut copy files from each other, one after the other. */
 const QUIET_MS_MAX = 120_000
+/** A node that takes longer to join has found the cluster full. */
+const JOIN_MS_MAX = 30_000
 const LOOK_MS = 1000
 const START_MS = 50
 
@@ -53,14 +55,14 @@ function calm(cluster: DataCluster): void {
 
 async function waitUntilWhole(cluster: DataCluster): Promise<void> {
   const { time, judge } = cluster
-  const endMs = time.nowMs + QUIET_MS_MAX
+  const calmMs = time.nowMs
   for (;;) {
     await play(time, time.nowMs + LOOK_MS)
     judge.checkFaults()
     const lack = findLack(cluster)
     if (lack === null) return
-    removeStrangers(cluster)
-    if (time.nowMs < endMs) continue
+    removeStrangers(cluster, time.nowMs - calmMs)
+    if (time.nowMs - calmMs < QUIET_MS_MAX) continue
     if (isDamagedAndNeeded(cluster)) throw new KnownLimit('a node has a damaged file, and rows that no log has')
     throw new BrokenRule(`${lack} after two quiet minutes`)
   }
@@ -71,12 +73,14 @@ function strangersOf({ alive }: DataCluster, node: DataNode): readonly NodeId[] 
   return node.members.map(({ id }) => id).filter((id) => !alive.some((each) => each.id === id))
 }
 
-function removeStrangers(cluster: DataCluster): void {
+function removeStrangers(cluster: DataCluster, quietMs: number): void {
   const leader = cluster.alive.find(({ running }) => running?.member.isLeader)
   if (leader === undefined) return
-  // A joining node may be about to hear one of these numbers.
-  const [id] = strangersOf(cluster, leader)
-  if (id !== undefined && cluster.alive.every((node) => node.id !== 0)) leader.askToRemove(id)
+  const isLost = (id: NodeId): boolean => cluster.nodes.some((node) => node.id === id)
+  // A joining node may be about to hear one of the other numbers.
+  const areJoinsOver = quietMs >= JOIN_MS_MAX || cluster.alive.every(({ id }) => id !== 0)
+  const id = strangersOf(cluster, leader).find((each) => areJoinsOver || isLost(each))
+  if (id !== undefined) leader.askToRemove(id)
 }
 
 /** Null = the cluster is whole. */
