@@ -20,13 +20,25 @@ export class BenchCluster {
   readonly #folder: string
 
   static async start(kind: ServerKind, folder: string): Promise<BenchCluster> {
+    const cluster = await BenchCluster.found(kind, folder)
+    for (let node = 1; node < NODE_COUNT; node++) await cluster.startNode(node)
+    await cluster.waitUntilWhole()
+    return cluster
+  }
+
+  /** Starts only the first node. */
+  static async found(kind: ServerKind, folder: string): Promise<BenchCluster> {
     const addresses: string[] = []
     for (let node = 0; node < NODE_COUNT; node++) addresses.push(`127.0.0.1:${await findLastingPort()}`)
     const kinds = addresses.map((address, node) => memberOf(kind, address, node === 0 ? undefined : addresses[0]))
     const cluster = new BenchCluster(kinds, folder)
-    for (let node = 0; node < NODE_COUNT; node++) await cluster.startNode(node)
+    await cluster.startNode(0)
     await cluster.waitUntilWhole()
     return cluster
+  }
+
+  static folderOf(folder: string, node: number): string {
+    return join(folder, `node-${node + 1}`)
   }
 
   private constructor(kinds: ServerKind[], folder: string) {
@@ -35,21 +47,21 @@ export class BenchCluster {
   }
 
   async startNode(node: number): Promise<void> {
-    this.nodes[node] = await BenchServer.start(this.#kinds[node]!, join(this.#folder, `node-${node + 1}`))
+    this.nodes[node] = await BenchServer.start(this.#kinds[node]!, BenchCluster.folderOf(this.#folder, node))
   }
 
   /** Every node knows a leader, and that all vote. */
-  async waitUntilWhole(): Promise<void> {
-    const endMs = performance.now() + WAIT_MS_MAX
+  async waitUntilWhole(timeoutMs = WAIT_MS_MAX): Promise<void> {
+    const endMs = performance.now() + timeoutMs
     const isWhole = (state: ClusterState | undefined) =>
       state?.leader != null &&
-      state.nodes.length === NODE_COUNT &&
+      state.nodes.length === this.nodes.length &&
       state.nodes.every(({ state, role }) => state === 'active' && role !== 'learner')
     for (;;) {
       const states = await Promise.all(this.nodes.map(stateOf))
       if (states.every(isWhole)) return
       if (performance.now() > endMs) throw new Error(`the nodes do not come together: ${JSON.stringify(states)}`)
-      await sleep(50)
+      await sleep(250)
     }
   }
 

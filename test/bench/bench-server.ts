@@ -31,7 +31,7 @@ export class BenchServer {
   readonly #child: ChildProcess
   readonly #stallPath: string
   #connection: HttpConnection | undefined
-  #usage: ProcessUsage = { peakRssBytes: 0, cpuSeconds: 0 }
+  #usage: ProcessUsage = { rssBytes: 0, peakRssBytes: 0, cpuSeconds: 0 }
   readonly #usageTimer: NodeJS.Timeout
 
   static async start(kind: ServerKind, folder: string, purpose: StartPurpose = 'serve'): Promise<BenchServer> {

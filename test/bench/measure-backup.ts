@@ -122,7 +122,7 @@ export async function measureBackup(
 }
 
 /** Sends rows of random doubles, each batch at later times. The lines are made once; then only digits change. */
-class RandomWriter {
+export class RandomWriter {
   static #nextNs = START_NS
   readonly #port: number
   readonly #random = new SeededRandom(7)
@@ -153,15 +153,15 @@ class RandomWriter {
     return this.writeWhile(() => new Promise((resolve) => setTimeout(resolve, ms)))
   }
 
-  /** Writes at `ROWS_PER_SECOND`, or as fast as the server takes it, while `work` is under way. */
-  async writeWhile(work: () => Promise<void>): Promise<LoadedRun> {
+  /** Writes at `rowsPerSecond`, or as fast as the server takes it, while `work` is under way. */
+  async writeWhile(work: () => Promise<void>, rowsPerSecond = ROWS_PER_SECOND): Promise<LoadedRun> {
     let isOver = false
     let rowCount = 0
     const startMs = performance.now()
     const send = async () => {
       const connection = await HttpConnection.open(this.#port)
       while (!isOver) {
-        const aheadMs = (rowCount / ROWS_PER_SECOND) * 1000 - (performance.now() - startMs)
+        const aheadMs = (rowCount / rowsPerSecond) * 1000 - (performance.now() - startMs)
         if (aheadMs > 0) await new Promise((resolve) => setTimeout(resolve, aheadMs))
         const number = rowCount / BATCH_ROWS
         rowCount += BATCH_ROWS

@@ -17,9 +17,12 @@ export const PARTS = [
   'import',
   'backfill',
   'cluster',
+  'join',
+  'damage',
+  'idle',
 ] as const
-/** Only on request: `victoria` needs another server, `cluster` takes a quarter of an hour, the others move whole databases. */
-const EXTRA_PARTS: readonly Part[] = ['victoria', 'backup', 'import', 'backfill', 'cluster']
+/** Only on request: `victoria` needs another server, `cluster` and `idle` take many minutes, the others move whole databases. */
+const EXTRA_PARTS: readonly Part[] = ['victoria', 'backup', 'import', 'backfill', 'cluster', 'join', 'damage', 'idle']
 
 export type Part = (typeof PARTS)[number]
 
@@ -39,6 +42,8 @@ export type BenchOptions = {
   importRowCount: number
   backfillRowCount: number
   leaderKillCount: number
+  joinGigabytes: number
+  idleSeconds: number
   isReferenceSkipped: boolean
   /** Compare influxd with itself: shows how much of a ratio is noise. */
   isSelfComparison: boolean
@@ -50,8 +55,8 @@ export type BenchOptions = {
 export const HELP = `usage: npm run bench -- [flags]
   --only PART[,PART]   of ${PARTS.join(', ')};
                        fresh, recent and repeated ask queries; victoria (beside
-                       VictoriaMetrics), backup, import, backfill, cluster (three
-                       nodes): only on request
+                       VictoriaMetrics), backup, import, backfill, and the parts with three
+                       nodes (cluster, join, damage, idle): only on request
   --hosts N            hosts in the load (1000)
   --hours N            hours in the load, a row each ten seconds (12)
   --quick              100 hosts, 2 hours, one round
@@ -65,6 +70,8 @@ export const HELP = `usage: npm run bench -- [flags]
   --import-rows N      rows of the Parquet file that is imported (250000); its speed is asked for at 1250000
   --backfill-rows N    rows of ten fields that are copied from influxd (180000)
   --leader-kills N     how often the leader of the cluster is killed (50)
+  --join-gb N          data that new nodes copy (5); needs four times as much disk
+  --idle-seconds N     how long the idle cluster is watched (300)
   --seed N             another load and other queries (1)
   --skip-influxd       measure only ours
   --self               influxd against influxd
@@ -90,6 +97,8 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
       'import-rows': { type: 'string', default: '250000' },
       'backfill-rows': { type: 'string', default: '180000' },
       'leader-kills': { type: 'string' },
+      'join-gb': { type: 'string', default: '5' },
+      'idle-seconds': { type: 'string', default: '300' },
       seed: { type: 'string', default: '1' },
       'skip-influxd': { type: 'boolean', default: false },
       self: { type: 'boolean', default: false },
@@ -119,6 +128,8 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     importRowCount: parsePositive('import-rows', values['import-rows']),
     backfillRowCount: parsePositive('backfill-rows', values['backfill-rows']),
     leaderKillCount: parsePositive('leader-kills', values['leader-kills'] ?? (isQuick ? '5' : '50')),
+    joinGigabytes: parsePositive('join-gb', values['join-gb']),
+    idleSeconds: parsePositive('idle-seconds', values['idle-seconds']),
     isReferenceSkipped: values['skip-influxd'],
     isSelfComparison: values.self,
     otherDir: values.beside,

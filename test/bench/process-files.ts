@@ -4,20 +4,21 @@
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 
-export type ProcessUsage = { peakRssBytes: number; cpuSeconds: number }
+export type ProcessUsage = { rssBytes: number; peakRssBytes: number; cpuSeconds: number }
 
 /** Linux counts processor time for user space in hundredths of a second on every architecture Node supports. */
 const TICKS_PER_SECOND = 100
 
 export function readProcessUsage(pid: number): ProcessUsage | undefined {
   try {
-    const peak = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
+    const memory = /VmHWM:\s+(\d+) kB\s+VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
     // The second field is the command in parentheses and may hold spaces; user and system time are fields 14 and 15.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    if (peak === null) return undefined
+    if (memory === null) return undefined
     return {
-      peakRssBytes: Number(peak[1]) * 1024,
+      rssBytes: Number(memory[2]) * 1024,
+      peakRssBytes: Number(memory[1]) * 1024,
       cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND,
     }
   } catch {

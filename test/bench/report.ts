@@ -3,6 +3,8 @@ import type { BackfillResult } from './measure-backfill.js'
 import type { BackupResult } from './measure-backup.js'
 import type { ClusterResult } from './measure-cluster.js'
 import type { DiskResult } from './measure-disk.js'
+import type { DamageResult, JoinResult } from './measure-healing.js'
+import type { IdleResult } from './measure-idle.js'
 import type { ImportResult } from './measure-import.js'
 import type { IngestResult } from './measure-ingest.js'
 import type { PointResult, VisibleResult } from './measure-points.js'
@@ -28,6 +30,9 @@ export type Measurements = {
   import?: ImportResult
   backfill?: BackfillResult
   cluster?: ClusterResult
+  joins?: JoinResult[]
+  damage?: DamageResult
+  idle?: IdleResult
 }
 
 type Row = { what: string; reference: string; ours: string; ratio: number | undefined; asked: Asked | undefined }
@@ -49,6 +54,8 @@ export function renderReport(measured: Measurements): string {
     ...importRows(measured.import),
     ...backfillRows(measured.backfill),
     ...clusterRows(measured.cluster),
+    ...healingRows(measured),
+    ...idleRows(measured.idle),
     ...victoriaRows(measured.victoria),
   ]
   const cells = rows.map(({ what, reference, ours, ratio, asked }) => [
@@ -291,13 +298,6 @@ function clusterRows(result: ClusterResult | undefined): Row[] {
   if (result === undefined) return []
   const { ingest, oneMs, quorumMs, visibleMs, catchUpSeconds, pausedSeconds, leaderMs, failedWriteCount } = result
   const share = ingest.quorumRowsPerSecond / ingest.aloneRowsPerSecond
-  const atMost = (what: string, value: number, limit: number, format: Format = whole): Row => ({
-    what,
-    reference: '',
-    ours: format(value),
-    ratio: undefined,
-    asked: { text: `<= ${limit}`, isMet: value <= limit },
-  })
   return [
     {
       what: 'three nodes at quorum against one alone, rows/s',
@@ -314,6 +314,27 @@ function clusterRows(result: ClusterResult | undefined): Row[] {
     atMost(`new leader after kill -9, worst of ${leaderMs.count}, ms`, leaderMs.max, 4000),
     atMost('writes that fail at other nodes meanwhile', failedWriteCount, 0),
   ]
+}
+
+function healingRows({ joins = [], damage }: Measurements): Row[] {
+  const rows = joins.map(({ dataBytes, rowsPerSecond, seconds }, i) =>
+    atMost(`node ${i + 2} joins, ${tenth(dataBytes / 1e9)} GB, ${rate(rowsPerSecond)} rows/s, s`, seconds, 150),
+  )
+  if (damage === undefined) return rows
+  return [...rows, atMost(`damaged file of ${whole(damage.fileBytes / 1e6)} MB replaced, s`, damage.seconds, 20, tenth)]
+}
+
+function idleRows(result: IdleResult | undefined): Row[] {
+  if (result === undefined) return []
+  return result.nodes.flatMap(({ coreShare, rssBytes }, i) => [
+    atMost(`idle node ${i + 1}, % of a core`, 100 * coreShare, 1, (value) => value.toFixed(2)),
+    atMost(`idle node ${i + 1}, MB more than a single server`, (rssBytes - result.alone.rssBytes) / 1e6, 60),
+  ])
+}
+
+function atMost(what: string, value: number, limit: number, format: Format = whole): Row {
+  const asked = { text: `<= ${limit}`, isMet: value <= limit }
+  return { what, reference: '', ours: format(value), ratio: undefined, asked }
 }
 
 const FULL_IMPORT_ROWS = 1_250_000

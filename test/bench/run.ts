@@ -13,6 +13,8 @@ import { measureBackfill } from './measure-backfill.js'
 import { measureBackup } from './measure-backup.js'
 import { measureCluster } from './measure-cluster.js'
 import { measureDisk } from './measure-disk.js'
+import { measureDamage, measureJoins } from './measure-healing.js'
+import { measureIdle } from './measure-idle.js'
 import { measureImport } from './measure-import.js'
 import { measureIngest } from './measure-ingest.js'
 import { measurePoints, measureVisible } from './measure-points.js'
@@ -109,6 +111,18 @@ async function measureParts(options: BenchOptions, workDir: string, measured: Me
   if (has('cluster')) {
     announce('a cluster of three nodes')
     measured.cluster = await measureCluster(kinds.at(-1)!, writeLoad(options, workDir), { ...context, announce })
+  }
+  if (has('join')) {
+    announce(`two nodes join one that has ${options.joinGigabytes} GB`)
+    measured.joins = await measureJoins(kinds.at(-1)!, workDir, options.joinGigabytes * 1e9)
+  }
+  if (has('damage')) {
+    announce('a node replaces a damaged file')
+    measured.damage = await measureDamage(kinds.at(-1)!, workDir)
+  }
+  if (has('idle')) {
+    announce('a cluster without clients')
+    measured.idle = await measureIdle(kinds.at(-1)!, workDir, options.idleSeconds)
   }
   if (has('import') && !options.isSelfComparison) {
     announce(`import of ${options.importRowCount} rows`)

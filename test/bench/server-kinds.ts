@@ -85,6 +85,18 @@ export function hyperbyte(repository: string, profileDir: string | undefined): S
   }
 }
 
+/** The probe wakes a server 200 times a second. */
+export function withoutStallProbe(kind: ServerKind): ServerKind {
+  return {
+    ...kind,
+    hasStallProbe: false,
+    command(request) {
+      const { args, ...rest } = kind.command(request)
+      return { ...rest, args: args.filter((arg) => !arg.endsWith('stall-probe.js')) }
+    },
+  }
+}
+
 /** A node of a cluster. `join` is the address of another one; undefined: it founds the cluster. */
 export function memberOf(kind: ServerKind, address: string, join: string | undefined): ServerKind {
   return {
