@@ -3,8 +3,8 @@
  * clients write through all of them. In the end all are killed at once. After that every node has the same points, and all that were
  * acknowledged. What was deleted stays away, and what was written after that stays. Disks of their own need root.
  *
- * The same with disks that are emptied or set back to an older copy, and clocks that are set back. The node is replaced before
- * the next one fails, so more than half of the disks are there all the time.
+ * The same with disks that are emptied or set back to an older copy, clocks that are set back, and nodes that leave. The node is
+ * replaced before the next one fails, so more than half of the disks are there all the time.
  *
  * HYPERBYTE_CLUSTER_FAULTS, HYPERBYTE_CLUSTER_LOSSES: how many.
  */
@@ -16,7 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { Random } from '../conformance/harness/random.js'
-import { requireBuild } from '../support/built-bin.js'
+import { requireBuild, runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { canMount, fillDisk, mountMemory, openPlace } from './harness/place.js'
@@ -182,6 +182,14 @@ const LOSS_KINDS: Readonly<Record<string, Fault>> = {
     await cluster.startNode(node)
     await waitForAll(cluster)
   },
+  async leave(cluster, node, random) {
+    const host = cluster.urlOf(random.pick(NODES))
+    const removal = await runBin(['cluster', 'remove', await cluster.idOf(node), '--host', host])
+    expect(removal.exit, removal.stderr).toBe(0)
+    await cluster.stop(node, 'SIGKILL')
+    await cluster.replaceNode(node)
+    await waitForAll(cluster)
+  },
 }
 
 async function waitForAll(cluster: TestCluster): Promise<void> {
@@ -201,7 +209,8 @@ async function startCluster(name: string): Promise<TestCluster> {
   }
   // Flushes all the time: positions in the logs of others are then kept in the registry.
   const options = { HYPERBYTE_DATA_FLUSH_AGE_MAX: '1s', HYPERBYTE_CLUSTER_LOG_SIZE: '128m' }
-  const environment = { ...place.environment, ...options }
+  // A repair would hide a lost point.
+  const environment = { ...place.environment, ...options, HYPERBYTE_CLUSTER_SELF_REPAIR: 'false' }
   return await TestCluster.start(environment, undefined, { directory, hasLinks: true })
 }
 
@@ -273,10 +282,10 @@ async function survive(kinds: readonly [string, Fault][], count: number, repeat:
     const wrong = [...remover.expected].filter(([time, value]) => (left.get(time) ?? null) !== value)
     expect(wrong, `deleted and written again, node ${node}`).toEqual([])
   }
-  await pollUntil(
-    async () => (await cluster.readinessOf(1)) === 200,
-    () => 'the nodes do not find each other again',
-  )
+  await waitForAll(cluster)
+  const ids = await Promise.all(NODES.map((node) => cluster.idOf(node)))
+  const digests = await runBin(['debug', 'diff', cluster.urlOf(1), '--nodes', ids.join(',')])
+  expect(digests.exit, digests.stdout + digests.stderr).toBe(0)
   expect(await cluster.write(1, 'm,writer=last v=0i -1')).toBe('204')
   // A point that is not there is noticed.
   expect(missingIn(points[0], [...acknowledged, -1])).toEqual([-1])
