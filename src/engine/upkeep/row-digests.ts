@@ -20,6 +20,8 @@ const DAYS_PER_GROUP_MAX = 400n
 const LOOKS = 5
 /** After each piece of work it rests this many times as long. So it uses a fifth of a core. */
 const REST_FACTOR = 4
+/** The clocks of nodes that talk to each other differ by an hour at most. */
+const SKEW_NS_MAX = 3_600_000_000_000n
 
 /** Points of one table in a range of time, in one shard group. */
 export interface DayDigest extends Bucket {
@@ -31,7 +33,7 @@ export interface DayDigest extends Bucket {
 /** A day that is in neither list has no points. */
 export interface DayDigests {
   readonly days: readonly DayDigest[]
-  /** Points there are being written or have not been digested yet. */
+  /** Points there are being written, have not been digested yet, or are about to expire. */
   readonly unsure: readonly (TimeRange & { readonly table: TableName })[]
 }
 
@@ -41,6 +43,8 @@ interface Day {
   readonly range: TimeRange
   /** Names the files with the points, and what is hidden in them. */
   readonly content: string
+  /** Another node may have dropped the shard group already. */
+  readonly isExpiring: boolean
 }
 
 interface KnownDay {
@@ -79,7 +83,7 @@ export class RowDigests {
       const { name: table } = day.table
       const known = this.#known.get(keyOf(day))
       const digest = known?.content === content ? known.digest : null
-      if (digest === null) unsure.push({ table, ...range })
+      if (digest === null || day.isExpiring) unsure.push({ table, ...range })
       else if (digest !== '') days.push({ table, bucketStartNs, startNs: range.startNs, digest })
     }
     for (const { table, minNs, maxNs } of this.#state.storage.spansInMemory()) {
@@ -142,14 +146,16 @@ export class RowDigests {
   }
 
   async #days(): Promise<Day[]> {
-    const { storage, shardGroups } = this.#state
+    const { storage, shardGroups, options } = this.#state
     const days: Day[] = []
     for (const { table, bucketStartNs, files } of [...storage.shardGroupFiles()]) {
       const { database, retentionPolicy } = table.name
       const group = shardGroups.ofPolicy(database, retentionPolicy).find(({ startNs }) => startNs === bucketStartNs)
       if (group === undefined) continue
+      const durationNs = this.#state.policy(database, retentionPolicy)?.durationNs ?? 0n
+      const isExpiring = durationNs > 0n && group.endNs + durationNs <= options.nowNs() + SKEW_NS_MAX
       for (const range of daysWith(files, group)) {
-        days.push({ table, bucketStartNs, range, content: contentOf(table, files, range) })
+        days.push({ table, bucketStartNs, range, content: contentOf(table, files, range), isExpiring })
       }
       await storage.pause()
     }
