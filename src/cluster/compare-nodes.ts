@@ -92,9 +92,9 @@ export class NodeComparison {
     }
   }
 
-  /** Where these nodes have different points now. */
+  /** Where these nodes have different points now. Throws when one of them gives no digests. */
   async diff(nodes: readonly NodeId[]): Promise<readonly ClusterDifference[]> {
-    const found = await this.#turns.run(() => this.#find(true))
+    const found = await this.#turns.run(() => this.#find(true, nodes))
     return found.flatMap((difference) => {
       const digests = new Map([...difference.digests].filter(([node]) => nodes.includes(node)))
       return new Set(digests.values()).size < 2 ? [] : describe({ ...difference, digests })
@@ -103,7 +103,7 @@ export class NodeComparison {
 
   async #compare(isNow: boolean, from: NodeId | null): Promise<RepairOutcome> {
     const { id, voters, isSelfRepairing } = this.#parts
-    const found = await this.#find(isNow)
+    const found = await this.#find(isNow, from === null ? [] : [from])
     const sources = new Map<Difference, NodeId>()
     for (const difference of found) {
       const right = from === null ? nodesInTheRight(difference, voters()) : [from]
@@ -127,14 +127,14 @@ export class NodeComparison {
     return { node: id, repaired: isRepaired ? [...sources.keys()].map(describe) : [], undecided: this.differences }
   }
 
-  async #find(isNow: boolean): Promise<readonly Difference[]> {
+  async #find(isNow: boolean, needed: readonly NodeId[]): Promise<readonly Difference[]> {
     const { condition, intervalMs } = this.#parts
-    const first = await this.#collect({ least: [], appliedIndex: 0, isNow })
+    const first = await this.#collect({ least: [], appliedIndex: 0, isNow }, needed)
     const suspects = findDifferences(digestsOf(first))
     if (suspects.length === 0) return []
     await condition.wait(() => false, isNow ? CONFIRM_NOW_MS : intervalMs / CONFIRM_SHARE)
     // Each node has by then what any of them had before.
-    const again = await this.#collect({ ...highestOf([...first.values()]), isNow })
+    const again = await this.#collect({ ...highestOf([...first.values()]), isNow }, needed)
     return confirmDifferences(suspects, findDifferences(digestsOf(again)))
   }
 
@@ -163,16 +163,21 @@ export class NodeComparison {
     }
   }
 
-  /** Of this node and of all others that answer. */
-  async #collect(request: DigestRequest): Promise<ReadonlyMap<NodeId, DigestAnswer>> {
-    const { id, client, peers } = this.#parts
+  /** Of this node and of all others that answer. Throws when one of `needed` is not among them. */
+  async #collect(request: DigestRequest, needed: readonly NodeId[]): Promise<ReadonlyMap<NodeId, DigestAnswer>> {
+    const { id, client, peers, voters } = this.#parts
+    const unknown = needed.find((node) => !voters().includes(node))
+    if (unknown !== undefined)
+      throw new HyperbyteError('invalid', `there is no node ${unknown}, or it is still joining`)
     const answers = new Map([[id, await this.answer(request)]])
     const ask = async (peer: Peer | null): Promise<void> => {
       const answer = peer && (await client.readDigests(peer, request).catch(() => null))
       if (answer?.version === DIGEST_VERSION) answers.set(peer!.node, answer)
     }
     await Promise.all(peers().map(ask))
-    return answers
+    const silent = needed.find((node) => !answers.has(node))
+    if (silent === undefined) return answers
+    throw new HyperbyteError('conflict', `node ${silent} cannot be compared: it is away, behind, or of another version`)
   }
 }
 

@@ -92,4 +92,13 @@ test('a node that has lost a day gets it back from the others, which agree', asy
   expect(repaired.exit).toBe(0)
   expect(repaired.stdout).toContain(`node ${wrong} was wrong, and is corrected: db.autogen.m on 2026-12-01`)
   expect(await countOf(cluster, 2)).toBe(400)
+
+  // A node that says nothing does not count as equal.
+  await cluster.stop(2, 'SIGKILL')
+  for (const [args, text] of [
+    [['debug', 'diff', cluster.urlOf(1), '--nodes', `${right},${wrong}`], `node ${wrong} cannot be compared`],
+    [['cluster', 'repair', '--node', String(right), '--from', '9', ...host], 'there is no node 9'],
+  ] as const) {
+    expect(await runBin(args)).toMatchObject({ stdout: '', stderr: expect.stringContaining(text) })
+  }
 }, 600_000)
