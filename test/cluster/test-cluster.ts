@@ -87,6 +87,7 @@ export class TestCluster {
   async replaceNode(node: number): Promise<void> {
     await this.emptyDirectoryOf(node)
     await this.startNode(node, { through: node === 1 ? 2 : 1 })
+    await this.waitForReady(node, '?queries')
     await this.#waitFor(node, 'it votes', ({ node: id, nodes }) =>
       nodes.some((each) => each.id === id && each.state === 'active' && each.role !== 'learner'),
     )
@@ -120,10 +121,18 @@ export class TestCluster {
     return String(((await (await fetch(`${this.urlOf(node)}/api/v1/cluster`)).json()) as ClusterDocument).node)
   }
 
-  /** A node that does not come back. */
-  async remove(id: string, through: number): Promise<void> {
-    const { exit, stderr } = await runBin(['cluster', 'remove', id, '--force', '--host', this.urlOf(through)])
-    if (exit !== 0) throw new Error(stderr)
+  /** Tries again, as an operator does during an election. `isForced`: the node does not come back. */
+  async remove(id: string, through: number, { isForced = true } = {}): Promise<void> {
+    const args = ['cluster', 'remove', id, '--host', this.urlOf(through), ...(isForced ? ['--force'] : [])]
+    let refusal = ''
+    await pollUntil(
+      async () => {
+        const { exit, stderr } = await runBin(args)
+        refusal = stderr
+        return exit === 0 || stderr.includes(`node ${id} was removed`)
+      },
+      () => refusal,
+    )
   }
 
   /** The answer to the first statement; throws its error. */
@@ -175,11 +184,11 @@ export class TestCluster {
     return this.#nodes.get(node)!.log()
   }
 
-  async waitForReady(node: number): Promise<void> {
+  async waitForReady(node: number, query = ''): Promise<void> {
     let answer = ''
     await pollUntil(
       async () => {
-        const response = await fetch(`${this.urlOf(node)}/health/ready`).catch(() => null)
+        const response = await fetch(`${this.urlOf(node)}/health/ready${query}`).catch(() => null)
         answer = (await response?.text()) ?? 'no answer'
         return response?.status === 200
       },

@@ -6,7 +6,7 @@
  * The same with disks that are emptied or set back to an older copy, clocks that are set back, and nodes that leave. The node is
  * replaced before the next one fails, so more than half of the disks are there all the time.
  *
- * HYPERBYTE_CLUSTER_FAULTS, HYPERBYTE_CLUSTER_LOSSES: how many.
+ * HYPERBYTE_CLUSTER_FAULTS, HYPERBYTE_CLUSTER_LOSSES: how many. HYPERBYTE_CLUSTER_REST_MS: between two writes of a client.
  */
 
 import { existsSync, rmSync } from 'node:fs'
@@ -30,7 +30,8 @@ const PAUSE_MS_MAX = 7000
 const FULL_DISK_MS_MAX = 4000
 const DISK_SIZE = '512m'
 const SHARED_POINTS = 20
-const REFUSED_MS = 200
+const REST_MS = countOf('CLUSTER_REST_MS', { short: 5, long: 5 })
+const REFUSED_MS = Math.max(200, REST_MS)
 /** After the last fault, all nodes have the same points within this time. */
 const EQUAL_MS_MAX = 60_000
 
@@ -58,7 +59,7 @@ class Writer {
     const answer = await cluster.write(node, lines).catch(() => 'gone')
     if (answer === '204') this.acknowledged.add(id)
     // The network between the nodes is in this process too, and must not wait for refused writes.
-    await sleep(answer === '204' ? 5 : REFUSED_MS)
+    await sleep(answer === '204' ? REST_MS : REFUSED_MS)
   }
 }
 
@@ -183,9 +184,7 @@ const LOSS_KINDS: Readonly<Record<string, Fault>> = {
     await waitForAll(cluster)
   },
   async leave(cluster, node, random) {
-    const host = cluster.urlOf(random.pick(NODES))
-    const removal = await runBin(['cluster', 'remove', await cluster.idOf(node), '--host', host])
-    expect(removal.exit, removal.stderr).toBe(0)
+    await cluster.remove(await cluster.idOf(node), random.pick(NODES), { isForced: false })
     await cluster.stop(node, 'SIGKILL')
     await cluster.replaceNode(node)
     await waitForAll(cluster)
@@ -202,7 +201,7 @@ async function replace(cluster: TestCluster, node: number, id: string): Promise<
   await waitForAll(cluster)
 }
 
-async function startCluster(name: string): Promise<TestCluster> {
+async function startCluster(name: string, hasLinks: boolean): Promise<TestCluster> {
   const directory = place.makeFolder(name)
   if (canMount) {
     for (const node of NODES) mountMemory(place.makeFolder(`${name}/n${node}`), DISK_SIZE)
@@ -211,7 +210,7 @@ async function startCluster(name: string): Promise<TestCluster> {
   const options = { HYPERBYTE_DATA_FLUSH_AGE_MAX: '1s', HYPERBYTE_CLUSTER_LOG_SIZE: '128m' }
   // A repair would hide a lost point.
   const environment = { ...place.environment, ...options, HYPERBYTE_CLUSTER_SELF_REPAIR: 'false' }
-  return await TestCluster.start(environment, undefined, { directory, hasLinks: true })
+  return await TestCluster.start(environment, undefined, { directory, hasLinks })
 }
 
 test(`${FAULTS} faults of single nodes lose nothing`, { timeout: 240_000 + FAULTS * 60_000 }, async () => {
@@ -228,7 +227,8 @@ test(`${LOSSES} lost disks, old copies and wrong clocks lose nothing`, {
 
 async function survive(kinds: readonly [string, Fault][], count: number, repeat: string): Promise<void> {
   const random = new Random(SEED)
-  const cluster = await startCluster(kinds.map(([name]) => name.replaceAll(' ', '-')).join('-'))
+  const names = kinds.map(([name]) => name.replaceAll(' ', '-'))
+  const cluster = await startCluster(names.join('-'), names.includes('cut'))
   await cluster.ask(1, 'CREATE DATABASE db')
   const writers = Array.from({ length: WRITERS }, (_, name) => new Writer(name))
   let isOver = false
@@ -240,7 +240,7 @@ async function survive(kinds: readonly [string, Fault][], count: number, repeat:
     (async () => {
       while (!isOver) {
         await remover.step(cluster)
-        await sleep(5)
+        await sleep(WRITERS * REST_MS)
       }
     })(),
   )
