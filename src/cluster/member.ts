@@ -8,6 +8,7 @@ import { HyperbyteError } from '../engine/domain/errors.js'
 import type { Agreement, Consistency, EngineLog, MetaCommand, Replica } from '../engine/index.js'
 import { parseJson, printJson } from '../engine/registry/json-with-bigint.js'
 import { BucketAdoption } from './adopt-buckets.js'
+import { agreedTimeNs } from './agreed-time.js'
 import { NodeAnswers } from './answer-nodes.js'
 import { ClusterChanges } from './cluster-changes.js'
 import { ClusterLevel } from './cluster-level.js'
@@ -303,6 +304,12 @@ export class Member implements Agreement {
 
   async catchUp(): Promise<void> {
     await this.#puller.catchUp(sourcesOf(this.#members, this.#id).filter((node) => this.#isInContact(node)))
+  }
+
+  async readTimeNs(): Promise<bigint | null> {
+    const { views } = await this.#view.document()
+    const appliedIndex = (): number => this.#raft.appliedIndex
+    return await agreedTimeNs({ voters: this.#members.voters, views, condition: this.#condition, appliedIndex })
   }
 
   /** See `ClusterControl`. */

@@ -161,6 +161,10 @@ export class ClusterNode implements Agreement {
     return this.#requireMember().catchUp()
   }
 
+  async readTimeNs(): Promise<bigint | null> {
+    return (await this.#member?.readTimeNs()) ?? null
+  }
+
   checkQuery(): void {
     this.#requireMember().checkQuery()
   }

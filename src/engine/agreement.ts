@@ -15,6 +15,11 @@ export interface Agreement {
   change(command: MetaCommand): Promise<void>
   /** Resolves when this node has the records that the others had at the call, as far as they are there. */
   catchUp(): Promise<void>
+  /**
+   * A time that the clocks of more than half of the nodes have passed. This node has applied their changes by then. Null when too few
+   * answer. Absent: the own clock decides.
+   */
+  readTimeNs?(): Promise<bigint | null>
   /** Throws `unavailable` while this node has only a part of the data. */
   checkQuery(): void
   /**

@@ -24,8 +24,8 @@ const TICK_MS = 1000
 /** A shard group is at rest when it got no flush for this long, and for two flush ages. */
 const REST_MS_MIN = 30_000
 const RETENTION_CHECK_MS = 10 * 60_000
-/** On a full disk, every expired shard group makes room. */
-const RETENTION_CHECK_FULL_MS = 30_000
+/** On a full disk, every expired shard group makes room. And other nodes may soon confirm an expiry. */
+const RETENTION_CHECK_URGENT_MS = 30_000
 
 /** The files of one measurement in one shard group, and why they need a merge or not. */
 export interface ShardGroupFacts {
@@ -166,7 +166,8 @@ export class Housekeeping {
 
   #isRetentionDue(): boolean {
     const { options, meta } = this.#state
-    const waitMs = this.#state.isReadOnly ? RETENTION_CHECK_FULL_MS : RETENTION_CHECK_MS
+    const isUrgent = this.#state.isReadOnly || this.retention.isUnconfirmed
+    const waitMs = isUrgent ? RETENTION_CHECK_URGENT_MS : RETENTION_CHECK_MS
     const isWaitOver = options.monotonicMs() - this.#retentionCheckedAtMs > waitMs
     return isWaitOver || meta !== this.#checkedMeta || this.retention.hasJumped()
   }

@@ -1,6 +1,6 @@
 /**
  * Drops shard groups that their policy no longer keeps, and logs it. After a jump of the clock these groups wait, see
- * retention-clock.ts. An operator who knows that the clock is right can end the wait.
+ * retention-clock.ts. An operator who knows that the clock is right can end the wait. A node of a cluster also asks the others for the time.
  */
 
 import { setImmediate } from 'node:timers/promises'
@@ -42,6 +42,8 @@ export class Retention implements RetentionControl {
   readonly #deletions: RowDeletions
   #note: ClockNote | null = null
   #held: readonly HeldShardGroup[] = []
+  /** Shard groups have expired by this node's clock, and the other nodes have not confirmed it yet. */
+  isUnconfirmed = false
 
   constructor(state: EngineState, deletions: RowDeletions) {
     this.#state = state
@@ -59,7 +61,9 @@ export class Retention implements RetentionControl {
     this.#note = { ...note, jumps: [] }
     await this.#save()
     await this.enforce()
-    return held
+    const isDropped = ({ database, retentionPolicy, startNs }: HeldShardGroup): boolean =>
+      this.#state.shardGroups.ofPolicy(database, retentionPolicy).every((group) => group.startNs !== startNs)
+    return held.filter(isDropped)
   }
 
   /** Whether the clock has jumped since the last look at it. */
@@ -74,7 +78,7 @@ export class Retention implements RetentionControl {
   async enforce(): Promise<void> {
     const { log, onEvent } = this.#state.options
     const note = await this.look()
-    const expired = await this.#count(this.#expiredGroups(note, ({ isHeld }) => !isHeld))
+    const expired = await this.#count(await this.#groupsToDrop(note))
     for (const { id, database, retentionPolicy, startNs, endNs, rowCount } of expired) {
       await this.#deletions.dropShardGroup(id)
       const [from, to] = [startNs, endNs].map((ns) => new Date(Number(ns / NS_PER_MS)).toISOString())
@@ -82,6 +86,24 @@ export class Retention implements RetentionControl {
       log.info('dropped a shard group that its policy no longer keeps', { ...place, rows: rowCount })
       onEvent?.({ kind: 'expiry', database, retentionPolicy, startNs })
     }
+  }
+
+  async #groupsToDrop(note: ClockNote): Promise<readonly ShardGroup[]> {
+    const { agreement } = this.#state.options
+    const expired = (): ShardGroup[] => this.#expiredGroups(note, ({ isHeld }) => !isHeld)
+    this.isUnconfirmed = false
+    if (agreement?.readTimeNs === undefined || expired().length === 0) return expired()
+    const agreedNs = await agreement.readTimeNs()
+    // Policies may have changed meanwhile.
+    const groups = expired()
+    // A full disk may refuse the changes of the others until retention has made room.
+    if (agreedNs === null && this.#state.isReadOnly) return groups
+    const confirmed = groups.filter(
+      ({ database, retentionPolicy, endNs }) =>
+        agreedNs !== null && endNs + this.#state.policy(database, retentionPolicy)!.durationNs <= agreedNs,
+    )
+    this.isUnconfirmed = confirmed.length < groups.length
+    return confirmed
   }
 
   /** Reads the clocks, finds the shard groups that have to wait, and saves the reading for the next start. */
