@@ -34,8 +34,6 @@ export interface ClusterChangesParts {
 
 export class ClusterChanges {
   readonly #parts: ClusterChangesParts
-  /** New nodes by their token. */
-  readonly #admitted = new Map<string, NodeId>()
 
   constructor(parts: ClusterChangesParts) {
     this.#parts = parts
@@ -105,16 +103,21 @@ export class ClusterChanges {
     return { index }
   }
 
-  /** Adds a new node, which then learns. Returns the same number for the same token. */
+  /** Adds a new node, which then learns. Returns the same number for the same token, also under another leader. */
   async admit(token: string): Promise<NodeId> {
-    const admitted = this.#admitted.get(token)
-    if (admitted !== undefined) return admitted
-    const { id, members } = withNewLearner(this.#parts.raft.core.members)
+    const before = this.#parts.raft.core.members
+    const tokens = (before.tokens ?? []).filter(([node]) => !before.removed?.includes(node))
+    const admitted = tokens.find(([, each]) => each === token)
+    if (admitted !== undefined) {
+      // The entry of the first request may not be committed yet. It is when a later one is.
+      await this.#changeMembers(before)
+      return admitted[0]
+    }
+    const { id, members } = withNewLearner(before)
     if (members.voters.length + members.learners.length > NODE_COUNT_MAX) {
       throw new HyperbyteError('conflict', `the cluster has ${NODE_COUNT_MAX} nodes already, and takes no more`)
     }
-    await this.#changeMembers(members)
-    this.#admitted.set(token, id)
+    await this.#changeMembers({ ...members, tokens: [...tokens, [id, token]] })
     return id
   }
 

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../engine/domain/errors.js'
 import { SerialQueue } from '../engine/domain/serial-queue.js'
-import type { Entry, Message, NodeId, Proposal, Snapshot } from './raft/messages.js'
+import type { Entry, Members, Message, NodeId, Proposal, Snapshot } from './raft/messages.js'
 import {
   type ProposalPlace,
   type ProposalRefusal,
@@ -48,6 +48,8 @@ export interface RaftParts {
 
 interface Waiting {
   readonly event: RaftEvent
+  /** Of a change of members: the list that it was made from. */
+  readonly basis?: Members
   readonly told: (result: ProposalPlace | ProposalRefusal | null) => void
 }
 
@@ -116,7 +118,11 @@ export class RaftRunner {
         if (place === null || typeof place === 'string') resolve(place ?? 'not-leader')
         else this.#proposals.set(place.index, { term: place.term, end: resolve })
       }
-      this.#put({ event: { kind: 'proposal', proposal }, told })
+      this.#put({
+        event: { kind: 'proposal', proposal },
+        told,
+        ...(proposal.kind === 'members' && { basis: this.core.members }),
+      })
     })
   }
 
@@ -140,7 +146,11 @@ export class RaftRunner {
     // Whatever comes in at the same moment shares a sync.
     await null
     while (this.#inbox.length > 0 && !this.#isClosed) {
-      for (const { event, told } of this.#inbox.splice(0)) told(this.core.step(event, this.#parts.nowMs()))
+      for (const { event, basis, told } of this.#inbox.splice(0)) {
+        // Another change came first, and this one would undo it.
+        if (basis !== undefined && basis !== this.core.members) told('changing-members')
+        else told(this.core.step(event, this.#parts.nowMs()))
+      }
       const { persist, send, restore, committed } = this.core.takeEffects()
       const isChanged = persist.vote !== null || persist.snapshot !== null || persist.entries.length > 0
       if (isChanged) {

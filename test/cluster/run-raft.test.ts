@@ -2,6 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { ClusterChanges, type ClusterChangesParts } from '../../src/cluster/cluster-changes.js'
+import { Condition } from '../../src/cluster/condition.js'
 import type { Entry } from '../../src/cluster/raft/messages.js'
 import { RaftStore, type StoredNode } from '../../src/cluster/raft/raft-store.js'
 import { RaftRunner } from '../../src/cluster/run-raft.js'
@@ -85,6 +87,29 @@ async function startNode(apply: (data: string) => void = () => {}, logBytesMax?:
   }
   return await start(0)
 }
+
+function changesOf({ raft }: Node): ClusterChanges {
+  return new ClusterChanges({ id: 1, raft, condition: new Condition() } as ClusterChangesParts)
+}
+
+test('two nodes that join at the same moment do not get the same number', async () => {
+  const node = await startNode()
+  await node.change('a')
+  const changes = changesOf(node)
+  const answers = await Promise.allSettled([changes.admit('one'), changes.admit('other')])
+  expect(answers).toMatchObject([{ value: 2 }, { reason: { code: 'unavailable' } }])
+  expect(await changes.admit('other')).toBe(3)
+})
+
+test('a node that asks the next leader again is added once', async () => {
+  const node = await startNode()
+  await node.change('a')
+  expect(await changesOf(node).admit('one')).toBe(2)
+  const next = await node.restart(0)
+  await next.change('b')
+  expect(await changesOf(next).admit('one')).toBe(2)
+  expect(next.raft.core.members.learners).toEqual([2])
+})
 
 test('a change is applied once, and again after a start only when the engine does not have it', async () => {
   const node = await startNode()

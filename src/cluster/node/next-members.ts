@@ -14,7 +14,8 @@ export function withVoter(members: Members, id: NodeId): Members {
   return { ...members, voters: [...voters, id], learners: learners.filter((learner) => learner !== id) }
 }
 
-export function withoutNode({ voters, learners, removed = [] }: Members, id: NodeId): Members {
+export function withoutNode(members: Members, id: NodeId): Members {
+  const { voters, learners, removed = [] } = members
   const isOther = (node: NodeId): boolean => node !== id
-  return { voters: voters.filter(isOther), learners: learners.filter(isOther), removed: [...removed, id] }
+  return { ...members, voters: voters.filter(isOther), learners: learners.filter(isOther), removed: [...removed, id] }
 }

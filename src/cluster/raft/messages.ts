@@ -12,6 +12,8 @@ export interface Members {
   readonly learners: readonly NodeId[]
   /** Nodes that have left. Their numbers are never used again. Absent: none. */
   readonly removed?: readonly NodeId[]
+  /** The token with which each node asked to join. Absent: none is known. */
+  readonly tokens?: readonly (readonly [NodeId, string])[]
 }
 
 interface EntryPlace {
@@ -67,6 +69,8 @@ export type Message = Envelope &
         readonly previousTerm: number
         readonly entries: readonly Entry[]
         readonly commitIndex: number
+        /** The receiver has confirmed the log up to here. Absent: not known. */
+        readonly matchIndex?: number
         /** Counts the sender's messages to this receiver. The answer repeats it. */
         readonly round: number
       }
