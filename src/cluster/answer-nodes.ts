@@ -114,7 +114,11 @@ export class NodeAnswers implements NodeRequests {
   }
 
   async takeMessages(from: NodeId, messages: readonly Message[]): Promise<readonly Message[]> {
-    const { raft, outbox } = this.#parts
+    const { raft, outbox, gate } = this.#parts
+    const { id, term, lastIndex } = raft.core
+    if (messages.some((each) => each.kind === 'append' && each.term >= term && (each.matchIndex ?? 0) > lastIndex)) {
+      gate.exclude(`node ${id} has lost changes that it had confirmed to node ${from}: its directory is an old copy`)
+    }
     const answer = messages.some(({ kind }) => ANSWERED.has(kind)) ? outbox.answerTo(from) : []
     for (const message of messages) raft.take({ kind: 'message', message })
     return await answer

@@ -160,7 +160,8 @@ const LOSS_KINDS: Readonly<Record<string, Fault>> = {
     await cluster.stop(node, 'SIGTERM')
     await cp(directory, image, { recursive: true })
     await cluster.startNode(node)
-    await cluster.waitForReady(node)
+    // Without a write the copy would not be old.
+    await cluster.writeSurely(node, 'copied v=1i 1')
     await sleep(random.below(2000))
     await cluster.stop(node, 'SIGKILL')
     await cluster.emptyDirectoryOf(node)

@@ -538,7 +538,8 @@ export class RaftCore {
     const previousIndex = progress.isTakingSnapshot ? progress.matchIndex : progress.nextIndex - 1
     const previousTerm = log.termAt(previousIndex) ?? 0
     const entries = progress.isTakingSnapshot ? [] : log.from(progress.nextIndex, this.#messageBytesMax)
-    this.#send({ kind: 'append', to, previousIndex, previousTerm, entries, commitIndex, round: ++progress.round })
+    const [matchIndex, round] = [progress.matchIndex, ++progress.round]
+    this.#send({ kind: 'append', to, previousIndex, previousTerm, entries, commitIndex, matchIndex, round })
   }
 
   #takeAnswer(message: Message & { kind: 'append-answer' }): void {
