@@ -9,8 +9,8 @@ import { DATABASE, type ServerKind, withoutStallProbe } from './server-kinds.js'
 type IdleUsage = { coreShare: number; rssBytes: number }
 export type IdleResult = { alone: IdleUsage; nodes: IdleUsage[] }
 
-/** A new process compiles its code, and gives back the memory of its start. */
-const SETTLE_MS = 60_000
+/** A node that was asked for its state watches its event loop for up to two minutes. */
+const SETTLE_MS = 125_000
 
 export async function measureIdle(probed: ServerKind, workDir: string, seconds: number): Promise<IdleResult> {
   const kind = withoutStallProbe(probed)
