@@ -3,10 +3,10 @@
  * clients write through all of them. In the end all are killed at once. After that every node has the same points, and all that were
  * acknowledged. What was deleted stays away, and what was written after that stays. Disks of their own need root.
  *
- * The same with disks that are emptied or set back to an older copy, and clocks that are set back. The node is replaced before
- * the next one fails, so more than half of the disks are there all the time.
+ * The same with disks that are emptied or set back to an older copy, clocks that are set back, and nodes that leave. The node is
+ * replaced before the next one fails, so more than half of the disks are there all the time.
  *
- * HYPERBYTE_CLUSTER_FAULTS, HYPERBYTE_CLUSTER_LOSSES: how many.
+ * HYPERBYTE_CLUSTER_FAULTS, HYPERBYTE_CLUSTER_LOSSES: how many. HYPERBYTE_CLUSTER_REST_MS: between two writes of a client.
  */
 
 import { existsSync, rmSync } from 'node:fs'
@@ -16,7 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { Random } from '../conformance/harness/random.js'
-import { requireBuild } from '../support/built-bin.js'
+import { requireBuild, runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { canMount, fillDisk, mountMemory, openPlace } from './harness/place.js'
@@ -30,7 +30,8 @@ const PAUSE_MS_MAX = 7000
 const FULL_DISK_MS_MAX = 4000
 const DISK_SIZE = '512m'
 const SHARED_POINTS = 20
-const REFUSED_MS = 200
+const REST_MS = countOf('CLUSTER_REST_MS', { short: 5, long: 5 })
+const REFUSED_MS = Math.max(200, REST_MS)
 /** After the last fault, all nodes have the same points within this time. */
 const EQUAL_MS_MAX = 60_000
 
@@ -58,7 +59,7 @@ class Writer {
     const answer = await cluster.write(node, lines).catch(() => 'gone')
     if (answer === '204') this.acknowledged.add(id)
     // The network between the nodes is in this process too, and must not wait for refused writes.
-    await sleep(answer === '204' ? 5 : REFUSED_MS)
+    await sleep(answer === '204' ? REST_MS : REFUSED_MS)
   }
 }
 
@@ -159,7 +160,8 @@ const LOSS_KINDS: Readonly<Record<string, Fault>> = {
     await cluster.stop(node, 'SIGTERM')
     await cp(directory, image, { recursive: true })
     await cluster.startNode(node)
-    await cluster.waitForReady(node)
+    // Without a write the copy would not be old.
+    await cluster.writeSurely(node, 'copied v=1i 1')
     await sleep(random.below(2000))
     await cluster.stop(node, 'SIGKILL')
     await cluster.emptyDirectoryOf(node)
@@ -182,6 +184,12 @@ const LOSS_KINDS: Readonly<Record<string, Fault>> = {
     await cluster.startNode(node)
     await waitForAll(cluster)
   },
+  async leave(cluster, node, random) {
+    await cluster.remove(await cluster.idOf(node), random.pick(NODES), { isForced: false })
+    await cluster.stop(node, 'SIGKILL')
+    await cluster.replaceNode(node)
+    await waitForAll(cluster)
+  },
 }
 
 async function waitForAll(cluster: TestCluster): Promise<void> {
@@ -194,15 +202,16 @@ async function replace(cluster: TestCluster, node: number, id: string): Promise<
   await waitForAll(cluster)
 }
 
-async function startCluster(name: string): Promise<TestCluster> {
+async function startCluster(name: string, hasLinks: boolean): Promise<TestCluster> {
   const directory = place.makeFolder(name)
   if (canMount) {
     for (const node of NODES) mountMemory(place.makeFolder(`${name}/n${node}`), DISK_SIZE)
   }
   // Flushes all the time: positions in the logs of others are then kept in the registry.
   const options = { HYPERBYTE_DATA_FLUSH_AGE_MAX: '1s', HYPERBYTE_CLUSTER_LOG_SIZE: '128m' }
-  const environment = { ...place.environment, ...options }
-  return await TestCluster.start(environment, undefined, { directory, hasLinks: true })
+  // A repair would hide a lost point.
+  const environment = { ...place.environment, ...options, HYPERBYTE_CLUSTER_SELF_REPAIR: 'false' }
+  return await TestCluster.start(environment, undefined, { directory, hasLinks })
 }
 
 test(`${FAULTS} faults of single nodes lose nothing`, { timeout: 240_000 + FAULTS * 60_000 }, async () => {
@@ -219,7 +228,8 @@ test(`${LOSSES} lost disks, old copies and wrong clocks lose nothing`, {
 
 async function survive(kinds: readonly [string, Fault][], count: number, repeat: string): Promise<void> {
   const random = new Random(SEED)
-  const cluster = await startCluster(kinds.map(([name]) => name.replaceAll(' ', '-')).join('-'))
+  const names = kinds.map(([name]) => name.replaceAll(' ', '-'))
+  const cluster = await startCluster(names.join('-'), names.includes('cut'))
   await cluster.ask(1, 'CREATE DATABASE db')
   const writers = Array.from({ length: WRITERS }, (_, name) => new Writer(name))
   let isOver = false
@@ -231,7 +241,7 @@ async function survive(kinds: readonly [string, Fault][], count: number, repeat:
     (async () => {
       while (!isOver) {
         await remover.step(cluster)
-        await sleep(5)
+        await sleep(WRITERS * REST_MS)
       }
     })(),
   )
@@ -273,10 +283,10 @@ async function survive(kinds: readonly [string, Fault][], count: number, repeat:
     const wrong = [...remover.expected].filter(([time, value]) => (left.get(time) ?? null) !== value)
     expect(wrong, `deleted and written again, node ${node}`).toEqual([])
   }
-  await pollUntil(
-    async () => (await cluster.readinessOf(1)) === 200,
-    () => 'the nodes do not find each other again',
-  )
+  await waitForAll(cluster)
+  const ids = await Promise.all(NODES.map((node) => cluster.idOf(node)))
+  const digests = await runBin(['debug', 'diff', cluster.urlOf(1), '--nodes', ids.join(',')])
+  expect(digests.exit, digests.stdout + digests.stderr).toBe(0)
   expect(await cluster.write(1, 'm,writer=last v=0i -1')).toBe('204')
   // A point that is not there is noticed.
   expect(missingIn(points[0], [...acknowledged, -1])).toEqual([-1])
