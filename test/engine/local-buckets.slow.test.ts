@@ -137,3 +137,23 @@ test('a copy that breaks off leaves nothing behind', async () => {
   expect(members.at(1).engine.damages.list()).toEqual([])
   expect(await members.at(1).ask('SELECT * FROM m')).toEqual(['m | time=1 v=1'])
 })
+
+test('rows that are flushed while the same ones are copied count once', async () => {
+  const members = await TestMembers.open(2)
+  const { engine, ask, write } = members.at(1)
+  await write('m v=1 1')
+  await engine.flush()
+  const coveredSequence = engine.replica.logEnd
+  await write('m v=2 2')
+  await members.bring(2, 1)
+  const held = await members.at(2).engine.replica.buckets.hold(2, null)
+  async function* read({ id }: { readonly id: number }) {
+    await engine.flush()
+    yield* held.file(id)
+  }
+  await engine.replica.buckets.adopt(held.buckets[0], { ...held, coveredSequence, read }).finally(held.release)
+  const { days } = await engine.replica.buckets.digests(true)
+  expect(days.map(({ digest }) => Number.parseInt(digest, 10))).toEqual([2])
+  await engine.compact()
+  expect(await ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=2'])
+})

@@ -79,7 +79,7 @@ function planRun(
 
 export function bySequence(a: FileEntry, b: FileEntry): number {
   if (a.maxSequence !== b.maxSequence) return a.maxSequence < b.maxSequence ? -1 : 1
-  return a.id - b.id
+  return (a.copyOrder ?? 0) - (b.copyOrder ?? 0) || a.id - b.id
 }
 
 /** Returns neighbours of the lowest level that has enough of them; on one level, preferably those with hidden rows. */

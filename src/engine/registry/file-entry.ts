@@ -27,6 +27,8 @@ export interface FileEntry extends TimeSpan {
   /** WAL sequences of the first and last record with rows in the file. Files with a higher one win. */
   readonly minSequence: bigint
   readonly maxSequence: bigint
+  /** Orders files with the same `maxSequence`: copies from another node have no sequences of their own. Absent = 0. */
+  readonly copyOrder?: number
   /** Node that accepted the writes; 0 on a single node. */
   readonly origin: number
   /** SHA-256 of the file's bytes, hex. */

@@ -40,8 +40,10 @@ export function adoptFiles(parts: StorageParts, adoption: Adoption): FileChange 
     const isAlone = removed.length === own.length
     // Behind all files, and before what is in memory.
     const sequence = own.reduce((max, { maxSequence }) => (maxSequence > max ? maxSequence : max), 0n)
-    added = files.map((file) => ({
+    const lastOrder = own.reduce((max, { copyOrder = 0 }) => Math.max(max, copyOrder), 0)
+    added = files.map((file, i) => ({
       ...file,
+      copyOrder: lastOrder + 1 + i,
       minSequence: sequence,
       maxSequence: sequence,
       late: isAlone ? file.late : clipSpan(file, ALL_TIME),

@@ -51,6 +51,7 @@ export async function mergeFiles(
     : await mergeManyRows(context, duckdb, task)
   if (merged === null) return null
   const [first] = plan
+  const { maxSequence, copyOrder } = plan[plan.length - 1]
   const { place, written } = merged
   const rowCount = plan.reduce((sum, file) => sum + file.rowCount, 0)
   assert(written.rowCount <= rowCount, 'a merge makes no rows')
@@ -63,7 +64,8 @@ export async function mergeFiles(
     bucketStartNs: first.bucketStartNs,
     level: Math.max(...plan.map(({ level }) => level)) + 1,
     minSequence: plan[0].minSequence,
-    maxSequence: plan[plan.length - 1].maxSequence,
+    maxSequence,
+    ...(copyOrder !== undefined && { copyOrder }),
     origin: first.origin,
     late: lateSpan(plan, olderFiles),
     columns: merged.columns,

@@ -3,7 +3,7 @@
  * merge do not come back.
  */
 
-import { COMPACTION_LIMITS, type CompactionPlan, planCompaction } from '../compaction/plan-compaction.js'
+import { bySequence, COMPACTION_LIMITS, type CompactionPlan, planCompaction } from '../compaction/plan-compaction.js'
 import { groupBy } from '../domain/group-by.js'
 import { shortHash } from '../parquet/column-metadata.js'
 import type { FileEntry } from '../registry/file-entry.js'
@@ -92,7 +92,7 @@ async function mergeShardGroup(
   // Compares the files with their hashes once more. Otherwise damage since the last read would get into the new file, with a
   // new hash.
   for (const file of plan) await parts.files.readAndVerify(file)
-  const older = files.filter((file) => !plan.includes(file) && file.maxSequence < plan[0].maxSequence)
+  const older = files.filter((file) => bySequence(file, plan[0]) < 0)
   const { tombstones } = table
   const hiddenIn = ({ id }: FileEntry) => table.hiddenIn(id)
   const seriesTable = parts.options.seriesTableOf(table.name.database)
