@@ -19,11 +19,17 @@ export async function keepReplaced(dataDir: string, names: readonly string[], no
   }
 }
 
-export async function forgetReplaced(dataDir: string, nowMs: number): Promise<void> {
+/** `confirmMs` returns a time that has surely come, or null. They may be the last copies of rows, so one wrong clock removes none. */
+export async function forgetReplaced(
+  dataDir: string,
+  nowMs: number,
+  confirmMs: () => Promise<number | null>,
+): Promise<void> {
   const folder = path.join(dataDir, 'replaced')
-  const days = await readdir(folder).catch(() => [])
-  const oldest = dayOf(nowMs - KEPT_DAYS * DAY_MS)
-  for (const day of days) if (day < oldest) await rm(path.join(folder, day), { recursive: true, force: true })
+  for (const day of await readdir(folder).catch(() => [])) {
+    const isOver = (ms: number | null): boolean => ms !== null && day < dayOf(ms - KEPT_DAYS * DAY_MS)
+    if (isOver(nowMs) && isOver(await confirmMs())) await rm(path.join(folder, day), { recursive: true, force: true })
+  }
 }
 
 function dayOf(ms: number): string {

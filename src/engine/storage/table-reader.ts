@@ -105,7 +105,7 @@ export class TableReader implements Scanner {
     return counts
   }
 
-  /** See `digestRows`. The rows must be in files. */
+  /** See `digestRows`. Leaves out rows in memory. */
   async digest(
     name: TableName,
     range: TimeRange,
@@ -114,7 +114,8 @@ export class TableReader implements Scanner {
   ): Promise<string> {
     const { set, release } = await this.#open(name, range)
     try {
-      return await digestRows(this.#parts.options.writer, set, fields, range, pause)
+      const files = set.sources.filter(({ kind }) => kind === 'file')
+      return await digestRows(this.#parts.options.writer, selectSources(files, range), fields, range, pause)
     } finally {
       release()
     }

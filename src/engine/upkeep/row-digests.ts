@@ -100,8 +100,12 @@ export class RowDigests {
   async #run(): Promise<void> {
     while (!this.#waits.isStopped) {
       await this.#waits.wait(this.#restMs / LOOKS)
-      const { dataDir, monotonicMs, nowNs } = this.#state.options
-      await forgetReplaced(dataDir, Number(nowNs() / 1_000_000n)).catch((error) =>
+      const { dataDir, monotonicMs, nowNs, agreement } = this.#state.options
+      const confirmMs = async (): Promise<number | null> => {
+        const timeNs = await (agreement?.readTimeNs?.() ?? nowNs())
+        return timeNs === null ? null : Number(timeNs / 1_000_000n)
+      }
+      await forgetReplaced(dataDir, Number(nowNs() / 1_000_000n), confirmMs).catch((error) =>
         this.#state.logFault('remove files that others have replaced', error),
       )
       let startedMs = monotonicMs()
