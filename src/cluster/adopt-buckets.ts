@@ -1,6 +1,7 @@
 /**
  * Copies files of other nodes when this one lacks rows that no log has any more: it is new, was away for too long, or has damaged
- * files. The engine stays open, and has the rows of a table in a shard group as soon as they are here. Whatever fails is tried
+ * files or a damaged WAL.
+ * The engine stays open, and has the rows of a table in a shard group as soon as they are here. Whatever fails is tried
  * again, also with another node.
  */
 
@@ -9,6 +10,7 @@ import { HyperbyteError } from '../engine/domain/errors.js'
 import { SerialQueue } from '../engine/domain/serial-queue.js'
 import type { Bucket, BucketFiles, BucketSource, EngineLog, Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
+import { lostRecordsError } from './gate.js'
 import type { LogPuller } from './pull-logs.js'
 import type { NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
@@ -35,6 +37,7 @@ export interface AdoptionParts {
   readonly appliedIndex: () => number
   /** Other voters that this node hears of; null for one whose address is not known. */
   readonly peers: () => readonly (Peer | null)[]
+  readonly voters: () => readonly NodeId[]
   /** Also those that were removed. */
   readonly nodes: () => readonly NodeId[]
   readonly log: EngineLog
@@ -46,6 +49,8 @@ export class BucketAdoption {
   /** Another node holds files for one copy at a time. */
   readonly #copies = new SerialQueue()
   #progress: { readonly byteCount: number; copied: number } | null = null
+  /** Nodes whose rows this one has added to its own since its WAL lost records. */
+  readonly #refilledFrom = new Set<NodeId>()
   #isClosed = false
 
   constructor(parts: AdoptionParts) {
@@ -58,6 +63,12 @@ export class BucketAdoption {
     if (this.#progress === null) return null
     const { byteCount, copied } = this.#progress
     return byteCount === 0 ? 100 : Math.floor((100 * copied) / byteCount)
+  }
+
+  /** Whether this node lacks rows of lost records that other nodes may have. */
+  get isRefilling(): boolean {
+    const { id, replica, voters } = this.#parts
+    return replica.buckets.hasLostRecords && voters().some((node) => node !== id)
   }
 
   /** Resolves after the client and the condition are closed. */
@@ -77,7 +88,7 @@ export class BucketAdoption {
     for (let attempt = 0; !this.#isClosed; attempt++) {
       await condition.wait(() => puller.cut.size > 0, LOOK_MS)
       const damaged = replica.buckets.damaged()
-      const wanted = (await this.#isStuck()) ? null : damaged
+      const wanted = this.isRefilling || (await this.#isStuck()) ? null : damaged
       if (wanted?.length === 0 || this.#isClosed) continue
       try {
         await this.#copies.run(() => this.#copy(wanted, this.#choosePeer(attempt), false))
@@ -103,8 +114,11 @@ export class BucketAdoption {
   }
 
   #choosePeer(attempt: number): Peer {
-    const candidates = this.#parts.peers().filter((peer) => peer !== null)
-    if (candidates.length === 0) throw new HyperbyteError('unavailable', 'no other node is in contact')
+    const peers = this.#parts.peers().filter((peer) => peer !== null)
+    // When the last missing voter was removed meanwhile, one more copy ends the refill.
+    const missing = this.isRefilling ? this.#unasked() : []
+    const candidates = missing.length > 0 ? peers.filter(({ node }) => missing.includes(node)) : peers
+    if (candidates.length === 0) throw new HyperbyteError('unavailable', 'no node that may have the rows is in contact')
     return candidates[attempt % candidates.length]
   }
 
@@ -114,8 +128,10 @@ export class BucketAdoption {
     const { logEnd } = replica
     const least = await positionsOf(replica, id, nodes())
     const offer = await client.askBuckets(peer, { least, wanted })
-    const isCovered = covers(offer.positions, least)
+    const isCovered = !offer.isIncomplete && covers(offer.positions, least)
+    const isRefill = wanted === null && this.isRefilling
     try {
+      if (offer.isIncomplete && !isRefill) throw lostRecordsError(peer.node)
       if (wanted !== null && !isCovered) {
         throw new HyperbyteError('unavailable', `node ${peer.node} does not have all records yet that this node has`)
       }
@@ -131,9 +147,26 @@ export class BucketAdoption {
       await this.#adopt(peer, buckets, { ...offer, coveredSequence: isCovered ? logEnd : null, isCorrection })
       if (wanted === null) await replica.buckets.pass(new Map(othersIn(offer.positions, id)))
       log.info('copied files of another node', facts)
+      if (isRefill) await this.#noteRefill(peer.node, isCovered)
     } finally {
       await client.endBuckets(peer).catch(() => {})
     }
+  }
+
+  /** One node is enough when it has all that this one ever had. Else any voter may be the last one with a lost record. */
+  async #noteRefill(source: NodeId, isCovered: boolean): Promise<void> {
+    const { replica, log } = this.#parts
+    this.#refilledFrom.add(source)
+    if (!isCovered && this.#unasked().length > 0) return
+    this.#refilledFrom.clear()
+    await replica.buckets.endLoss()
+    if (isCovered) log.info('the rows of the lost records are back', { from: source })
+    else log.warn('the rows of the lost records are back, except for those that no other node had')
+  }
+
+  #unasked(): NodeId[] {
+    const { id, voters } = this.#parts
+    return voters().filter((node) => node !== id && !this.#refilledFrom.has(node))
   }
 
   async #adopt(peer: Peer, buckets: readonly BucketFiles[], source: Omit<BucketSource, 'read'>): Promise<void> {

@@ -10,6 +10,7 @@ import { SerialQueue } from '../engine/domain/serial-queue.js'
 import { DIGEST_VERSION, type EngineLog, type Replica } from '../engine/index.js'
 import { type BucketAdoption, positionsOf } from './adopt-buckets.js'
 import type { Condition } from './condition.js'
+import { lostRecordsError } from './gate.js'
 import { confirmDifferences, type Difference, findDifferences, nodesInTheRight } from './node/compare-digests.js'
 import type { NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
@@ -65,6 +66,8 @@ export class NodeComparison {
   /** For other nodes. */
   async answer({ least, appliedIndex, isNow }: DigestRequest): Promise<DigestAnswer> {
     const { id, replica, condition, nodes } = this.#parts
+    // Two such nodes would outvote the one that has the rows.
+    if (replica.buckets.hasLostRecords) throw lostRecordsError(id)
     const hasAll = (): boolean =>
       this.#parts.appliedIndex() >= appliedIndex &&
       least.every(([node, position]) => (node === id ? replica.logEnd : replica.positionOf(node)) >= position)

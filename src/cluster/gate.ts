@@ -14,6 +14,8 @@ export interface GateParts {
   readonly isInContact: (node: NodeId) => boolean
   /** It lacks records that no log has any more. */
   readonly needsFiles: () => boolean
+  /** Its own WAL has lost records, which other nodes may have. */
+  readonly hasLostRecords: () => boolean
   /** How old the oldest record is that this node may lack of another one; null = nothing was heard of it yet. */
   readonly msBehind: (node: NodeId) => number | null
   /** How much of the data of another node is here; null while none is copied. */
@@ -24,6 +26,12 @@ export interface GateParts {
 /** `progress`: how far it is, or what keeps it waiting; '' = nothing to tell. */
 export function joiningError(progress = ''): HyperbyteError {
   return new HyperbyteError('unavailable', `node is joining${progress === '' ? '' : `: ${progress}`}`)
+}
+
+export function lostRecordsError(node: NodeId): HyperbyteError {
+  const wayOut = 'start nodes that are away, or go on without the rows: hyperbyte debug damage'
+  const text = `node ${node} has lost records of its WAL, and copies their rows from the other nodes`
+  return new HyperbyteError('unavailable', `${text}. If that does not end, ${wayOut}`)
 }
 
 export class Gate {
@@ -40,10 +48,10 @@ export class Gate {
 
   /** Null = nothing keeps this node from taking part. */
   get exclusion(): 'removed' | 'needs-files' | null {
-    const { id, members, needsFiles } = this.#parts
+    const { id, members, needsFiles, hasLostRecords } = this.#parts
     // A node that led hears of its removal, others only notice that nobody talks to them.
     if (this.#isRemoved || members().removed?.includes(id)) return 'removed'
-    return needsFiles() ? 'needs-files' : null
+    return needsFiles() || hasLostRecords() ? 'needs-files' : null
   }
 
   noteRemoval(): void {
@@ -68,11 +76,12 @@ export class Gate {
   }
 
   checkQuery(): void {
-    const { id, members, copiedPercent } = this.#parts
+    const { id, members, copiedPercent, hasLostRecords } = this.#parts
     const { exclusion } = this
     const percent = copiedPercent()
     if (this.#fault !== null) throw new HyperbyteError('unavailable', this.#fault)
     if (exclusion === 'removed') throw new HyperbyteError('unavailable', `node ${id} was removed`)
+    if (hasLostRecords()) throw lostRecordsError(id)
     if (percent !== null) throw joiningError(`${percent} % copied`)
     // Without these records, answers would lack points.
     if (exclusion === 'needs-files') {

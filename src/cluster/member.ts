@@ -154,11 +154,13 @@ export class Member implements Agreement {
       members: () => core.members,
       isInContact,
       needsFiles: () => this.#puller.cut.size > 0,
+      hasLostRecords: () => this.#adoption.isRefilling,
       msBehind: (node) => this.#puller.msBehind(node),
       copiedPercent,
       log: parts.log,
     })
     const sources = {
+      voters: () => core.members.voters,
       // Two nodes may each have what the other one lacks.
       peers: () =>
         core.members.voters.filter((node) => node !== this.#id && this.#acks.isHeard(node, nowMs())).map(peerOf),
@@ -170,7 +172,6 @@ export class Member implements Agreement {
       ...shared,
       ...sources,
       adoption: this.#adoption,
-      voters: () => core.members.voters,
     })
     const gate = this.#gate
     const handOver = (timeoutMs: number): Promise<boolean> => this.#handOver(timeoutMs)

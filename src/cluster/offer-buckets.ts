@@ -43,11 +43,14 @@ export class BucketOffers {
     const { id, replica, condition, nowMs } = this.#parts
     const hasAll = (): boolean => least.every(([node, position]) => node === id || replica.positionOf(node) >= position)
     await condition.wait(hasAll, WAIT_MS_MAX)
+    const { hasLostRecords } = replica.buckets
     const files = await replica.buckets.hold(id, wanted)
     this.end(reader)
     this.#held.set(reader, { files, heardMs: nowMs(), readingCount: 0 })
+    const { appliedIndex, clock } = files
+    if (hasLostRecords) return { positions: [], appliedIndex, clock, isIncomplete: true }
     const positions = [...files.positions].map(([node, position]) => [Number(node), position] as const)
-    return { positions, appliedIndex: files.appliedIndex, clock: files.clock }
+    return { positions, appliedIndex, clock }
   }
 
   async *read(reader: NodeId, file: number): AsyncGenerator<Uint8Array> {

@@ -198,8 +198,8 @@ export class LogPuller {
         }
         lastFault = ''
       } catch (error) {
-        const fault = (error as Error).message
-        // A node that is away is no news each time.
+        // A node that is away is no news each time, nor is another time in the same sentence.
+        const fault = (error as Error).message.replace(/\d+/g, '')
         if (fault !== lastFault && !this.#isClosed) onFault(`read the log of node ${node}; trying again`, error)
         lastFault = fault
         if ((error as NodeJS.ErrnoException).code === 'ECONNREFUSED') this.#parts.onGone(node)

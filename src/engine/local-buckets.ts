@@ -46,6 +46,18 @@ export class LocalBuckets implements ReplicaBuckets {
     return [...groupBy(files, bucketKey).values()].map(([{ table, bucketStartNs }]) => ({ table, bucketStartNs }))
   }
 
+  get hasLostRecords(): boolean {
+    return this.#lossIds().length > 0
+  }
+
+  async endLoss(): Promise<void> {
+    await this.#parts.state.damages.accept(new Set(this.#lossIds()))
+  }
+
+  #lossIds(): number[] {
+    return this.#parts.state.damages.list().flatMap(({ kind, id }) => (kind === 'lost-records' ? id : []))
+  }
+
   async hold(self: number, wanted: readonly Bucket[] | null): Promise<HeldBuckets> {
     const { state, flusher } = this.#parts
     const positions = new Map([...state.received.all(), [BigInt(self), state.stores.wal.acknowledgedSequence]])

@@ -169,9 +169,8 @@ export class LocalReplica implements Replica {
             throw new HyperbyteError('corrupt', `the record behind ${through} of the WAL is damaged`)
           }
           if (sequence <= after) continue
-          if (sequence !== through + 1n && through === after) return null
-          if (sequence !== through + 1n)
-            throw new HyperbyteError('corrupt', `record ${through + 1n} of the WAL is lost`)
+          // Records were cut or lost. The reader gets those before the gap first.
+          if (sequence !== through + 1n) return through === after ? null : { records: Buffer.concat(picked), through }
           through = sequence
           const part = pick(record)
           if (part === null) continue

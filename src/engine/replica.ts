@@ -61,6 +61,10 @@ export interface BucketSource {
 export interface ReplicaBuckets {
   /** Those with missing or damaged files. */
   damaged(): readonly Bucket[]
+  /** Whether the WAL has lost records. Then any bucket may lack rows, whatever the positions say. */
+  readonly hasLostRecords: boolean
+  /** The rows of these records are back, as far as other nodes had them. */
+  endLoss(): Promise<void>
   /** Flushes, and holds the files of these buckets, or of all. Throws `corrupt` when one is damaged. `self`: the number of this node. */
   hold(self: number, wanted: readonly Bucket[] | null): Promise<HeldBuckets>
   /**

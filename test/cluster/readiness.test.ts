@@ -41,6 +41,7 @@ function gateOf(parts: Partial<GateParts>): Gate {
     members: () => ({ voters: [1, 2, 3], learners: [] }),
     isInContact: () => true,
     needsFiles: () => false,
+    hasLostRecords: () => false,
     msBehind: () => 0,
     copiedPercent: () => null,
     log: { info: () => {}, warn: () => {}, error: () => {} },

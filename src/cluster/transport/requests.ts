@@ -77,6 +77,8 @@ export interface BucketRequest {
 export interface BucketOffer extends Pick<HeldBuckets, 'appliedIndex' | 'clock'> {
   /** All records up to there are in the files. */
   readonly positions: Positions
+  /** The node has lost records of its WAL, and names no positions. */
+  readonly isIncomplete?: true
 }
 
 export interface DigestRequest {
