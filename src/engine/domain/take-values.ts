@@ -13,6 +13,10 @@ export function takeValues(column: Column, rows: ArrayLike<number>): Column {
   return { type, values, validity: takeValidity(column.validity, rows) } as Column
 }
 
+export function takeTimes(times: BigInt64Array, rows: ArrayLike<number>): BigInt64Array {
+  return takeValues({ type: 'time', values: times, validity: null }, rows).values as BigInt64Array
+}
+
 function takeHalves(source: Int32Array, rows: ArrayLike<number>, target: Int32Array): void {
   for (let i = 0; i < rows.length; i++) {
     target[2 * i] = source[2 * rows[i]]

@@ -6,6 +6,7 @@
 
 import { shardGroupStart } from '../domain/shard-group.js'
 import { PIECE_ROWS } from '../domain/steps.js'
+import { takeTimes } from '../domain/take-values.js'
 import type { GroupPiece } from './group-pieces.js'
 import { gatherColumn } from './operators/column-slice.js'
 import type { Rows } from './operators/rows.js'
@@ -58,7 +59,7 @@ function nextPosition({ shardStartNs, rowCount }: Position, rowShardNs: bigint):
 function gatherRows({ times, columns }: Rows, kept: Int32Array): Rows {
   return {
     rowCount: kept.length,
-    times: BigInt64Array.from(kept, (row) => times[row]),
+    times: takeTimes(times, kept),
     columns: columns.map((column) => gatherColumn(column, kept)),
   }
 }

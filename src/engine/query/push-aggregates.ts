@@ -4,10 +4,10 @@
  */
 
 import { type Column, isValid } from '../domain/column.js'
-import type { Steps } from '../domain/steps.js'
+import { PIECE_ROWS, type Steps } from '../domain/steps.js'
+import { takeTimes, takeValues } from '../domain/take-values.js'
 import { TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { aggregateTime, type GroupCalls, keepsTime } from './group-calls.js'
-import { gatherColumn } from './operators/column-slice.js'
 import type { Series } from './operators/rows.js'
 import {
   type AggregateCall,
@@ -114,7 +114,7 @@ function* seriesOf(plan: SelectPlan, scan: TableScan, aggregates: GroupAggregate
     const pointTimes = keepsTime(plan) ? (times[position] ?? buckets) : buckets
     position++
     const presence = isStddev(call.input) ? values[position++] : column
-    series.push(presentPoints(column, pointTimes, presence, rowCount, plan.isDescending))
+    series.push(yield* presentPoints(column, pointTimes, presence, rowCount, plan.isDescending))
     yield null
   }
   return series
@@ -138,26 +138,26 @@ function bucketOfAll(plan: SelectPlan, rowCount: number): BigInt64Array {
 /** As in the operators, a bucket that would start at the smallest timestamp has the time 0. */
 function bucketTimes({ buckets, rowCount }: GroupAggregates): BigInt64Array {
   const times = buckets.subarray(0, rowCount)
-  return rowCount > 0 && times[0] <= TIMESTAMP_NS_MIN ? times.map(aggregateTime) : times
+  return rowCount > 0 && times[0] <= TIMESTAMP_NS_MIN ? times.with(0, aggregateTime(times[0])) : times
 }
 
 /** The points of one call in the order of the query. Storage returns buckets in ascending order. */
-function presentPoints(
+function* presentPoints(
   column: Column,
   times: BigInt64Array,
   presence: Column,
   rowCount: number,
   isDescending: boolean,
-): Series {
+): Steps<Series> {
   if (presence.validity === null && !isDescending) return { count: rowCount, times, column, auxiliary: [] }
-  const rows: number[] = []
-  for (let row = 0; row < rowCount; row++) if (isValid(presence.validity, row)) rows.push(row)
-  if (isDescending) rows.reverse()
-  const order = Int32Array.from(rows)
-  return {
-    count: order.length,
-    times: BigInt64Array.from(rows, (row) => times[row]),
-    column: gatherColumn(column, order),
-    auxiliary: [],
+  const rows = new Int32Array(rowCount)
+  let count = 0
+  for (let row = 0; row < rowCount; row++) {
+    if (isValid(presence.validity, row)) rows[count++] = row
+    if (row % PIECE_ROWS === PIECE_ROWS - 1) yield null
   }
+  const order = isDescending ? rows.subarray(0, count).reverse() : rows.subarray(0, count)
+  const taken = takeTimes(times, order)
+  yield null
+  return { count, times: taken, column: takeValues(column, order), auxiliary: [] }
 }

@@ -6,6 +6,7 @@
 
 import { type Column, isValid } from '../domain/column.js'
 import { HyperbyteError } from '../domain/errors.js'
+import { takeTimes } from '../domain/take-values.js'
 import type { MeasurementRef } from '../influxql/ast.js'
 import type { Catalog, CatalogWriter, QueryRequest, SeriesRows, WriteTarget } from './catalog.js'
 import { gatherColumn } from './operators/column-slice.js'
@@ -81,7 +82,7 @@ function seriesOf({ tags, columns, rowCount }: SeriesFrame, measurement: string)
       measurement,
       tags: [...groupTags.filter(([key]) => !own.some(([name]) => name === key)), ...own],
       rowCount: rows.length,
-      timestamps: BigInt64Array.from(rows, (row) => timestamps[row]),
+      timestamps: takeTimes(timestamps, rows),
       fields: fields.map((field) => ({ ...field, column: gatherColumn(field.column, taken) })),
     }
   })

@@ -7,6 +7,7 @@ import { castColumn } from '../domain/cast-column.js'
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../domain/column.js'
 import { compareBytewise } from '../domain/compare-bytewise.js'
 import { missingColumn } from '../domain/empty-column.js'
+import { takeTimes } from '../domain/take-values.js'
 import type { GroupPiece } from './group-pieces.js'
 import { constantStrings, gatherColumn } from './operators/column-slice.js'
 import { filterRows } from './operators/filter-rows.js'
@@ -42,7 +43,7 @@ function rowsOfFrame(outer: SelectPlan, inner: SelectPlan, frame: SeriesFrame): 
   if (passing.length === frame.rowCount) return rows
   return {
     rowCount: passing.length,
-    times: BigInt64Array.from(passing, (row) => rows.times[row]),
+    times: takeTimes(rows.times, passing),
     columns: rows.columns.map((column) => gatherColumn(column, passing)),
   }
 }

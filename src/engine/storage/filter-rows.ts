@@ -2,7 +2,7 @@
 
 import type { Column } from '../domain/column.js'
 import { mapColumnsInSteps, type Steps } from '../domain/steps.js'
-import { takeValues } from '../domain/take-values.js'
+import { takeTimes, takeValues } from '../domain/take-values.js'
 import type { Expr } from '../influxql/ast.js'
 import type { VarRef } from '../influxql/walk-expr.js'
 import { compileRowCondition } from '../query/operators/row-condition.js'
@@ -39,7 +39,7 @@ function* takeRows(rows: GroupRows, kept: readonly number[]): Steps<GroupRows> {
   return {
     group: rows.group,
     rowCount: kept.length,
-    timestamps: BigInt64Array.from(kept, (row) => rows.timestamps[row]),
+    timestamps: takeTimes(rows.timestamps, kept),
     series: Uint32Array.from(kept, (row) => rows.series[row]),
     columns: yield* mapColumnsInSteps(rows.columns, kept.length, (column) => takeValues(column, kept)),
   }

@@ -2,7 +2,7 @@
 
 import type { Column } from '../domain/column.js'
 import { mapColumnsInSteps, type Steps } from '../domain/steps.js'
-import { takeValues } from '../domain/take-values.js'
+import { takeTimes, takeValues } from '../domain/take-values.js'
 import type { Expr } from '../influxql/ast.js'
 import type { VarRef } from '../influxql/walk-expr.js'
 import { compileRowCondition } from '../query/operators/row-condition.js'
@@ -31,7 +31,7 @@ export function* filterSlice(slice: RowSlice, filter: Expr, fields: readonly Sca
 
 export function* takeRows({ times, columns }: SeriesSegment, kept: readonly number[]): Steps<SeriesSegment> {
   return {
-    times: takeValues({ type: 'time', values: times, validity: null }, kept).values as BigInt64Array,
+    times: takeTimes(times, kept),
     columns: yield* mapColumnsInSteps(columns, kept.length, (column) => takeValues(column, kept)),
   }
 }

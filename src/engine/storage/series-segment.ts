@@ -6,6 +6,7 @@
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../domain/column.js'
 import { emptyValues } from '../domain/empty-column.js'
 import { mapColumnsInSteps, PIECE_ROWS, type Steps } from '../domain/steps.js'
+import { takeTimes } from '../domain/take-values.js'
 import { concatColumns } from './concat-columns.js'
 
 export interface SeriesSegment {
@@ -43,7 +44,7 @@ function* foldRepeats({ times, columns }: SeriesSegment): Steps<SeriesSegment> {
     return first
   }
   return {
-    times: BigInt64Array.from(groupStarts, (row) => times[row]),
+    times: takeTimes(times, groupStarts),
     columns: yield* mapColumnsInSteps(columns, groupStarts.length, (column) =>
       gather(column.type, groupStarts.length, (group) => [column, choose(column, group)]),
     ),

@@ -5,6 +5,7 @@
 
 import { isValid } from '../domain/column.js'
 import { mapColumnsInSteps, type Steps } from '../domain/steps.js'
+import { takeTimes } from '../domain/take-values.js'
 import { gather, joinSegments, type SeriesSegment } from './series-segment.js'
 
 /** The last column of `segments`, the oldest source first, has the stamps. The result is without it. */
@@ -22,7 +23,7 @@ export function* sortByStamp(segments: readonly SeriesSegment[]): Steps<SeriesSe
     return first === second ? a - b : first < second ? -1 : 1
   })
   return {
-    times: BigInt64Array.from(rows, (row) => times[row]),
+    times: takeTimes(times, rows),
     columns: yield* mapColumnsInSteps(columns, rows.length, (column) =>
       gather(column.type, rows.length, (k) => [column, rows[k]]),
     ),
