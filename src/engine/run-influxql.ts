@@ -111,7 +111,7 @@ async function* runStatement(
     for await (const frame of framesOf(statement, request, stage, progress)) {
       throwIfEnded(request.signal)
       progress.answeredRowCount += frame.rowCount
-      yield { kind: 'frame', statementId, frame: { ...frame, delivery } }
+      yield { kind: 'frame', statementId, frame: { delivery, ...frame } }
     }
     return null
   } catch (error) {

@@ -5,3 +5,12 @@ export const INLINE_VALUES_MAX = 8
 export function halvesOf(values: BigInt64Array | BigUint64Array | Float64Array): Int32Array {
   return new Int32Array(values.buffer, values.byteOffset, values.length * 2)
 }
+
+const ONE = new BigInt64Array(1)
+const HALVES_OF_ONE = halvesOf(ONE)
+
+/** Returns the halves of one integer. */
+export function splitInteger(value: bigint): Int32Array {
+  ONE[0] = value
+  return HALVES_OF_ONE.slice()
+}

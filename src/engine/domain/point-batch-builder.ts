@@ -7,14 +7,10 @@
  * starts a new one. So a `PointBatch` may hold several batches of one measurement, in order.
  */
 
-import { endianness } from 'node:os'
 import { setValid, validityWordCount } from './column.js'
-import { assert } from './errors.js'
 import type { FieldType } from './field-type.js'
 import type { FieldColumn, MeasurementBatch, PointBatch } from './point-batch.js'
 import { setBits } from './validity-bits.js'
-
-assert(endianness() === 'LE', 'numbers of 64 bits are written as halves, the low one first')
 
 const ROW_CAPACITY_MIN = 8
 

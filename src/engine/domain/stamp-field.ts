@@ -13,5 +13,5 @@ export function isStampField({ name }: { readonly name: string }): boolean {
 
 export function withStamp(batch: MeasurementBatch, stamp: bigint): MeasurementBatch {
   const values = new BigInt64Array(batch.rowCount).fill(stamp)
-  return { ...batch, fields: [...batch.fields, { ...STAMP_FIELD, values, validity: null }] }
+  return { ...batch, fields: [...batch.fields, { values, validity: null, ...STAMP_FIELD }] }
 }

@@ -7,6 +7,7 @@
  * Every scan here stops at a newline, so a newline must follow somewhere in the body.
  */
 
+import { splitInteger } from '../domain/halves-of.js'
 import { haveSameBytes } from '../domain/have-same-bytes.js'
 import type { ColumnBuilder } from '../domain/point-batch-builder.js'
 import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
@@ -42,7 +43,7 @@ export class LineContext {
     this.table = table
     this.strings = new BodyStrings(body)
     this.nanosecondsPerUnit = nanosecondsPerUnit
-    this.defaultTimestamp = new Int32Array(BigInt64Array.of(defaultTimestampNs).buffer)
+    this.defaultTimestamp = splitInteger(defaultTimestampNs)
   }
 }
 

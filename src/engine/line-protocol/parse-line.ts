@@ -3,6 +3,7 @@
  * key and the fields are spelled, so that the fast parser can read the next line like this one.
  */
 
+import { splitInteger } from '../domain/halves-of.js'
 import type { MeasurementBuilder, PointBatchBuilder } from '../domain/point-batch-builder.js'
 import type { PointDrops } from '../domain/point-drops.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
@@ -81,13 +82,18 @@ function timestampOf(context: LineContext, fieldsEnd: number, end: number): Int3
     throw new LineFault(`time outside range ${TIMESTAMP_NS_MIN} - ${TIMESTAMP_NS_MAX}`)
   }
   checkRest(body, time.end, end)
-  return new Int32Array(BigInt64Array.of(value).buffer)
+  return splitInteger(value)
 }
 
 /** Returns the ordinal of the line's series. Returns -1 when it may not be stored, and counts the point in `drops`. */
 function seriesOf(context: LineContext, drops: PointDrops, spans: PointSpans): number {
   const { body, table } = context
   const { keyStart, keyEnd } = spans
+  // A known spelling has passed all checks before.
+  if (scanSpelling(context, body, context.view, keyStart) === keyEnd) {
+    const known = table.spellings.find(context.hash, context.view, keyStart, keyEnd - keyStart)
+    if (known >= 0) return known
+  }
   if (!isValidUtf8(body, keyStart, keyEnd)) {
     drops.add('key', `key contains invalid unicode: "${decodeBytes(body, keyStart, keyEnd)}"`)
     return -1

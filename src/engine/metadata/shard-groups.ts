@@ -123,5 +123,5 @@ export function firstAfter(groups: readonly TimeRange[], timeNs: bigint): number
 }
 
 function policyKey(database: string, retentionPolicy: string): string {
-  return JSON.stringify([database, retentionPolicy])
+  return `${database.length} ${database}${retentionPolicy}`
 }

@@ -92,7 +92,7 @@ interface ShownField extends SelectField {
 /** `top(usage, host, 3)` has a second column, `host`. */
 function withRankedTags(field: SelectField): ShownField[] {
   const { expr } = field
-  const shown = { ...field, isRankedTag: false }
+  const shown = { isRankedTag: false, ...field }
   if (expr.kind !== 'call' || (expr.name !== 'top' && expr.name !== 'bottom')) return [shown]
   const tags = expr.args.slice(1, -1).filter((argument) => argument.kind === 'varref')
   return [shown, ...tags.map((tag) => ({ expr: tag, alias: '', isRankedTag: true }))]

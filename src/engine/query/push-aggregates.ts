@@ -62,10 +62,10 @@ function isScannedAsIs(plan: SelectPlan, scan: TableScan, index: number): boolea
 function aggregateRequest(plan: SelectPlan, scan: TableScan): AggregateRequest {
   const { window } = plan
   return {
-    ...scan.request,
     calls: pushedCalls(plan, scan),
     needsTimes: keepsTime(plan),
     window: window === null ? null : { intervalNs: window.intervalNs, offsetNs: window.offsetNs },
+    ...scan.request,
   }
 }
 

@@ -45,7 +45,7 @@ export function readCall(call: Call, intervalNs: bigint | null): ReadCall {
   const transforms: TransformSpec[] = []
   for (let node = call; ; ) {
     const transform = readTransform(node, intervalNs)
-    if (transform === null) return { ...readReduce(node), transforms: transforms.reverse() }
+    if (transform === null) return { transforms: transforms.reverse(), ...readReduce(node) }
     transforms.push(transform)
     const [input] = node.args
     if (input?.kind === 'varref') return { reduce: null, field: input, transforms: transforms.reverse() }

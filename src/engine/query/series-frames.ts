@@ -56,7 +56,7 @@ function frameOf(plan: SelectPlan, series: FrameSeries, rows: FrameRows, isParti
     rowCount,
     isPartial,
   }
-  return plan.timeZone === null ? frame : { ...frame, timeZone: plan.timeZone }
+  return plan.timeZone === null ? frame : { timeZone: plan.timeZone, ...frame }
 
   function resultColumn({ name, expr, isRankedTag }: PlanColumn): ResultColumn {
     const value = evaluate(expr, rows.columns, rowCount)

@@ -1,5 +1,6 @@
 /** A growing little-endian buffer for encoders. `finish` returns a view of the written bytes. */
 
+const UTF8 = new TextEncoder()
 const GROWTH = 2
 const KEPT_BYTES_MAX = 4 * 2 ** 20
 
@@ -68,7 +69,7 @@ export class ByteWriter {
   text(text: string): void {
     // UTF-8 takes at most three bytes per UTF-16 unit.
     this.reserve(4 + 3 * text.length)
-    const { written } = new TextEncoder().encodeInto(text, this.#bytes.subarray(this.#at + 4))
+    const { written } = UTF8.encodeInto(text, this.#bytes.subarray(this.#at + 4))
     this.#view.setUint32(this.#at, written, true)
     this.#at += 4 + written
   }

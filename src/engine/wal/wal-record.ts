@@ -26,6 +26,7 @@ import { crc32 } from 'node:zlib'
 import { validityWordCount } from '../domain/column.js'
 import { assert, HyperbyteError } from '../domain/errors.js'
 import type { FieldType } from '../domain/field-type.js'
+import { halvesOf } from '../domain/halves-of.js'
 import type { FieldColumn, MeasurementBatch } from '../domain/point-batch.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { ByteReader } from './byte-reader.js'
@@ -401,8 +402,4 @@ function readIntegers(reader: ByteReader, count: number): Int32Array<ArrayBuffer
   const halves = new Int32Array(2 * count)
   readPacked(reader.view, reader.take(count * width), halves, count, width)
   return halves
-}
-
-function halvesOf(values: BigInt64Array | BigUint64Array): Int32Array {
-  return new Int32Array(values.buffer, values.byteOffset, 2 * values.length)
 }

@@ -95,7 +95,7 @@ async function storeBatch(
   const { shardGroups } = path
   const shardGroupAt = (timeNs: bigint): TimeRange => shardGroups.spanAt(runtime.name, policy, timeNs)
   const clockAheadNs = policy.durationNs === 0n ? 0n : shardGroups.clockAheadNs(policy.durationNs)
-  const checked = checkBatch(runtime.fieldTypes, { ...policy, shardGroupAt, clockAheadNs }, tags.batch, nowNs)
+  const checked = checkBatch(runtime.fieldTypes, { shardGroupAt, clockAheadNs, ...policy }, tags.batch, nowNs)
   const { batch } = checked
   if (batch.rowCount > 0) {
     // Record types before the WAL has the points, so that other writes are checked against them in the meantime.

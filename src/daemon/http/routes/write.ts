@@ -133,7 +133,7 @@ export async function serveWrite(
   const body = await readBody(exchange.req, { bytesMax, silenceMsMax, budget: bodyBudget, buffers: bodyBuffers })
   if (body.kind !== 'body') return refuseBody(exchange, body)
   try {
-    await writeBody(context, exchange, { ...target, client: clientOf(exchange, identity) }, body.body)
+    await writeBody(context, exchange, { client: clientOf(exchange, identity), ...target }, body.body)
   } finally {
     context.bodyBudget.give(body.heldBytes)
     context.bodyBuffers.giveBack(body.body)
@@ -164,7 +164,7 @@ async function writeBody(
   const format = formatOf(exchange.req.headers['content-type'])
   const consistency = CONSISTENCY_LEVELS.get(level)
   try {
-    const outcome = await engine.write({ ...target, format, body, nowNs: context.nowNs(), consistency })
+    const outcome = await engine.write({ format, body, nowNs: context.nowNs(), consistency, ...target })
     counts.pointCount += outcome.writtenCount
     counts.rejectedPointCount += outcome.rejectedCount
     if (outcome.message === null) exchange.noContent()
