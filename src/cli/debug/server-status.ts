@@ -15,16 +15,10 @@ import type { DebugBackup, DebugScrub, DebugServer } from '../../client/debug-do
 import { quoteForShell } from '../../client/quote-for-shell.js'
 import { describeEnd, RENEWAL_HINT } from '../../config/read-certificate.js'
 import { formatCopied } from '../cluster/render-cluster.js'
+import { replacementHint, WITHOUT_MAJORITY } from '../cluster/ways-out.js'
 import { formatSeconds } from '../progress/format-quantity.js'
 import type { CheckOutcome } from './check-format.js'
-
-export interface StatusReason {
-  readonly code: string
-  readonly severity: 'warning' | 'critical'
-  readonly node: number
-  readonly text: string
-  readonly hint: string
-}
+import { diskTroubles, MEMBER_DAMAGE_HINT, reasonsOfOthers, type StatusReason } from './node-reasons.js'
 
 export interface StatusDocument {
   readonly schema: 'hyperbyte.debug.status/1'
@@ -64,10 +58,6 @@ export interface StatusNode {
   readonly memory_rss_bytes: number
 }
 
-const MIB = 2 ** 20
-const FREE_CRITICAL = 256 * MIB
-const FREE_SHARE_WARNED = 0.1
-const FREE_WARNED = 5 * 1024 * MIB
 /** The clocks of two machines may differ by so much. */
 const CLOCK_TOLERANCE_S = 600
 
@@ -94,7 +84,7 @@ export function statusOf(
     const hint = 'it tries again by itself'
     ofCluster.push({ code: 'not_ready', severity: 'critical', node: id, text: refusal, hint })
   }
-  const reasons = [...ofCluster, ...own]
+  const reasons = [...ofCluster, ...own, ...(cluster === null ? [] : reasonsOfOthers(cluster))]
   return {
     schema: 'hyperbyte.debug.status/1',
     time,
@@ -130,8 +120,10 @@ function nodeOf(server: DebugServer, name: string): StatusNode {
 }
 
 function clusterReasons(cluster: ClusterDocument): StatusReason[] {
-  const { nodes, leader, write_needs } = cluster
-  const away = nodes.filter(({ state }) => state === 'away')
+  const { nodes } = cluster
+  const excluded = exclusionReasons(cluster)
+  const takesPart = ({ id }: ClusterNodeDocument) => excluded.every(({ node }) => node !== id)
+  const away = nodes.filter(takesPart).filter(({ state }) => state === 'away')
   const reasons = away.map((node): StatusReason => {
     const { id, silent_s: silent, refusal } = node
     const silence = silent === null ? '' : ` for ${formatSeconds(silent)}`
@@ -143,7 +135,9 @@ function clusterReasons(cluster: ClusterDocument): StatusReason[] {
     const hint = 'stop it; to come back, it starts with an empty directory and --join'
     return [{ code: 'removed', severity: 'critical', node: cluster.node, text, hint }]
   }
-  for (const { id, copied_percent: copied, state } of membersOf(cluster)) {
+  // An excluded node does not talk to the others, so it takes running nodes for away.
+  if (excluded.some(({ node }) => node === cluster.node)) return excluded
+  for (const { id, copied_percent: copied, state } of membersOf(cluster).filter(takesPart)) {
     if (copied !== undefined) {
       const hint = 'wait: it takes no writes and queries until it has all data'
       reasons.push({
@@ -165,23 +159,43 @@ function clusterReasons(cluster: ClusterDocument): StatusReason[] {
     const hint = 'run a time service such as chrony on every machine'
     reasons.push({ code: 'clock_differs', severity: 'warning', node: id, text, hint })
   }
-  for (const { node, fault } of cluster.views) {
-    if (fault === undefined) continue
-    const hint = `hyperbyte cluster remove ${node} --force, then start it with an empty directory and --join`
-    reasons.push({ code: 'excluded', severity: 'critical', node, text: `node ${node} takes no part: ${fault}`, hint })
-  }
+  reasons.push(...excluded)
   const differing = cluster.views.filter(({ differing_days }) => differing_days > 0)
   if (differing.length > 0) reasons.push(differenceReason(differing))
+  return [...reasons, ...quorumReasons(cluster, takesPart)]
+}
+
+function exclusionReasons({ views, nodes }: ClusterDocument): StatusReason[] {
+  return views.flatMap(({ node, fault }) => {
+    if (fault === undefined) return []
+    // An emptied node that has founded its own cluster is number 1 there, whichever number the others know it by.
+    const hint =
+      nodes.length === 1
+        ? `${replacementHint('NUMBER')}; hyperbyte cluster status on another node shows its number`
+        : replacementHint(node)
+    return [{ code: 'excluded', severity: 'critical', node, text: `node ${node} takes no part: ${fault}`, hint }]
+  })
+}
+
+function quorumReasons(
+  { nodes, leader, write_needs }: ClusterDocument,
+  takesPart: (node: ClusterNodeDocument) => boolean,
+): StatusReason[] {
   const voters = nodes.filter(({ role }) => role !== 'learner')
-  const present = voters.filter(({ state }) => state === 'active').length
+  const running = voters.filter(takesPart).filter(({ state }) => state !== 'away')
+  const present = running.filter(({ state }) => state === 'active').length
+  const hasMajority = running.length > voters.length / 2
+  const first = voters.some(({ state, refusal }) => state === 'away' && refusal === undefined)
+    ? 'start the nodes that are away'
+    : 'follow the hints for the other nodes'
+  const wayOut = hasMajority ? first : `${first}; ${WITHOUT_MAJORITY}`
   if (present < write_needs) {
     const text = `writes need ${write_needs} of ${voters.length} nodes, ${present} in contact`
-    reasons.push({ code: 'no_quorum', severity: 'critical', node: 0, text, hint: 'start the nodes that are away' })
-  } else if (leader === null) {
-    const hint = 'wait some seconds: the nodes elect one'
-    reasons.push({ code: 'no_leader', severity: 'warning', node: 0, text: 'the cluster has no leader', hint })
+    return [{ code: 'no_quorum', severity: 'critical', node: 0, text, hint: wayOut }]
   }
-  return reasons
+  if (leader !== null) return []
+  const hint = hasMajority ? 'wait some seconds: the nodes elect one' : wayOut
+  return [{ code: 'no_leader', severity: 'warning', node: 0, text: 'the cluster has no leader', hint }]
 }
 
 function hintOfAway({ id, address, refusal }: ClusterNodeDocument, nodes: readonly ClusterNodeDocument[]): string {
@@ -189,6 +203,10 @@ function hintOfAway({ id, address, refusal }: ClusterNodeDocument, nodes: readon
   if (successor !== undefined) {
     return `node ${successor.id} has its address now; if it does not come back: hyperbyte cluster remove ${id} --force`
   }
+  if (refusal?.includes('belong to different clusters')) {
+    return `start it with its own directory; if that is lost or was emptied: ${replacementHint(id)}`
+  }
+  if (refusal?.includes('takes no part')) return replacementHint(id)
   if (refusal !== undefined) return 'the nodes come together by themselves once that is corrected'
   return `start it again${address === null ? '' : `, or check the way to ${address}`}`
 }
@@ -228,7 +246,8 @@ function reasonsOf(server: DebugServer): StatusReason[] {
     )
   }
   if (damage) {
-    const hint = 'restore it, or accept the loss: hyperbyte debug damage'
+    const hasOthers = (server.cluster?.nodes.length ?? 0) > 1
+    const hint = hasOthers ? MEMBER_DAMAGE_HINT : 'restore it, or accept the loss: hyperbyte debug damage'
     add('data_damaged', 'critical', damage.text, hint)
   }
   if (held_shard_groups > 0) {
@@ -237,16 +256,12 @@ function reasonsOf(server: DebugServer): StatusReason[] {
     const hint = 'if the clock is right: hyperbyte debug retention --accept-clock'
     add('clock_jumped', 'warning', `the clock has jumped ahead; ${groups} kept for now`, hint)
   }
-  if (Number(stats.flush_error_count) > 0) {
-    add('flush_failed', 'warning', `${stats.flush_error_count} flushes failed since the start`, 'read the server log')
-  }
-  const free = Number(disk_free_bytes)
-  const text = `${Math.round(free / MIB)} MiB of disk free`
-  if (free < FREE_CRITICAL) add('disk_full', 'critical', text, 'free disk space now, or the server will refuse writes')
-  else if (free < FREE_WARNED && free < Number(disk_total_bytes) * FREE_SHARE_WARNED) {
-    add('disk_tight', 'warning', text, 'free disk space, or shorten a retention policy')
-  }
-  return reasons
+  const ofDisk = diskTroubles({
+    freeBytes: Number(disk_free_bytes),
+    totalBytes: Number(disk_total_bytes),
+    flushErrorCount: Number(stats.flush_error_count),
+  })
+  return [...reasons, ...ofDisk.map((trouble) => ({ ...trouble, node: 0 }))]
 }
 
 function certificateReasons({ requests }: DebugServer, time: string): StatusReason[] {

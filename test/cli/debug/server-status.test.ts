@@ -11,7 +11,7 @@ import type { ClusterDocument } from '../../../src/client/cluster-documents.js'
 import type { DebugServer } from '../../../src/client/debug-documents.js'
 import { toSnakeNames } from '../../../src/client/read-shape.js'
 import { EMPTY_STATS } from '../../engine/empty-stats.js'
-import { CLUSTER } from '../../support/cluster-document.js'
+import { CLUSTER, viewOf } from '../../support/cluster-document.js'
 
 const GIB = 2 ** 30
 const TIME = '2026-11-20T03:44:17.000Z'
@@ -230,4 +230,58 @@ test('a cluster is degraded while a node is away, and critical when writes are r
     severity: 'critical',
     text: 'writes need 2 of 3 nodes, 1 in contact',
   })
+})
+
+function statusIn(changes: Partial<ClusterDocument>) {
+  const nodes = [node(1, 'active'), node(2, 'active'), node(3, 'active')]
+  return statusOf(server({ cluster: { ...cluster, nodes, ...changes } }), 'db1', TIME)
+}
+
+function failing(name: string) {
+  return { server: toSnakeNames({ probes: [{ name, isPassing: false, message: 'why' }] }) }
+}
+
+test.each([
+  ['data_damaged', failing('stored data')],
+  ['read_only', failing('ready')],
+  ['certificate_ends', failing('certificate')],
+  ['flush_failed', { server: { flush_error_count: 2 } }],
+  ['disk_full', { disk_free_bytes: 72 * 1024, server: null }],
+  ['disk_tight', { disk_free_bytes: GIB, server: { disk: { total_bytes: 100 * GIB } } }],
+])('%s on another member degrades the cluster, and the reason names the node', (code, changes) => {
+  expect(statusIn({ views: [viewOf(1, [], 0), { ...viewOf(3, [], 0), ...changes }] })).toMatchObject({
+    state: 'degraded',
+    reasons: [{ code, node: 3, text: expect.stringMatching(/^node 3: /) }],
+  })
+})
+
+test('a member degrades the cluster when it is more than ten seconds behind', () => {
+  const behind = (seconds: number) =>
+    statusIn({ views: [viewOf(1, [{ node: 3, records: '5', seconds }], 0), viewOf(3, [], 0)] })
+  expect(behind(9).state).toBe('healthy')
+  expect(behind(17).reasons).toMatchObject([{ code: 'node_behind', node: 3 }])
+})
+
+test('a node with an old directory gets one way out, whichever node is asked', () => {
+  const views = [{ ...viewOf(3, [], 0), fault: 'its directory is an old copy' }]
+  const only = [{ code: 'excluded', hint: expect.stringContaining('remove 3 --force on another node') }]
+  const stuck = { ...node(3, 'active'), state: 'needs-files' } as const
+  expect(statusIn({ views, nodes: [node(1, 'active'), node(2, 'active'), stuck] }).reasons).toMatchObject(only)
+  expect(statusIn({ views, node: 3, nodes: [node(1, 'away'), node(2, 'away'), stuck] }).reasons).toMatchObject(only)
+})
+
+test('an emptied node that has founded a cluster is replaced under the number that the others know', () => {
+  const emptied = { ...node(3, 'away'), refusal: 'the two nodes belong to different clusters' }
+  const ofOthers = statusIn({ nodes: [node(1, 'active'), node(2, 'active'), emptied] })
+  expect(ofOthers.reasons[0].hint).toContain('remove 3 --force')
+  const own = statusIn({ nodes: [node(1, 'active')], views: [{ ...viewOf(1, [], 0), fault: 'emptied' }] })
+  expect(own.reasons[0].hint).toContain('remove NUMBER --force')
+})
+
+test.each([1, 2, 3])('the status names cluster forget only without a majority, when writes need %i', (write_needs) => {
+  const hintWith = (second: 'active' | 'away') =>
+    statusIn({ write_needs, leader: null, nodes: [node(1, 'active'), node(2, second), node(3, 'away')] }).reasons.at(-1)
+      ?.hint
+  expect(hintWith('away')).toContain('cluster forget')
+  expect(hintWith('active')).not.toContain('cluster forget')
 })

@@ -1,0 +1,9 @@
+/** Hints for a cluster that cannot help itself. Several commands give the same ones. */
+
+export const WITHOUT_MAJORITY =
+  'if half of the nodes or more are lost for good, stop one that is left and make a single node of it: hyperbyte cluster forget --data-dir DIR'
+
+/** For a node whose directory is of no use to the cluster any more. */
+export function replacementHint(node: number | 'NUMBER'): string {
+  return `stop it, run hyperbyte cluster remove ${node} --force on another node, then start it with an empty directory and --join`
+}

@@ -1,0 +1,88 @@
+/**
+ * Finds the troubles of one node: its disk, its data, its lag. Pure. Members tell each other about themselves, so `debug status`
+ * reports these troubles on any node of a cluster.
+ */
+
+import { type ClusterDocument, type ClusterNodeView, membersOf } from '../../client/cluster-documents.js'
+import { readNodeSample } from '../../client/server-sample.js'
+import { formatSeconds } from '../progress/format-quantity.js'
+
+export interface StatusReason {
+  readonly code: string
+  readonly severity: 'warning' | 'critical'
+  readonly node: number
+  readonly text: string
+  readonly hint: string
+}
+
+type Trouble = Omit<StatusReason, 'node'>
+
+const MIB = 2 ** 20
+const FREE_CRITICAL = 256 * MIB
+const FREE_SHARE_WARNED = 0.1
+const FREE_WARNED = 5 * 1024 * MIB
+/** From this lag on, balancers ask other nodes. */
+const BEHIND_SECONDS_MAX = 10
+
+export const MEMBER_DAMAGE_HINT =
+  'the node gets lost rows from the others by itself; if this stays, run hyperbyte debug damage on that node'
+const ASK_THERE = 'hyperbyte debug status on that node says more'
+
+/** By the name of the probe that fails. */
+const PROBE_TROUBLES: ReadonlyMap<string, Omit<Trouble, 'text'>> = new Map([
+  ['ready', { code: 'read_only', severity: 'critical', hint: 'check its disk: run hyperbyte doctor on that node' }],
+  ['stored data', { code: 'data_damaged', severity: 'critical', hint: MEMBER_DAMAGE_HINT }],
+  ['certificate', { code: 'certificate_ends', severity: 'warning', hint: ASK_THERE }],
+])
+
+/** Of all members but the one that answers. Each text names its node. */
+export function reasonsOfOthers(cluster: ClusterDocument): StatusReason[] {
+  return membersOf(cluster).flatMap(({ id, state, behind_s: behind }) => {
+    const view = cluster.views.find(({ node }) => node === id)
+    if (id === cluster.node || view?.fault !== undefined) return []
+    const troubles = [
+      ...(view === undefined ? [] : troublesIn(view)),
+      ...(state === 'active' ? lagTroubles(behind ?? 0) : []),
+    ]
+    return troubles.map((trouble) => ({ ...trouble, node: id, text: `node ${id}: ${trouble.text}` }))
+  })
+}
+
+function troublesIn({ server, disk_free_bytes: freeBytes }: ClusterNodeView): Trouble[] {
+  const { probes, disk, flushErrorCount } = readNodeSample(server)
+  const failed = probes.flatMap(({ name, isPassing, message }) => {
+    const trouble = PROBE_TROUBLES.get(name)
+    if (isPassing || trouble === undefined) return []
+    return [{ ...trouble, text: name === 'certificate' ? `certificate: ${message}` : message }]
+  })
+  return [...failed, ...diskTroubles({ freeBytes, totalBytes: disk.totalBytes, flushErrorCount })]
+}
+
+interface DiskFacts {
+  readonly freeBytes: number
+  readonly totalBytes: number
+  readonly flushErrorCount: number
+}
+
+export function diskTroubles({ freeBytes, totalBytes, flushErrorCount }: DiskFacts): Trouble[] {
+  const troubles: Trouble[] = []
+  if (flushErrorCount > 0) {
+    const text = `${flushErrorCount} flushes failed since the start`
+    troubles.push({ code: 'flush_failed', severity: 'warning', text, hint: 'read the server log' })
+  }
+  const text = `${Math.round(freeBytes / MIB)} MiB of disk free`
+  if (freeBytes < FREE_CRITICAL) {
+    const hint = 'free disk space now, or the server will refuse writes'
+    troubles.push({ code: 'disk_full', severity: 'critical', text, hint })
+  } else if (freeBytes < FREE_WARNED && freeBytes < totalBytes * FREE_SHARE_WARNED) {
+    const hint = 'free disk space, or shorten a retention policy'
+    troubles.push({ code: 'disk_tight', severity: 'warning', text, hint })
+  }
+  return troubles
+}
+
+function lagTroubles(seconds: number): Trouble[] {
+  if (seconds <= BEHIND_SECONDS_MAX) return []
+  const hint = `it catches up by itself; if this stays, ${ASK_THERE}`
+  return [{ code: 'node_behind', severity: 'warning', text: `${formatSeconds(seconds)} behind the others`, hint }]
+}
