@@ -95,7 +95,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   // Alone, it would take writes that the other nodes never get.
   if (options.agreement === undefined && existsSync(raftDirectoryOf(dataDir))) {
     const text = `${dataDir} belongs to a node of a cluster: start it with --cluster, and use --host in other commands; hyperbyte cluster forget makes it a single node`
-    throw new HyperbyteError('conflict', text)
+    throw new HyperbyteError('conflict', text, { hint: 'start the node with the same --cluster address as before' })
   }
   checkWritable(dataDir)
   await makePrivateDirectory(dataDir)

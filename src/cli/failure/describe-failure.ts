@@ -5,9 +5,10 @@
 
 import { ClientError, type ClientErrorKind } from '../../client/client-error.js'
 import { NO_CLUSTER } from '../../client/cluster-documents.js'
-import type { ErrorCode } from '../../engine/index.js'
+import type { ErrorCode, HyperbyteError } from '../../engine/index.js'
 import { BackupError, type BackupErrorKind } from '../../operations/backup/backup-error.js'
 import { Interruption } from '../../operations/interruption.js'
+import { WITHOUT_MAJORITY } from '../cluster/ways-out.js'
 import { type ExitName, exitCode } from './exit-codes.js'
 import { OperationError } from './operation-error.js'
 
@@ -64,7 +65,7 @@ const EXIT_OF_ENGINE_ERROR = {
 } as const satisfies Record<ErrorCode, ExitName>
 
 /** What nodes of a cluster say when too many others are away. */
-const NO_QUORUM = /^(?:write needs \d+ of \d+ nodes|the cluster has no leader|too few nodes have answered)/
+const NO_QUORUM = /^(?:write needs \d+ of \d+ nodes|the cluster has no leader|no leader: |too few nodes have answered)/
 
 const HINT_OF_MISSING_DATABASE =
   'hyperbyte db list lists the databases, hyperbyte db create NAME creates one (with the same --host or --data-dir)'
@@ -76,7 +77,7 @@ const HINT_OF_ENGINE_ERROR: Partial<Record<ErrorCode, string>> = {
 
 function hintOfClientError({ kind, host, hint, message }: ClientError): string | null {
   if (hint !== null) return hint
-  if (NO_QUORUM.test(message)) return 'hyperbyte cluster status shows which nodes are away; start them'
+  if (NO_QUORUM.test(message)) return `start the nodes that hyperbyte cluster status shows as away; ${WITHOUT_MAJORITY}`
   if (message === NO_CLUSTER) return 'a cluster begins with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
@@ -128,8 +129,8 @@ export function describeFailure(error: unknown): Failure {
     return elsewhere(EXIT_OF_BACKUP_ERROR[error.kind], error.kind, error.message, error.hint)
   }
   if (isNamed(error, 'HyperbyteError')) {
-    const { code, message } = error as Error & { code: ErrorCode }
-    return elsewhere(EXIT_OF_ENGINE_ERROR[code], code, message, HINT_OF_ENGINE_ERROR[code] ?? null)
+    const { code, message, hint } = error as HyperbyteError
+    return elsewhere(EXIT_OF_ENGINE_ERROR[code], code, message, hint ?? HINT_OF_ENGINE_ERROR[code] ?? null)
   }
   if (isNamed(error, 'ConfigError')) {
     return expected('usage', 'usage', error.message, 'hyperbyte config show --defaults lists every option')

@@ -30,11 +30,14 @@ export type ErrorCode =
 
 export class HyperbyteError extends Error {
   readonly code: ErrorCode
+  /** What to do next. Only commands print it; null = the usual hint of the code. */
+  readonly hint: string | null
 
-  constructor(code: ErrorCode, message: string, options?: { cause?: unknown }) {
+  constructor(code: ErrorCode, message: string, options?: { cause?: unknown; hint?: string }) {
     super(message, options)
     this.name = 'HyperbyteError'
     this.code = code
+    this.hint = options?.hint ?? null
   }
 }
 

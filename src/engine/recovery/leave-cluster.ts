@@ -11,7 +11,10 @@ import { giveToOwner } from './owners.js'
 /** Throws `conflict` for the directory of a single node, and `locked` while a server has it open. */
 export async function leaveCluster(dataDir: string): Promise<void> {
   const raft = raftDirectoryOf(dataDir)
-  if (!existsSync(raft)) throw new HyperbyteError('conflict', `${dataDir} does not belong to a node of a cluster`)
+  if (!existsSync(raft)) {
+    const hint = 'it is a single node already: start it without --cluster'
+    throw new HyperbyteError('conflict', `${dataDir} does not belong to a node of a cluster`, { hint })
+  }
   try {
     const registry = await Registry.open(path.join(dataDir, 'meta'))
     await registry.apply([{ kind: 'forget-cluster' }]).finally(() => registry.close())

@@ -83,3 +83,13 @@ test('no two names share a number', () => {
   const codes = Object.values(EXIT_CODES).map(({ code }) => code)
   expect(new Set(codes).size).toBe(codes.length)
 })
+
+test.each(['the cluster has no leader', 'no leader: this change needs 2 of 3 nodes'])(
+  '"%s" ends with 10, and the hint names cluster forget',
+  (text) => {
+    expect(describeFailure(new ClientError('rejected', text))).toMatchObject({
+      exit: 10,
+      hint: expect.stringContaining('cluster forget'),
+    })
+  },
+)
