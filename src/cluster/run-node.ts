@@ -82,7 +82,9 @@ export class ClusterNode implements Agreement {
     const directory = raftDirectoryOf(dataDir)
     if (!existsSync(directory) && join.length > 0 && !replica.isEmpty) {
       const text = `${dataDir} has data, and a node joins with an empty directory`
-      throw new HyperbyteError('conflict', `${text}: copy the data with hyperbyte backup, then restore --host`)
+      const found = 'to found a cluster with this data, start this node once without --join (cluster.join)'
+      const copy = 'to bring the data into a running cluster: hyperbyte backup, then restore --host'
+      throw new HyperbyteError('conflict', text, { hint: `${found}; ${copy}` })
     }
     log.warn('clusters of this version are for tests: later versions may not read their data')
     // First, because a directory with a Raft store is a member's from then on.

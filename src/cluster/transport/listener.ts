@@ -79,7 +79,8 @@ export async function listenForNodes(
     const isTaken = cause.code === 'EADDRINUSE'
     const where = `${bindAddress.host}:${bindAddress.port}`
     const reason = isTaken ? `another program uses ${where}; choose another address` : cause.message
-    throw new HyperbyteError('conflict', `cannot listen for nodes (--cluster): ${reason}`, { cause })
+    const hint = 'choose a free address of this machine with --cluster'
+    throw new HyperbyteError('conflict', `cannot listen for nodes (--cluster): ${reason}`, { cause, hint })
   })
   const { host, port } = advertiseAddress ?? bindAddress
   const told = port || (server.address() as AddressInfo).port
