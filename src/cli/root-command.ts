@@ -35,7 +35,7 @@ export abstract class RootCommand extends Command {
     const output = parsed as unknown as Interfaces.ParserOutput
     this.#startTalk(output)
     const known = namesOfSingleFlags(options?.flags ?? {})
-    if (known.has('host') && known.has('token-file')) {
+    if (known.has('token-file')) {
       const [{ applyConnection }, { readConnection }] = await Promise.all([
         import('./flags/apply-connection.js'),
         import('../config/read-config.js'),

@@ -1,7 +1,7 @@
 /** Runs `debug diff`: compares two servers or directories, and with `--fix` copies missing rows to the second. */
 
 import { existsSync } from 'node:fs'
-import { loginOf, withoutLogin } from '../../client/address-login.js'
+import { withoutLogin } from '../../client/address-login.js'
 import { ClientError } from '../../client/client-error.js'
 import type { DebugFile } from '../../client/debug-documents.js'
 import type { Target } from '../../client/target.js'
@@ -14,6 +14,7 @@ import { type ProgressMode, ProgressReporter } from '../progress/progress-report
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
 import { debugSourceOf } from './debug-source.js'
+import { flagsOfSide, NO_LOGIN } from './flags-of-side.js'
 import { describePart, renderDifference, renderFiles, renderPart } from './print-differences.js'
 
 export interface DiffFlags extends Omit<TargetFlagValues, 'host' | 'data-dir'> {
@@ -88,15 +89,9 @@ interface DiffRun {
   readonly signal: AbortSignal
 }
 
-const NO_LOGIN = { username: undefined, password: undefined, 'password-file': undefined, 'token-file': undefined }
-
-/** A login in the address holds for that side; the flags hold for both. */
 function onSide<T>(side: string, flags: DiffFlags, run: (target: Target) => Promise<T>): Promise<T> {
   if (isPath(side)) return withTarget({ ...flags, 'data-dir': side }, run)
-  const { username, password } = loginOf(side)
-  const { password: _, 'password-file': __, ...noName } = NO_LOGIN
-  const login = username === undefined ? {} : password === undefined ? noName : NO_LOGIN
-  return withTarget({ ...flags, ...login, host: [side] }, run)
+  return withTarget(flagsOfSide(side, flags), run)
 }
 
 async function compare({ a, b, flags, print, signal }: DiffRun): Promise<DiffReport> {

@@ -3,6 +3,7 @@
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { describeDifference } from '../../cli/cluster/render-cluster.js'
+import { flagsOfSide } from '../../cli/debug/flags-of-side.js'
 import { tableFlags } from '../../cli/debug/table-flags.js'
 import { timeRangeFlags } from '../../cli/debug/time-range-flags.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
@@ -43,6 +44,7 @@ EXIT CODES
     b: Args.string({ description: 'The other one; absent with --nodes.' }),
   }
   static override flags = {
+    profile: serverFlags.profile,
     username: serverFlags.username,
     password: serverFlags.password,
     'password-file': serverFlags['password-file'],
@@ -101,7 +103,7 @@ EXIT CODES
   }
 
   async #diffNodes(address: string, nodes: string, flags: ServerFlagValues) {
-    const asked = withClient({ ...flags, host: [address] }, (client) =>
+    const asked = withClient(flagsOfSide(address, flags), (client) =>
       client.getJson('/api/v1/cluster', { search: { diff: nodes }, timeoutMsMin: DIGEST_MS_MAX }),
     )
     const document = (await asked) as ClusterDiffDocument

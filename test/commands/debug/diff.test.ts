@@ -1,0 +1,37 @@
+import { createServer } from 'node:http'
+import { fileURLToPath } from 'node:url'
+import { Config } from '@oclif/core'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
+import DebugDiff from '../../../src/commands/debug/diff.js'
+import { listen } from '../../support/listen.js'
+
+const config = await Config.load(fileURLToPath(new URL('../../..', import.meta.url)))
+
+afterEach(() => {
+  vi.unstubAllEnvs()
+})
+
+/** The login that the server gets. `inAddress`: `NAME:PASSWORD@`, or nothing. */
+async function loginSent(inAddress = ''): Promise<string> {
+  let login = ''
+  const server = createServer(({ headers }, answer) => {
+    login = atob(headers.authorization?.split(' ')[1] ?? '')
+    answer.end('{"differences":[]}')
+  })
+  onTestFinished(() => void server.close())
+  const address = (await listen(server)).replace('//', `//${inAddress}`)
+  await new DebugDiff([address, '--nodes', '1,2', '--json'], config).run()
+  return login
+}
+
+test('debug diff takes the login of the environment, unless the address has one', async () => {
+  vi.stubEnv('HYPERBYTE_USERNAME', 'ada')
+  vi.stubEnv('HYPERBYTE_PASSWORD', 'one')
+  expect(await loginSent()).toBe('ada:one')
+  expect(await loginSent('bob:two@')).toBe('bob:two')
+})
+
+test('debug diff reads the authority that the environment names', async () => {
+  vi.stubEnv('HYPERBYTE_CA_FILE', fileURLToPath(import.meta.url))
+  await expect(loginSent()).rejects.toThrow('has no certificate in PEM format')
+})
