@@ -376,6 +376,7 @@ export class EngineState {
         monotonicMs,
         log,
         fileFaults: this.fileDamages,
+        isMember: Boolean(this.options.agreement),
         onRemoved: ({ id }) => this.#goneIds.push(id),
         seriesTableOf: (database) => this.runtime(database).seriesTable,
         seriesCountOf: (database, measurement) => this.runtime(database).seriesIndex.seriesCount(measurement),

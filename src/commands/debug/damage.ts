@@ -18,7 +18,7 @@ const ACCEPTED_AT_A_TIME_MAX = 500
 export default class ListDamage extends BaseCommand {
   static override summary = 'List stored rows that are lost or unreadable, and accept their loss'
   static override description =
-    `A query that needs a missing or damaged file fails until you put the file back or accept its loss. Put the file back under its old name; a running server finds it within ten seconds.
+    `A query that needs a missing or damaged file fails until you put the file back or accept its loss. Put the file back under its old name; a running server finds it within ten seconds. A node of a cluster gets the rows from another node by itself, so accept a loss there only when no other node has them.
 
 --accept shows how many rows would be lost, and with --yes it accepts that. The server then moves a damaged file to the folder "damaged" beside the data, so that you can still read what is left of it.
 

@@ -30,6 +30,8 @@ export interface StorageOptions {
   /** Returns them in ascending order. */
   readonly shardGroupsOf: (database: string, retentionPolicy: string) => readonly TimeRange[]
   readonly fileFaults: FileFaults
+  /** A member of a cluster replaces faulty files by itself. */
+  readonly isMember: boolean
   /** Called when a file that is no longer needed has left the disk. */
   readonly onRemoved: (file: FileEntry) => void
   readonly log: { error(message: string, fields?: Record<string, unknown>): void }

@@ -332,12 +332,12 @@ export class Storage {
   }
 
   #makeParts(options: StorageOptions, firstFileId: number): StorageParts {
-    const { dataDir, duckdb, writer, log, monotonicMs, seriesTableOf, fileFaults, onRemoved } = options
+    const { dataDir, duckdb, writer, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
     const forget = (file: FileEntry): void => {
       this.#cache.forget(`${file.id}/`)
       this.#openFiles.forget(files.absolute(file))
     }
-    const files = new StoredFiles({ dataDir, monotonicMs, faults: fileFaults, onRemoved, log, forget })
+    const files = new StoredFiles({ dataDir, monotonicMs, faults: fileFaults, isMember, onRemoved, log, forget })
     let tableNumber = 0
     const nextTableName = (): string => `t${tableNumber++}`
     const pause = pacer(monotonicMs)

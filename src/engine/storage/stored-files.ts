@@ -46,6 +46,8 @@ export interface StoredFilesOptions {
   readonly dataDir: string
   readonly monotonicMs: () => number
   readonly faults: FileFaults
+  /** A member of a cluster replaces faulty files by itself. */
+  readonly isMember: boolean
   /** Called when a file that is no longer needed has left the disk. */
   readonly onRemoved?: (file: FileEntry) => void
   /** Removes what the cache has of the file. */
@@ -270,14 +272,16 @@ export class StoredFiles {
   }
 
   async #read(file: FileEntry, look: Look | null, pause?: () => Promise<void>): Promise<void> {
-    const { faults } = this.#options
+    const { faults, isMember } = this.#options
     const { fault, cause } = await this.#findFault(file, look, pause)
     if (fault === null) {
       if (faults.isFaulty(file)) faults.over(file)
       return
     }
     if (!this.#leaving.has(file.id)) faults.found(file, fault)
-    const wayOut = `restore it, or go on without its ${file.rowCount} rows: hyperbyte debug damage`
+    const wayOut = isMember
+      ? 'this node gets the rows from another one by itself: try again soon, or ask another node. If no other node has them: hyperbyte debug damage'
+      : `restore it, or go on without its ${file.rowCount} rows: hyperbyte debug damage`
     throw new HyperbyteError('corrupt', `${fault.text}; ${wayOut}`, cause === undefined ? {} : { cause })
   }
 

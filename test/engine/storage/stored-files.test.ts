@@ -1,7 +1,8 @@
-import { readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { TestMembers } from '../test-members.js'
 
 let db: TestEngine
 /** The only Parquet file, which nobody has read since the start. */
@@ -38,4 +39,13 @@ test('what a check of a file finds counts for queries: damage, and that it was p
   await writeFile(file, bytes)
   expect(await db.engine.observe.inspection.checkFile(1)).toBe(null)
   expect(await db.ask('SELECT v FROM m')).toHaveLength(1)
+})
+
+test('a member that misses a file says that it gets the rows by itself', async () => {
+  const members = await TestMembers.open(1)
+  await members.at(1).write('m v=1 1')
+  await members.at(1).engine.flush()
+  await members.restart(1)
+  await rm(path.join(members.at(1).dataDir, 'data', 'db'), { recursive: true })
+  await expect(members.at(1).ask('SELECT v FROM m')).rejects.toThrow('is missing; this node gets the rows from another')
 })
