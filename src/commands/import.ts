@@ -49,7 +49,8 @@ is ambiguous, for example with the date 01/02/2024, the import stops and names t
 continues after a stop. Importing a file twice changes nothing for points with timestamps.
 
 EXIT CODES
-  0 all imported   1 more points refused than --max-errors allows   2 wrong flag or mapping   3 some points were refused   4 server unreachable
+  0 all imported   1 more points refused than --max-errors allows   2 wrong flag or mapping
+  3 some points were refused, or some Parquet files are damaged   4 server unreachable
   5 not allowed   6 no such file or database   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf telegraf.lp.gz --resume --errors-file refused.lp',

@@ -12,6 +12,7 @@ import type { TableTotals } from '../../operations/transfer/import-tables.js'
 import { openInput } from '../../operations/transfer/open-input.js'
 import { TableFault } from '../../operations/transfer/table/cell.js'
 import { checkEncoding, checkTimeZone } from '../../operations/transfer/table/check-names.js'
+import { isDamage } from '../../operations/transfer/table/damaged-files.js'
 import type { ReadingWishes, TableFile, TableFormat } from '../../operations/transfer/table/open-tables.js'
 import type { TimeUnit } from '../../operations/transfer/table/read-time.js'
 import { checkReadable } from '../failure/file-failure.js'
@@ -91,10 +92,11 @@ export async function runImportTables(
               : withTarget(flags, (target) => importTables({ ...options, target, signal }), BULK),
         ),
       )
-      state.remove()
-      const { rowCount: count, fileCount } = totals
+      const { rowCount: count, fileCount, damagedFileCount } = totals
+      // With --resume, the next run reads only the files that were damaged.
+      if (damagedFileCount === 0) state.remove()
       const summary = summariseImport(
-        { schema: call.schema, unit: 'rows', count, fileCount, startedMs, isDryRun },
+        { schema: call.schema, unit: 'rows', count, fileCount, damagedFileCount, startedMs, isDryRun },
         rejected,
       )
       return isDryRun ? withPreview(summary, totals, call.files) : summary
@@ -107,7 +109,9 @@ export async function runImportTables(
 
 /** Adds the meaning of the columns and the first points to the summary of a dry run. */
 function withPreview(summary: OperationSummary, totals: TableTotals, files: readonly string[]): OperationSummary {
-  const tables = describeTables(totals.tables, files)
+  const opened = new Set(totals.tables.map(({ path }) => path))
+  const names = files.filter((name) => name === '-' || opened.has(resolve(name)))
+  const tables = describeTables(totals.tables, names)
   const points = totals.firstLines
   const lines = [...printTables(tables).split('\n'), ...points, '', ...summary.lines]
   return { ...summary, lines, document: { ...summary.document, tables, points } }
@@ -223,8 +227,11 @@ async function translateFaults<T>(run: () => Promise<T>): Promise<T> {
     }
     // DuckDB names its errors in the text: `Invalid Input Error: No magic bytes found …`.
     const { message } = cause as Error
-    if (/^(Invalid Input|IO|Binder|Conversion|Parser) Error: /.test(message)) {
-      throw new OperationError(`cannot read the file: ${message.split('\n')[0]}`, { exit: 'failed', cause })
+    const hint = isDamage(cause)
+      ? 'the file is damaged, cut short or no Parquet file: import another copy of it'
+      : undefined
+    if (hint !== undefined || /^(IO|Binder|Conversion|Parser) Error: /.test(message)) {
+      throw new OperationError(`cannot read the file: ${message.split('\n')[0]}`, { exit: 'failed', hint, cause })
     }
     throw cause
   }

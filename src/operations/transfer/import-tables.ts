@@ -9,6 +9,7 @@ import { rejectRows } from '../reject-rows.js'
 import type { RejectedLines } from '../rejected-lines.js'
 import { runParallel } from '../run-parallel.js'
 import type { ImportState } from './import-state.js'
+import { DamagedFiles } from './table/damaged-files.js'
 import { repeatedHoursOf } from './table/local-clock.js'
 import { openTables, type ReadingWishes, type TableFile } from './table/open-tables.js'
 import { OverwrittenRows } from './table/overwritten-rows.js'
@@ -38,7 +39,10 @@ export interface ImportTablesOptions {
 export interface TableTotals {
   /** Rows of all files, with the refused ones. */
   readonly rowCount: number
+  /** Without the damaged ones. */
   readonly fileCount: number
+  /** Files whose rows are missing, all or some. */
+  readonly damagedFileCount: number
   readonly tables: readonly PointTable[]
   /** In a dry run: the first points as line protocol. */
   readonly firstLines: readonly string[]
@@ -50,15 +54,23 @@ const FIRST_LINES = 3
 export async function importTables(options: ImportTablesOptions): Promise<TableTotals> {
   const { target, state, reading, signal, progress } = options
   const files = options.files.filter(({ path }) => !state.isDone(path))
-  const tables = await openTables(files, reading, target === null ? null : { ...options, target }, signal)
+  const damaged = new DamagedFiles(files.length, progress)
+  const tables = await openTables(files, reading, target === null ? null : { ...options, target }, signal, damaged)
   sayRemarks(tables, progress)
   const tally = new Tally(options, tables)
   await runParallel(tables, options.jobCount, async (table) => {
-    await importTable(table, tally, options)
-    state.finish(table.path)
+    await importTable(table, tally, damaged, options)
+    if (!damaged.paths.has(table.path)) state.finish(table.path)
   })
   if (reading.dedupColumn === '') tally.warnOfOverwritten(progress)
-  return { rowCount: tally.rowCount, fileCount: files.length, tables, firstLines: tally.firstLines }
+  const damagedFileCount = damaged.paths.size
+  return {
+    rowCount: tally.rowCount,
+    fileCount: files.length - damagedFileCount,
+    damagedFileCount,
+    tables,
+    firstLines: tally.firstLines,
+  }
 }
 
 /** Says each remark once, whatever the number of files that it is about. */
@@ -137,7 +149,12 @@ function areColumnsGuessed({ roles, dedupColumn }: ReadingWishes): boolean {
   return maps.length + tags.length + timestampColumns.length === 0 && dedupColumn === ''
 }
 
-async function importTable(table: PointTable, tally: Tally, options: ImportTablesOptions): Promise<void> {
+async function importTable(
+  table: PointTable,
+  tally: Tally,
+  damaged: DamagedFiles,
+  options: ImportTablesOptions,
+): Promise<void> {
   const { target, rejected, signal, limiter, progress } = options
   tally.open()
   let refusedCount = 0
@@ -158,7 +175,7 @@ async function importTable(table: PointTable, tally: Tally, options: ImportTable
             refusals: rejectRows({ ...options, target }),
           })
     let isChecked = !areColumnsGuessed(options.reading)
-    for await (const columns of table.read(signal, refuse)) {
+    for await (const columns of damaged.readUntilDamage(table.path, table.read(signal, refuse))) {
       if (!isChecked) refuseLosses(columns, table, repeatedHoursOf(options.reading.time.zone))
       isChecked = true
       await limiter?.take(columns.rowCount, signal)

@@ -13,6 +13,7 @@ import { type RoleWishes, TIMESTAMP_NAMES } from './assign-roles.js'
 import { type Heading, TableFault, type TableSource } from './cell.js'
 import type { DecimalSign } from './column-profile.js'
 import { CsvSource } from './csv-source.js'
+import type { DamagedFiles } from './damaged-files.js'
 import type { TimeWishes } from './decide-time.js'
 import { explainHeading, readNote, readParquetNote, rolesIn } from './exported-columns.js'
 import { type ExistingTypes, FieldSurvey } from './field-types.js'
@@ -68,6 +69,7 @@ export async function openTables(
   wishes: ReadingWishes,
   place: TablePlace | null,
   signal: AbortSignal,
+  damaged?: DamagedFiles,
 ): Promise<readonly PointTable[]> {
   const tables: PointTable[] = []
   const survey = new FieldSurvey(wishes.decimalSign)
@@ -80,6 +82,9 @@ export async function openTables(
         table.close()
       }
       tables.push(table)
+    }).catch((error) => {
+      if (damaged === undefined) throw error
+      damaged.skip(file.path, error)
     })
   }
   const existing = new Map<string, ExistingTypes>()

@@ -1,0 +1,37 @@
+/** An import of several Parquet files goes on after a damaged one. This file recognises the damage, and reports it. */
+
+import type { ProgressSink } from '../../progress.js'
+
+/** DuckDB names its errors in the text. A full disk and a lack of memory have other names. */
+const DAMAGE = /^(?:Invalid (?:Input )?Error: |IO Error: Could not read)/
+
+export class DamagedFiles {
+  readonly paths = new Set<string>()
+  readonly #fileCount: number
+  readonly #progress: ProgressSink
+
+  constructor(fileCount: number, progress: ProgressSink) {
+    this.#fileCount = fileCount
+    this.#progress = progress
+  }
+
+  /** Throws `error` again when it is no damage, and when all files are damaged. */
+  skip(path: string, error: unknown): void {
+    if (!isDamage(error) || this.paths.size + 1 === this.#fileCount) throw error
+    this.paths.add(path)
+    this.#progress.warn(`${path} is damaged, the import goes on with the other files: ${error.message.split('\n')[0]}`)
+  }
+
+  /** Ends at the damage. Errors of the caller's loop do not count as damage. */
+  async *readUntilDamage<T>(path: string, batches: AsyncIterable<T>): AsyncGenerator<T> {
+    try {
+      yield* batches
+    } catch (error) {
+      this.skip(path, error)
+    }
+  }
+}
+
+export function isDamage(error: unknown): error is Error {
+  return error instanceof Error && DAMAGE.test(error.message)
+}
