@@ -64,6 +64,13 @@ describe.each(commands)('hyperbyte $id', ({ id, command }) => {
     expect(codes.filter((code) => !KNOWN_CODES.has(code))).toEqual([])
   })
 
+  test('lists a missing leader and nodes that differ under their own numbers', () => {
+    for (const { code, meaning } of splitDescription(command.description ?? '').exits) {
+      if (/no leader/.test(meaning)) expect(Number(code)).toBe(EXIT_CODES['no-leader'].code)
+      if (/(still|they) differ/.test(meaning)) expect(Number(code)).toBe(EXIT_CODES.mismatch.code)
+    }
+  })
+
   test('says what to read next', () => {
     const known = commands.map((each) => each.id)
     expect(SEE_ALSO[id]?.length, 'has no line in src/cli/help/see-also.ts').toBeGreaterThan(0)

@@ -17,10 +17,11 @@ export default class ClusterRemove extends BaseCommand {
   static override description =
     `The node refuses writes, waits until the others have its records, and leaves. Its server then answers 503 until you stop it.
 A removed node cannot come back with its data. Ask any node with --host.
+More than half of the nodes must run, also with --force. When too many are lost for good, use hyperbyte cluster forget.
 
 EXIT CODES
-  0 removed   4 server unreachable, or no leader   5 not an admin   6 no such node, or a single node
-  7 the node is away and --force is missing, or too few others would be left`
+  0 removed   4 server unreachable   5 not an admin   6 no such node, or a single node
+  7 the node is away and --force is missing, or too few others would be left   10 no leader`
   static override aliases = ['cluster:drain']
   static override examples = ['<%= config.bin %> <%= command.id %> 3', '<%= config.bin %> <%= command.id %> 3 --force']
   static override args = {

@@ -27,7 +27,7 @@ Where no majority agrees, as with two nodes, say which one is right with --node 
 the data directory for a week.
 
 EXIT CODES
-  0 all nodes have the same   1 nodes still differ   4 server unreachable   5 not an admin   6 a single node   7 a node is away`
+  0 all nodes have the same   4 server unreachable   5 not an admin   6 a single node   7 a node is away   8 nodes still differ`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --node 2 --from 1',

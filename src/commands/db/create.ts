@@ -13,7 +13,8 @@ export default class DbCreate extends BaseCommand {
     `Changes nothing if the database exists with the same policy. With --data-dir a missing directory is created.
 
 EXIT CODES
-  0 created, or it existed   2 wrong duration   4 server unreachable   5 not allowed   7 it exists with another policy`
+  0 created, or it existed   2 wrong duration   4 server unreachable   5 not allowed   7 it exists with another policy
+  10 the cluster has no leader`
   static override examples = [
     '<%= config.bin %> <%= command.id %> telegraf',
     '<%= config.bin %> <%= command.id %> telegraf --rp-duration 30d --shard-duration 1d',

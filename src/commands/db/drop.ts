@@ -15,7 +15,8 @@ export default class DbDrop extends BaseCommand {
     `Shows how much would be lost. Asks before it drops the database, or does it at once with --yes.
 
 EXIT CODES
-  0 dropped   2 not confirmed   4 server unreachable   5 not allowed   6 no such database`
+  0 dropped   2 not confirmed   4 server unreachable   5 not allowed   6 no such database
+  10 the cluster has no leader`
   static override examples = [
     '<%= config.bin %> <%= command.id %> old',
     '<%= config.bin %> <%= command.id %> old --yes',

@@ -13,7 +13,8 @@ export default class UserCreate extends BaseCommand {
     `On a terminal the command asks for the password. Scripts give it with --password-stdin or --new-password-file.
 
 EXIT CODES
-  0 created   2 no password   4 server unreachable   5 not allowed   7 the user exists`
+  0 created   2 no password   4 server unreachable   5 not allowed   7 the user exists
+  10 the cluster has no leader`
   static override examples = [
     '<%= config.bin %> <%= command.id %> ada --admin',
     '<%= config.bin %> <%= command.id %> grafana --new-password-file /run/secrets/grafana',

@@ -10,7 +10,8 @@ import { runStatement } from '../../client/run-statement.js'
 export default class UserDrop extends BaseCommand {
   static override summary = 'Remove a user'
   static override description = `EXIT CODES
-  0 removed   2 not confirmed   4 server unreachable   5 not allowed   6 no such user`
+  0 removed   2 not confirmed   4 server unreachable   5 not allowed   6 no such user
+  10 the cluster has no leader`
   static override examples = [
     '<%= config.bin %> <%= command.id %> grafana',
     '<%= config.bin %> <%= command.id %> grafana --yes',

@@ -8,7 +8,8 @@ import { targetFlags } from '../../cli/open-target.js'
 export default class UserGrant extends BaseCommand {
   static override summary = 'Give a user a right'
   static override description = `EXIT CODES
-  0 granted   2 no database named   4 server unreachable   5 not allowed   6 no such user or database`
+  0 granted   2 no database named   4 server unreachable   5 not allowed   6 no such user or database
+  10 the cluster has no leader`
   static override examples = [
     '<%= config.bin %> <%= command.id %> grafana --database telegraf --privilege read',
     '<%= config.bin %> <%= command.id %> ada --admin',

@@ -10,7 +10,8 @@ import { runStatement } from '../../client/run-statement.js'
 export default class UserPassword extends BaseCommand {
   static override summary = "Change a user's password"
   static override description = `EXIT CODES
-  0 changed   2 no password   4 server unreachable   5 not allowed   6 no such user`
+  0 changed   2 no password   4 server unreachable   5 not allowed   6 no such user
+  10 the cluster has no leader`
   static override examples = [
     '<%= config.bin %> <%= command.id %> ada',
     '<%= config.bin %> <%= command.id %> grafana --new-password-file /run/secrets/grafana',
