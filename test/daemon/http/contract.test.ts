@@ -291,6 +291,7 @@ describe('what the engine says of a write', () => {
       new HyperbyteError('retention-policy-not-found', 'retention policy not found: x'),
       500,
     ],
+    ['a write that too few nodes confirm is 504', new HyperbyteError('write-timeout', 'timeout'), 504],
     ['a database dropped meanwhile is 404', new HyperbyteError('database-not-found', 'gone'), 404],
   ]
   test.each(cases)('%s', async (_name, error, status) => {
@@ -298,7 +299,7 @@ describe('what the engine says of a write', () => {
     const answer = await target.send('POST', '/write?db=d', { body: LINE })
     expect(answer.status).toBe(status)
     expect(JSON.parse(answer.text)).toHaveProperty('error')
-    if (status === 503) expect(answer.headers['retry-after']).toBe('1')
+    if (status === 503 || status === 504) expect(answer.headers['retry-after']).toBe('1')
   })
 
   test('a partial write is a 400 with its reason on one header line', async () => {
