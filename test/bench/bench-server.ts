@@ -113,6 +113,8 @@ export class BenchServer {
   }
 
   async request(head: string, options: { isBodyKept?: boolean } = {}): Promise<HttpAnswer> {
+    // A server closes a connection that was idle for long.
+    if (this.#connection?.isClosed) this.#connection = undefined
     this.#connection ??= await HttpConnection.open(this.port)
     try {
       return await this.#connection.send([head], options)

@@ -43,6 +43,10 @@ export class HttpConnection {
     })
   }
 
+  get isClosed(): boolean {
+    return this.#failure !== undefined
+  }
+
   close(): void {
     this.#socket.destroy()
   }
