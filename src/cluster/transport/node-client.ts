@@ -37,6 +37,8 @@ const REPAIR_MS_MAX = 3_600_000
 const CONNECT_MS_MAX = 3000
 /** An operator does not wait long for a node that stands still. */
 const VIEW_MS_MAX = 500
+/** A download goes on while the disk writes the last piece. */
+const READ_AHEAD_BYTES = 2 * 2 ** 20
 /** HTTP's word for what was there once. */
 const GONE = 410
 
@@ -103,7 +105,8 @@ export class NodeClient {
 
   /** A file that the node offers. */
   async *readFile(peer: Peer, file: number): AsyncGenerator<Uint8Array> {
-    const answer = await this.#send(peer, 'GET', `/buckets?file=${file}`, { silenceMs: SILENCE_MS_MAX })
+    const request = this.#requestOf(peer, 'GET', `/buckets?file=${file}`, { silenceMs: SILENCE_MS_MAX })
+    const answer = await this.#agent.request({ ...request, highWaterMark: READ_AHEAD_BYTES }).catch(explainTls)
     if (answer.statusCode >= 300) throw faultOf(Buffer.from(await answer.body.arrayBuffer()))
     yield* answer.body
   }
@@ -153,22 +156,16 @@ export class NodeClient {
     await this.#agent.destroy()
   }
 
-  async #ask(
-    to: Peer,
-    method: Method,
-    path: string,
-    question: Question,
-  ): Promise<{ status: number; headers: Dispatcher.ResponseData['headers']; body: Buffer }> {
-    const { statusCode: status, headers, body } = await this.#send(to, method, path, question)
-    const bytes = Buffer.from(await body.arrayBuffer())
-    if (status < 300 || status === GONE) return { status, headers, body: bytes }
-    throw faultOf(bytes)
+  async #ask(to: Peer, method: Method, path: string, question: Question): Promise<Answer> {
+    const answer = await readAnswer(this.#agent, this.#requestOf(to, method, path, question)).catch(explainTls)
+    if (answer.status < 300 || answer.status === GONE) return answer
+    throw faultOf(answer.body)
   }
 
-  async #send(to: Peer, method: Method, path: string, question: Question): Promise<Dispatcher.ResponseData> {
+  #requestOf(to: Peer, method: Method, path: string, question: Question): Dispatcher.DispatchOptions {
     const { body, silenceMs } = question
     const { cluster, node, address: own, appliedIndex, settledIndex, clock, version, level } = this.#sender()
-    const asking = this.#agent.request({
+    return {
       origin: `https://${to.address}`,
       path: `${PATH_PREFIX}${path}`,
       method,
@@ -185,11 +182,7 @@ export class NodeClient {
       },
       body: typeof body === 'string' || body === undefined ? body : JSON.stringify(body),
       headersTimeout: silenceMs,
-    })
-    return await asking.catch((error) => {
-      const reason = reasonOfTls(error)
-      throw reason === null ? error : Object.assign(new Error(reason, { cause: error }), { code: error.code })
-    })
+    }
   }
 }
 
@@ -199,6 +192,35 @@ interface Question {
   /** Text, or what is sent as JSON. */
   readonly body?: unknown
   readonly silenceMs: number
+}
+
+interface Answer {
+  readonly status: number
+  readonly headers: Dispatcher.ResponseData['headers']
+  readonly body: Buffer
+}
+
+/** Makes no stream of the body: most answers have a few bytes, and an idle node does little else than read them. */
+function readAnswer(agent: Agent, request: Dispatcher.DispatchOptions): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    let head: Omit<Answer, 'body'>
+    const pieces: Buffer[] = []
+    agent.dispatch(request, {
+      // By this method undici knows which kind of handler it has.
+      onRequestStart: () => {},
+      onResponseStart: (_, status, headers) => {
+        head = { status, headers }
+      },
+      onResponseData: (_, piece) => pieces.push(piece),
+      onResponseEnd: () => resolve({ ...head, body: Buffer.concat(pieces) }),
+      onResponseError: (_, error) => reject(error),
+    })
+  })
+}
+
+function explainTls(error: NodeJS.ErrnoException): never {
+  const reason = reasonOfTls(error)
+  throw reason === null ? error : Object.assign(new Error(reason, { cause: error }), { code: error.code })
 }
 
 function faultOf(body: Buffer): HyperbyteError {

@@ -14,6 +14,8 @@ import type { NewFile } from './files-writer.js'
 import type { StorageParts } from './storage-parts.js'
 
 const COPIES_AT_A_TIME = 4
+/** The network brings pieces of 16 KiB, and each write is a trip to another thread. */
+const WRITE_BYTES_MIN = 2 ** 20
 
 export interface BucketCopy {
   readonly bucket: Bucket
@@ -89,7 +91,7 @@ async function placeCopy(
     const hash = createHash('sha256')
     const handle = await open(temporary, 'w')
     try {
-      for await (const piece of pieces) {
+      for await (const piece of joinSmall(pieces)) {
         hash.update(piece)
         await handle.writeFile(piece)
       }
@@ -100,4 +102,18 @@ async function placeCopy(
     if (hash.digest('hex') !== sha256) throw new HyperbyteError('corrupt', `the copy of ${path} is damaged`)
     return true
   })
+}
+
+async function* joinSmall(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let waiting: Uint8Array[] = []
+  let byteCount = 0
+  for await (const piece of pieces) {
+    waiting.push(piece)
+    byteCount += piece.length
+    if (byteCount < WRITE_BYTES_MIN) continue
+    yield waiting.length === 1 ? piece : Buffer.concat(waiting)
+    waiting = []
+    byteCount = 0
+  }
+  yield Buffer.concat(waiting)
 }
