@@ -138,7 +138,12 @@ export class NodeComparison {
     await condition.wait(() => false, isNow ? CONFIRM_NOW_MS : intervalMs / CONFIRM_SHARE)
     // Each node has by then what any of them had before.
     const again = await this.#collect({ ...highestOf([...first.values()]), isNow }, needed)
-    return confirmDifferences(suspects, findDifferences(digestsOf(again)))
+    const confirmed = confirmDifferences(suspects, findDifferences(digestsOf(again)))
+    const indexes = new Set([...again.values()].map(({ appliedIndex }) => appliedIndex))
+    if (confirmed.length === 0 || indexes.size === 1) return confirmed
+    // One node has answered before a change and another one after it. The change may have removed the points.
+    const last = await this.#collect({ ...highestOf([...again.values()]), isNow }, needed)
+    return confirmDifferences(confirmed, findDifferences(digestsOf(last)))
   }
 
   #report(differences: readonly ClusterDifference[]): void {

@@ -24,7 +24,7 @@ test('all nodes end with what was confirmed and not deleted, whatever is cut off
 })
 
 /** Each of them has found a fault of the program. */
-const FOUND_SEEDS = [80, 250, 430, 484]
+const FOUND_SEEDS = [80, 250, 430, 484, 3261, 3695, 4613, 6194]
 
 test.each(FOUND_SEEDS)('seed %i stays clean', async (seed) => {
   expect(await failureOf(() => runDataWorld({ seed }))).toBeNull()
