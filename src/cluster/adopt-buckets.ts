@@ -1,20 +1,21 @@
 /**
  * Copies files of other nodes when this one lacks rows that no log has any more: it is new, was away for too long, or has damaged
- * files or a damaged WAL.
- * The engine stays open, and has the rows of a table in a shard group as soon as they are here. Whatever fails is tried
- * again, also with another node.
+ * files or a damaged WAL. The engine stays open, and has the rows of a table in a shard group as soon as they are here. Whatever
+ * fails is tried again, also with another node.
  */
 
 import { setImmediate } from 'node:timers/promises'
+import { bucketKey } from '../engine/domain/bucket.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
 import { SerialQueue } from '../engine/domain/serial-queue.js'
 import type { Bucket, BucketFiles, BucketSource, EngineLog, Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
+import { Gathering } from './node/gathering.js'
 import type { LogPuller } from './pull-logs.js'
 import type { NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
-import type { Peer, Positions } from './transport/requests.js'
+import type { BucketOffer, Peer, Positions } from './transport/requests.js'
 
 /** Another node may have what the asked one has cut. */
 const LOG_MS_MAX = 3000
@@ -25,6 +26,9 @@ const BUCKETS_AT_A_TIME = 4
 const SCHEMA_MS_MAX = 60_000
 /** Left for writes, flushes and merges. */
 const ROOM_BYTES_MIN = 64 * 2 ** 20
+
+export const GAVE_UP_FILES =
+  'damaged files went to the folder replaced; their rows are back, except for those that no other node had'
 
 export interface AdoptionParts {
   readonly id: NodeId
@@ -49,12 +53,16 @@ export class BucketAdoption {
   /** Another node holds files for one copy at a time. */
   readonly #copies = new SerialQueue()
   #progress: { readonly byteCount: number; copied: number } | null = null
-  /** Nodes whose rows this one has added to its own since its WAL lost records. */
-  readonly #refilledFrom = new Set<NodeId>()
+  /** For lost records, and for damaged files. */
+  readonly #refill: Gathering
+  readonly #repair: Gathering
   #isClosed = false
 
   constructor(parts: AdoptionParts) {
     this.#parts = parts
+    const others = (): NodeId[] => parts.voters().filter((node) => node !== parts.id)
+    this.#refill = new Gathering(others)
+    this.#repair = new Gathering(others)
     this.#running = this.#run()
   }
 
@@ -88,6 +96,7 @@ export class BucketAdoption {
     for (let attempt = 0; !this.#isClosed; attempt++) {
       await condition.wait(() => puller.cut.size > 0, LOOK_MS)
       const damaged = replica.buckets.damaged()
+      this.#repair.seek(damaged.map(bucketKey).join())
       const wanted = this.isRefilling || (await this.#isStuck()) ? null : damaged
       if (wanted?.length === 0 || this.#isClosed) continue
       try {
@@ -115,9 +124,7 @@ export class BucketAdoption {
 
   #choosePeer(attempt: number): Peer {
     const peers = this.#parts.peers().filter((peer) => peer !== null)
-    // When the last missing voter was removed meanwhile, one more copy ends the refill.
-    const missing = this.isRefilling ? this.#unasked() : []
-    const candidates = missing.length > 0 ? peers.filter(({ node }) => missing.includes(node)) : peers
+    const candidates = this.isRefilling ? peers.filter(({ node }) => this.#refill.needs(node)) : peers
     if (candidates.length === 0) throw new HyperbyteError('unavailable', 'no node that may have the rows is in contact')
     return candidates[attempt % candidates.length]
   }
@@ -130,9 +137,10 @@ export class BucketAdoption {
     const offer = await client.askBuckets(peer, { least, wanted })
     const isCovered = !offer.isIncomplete && covers(offer.positions, least)
     const isRefill = wanted === null && this.isRefilling
+    const isPartial = wanted !== null && !isCovered
     try {
       if (offer.isIncomplete && !isRefill) throw lostRecordsError(peer.node)
-      if (wanted !== null && !isCovered) {
+      if (isPartial && (isCorrection || !isStuck(offer, least) || !this.#repair.needs(peer.node))) {
         throw new HyperbyteError('unavailable', `node ${peer.node} does not have all records yet that this node has`)
       }
       // Deletes that the other node knows, and this one does not yet, would also hide what was written after them.
@@ -144,7 +152,16 @@ export class BucketAdoption {
       const facts = { node: peer.node, files: buckets.flatMap(({ files }) => files).length, bytes: byteCount }
       log.info('copying files of another node', facts)
       if (wanted === null) this.#progress = { byteCount, copied: 0 }
-      await this.#adopt(peer, buckets, { ...offer, coveredSequence: isCovered ? logEnd : null, isCorrection })
+      const isLastResort = isPartial && this.#repair.isLast(peer.node)
+      const coveredSequence = isCovered ? logEnd : null
+      await this.#adopt(peer, buckets, {
+        ...offer,
+        coveredSequence,
+        isLastResort,
+        isCorrection: isCorrection || isLastResort,
+      })
+      if (isPartial) this.#repair.add(peer.node)
+      if (isLastResort) log.error(GAVE_UP_FILES, { measurements: wanted.map(({ table }) => table.measurement) })
       if (wanted === null) await replica.buckets.pass(new Map(othersIn(offer.positions, id)))
       log.info('copied files of another node', facts)
       if (isRefill) await this.#noteRefill(peer.node, isCovered)
@@ -153,20 +170,13 @@ export class BucketAdoption {
     }
   }
 
-  /** One node is enough when it has all that this one ever had. Else any voter may be the last one with a lost record. */
+  /** One node is enough when it has all that this one ever had. */
   async #noteRefill(source: NodeId, isCovered: boolean): Promise<void> {
     const { replica, log } = this.#parts
-    this.#refilledFrom.add(source)
-    if (!isCovered && this.#unasked().length > 0) return
-    this.#refilledFrom.clear()
+    if (!isCovered && !this.#refill.isLast(source)) return this.#refill.add(source)
     await replica.buckets.endLoss()
     if (isCovered) log.info('the rows of the lost records are back', { from: source })
-    else log.warn('the rows of the lost records are back, except for those that no other node had')
-  }
-
-  #unasked(): NodeId[] {
-    const { id, voters } = this.#parts
-    return voters().filter((node) => node !== id && !this.#refilledFrom.has(node))
+    else log.error('the rows of the lost records are back, except for those that no other node had')
   }
 
   async #adopt(peer: Peer, buckets: readonly BucketFiles[], source: Omit<BucketSource, 'read'>): Promise<void> {
@@ -215,6 +225,14 @@ export async function positionsOf(replica: Replica, self: NodeId, nodes: readonl
 function covers(positions: Positions, least: Positions): boolean {
   const known = new Map(positions)
   return least.every(([node, position]) => (known.get(node) ?? 0n) >= position)
+}
+
+/** Whether only files can bring the other node what it lacks. This node gives none while one is damaged, so waiting would never end. */
+function isStuck({ positions, cut = [] }: BucketOffer, least: Positions): boolean {
+  return covers(
+    positions,
+    least.filter(([node]) => !cut.includes(node)),
+  )
 }
 
 function othersIn(positions: Positions, self: NodeId): (readonly [bigint, bigint])[] {

@@ -56,7 +56,7 @@ export interface AnswerParts {
   readonly departures: Departures
   readonly clusterView: ClusterView
   readonly comparison: NodeComparison
-  readonly puller: Pick<LogPuller, 'hasLeft'>
+  readonly puller: Pick<LogPuller, 'hasLeft' | 'cut'>
   readonly nowMs: () => number
   readonly onFault: (action: string, error: unknown) => void
 }
@@ -84,7 +84,7 @@ export class NodeAnswers implements NodeRequests {
     if (sender.cluster !== identity.cluster) {
       // It has founded a cluster where it was to join one.
       if (sourcesOf(members, identity.node).length === 0) {
-        gate.exclude(`nodes of another cluster know node ${identity.node} at this address: its directory was emptied`)
+        gate.exclude(`nodes of another cluster know node ${to} at this address: its directory was emptied`)
       }
       throw new HyperbyteError('conflict', 'the two nodes belong to different clusters')
     }
@@ -154,8 +154,8 @@ export class NodeAnswers implements NodeRequests {
     return { positions, lastIndex: raft.core.lastIndex }
   }
 
-  offerBuckets(reader: NodeId, request: BucketRequest): Promise<BucketOffer> {
-    return this.#offers.offer(reader, request)
+  async offerBuckets(reader: NodeId, request: BucketRequest): Promise<BucketOffer> {
+    return { ...(await this.#offers.offer(reader, request)), cut: [...this.#parts.puller.cut] }
   }
 
   readOffered(reader: NodeId, file: number): AsyncIterable<Uint8Array> {

@@ -130,12 +130,13 @@ export class LocalBuckets implements ReplicaBuckets {
   }
 
   async adopt(bucket: BucketFiles, source: BucketSource): Promise<void> {
-    const { appliedIndex, clock, coveredSequence, read, isCorrection = false } = source
+    const { appliedIndex, clock, coveredSequence, read, isCorrection = false, isLastResort = false } = source
     const { state, flusher } = this.#parts
     const { registry } = state.stores
     state.clock.hear(clock)
-    const isReplaced = ({ maxSequence }: FileEntry): boolean =>
-      coveredSequence !== null && maxSequence <= coveredSequence
+    const isReplaced = (file: FileEntry): boolean =>
+      (coveredSequence !== null && file.maxSequence <= coveredSequence) ||
+      (isLastResort && state.fileDamages.isFaulty(file))
     if (!isCorrection && this.#hasSame(bucket, isReplaced)) return
     let copies: readonly FileEntry[] = []
     const announce = async (announced: readonly FileEntry[]): Promise<void> => {
@@ -223,7 +224,7 @@ export class LocalBuckets implements ReplicaBuckets {
     return (
       files.length > 0 &&
       files.every(({ sha256 }) => ours.has(sha256)) &&
-      own.every((file) => theirs.has(file.sha256) || !isReplaced(file))
+      own.every((file) => (theirs.has(file.sha256) && !fileDamages.isFaulty(file)) || !isReplaced(file))
     )
   }
 }

@@ -55,6 +55,8 @@ export interface BucketSource {
   read(file: FileEntry): AsyncIterable<Uint8Array>
   /** This node's own files differ where they should not: what goes out is kept for a week, in the folder `replaced`. */
   readonly isCorrection?: boolean
+  /** Damaged files go out, although the other node may lack some of their rows. */
+  readonly isLastResort?: boolean
 }
 
 /** The files of a node, by table and shard group. */

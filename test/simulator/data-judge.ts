@@ -3,6 +3,7 @@
  * rest with the one rule of the cluster, see test/engine/written-values.ts. It also remembers what clients were told.
  */
 
+import { GAVE_UP_FILES } from '../../src/cluster/adopt-buckets.js'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import { type MetaCommand, rowsRemovedBy } from '../../src/engine/index.js'
 import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
@@ -30,6 +31,8 @@ export class DataJudge {
   /** Values of the writes that got a 503. */
   readonly #turnedAway = new Set<string>()
   readonly #records: StoredRecord[] = []
+  /** So many of the first records may have lost values with a damaged file, unless a quorum has confirmed them. */
+  #endangeredCount = 0
   readonly #changes = new Map<number, MetaCommand>()
   readonly #refused = new Set<number>()
   /** The last one of each node. */
@@ -54,7 +57,7 @@ export class DataJudge {
 
   /** A node may only log the errors that the simulator has caused. */
   sawError(text: string): void {
-    if (!text.includes(DISK_FULL) && !text.includes(FILE_DAMAGED)) this.sawFault(text)
+    if (![DISK_FULL, FILE_DAMAGED, GAVE_UP_FILES].some((known) => text.includes(known))) this.sawFault(text)
   }
 
   checkFaults(): void {
@@ -103,6 +106,10 @@ export class DataJudge {
     this.#writes.set(value, answered)
   }
 
+  sawLastResort(): void {
+    this.#endangeredCount = this.#records.length
+  }
+
   sawTurnedAway(value: string): void {
     this.#turnedAway.add(value)
   }
@@ -112,11 +119,16 @@ export class DataJudge {
   }
 
   /** `hasRecord`: whether some member has it. Throws when a confirmed write is lost. */
-  expected(hasRecord: (origin: NodeId, sequence: bigint) => boolean): ReadonlyMap<string, string> {
+  expected(
+    hasRecord: (origin: NodeId, sequence: bigint) => boolean,
+    isShown: (value: WrittenValue) => boolean,
+  ): ReadonlyMap<string, string> {
     this.checkFaults()
     const kept: WrittenValue[] = []
-    for (const { origin, sequence, values } of this.#records) {
-      if (hasRecord(origin, sequence)) kept.push(...values)
+    for (const [i, { origin, sequence, values }] of this.#records.entries()) {
+      const isKept = (each: WrittenValue): boolean =>
+        i >= this.#endangeredCount || this.#writes.has(each.value) || isShown(each)
+      if (hasRecord(origin, sequence)) kept.push(...values.filter(isKept))
       else if (values.some(({ value }) => this.#writes.has(value))) {
         throw new BrokenRule(`record ${sequence} of node ${origin} was confirmed and is lost`)
       }

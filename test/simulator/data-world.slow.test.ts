@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { DATA_PLANTS, type DataPlant } from './data-plants.js'
 import { runDataWorld } from './data-world.js'
 import { BrokenRule } from './raft-judge.js'
-import { KnownLimit } from './settle-cluster.js'
 import { failureOf } from './shrink.js'
 
 /** Each takes a sixth of a second. */
@@ -17,14 +16,13 @@ test('all nodes end with what was confirmed and not deleted, whatever is cut off
       confirmedCount += (await runDataWorld({ seed })).confirmedCount
     })
     const again = `npm run simulate -- --world data --seed ${seed}`
-    if (failure !== null && !(failure instanceof KnownLimit))
-      throw new Error(`${again}: ${failure.message}`, { cause: failure })
+    if (failure !== null) throw new Error(`${again}: ${failure.message}`, { cause: failure })
   }
   expect(confirmedCount).toBeGreaterThan(50 * SEED_COUNT)
 })
 
 /** Each of them has found a fault of the program. */
-const FOUND_SEEDS = [80, 250, 430, 484, 3261, 3695, 4613, 6194]
+const FOUND_SEEDS = [80, 250, 430, 484, 1736, 2080, 3219, 3261, 3695, 4613, 6194]
 
 test.each(FOUND_SEEDS)('seed %i stays clean', async (seed) => {
   expect(await failureOf(() => runDataWorld({ seed }))).toBeNull()

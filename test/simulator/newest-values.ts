@@ -9,7 +9,7 @@ export interface StampedValue {
   readonly stamp: bigint
 }
 
-export function placeOf({ series, timeNs, field }: StampedValue): string {
+export function placeOf({ series, timeNs, field }: Pick<StampedValue, 'series' | 'timeNs' | 'field'>): string {
   return `${series} ${timeNs} ${field}`
 }
 

@@ -7,7 +7,6 @@ import type { DataNode } from './data-node.js'
 import type { DataPlant } from './data-plants.js'
 import { BrokenRule } from './raft-judge.js'
 import { deleteBefore, ScriptedCluster } from './scripted-cluster.js'
-import { KnownLimit } from './settle-cluster.js'
 
 const DROP = { kind: 'drop-database', name: 'db' } as const
 const DAILY_GROUPS: MetaCommand = {
@@ -171,7 +170,7 @@ test('known limit: that node keeps other shard groups, and the comparison report
   await expect(cluster.settle()).rejects.toThrow('nodes have different points')
 })
 
-test('known limit: nodes wait for the files of a node that waits for the repair of one', async () => {
+test('a node with a damaged file repairs it from nodes that wait for its files', async () => {
   const cluster = await ScriptedCluster.open({ keptCount: 0 })
   const [damaged, ...others] = cluster.leaderFirst
   await cluster.write(damaged, 'm,host=0 v=1 1', 'all')
@@ -181,7 +180,7 @@ test('known limit: nodes wait for the files of a node that waits for the repair 
   await cluster.write(damaged, `m,host=0 v=2 ${HOUR_NS}`, 'one')
   await cluster.flush(damaged)
   damaged.crash()
-  await expect(cluster.settle()).rejects.toThrow(KnownLimit)
+  expect(await cluster.settle()).toEqual(['1', '2'])
 })
 
 const REMOVALS = {

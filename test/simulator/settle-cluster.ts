@@ -18,16 +18,17 @@ const JOIN_MS_MAX = 30_000
 const LOOK_MS = 1000
 const START_MS = 50
 
-/** The cluster does not heal without an operator, for a reason that docs/simulator.md names. */
-export class KnownLimit extends Error {}
-
-/** Returns the values that all nodes show, by their place. Throws `BrokenRule` or `KnownLimit`. */
+/** Returns the values that all nodes show, by their place. Throws `BrokenRule`. */
 export async function settleCluster(cluster: DataCluster): Promise<ReadonlyMap<string, string>> {
   const { time, judge } = cluster
   calm(cluster)
   await waitUntilWhole(cluster)
   const ends = new Map(cluster.nodes.map(({ id }) => [id, endOf(cluster, id)]))
-  const expected = judge.expected((origin, sequence) => ends.get(origin)! >= sequence)
+  const shown = shownOn(cluster.alive[0])
+  const expected = judge.expected(
+    (origin, sequence) => ends.get(origin)! >= sequence,
+    (each) => shown.get(placeOf(each)) === each.value,
+  )
   for (const node of cluster.alive) checkShown(node, expected, 'after the quiet')
   cluster.tell('all nodes crash')
   for (const node of cluster.alive) {
@@ -63,7 +64,6 @@ async function waitUntilWhole(cluster: DataCluster): Promise<void> {
     if (lack === null) return
     removeStrangers(cluster, time.nowMs - calmMs)
     if (time.nowMs - calmMs < QUIET_MS_MAX) continue
-    if (isDamagedAndNeeded(cluster)) throw new KnownLimit('a node has a damaged file, and rows that no log has')
     throw new BrokenRule(`${lack} after two quiet minutes`)
   }
 }
@@ -119,18 +119,12 @@ function endOf({ alive }: DataCluster, origin: NodeId): bigint {
   return alive.map((node) => positionOf(node, origin)).reduce((end, position) => (position > end ? position : end))
 }
 
-/** A node gives out no files while one is damaged, and takes a repair only from a node that has all its records. */
-function isDamagedAndNeeded({ alive, nodes }: DataCluster): boolean {
-  const damaged = alive.find((node) => node.hasDamage)
-  if (damaged === undefined) return false
-  const needsIt = (other: DataNode): boolean =>
-    other.refusalOf('one') !== null &&
-    nodes.some(({ id }) => id !== other.id && positionOf(other, id) < positionOf(damaged, id))
-  return alive.every((other) => other === damaged || needsIt(other))
+function shownOn(node: DataNode): ReadonlyMap<string, string> {
+  return new Map(node.shown().map((value) => [placeOf(value), value.value]))
 }
 
 function checkShown(node: DataNode, expected: ReadonlyMap<string, string>, when: string): void {
-  const shown = new Map(node.shown().map((value) => [placeOf(value), value.value]))
+  const shown = shownOn(node)
   for (const place of new Set([...expected.keys(), ...shown.keys()])) {
     if (shown.get(place) === expected.get(place)) continue
     throw new BrokenRule(`${node.address} shows ${shown.get(place)} at ${place}, not ${expected.get(place)}, ${when}`)

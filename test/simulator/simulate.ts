@@ -13,7 +13,6 @@ import { DATA_PLANTS, type DataPlant } from './data-plants.js'
 import { runDataWorld } from './data-world.js'
 import { RAFT_PLANTS, type RaftPlant } from './raft-plants.js'
 import { runRaftWorld } from './raft-world.js'
-import { KnownLimit } from './settle-cluster.js'
 import { type Faults, failureOf, shrinkFaults } from './shrink.js'
 
 interface World {
@@ -73,7 +72,7 @@ async function search(): Promise<number> {
   const endMs = values.minutes === undefined ? Number.POSITIVE_INFINITY : Date.now() + 60_000 * Number(values.minutes)
   const first = Number(values.from)
   const last = values.minutes === undefined ? first + Number(values.seeds) - 1 : Number.POSITIVE_INFINITY
-  const counts = { clean: 0, limit: 0, broken: 0 }
+  const counts = { clean: 0, broken: 0 }
   for (let seed = first; ; seed++) {
     for (const name of names) {
       const outcome = await runSeed(name, seed)
@@ -81,19 +80,18 @@ async function search(): Promise<number> {
       if (outcome === 'broken' && !values['keep-going']) return await tellBroken(name, seed)
     }
     const isOver = seed >= last || Date.now() >= endMs
-    const sum = `${counts.clean} runs clean, ${counts.limit} at a known limit, ${counts.broken} broken`
+    const sum = `${counts.clean} runs clean, ${counts.broken} broken`
     if (isOver || seed % PROGRESS_SEED_COUNT === 0)
       console.log(`${names.join(' and ')}, seeds ${first} to ${seed}: ${sum}`)
     if (isOver) return counts.broken === 0 ? 0 : 1
   }
 }
 
-async function runSeed(name: string, seed: number): Promise<'clean' | 'limit' | 'broken'> {
+async function runSeed(name: string, seed: number): Promise<'clean' | 'broken'> {
   const failure = await failureOf(() => WORLDS[name].run({ seed }, plants))
   if (failure === null) return 'clean'
-  const outcome = failure instanceof KnownLimit ? 'limit' : 'broken'
-  console.log(`${name}, seed ${seed}, ${outcome}: ${failure.message}`)
-  return outcome
+  console.log(`${name}, seed ${seed}, broken: ${failure.message}`)
+  return 'broken'
 }
 
 async function tellBroken(name: string, seed: number): Promise<number> {

@@ -23,10 +23,14 @@ export class WatchedReplica extends LocalReplica {
     this.#judge = judge
     this.#plants = plants
     this.#state = parts.state
-    if (!plants.has('own-files-given-up')) return
     const { buckets } = this
     const adopt = buckets.adopt.bind(buckets)
-    buckets.adopt = (bucket, source) => adopt(bucket, { ...source, coveredSequence: this.logEnd })
+    buckets.adopt = (bucket, source) => {
+      if (source.isLastResort) judge.sawLastResort()
+      const coveredSequence = plants.has('own-files-given-up') ? this.logEnd : source.coveredSequence
+      // The model has no folder for replaced files.
+      return adopt(bucket, { ...source, coveredSequence, isCorrection: false })
+    }
   }
 
   override async readLog(after: bigint, byteCountMax: number): Promise<LogPiece | null> {

@@ -79,6 +79,8 @@ export interface BucketOffer extends Pick<HeldBuckets, 'appliedIndex' | 'clock'>
   readonly positions: Positions
   /** The node has lost records of its WAL, and names no positions. */
   readonly isIncomplete?: true
+  /** Nodes of whose logs this one gets no more records, because they are cut. Absent: none. */
+  readonly cut?: readonly NodeId[]
 }
 
 export interface DigestRequest {
