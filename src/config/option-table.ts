@@ -192,16 +192,16 @@ export const OPTIONS = {
   }),
   'data.cache-max-memory-size': option<number>({
     parser: size({ min: 16 * MIB, max: TIB }),
-    default: memoryShare(1 / 6, 128 * MIB, 512 * MIB),
-    defaultText: 'a sixth of memory.limit, 128m to 512m',
+    default: memoryShare(1 / 6, 64 * MIB, 512 * MIB),
+    defaultText: 'a sixth of memory.limit, at most 512m',
     scope: 'start',
     text: 'Memory for rows that are not in files yet; writes above it get status 503.',
   }),
   'data.cache-snapshot-memory-size': option<number>({
     parser: size({ min: MIB, max: TIB }),
     // 64 MiB hold about 600 k rows of ten fields. Their flush needs three times as much memory for a second.
-    default: memoryShare(1 / 24, 32 * MIB, 64 * MIB),
-    defaultText: 'a 24th of memory.limit, 32m to 64m',
+    default: memoryShare(1 / 24, 16 * MIB, 64 * MIB),
+    defaultText: 'a 24th of memory.limit, at most 64m',
     scope: 'start',
     text: 'The server flushes rows to Parquet files when they take more memory than this. At most half of cache-max-memory-size.',
   }),
@@ -375,8 +375,10 @@ export const OPTIONS = {
 
   'duckdb.memory-limit': option<number>({
     parser: size({ min: 64 * MIB, max: TIB }),
-    default: memoryShare(1 / 4, 256 * MIB, 64 * GIB),
-    defaultText: 'a quarter of memory.limit, 256m to 64g',
+    // The program itself takes a larger share of a small server, and the DuckDB that writes files as much as this one.
+    default: (machine) =>
+      Math.min(memoryShare(1 / 4, 0, 64 * GIB)(machine), memoryShare(3 / 8, 0, TIB)(machine) - 128 * MIB),
+    defaultText: 'a quarter of memory.limit, at most 64g; less below 1g, down to 64m',
     scope: 'start',
     text: 'Memory of the query engine. Larger queries use temporary files in the data directory, at most a quarter of its free space.',
   }),
@@ -385,7 +387,7 @@ export const OPTIONS = {
     default: ({ cpuCount }) => Math.min(256, Math.max(1, cpuCount)),
     defaultText: 'number of processors',
     scope: 'start',
-    text: 'Threads of the query engine.',
+    text: 'Threads of the query engine. It uses at most one for each 32m of its memory.',
   }),
 
   'logging.level': option<'trace' | 'debug' | 'info' | 'warn' | 'error'>({

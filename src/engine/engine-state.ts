@@ -48,6 +48,7 @@ export interface EngineStores {
   readonly duckdb: Duckdb
   /** The DuckDB that writes Parquet files. */
   readonly writer: Duckdb
+  readonly spare: Duckdb
 }
 
 export class EngineState {
@@ -364,12 +365,13 @@ export class EngineState {
 
   #makeStorage(files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]): Storage {
     const { columnCacheBytesMax, narrowRowCountMax, monotonicMs, log } = this.options
-    const { duckdb, writer } = this.stores
+    const { duckdb, writer, spare } = this.stores
     return new Storage(
       {
         dataDir: this.dataPath(),
         duckdb,
         writer,
+        spare,
         columnCacheBytesMax,
         queryMemory: this.queryMemory,
         narrowRowCountMax,

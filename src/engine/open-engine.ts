@@ -2,14 +2,13 @@
  * One data directory as a database:
  *
  *   {dataDir}/wal    WAL                      {dataDir}/meta   registry
- *   {dataDir}/data   Parquet files            {dataDir}/tmp    DuckDB's temporary files
+ *   {dataDir}/data   Parquet files            {dataDir}/tmp*   DuckDB's temporary files
  *
  * Opening takes the lock, loads the registry and replays the WAL. Closing flushes the memtables, then closes the stores in
  * the opposite order.
  */
 
 import { existsSync } from 'node:fs'
-import { rm, statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { type Agreement, type Consistency, raftDirectoryOf } from './agreement.js'
 import { BackupNotes } from './backup/backup-notes.js'
@@ -25,7 +24,7 @@ import type { PointBatch } from './domain/point-batch.js'
 import { makePrivateDirectory } from './domain/private-directory.js'
 import type { RecordMark, RecordPlace } from './domain/record-mark.js'
 import { ALL_TIME } from './domain/time-range.js'
-import { Duckdb } from './duckdb/duckdb.js'
+import { openDuckdbs } from './duckdb/open-duckdbs.js'
 import type {
   ColumnWriteRequest,
   Damages,
@@ -78,12 +77,6 @@ import { writeInCluster } from './write/write-in-cluster.js'
 import { writePoints } from './write/write-points.js'
 import { writeSeriesRows } from './write/write-series-rows.js'
 
-/**
- * A server writes files with one thread, so that parsing and the WAL have a core to themselves. On two cores, ingest with
- * flushes then ran at 430 k rows/s instead of 220 k, with less processor time in all. Flushes and merges whose sorts need
- * more memory than this spill to disk. 256 MiB takes no more processor time than 512 MiB, and 230 MB less memory.
- */
-const WRITER_MEMORY_BYTES_PER_THREAD = 256 * 2 ** 20
 const INSTANCE_ID_BYTES = 16
 
 /**
@@ -105,20 +98,8 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     // A member's other nodes have what is damaged here.
     if (options.agreement === undefined) await repairLogs(dataDir, options.nowNs(), options.log)
     const { registry, wal, reserve } = await openStores(options, opened)
-    await rm(path.join(dataDir, 'tmp'), { recursive: true, force: true })
-    const places = { dataDir: path.join(dataDir, 'data'), tempDir: path.join(dataDir, 'tmp') }
-    const { duckdbMemoryBytesMax, duckdbThreads, writerThreads = 1 } = options
-    const duckdb = await Duckdb.open({
-      ...places,
-      memoryBytesMax: duckdbMemoryBytesMax,
-      tempBytesMax: await queryTempBytes(dataDir),
-      threads: duckdbThreads,
-    })
-    opened.push(duckdb)
-    const writerBytesMax = writerThreads * WRITER_MEMORY_BYTES_PER_THREAD
-    const writer = await Duckdb.open({ ...places, memoryBytesMax: writerBytesMax, threads: writerThreads })
-    opened.push(writer)
-    const state = new EngineState(options, { registry, wal, reserve, duckdb, writer })
+    const duckdbs = await openDuckdbs(options, (duckdb) => opened.push(duckdb))
+    const state = new EngineState(options, { registry, wal, reserve, ...duckdbs })
     state.ownInstanceId = await registry.instanceId(() => options.randomBytes(INSTANCE_ID_BYTES))
     const engine = new LocalEngine(state)
     await engine.start()
@@ -171,12 +152,6 @@ async function openStores(
   const wal = await Wal.open({ directory, durability, nowNs, flushedSequence, reserve, witness, keptBytesMax })
   opened.push(wal)
   return { registry, wal, reserve }
-}
-
-/** DuckDB may fill a quarter of the free disk: a large sort must leave room for the WAL and the next Parquet files. */
-async function queryTempBytes(dataDir: string): Promise<number> {
-  const { bavail, bsize } = await statfs(dataDir)
-  return (bavail * bsize) / 4
 }
 
 const ALL_ROWS = { retentionPolicy: '', measurement: '', range: ALL_TIME, series: null } as const
@@ -479,8 +454,8 @@ class LocalEngine implements Engine, WritePath {
     await this.#flusher.flushLast()
     release()
     this.#state.storage.close()
-    const { duckdb, writer, wal, registry } = this.#state.stores
-    for (const store of [writer, duckdb, wal, registry]) await store.close()
+    const { duckdb, writer, spare, wal, registry } = this.#state.stores
+    for (const store of [spare, writer, duckdb, wal, registry]) await store.close()
     await giveToOwner(this.#state.options.dataDir)
   }
 

@@ -8,6 +8,7 @@ import { readdir, rm, stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { bytesText } from '../domain/bytes-text.js'
 import { HyperbyteError } from '../domain/errors.js'
+import { SPILL_FOLDERS } from '../duckdb/spill-folders.js'
 import { REFUSAL_TEXTS, refusalOf } from '../leveldb/disk-refusal.js'
 import { isNoSpace } from '../leveldb/open-leveldb.js'
 import { readLevelDb, unusedFiles } from '../leveldb/read-leveldb.js'
@@ -42,7 +43,8 @@ function isFull(error: unknown): boolean {
 }
 
 async function removeLeftovers(dataDir: string): Promise<void> {
-  for (const name of ['tmp', 'wal.flushed']) await rm(path.join(dataDir, name), { recursive: true, force: true })
+  for (const name of [...Object.values(SPILL_FOLDERS), 'wal.flushed'])
+    await rm(path.join(dataDir, name), { recursive: true, force: true })
   for (const store of ['wal', 'meta']) {
     const directory = path.join(dataDir, store)
     for (const name of await unusedFiles(directory)) await rm(path.join(directory, name), { force: true })

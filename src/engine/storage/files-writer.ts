@@ -13,9 +13,9 @@ import { NewFiles } from '../parquet/new-files.js'
 
 export interface FilesWriterOptions {
   readonly dataDir: string
-  readonly duckdb: Duckdb
   /** Writes files, with its own memory. */
   readonly writer: Duckdb
+  readonly spare: Duckdb
   readonly firstFileId: number
   /** Returns a name for a table inside DuckDB. */
   readonly nextTableName: () => string
@@ -79,22 +79,22 @@ export class FilesWriter {
   stop(): void {
     this.#isStopped = true
     this.#options.writer.interrupt()
-    this.#options.duckdb.interrupt()
+    this.#options.spare.interrupt()
   }
 
   #checkOpen(): void {
     if (this.#isStopped) throw new HyperbyteError('unavailable', 'the database is closing')
   }
 
-  /** Rows with long strings can need more memory than the writer has. The DuckDB for queries has more. */
+  /** Rows with long strings can need more memory than the writer has. The spare one has more. */
   async #withDuckdb<T>(work: (duckdb: Duckdb) => Promise<T>): Promise<T> {
-    const { writer, duckdb } = this.#options
+    const { writer, spare } = this.#options
     this.#checkOpen()
     try {
       return await work(writer)
     } catch (error) {
       if (!isOutOfMemory(error)) throw error
-      return await work(duckdb)
+      return await work(spare)
     }
   }
 }

@@ -19,6 +19,7 @@ export interface StorageOptions {
   readonly duckdb: Duckdb
   /** Writes files. It has its own memory, so that queries and writes cannot take memory from each other. */
   readonly writer: Duckdb
+  readonly spare: Duckdb
   readonly columnCacheBytesMax: number
   /** For results that must be kept in memory before they can be returned. */
   readonly queryMemory: MemoryBudget

@@ -332,7 +332,7 @@ export class Storage {
   }
 
   #makeParts(options: StorageOptions, firstFileId: number): StorageParts {
-    const { dataDir, duckdb, writer, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
+    const { dataDir, duckdb, writer, spare, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
     const forget = (file: FileEntry): void => {
       this.#cache.forget(`${file.id}/`)
       this.#openFiles.forget(files.absolute(file))
@@ -356,7 +356,7 @@ export class Storage {
       generations: new Generations({ duckdb, monotonicMs, seriesTableOf, nextTableName, pause, logFault }),
       files,
       fileReader,
-      filesWriter: new FilesWriter({ duckdb, writer, dataDir, nextTableName, pause, firstFileId }),
+      filesWriter: new FilesWriter({ writer, spare, dataDir, nextTableName, pause, firstFileId }),
       nextTableName,
       pause,
     }
