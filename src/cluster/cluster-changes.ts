@@ -28,6 +28,8 @@ export interface ClusterChangesParts {
   readonly peerOf: (node: NodeId) => Peer | null
   readonly nowMs: () => number
   readonly isInContact: (node: NodeId) => boolean
+  /** Also when it waits for files, and confirms no writes. */
+  readonly canVote: (node: NodeId) => boolean
   /** Whether the node has said that it has applied the Raft log up to `index`. */
   readonly hasApplied: (node: NodeId, index: number) => boolean
 }
@@ -130,11 +132,11 @@ export class ClusterChanges {
 
   /** On the leader. Without a majority of the others nobody could ever change anything again, so this throws `conflict` then. */
   async remove(node: NodeId): Promise<void> {
-    const { raft, isInContact } = this.#parts
+    const { raft, canVote } = this.#parts
     if (raft.core.members.removed?.includes(node)) return
     const members = withoutNode(raft.core.members, node)
     const needed = nodesNeeded(members.voters)
-    const present = members.voters.filter(isInContact)
+    const present = members.voters.filter(canVote)
     if (present.length < needed) {
       const left = `without node ${node}, ${needed} of ${members.voters.length} nodes are needed`
       throw new HyperbyteError('conflict', `${left}, and ${present.length} would be there`)

@@ -144,6 +144,7 @@ export class Member implements Agreement {
       raft: this.#raft,
       nowMs,
       isInContact,
+      canVote: (node) => node === this.#id || this.#acks.isHeard(node, nowMs()),
       hasApplied: (node, index) => this.#peers.hasApplied(node, index),
     })
     const { core } = this.#raft
