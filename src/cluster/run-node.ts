@@ -86,10 +86,9 @@ export class ClusterNode implements Agreement {
       const copy = 'to bring the data into a running cluster: hyperbyte backup, then restore --host'
       throw new HyperbyteError('conflict', text, { hint: `${found}; ${copy}` })
     }
-    log.warn('clusters of this version are for tests: later versions may not read their data')
     // First, because a directory with a Raft store is a member's from then on.
     this.#listener = await listenForNodes(this.#options, () => (this.#isNew ? null : this.#requireMember().answers))
-    this.#store = await RaftStore.open(directory)
+    this.#store = await RaftStore.open(directory, () => replica.giveRoom())
     const { identity } = await this.#store.load()
     if (identity !== null) await this.#begin(replica, identity)
     else if (join.length === 0) await this.#found(replica)

@@ -114,6 +114,10 @@ export class LocalReplica implements Replica {
     this.#parts.state.stores.wal.onWritten = listener
   }
 
+  giveRoom(): Promise<boolean> {
+    return this.#parts.state.stores.reserve.giveUp('all')
+  }
+
   get keptLogByteCount(): number {
     return this.#parts.state.stores.wal.keptByteCount
   }

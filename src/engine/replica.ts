@@ -107,6 +107,8 @@ export interface Replica {
   hearClock(clock: bigint): void
   /** Calls `listener` whenever `logEnd` has grown. There is one listener. */
   watchLog(listener: () => void): void
+  /** Frees the disk space that the engine keeps for a full disk. Returns false when there is none left. */
+  giveRoom(): Promise<boolean>
   /** Bytes of this node's log that are only kept for other nodes. */
   readonly keptLogByteCount: number
   /**

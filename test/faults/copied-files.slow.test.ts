@@ -1,6 +1,8 @@
 /**
  * A node that lacks more than logs still have copies files of the others. Meanwhile its disk is full, the node that gives is killed, and
  * so is the node itself. It has everything in the end, and nothing is left behind. Disks of their own need root.
+ *
+ * All nodes have the same data, so their disks also fill together. A DROP has to pass their Raft logs then.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -25,9 +27,9 @@ const SETTINGS = { HYPERBYTE_CLUSTER_LOG_SIZE: '16m', HYPERBYTE_DATA_FLUSH_AGE_M
 const BEGIN = 'copying files of another node'
 const END = 'copied files of another node'
 
-async function startCluster(): Promise<TestCluster> {
-  const directory = place.makeFolder('nodes')
-  for (const node of NODES) mountMemory(place.makeFolder(`nodes/n${node}`), '768m')
+async function startCluster(name: string): Promise<TestCluster> {
+  const directory = place.makeFolder(name)
+  for (const node of NODES) mountMemory(place.makeFolder(`${name}/n${node}`), '768m')
   return await TestCluster.start({ ...place.environment, ...SETTINGS }, undefined, { directory })
 }
 
@@ -53,7 +55,7 @@ async function giverOf(cluster: TestCluster, node: number): Promise<number> {
 }
 
 test.skipIf(!canMount)('a copy goes on after a full disk, a lost giver and a crash', { timeout: 900_000 }, async () => {
-  const cluster = await startCluster()
+  const cluster = await startCluster('copy')
   await cluster.ask(1, 'CREATE DATABASE db WITH DURATION INF SHARD DURATION 1h')
   await cluster.writeSurely(1, 'm v=0i -1')
   for (const node of NODES) await cluster.waitForCount(node, 1)
@@ -82,4 +84,27 @@ test.skipIf(!canMount)('a copy goes on after a full disk, a lost giver and a cra
   await waitForLog(cluster, 3, END)
   await cluster.waitForCount(3, HOURS + 1)
   expect((await runBin(['debug', 'damage', '--host', cluster.urlOf(3)])).stdout).toContain('no damage')
+})
+
+test.skipIf(!canMount)('a cluster whose disks are all full starts, and a DROP makes room', async () => {
+  const cluster = await startCluster('full')
+  await cluster.ask(1, 'CREATE DATABASE db')
+  for (let time = 0; time < 10; time++) {
+    await cluster.writeSurely(1, `old s="${randomBytes(3_000_000).toString('base64')}" ${time}`)
+  }
+  await cluster.writeSurely(1, 'm v=1i 1')
+  for (const node of NODES) await cluster.waitForCount(node, 1)
+  for (const node of NODES) await cluster.stop(node, 'SIGTERM')
+  for (const node of NODES) fillDisk(path.join(cluster.directoryOf(node), 'ballast'))
+  await Promise.all(NODES.map((node) => cluster.startNode(node)))
+  let answer: unknown
+  await pollUntil(
+    async () => {
+      answer = await cluster.ask(1, 'DROP MEASUREMENT old').catch(String)
+      return answer === undefined
+    },
+    () => `${answer}\n${cluster.logOf(1)}`,
+  )
+  await cluster.writeSurely(2, 'm v=1i 2')
+  for (const node of NODES) await cluster.waitForCount(node, 2)
 })

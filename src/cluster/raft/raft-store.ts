@@ -34,20 +34,22 @@ type Operation = { type: 'put'; key: Uint8Array; value: Uint8Array } | { type: '
 
 export class RaftStore {
   readonly #directory: string
+  readonly #giveRoom: () => Promise<boolean>
   #store: LevelStore
   #isBroken = false
   /** Indexes of the stored entries; the range is empty when `#last` is below `#first`. */
   #first = 1
   #last = 0
 
-  private constructor(directory: string, store: LevelStore) {
+  private constructor(directory: string, store: LevelStore, giveRoom: () => Promise<boolean>) {
+    this.#giveRoom = giveRoom
     this.#directory = directory
     this.#store = store
   }
 
-  /** Throws `locked`, `no-space` and `corrupt`. */
-  static async open(directory: string): Promise<RaftStore> {
-    return new RaftStore(directory, await openLevelDb(directory, {}, async () => false))
+  /** `giveRoom` frees space on a full disk. Throws `locked`, `no-space` and `corrupt`. */
+  static async open(directory: string, giveRoom = async () => false): Promise<RaftStore> {
+    return new RaftStore(directory, await openLevelDb(directory, {}, giveRoom), giveRoom)
   }
 
   async load(): Promise<StoredNode> {
@@ -122,7 +124,7 @@ export class RaftStore {
       // After a failed write, LevelDB refuses all writes until it is opened again.
       if (this.#isBroken) {
         await this.#store.close()
-        this.#store = await openLevelDb(this.#directory, {}, async () => false)
+        this.#store = await openLevelDb(this.#directory, {}, this.#giveRoom)
         this.#isBroken = false
       }
       await this.#store.batch(batch, { sync: true })

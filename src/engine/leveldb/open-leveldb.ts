@@ -21,6 +21,9 @@ export interface LevelOptions {
   readonly maxFileSize?: number
 }
 
+/** A running engine may take freed space back for its reserve before the store has used it. */
+const ATTEMPTS_MAX = 5
+
 /** Texts of the operating system for errors outside of LevelDB's files. Every other error means that the files are damaged. */
 const CODES: readonly (readonly [RegExp, ErrorCode])[] = [
   [/no space left on device|quota exceeded/i, 'no-space'],
@@ -46,13 +49,15 @@ export async function openLevelDb(
   if (!names.includes('CURRENT') && names.some((name) => /^\d+\.(ldb|sst|log)$/.test(name))) {
     throw new HyperbyteError('corrupt', `cannot open ${directory}: the file CURRENT is missing`)
   }
-  try {
-    return await open(directory, options)
-  } catch (error) {
-    if (!isNoSpace(error)) throw error
-    const hasRemoved = await removeUnused(directory)
-    if (!(await giveRoom()) && !hasRemoved) throw error
-    return await open(directory, options)
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await open(directory, options)
+    } catch (error) {
+      if (!isNoSpace(error) || attempt === ATTEMPTS_MAX) throw error
+      const hasRemoved = await removeUnused(directory)
+      // Another store may have asked for the room a moment ago.
+      if (!(await giveRoom()) && !hasRemoved && attempt > 1) throw error
+    }
   }
 }
 

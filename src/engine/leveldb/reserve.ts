@@ -30,7 +30,9 @@ const MARGIN_SHARE = 1 / 16
 const SPARE_COUNT = 10
 const REGISTRY_SPARE_COUNT = 5
 const INODE_MARGIN_MAX = 16
-const STORES = ['wal', 'meta']
+/** The Raft log of a cluster's node shares the registry's part: a DROP has to pass both. */
+const REGISTRY_STORES = ['meta', 'raft']
+const STORES = ['wal', ...REGISTRY_STORES]
 
 export class Reserve {
   readonly #dataDir: string
@@ -122,7 +124,7 @@ export class Reserve {
       this.#isWhole = false
       this.#coveredByteCount = 0
       const before = await sizeOf(this.#file)
-      const kept = part === 'all' ? 0 : (await this.#measureLogs(['meta'])) + REGISTRY_SLACK_BYTES
+      const kept = part === 'all' ? 0 : (await this.#measureLogs(REGISTRY_STORES)) + REGISTRY_SLACK_BYTES
       try {
         const hadSpares = await this.#removeSpares(part === 'all' ? 0 : REGISTRY_SPARE_COUNT)
         if (kept === 0) await rm(this.#file, { force: true })
