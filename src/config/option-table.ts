@@ -281,7 +281,7 @@ export const OPTIONS = {
     default: null,
     scope: 'start',
     flag: 'cluster',
-    text: 'Run as a node of a cluster, which listens for other nodes at this address. For tests as yet. Empty: a single node.',
+    text: 'Run as a node of a cluster, which listens for other nodes at this address. Empty: a single node.',
   }),
   'cluster.advertise-address': option<ListenAddress | null>({
     parser: optionalAddress,
