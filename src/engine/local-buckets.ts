@@ -121,9 +121,11 @@ export class LocalBuckets implements ReplicaBuckets {
     return await digests.list()
   }
 
-  pass(positions: ReadonlyMap<bigint, bigint>): Promise<void> {
+  async pass(positions: ReadonlyMap<bigint, bigint>): Promise<void> {
     const { received, stores } = this.#parts.state
-    return this.#parts.state.takeTurn(async () => {
+    // After a crash, the replay of an earlier DROP or DELETE would take the copied rows too, and no log would bring them again.
+    await this.#parts.flusher.flushLog()
+    await this.#parts.state.takeTurn(async () => {
       const marks = received.pass(positions)
       if (marks !== null) await stores.registry.apply([{ kind: 'set-positions', positions: marks }])
     })
