@@ -12,7 +12,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Random } from '../conformance/harness/random.js'
 import { runBin } from '../support/built-bin.js'
-import { pollUntil } from '../support/poll-until.js'
 import { auditAll, Client, expectLossIsFound, workUntil } from './harness/client.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { canFailDisk, type DiskRule, FailingDisk } from './harness/failing-disk.js'
@@ -24,10 +23,11 @@ const FAILING_MS_MAX = 1000
 
 /** Flushes and merges write the same kind of file. */
 const PARTS = {
-  log: '/data/wal/',
-  registry: '/data/meta/',
-  'Parquet files': '/data/data/',
-  reserve: '/data/reserve',
+  log: '/server/wal/',
+  registry: '/server/meta/',
+  'Parquet files': '/server/data/',
+  reserve: '/server/reserve',
+  'whole directory': '/server/',
 } as const
 const CALLS = [['write'], ['sync'], ['open', 'rename']] as const
 
@@ -40,7 +40,7 @@ describe.runIf(canFailDisk)('a disk that fails', () => {
       const disk = new FailingDisk(place)
       const random = new Random(SEED)
       const clients = ['a', 'b'].map((name, i) => new Client(name, SEED * 1000 + i))
-      const options = { dataDir: place.makeFolder(`${path.basename(part)}/data`), env: disk.environment }
+      const options = { dataDir: place.makeFolder(`${name.replaceAll(' ', '-')}/server`), env: disk.environment }
       let server = await serve(place, options)
       await ask(server, 'CREATE DATABASE db')
       for (const rule of rulesFor(part)) {
@@ -86,23 +86,48 @@ describe.runIf(canFailDisk)('a disk that fails', () => {
     await again.stop()
   })
 
-  test('a delete that is refused removes no file', async () => {
+  test.each([
+    ['EIO', 'wal/', 'DELETE FROM m'],
+    ['ENOSPC', '', 'DELETE FROM m'],
+    ['ENOSPC', '', 'DROP MEASUREMENT m'],
+  ] as const)('with %s below /%s, a refused %s removes no file', async (error, folder, statement) => {
     const disk = new FailingDisk(place)
-    const dataDir = place.makeFolder('refused')
+    const dataDir = place.makeFolder(`refused-${error}-${statement.split(' ')[0]}`)
     const server = await serve(place, { dataDir, env: disk.environment })
     await ask(server, 'CREATE DATABASE db')
-    expect((await post(server, '/write?db=db', `m text="${'x'.repeat(2 ** 18)}" 1`))?.status).toBe(204)
-    const files = () => readdirSync(path.join(dataDir, 'data'), { recursive: true, encoding: 'utf8' })
-    await pollUntil(
-      () => files().some((name) => name.endsWith('.parquet')),
-      () => `the data directory has ${files()}`,
+    expect((await post(server, '/write?db=db', 'm v=1 1'))?.status).toBe(204)
+    await runBin(['debug', 'compact', '--yes', '--wait', '--host', `http://127.0.0.1:${server.port}`])
+    expect(readdirSync(path.join(dataDir, 'data'), { recursive: true })).toContainEqual(
+      expect.stringMatching(/parquet$/),
     )
-    disk.fail({ error: 'EIO', calls: ['write', 'sync', 'open'], part: '/refused/wal/' })
-    expect(await ask(server, 'DELETE FROM m')).toMatch(/^the disk refuses/)
-    disk.mend()
+    disk.fail({ error, calls: ['write', 'sync', 'open'], part: `${dataDir}/${folder}` })
+    // The registry meets the full disk before the WAL does, as it does in a flush.
+    await ask(server, 'CREATE DATABASE other')
+    expect(await ask(server, statement)).toMatch(/^the disk refuses/)
     await server.kill()
+    disk.mend()
     const again = await serve(place, { dataDir })
-    expect(await rowsOf(again, 'SELECT count(text) FROM m')).toEqual([[0, 1]])
+    expect(await rowsOf(again, 'SELECT count(v) FROM m')).toEqual([[0, 1]])
+    await again.stop()
+  })
+
+  test('a delete that could not be written down is refused, also after one that could', async () => {
+    const disk = new FailingDisk(place)
+    const dataDir = place.makeFolder('second-delete')
+    const server = await serve(place, { dataDir, env: disk.environment })
+    await ask(server, 'CREATE DATABASE db')
+    expect((await post(server, '/write?db=db&precision=s', 'm v=1 1\nm v=2 2\nm v=3 3'))?.status).toBe(204)
+    const full = { error: 'ENOSPC', calls: ['write', 'sync', 'open'] } as const
+    // The numbered files of both the WAL and the registry.
+    disk.fail({ ...full, part: '/0000' })
+    expect(await ask(server, 'CREATE DATABASE other')).toMatch(/^the disk refuses/)
+    expect(await ask(server, 'DELETE FROM m WHERE time = 1s')).toBe('')
+    disk.fail({ ...full, part: `${dataDir}/` })
+    expect(await ask(server, 'DELETE FROM m WHERE time = 2s')).toMatch(/^the disk refuses/)
+    await server.kill()
+    disk.mend()
+    const again = await serve(place, { dataDir })
+    expect((await rowsOf(again, 'SELECT v FROM m')).map(([, value]) => value)).toEqual([2, 3])
     await again.stop()
   })
 

@@ -15,8 +15,7 @@ import type { MetadataChanges } from '../metadata-changes.js'
 import type { RowDeletion } from '../query/catalog.js'
 import { coversRows, type Removal, type RowDeletions } from '../row-deletions.js'
 import type { Flusher } from '../upkeep/flusher.js'
-import type { WalRecord } from '../wal/wal-record.js'
-import { PendingRemovals } from './pending-removal.js'
+import { PendingRemovals, type RemovalRecord } from './pending-removal.js'
 import { removeEmptyFolders } from './remove-empty-folders.js'
 
 /** After a flush that the disk refuses, the next one waits this long. A change that removes data starts one at once. */
@@ -56,6 +55,7 @@ export class DiskRecovery {
    */
   async change(run: () => Promise<void>, removed: Removal | null): Promise<void> {
     const { reserve } = this.#state.stores
+    const record = removed?.record ?? null
     if (!this.#state.isReadOnly) {
       const failure = await failureOf(run)
       if (failure === null) return removed === null ? undefined : await this.#cutLog()
@@ -71,8 +71,8 @@ export class DiskRecovery {
         // LevelDB says what is wrong; the WAL's own error only says that it cannot be written.
         isFull = translateLevelError((failure.error as Error).cause, '').code === 'no-space'
         if (attempt < ATTEMPT_COUNT_MAX) continue
-        if (removed?.record && this.pending.isAny) return await this.#carryOut(removed.record)
-        throw refusedError(reserve.refusal, failure.error)
+        if (record !== null && this.pending.has(record)) return await this.#carryOut(record)
+        throw refusedError(reserve.refusal, failure.error, record !== null)
       }
     })
   }
@@ -99,7 +99,7 @@ export class DiskRecovery {
   }
 
   /** The removal is written down, and takes effect now. The disk did not even take its record in the WAL. */
-  async #carryOut(record: WalRecord): Promise<void> {
+  async #carryOut(record: RemovalRecord): Promise<void> {
     const place = { sequence: this.#state.stores.wal.acknowledgedSequence, timeNs: 0n }
     const failure = await failureOf(() => applyRecord(this.#parts, record, place).then(() => {}))
     if (failure !== null && !isNoSpace(failure.error)) throw failure.error
@@ -130,15 +130,26 @@ export class DiskRecovery {
       const isStuck = isFull || (wal.isBroken && !(await wal.reopen()) && !(await reserve.hasRoom()))
       if (isStuck && removed !== null) {
         await wal.rest()
-        if (removed.record !== null) await this.pending.add(removed.record, wal.acknowledgedSequence)
-        await this.#makeRoom(removed.rows)
+        if (removed.record === null || (await this.#writeDown(removed.record))) await this.#makeRoom(removed.rows)
       }
     }
     const failure = await failureOf(run)
-    if (failure === null && this.pending.isAny) await this.#forgetRemoval()
+    // The WAL does not have an earlier removal, but may still have its rows.
+    if (failure === null && removed?.record && this.pending.hasOnly(removed.record)) await this.#forgetRemoval()
     this.#flushAtMs = 0
     await this.#recover()
     return failure
+  }
+
+  /** Returns false when the disk refuses even that. ZFS and Btrfs need free space to write over the bytes of a file. */
+  async #writeDown(record: RemovalRecord): Promise<boolean> {
+    const { wal, reserve } = this.#state.stores
+    const add = (): Promise<boolean> => this.pending.add(record, wal.acknowledgedSequence)
+    if (this.pending.has(record) || (await add())) return true
+    await reserve.giveUp('all')
+    if (await add()) return true
+    await reserve.restore()
+    return false
   }
 
   /** The WAL has the removal now. */
@@ -175,8 +186,8 @@ export class DiskRecovery {
   }
 
   /**
-   * Removes the files in which the change leaves no row, before it is recorded. After a crash in between, the registry lists files
-   * that are missing. No client was told that their rows are deleted, and deleting them again repairs the registry.
+   * Removes the files in which the change leaves no row, before it is recorded. After a crash in between, the next start finishes a
+   * removal that was written down. The files of a database or policy are reported as missing until it is dropped again.
    */
   async #removeFiles(removed: RowDeletion): Promise<void> {
     const { storage } = this.#state
@@ -265,10 +276,11 @@ const WAYS_OUT = {
   failing: MEND_DISK,
 } as const satisfies Record<DiskRefusal, string>
 
-function refusedError(refusal: DiskRefusal, cause?: unknown): HyperbyteError {
+/** `isUnwritten`: the change is a removal that could not be written down. */
+function refusedError(refusal: DiskRefusal, cause?: unknown, isUnwritten = false): HyperbyteError {
   const text = `the disk refuses this change: ${REFUSAL_TEXTS[refusal]}`
   // These statements remove whole files before anything is recorded, so they need no space.
-  const drops = 'DROP MEASUREMENT, DROP SHARD, DROP RETENTION POLICY and DROP DATABASE remove whole files and make room'
+  const drops = `${isUnwritten ? '' : 'DROP MEASUREMENT, DROP SHARD, '}DROP RETENTION POLICY and DROP DATABASE remove whole files and make room`
   return new HyperbyteError('no-space', WAYS_OUT[refusal] === MAKE_ROOM ? `${text}. ${drops}` : text, { cause })
 }
 

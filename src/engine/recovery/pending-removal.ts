@@ -4,7 +4,7 @@
  * already. The next start finishes them.
  */
 
-import { open } from 'node:fs/promises'
+import { constants, open } from 'node:fs/promises'
 import path from 'node:path'
 import { refusalOf } from '../leveldb/disk-refusal.js'
 import { checkRecord, encodeRecord, NO_SERIES, sealRecord, type WalRecord } from '../wal/wal-record.js'
@@ -12,6 +12,8 @@ import { checkRecord, encodeRecord, NO_SERIES, sealRecord, type WalRecord } from
 const FILE_BYTES = 4096
 /** A record begins with the length of what follows. */
 const LENGTH_BYTES = 4
+
+export type RemovalRecord = Extract<WalRecord, { kind: 'delete' | 'drop' }>
 
 export interface PlacedRemoval {
   /** The removal is later than this record of the WAL, and earlier than the next one. */
@@ -22,6 +24,8 @@ export interface PlacedRemoval {
 export class PendingRemovals {
   readonly #file: string
   #endOffset = 0
+  /** What `add` wrote last, until `clear`. */
+  #last: { readonly removal: RemovalRecord; readonly offset: number } | null = null
 
   constructor(dataDir: string) {
     this.#file = path.join(dataDir, 'removal')
@@ -30,6 +34,15 @@ export class PendingRemovals {
   /** Whether the next start has something to finish. */
   get isAny(): boolean {
     return this.#endOffset > 0
+  }
+
+  /** Whether this very removal is the last one in the file. */
+  has(removal: RemovalRecord): boolean {
+    return this.#last?.removal === removal
+  }
+
+  hasOnly(removal: RemovalRecord): boolean {
+    return this.has(removal) && this.#last?.offset === 0
   }
 
   /** Oldest first. Makes the file that is written over later; without room for it, there is nothing to load. */
@@ -55,24 +68,27 @@ export class PendingRemovals {
   }
 
   /** `sequence`: the last acknowledged record of the WAL. Returns false when there is no place for the removal. */
-  async add(removal: Extract<WalRecord, { kind: 'delete' | 'drop' }>, sequence: bigint): Promise<boolean> {
+  async add(removal: RemovalRecord, sequence: bigint): Promise<boolean> {
     const record = encodeRecord(removal, NO_SERIES)
     sealRecord(record, sequence, 0n)
     // What is behind it may be of earlier removals.
     const bytes = Buffer.concat([record, Buffer.alloc(LENGTH_BYTES)])
     if (this.#endOffset + bytes.length > FILE_BYTES || !(await this.#overwrite(bytes, this.#endOffset))) return false
+    this.#last = { removal, offset: this.#endOffset }
     this.#endOffset += record.length
     return true
   }
 
   /** All of them are recorded elsewhere. */
   async clear(): Promise<void> {
-    if (this.isAny && (await this.#overwrite(Buffer.alloc(LENGTH_BYTES), 0))) this.#endOffset = 0
+    if (!this.isAny || !(await this.#overwrite(Buffer.alloc(LENGTH_BYTES), 0))) return
+    this.#endOffset = 0
+    this.#last = null
   }
 
   async #overwrite(bytes: Uint8Array, offset: number): Promise<boolean> {
     try {
-      const file = await open(this.#file, 'r+')
+      const file = await open(this.#file, constants.O_WRONLY | constants.O_CREAT, 0o600)
       try {
         await file.write(bytes, 0, bytes.length, offset)
         await file.datasync()
