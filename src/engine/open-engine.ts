@@ -71,10 +71,10 @@ import type { RetentionControl } from './upkeep/retention.js'
 import { RowDigests } from './upkeep/row-digests.js'
 import { WarmUp } from './upkeep/warm-up.js'
 import { Wal } from './wal/wal.js'
+import { SmallWrites } from './write/small-writes.js'
 import type { WritePath } from './write/store-points.js'
 import { writeColumns } from './write/write-columns.js'
 import { writeInCluster } from './write/write-in-cluster.js'
-import { writePoints } from './write/write-points.js'
 import { writeSeriesRows } from './write/write-series-rows.js'
 
 const INSTANCE_ID_BYTES = 16
@@ -167,6 +167,7 @@ class LocalEngine implements Engine, WritePath {
   readonly #changes: MetadataChanges
   readonly #deletions: RowDeletions
   readonly #flusher: Flusher
+  readonly #smallWrites = new SmallWrites(this)
   readonly #disk: DiskRecovery
   readonly #housekeeping: Housekeeping
   readonly #fileWatch: FileWatch
@@ -278,7 +279,7 @@ class LocalEngine implements Engine, WritePath {
   }
 
   async write(request: WriteRequest): Promise<WriteOutcome> {
-    return await this.#confirmed(async () => this.#count(await writePoints(this, request)), request.consistency)
+    return await this.#confirmed(async () => this.#count(await this.#smallWrites.write(request)), request.consistency)
   }
 
   async writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome> {

@@ -92,9 +92,19 @@ const LOOSE_COUNT_MAX = 1000
 
 export async function readBody(req: IncomingMessage, limits: BodyLimits): Promise<BodyOutcome> {
   const bytesMax = limits.bytesMax > 0 ? limits.bytesMax : Number.POSITIVE_INFINITY
-  const outcome = await readPlain(req, bytesMax, limits)
+  // Lets Node parse the rest of the packet that had the headers.
+  await Promise.resolve()
+  const outcome = takeArrived(req, bytesMax, limits.budget) ?? (await readPlain(req, bytesMax, limits))
   if (outcome.kind !== 'body' || req.headers['content-encoding'] !== 'gzip') return outcome
   return await unpack(outcome.body, outcome.heldBytes, bytesMax, limits.budget)
+}
+
+/** A body that is here already needs no listeners and no timer. Null for all others. */
+function takeArrived(req: IncomingMessage, bytesMax: number, budget: BodyBudget): BodyOutcome | null {
+  const heldBytes = req.readableLength
+  const isWhole = heldBytes > 0 && heldBytes === Number(req.headers['content-length'])
+  if (!isWhole || req.destroyed || heldBytes > bytesMax || !budget.take(heldBytes)) return null
+  return { kind: 'body', body: req.read(), heldBytes }
 }
 
 function readPlain(

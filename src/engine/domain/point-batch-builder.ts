@@ -249,12 +249,17 @@ export class PointBatchBuilder {
     return this.#start(measurement, current === undefined ? rowCountHint : 0, fields.length)
   }
 
+  get rowCount(): number {
+    let rowCount = 0
+    for (const batch of this.#finished) rowCount += batch.rowCount
+    for (const builder of this.#builders.values()) rowCount += builder.rowCount
+    return rowCount
+  }
+
   finish(): PointBatch {
     const measurements = [...this.#finished]
     for (const builder of this.#builders.values()) measurements.push(builder.finish())
-    let rowCount = 0
-    for (const batch of measurements) rowCount += batch.rowCount
-    return { measurements, rowCount }
+    return { measurements, rowCount: this.rowCount }
   }
 
   /** Grows the builder as needed. Returns null when it would exceed a limit. */

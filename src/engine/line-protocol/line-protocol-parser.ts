@@ -7,10 +7,10 @@
  */
 
 import type { ParsedPoints, PointParser } from '../domain/parsed-points.js'
+import type { PointBatch } from '../domain/point-batch.js'
 import { PointBatchBuilder } from '../domain/point-batch-builder.js'
 import { PointDrops } from '../domain/point-drops.js'
 import { NANOSECONDS_PER, type Precision } from '../domain/precision.js'
-import { floorToInterval } from '../domain/time-range.js'
 import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
 import { HASH, NEWLINE, skipBlanks } from './bytes.js'
 import { decodeBytes } from './decode-bytes.js'
@@ -49,7 +49,7 @@ export class LineProtocolParser implements PointParser {
   constructor(body: Uint8Array, options: LineProtocolOptions) {
     const unitNs = NANOSECONDS_PER[options.precision]
     const bytes = Buffer.from(body.buffer, body.byteOffset, body.length)
-    this.#context = new LineContext(bytes, options.table, unitNs, floorToInterval(options.nowNs, unitNs))
+    this.#context = new LineContext(bytes, options.table, unitNs, options.nowNs)
     this.#lastNewline = body.lastIndexOf(NEWLINE)
   }
 
@@ -64,6 +64,18 @@ export class LineProtocolParser implements PointParser {
     }
     this.#pos = pos
     return pos >= body.length
+  }
+
+  /**
+   * Parses the next `byteCount` bytes, whose lines without a timestamp get `nowNs`. Returns the number of rows. Returns -1 when a line
+   * is refused, or goes on behind these bytes.
+   */
+  parsePart(byteCount: number, nowNs: bigint): number {
+    const end = this.#pos + byteCount
+    const { rowCount } = this.#batch
+    this.#context.setNow(nowNs)
+    this.parseSlice(byteCount)
+    return this.#pos === end && this.#faultyCount + this.#drops.count === 0 ? this.#batch.rowCount - rowCount : -1
   }
 
   /** Call it once, at the end of the body. */
@@ -104,6 +116,29 @@ export class LineProtocolParser implements PointParser {
     this.#errorText += text.length
     this.#errors.push(text)
   }
+}
+
+/** Parses several bodies into one batch, and counts the rows of each. Null when any line is refused. */
+export function parseBodies(
+  parts: readonly { readonly body: Uint8Array; readonly nowNs: bigint }[],
+  table: MemorySeriesTable,
+  precision: Precision,
+): { readonly batch: PointBatch; readonly rowCounts: readonly number[] } | null {
+  const joined = Buffer.allocUnsafe(parts.reduce((sum, { body }) => sum + body.length + 1, 0))
+  let end = 0
+  for (const { body } of parts) {
+    joined.set(body, end)
+    end += body.length
+    joined[end++] = NEWLINE
+  }
+  const parser = new LineProtocolParser(joined, { table, precision, nowNs: 0n })
+  const rowCounts: number[] = []
+  for (const { body, nowNs } of parts) {
+    const rowCount = parser.parsePart(body.length + 1, nowNs)
+    if (rowCount < 0) return null
+    rowCounts.push(rowCount)
+  }
+  return { batch: parser.finish().batch, rowCounts }
 }
 
 /** Parses a whole body at once. */

@@ -10,6 +10,7 @@
 import { splitInteger } from '../domain/halves-of.js'
 import { haveSameBytes } from '../domain/have-same-bytes.js'
 import type { ColumnBuilder } from '../domain/point-batch-builder.js'
+import { floorToInterval } from '../domain/time-range.js'
 import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
 import { BodyStrings } from './body-strings.js'
 import { BACKSLASH, COMMA, LOWER_I, LOWER_U, MINUS, NEWLINE, NINE, QUOTE, SPACE, ZERO } from './bytes.js'
@@ -24,8 +25,8 @@ export class LineContext {
   readonly table: MemorySeriesTable
   readonly strings: BodyStrings
   readonly nanosecondsPerUnit: bigint
-  /** For lines without a timestamp, as two 32-bit halves. */
-  readonly defaultTimestamp: Int32Array
+  #nowNs: bigint
+  #defaultTimestamp: Int32Array | null = null
   /** By measurement number. */
   readonly shapes = new Map<number, LineShape>()
   lastShape: LineShape | null = null
@@ -37,13 +38,24 @@ export class LineContext {
   timeLength = 0
   readonly timestamp = new Int32Array(2)
 
-  constructor(body: Buffer, table: MemorySeriesTable, nanosecondsPerUnit: bigint, defaultTimestampNs: bigint) {
+  constructor(body: Buffer, table: MemorySeriesTable, nanosecondsPerUnit: bigint, nowNs: bigint) {
     this.body = body
     this.view = new DataView(body.buffer, body.byteOffset, body.length)
     this.table = table
     this.strings = new BodyStrings(body)
     this.nanosecondsPerUnit = nanosecondsPerUnit
-    this.defaultTimestamp = splitInteger(defaultTimestampNs)
+    this.#nowNs = nowNs
+  }
+
+  /** For lines without a timestamp, as two 32-bit halves. */
+  get defaultTimestamp(): Int32Array {
+    this.#defaultTimestamp ??= splitInteger(floorToInterval(this.#nowNs, this.nanosecondsPerUnit))
+    return this.#defaultTimestamp
+  }
+
+  setNow(nowNs: bigint): void {
+    this.#nowNs = nowNs
+    this.#defaultTimestamp = null
   }
 }
 
@@ -90,12 +102,12 @@ export function parseKnownLine(context: LineContext, start: number): number {
     pos++
   }
 
-  let timestamp = context.defaultTimestamp
+  let timestamp: Int32Array = context.timestamp
   if (body[pos] === SPACE) {
     pos = parseTimestampText(context, pos + 1)
     if (pos < 0) return giveUp(touched, touchedCount, row)
-    timestamp = context.timestamp
-  } else if (body[pos] !== NEWLINE) return giveUp(touched, touchedCount, row)
+  } else if (body[pos] === NEWLINE) timestamp = context.defaultTimestamp
+  else return giveUp(touched, touchedCount, row)
   builder.commitRow(ordinal, timestamp[0], timestamp[1])
   return pos + 1
 }

@@ -4,7 +4,7 @@
  */
 
 import { splitInteger } from '../domain/halves-of.js'
-import type { MeasurementBuilder, PointBatchBuilder } from '../domain/point-batch-builder.js'
+import type { ColumnBuilder, MeasurementBuilder, PointBatchBuilder } from '../domain/point-batch-builder.js'
 import type { PointDrops } from '../domain/point-drops.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series-key.js'
@@ -69,7 +69,11 @@ export function parseLine(
   const builder = batch.builderFor(measurement, rowCountHint, storable)
   if (builder === null) throw new LineFault(`too many fields: more than ${batch.columnCountMax} in one request`)
   const shape = shapeFor(context, series, builder)
-  for (const field of storable) setField(shape, body, field)
+  const isLastLine = end + 1 >= body.length
+  for (const field of storable) {
+    const column = setField(builder, body, field)
+    if (!isLastLine) shape.learn(body, field.nameStart, field.nameEnd, column)
+  }
   builder.commitRow(series, timestamp[0], timestamp[1])
 }
 
@@ -153,8 +157,7 @@ function shapeFor(context: LineContext, series: number, builder: MeasurementBuil
   return shape
 }
 
-function setField(shape: LineShape, body: Buffer, field: FieldSpan): void {
-  const { builder } = shape
+function setField(builder: MeasurementBuilder, body: Buffer, field: FieldSpan): ColumnBuilder {
   const row = builder.rowCount
   const column = builder.column(field.name, field.type)
   const text = decodeBytes(body, field.valueStart, field.valueEnd)
@@ -175,5 +178,5 @@ function setField(shape: LineShape, body: Buffer, field: FieldSpan): void {
       column.setString(row, unescapeString(text))
   }
   column.markValid(row, builder.rowCapacity)
-  shape.learn(body, field.nameStart, field.nameEnd, column)
+  return column
 }

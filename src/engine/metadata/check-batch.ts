@@ -41,12 +41,22 @@ export interface WritePolicy extends Pick<RetentionPolicy, 'name' | 'durationNs'
 }
 
 export function checkBatch(types: FieldTypes, policy: WritePolicy, batch: PointBatch, nowNs: bigint): CheckedBatch {
+  return (
+    checkPlainBatch(types, policy, batch, nowNs) ?? checkRows(new Groups(types, policy), batch, boundsOf(policy, nowNs))
+  )
+}
+
+/** Null when the rows have to be checked one by one. Otherwise each of them would also pass in a batch of its own. */
+export function checkPlainBatch(
+  types: FieldTypes,
+  policy: WritePolicy,
+  batch: PointBatch,
+  nowNs: bigint,
+): CheckedBatch | null {
   const groups = new Groups(types, policy)
   const bounds = boundsOf(policy, nowNs)
-  if (batch.measurements.every((part) => isPlain(groups, part, bounds))) {
-    return { batch, newTypes: groups.newTypes(), shardGroups: groups.inOrder(), refusals: [] }
-  }
-  return checkRows(new Groups(types, policy), batch, bounds)
+  if (!batch.measurements.every((part) => isPlain(groups, part, bounds))) return null
+  return { batch, newTypes: groups.newTypes(), shardGroups: groups.inOrder(), refusals: [] }
 }
 
 interface TimeBounds {
@@ -119,10 +129,10 @@ class Group {
     this.#added.get(measurement)?.delete(field)
   }
 
-  *newTypes(retentionPolicy: string): Generator<FieldTypeEntry> {
+  listNewTypes(retentionPolicy: string, entries: FieldTypeEntry[]): void {
     const { startNs, endNs } = this
     for (const [measurement, fields] of this.#added) {
-      for (const [field, type] of fields) yield { retentionPolicy, startNs, endNs, measurement, field, type }
+      for (const [field, type] of fields) entries.push({ retentionPolicy, startNs, endNs, measurement, field, type })
     }
   }
 }
@@ -152,11 +162,14 @@ class Groups {
   }
 
   inOrder(): Group[] {
+    if (this.#byStart.size === 1) return [this.#last!]
     return [...this.#byStart.values()].sort((a, b) => (a.startNs < b.startNs ? -1 : 1))
   }
 
   newTypes(): FieldTypeEntry[] {
-    return this.inOrder().flatMap((group) => (group.isRefused ? [] : [...group.newTypes(this.#policy.name)]))
+    const entries: FieldTypeEntry[] = []
+    for (const group of this.inOrder()) if (!group.isRefused) group.listNewTypes(this.#policy.name, entries)
+    return entries
   }
 }
 

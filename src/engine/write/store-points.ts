@@ -13,10 +13,9 @@ import type { RecordMark, RecordPlace } from '../domain/record-mark.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { WriteOutcome } from '../engine.js'
 import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
-import { checkBatch } from '../metadata/check-batch.js'
+import { type CheckedBatch, checkBatch, checkPlainBatch, type WritePolicy } from '../metadata/check-batch.js'
 import { checkTagValues } from '../metadata/check-tag-values.js'
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
-import type { Refusal } from '../metadata/refusal.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
 import { encodeRecord } from '../wal/wal-record.js'
 
@@ -60,16 +59,19 @@ export async function storePoints(
   await path.waitForRoom()
   const runtime = path.runtime(database.name)
   const points = await makePoints(runtime)
-  const { storedCount, refusals } = await storeBatch(path, runtime, policy, points.batch, order)
+  const tags = checkTagValues(runtime.seriesTable, runtime.seriesIndex, points.batch, path.maxValuesPerTag)
+  const checked = checkBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), tags.batch, order.nowNs)
+  await storeChecked(path, runtime, policy, checked, order)
+  const storedCount = checked.batch.rowCount
   return {
     writtenCount: storedCount,
     rejectedCount: points.faultyCount + points.droppedCount + points.batch.rowCount - storedCount,
-    message: composeWriteMessage(points, refusals),
+    message: composeWriteMessage(points, [...tags.refusals, ...checked.refusals]),
   }
 }
 
 /** `name` '' = the default. */
-function findPolicy(database: Database, name: string): RetentionPolicy {
+export function findPolicy(database: Database, name: string): RetentionPolicy {
   const policyName = name === '' ? database.defaultRetentionPolicy : name
   const policy = database.retentionPolicies.find((candidate) => candidate.name === policyName)
   if (policy === undefined) {
@@ -78,44 +80,54 @@ function findPolicy(database: Database, name: string): RetentionPolicy {
   return policy
 }
 
-interface StoredBatch {
-  readonly storedCount: number
-  readonly refusals: readonly Refusal[]
-}
-
-/** Stores the rows of a batch that pass all checks. Resolves when the WAL has them. */
-async function storeBatch(
+/** Stores all rows, or none when a rule could refuse one of them. Resolves when the WAL has them. */
+export async function storeIfPlain(
   path: WritePath,
   runtime: DatabaseRuntime,
   policy: RetentionPolicy,
-  parsed: PointBatch,
-  { nowNs, client = '' }: PointOrder,
-): Promise<StoredBatch> {
-  const tags = checkTagValues(runtime.seriesTable, runtime.seriesIndex, parsed, path.maxValuesPerTag)
-  const { shardGroups } = path
+  batch: PointBatch,
+  order: PointOrder,
+): Promise<boolean> {
+  if (checkTagValues(runtime.seriesTable, runtime.seriesIndex, batch, path.maxValuesPerTag).batch !== batch)
+    return false
+  const checked = checkPlainBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), batch, order.nowNs)
+  if (checked !== null) await storeChecked(path, runtime, policy, checked, order)
+  return checked !== null
+}
+
+function rulesOf({ shardGroups }: WritePath, runtime: DatabaseRuntime, policy: RetentionPolicy): WritePolicy {
   const shardGroupAt = (timeNs: bigint): TimeRange => shardGroups.spanAt(runtime.name, policy, timeNs)
   const clockAheadNs = policy.durationNs === 0n ? 0n : shardGroups.clockAheadNs(policy.durationNs)
-  const checked = checkBatch(runtime.fieldTypes, { shardGroupAt, clockAheadNs, ...policy }, tags.batch, nowNs)
+  return { shardGroupAt, clockAheadNs, ...policy }
+}
+
+/** Call it without a pause after the check. Resolves when the WAL has the rows. */
+async function storeChecked(
+  path: WritePath,
+  runtime: DatabaseRuntime,
+  policy: RetentionPolicy,
+  checked: CheckedBatch,
+  { client = '' }: PointOrder,
+): Promise<void> {
+  const { shardGroups } = path
   const { batch } = checked
-  if (batch.rowCount > 0) {
-    // Record types before the WAL has the points, so that other writes are checked against them in the meantime.
-    runtime.fieldTypes.record(checked.newTypes)
-    for (const span of checked.shardGroups) shardGroups.open(runtime.name, policy.name, span)
-    // Save the groups first: a client may have seen their numbers, and no other group may ever get them, even if this
-    // write fails.
-    if (shardGroups.unsaved.length > 0) await path.saveShardGroups()
-    const { measurements } = batch
-    const mark = path.mark()
-    const record = {
-      kind: 'points',
-      database: runtime.name,
-      retentionPolicy: policy.name,
-      agreedIndex: mark.agreedIndex,
-      measurements,
-    } as const
-    const sequence = await path.append(() => encodeRecord(record, runtime.seriesTable), mark)
-    path.store(runtime, policy.name, batch, { sequence, ...mark }, client)
-    path.tellStored(runtime, policy.name, batch)
-  }
-  return { storedCount: batch.rowCount, refusals: [...tags.refusals, ...checked.refusals] }
+  if (batch.rowCount === 0) return
+  // Record types before the WAL has the points, so that other writes are checked against them in the meantime.
+  runtime.fieldTypes.record(checked.newTypes)
+  for (const span of checked.shardGroups) shardGroups.open(runtime.name, policy.name, span)
+  // Save the groups first: a client may have seen their numbers, and no other group may ever get them, even if this
+  // write fails.
+  if (shardGroups.unsaved.length > 0) await path.saveShardGroups()
+  const { measurements } = batch
+  const mark = path.mark()
+  const record = {
+    kind: 'points',
+    database: runtime.name,
+    retentionPolicy: policy.name,
+    agreedIndex: mark.agreedIndex,
+    measurements,
+  } as const
+  const sequence = await path.append(() => encodeRecord(record, runtime.seriesTable), mark)
+  path.store(runtime, policy.name, batch, { sequence, ...mark }, client)
+  path.tellStored(runtime, policy.name, batch)
 }

@@ -1,0 +1,94 @@
+/**
+ * Joins small writes of one client that arrive in the same turn of the event loop. They are then parsed, checked, logged and stored
+ * as one batch; for a single point, these steps cost as much as for dozens. Each write gets the answer that it would get alone: when
+ * anything is wrong with one of them, each goes the usual way.
+ */
+
+import type { WriteOutcome, WriteRequest } from '../engine.js'
+import { parseBodies } from '../line-protocol/line-protocol-parser.js'
+import { findPolicy, storeIfPlain, type WritePath } from './store-points.js'
+import { findDatabase, writePoints } from './write-points.js'
+
+const BODY_BYTES_MAX = 2 ** 12
+/** Parsed without a pause. */
+const WAITING_BYTES_MAX = 2 ** 16
+
+interface WaitingWrite {
+  readonly request: WriteRequest
+  readonly resolve: (outcome: WriteOutcome | Promise<WriteOutcome>) => void
+  readonly reject: (error: unknown) => void
+}
+
+export class SmallWrites {
+  readonly #path: WritePath
+  /** By client. The writes of a group have the same target. */
+  readonly #groups = new Map<string | undefined, WaitingWrite[]>()
+  #waitingBytes = 0
+  #runningCount = 0
+
+  constructor(path: WritePath) {
+    this.#path = path
+  }
+
+  /** As `writePoints`. A write waits for others only while the WAL is busy anyway. */
+  write(request: WriteRequest): Promise<WriteOutcome> {
+    const { body, format, client } = request
+    const isSmall = format === 'line-protocol' && body.length <= BODY_BYTES_MAX
+    const first = this.#groups.get(client)?.[0].request ?? request
+    if (!isSmall || !haveSameTarget(first, request) || this.#waitingBytes > WAITING_BYTES_MAX) this.#startAll()
+    if (!isSmall || (this.#runningCount === 0 && this.#groups.size === 0)) return this.#writeAlone(request)
+    if (this.#groups.size === 0) setImmediate(() => this.#startAll())
+    this.#waitingBytes += body.length
+    return new Promise((resolve, reject) => {
+      const group = this.#groups.get(client)
+      if (group === undefined) this.#groups.set(client, [{ request, resolve, reject }])
+      else group.push({ request, resolve, reject })
+    })
+  }
+
+  #startAll(): void {
+    if (this.#groups.size === 0) return
+    for (const group of this.#groups.values()) void this.#writeGroup(group)
+    this.#groups.clear()
+    this.#waitingBytes = 0
+  }
+
+  async #writeAlone(request: WriteRequest): Promise<WriteOutcome> {
+    this.#runningCount++
+    try {
+      return await writePoints(this.#path, request)
+    } finally {
+      this.#runningCount--
+    }
+  }
+
+  async #writeGroup(group: readonly WaitingWrite[]): Promise<void> {
+    this.#runningCount++
+    try {
+      const requests = group.map(({ request }) => request)
+      const rowCounts = group.length > 1 ? await writeTogether(this.#path, requests) : null
+      for (const [i, { request, resolve }] of group.entries()) {
+        if (rowCounts === null) resolve(this.#writeAlone(request))
+        else resolve({ writtenCount: rowCounts[i], rejectedCount: 0, message: null })
+      }
+    } catch (error) {
+      for (const { reject } of group) reject(error)
+    } finally {
+      this.#runningCount--
+    }
+  }
+}
+
+function haveSameTarget(a: WriteRequest, b: WriteRequest): boolean {
+  return a.database === b.database && a.retentionPolicy === b.retentionPolicy && a.precision === b.precision
+}
+
+/** Returns how many rows each request had. Null: nothing was stored, because some point needs a closer look. */
+async function writeTogether(path: WritePath, requests: readonly WriteRequest[]): Promise<readonly number[] | null> {
+  const last = requests[requests.length - 1]
+  const policy = findPolicy(findDatabase(path, last.database), last.retentionPolicy)
+  await path.waitForRoom()
+  const runtime = path.runtime(last.database)
+  const parsed = parseBodies(requests, runtime.seriesTable, last.precision)
+  return parsed !== null && (await storeIfPlain(path, runtime, policy, parsed.batch, last)) ? parsed.rowCounts : null
+}
