@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { checkWritable, HyperbyteError, isDataDirectory, missingRegistry, unfinishedRestore } from '../engine/index.js'
 
 /** Folders that a first start leaves empty when it is cut off. */
-const OUR_FOLDERS = new Set(['data', 'meta', 'wal', 'tmp'])
+const OUR_FOLDERS = new Set(['data', 'meta', 'wal', 'tmp', 'tmp.writer', 'tmp.spare'])
 const NOBODYS_NAMES = /^(lost\+found|removal|reserve(\.\d+)?)$/
 
 const PROGRAMS: readonly { readonly name: string; readonly files: readonly string[] }[] = [

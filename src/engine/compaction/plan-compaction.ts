@@ -4,7 +4,8 @@
  *
  * While clients write to a shard group, four neighbours of one level become one file of the next level. So each row is
  * rewritten once per level, and there are at most three files a level. Files of a shard group at rest are merged into as few
- * files as the size limit allows.
+ * files as the limits allow. Large files that follow each other in time stay apart: a query about some hours then reads one of them,
+ * where it would have to decode days of each series in a merged one.
  *
  * Among equal choices, files with rows that deletes have hidden come first. A single such file is rewritten when its shard
  * group is at rest, or when so many deletes hide rows of it that reading becomes slow.
@@ -20,11 +21,20 @@ export interface CompactionLimits {
   /** The limit for files whose rows take more than `wideRowBytes` on average, because sorting such rows takes much memory. */
   readonly wideFileBytesMax: number
   readonly wideRowBytes: number
+  /** Files that follow each other in time are not merged beyond so many rows. */
+  readonly successiveRowsMax: number
   /** When so many deletes hide rows of a file, it is rewritten although clients still write to its shard group. */
   readonly hiddenCountMax: number
 }
 
-export const COMPACTION_LIMITS: CompactionLimits = {
+/** Up to here, a file has the smallest row groups. */
+const SUCCESSIVE_ROWS = 256 * 30_720
+/** With fewer rows of each series, a file compresses worse. */
+const ROWS_PER_SERIES = 4096
+/** Files follow each other when their spans of time add up to little more than the span of all. */
+const SPAN_SUM_MAX = 1.1
+
+const LIMITS = {
   filesPerLevelMax: 4,
   // 512 MiB: about 80 M rows of `cpu`; a merge of it takes a minute on one core.
   fileBytesMax: 512 * 2 ** 20,
@@ -32,6 +42,11 @@ export const COMPACTION_LIMITS: CompactionLimits = {
   wideRowBytes: 256,
   // Queries check every row against each delete, which takes some nanoseconds.
   hiddenCountMax: 32,
+}
+
+/** For a measurement with so many series. */
+export function compactionLimitsFor(seriesCount: number): CompactionLimits {
+  return { successiveRowsMax: Math.max(SUCCESSIVE_ROWS, seriesCount * ROWS_PER_SERIES), ...LIMITS }
 }
 
 /** The files of one merge, oldest first: at least two, or one with hidden rows. */
@@ -92,9 +107,12 @@ function planLevel(
   for (let from = 0; from < ordered.length; ) {
     let to = from + 1
     while (to < ordered.length && ordered[to].level === ordered[from].level) to++
-    const run = ordered.slice(from, from + limits.filesPerLevelMax)
-    const isFull = to - from >= limits.filesPerLevelMax && fitsOneFile(run, limits)
-    if (isFull && (best === null || isBetter(run, best, hasHidden))) best = run
+    for (; from + limits.filesPerLevelMax <= to; from++) {
+      const run = ordered.slice(from, from + limits.filesPerLevelMax)
+      if (!fitsOneFile(run, limits) || staysApart(run, limits)) continue
+      if (best === null || isBetter(run, best, hasHidden)) best = run
+      break
+    }
     from = to
   }
   return best
@@ -116,6 +134,7 @@ function planAtRest(ordered: readonly FileEntry[], limits: CompactionLimits): Co
   for (let from = 0; from < ordered.length; from++) {
     let to = from
     while (to < ordered.length && fitsOneFile(ordered.slice(from, to + 1), limits)) to++
+    while (to - from > best.length && staysApart(ordered.slice(from, to), limits)) to--
     if (to - from > best.length) best = ordered.slice(from, to)
   }
   return best.length >= 2 ? best : null
@@ -132,4 +151,16 @@ function fitsOneFile(
     rows += rowCount
   }
   return bytes <= (bytes > rows * wideRowBytes ? wideFileBytesMax : fileBytesMax)
+}
+
+function staysApart(files: readonly FileEntry[], { successiveRowsMax }: CompactionLimits): boolean {
+  if (files.reduce((sum, { rowCount }) => sum + rowCount, 0) <= successiveRowsMax) return false
+  let { minNs, maxNs } = files[0]
+  let sumNs = 0n
+  for (const file of files) {
+    sumNs += file.maxNs - file.minNs
+    if (file.minNs < minNs) minNs = file.minNs
+    if (file.maxNs > maxNs) maxNs = file.maxNs
+  }
+  return Number(sumNs) < Number(maxNs - minNs) * SPAN_SUM_MAX
 }

@@ -33,15 +33,27 @@ const DICTIONARY_PAGE = 2
 const HEADER_BYTES_MAX = 256
 const HEADER_FIELD_COUNT = 5
 
-interface Page {
+/** An unpacked page in the kernel's memory. */
+export interface Page {
   readonly at: number
   readonly end: number
   readonly encoding: number
   readonly dictionary: number
+  readonly rowCount: number
+  /** The first free place behind it. */
+  readonly free: number
 }
 
-/** Writes all rows of a chunk to `column`, which has room for just these. Throws when the chunk is something else than expected. */
-export function decodeChunk(chunk: Uint8Array, unpack: Unpack, column: NumberColumn): void {
+/**
+ * Writes all rows of a chunk to `column`, which has room for just these. Throws when the chunk is something else than expected.
+ * When one page has all rows, `readPage` gets it first. If that returns a result, this returns it and leaves `column` alone.
+ */
+export function decodeChunk<T>(
+  chunk: Uint8Array,
+  unpack: Unpack,
+  column: NumberColumn,
+  readPage?: (page: Page) => T | null,
+): T | null {
   const dictionary = placeAfter(KERNEL_START, HEADER_BYTES_MAX + 4 * HEADER_FIELD_COUNT)
   let at = dictionary
   for (let position = 0, row = 0; row < column.values.length; ) {
@@ -55,10 +67,13 @@ export function decodeChunk(chunk: Uint8Array, unpack: Unpack, column: NumberCol
       continue
     }
     if (kind !== DATA_PAGE) throw new Error(`a Parquet page has the kind ${kind}`)
-    const free = place(bytes, at)
-    decodePage({ at, end: at + byteCount, encoding, dictionary }, free, column, row, rowCount)
+    const page = { at, end: at + byteCount, encoding, dictionary, rowCount, free: place(bytes, at) }
+    const result = rowCount === column.values.length ? readPage?.(page) : null
+    if (result) return result
+    decodePage(page, column, row)
     row += rowCount
   }
+  return null
 }
 
 interface PageHeader {
@@ -82,15 +97,15 @@ function readHeader(chunk: Uint8Array, position: number): PageHeader {
   return { kind, byteCount, packedByteCount, rowCount, encoding, length: end - KERNEL_START }
 }
 
-/** `target` is the first free place in the kernel's memory. The rows go to the column from row `row` on. */
-function decodePage(page: Page, target: number, column: NumberColumn, row: number, rowCount: number): void {
+/** The rows go to the column from row `row` on. */
+function decodePage(page: Page, column: NumberColumn, row: number): void {
+  const { at, end, encoding, dictionary, rowCount, free: target } = page
   const { BYTES_PER_ELEMENT: width } = column.values
   const words = validityWordCount(rowCount)
   const presence = placeAfter(target, rowCount * width)
   placeAfter(presence, words * 4)
   const present = new Uint32Array(kernel.memory.buffer, presence, words).fill(0)
   const size = column.values instanceof Uint8Array ? 0 : width
-  const { at, end, encoding, dictionary } = page
   const count = kernel.decodePage(at, end, encoding, dictionary, rowCount, target, size, presence)
   if (count < 0) throw new Error(`a Parquet page has the encoding ${encoding}`)
   const decoded = new Uint8Array(kernel.memory.buffer, target, rowCount * width)

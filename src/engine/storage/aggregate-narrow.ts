@@ -7,7 +7,7 @@ import { finishWith } from '../domain/steps.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import type { AggregateRequest, GroupAggregates } from '../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS, foldSlices } from './bucket-totals.js'
-import { decodedCountMaxOf, estimateRead } from './estimate-read.js'
+import { decodedCountMaxOf, estimateRead, shareOf } from './estimate-read.js'
 import type { RowSlice } from './row-slice.js'
 import { type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
 import { clipToSources, coveredShare, rowCountOf, type SourceSet, spanOf } from './source-set.js'
@@ -24,16 +24,15 @@ const DECODED_VALUES_MAX = 30_000_000
 /** The kernel takes an interval without a sign. This one holds all times. */
 const ENDLESS_NS = 2n ** 64n - 1n
 
-/** `share`: the request's part of the measurement's series. Returns null when another way is better, or the only one. */
+/** Returns null when another way is better, or the only one. */
 export async function openNarrowAggregate(
   context: NarrowContext,
   set: SourceSet,
   request: AggregateRequest,
   survey: GroupSurvey,
-  share: number,
 ): Promise<AsyncGenerator<GroupAggregates> | null> {
   const buckets = planBuckets(set, request, survey)
-  if (buckets === null || countCopied(set, request) * share >= context.rowCountMax) return null
+  if (buckets === null || countCopied(set, request) * shareOf(survey, context) >= context.rowCountMax) return null
   const series = await openSeriesReader(context, set, request)
   if (series === null) return null
   const estimate = estimateRead(series.layouts, request, context.seriesTable)

@@ -9,12 +9,12 @@ import { decodeChunk, type NumberValues, type Unpack } from '../parquet/decode-c
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import type { FileLayout } from '../parquet/read-layout.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import { type BlockTimes, blockTimesOf } from './block-times.js'
+import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
 import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
 import { type ChunkRead, decodeChunks } from './decode-chunks.js'
 import type { OpenFiles } from './open-files.js'
 import type { ReadBytes } from './read-bytes.js'
-import { type SeriesRuns, seriesRunsOf } from './series-runs.js'
+import { type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 
 export interface StoredColumn {
   /** Its name in the file. */
@@ -119,11 +119,10 @@ function planRead(column: StoredColumn, index: number, { layout, block }: BlockP
   const narrow = isBounded ? narrowTypeOf(bounds.min[block], bounds.max[block]) : undefined
   if (!isDecoded) return { column, index, narrow, chunk: null }
   const decode = (bytes: Uint8Array, unpack: Unpack): Piece => {
-    const isKept = column !== SERIES && column !== TIME
-    const room = isKept ? roomForRead(column, narrow, rowCount) : scratchFor(column, rowCount)
+    const runsIn = column === SERIES ? seriesRunsIn : column === TIME ? blockTimesIn : undefined
+    const room = runsIn === undefined ? roomForRead(column, narrow, rowCount) : scratchFor(column, rowCount)
     const decoded = { values: room.values as NumberValues, validity: null }
-    decodeChunk(bytes, unpack, decoded)
-    return pieceOf(column, { type: column.type, ...decoded })
+    return decodeChunk<Piece>(bytes, unpack, decoded, runsIn) ?? pieceOf(column, { type: column.type, ...decoded })
   }
   return { column, index, narrow, chunk: { offset: offsets[block], byteCount: byteCounts[block], decode } }
 }

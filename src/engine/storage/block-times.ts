@@ -4,6 +4,7 @@
  */
 
 import { firstNotBelow } from '../domain/first-not-below.js'
+import type { Page } from '../parquet/decode-chunk.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../parquet/kernel/kernel.js'
 import type { TimeOf } from './visible-runs.js'
 
@@ -24,13 +25,27 @@ const ROWS_PER_RUN_MIN = 8
 
 /** Does not keep `times`. */
 export function blockTimesOf(times: BigInt64Array): BlockTimes {
-  const countMax = Math.ceil(times.length / ROWS_PER_RUN_MIN)
-  const firstsAt = placeValues(times, 0, times.length, KERNEL_START)
+  const free = placeValues(times, 0, times.length, KERNEL_START)
+  const runs = takeRuns(times.length, free, (...places) => kernel.findSteps(KERNEL_START, times.length, ...places))
+  return runs ?? { byteCount: times.byteLength, values: times.slice(), runs: null }
+}
+
+/** Returns null when the page has to be decoded. */
+export function blockTimesIn({ at, encoding, rowCount, free }: Page): BlockTimes | null {
+  return takeRuns(rowCount, free, (...places) => kernel.findPageSteps(at, encoding, rowCount, ...places))
+}
+
+function takeRuns(
+  rowCount: number,
+  firstsAt: number,
+  find: (firstsAt: number, stepsAt: number, startsAt: number, countMax: number) => number,
+): BlockTimes | null {
+  const countMax = Math.ceil(rowCount / ROWS_PER_RUN_MIN)
   const stepsAt = placeAfter(firstsAt, countMax * 8)
   const startsAt = placeAfter(stepsAt, countMax * 8)
   placeAfter(startsAt, countMax * 4)
-  const count = kernel.findSteps(KERNEL_START, times.length, firstsAt, stepsAt, startsAt, countMax)
-  if (count < 0) return { byteCount: times.byteLength, values: times.slice(), runs: null }
+  const count = find(firstsAt, stepsAt, startsAt, countMax)
+  if (count < 0) return null
   const { buffer } = kernel.memory
   return {
     byteCount: count * RUN_BYTES,

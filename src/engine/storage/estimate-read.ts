@@ -1,11 +1,12 @@
 /** Guesses from the footers of files what a read without SQL would cost. */
 
+import type { TimeRange } from '../domain/time-range.js'
 import type { SeriesTable } from '../metadata/series-table.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import type { FileLayout } from '../parquet/read-layout.js'
 import type { ScanRequest } from '../query/scan.js'
 import { blocksOf, type FileReader } from './file-reader.js'
-import { coveredShare } from './source-set.js'
+import { coveredShare, rowCountOf, type Source, spanOf } from './source-set.js'
 
 /** In the cache, floats take 8 bytes, most integers 1 to 4, and times at a fixed interval hardly any. */
 const VALUE_BYTES = 4
@@ -20,6 +21,16 @@ export interface ReadEstimate {
 /** How many rows of the request's fields one read may decode. */
 export function decodedCountMaxOf({ scanByteCountMax }: FileReader, { fields }: ScanRequest): number {
   return scanByteCountMax / (VALUE_BYTES * (fields.length + 1))
+}
+
+/** The part of the measurement's series that a request asks for. */
+export function shareOf(asked: { readonly seriesCount: number }, all: { readonly seriesCount: number }): number {
+  return Math.min(1, asked.seriesCount / Math.max(1, all.seriesCount))
+}
+
+/** Rows of all series in the range, as if they were evenly spread over time. */
+export function estimateRows(sources: readonly Source[], range: TimeRange): number {
+  return sources.reduce((sum, source) => sum + rowCountOf(source) * coveredShare(spanOf(source), range), 0)
 }
 
 /** For all rows of the request's series. */

@@ -3,7 +3,6 @@
  * descending order is the exact reverse.
  */
 
-import { emptyValues } from '../domain/empty-column.js'
 import { mapColumnsInSteps, PIECE_ROWS, type Steps } from '../domain/steps.js'
 import type { GroupRows, ScanRequest } from '../query/scan.js'
 import { haveSameTimes, interleaveColumns } from './interleave-series.js'
@@ -34,9 +33,7 @@ export function* mergeGroups(group: number, segments: readonly GroupSegment[], r
     series[k] = segments[segmentOf[k]].series
   }
   const columns = yield* mapColumnsInSteps(fields, rowCount, ({ type }, c) =>
-    segments.length === 0
-      ? ({ type, values: emptyValues(type, 0), validity: null } as GroupRows['columns'][number])
-      : gather(type, rowCount, (k) => [segments[segmentOf[k]].segment.columns[c], rowOf[k]]),
+    gather(type, rowCount, (k) => [segments[segmentOf[k]].segment.columns[c], rowOf[k]]),
   )
   return { group, rowCount, timestamps, series, columns }
 }

@@ -3,7 +3,13 @@
  * merge do not come back.
  */
 
-import { bySequence, COMPACTION_LIMITS, type CompactionPlan, planCompaction } from '../compaction/plan-compaction.js'
+import {
+  bySequence,
+  type CompactionLimits,
+  type CompactionPlan,
+  compactionLimitsFor,
+  planCompaction,
+} from '../compaction/plan-compaction.js'
 import { groupBy } from '../domain/group-by.js'
 import { shortHash } from '../parquet/column-metadata.js'
 import type { FileEntry } from '../registry/file-entry.js'
@@ -64,9 +70,13 @@ export function* plannedMerges(
   for (const { table, bucketStartNs, files } of shardGroupsOf(tables)) {
     const hiddenCount = ({ id }: FileEntry): number => table.hiddenIn(id).length
     const { isFaulty } = options.fileFaults
-    const plan = planCompaction(files, isAtRest(table, bucketStartNs), COMPACTION_LIMITS, hiddenCount, isFaulty)
+    const plan = planCompaction(files, isAtRest(table, bucketStartNs), limitsOf(options, table), hiddenCount, isFaulty)
     if (plan !== null) yield { table, bucketStartNs, files, plan }
   }
+}
+
+export function limitsOf({ seriesCountOf }: StorageParts['options'], { name }: TableState): CompactionLimits {
+  return compactionLimitsFor(seriesCountOf(name.database, name.measurement))
 }
 
 /** The files of every table, by shard group. */

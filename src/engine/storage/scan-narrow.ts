@@ -9,7 +9,7 @@
 import { finishWith, type Steps } from '../domain/steps.js'
 import type { Expr } from '../influxql/ast.js'
 import type { GroupRows, ScanRequest } from '../query/scan.js'
-import { decodedCountMaxOf, estimateFirstRows, estimateRead } from './estimate-read.js'
+import { decodedCountMaxOf, estimateFirstRows, estimateRead, estimateRows, shareOf } from './estimate-read.js'
 import { filterSlice, takeRows } from './filter-slice.js'
 import { isAnyValid } from './first-rows.js'
 import { type GroupSegment, mergeGroups } from './merge-groups.js'
@@ -34,6 +34,9 @@ export async function openNarrowScan(
   // Only the first rows of each series can be in the answer: there is a limit and no filter to pass first.
   const isCut = request.rowLimitPerGroup > 0 && filter === null && !isRanked(set)
   if (seriesCount > (isCut ? CUT_SERIES_MAX : SERIES_MAX)) return null
+  const files = set.sources.filter(({ kind }) => kind === 'file')
+  if (!isCut && estimateRows(files, request.range) * shareOf({ seriesCount }, context) >= context.rowCountMax)
+    return null
   const reader = await openSeriesReader(context, set, request)
   if (reader === null) return null
   const estimate = isCut

@@ -17,15 +17,18 @@ import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
 import { findSeries } from './series-runs.js'
 import { joinSegments, mergeSegments, type SeriesSegment } from './series-segment.js'
 import { sortByStamp } from './sort-by-stamp.js'
-import { type FileSource, hasStamps, type MemtableSource, type SourceSet } from './source-set.js'
+import { type FileSource, hasStamps, type MemtableSource, rowCountOf, type SourceSet } from './source-set.js'
 import { cutHidden, cutRuns, type RowRun } from './visible-runs.js'
 
-/** Sources beyond this make too many small reads. */
-const SOURCES_MAX = 32
+/** Small sources beyond this make too many small reads. */
+const SMALL_SOURCES_MAX = 32
+const SMALL_ROWS_MAX = 1_000_000
 
 export interface NarrowContext {
   readonly reader: FileReader
   readonly seriesTable: SeriesTable
+  /** Of the whole measurement. */
+  readonly seriesCount: number
   /** DuckDB reads more rows than this. 0: it reads all. */
   readonly rowCountMax: number
   /** Called between steps; what it throws ends the read. */
@@ -50,7 +53,8 @@ export async function openSeriesReader(
   set: SourceSet,
   request: ScanRequest,
 ): Promise<SeriesReader | null> {
-  if (context.rowCountMax === 0 || set.sources.length > SOURCES_MAX) return null
+  if (context.rowCountMax === 0) return null
+  if (set.sources.filter((source) => rowCountOf(source) <= SMALL_ROWS_MAX).length > SMALL_SOURCES_MAX) return null
   const fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
   const sources: OpenSource[] = []
   for (const source of set.sources) {

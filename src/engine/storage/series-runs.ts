@@ -1,6 +1,7 @@
 /** Where the rows of each series are among rows that are sorted by series. */
 
 import { firstNotBelow } from '../domain/first-not-below.js'
+import type { Page } from '../parquet/decode-chunk.js'
 import { KERNEL_START, kernel, placeAfter, placeValues } from '../parquet/kernel/kernel.js'
 import type { RowRun } from './visible-runs.js'
 
@@ -19,10 +20,21 @@ export function seriesRunsOf(rows: BigUint64Array): SeriesRuns {
   const runsAt = placeValues(rows, 0, rows.length, KERNEL_START)
   const startsAt = placeAfter(runsAt, rows.byteLength)
   placeAfter(startsAt, rows.length * 4)
-  const count = kernel.findRuns(KERNEL_START, rows.length, runsAt, startsAt)
+  return takeRuns(kernel.findRuns(KERNEL_START, rows.length, runsAt, startsAt), rows.length, runsAt, startsAt)
+}
+
+/** Returns null when the page has to be decoded. */
+export function seriesRunsIn({ at, encoding, dictionary, rowCount, free }: Page): SeriesRuns | null {
+  const startsAt = placeAfter(free, rowCount * 8)
+  placeAfter(startsAt, rowCount * 4)
+  const count = kernel.findPageRuns(at, encoding, dictionary, rowCount, free, startsAt)
+  return count < 0 ? null : takeRuns(count, rowCount, free, startsAt)
+}
+
+function takeRuns(count: number, rowCount: number, runsAt: number, startsAt: number): SeriesRuns {
   const starts = new Uint32Array(count + 1)
   starts.set(new Uint32Array(kernel.memory.buffer, startsAt, count))
-  starts[count] = rows.length
+  starts[count] = rowCount
   return { byteCount: count * RUN_BYTES, ids: new BigUint64Array(kernel.memory.buffer, runsAt, count).slice(), starts }
 }
 

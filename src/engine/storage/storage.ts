@@ -4,6 +4,7 @@
  * registry. Deletes hide rows at once, and later flushes and merges leave them out.
  */
 
+import type { CompactionLimits } from '../compaction/plan-compaction.js'
 import { assert } from '../domain/errors.js'
 import { groupBy } from '../domain/group-by.js'
 import type { MeasurementBatch } from '../domain/point-batch.js'
@@ -24,6 +25,7 @@ import { type FlushResult, flushMemtable, type RowsOfTable } from './flush-memta
 import { Generations } from './generations.js'
 import {
   type IsShardGroupAtRest,
+  limitsOf,
   type MergeChange,
   mergeNext,
   plannedMerges,
@@ -171,6 +173,10 @@ export class Storage {
   /** Returns the next merge of each shard group that needs one. */
   plannedMerges(isAtRest: IsShardGroupAtRest): Iterable<ShardGroupMerge> {
     return plannedMerges(this.#parts, isAtRest)
+  }
+
+  compactionLimitsOf(table: TableState): CompactionLimits {
+    return limitsOf(this.#parts.options, table)
   }
 
   /** Returns the files of each table and shard group. */

@@ -15,20 +15,12 @@ import { asksForEnds, openEnds } from './aggregate-ends.js'
 import { openNarrowAggregate, planBuckets } from './aggregate-narrow.js'
 import type { RelationField } from './compile-relation.js'
 import { digestRows } from './digest-rows.js'
+import { estimateRows, shareOf } from './estimate-read.js'
 import { findDisorder } from './find-disorder.js'
 import { type SqlScanContext, scanBySql } from './scan-by-sql.js'
 import { openNarrowScan } from './scan-narrow.js'
 import type { NarrowContext } from './series-reader.js'
-import {
-  coveredShare,
-  EMPTY_SOURCE_SET,
-  type FileSource,
-  rowCountOf,
-  type Source,
-  type SourceSet,
-  selectSources,
-  spanOf,
-} from './source-set.js'
+import { EMPTY_SOURCE_SET, type FileSource, type Source, type SourceSet, selectSources } from './source-set.js'
 import type { StorageParts } from './storage-parts.js'
 import { type GroupSurvey, surveyGroups } from './survey-groups.js'
 import type { TableState } from './table-state.js'
@@ -54,7 +46,7 @@ export class TableReader implements Scanner {
     try {
       if (set.sources.length === 0 || request.groups.length === 0) return
       const { database } = request.table
-      const context = this.#narrowContext(database, signal)
+      const context = this.#narrowContext(request.table, signal)
       const survey = await surveyGroups(request.groups, context.pause)
       const narrow = await openNarrowScan(context, set, request, survey)
       if (narrow !== null) return yield* narrow
@@ -74,20 +66,11 @@ export class TableReader implements Scanner {
     const set = this.#select(request.table, request.range)
     const needsSql = !asksForEnds(request, survey) && planBuckets(set, request, survey) === null
     // For few rows, returning them costs less than planning SQL.
-    if (needsSql && this.#estimateRowCount(set, request, survey) < this.#parts.options.narrowRowCountMax) return null
+    if (needsSql) {
+      const context = this.#narrowContext(request.table, signal)
+      if (estimateRows(set.sources, request.range) * shareOf(survey, context) < context.rowCountMax) return null
+    }
     return this.#aggregate(request, survey, signal)
-  }
-
-  /** Estimates the rows of the request, as if all series had the same number of rows, evenly spread over time. */
-  #estimateRowCount({ sources }: SourceSet, { table, range }: AggregateRequest, survey: GroupSurvey): number {
-    let rowCount = 0
-    for (const source of sources) rowCount += rowCountOf(source) * coveredShare(spanOf(source), range)
-    return rowCount * this.#shareOf(table, survey)
-  }
-
-  /** The part of the measurement's series that a request asks for. */
-  #shareOf({ database, measurement }: TableName, { seriesCount }: GroupSurvey): number {
-    return Math.min(1, seriesCount / Math.max(1, this.#parts.options.seriesCountOf(database, measurement)))
   }
 
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */
@@ -214,15 +197,14 @@ export class TableReader implements Scanner {
     const { set, release } = await this.#open(request.table, request.range)
     try {
       if (set.sources.length === 0) return
-      const { database, measurement } = request.table
-      const context = this.#narrowContext(database, signal)
+      const { database } = request.table
+      const context = this.#narrowContext(request.table, signal)
       const narrow = asksForEnds(request, survey)
         ? await openEnds(context, set, request, survey)
-        : await openNarrowAggregate(context, set, request, survey, this.#shareOf(request.table, survey))
+        : await openNarrowAggregate(context, set, request, survey)
       if (narrow !== null) return yield* narrow
       await stageSources(set)
-      const allSeriesCount = this.#parts.options.seriesCountOf(database, measurement)
-      yield* aggregateBySql(this.#scanContext(database, signal), set, request, survey, allSeriesCount, signal)
+      yield* aggregateBySql(this.#scanContext(database, signal), set, request, survey, context.seriesCount, signal)
     } catch (error) {
       throw await this.#parts.files.explain(filesOf(set), error)
     } finally {
@@ -271,11 +253,12 @@ export class TableReader implements Scanner {
     }
   }
 
-  #narrowContext(database: string, signal: AbortSignal): NarrowContext {
+  #narrowContext({ database, measurement }: TableName, signal: AbortSignal): NarrowContext {
     const { fileReader, options } = this.#parts
     return {
       reader: fileReader,
       seriesTable: options.seriesTableOf(database),
+      seriesCount: options.seriesCountOf(database, measurement),
       rowCountMax: options.narrowRowCountMax,
       pause: this.#pauseOf(signal),
     }

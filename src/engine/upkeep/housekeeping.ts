@@ -4,7 +4,6 @@
  */
 
 import { type CompactionVerdict, explainCompaction } from '../compaction/explain-compaction.js'
-import { COMPACTION_LIMITS } from '../compaction/plan-compaction.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import type { EngineState } from '../engine-state.js'
@@ -130,7 +129,13 @@ export class Housekeeping {
         restMs: this.#restMs,
         retryMs: this.#merges.waitMsOf(shardGroup),
         isMerging: this.#merges.isRunning(shardGroup),
-        verdict: explainCompaction(files, isAtRest, COMPACTION_LIMITS, hiddenCount, this.#state.fileDamages.isFaulty),
+        verdict: explainCompaction(
+          files,
+          isAtRest,
+          storage.compactionLimitsOf(table),
+          hiddenCount,
+          this.#state.fileDamages.isFaulty,
+        ),
       }
     })
   }

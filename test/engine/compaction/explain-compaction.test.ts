@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest'
 import { explainCompaction } from '../../../src/engine/compaction/explain-compaction.js'
-import { COMPACTION_LIMITS } from '../../../src/engine/compaction/plan-compaction.js'
+import { compactionLimitsFor } from '../../../src/engine/compaction/plan-compaction.js'
 import type { FileEntry } from '../../../src/engine/registry/file-entry.js'
 
 const MIB = 2 ** 20
 
 function file(id: number, level = 0, mebibytes = 1): FileEntry {
   const rowCount = mebibytes * MIB
-  return { id, level, rowCount, byteCount: mebibytes * MIB, maxSequence: BigInt(id) } as FileEntry
+  return { id, level, rowCount, byteCount: mebibytes * MIB, maxSequence: BigInt(id), minNs: 0n, maxNs: 1n } as FileEntry
 }
 
 function verdict(files: readonly FileEntry[], isAtRest: boolean, hiddenCount = () => 0): string {
-  return explainCompaction(files, isAtRest, COMPACTION_LIMITS, hiddenCount).kind
+  return explainCompaction(files, isAtRest, compactionLimitsFor(1), hiddenCount).kind
 }
 
 test('four files of a level are due while the bucket is written to, two when it is at rest', () => {

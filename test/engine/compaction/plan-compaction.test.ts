@@ -7,6 +7,7 @@ const LIMITS: CompactionLimits = {
   fileBytesMax: 100,
   wideFileBytesMax: 30,
   wideRowBytes: 1000,
+  successiveRowsMax: 1000,
   hiddenCountMax: 5,
 }
 
@@ -41,6 +42,18 @@ test('a bucket that is written to merges four neighbours of one level, oldest fi
 
 test('only neighbours in the order of the log are merged', () => {
   expect(planned([file(1, 0), file(2, 0), file(3, 1), file(4, 0), file(5, 0)], false)).toBeNull()
+})
+
+test('files with many rows stay apart when they follow each other in time, and are merged when they overlap', () => {
+  const spanning = (id: number, minNs: bigint, maxNs: bigint) => ({ ...file(id, 1), rowCount: 600, minNs, maxNs })
+  expect(planned([spanning(1, 0n, 101n), spanning(2, 100n, 200n)], true)).toBeNull()
+  expect(planned([spanning(1, 0n, 200n), spanning(2, 100n, 200n)], true)).toEqual([1, 2])
+  const twice = [spanning(1, 0n, 99n), spanning(2, 100n, 199n), spanning(3, 0n, 99n), spanning(4, 100n, 199n)]
+  expect(planned(twice, true)).toEqual([1, 2, 3, 4])
+})
+
+test('small files are merged behind large ones of their level', () => {
+  expect(planned([file(1, 0, 90), ...[2, 3, 4, 5].map((id) => file(id, 0))], false)).toEqual([2, 3, 4, 5])
 })
 
 test('the lowest level goes first', () => {

@@ -9,11 +9,14 @@ import {
   decodeChunk,
   type NumberColumn,
   type NumberValues,
+  type Page,
   type Unpack,
 } from '../../../src/engine/parquet/decode-chunk.js'
 import { type FileLayout, readLayout } from '../../../src/engine/parquet/read-layout.js'
+import { blockTimesIn, blockTimesOf } from '../../../src/engine/storage/block-times.js'
 import { decodeChunks } from '../../../src/engine/storage/decode-chunks.js'
 import { makeReadBytes } from '../../../src/engine/storage/read-bytes.js'
+import { seriesRunsIn, seriesRunsOf } from '../../../src/engine/storage/series-runs.js'
 
 const ROWS = 20_000
 
@@ -38,6 +41,15 @@ const COLUMNS: Record<string, { sql: string; arrays: ((length: number) => Number
     sql: '(i // 100 % 5)::BIGINT',
     arrays: [(length) => new Int8Array(length), (length) => new BigInt64Array(length)],
   },
+  series: {
+    sql: 'hash(i // 1500 + (i % 1500 < 9)::INT * i)::UBIGINT',
+    arrays: [(length) => new BigUint64Array(length)],
+  },
+  paces: {
+    sql: '(least(i, 1024) * 5 + least(i, 4097) * 3 + i + (i > 6142)::INT * 9000000000000000000)::BIGINT',
+    arrays: [(length) => new BigInt64Array(length)],
+  },
+  jumpy: { sql: '(hash(i) % (100 + i // 130))::BIGINT - 128', arrays: [(length) => new Int8Array(length)] },
   same: { sql: '7::BIGINT', arrays: [(length) => new Int16Array(length)] },
   sparse: { sql: 'CASE WHEN hash(i) % 3 = 0 THEN i % 900 END::BIGINT', arrays: [(length) => new Int16Array(length)] },
   late: { sql: 'CASE WHEN i > 9000 THEN i END::BIGINT', arrays: [(length) => new Int32Array(length)] },
@@ -128,4 +140,31 @@ test.each([0, 1, 2, 3])('the numbers of row group %i are what DuckDB reads', asy
     const comparable = isBigint ? right : right.map((value) => (value === null ? null : Number(value)))
     expect(found, `${wanted[i].name} in ${values.constructor.name}`).toEqual(comparable)
   }
+})
+
+test.each([0, 1, 2, 3])('the runs in the pages of row group %i are those of its values', async (group) => {
+  const valuesOf = (name: string) =>
+    expected.get(name)!.slice(layout.groupStarts[group], layout.groupStarts[group + 1]) as bigint[]
+  const runsOf = async <T>(name: string, readPage: (page: Page) => T | null): Promise<T | null> => {
+    const { offsets, byteCounts } = layout.columns.get(name)!
+    const column = { values: new BigInt64Array(valuesOf(name).length), validity: null }
+    const decode = (bytes: Uint8Array, unpack: Unpack) => decodeChunk(bytes, unpack, column, readPage)
+    const read = makeReadBytes(() => 0)
+    const chunk = { offset: offsets[group], byteCount: byteCounts[group], decode }
+    return (
+      await decodeChunks(
+        (offset, byteCount) => read(handle, offset, byteCount),
+        [chunk],
+        async () => {},
+      )
+    )[0]
+  }
+  for (const name of ['time', 'paces']) {
+    expect(await runsOf(name, blockTimesIn), name).toEqual(blockTimesOf(BigInt64Array.from(valuesOf(name))))
+  }
+  for (const name of ['series', 'few', 'same']) {
+    expect(await runsOf(name, seriesRunsIn), name).toEqual(seriesRunsOf(BigUint64Array.from(valuesOf(name))))
+  }
+  for (const name of ['wide', 'few', 'sparse']) expect(await runsOf(name, blockTimesIn), name).toBeNull()
+  expect(await runsOf('unsigned', seriesRunsIn)).toBeNull()
 })

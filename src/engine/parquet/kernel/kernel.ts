@@ -25,6 +25,16 @@ interface Kernel {
   readFooter(footer: number, chunks: number): number
   findRuns(values: number, count: number, runs: number, starts: number): number
   findSteps(values: number, count: number, firsts: number, steps: number, starts: number, runCountMax: number): number
+  findPageRuns(page: number, encoding: number, dictionary: number, count: number, runs: number, starts: number): number
+  findPageSteps(
+    page: number,
+    encoding: number,
+    count: number,
+    firsts: number,
+    steps: number,
+    starts: number,
+    runCountMax: number,
+  ): number
   fillSteps(target: number, count: number, first: bigint, step: bigint): void
   widen(values: number, size: number, count: number, target: number): void
   findBuckets(times: number, count: number, base: bigint, interval: bigint, runs: number): void

@@ -4,8 +4,8 @@ import { place, readInteger, readVarint, startAt } from './thrift'
 
 const PLAIN: i32 = 0
 const PLAIN_DICTIONARY: i32 = 2
-const DELTA_BINARY_PACKED: i32 = 5
-const RLE_DICTIONARY: i32 = 8
+export const DELTA_BINARY_PACKED: i32 = 5
+export const RLE_DICTIONARY: i32 = 8
 const BYTE_STREAM_SPLIT: i32 = 9
 
 /** So many bits are in eight bytes wherever they begin. */
@@ -44,7 +44,7 @@ export function decodePage(
 }
 
 /** Counts the rows that have a value. Sets their bits at `presence`, unless that is 0. */
-function countPresent(levels: usize, rowCount: i32, presence: usize): i32 {
+export function countPresent(levels: usize, rowCount: i32, presence: usize): i32 {
   startAt(levels)
   let count: i32 = 0
   let at: i32 = 0
@@ -145,7 +145,7 @@ function lookUp(start: usize, dictionary: usize, count: i32, target: usize, size
 }
 
 /** Returns the value of the dictionary whose place is in the `width` bits from `bit` on. */
-function entryAt(dictionary: usize, places: usize, bit: i32, width: u64): i64 {
+export function entryAt(dictionary: usize, places: usize, bit: i32, width: u64): i64 {
   return load<i64>(dictionary + (bitsAt(places, bit as usize, width) as usize) * WIDTH)
 }
 
@@ -191,6 +191,18 @@ function addShort(packed: usize, width: u64, least: i64, value: i64, target: usi
   const end = target + (count as usize) * (size as usize)
   let bit: usize = 0
   if (size === 1) {
+    // Eight differences are in one word, and begin at a whole byte.
+    for (; width <= 8 && target + 8 <= end; target += 8, packed += step) {
+      let word = load<u64>(packed)
+      store<i8>(target, (value += least + ((word & mask) as i64)) as i8, 0)
+      store<i8>(target, (value += least + (((word >>>= width) & mask) as i64)) as i8, 1)
+      store<i8>(target, (value += least + (((word >>>= width) & mask) as i64)) as i8, 2)
+      store<i8>(target, (value += least + (((word >>>= width) & mask) as i64)) as i8, 3)
+      store<i8>(target, (value += least + (((word >>>= width) & mask) as i64)) as i8, 4)
+      store<i8>(target, (value += least + (((word >>>= width) & mask) as i64)) as i8, 5)
+      store<i8>(target, (value += least + (((word >>>= width) & mask) as i64)) as i8, 6)
+      store<i8>(target, (value += least + (((word >>>= width) & mask) as i64)) as i8, 7)
+    }
     for (; target < end; target++, bit += step) {
       value += least + (((load<u64>(packed + (bit >>> 3)) >>> ((bit & 7) as u64)) & mask) as i64)
       store<i8>(target, value as i8)
@@ -210,7 +222,7 @@ function addShort(packed: usize, width: u64, least: i64, value: i64, target: usi
 }
 
 /** Reads up to 64 bits, the lowest first. It may look at 8 bytes behind them. */
-function bitsAt(start: usize, bit: usize, width: u64): u64 {
+export function bitsAt(start: usize, bit: usize, width: u64): u64 {
   const at = start + (bit >>> 3)
   const shift = (bit & 7) as u64
   let value = load<u64>(at) >>> shift
