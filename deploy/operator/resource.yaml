@@ -83,6 +83,19 @@ spec:
                       type: object
                       additionalProperties:
                         x-kubernetes-int-or-string: true
+                settings:
+                  description: Of each server, by the names of their variables. A change restarts one pod after the other.
+                  type: object
+                  maxProperties: 100
+                  additionalProperties:
+                    type: string
+                  x-kubernetes-validations:
+                    - rule: self.all(name, name.startsWith('HYPERBYTE_'))
+                      message: names are those of variables, such as HYPERBYTE_LOGGING_LEVEL
+                    - rule: >-
+                        !['DATA_DIR', 'HTTP_BIND_ADDRESS', 'HTTP_AUTH_ENABLED', 'HTTP_HTTPS_ENABLED', 'CLUSTER_BIND_ADDRESS',
+                        'CLUSTER_ADVERTISE_ADDRESS', 'CLUSTER_JOIN', 'CLUSTER_SECRET'].exists(name, 'HYPERBYTE_' + name in self)
+                      message: the operator decides the data directory, addresses, TLS, authentication and the secret
             status:
               type: object
               properties:

@@ -162,6 +162,11 @@ function describePod(
               valueFrom: { secretKeyRef: { name: secretNameOf(cluster), key: secret } },
             },
             { name: 'HYPERBYTE_HTTP_AUTH_ENABLED', value: 'true' },
+            // Kubernetes would take `$(NAME)` in a value for another variable.
+            ...Object.entries(spec.settings ?? {}).map(([name, value]) => ({
+              name,
+              value: value.split('$').join('$$'),
+            })),
           ],
           ports: [
             { name: 'http', containerPort: HTTP_PORT },

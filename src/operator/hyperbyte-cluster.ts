@@ -20,6 +20,8 @@ export interface HyperbyteCluster {
     /** A secret with the keys of `SecretKeys`. Absent: the operator makes one. */
     readonly secretName?: string
     readonly resources?: V1ResourceRequirements
+    /** Of each server, by the names of their variables. */
+    readonly settings?: Readonly<Record<string, string>>
   }
   readonly status?: ClusterStatus
 }
