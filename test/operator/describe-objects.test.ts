@@ -37,3 +37,9 @@ test('Kubernetes takes the objects of a cluster that sets everything', () => {
   for (const object of [pods, ...others]) expect(faultsOf(object as KubernetesObject)).toEqual([])
   expect(pods.spec!.volumeClaimTemplates![0].spec!.storageClassName).toBe('fast')
 })
+
+test('settings become variables, and their values stay text', () => {
+  const cluster = { ...CLUSTER, spec: { ...CLUSTER.spec, settings: { HYPERBYTE_HTTP_SHARED_SECRET: 'a$(POD_NAME)' } } }
+  const [{ env }] = describeObjects(cluster, ARRANGEMENT).pods.spec!.template.spec!.containers
+  expect(env).toContainEqual({ name: 'HYPERBYTE_HTTP_SHARED_SECRET', value: 'a$$(POD_NAME)' })
+})
