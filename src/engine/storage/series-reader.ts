@@ -22,7 +22,7 @@ import { cutHidden, cutRuns, type RowRun } from './visible-runs.js'
 
 /** Small sources beyond this make too many small reads. */
 const SMALL_SOURCES_MAX = 32
-const SMALL_ROWS_MAX = 1_000_000
+const SMALL_ROWS_MAX = 250_000
 
 export interface NarrowContext {
   readonly reader: FileReader
