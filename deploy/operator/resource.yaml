@@ -34,10 +34,19 @@ spec:
           description: A hyperbyte database of several nodes, each with all data.
           type: object
           required: [spec]
+          x-kubernetes-validations:
+            # Services have no dots in their names, and Kubernetes adds 11 characters for a label of at most 63.
+            - rule: self.metadata.name.matches('^[a-z][a-z0-9-]{0,51}$')
+              message: the name begins with a letter, and has at most 52 letters, digits and hyphens
           properties:
             spec:
               type: object
               required: [version, storage]
+              x-kubernetes-validations:
+                - rule: has(self.secretName) == has(oldSelf.secretName) && (!has(self.secretName) || self.secretName == oldSelf.secretName)
+                  message: secretName cannot change; delete the resource and make it anew, its volumes stay
+                - rule: has(self.storage.className) == has(oldSelf.storage.className)
+                  message: className cannot change
               properties:
                 size:
                   description: Number of nodes. With three, one may fail; with two, none.
@@ -52,6 +61,7 @@ spec:
                 image:
                   description: Image without a tag. Default is that of the operator.
                   type: string
+                  pattern: ^(.*/)?[^/:@]+$
                 storage:
                   type: object
                   required: [size]
@@ -79,10 +89,12 @@ spec:
                       type: object
                       additionalProperties:
                         x-kubernetes-int-or-string: true
+                        pattern: ^[0-9]*\.?[0-9]+([KMGTPE]i|[mkMGTPE]|e[0-9]+)?$
                     limits:
                       type: object
                       additionalProperties:
                         x-kubernetes-int-or-string: true
+                        pattern: ^[0-9]*\.?[0-9]+([KMGTPE]i|[mkMGTPE]|e[0-9]+)?$
                 settings:
                   description: Of each server, by the names of their variables. A change restarts one pod after the other.
                   type: object
@@ -94,7 +106,7 @@ spec:
                       message: names are those of variables, such as HYPERBYTE_LOGGING_LEVEL
                     - rule: >-
                         !['DATA_DIR', 'HTTP_BIND_ADDRESS', 'HTTP_AUTH_ENABLED', 'HTTP_HTTPS_ENABLED', 'CLUSTER_BIND_ADDRESS',
-                        'CLUSTER_ADVERTISE_ADDRESS', 'CLUSTER_JOIN', 'CLUSTER_SECRET'].exists(name, 'HYPERBYTE_' + name in self)
+                        'CLUSTER_ADVERTISE_ADDRESS', 'CLUSTER_JOIN', 'CLUSTER_SECRET', 'CLUSTER_SECRET_FILE'].exists(name, 'HYPERBYTE_' + name in self)
                       message: the operator decides the data directory, addresses, TLS, authentication and the secret
             status:
               type: object

@@ -13,6 +13,8 @@ const REMOVE_MS_MAX = 60_000
 export interface Login {
   readonly username: string
   readonly password: string
+  /** Where they come from. */
+  readonly secretName: string
 }
 
 export interface NodesAnswer {
@@ -40,10 +42,15 @@ export async function askNodes(urls: readonly string[], login: Login): Promise<N
       if (nodes.leader === nodes.node) return { nodes, silence: '', url }
       if (nodes.leader !== null || best.nodes === null) best = { nodes, silence: '', url }
     } catch (error) {
-      if (best.nodes === null) best = { ...best, silence: `no node answers: ${(error as Error).message}` }
+      if (best.nodes === null) best = { ...best, silence: silenceOf(error, login) }
     }
   }
   return best
+}
+
+function silenceOf(error: unknown, { username, secretName }: Login): string {
+  if (!(error instanceof ClientError) || error.status !== 401) return `no node answers: ${(error as Error).message}`
+  return `the nodes refuse the password of ${username}: put the right one into secret ${secretName}`
 }
 
 /** Resolves when the node is no member any more. */
@@ -57,10 +64,14 @@ async function createAdmin(client: HttpClient, { username, password }: Login): P
   await runStatement(client, text)
 }
 
-async function withNode<T>(url: string, login: Login, run: (client: HttpClient) => Promise<T>): Promise<T> {
+async function withNode<T>(
+  url: string,
+  { username, password }: Login,
+  run: (client: HttpClient) => Promise<T>,
+): Promise<T> {
   const client = await HttpClient.open({
     hosts: [url],
-    credentials: { kind: 'password', ...login },
+    credentials: { kind: 'password', username, password },
     timeoutMs: ANSWER_MS_MAX,
     authorityPem: null,
     isCertificateChecked: true,

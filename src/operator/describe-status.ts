@@ -6,7 +6,16 @@
 import { membersOf } from '../client/cluster-documents.js'
 import { selectorOf } from './describe-objects.js'
 import type { ClusterStatus, Condition } from './hyperbyte-cluster.js'
-import { isSmaller, isWhole, missingIn, type Observed, outdatedPods, type Step, storageOf } from './plan-step.js'
+import {
+  isReady,
+  isSmaller,
+  isWhole,
+  missingIn,
+  type Observed,
+  outdatedPods,
+  type Step,
+  storageOf,
+} from './plan-step.js'
 
 type Finding = Pick<Condition, 'status' | 'reason' | 'message'>
 
@@ -39,8 +48,8 @@ export function describeStatus(
   }
 }
 
-function findAvailable({ nodes, silence }: Observed): Finding {
-  if (nodes === null) return no('NoAnswer', silence)
+function findAvailable({ nodes, pods, silence }: Observed): Finding {
+  if (nodes === null) return { status: pods.some(isReady) ? 'Unknown' : 'False', reason: 'NoAnswer', message: silence }
   const { leader, write_needs: needed } = nodes
   const present = nodes.nodes.filter(({ state, role }) => state === 'active' && role !== 'learner').length
   if (present < needed) return no('TooFewNodes', `a write needs ${needed} nodes, ${present} are there`)
@@ -52,7 +61,8 @@ function findReady(observed: Observed, step: Step | null): Finding {
   const { cluster, claims, nodes } = observed
   const { size, storage } = cluster.spec
   const missing = missingIn(observed)
-  const count = nodes?.nodes.length ?? 0
+  if (nodes === null) return no('NoAnswer', missing ?? observed.silence)
+  const count = nodes.nodes.length
   const outdated = outdatedPods(observed).length
   const next = missing ?? step?.reason
   if (count !== size) return no('Scaling', withNext(`${count} of ${size} nodes`, next))

@@ -45,7 +45,7 @@ export interface ClusterStatus {
 
 export interface Condition {
   readonly type: string
-  readonly status: 'True' | 'False'
+  readonly status: 'True' | 'False' | 'Unknown'
   /** One word. */
   readonly reason: string
   readonly message: string

@@ -120,6 +120,17 @@ export class Kubernetes {
     await this.#core.createNamespacedSecret({ namespace, body: { metadata: { name, labels }, stringData } })
   }
 
+  /** Whether there is an object of this kind and name that the operator did not make for the cluster. */
+  async isForeign({ apiVersion, kind, metadata }: KubernetesObject, cluster: HyperbyteCluster): Promise<boolean> {
+    const { namespace, name } = cluster.metadata
+    const found = await orNull(this.#objects.read({ apiVersion, kind, metadata: { namespace, name: metadata!.name! } }))
+    if (found === null) return false
+    const { ownerReferences: owners = [], managedFields = [] } = found.metadata ?? {}
+    // `kubectl delete --cascade=orphan` leaves objects without an owner.
+    if (owners.length === 0) return !managedFields.some(({ manager }) => manager === MANAGER)
+    return !owners.some((owner) => owner.kind === KIND && owner.name === name)
+  }
+
   /** Creates the object, or changes what is different. Returns it as it is now. */
   async apply<T extends KubernetesObject>(object: T): Promise<T> {
     const { ServerSideApply } = this.#client.PatchStrategy
@@ -152,7 +163,10 @@ export class Kubernetes {
   }
 
   /** Tells what `kubectl describe` shows. */
-  async writeEvent({ metadata }: HyperbyteCluster, event: { readonly reason: string; readonly message: string }) {
+  async writeEvent(
+    { metadata }: HyperbyteCluster,
+    event: { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string },
+  ) {
     const { namespace, name, uid } = metadata
     const now = new Date()
     await this.#core.createNamespacedEvent({
@@ -160,7 +174,6 @@ export class Kubernetes {
       body: {
         metadata: { generateName: `${name}-`, namespace },
         involvedObject: { apiVersion: API_VERSION, kind: KIND, namespace, name, uid },
-        type: 'Normal',
         ...event,
         source: { component: MANAGER },
         firstTimestamp: now,

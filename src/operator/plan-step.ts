@@ -114,8 +114,8 @@ function growClaim({ cluster, claims }: Observed): Step | null {
 /** Followers first, so that the nodes elect a new leader only once. */
 function restartOutdated(observed: Observed): Step | null {
   const outdated = outdatedPods(observed)
-  // A pod that does not even start takes nothing away, and would hold up its own repair.
-  const stuck = outdated.find((pod) => isPresent(pod) && reasonOfWaiting(pod) !== null)
+  // A pod that does not even start, or runs apart from the others, takes nothing away, and would hold up its own repair.
+  const stuck = outdated.find((pod) => isPresent(pod) && (reasonOfWaiting(pod) !== null || isApart(pod, observed)))
   const isWhole = missingIn(observed) === null
   const leader = observed.nodes?.nodes.find(({ id }) => id === observed.nodes?.leader)?.address
   const isLeader = ({ metadata }: V1Pod): boolean => leader?.startsWith(`${metadata?.name}.`) === true
@@ -123,6 +123,12 @@ function restartOutdated(observed: Observed): Step | null {
   const { name, uid } = next?.metadata ?? {}
   if (name === undefined || uid === undefined) return null
   return { kind: 'restart-pod', name, uid, reason: `version ${observed.cluster.spec.version} and its settings` }
+}
+
+function isApart(pod: V1Pod, { cluster, nodes }: Observed): boolean {
+  if (nodes === null || nodes.leader !== nodes.node || !isReady(pod)) return false
+  const members = membersOf(nodes).filter((member) => placeOf(cluster, member) === placeOfName(pod.metadata?.name))
+  return members.length > 0 && members.every(({ state }) => state === 'away')
 }
 
 /** Pods of an older template. */
@@ -156,7 +162,7 @@ export function missingIn({ cluster, statefulSet, pods, nodes, silence }: Observ
   if (nodes.leader === null) return 'the nodes have no leader'
   for (const member of members) {
     const fault = faultOf(member, members.length)
-    if (fault !== null) return `node ${member.id} ${fault}`
+    if (fault !== null) return `node ${member.id} (${member.address?.split('.')[0] ?? 'new'}) ${fault}`
   }
   return members.length < replicas ? 'a new node has not joined yet' : null
 }
@@ -187,7 +193,7 @@ function isPresent({ metadata }: V1Pod): boolean {
   return metadata?.deletionTimestamp === undefined
 }
 
-function isReady({ status }: V1Pod): boolean {
+export function isReady({ status }: V1Pod): boolean {
   return status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
 }
 

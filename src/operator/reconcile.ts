@@ -11,6 +11,8 @@ import { type HyperbyteCluster, type SecretKeys, secretNameOf } from './hyperbyt
 import { type Kubernetes, messageOf } from './kubernetes.js'
 import { type Observed, OWNER, planReplicas, planStep, type Step, storageOf, unmarkedClaims } from './plan-step.js'
 
+const SECRET_BYTES = 32
+
 export interface Surroundings {
   readonly kubernetes: Kubernetes
   /** For clusters that name none; without a tag. */
@@ -21,27 +23,26 @@ export interface Surroundings {
 /** Resolves to true when nothing is left to do. Throws when the API server does not answer. */
 export async function reconcile(cluster: HyperbyteCluster, { kubernetes, image, log }: Surroundings): Promise<boolean> {
   const { namespace, name } = cluster.metadata
-  const login = await readLogin(cluster, kubernetes)
   const parts = await kubernetes.readParts(namespace, name)
-  const { url, ...answer } =
-    login === null
-      ? { nodes: null, silence: `there is no secret ${secretNameOf(cluster)}`, url: '' }
-      : await askNodes(urlsOf(parts.pods), login)
-  let observed: Observed = { cluster, ...parts, ...answer }
+  let observed: Observed = { cluster, ...parts, nodes: null, silence: 'the operator has not asked the nodes' }
   let step: Step | null = null
   let fault: string | null = null
   try {
+    await refuseForeignObjects(cluster, kubernetes)
+    const login = await readLogin(observed, kubernetes)
+    const { url, ...answer } = await askNodes(urlsOf(parts.pods), login)
+    observed = { ...observed, ...answer }
     observed = { ...observed, statefulSet: await applyObjects(observed, kubernetes, image) }
     for (const claim of unmarkedClaims(observed)) {
       await kubernetes.annotateClaim(namespace, claim, { [OWNER]: observed.nodes!.cluster })
     }
-    step = login === null ? null : planStep(observed)
-    if (step !== null && login !== null) {
+    step = planStep(observed)
+    if (step !== null) {
       const remove = (node: number, isForced: boolean) => removeNode(url, login, node, isForced)
       const done = await takeStep(step, cluster, kubernetes, remove)
       const message = `${done.message}: ${step.reason}`
       log.info(message, { namespace, cluster: name })
-      await kubernetes.writeEvent(cluster, { ...done, message })
+      await kubernetes.writeEvent(cluster, { ...done, type: 'Normal', message })
     }
   } catch (error) {
     fault = messageOf(error)
@@ -51,25 +52,43 @@ export async function reconcile(cluster: HyperbyteCluster, { kubernetes, image, 
     await kubernetes.writeStatus(cluster, status)
     const ready = status.conditions.find(({ type }) => type === 'Ready')
     log.info(`${ready?.reason}: ${ready?.message}`, { namespace, cluster: name })
+    if (fault !== null) await kubernetes.writeEvent(cluster, { type: 'Warning', reason: 'Failed', message: fault })
   }
   return step === null && status.conditions.every((condition) => condition.status === 'True')
 }
 
-/** Null when the resource names a secret that is not there. */
-async function readLogin(cluster: HyperbyteCluster, kubernetes: Kubernetes): Promise<Login | null> {
+/** An object that the operator took over would stop serving its owner, and be deleted with the resource. */
+async function refuseForeignObjects(cluster: HyperbyteCluster, kubernetes: Kubernetes): Promise<void> {
+  const { pods, others } = describeObjects(cluster, { replicas: 0, storage: cluster.spec.storage, image: '' })
+  for (const object of [pods, ...others]) {
+    if (!(await kubernetes.isForeign(object, cluster))) continue
+    throw new Error(`${object.kind} ${object.metadata?.name} belongs to something else: give this cluster another name`)
+  }
+}
+
+/** Makes the secret of a new cluster. Throws when it is missing otherwise, or incomplete. */
+async function readLogin({ cluster, statefulSet }: Observed, kubernetes: Kubernetes): Promise<Login> {
   const { namespace, name } = cluster.metadata
   const secretName = secretNameOf(cluster)
   const found = await kubernetes.readSecret(namespace, secretName)
-  if (found !== null) return { username: found['username'] ?? '', password: found['password'] ?? '' }
-  if (cluster.spec.secretName !== undefined) return null
+  if (found !== null) {
+    const { 'cluster-secret': shared = '', username, password } = found
+    if (Buffer.byteLength(shared) >= SECRET_BYTES && username && password) return { username, password, secretName }
+    throw new Error(
+      `secret ${secretName} needs username, password and a cluster-secret of at least ${SECRET_BYTES} characters`,
+    )
+  }
+  if (statefulSet !== null)
+    throw new Error(`there is no secret ${secretName}: restore it, because no pod starts without it`)
+  if (cluster.spec.secretName !== undefined) throw new Error(`there is no secret ${secretName}`)
   const secret = {
-    'cluster-secret': randomBytes(32).toString('hex'),
+    'cluster-secret': randomBytes(SECRET_BYTES).toString('hex'),
     username: 'admin',
     password: randomBytes(16).toString('hex'),
   } satisfies Record<SecretKeys, string>
   // It belongs to nobody, so that it outlives the resource as the volumes do.
   await kubernetes.createSecret(namespace, secretName, labelsOf(name), secret)
-  return secret
+  return { ...secret, secretName }
 }
 
 /** Returns the StatefulSet as it is now. */

@@ -70,7 +70,7 @@ class Follower {
   }
 
   async #follow(namespace: string, name: string): Promise<void> {
-    const { kubernetes, log, busyMs = 2000, calmMs = 30_000 } = this.#options
+    const { kubernetes, log, busyMs = 2000, calmMs = 10_000 } = this.#options
     let lastFault = ''
     while (!this.#stop.signal.aborted) {
       this.#wake = new AbortController()

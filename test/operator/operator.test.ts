@@ -107,12 +107,35 @@ test('volumes grow, and the status says that they do not shrink', async () => {
   expect((await waitFor('StorageCannotShrink')).conditions[1].message).toBe('volumes have 2Gi, more than storage.size')
 })
 
+test('the secret of a running cluster is not made anew', async () => {
+  const { server, waitFor } = await start()
+  await waitFor('AsSpecified')
+  const secret = server.get('Secret', 'm-secret')
+  server.delete('Secret', 'm-secret')
+  expect((await waitFor('Failed')).conditions).toMatchObject([
+    { status: 'Unknown' },
+    { message: expect.stringMatching(/restore it/) },
+  ])
+  expect(server.list('Secret')).toEqual([])
+  server.put(secret)
+  await waitFor('AsSpecified')
+})
+
+test('a service of the same name is left alone, and nothing is made', async () => {
+  const { server, waitFor } = await start()
+  const service = server.put({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'm' },
+    spec: { ports: [{ port: 1 }] },
+  })
+  expect((await waitFor('Failed')).conditions[1].message).toMatch(/^Service m belongs to something else/)
+  expect(['Service', 'StatefulSet', 'ConfigMap', 'Secret'].flatMap((kind) => server.list(kind))).toEqual([service])
+})
+
 test('a resource that names a secret waits for it', async () => {
   const { server, waitFor } = await start({ secretName: 'mine' })
-  await pollUntil(
-    async () => (await waitFor('Scaling')).conditions[0].message === 'there is no secret mine',
-    () => 'the status tells what is missing',
-  )
+  expect((await waitFor('Failed')).conditions[1].message).toBe('there is no secret mine')
   const data = { username: btoa('ada'), password: btoa('p'), 'cluster-secret': btoa('s'.repeat(32)) }
   server.put({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'mine' }, data })
   await waitFor('AsSpecified')

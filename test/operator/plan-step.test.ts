@@ -146,6 +146,11 @@ test('an old pod that cannot start is replaced at once', () => {
   expect(planStep(observe({ pods, nodes }))).toMatchObject({ kind: 'restart-pod', name: 'm-2' })
 })
 
+test('an old pod that runs apart from the others is replaced at once', () => {
+  const pods = [podAt(0, 'new'), podAt(1, 'new'), podAt(2, 'old')]
+  expect(planStep(observe({ pods, nodes: nodesIn('active', 'active', 'away') }))).toMatchObject({ name: 'm-2' })
+})
+
 test('sizes are compared whatever their units', () => {
   expect(isSmaller('1Gi', '1G')).toBe(false)
   expect(isSmaller('1G', '1Gi')).toBe(true)
