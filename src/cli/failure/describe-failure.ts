@@ -75,13 +75,14 @@ const HINT_OF_ENGINE_ERROR: Partial<Record<ErrorCode, string>> = {
   unsupported: 'use the version of hyperbyte that wrote it, or a newer one',
 }
 
-function hintOfClientError({ kind, host, hint, message }: ClientError): string | null {
+function hintOfClientError({ kind, host, hint, message, status }: ClientError): string | null {
   if (hint !== null) return hint
   if (NO_QUORUM.test(message)) return `start the nodes that hyperbyte cluster status shows as away; ${WITHOUT_MAJORITY}`
   if (message === NO_CLUSTER) return 'a cluster begins with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
   if (/ file system is read-only/.test(message)) return 'repair the disk of the server, or mount it again for writing'
+  if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} tells what is wrong`
   if (kind === 'unreachable') return `is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
   return null
 }

@@ -2,11 +2,11 @@
 
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { refuseConflict } from '../../cli/cluster/refuse-conflict.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
 import { formatSeconds } from '../../cli/progress/format-quantity.js'
-import { ClientError } from '../../client/client-error.js'
 import type { ClusterDocument, ClusterNodeDocument } from '../../client/cluster-documents.js'
 
 /** The node that leaves waits for the others at most half of this. */
@@ -45,7 +45,7 @@ EXIT CODES
       }
       const search = { remove: String(args.node), ...(flags.force && { force: 'true' }) }
       const answer = client.postJson('/api/v1/cluster', { search, timeoutMsMin: REMOVE_MS_MAX })
-      const after = (await answer.catch(refuse)) as ClusterDocument
+      const after = (await answer.catch(refuseConflict)) as ClusterDocument
       const given = silence === null ? '' : `, which ${silence}; records that only it had are given up`
       this.log(`removed node ${args.node}${given}`)
       this.log(`${after.nodes.length} nodes are left, and a write needs ${after.write_needs}`)
@@ -67,11 +67,6 @@ function findNode({ nodes, removed }: ClusterDocument, id: number): ClusterNodeD
     exit: 'missing',
     hint: 'hyperbyte cluster status lists the nodes',
   })
-}
-
-function refuse(error: unknown): never {
-  if (!(error instanceof ClientError) || error.status !== 409) throw error
-  throw new OperationError(error.message, { exit: 'conflict', hint: 'hyperbyte cluster status shows who is there' })
 }
 
 /** Null for a node that can hand over its records. */

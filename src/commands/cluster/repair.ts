@@ -2,12 +2,11 @@
 
 import { Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { refuseConflict } from '../../cli/cluster/refuse-conflict.js'
 import { describeDifference } from '../../cli/cluster/render-cluster.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
-import { OperationError } from '../../cli/failure/operation-error.js'
 import { serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
-import { ClientError } from '../../client/client-error.js'
 import type { RepairOutcome } from '../../client/cluster-documents.js'
 
 /** All points are read. */
@@ -52,7 +51,7 @@ EXIT CODES
         ...(flags.from !== undefined && { from: String(flags.from) }),
       }
       const answer = client.postJson('/api/v1/cluster', { search, timeoutMsMin: REPAIR_MS_MAX })
-      const document = (await answer.catch(refuse)) as RepairDocument
+      const document = (await answer.catch(refuseConflict)) as RepairDocument
       for (const { node, repaired } of document.nodes) {
         for (const difference of repaired)
           this.log(`node ${node} was wrong, and is corrected: ${describeDifference(difference)}`)
@@ -67,9 +66,4 @@ EXIT CODES
       return document
     })
   }
-}
-
-function refuse(error: unknown): never {
-  if (!(error instanceof ClientError) || error.status !== 409) throw error
-  throw new OperationError(error.message, { exit: 'conflict', hint: 'hyperbyte cluster status shows who is there' })
 }

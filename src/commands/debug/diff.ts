@@ -2,6 +2,7 @@
 
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { refuseConflict } from '../../cli/cluster/refuse-conflict.js'
 import { describeDifference } from '../../cli/cluster/render-cluster.js'
 import { flagsOfSide } from '../../cli/debug/flags-of-side.js'
 import { tableFlags } from '../../cli/debug/table-flags.js'
@@ -29,7 +30,7 @@ The command reads both sides in pieces, with one query at a time on each. When a
 
 EXIT CODES
   0 no difference, or --fix --yes has removed them all   1 a side failed   4 a server is unreachable   5 not allowed
-  6 no such database or directory   8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
+  6 no such database or directory   7 one of --nodes is not there   8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> http://old:8086 http://new:8086 --database telegraf --since -7d',
     '<%= config.bin %> <%= command.id %> http://db1:8086 /restored/hyperbyte --level row',
@@ -103,10 +104,13 @@ EXIT CODES
   }
 
   async #diffNodes(address: string, nodes: string, flags: ServerFlagValues) {
+    if (!/^\d+(, ?\d+)+$/.test(nodes)) {
+      throw new OperationError('--nodes needs the numbers of at least two nodes, as in 1,3', { exit: 'usage' })
+    }
     const asked = withClient(flagsOfSide(address, flags), (client) =>
       client.getJson('/api/v1/cluster', { search: { diff: nodes }, timeoutMsMin: DIGEST_MS_MAX }),
     )
-    const document = (await asked) as ClusterDiffDocument
+    const document = (await asked.catch(refuseConflict)) as ClusterDiffDocument
     for (const difference of document.differences) this.log(describeDifference(difference))
     if (document.differences.length === 0) this.log('the nodes have the same points')
     else process.exitCode = exitCode('mismatch')
