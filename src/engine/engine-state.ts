@@ -364,7 +364,7 @@ export class EngineState {
   }
 
   #makeStorage(files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]): Storage {
-    const { columnCacheBytesMax, narrowRowCountMax, monotonicMs, log } = this.options
+    const { columnCacheBytesMax, narrowRowCountMax, scanPartBytesMin, monotonicMs, log } = this.options
     const { duckdb, writer, spare } = this.stores
     return new Storage(
       {
@@ -375,6 +375,7 @@ export class EngineState {
         columnCacheBytesMax,
         queryMemory: this.queryMemory,
         narrowRowCountMax,
+        scanPartBytesMin,
         monotonicMs,
         log,
         fileFaults: this.fileDamages,

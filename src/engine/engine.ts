@@ -53,6 +53,8 @@ export interface EngineOptions {
   readonly columnCacheBytesMax: number
   /** The engine answers queries that touch fewer rows without SQL. 0: it answers every query with SQL. */
   readonly narrowRowCountMax: number
+  /** The smallest part of a large scan. Absent: a few MiB. */
+  readonly scanPartBytesMin?: number
   readonly duckdbMemoryBytesMax: number
   /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
   readonly queryMemoryBytesMax?: number

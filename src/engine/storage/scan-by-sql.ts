@@ -23,7 +23,7 @@ import type { GroupSurvey } from './survey-groups.js'
  * smaller.
  */
 const PIECE_ROWS = 65_536
-const PIECE_VALUES = PIECE_ROWS * 32
+const PIECE_VALUES = PIECE_ROWS * 2
 /** The size of a piece that is filtered here, which takes about 5 ms. */
 const FILTERED_PIECE_ROWS = 8192
 /** The greatest limit for which the first rows of a group are searched by time alone. */

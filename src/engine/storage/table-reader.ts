@@ -17,7 +17,8 @@ import type { RelationField } from './compile-relation.js'
 import { digestRows } from './digest-rows.js'
 import { estimateRows, shareOf } from './estimate-read.js'
 import { findDisorder } from './find-disorder.js'
-import { type SqlScanContext, scanBySql } from './scan-by-sql.js'
+import type { SqlScanContext } from './scan-by-sql.js'
+import { scanInParts } from './scan-in-parts.js'
 import { openNarrowScan } from './scan-narrow.js'
 import type { NarrowContext } from './series-reader.js'
 import { EMPTY_SOURCE_SET, type FileSource, type Source, type SourceSet, selectSources } from './source-set.js'
@@ -51,7 +52,14 @@ export class TableReader implements Scanner {
       const narrow = await openNarrowScan(context, set, request, survey)
       if (narrow !== null) return yield* narrow
       await stageSources(set)
-      yield* scanBySql(this.#scanContext(database, signal), set, request, survey, signal)
+      const { scanPartBytesMin: partBytesMin, monotonicMs } = this.#parts.options
+      const sql = {
+        seriesCount: context.seriesCount,
+        partBytesMin,
+        monotonicMs,
+        ...this.#scanContext(database, signal),
+      }
+      yield* scanInParts(sql, set, request, survey, signal)
     } catch (error) {
       throw await this.#parts.files.explain(filesOf(set), error)
     } finally {

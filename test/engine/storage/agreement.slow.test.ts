@@ -94,14 +94,15 @@ afterEach(async () => {
   opened = null
 })
 
-for (const [way, seriesCount, narrowRowCountMax, seeds, statements] of [
+for (const [way, seriesCount, narrowRowCountMax, seeds, statements, scanPartBytesMin] of [
   ['cached blocks', 6, 100_000, [1], [...STATEMENTS, ...PUSHABLE]],
   ['SQL scans', 300, 1, [4], STATEMENTS],
+  ['SQL scans in parts', 8, 1, [6], STATEMENTS, 16],
   ['SQL aggregates', 20, 0, [5], [...STATEMENTS, ...PUSHABLE]],
 ] as const) {
   for (const seed of seeds) {
     test(`answers by ${way} are the oracle's, seed ${seed}`, { timeout: TIMEOUT_MS }, async () => {
-      const db = await openTestEngine({ columnCacheBytesMax: 200_000, narrowRowCountMax })
+      const db = await openTestEngine({ columnCacheBytesMax: 200_000, narrowRowCountMax, scanPartBytesMin })
       opened = db
       const oracle = new MemoryDatabase()
       const random = seededRandom(seed)

@@ -1,0 +1,37 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { openTestEngine, TEST_NOW_NS } from '../open-test-engine.js'
+
+const ROWS = 600
+
+test.each([
+  'SELECT v FROM m',
+  'SELECT v FROM m ORDER BY time DESC',
+  'SELECT v FROM m GROUP BY host',
+  'SELECT v FROM m GROUP BY half ORDER BY time DESC',
+])('%s has the same rows in parts, and DuckDB sorts few of them for a slow reader', async (text) => {
+  let nowMs = 0
+  let db = await openTestEngine({ narrowRowCountMax: 0 })
+  onTestFinished(() => db.remove())
+  const lines = Array.from({ length: ROWS }, (_, i) => `m,host=${i % 100},half=${i % 2} v=${i} ${i >> 1}`)
+  await db.write(lines.join('\n'))
+  const whole = await db.ask(text)
+  db = await db.reopen({ scanPartBytesMin: 512, monotonicMs: () => nowMs })
+  expect(await db.ask(text)).toEqual(whole)
+
+  const sorted: number[] = []
+  const events = db.engine.query({
+    text,
+    database: 'db',
+    retentionPolicy: '',
+    params: null,
+    isReadOnlyContext: true,
+    nowNs: TEST_NOW_NS,
+    limits: { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 },
+    authorizer: null,
+    signal: new AbortController().signal,
+    onSql: () => (rowCount) => sorted.push(rowCount),
+  })
+  for await (const _ of events) nowMs += 100
+  expect(sorted.reduce((sum, count) => sum + count)).toBe(ROWS)
+  expect(Math.max(...sorted)).toBeLessThan(ROWS / 8)
+})
