@@ -45,14 +45,13 @@ export class WarmUp {
     await this.#running
   }
 
-  /** Works without rests. Up to half of the time goes to finding where series lie, also in older files. */
+  /** Works without rests. It first finds where series lie, also in older files, because every question needs that. */
   async hurry(durationMs: number): Promise<void> {
     const { monotonicMs } = this.#state.options
     const endMs = monotonicMs() + durationMs
     const isOver = (): boolean => this.#waits.isStopped || monotonicMs() >= endMs
-    const isHalfOver = (): boolean => isOver() || monotonicMs() >= endMs - durationMs / 2
     const files = this.#newFiles()
-    for (const file of files) if (!isHalfOver()) await this.#decode(file, 0, isHalfOver, 0).catch(() => {})
+    for (const file of files) if (!isOver()) await this.#decode(file, 0, isOver, 0).catch(() => {})
     for (const file of files) if (!isOver()) await this.#warm(file, isOver, 0)
   }
 
