@@ -11,9 +11,9 @@ const TURNS_PER_HOST = 16
 const HOSTS_TOGETHER = 8
 /** These are enough to see which tag tells them apart. */
 const SERIES_MAX = 1000
-/** A question about many series takes as long as a hundred about one. It comes early, so that Node compiles during the others. */
-const OVERVIEW_TURN = 16
-const OVERVIEW_SERIES = 500
+/** A question about many series comes once in so many turns. It has few enough of them to decode only a part of a large file. */
+const OVERVIEW_TURNS = 64
+const OVERVIEW_SERIES = 50
 const MINUTE_MS = 60_000
 
 export interface Subject {
@@ -78,9 +78,9 @@ export function questionOf({ from, fields, hosts, tag }: Subject, turn: number, 
   const timeOf = (ms: number) => (turn % 3 === 0 ? `${ms}ms` : `'${new Date(ms).toISOString()}'`)
   const within = (minutes: number) => `time >= ${timeOf(lastMs - minutes * MINUTE_MS)} AND time < ${timeOf(lastMs)}`
   const byHost = `GROUP BY ${tag === null ? '*' : quoteName(tag)}`
-  if (turn === OVERVIEW_TURN)
+  if (turn % OVERVIEW_TURNS === 16)
     return `SELECT * FROM ${from} ${byHost} ORDER BY time DESC LIMIT 1 SLIMIT ${OVERVIEW_SERIES}`
-  if (turn === OVERVIEW_TURN + 1) {
+  if (turn % OVERVIEW_TURNS === 17) {
     return `SELECT mean(${fields[0]}) FROM ${from} WHERE ${within(60)} ${byHost}, time(10m) SLIMIT ${OVERVIEW_SERIES}`
   }
   switch (turn % 8) {

@@ -7,7 +7,7 @@ import { finishWith } from '../domain/steps.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import type { AggregateRequest, GroupAggregates } from '../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS, foldSlices } from './bucket-totals.js'
-import { decodedCountMaxOf, estimateRead, shareOf } from './estimate-read.js'
+import { estimateRead, shareOf } from './estimate-read.js'
 import type { RowSlice } from './row-slice.js'
 import { type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
 import { clipToSources, coveredShare, rowCountOf, type SourceSet, spanOf } from './source-set.js'
@@ -37,7 +37,7 @@ export async function openNarrowAggregate(
   if (series === null) return null
   const estimate = estimateRead(series.layouts, request, context.seriesTable)
   if (estimate.decodedCount * (request.fields.length + 1) > DECODED_VALUES_MAX) return null
-  if (estimate.decodedCount > decodedCountMaxOf(context.reader, request)) return null
+  if (!series.fitsCache(estimate.decodedCount)) return null
   return aggregateGroups(series, request, buckets, context)
 }
 

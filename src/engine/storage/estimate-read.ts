@@ -5,22 +5,14 @@ import type { SeriesTable } from '../metadata/series-table.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import type { FileLayout } from '../parquet/read-layout.js'
 import type { ScanRequest } from '../query/scan.js'
-import { blocksOf, type FileReader } from './file-reader.js'
+import { blocksOf } from './file-reader.js'
 import { coveredShare, rowCountOf, type Source, spanOf } from './source-set.js'
-
-/** In the cache, floats take 8 bytes, most integers 1 to 4, and times at a fixed interval hardly any. */
-const VALUE_BYTES = 4
 
 export interface ReadEstimate {
   /** Rows that the read returns. Of a block with several series it counts one row for each: the footer tells no more. */
   readonly readCount: number
   /** Rows of the blocks that it needs. */
   readonly decodedCount: number
-}
-
-/** How many rows of the request's fields one read may decode. */
-export function decodedCountMaxOf({ scanByteCountMax }: FileReader, { fields }: ScanRequest): number {
-  return scanByteCountMax / (VALUE_BYTES * (fields.length + 1))
 }
 
 /** The part of the measurement's series that a request asks for. */

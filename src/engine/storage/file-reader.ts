@@ -139,6 +139,20 @@ export class FileReader {
     }
   }
 
+  /** As `block`, but the fields do not go into the cache. */
+  async blockOnce(
+    file: FileEntry,
+    layout: FileLayout,
+    block: number,
+    fields: readonly (FileColumn | null)[],
+  ): Promise<Block> {
+    const { series, times } = await this.block(file, layout, block, [])
+    const stored = [...new Set(fields)].filter((field) => field !== null)
+    const loaded = (await this.#loader.load({ file, layout, block }, stored)) as CompactColumn[]
+    const byField = new Map(stored.map((field, i) => [field, loaded[i]]))
+    return { series, times, columns: fields.map((field) => field && byField.get(field)!) }
+  }
+
   async #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {
     return (await (this.#cache.peek(key) ?? this.#cache.load(key, load()))) as T
   }

@@ -9,12 +9,12 @@
 import { finishWith, type Steps } from '../domain/steps.js'
 import type { Expr } from '../influxql/ast.js'
 import type { GroupRows, ScanRequest } from '../query/scan.js'
-import { decodedCountMaxOf, estimateFirstRows, estimateRead, estimateRows, shareOf } from './estimate-read.js'
+import { estimateFirstRows, estimateRead, estimateRows, shareOf } from './estimate-read.js'
 import { filterSlice, takeRows } from './filter-slice.js'
 import { isAnyValid } from './first-rows.js'
 import { type GroupSegment, mergeGroups } from './merge-groups.js'
 import { type RowSlice, segmentOf } from './row-slice.js'
-import { isRanked, type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
+import { isRanked, type NarrowContext, openSeriesReader } from './series-reader.js'
 import { joinSegments, type SeriesSegment } from './series-segment.js'
 import type { SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
@@ -22,6 +22,8 @@ import type { GroupSurvey } from './survey-groups.js'
 const SERIES_MAX = 256
 /** Series of which only the first or last rows are wanted: a few microseconds each. */
 const CUT_SERIES_MAX = 20_000
+/** Decoding so many values for the ends of series takes about a second. DuckDB would read the times of all files. */
+const END_VALUES_MAX = 200_000_000
 const ORDINARY_FIELD_COUNT = 10
 
 /** Returns null when the request is not narrow. */
@@ -45,25 +47,31 @@ export async function openNarrowScan(
   // More fields than usual make rows dearer.
   const cost = estimate.readCount * Math.max(1, request.fields.length / ORDINARY_FIELD_COUNT)
   if (cost >= context.rowCountMax) return null
-  const countMax = decodedCountMaxOf(context.reader, request)
-  if (isCut && estimate.decodedCount > countMax && (await reader.countNearestRows(countMax)) > countMax) return null
-  return scanGroups(reader, request, isCut, context)
+  if (!isCut) {
+    return scanGroups(request, context, async (series, filter) =>
+      finishWith(copyRows(await reader.read(series), filter, request), context.pause),
+    )
+  }
+  const countMax = END_VALUES_MAX / (request.fields.length + 1)
+  const decodedCount = reader.fitsCache(estimate.decodedCount) ? 0 : await reader.countNearestRows(countMax)
+  if (decodedCount > countMax) return null
+  if (reader.fitsCache(decodedCount)) return scanGroups(request, context, (series) => reader.readFirst(series))
+  if (request.fields.some(({ type }) => type === 'string')) return null
+  const ends = await reader.readFirstOfAll()
+  return scanGroups(request, context, async (series) => ends.get(series) ?? null)
 }
 
 async function* scanGroups(
-  reader: SeriesReader,
   request: ScanRequest,
-  isCut: boolean,
   { pause }: NarrowContext,
+  read: (series: number, filter: Expr | null) => Promise<SeriesSegment | null>,
 ): AsyncGenerator<GroupRows> {
   const { groups, outputFieldCount } = request
   for (let group = 0; group < groups.length; group++) {
     const segments: GroupSegment[] = []
     for (const { series: ordinals, filter } of groups[group].parts) {
       for (const series of ordinals) {
-        let segment = isCut
-          ? await reader.readFirst(series)
-          : await finishWith(copyRows(await reader.read(series), filter, request), pause)
+        let segment = await read(series, filter)
         if (segment !== null && mayLackValues(segment, outputFieldCount)) {
           segment = await finishWith(keepPresent(segment, outputFieldCount), pause)
         }

@@ -8,6 +8,7 @@ import type { FileLayout } from '../parquet/read-layout.js'
 import type { ScanField, ScanRequest } from '../query/scan.js'
 import type { FileColumn } from '../registry/file-entry.js'
 import { firstRowFrom, timeReader } from './block-times.js'
+import { narrowTypeOf } from './compact-column.js'
 import { type Block, blocksOf, type FileReader } from './file-reader.js'
 import { findFields } from './find-fields.js'
 import { countPresent, dropUncertain, type NearSource, type SeriesRead, sortByNearEnd } from './first-rows.js'
@@ -86,6 +87,8 @@ export class SeriesReader {
   readonly #request: ScanRequest
   #nearestFirst: readonly NearSource[] | null = null
   #readByteCount = 0
+  /** Blocks are needed one after the other, and are too many for the cache. */
+  #isPassing = false
 
   constructor(
     context: NarrowContext,
@@ -103,6 +106,15 @@ export class SeriesReader {
 
   get layouts(): FileLayout[] {
     return this.#sources.filter((source) => source.kind === 'file').map(({ layout }) => layout)
+  }
+
+  /** Whether the cache can keep the fields of so many rows without losing everything else. */
+  fitsCache(rowCount: number): boolean {
+    const { scanByteCountMax } = this.#context.reader
+    if (rowCount * (this.#fields.length + 1) * 8 <= scanByteCountMax) return true
+    return this.#sources.every(
+      (source) => source.kind === 'memtable' || rowCount * rowBytesOf(source) <= scanByteCountMax,
+    )
   }
 
   /** Returns all rows of a series in the range, in the order of time, each point once. */
@@ -165,11 +177,28 @@ export class SeriesReader {
     }
   }
 
+  /** As `readFirst` for each series of the request. Goes through them in the order of the files, and leaves the cache alone. */
+  async readFirstOfAll(): Promise<ReadonlyMap<number, SeriesSegment | null>> {
+    const { seriesTable, pause } = this.#context
+    const all = this.#ordinals().map((ordinal) => ({ ordinal, id: seriesTable.idOf(ordinal) }))
+    const ends = new Map<number, SeriesSegment | null>()
+    this.#isPassing = true
+    for (const { ordinal } of all.sort((a, b) => (a.id < b.id ? -1 : 1))) {
+      ends.set(ordinal, await this.readFirst(ordinal))
+      await pause()
+    }
+    return ends
+  }
+
+  #ordinals(): number[] {
+    return this.#request.groups.flatMap(({ parts }) => parts.flatMap(({ series }) => [...series]))
+  }
+
   /** Counts the rows of the blocks that `readFirst` is likely to decode for the request's series. Stops above `rowCountMax`. */
   async countNearestRows(rowCountMax: number): Promise<number> {
     const { reader, seriesTable, pause } = this.#context
-    const { groups, range, isDescending } = this.#request
-    let sought = groups.flatMap(({ parts }) => parts.flatMap(({ series }) => [...series]))
+    const { range, isDescending } = this.#request
+    let sought = this.#ordinals()
     let rowCount = 0
     for (const { age } of sortByNearEnd(this.#set, this.#request)) {
       const source = this.#sources[age]
@@ -238,11 +267,27 @@ export class SeriesReader {
 
   async #readBlock({ source, layout, columns, blocks }: OpenFile, number: number): Promise<Block> {
     const { reader } = this.#context
+    if (this.#isPassing) {
+      const block = await reader.blockOnce(source.file, layout, number, columns)
+      blocks.clear()
+      blocks.set(number, block)
+      return block
+    }
     const block = await reader.block(source.file, layout, number, columns)
     this.#readByteCount += block.columns.reduce((sum, column) => sum + (column?.byteCount ?? 0), block.times.byteCount)
     if (this.#readByteCount <= 2 * reader.scanByteCountMax) blocks.set(number, block)
     return block
   }
+}
+
+/** In the cache, judged by the first block. Times at a fixed interval take hardly anything, and others 8 bytes. */
+function rowBytesOf({ layout, columns }: OpenFile): number {
+  let byteCount = 4
+  for (const column of columns) {
+    const bounds = column?.type === 'integer' ? layout.columns.get(column.column)?.bounds : null
+    if (column !== null) byteCount += ((bounds && narrowTypeOf(bounds.min[0], bounds.max[0]))?.bits ?? 64) / 8
+  }
+  return byteCount
 }
 
 function cut({ times, columns }: Block, { from, to }: RowRun): RowSlice {

@@ -1,0 +1,30 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { FileReader } from '../../../src/engine/storage/file-reader.js'
+import { openTestEngine } from '../open-test-engine.js'
+
+const HOSTS = Array.from({ length: 100 }, (_, i) => 100 + i)
+const FIELDS = [...'abcdefghij']
+const TIMES = 2500
+
+test('the last points of a file that is too large for the cache come from one pass over its row groups', async () => {
+  const db = await openTestEngine({ flushBytesMax: 2 ** 27 })
+  onTestFinished(() => db.remove())
+  const valuesOf = (host: number, time: number) => FIELDS.map((name, i) => `${name}=${host * time + i}`)
+  for (const host of HOSTS) {
+    await db.write(
+      Array.from({ length: TIMES }, (_, time) => `m,host=${host} ${valuesOf(host, time)} ${time}`).join('\n'),
+    )
+  }
+  await db.engine.flush()
+  await db.ask(`DELETE FROM m WHERE host = '107' AND time > 5`)
+  await db.write(`m,host=108 ${valuesOf(108, 9000)} 9000`)
+  const reads = vi.spyOn(FileReader.prototype, 'blockOnce')
+  onTestFinished(() => reads.mockRestore())
+  expect(await db.ask('SELECT * FROM m GROUP BY host ORDER BY time DESC LIMIT 1')).toEqual(
+    HOSTS.toReversed().map((host) => {
+      const time = { 107: 5, 108: 9000 }[host] ?? TIMES - 1
+      return `m host=${host} | time=${time} ${valuesOf(host, time).join(' ')}`
+    }),
+  )
+  expect(reads.mock.calls.map(([, , block]) => block)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8])
+})
