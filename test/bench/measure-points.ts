@@ -12,11 +12,19 @@ import { DATABASE } from './server-kinds.js'
 import { median, type Spread, spreadOf } from './statistics.js'
 
 export type PointResult = { server: string; requestsPerSecond: number; rounds: number[]; latencyMs: Spread }
-export type VisibleResult = { server: string; written: number; visible: number; writeAndQueryMs: Spread }
+/** Node compiles during the first requests, so the first round and the later ones have a figure each. */
+export type VisibleResult = {
+  server: string
+  written: number
+  visible: number
+  writeAndQueryMs: Spread
+  laterMs: Spread
+}
 
 const CONNECTION_COUNT = 64
 const SERIES_COUNT = 1000
 const PROBE_COUNT = 1000
+const PROBE_ROUND_COUNT = 5
 const START_NS = 1_700_000_000_000_000_000n
 /** Points of one round stay below this many nanoseconds. */
 const ROUND_STRIDE_NS = 1_000_000_000n
@@ -55,24 +63,32 @@ export async function measureVisible(
   options: { workDir: string },
 ): Promise<VisibleResult[]> {
   const servers = await startAll(kinds, options.workDir, 'visible')
-  const results: VisibleResult[] = []
-  for (const server of servers) results.push(await probeVisibility(server))
+  const probes = servers.map((): Probes => ({ tookMs: [], visible: 0 }))
+  for (let round = 0; round < PROBE_ROUND_COUNT; round++) {
+    for (const [which, server] of servers.entries()) await probeVisibility(server, probes[which]!)
+  }
   for (const server of servers) await server.stop()
-  return results
+  return probes.map(({ tookMs, visible }, which) => ({
+    server: kinds[which]!.name,
+    written: tookMs.length,
+    visible,
+    writeAndQueryMs: spreadOf(tookMs.slice(0, PROBE_COUNT)),
+    laterMs: spreadOf(tookMs.slice(PROBE_COUNT)),
+  }))
 }
 
-async function probeVisibility(server: BenchServer): Promise<VisibleResult> {
-  const tookMs: number[] = []
-  let visible = 0
-  for (let probe = 0; probe < PROBE_COUNT; probe++) {
+type Probes = { tookMs: number[]; visible: number }
+
+async function probeVisibility(server: BenchServer, probes: Probes): Promise<void> {
+  const { tookMs } = probes
+  for (let probe = tookMs.length, end = probe + PROBE_COUNT; probe < end; probe++) {
     const line = `visible,probe=p${probe % 10} value=${probe}i ${START_NS + BigInt(probe)}`
     const startMs = performance.now()
     await server.write(line)
     const answer = await server.query(`SELECT value FROM visible WHERE time = ${START_NS + BigInt(probe)}`)
     tookMs.push(performance.now() - startMs)
-    if (answer.body.includes(`,${probe}]]`)) visible++
+    if (answer.body.includes(`,${probe}]]`)) probes.visible++
   }
-  return { server: server.kind.name, written: PROBE_COUNT, visible, writeAndQueryMs: spreadOf(tookMs) }
 }
 
 async function startAll(kinds: readonly ServerKind[], workDir: string, name: string): Promise<BenchServer[]> {

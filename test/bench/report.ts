@@ -170,10 +170,15 @@ function pointRows(points: PointResult[] | undefined, visible: VisibleResult[] |
     const missing = visible.map((result) => result.written - result.visible)
     rows.push(
       limited(`of ${visible[0]!.written} points, not visible after their 204`, missing, whole, 0),
-      limited(
-        'write one point and query it, median ms',
+      shorter(
+        'write one point and query it, first 1000, ms',
         visible.map((result) => result.writeAndQueryMs.median),
-        hundredth,
+        0.67,
+      ),
+      shorter(
+        'write one point and query it, later, ms',
+        visible.map((result) => result.laterMs.median),
+        0.67,
       ),
     )
   }

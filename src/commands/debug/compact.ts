@@ -39,7 +39,7 @@ The command shows the next merge of each shard group that needs one. With --yes 
 
 A server merges in the background, as a job that \`hyperbyte top --view jobs\` shows. With --wait the command waits for the job, or without --yes for the merges that run already. Ctrl-C then ends the job after its running merges. With --data-dir the command always waits.
 
---explain lists every shard group and the reason why its files are merged or not. While a shard group receives writes, a server merges four neighbouring files of one level. Later it merges everything that fits into one file.
+--explain lists every shard group and the reason why its files are merged or not. While a shard group receives writes, a server merges four neighbouring files of one level. Later it merges everything that fits into one file. Files of millions of rows that follow each other in time stay apart, because queries are faster so.
 
 EXIT CODES
   0 done, or with --yes alone begun   3 some merges failed   4 server unreachable   5 not an admin   6 no such database
