@@ -27,6 +27,7 @@ export async function measureDisk(
     const afterLoad = diskUsageOf(server.dataDir)
     // One more point: after a restart influxd keeps its old write-ahead log until somebody writes to the shard again.
     await server.write(`settle value=1i ${LOAD_START_S}000000000`)
+    await kind.compact?.(server.port)
     // influxd looks for cold shards every ten seconds; before that its files are still, but not settled.
     await sleep(MIN_SETTLE_MS)
     const isSettled = await waitUntilStable(server.dataDir, { quietMs: 5_000, timeoutMs: 90_000 })

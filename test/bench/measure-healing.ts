@@ -10,12 +10,10 @@ import { BenchServer, type StartPurpose } from './bench-server.js'
 import { diskUsageOf } from './disk-usage.js'
 import { RandomWriter } from './measure-backup.js'
 import { DATABASE, type ServerKind } from './server-kinds.js'
-import { timeCommand } from './time-command.js'
 
 /** From the start of a node until all say that it votes. */
 export type JoinResult = { dataBytes: number; seconds: number; rowsPerSecond: number }
 export type DamageResult = { fileBytes: number; seconds: number }
-type Places = { repository: string; workDir: string }
 
 const JOIN_ROWS_PER_SECOND = 10_000
 const DAMAGED_BYTES = 100e6
@@ -23,13 +21,9 @@ const WAIT_MS_MAX = 900_000
 const POLL_MS = 100
 
 /** Of the second node, and of the third. */
-export async function measureJoins(
-  kind: ServerKind,
-  { repository, workDir }: Places,
-  byteCount: number,
-): Promise<JoinResult[]> {
+export async function measureJoins(kind: ServerKind, workDir: string, byteCount: number): Promise<JoinResult[]> {
   const folder = join(workDir, 'join')
-  await writeFiles(kind, { repository, folder }, byteCount, 'serve')
+  await writeFiles(kind, folder, byteCount, 'serve')
   const cluster = await BenchCluster.found(kind, folder)
   const first = cluster.nodes[0]!
   const joins: JoinResult[] = []
@@ -50,9 +44,9 @@ export async function measureJoins(
 }
 
 /** From the flip of a bit until the node has sent every value of the file as before. */
-export async function measureDamage(kind: ServerKind, { repository, workDir }: Places): Promise<DamageResult> {
+export async function measureDamage(kind: ServerKind, workDir: string): Promise<DamageResult> {
   const folder = join(workDir, 'damage')
-  await writeFiles(kind, { repository, folder }, DAMAGED_BYTES, 'keep-wal')
+  await writeFiles(kind, folder, DAMAGED_BYTES, 'keep-wal')
   const cluster = await BenchCluster.start(kind, folder)
   const node = cluster.nodes.at(-1)!
   const everything = 'SELECT noise FROM text GROUP BY host'
@@ -68,17 +62,12 @@ export async function measureDamage(kind: ServerKind, { repository, workDir }: P
   return { fileBytes: size, seconds }
 }
 
-async function writeFiles(
-  kind: ServerKind,
-  { repository, folder }: { repository: string; folder: string },
-  byteCount: number,
-  purpose: StartPurpose,
-): Promise<void> {
+async function writeFiles(kind: ServerKind, folder: string, byteCount: number, purpose: StartPurpose): Promise<void> {
   const server = await BenchServer.start(kind, BenchCluster.folderOf(folder, 0), purpose)
   await server.execute(`CREATE DATABASE ${DATABASE}`)
   await new RandomWriter(server.port).writeNoise(byteCount)
   // A stop gives up a slow flush, and the next start makes several files of its rows.
-  await timeCommand(repository, ['debug', 'compact', '--yes', '--wait', '--host', `http://127.0.0.1:${server.port}`])
+  await kind.compact?.(server.port)
   await server.stop()
 }
 

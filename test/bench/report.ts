@@ -94,7 +94,7 @@ function ingestRows(results: IngestResult[] | undefined): Row[] {
       'ingest, rows/s',
       of((round) => round.rowsPerSecond),
       rate,
-      2.5,
+      4,
     ),
     faster(
       'ingest with clean stop, rows/s',
@@ -217,7 +217,10 @@ function queryRows(queries: QueryResult | undefined, state: 'fresh' | 'recent' |
 
 function diskRows(results: DiskResult[] | undefined): Row[] {
   if (results === undefined) return []
-  const settled = results.map((result) => result.bytesPerRow)
+  // The reserve for a full disk does not grow with the data.
+  const settled = results.map(
+    ({ bytesPerRow, usage }) => bytesPerRow * (1 - (usage.byFolder['reserve'] ?? 0) / usage.bytes),
+  )
   const ratio = ratioOf(settled[0]!, settled.at(-1)!, settled.length)
   return [
     limited(
@@ -225,9 +228,14 @@ function diskRows(results: DiskResult[] | undefined): Row[] {
       results.map((result) => result.bytesPerRowAfterLoad),
       hundredth,
     ),
+    limited(
+      'bytes/row after compaction',
+      results.map((result) => result.bytesPerRow),
+      hundredth,
+    ),
     {
-      ...limited('bytes/row after compaction', settled, hundredth),
-      asked: ratio === undefined ? undefined : { text: '<= 1.2x of influxd', isMet: 1 / ratio <= 1.2 },
+      ...limited('the same without our reserve', settled, hundredth),
+      asked: ratio === undefined ? undefined : { text: '<= 1.05x of influxd', isMet: 1 / ratio <= 1.05 },
     },
   ]
 }

@@ -114,11 +114,11 @@ async function measureParts(options: BenchOptions, workDir: string, measured: Me
   }
   if (has('join')) {
     announce(`two nodes join one that has ${options.joinGigabytes} GB`)
-    measured.joins = await measureJoins(kinds.at(-1)!, { repository: REPOSITORY, workDir }, options.joinGigabytes * 1e9)
+    measured.joins = await measureJoins(kinds.at(-1)!, workDir, options.joinGigabytes * 1e9)
   }
   if (has('damage')) {
     announce('a node replaces a damaged file')
-    measured.damage = await measureDamage(kinds.at(-1)!, { repository: REPOSITORY, workDir })
+    measured.damage = await measureDamage(kinds.at(-1)!, workDir)
   }
   if (has('idle')) {
     announce('a cluster without clients')

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { StartPurpose } from './bench-server.js'
 import { queryPath } from './http-connection.js'
 import type { Question } from './query-families.js'
+import { timeCommand } from './time-command.js'
 
 export const DATABASE = 'benchmark'
 
@@ -24,6 +25,8 @@ export type ServerKind = {
   hasStallProbe: boolean
   hasInfluxql: boolean
   command(request: StartRequest): StartCommand
+  /** Merges all files now. Absent: the server does so by itself when it is started to settle. */
+  compact?(port: number): Promise<unknown>
   /** What to GET; undefined when this server has no words for the question. */
   pathOf(question: Question): string | undefined
 }
@@ -70,6 +73,8 @@ export function hyperbyte(repository: string, profileDir: string | undefined): S
   return {
     name: 'hyperbyte',
     hasStallProbe: true,
+    compact: (port) =>
+      timeCommand(repository, ['debug', 'compact', '--yes', '--wait', '--host', `http://127.0.0.1:${port}`]),
     ...INFLUXQL,
     command: ({ dataDir, port, purpose, stallPath }) => ({
       file: process.execPath,
