@@ -11,6 +11,7 @@
  * group is at rest, or when so many deletes hide rows of it that reading becomes slow.
  */
 
+import { isStampField } from '../domain/stamp-field.js'
 import type { FileEntry } from '../registry/file-entry.js'
 
 export interface CompactionLimits {
@@ -155,6 +156,10 @@ function fitsOneFile(
 
 function staysApart(files: readonly FileEntry[], { successiveRowsMax }: CompactionLimits): boolean {
   if (files.reduce((sum, { rowCount }) => sum + rowCount, 0) <= successiveRowsMax) return false
+  // In a cluster, every query over files that may share a point has to compare stamps.
+  const mayRepeat = ({ late, columns }: FileEntry, i: number): boolean =>
+    i > 0 && late !== null && late.minNs <= files[i - 1].maxNs && columns.some(isStampField)
+  if (files.some(mayRepeat)) return false
   let { minNs, maxNs } = files[0]
   let sumNs = 0n
   for (const file of files) {

@@ -85,7 +85,7 @@ export class SeriesReader {
   /** Of the request, and the stamp behind them when the sources are ranked. */
   readonly #fields: readonly ScanField[]
   readonly #request: ScanRequest
-  #nearestFirst: readonly NearSource[] | null = null
+  #nearSources: readonly NearSource[] | null = null
   #readByteCount = 0
   /** Blocks are needed one after the other, and are too many for the cache. */
   #isPassing = false
@@ -152,10 +152,11 @@ export class SeriesReader {
    */
   async readFirst(ordinal: number): Promise<SeriesSegment | null> {
     const { rowLimitPerGroup, isDescending, outputFieldCount } = this.#request
-    const nearestFirst = (this.#nearestFirst ??= sortByNearEnd(this.#set, this.#request))
+    const nearestFirst = this.#nearestFirst()
     // Rows without a value of any wanted field, and points that several sources have, take up some of what was read.
     for (let rowCountMax = rowLimitPerGroup; ; rowCountMax *= 4) {
-      const reads: (SeriesRead & { readonly age: number })[] = []
+      const cutReads: SeriesRead[] = []
+      const valued: { readonly segment: SeriesSegment; readonly age: number }[] = []
       let merged: SeriesSegment | null = null
       for (let i = 0; i < nearestFirst.length; i++) {
         const { age } = nearestFirst[i]
@@ -163,18 +164,36 @@ export class SeriesReader {
         const read = await (source.kind === 'file'
           ? this.#readFileEnd(source, ordinal, rowCountMax)
           : this.#readMemtable(source, ordinal, isDescending ? rowCountMax : Number.POSITIVE_INFINITY))
-        if (read !== null) {
-          reads.push({ segment: read.segment, isCut: read.isCut, age })
-          const segments = reads.sort((a, b) => a.age - b.age).map(({ segment }) => segment)
+        if (read?.isCut) cutReads.push(read)
+        if (read !== null && this.#hasValue(read.segment)) {
+          valued.push({ segment: read.segment, age })
+          const segments = valued.sort((a, b) => a.age - b.age).map(({ segment }) => segment)
           const isOneRow = segments.length === 1 && read.segment.times.length === 1
           merged = isOneRow ? read.segment : await finishWith(mergeSegments(segments), this.#context.pause)
         }
         if (merged === null) continue
-        const known = dropUncertain(merged, reads, nearestFirst[i + 1]?.nearNs ?? null, isDescending)
+        const known = dropUncertain(merged, cutReads, nearestFirst[i + 1]?.nearNs ?? null, isDescending)
         if (countPresent(known, outputFieldCount, rowLimitPerGroup) >= rowLimitPerGroup) return known
       }
-      if (!reads.some(({ isCut }) => isCut)) return merged
+      if (cutReads.length === 0) return merged
     }
+  }
+
+  #hasValue(segment: SeriesSegment): boolean {
+    return this.#request.outputFieldCount === 0 || countPresent(segment, this.#fields.length, 1) > 0
+  }
+
+  /** Without files that have none of the fields. */
+  #nearestFirst(): readonly NearSource[] {
+    this.#nearSources ??= sortByNearEnd(this.#set, this.#request).filter(({ age }) => {
+      const source = this.#sources[age]
+      return (
+        source.kind === 'memtable' ||
+        this.#request.outputFieldCount === 0 ||
+        source.columns.some((column) => column !== null)
+      )
+    })
+    return this.#nearSources
   }
 
   /** As `readFirst` for each series of the request. Goes through them in the order of the files, and leaves the cache alone. */
@@ -200,7 +219,7 @@ export class SeriesReader {
     const { range, isDescending } = this.#request
     let sought = this.#ordinals()
     let rowCount = 0
-    for (const { age } of sortByNearEnd(this.#set, this.#request)) {
+    for (const { age } of this.#nearestFirst()) {
       const source = this.#sources[age]
       if (source.kind === 'memtable') {
         sought = sought.filter((ordinal) => source.rows.newestRowOf(ordinal) < 0)

@@ -7,7 +7,16 @@ const MIB = 2 ** 20
 
 function file(id: number, level = 0, mebibytes = 1): FileEntry {
   const rowCount = mebibytes * MIB
-  return { id, level, rowCount, byteCount: mebibytes * MIB, maxSequence: BigInt(id), minNs: 0n, maxNs: 1n } as FileEntry
+  return {
+    id,
+    level,
+    rowCount,
+    byteCount: mebibytes * MIB,
+    maxSequence: BigInt(id),
+    minNs: 0n,
+    maxNs: 1n,
+    late: null,
+  } as FileEntry
 }
 
 function verdict(files: readonly FileEntry[], isAtRest: boolean, hiddenCount = () => 0): string {

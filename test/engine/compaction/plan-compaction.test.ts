@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { type CompactionLimits, planCompaction } from '../../../src/engine/compaction/plan-compaction.js'
+import { STAMP_FIELD } from '../../../src/engine/domain/stamp-field.js'
 import type { FileEntry } from '../../../src/engine/registry/file-entry.js'
 
 const LIMITS: CompactionLimits = {
@@ -48,6 +49,10 @@ test('files with many rows stay apart when they follow each other in time, and a
   const spanning = (id: number, minNs: bigint, maxNs: bigint) => ({ ...file(id, 1), rowCount: 600, minNs, maxNs })
   expect(planned([spanning(1, 0n, 101n), spanning(2, 100n, 200n)], true)).toBeNull()
   expect(planned([spanning(1, 0n, 200n), spanning(2, 100n, 200n)], true)).toEqual([1, 2])
+  const late = { ...spanning(2, 100n, 200n), late: { minNs: 100n, maxNs: 100n } }
+  const stamp = { kind: 'field', column: 'stamp', ...STAMP_FIELD } as const
+  expect(planned([spanning(1, 0n, 101n), late], true)).toBeNull()
+  expect(planned([spanning(1, 0n, 101n), { ...late, columns: [stamp] }], true)).toEqual([1, 2])
   const twice = [spanning(1, 0n, 99n), spanning(2, 100n, 199n), spanning(3, 0n, 99n), spanning(4, 100n, 199n)]
   expect(planned(twice, true)).toEqual([1, 2, 3, 4])
 })

@@ -28,3 +28,16 @@ test('the last points of a file that is too large for the cache come from one pa
   )
   expect(reads.mock.calls.map(([, , block]) => block)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8])
 })
+
+test('the last value of a field that is no longer written needs only files that have the field', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  for (const lines of ['m,host=a rare=1 1\nm,host=a v=1 2\nm,host=b v=1 2', 'm,host=a v=2 3\nm,host=b v=2 3']) {
+    await db.write(lines)
+    await db.engine.flush()
+  }
+  const reads = vi.spyOn(FileReader.prototype, 'block')
+  onTestFinished(() => reads.mockRestore())
+  expect(await db.ask('SELECT last(rare) FROM m GROUP BY host')).toEqual(['m host=a | time=1 last=1'])
+  expect(reads.mock.calls.map(([file]) => file.minNs)).toEqual([1n])
+})
