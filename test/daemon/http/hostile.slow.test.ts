@@ -102,6 +102,7 @@ test('a body sent byte by byte is what was sent, and needs little more memory', 
   const req = Object.assign(new PassThrough(), { headers: {}, setTimeout: () => {} }) as unknown as IncomingMessage
   const room = { bytesMax: 0, silenceMsMax: 0, budget: new BodyBudget(0), buffers: new BodyBuffers() }
   const reading = readBody(req, room)
+  await once(req, 'resume')
   const before = process.memoryUsage().heapUsed
   // Each with memory of its own, as they come from a socket.
   for (const byte of bytes) req.emit('data', Buffer.from([byte]))
