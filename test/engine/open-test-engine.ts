@@ -3,7 +3,14 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { type Column, type Engine, type EngineOptions, isValid, openEngine } from '../../src/engine/index.js'
+import {
+  type Column,
+  type Engine,
+  type EngineOptions,
+  isValid,
+  openEngine,
+  type QueryRequest,
+} from '../../src/engine/index.js'
 
 export const TEST_NOW_NS = 1_700_000_000_000_000_000n
 
@@ -79,9 +86,8 @@ async function write(engine: Engine, lines: string, database: string, retentionP
   if (outcome.message !== null) throw new Error(outcome.message)
 }
 
-async function ask(engine: Engine, text: string, database: string): Promise<string[]> {
-  const rows: string[] = []
-  const events = engine.query({
+export function queryRequestOf(text: string, database: string): QueryRequest {
+  return {
     text,
     database,
     retentionPolicy: '',
@@ -91,7 +97,12 @@ async function ask(engine: Engine, text: string, database: string): Promise<stri
     limits: { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 },
     authorizer: null,
     signal: new AbortController().signal,
-  })
+  }
+}
+
+async function ask(engine: Engine, text: string, database: string): Promise<string[]> {
+  const rows: string[] = []
+  const events = engine.query(queryRequestOf(text, database))
   for await (const event of events) {
     if (event.kind === 'statement-end') {
       if (event.error !== null) throw new Error(event.error)

@@ -7,10 +7,10 @@ import { finishWith } from '../domain/steps.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import type { AggregateRequest, GroupAggregates } from '../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS, foldSlices } from './bucket-totals.js'
-import { estimateRead, shareOf } from './estimate-read.js'
+import { estimateRead, estimateRows, shareOf } from './estimate-read.js'
 import type { RowSlice } from './row-slice.js'
 import { type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
-import { clipToSources, coveredShare, rowCountOf, type SourceSet, spanOf } from './source-set.js'
+import { clipToSources, type SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
 
 const CALLS_MAX = 64
@@ -75,7 +75,7 @@ function countCopied({ sources, dirtySpans }: SourceSet, { range }: AggregateReq
   let rowCount = 0
   for (const source of sources) {
     for (const each of source.kind === 'memtable' ? [range] : dirty) {
-      rowCount += rowCountOf(source) * coveredShare(spanOf(source), each)
+      rowCount += estimateRows([source], each)
     }
   }
   return rowCount

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openTestEngine, TEST_NOW_NS } from '../open-test-engine.js'
+import { openTestEngine, queryRequestOf } from '../open-test-engine.js'
 
 const ROWS = 600
 
@@ -20,15 +20,7 @@ test.each([
 
   const sorted: number[] = []
   const events = db.engine.query({
-    text,
-    database: 'db',
-    retentionPolicy: '',
-    params: null,
-    isReadOnlyContext: true,
-    nowNs: TEST_NOW_NS,
-    limits: { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 },
-    authorizer: null,
-    signal: new AbortController().signal,
+    ...queryRequestOf(text, 'db'),
     onSql: () => (rowCount) => sorted.push(rowCount),
   })
   for await (const _ of events) nowMs += 100

@@ -1,5 +1,6 @@
 /** Decodes a page of numbers. */
 
+import { isPacked, readRun, runLength } from './packed-runs'
 import { place, readInteger, readVarint, startAt } from './thrift'
 
 const PLAIN: i32 = 0
@@ -49,12 +50,8 @@ export function countPresent(levels: usize, rowCount: i32, presence: usize): i32
   let count: i32 = 0
   let at: i32 = 0
   while (at < rowCount) {
-    const header = readVarint() as i32
-    const isPacked = (header & 1) === 1
-    const length = isPacked ? (header >>> 1) * 8 : header >>> 1
-    const end = min(at + length, rowCount)
-    const run = place()
-    startAt(run + (isPacked ? ((length >>> 3) as usize) : 1))
+    const run = readRun(1)
+    const end = min(at + runLength, rowCount)
     if (!isPacked && presence === 0) {
       count += (end - at) * (load<u8>(run) as i32)
       at = end
@@ -128,12 +125,8 @@ function lookUp(start: usize, dictionary: usize, count: i32, target: usize, size
   startAt(start + 1)
   let at: i32 = 0
   while (at < count) {
-    const header = readVarint() as i32
-    const isPacked = (header & 1) === 1
-    const length = isPacked ? (header >>> 1) * 8 : header >>> 1
-    const end = min(at + length, count)
-    const run = place()
-    startAt(run + (isPacked ? ((length >>> 3) as usize) * (width as usize) : (((width + 7) >>> 3) as usize)))
+    const run = readRun(width)
+    const end = min(at + runLength, count)
     if (isPacked) {
       for (let i = at; i < end; i++) put(target, i, size, entryAt(dictionary, run, (i - at) * (width as i32), width))
     } else {

@@ -1,6 +1,7 @@
 /** Reads runs straight from a page, without writing a value for each row. Both functions return -1 when the page has to be decoded. */
 
 import { bitsAt, countPresent, DELTA_BINARY_PACKED, entryAt, RLE_DICTIONARY } from './decode-page'
+import { isPacked, readRun, runLength } from './packed-runs'
 import { place, readInteger, readVarint, startAt } from './thrift'
 
 /** Goes to the values. Returns false when a row has none. */
@@ -25,12 +26,8 @@ export function findPageRuns(
   let found: i32 = 0
   let last: i64 = 0
   for (let at: i32 = 0; at < count; ) {
-    const header = readVarint() as i32
-    const isPacked = (header & 1) === 1
-    const length = isPacked ? (header >>> 1) * 8 : header >>> 1
-    const end = min(at + length, count)
-    const run = place()
-    startAt(run + (isPacked ? ((length >>> 3) as usize) * (width as usize) : (((width + 7) >>> 3) as usize)))
+    const run = readRun(width)
+    const end = min(at + runLength, count)
     for (let row = at; row < end; row = isPacked ? row + 1 : end) {
       const value = entryAt(dictionary, run, (row - at) * (width as i32), width)
       if (row > 0 && value === last) continue
