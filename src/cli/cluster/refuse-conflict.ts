@@ -1,7 +1,7 @@
 import { ClientError } from '../../client/client-error.js'
 import { OperationError } from '../failure/operation-error.js'
 
-/** For a request about nodes, which the server refuses when one of them is not there. */
+/** For a request about nodes, which the server refuses when one of them is away. */
 export function refuseConflict(error: unknown): never {
   if (!(error instanceof ClientError) || error.status !== 409) throw error
   throw new OperationError(error.message, { exit: 'conflict', hint: 'hyperbyte cluster status shows who is there' })

@@ -30,7 +30,7 @@ The command reads both sides in pieces, with one query at a time on each. When a
 
 EXIT CODES
   0 no difference, or --fix --yes has removed them all   1 a side failed   4 a server is unreachable   5 not allowed
-  6 no such database or directory   7 one of --nodes is not there   8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
+  6 no such database or directory   7 one of --nodes is away   8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> http://old:8086 http://new:8086 --database telegraf --since -7d',
     '<%= config.bin %> <%= command.id %> http://db1:8086 /restored/hyperbyte --level row',
