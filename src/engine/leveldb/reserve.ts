@@ -21,8 +21,6 @@ const STEP_BYTES = 2 ** 20
 const REGISTRY_SLACK_BYTES = 2 ** 18
 /** The same space for the registry and the WAL together. */
 const SLACK_BYTES = 2 ** 19
-/** The reserve shrinks when it is larger than this and than the logs need. */
-const KEPT_BYTES_MAX = 16 * 2 ** 20
 /** After a full disk, so much space must be free besides the reserve. Otherwise the next write would fill the disk again. */
 const MARGIN_BYTES_MAX = 8 * 2 ** 20
 const MARGIN_SHARE = 1 / 16
@@ -146,7 +144,7 @@ export class Reserve {
       const needed = roundUp((await this.#measureLogs(STORES)) + SLACK_BYTES)
       try {
         await this.#makeSpares()
-        if (this.#byteCount < needed || this.#byteCount > Math.max(needed, KEPT_BYTES_MAX)) await this.#write(needed)
+        if (this.#byteCount !== needed) await this.#write(needed)
         if (this.#isWhole) return true
         const lack = await this.#lackOfRoom()
         this.#isWhole = lack === null

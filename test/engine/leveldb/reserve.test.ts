@@ -59,11 +59,11 @@ test('the reserve has empty files, whose inodes serve for a start, and a part of
   expect(await spareCount()).toBe(10)
 })
 
-test('what one giant record made necessary is given back', async () => {
+test.each([6, 40])('the room for %i MiB of logs that are gone is given back', async (mebibytes) => {
   const reserve = new Reserve(dataDir)
   await reserve.restore()
-  await reserve.grow(40 * MIB)
-  expect(await reservedBytes()).toBeGreaterThan(40 * MIB)
+  await reserve.grow(mebibytes * MIB)
+  expect(await reservedBytes()).toBeGreaterThan(mebibytes * MIB)
   expect(await reserve.restore()).toBe(true)
   expect(await reservedBytes()).toBe(MIB)
 })
