@@ -126,7 +126,10 @@ class DataWorld {
           this.#cluster.tell(`${node.address} has done ${what}`)
           onEnd(beganMs)
         },
-        (error) => this.#cluster.tell(`${node.address} answers: ${error.message}`),
+        (error) => {
+          this.#cluster.tell(`${node.address} answers: ${error.message}`)
+          if (error instanceof TypeError) this.#cluster.judge.sawFault(`${what} has a bug: ${error.stack}`)
+        },
       )
     })
   }
