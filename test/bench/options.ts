@@ -8,6 +8,7 @@ export const PARTS = [
   'fresh',
   'recent',
   'repeated',
+  'slow-reader',
   'restart',
   'writes',
   'visible',
@@ -53,21 +54,24 @@ export type BenchOptions = {
 }
 
 export const HELP = `usage: npm run bench -- [flags]
-  --only PART[,PART]   of ${PARTS.join(', ')};
-                       fresh, recent and repeated ask queries; victoria (beside
-                       VictoriaMetrics), backup, import, backfill, and the parts with three
-                       nodes (cluster, join, damage, idle): only on request
+
+Prints a table, and leaves all figures in bench-results/. Takes about half an hour on two cores.
+
+  --only PART[,PART]   ingest, disk, restart; fresh, recent, repeated (queries); slow-reader (memory for a
+                       large answer); writes (single points); visible (a point and its query); version
+                       (time of --version). Only on request: victoria (beside VictoriaMetrics), backup,
+                       import, backfill, and with three nodes: cluster, join, damage, idle
   --hosts N            hosts in the load (1000)
   --hours N            hours in the load, a row each ten seconds (12)
   --quick              100 hosts, 2 hours, one round
   --rounds N           fresh data folders per server (3)
   --instances N        different queries of a family when they are repeated (5)
   --once N             queries of a family when each is asked once (50)
-  --family NAME        only this query family; may be repeated
+  --family NAME        only this query family, as named in docs/speed.md; may be repeated
   --family-seconds N   time for each query family (6)
   --point-seconds N    time for each round of single-point writes (5)
   --backup-gib N       size of the database that is backed up (1)
-  --import-rows N      rows of the Parquet file that is imported (250000); its speed is asked for at 1250000
+  --import-rows N      rows of the Parquet file that is imported (250000)
   --backfill-rows N    rows of ten fields that are copied from influxd (180000)
   --leader-kills N     how often the leader of the cluster is killed (50)
   --join-gb N          data that new nodes copy (5); needs four times as much disk

@@ -10,6 +10,7 @@ import type { IngestResult } from './measure-ingest.js'
 import type { PointResult, VisibleResult } from './measure-points.js'
 import type { QueryResult } from './measure-queries.js'
 import type { RestartResult } from './measure-restart.js'
+import type { SlowReaderResult } from './measure-slow-reader.js'
 import type { VersionResult } from './measure-version.js'
 import { geometricMean, median } from './statistics.js'
 
@@ -22,6 +23,7 @@ export type Measurements = {
   repeated?: QueryResult
   /** The reference is VictoriaMetrics. */
   victoria?: { ingest: IngestResult[]; fresh: QueryResult; repeated: QueryResult }
+  slowReader?: SlowReaderResult
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -47,6 +49,7 @@ export function renderReport(measured: Measurements): string {
     ...queryRows(measured.fresh, 'fresh'),
     ...queryRows(measured.recent, 'recent'),
     ...queryRows(measured.repeated, 'repeated'),
+    ...slowReaderRows(measured.slowReader),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),
@@ -215,12 +218,15 @@ function queryRows(queries: QueryResult | undefined, state: 'fresh' | 'recent' |
   ]
 }
 
+function slowReaderRows(result: SlowReaderResult | undefined): Row[] {
+  if (result === undefined) return []
+  const what = `peak growth for a slow reader of ${rate(result.rowCount)} rows, MiB`
+  return [limited(what, [result.peakGrowthBytes / 2 ** 20], whole, 32)]
+}
+
 function diskRows(results: DiskResult[] | undefined): Row[] {
   if (results === undefined) return []
-  // The reserve for a full disk does not grow with the data.
-  const settled = results.map(
-    ({ bytesPerRow, usage }) => bytesPerRow * (1 - (usage.byFolder['reserve'] ?? 0) / usage.bytes),
-  )
+  const settled = results.map((result) => result.bytesPerRow)
   const ratio = ratioOf(settled[0]!, settled.at(-1)!, settled.length)
   return [
     limited(
@@ -228,13 +234,8 @@ function diskRows(results: DiskResult[] | undefined): Row[] {
       results.map((result) => result.bytesPerRowAfterLoad),
       hundredth,
     ),
-    limited(
-      'bytes/row after compaction',
-      results.map((result) => result.bytesPerRow),
-      hundredth,
-    ),
     {
-      ...limited('the same without our reserve', settled, hundredth),
+      ...limited('bytes/row after compaction', settled, hundredth),
       asked: ratio === undefined ? undefined : { text: '<= 1.05x of influxd', isMet: 1 / ratio <= 1.05 },
     },
   ]

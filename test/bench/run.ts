@@ -20,6 +20,7 @@ import { measureIngest } from './measure-ingest.js'
 import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
 import { measureRestart } from './measure-restart.js'
+import { measureSlowReader } from './measure-slow-reader.js'
 import { measureVersion } from './measure-version.js'
 import { type BenchOptions, HELP, type Part, parseOptions } from './options.js'
 import { killOwnChildren } from './own-children.js'
@@ -28,7 +29,7 @@ import { hyperbyte, influxd, type ServerKind, victoriaMetrics } from './server-k
 
 // Compiled, this file is bench-results/.compiled/run.js.
 const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url))
-const NEEDS_LOADED_DATA: readonly Part[] = ['ingest', 'disk', 'fresh', 'repeated', 'restart']
+const NEEDS_LOADED_DATA: readonly Part[] = ['ingest', 'disk', 'fresh', 'repeated', 'slow-reader', 'restart']
 
 async function main(): Promise<number> {
   const options = parseOptions(process.argv.slice(2))
@@ -87,6 +88,10 @@ async function measureParts(options: BenchOptions, workDir: string, measured: Me
     if (has('repeated')) {
       announce('queries again and again')
       measured.repeated = await measureRepeated(kinds, context)
+    }
+    if (has('slow-reader')) {
+      announce('a slow reader of a large answer')
+      measured.slowReader = await measureSlowReader(kinds.at(-1)!, context)
     }
   }
   if (has('recent')) {
