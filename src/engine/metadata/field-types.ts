@@ -33,11 +33,18 @@ interface MutableShardGroup extends ShardGroupTypes {
   readonly dormant: Set<string>
 }
 
+type Fields = ReadonlyMap<string, FieldType>
+type TypeSets = ReadonlyMap<string, ReadonlySet<FieldType>>
+
+const ONLY_TYPE: TypeSets = new Map(FIELD_TYPE_PRECEDENCE.map((type) => [type, new Set([type])]))
+
 export class FieldTypes {
   /** How many pairs of measurement and shard group are dormant. */
   dormantCount = 0
   /** By policy, then by start. */
   readonly #policies = new Map<string, Map<bigint, MutableShardGroup>>()
+  /** The answers of `typesIn` for ranges within one shard group, as most queries have. */
+  readonly #typeSets = new WeakMap<Fields, TypeSets>()
 
   /** undefined when no point was ever stored there. */
   shardGroup(retentionPolicy: string, startNs: bigint): ShardGroupTypes | undefined {
@@ -45,17 +52,16 @@ export class FieldTypes {
   }
 
   /** Every type each field has in the shard groups that `range` touches. */
-  typesIn(retentionPolicy: string, measurement: string, range: TimeRange): Map<string, Set<FieldType>> {
-    const found = new Map<string, Set<FieldType>>()
+  typesIn(retentionPolicy: string, measurement: string, range: TimeRange): TypeSets {
+    const found: Fields[] = []
     for (const group of this.#policies.get(retentionPolicy)?.values() ?? []) {
       if (!intersects(group, range) || group.dormant.has(measurement)) continue
-      for (const [field, type] of group.measurements.get(measurement) ?? []) {
-        const types = found.get(field)
-        if (types === undefined) found.set(field, new Set([type]))
-        else types.add(type)
-      }
+      const fields = group.measurements.get(measurement)
+      if (fields !== undefined) found.push(fields)
     }
-    return found
+    if (found.length !== 1) return uniteTypes(found)
+    if (!this.#typeSets.has(found[0])) this.#typeSets.set(found[0], uniteTypes(found))
+    return this.#typeSets.get(found[0])!
   }
 
   /** How many of the shard groups that `range` touches have rows of the measurement. */
@@ -111,6 +117,7 @@ export class FieldTypes {
       const known = fields.get(entry.field)
       if (known === undefined || isBefore(entry.type, known)) {
         fields.set(entry.field, entry.type)
+        this.#typeSets.delete(fields)
         isChanged = true
       }
       if (entry.isDormant) this.setDormant(entry.retentionPolicy, entry.startNs, entry.measurement, true)
@@ -160,6 +167,18 @@ export class FieldTypes {
     const group = getOrSet(groups, startNs, () => ({ startNs, endNs, measurements: new Map(), dormant: new Set() }))
     return getOrSet(group.measurements, measurement, () => new Map<string, FieldType>())
   }
+}
+
+function uniteTypes(groups: readonly Fields[]): TypeSets {
+  const united = new Map<string, ReadonlySet<FieldType>>()
+  for (const fields of groups) {
+    for (const [field, type] of fields) {
+      const types = united.get(field)
+      if (types === undefined) united.set(field, ONLY_TYPE.get(type)!)
+      else if (!types.has(type)) united.set(field, new Set([...types, type]))
+    }
+  }
+  return united
 }
 
 function isBefore(type: FieldType, other: FieldType): boolean {

@@ -15,6 +15,8 @@ import type { Tag } from './series-table.js'
 
 /** Up to this many series are sorted by comparing their keys, without updating the whole order. */
 const COMPARE_COUNT_MAX = 256
+/** A measurement with no more series is always sorted whole. That takes a few milliseconds once, and saves decoding keys for each query. */
+const SMALL_COUNT_MAX = 4096
 
 export function compareTags(a: readonly Tag[], b: readonly Tag[]): number {
   const length = Math.min(a.length, b.length)
@@ -44,8 +46,11 @@ export class SeriesOrder {
   *sort(locals: Uint32Array): Steps<Uint32Array> {
     const ordinals = this.#series.ordinals()
     if (locals.length <= 1) return locals.map((local) => ordinals[local])
-    if (locals.length <= COMPARE_COUNT_MAX) return this.#sortByComparing(locals).map((local) => ordinals[local])
-    yield* this.#update()
+    if (locals[locals.length - 1] >= this.#sorted.length) {
+      const isCompared = locals.length <= COMPARE_COUNT_MAX && this.#series.count > SMALL_COUNT_MAX
+      if (isCompared) return this.#sortByComparing(locals).map((local) => ordinals[local])
+      yield* this.#update()
+    }
     if (locals.length === this.#sorted.length) return (this.#ordinals ??= this.#keepAmongAll(locals, ordinals))
     // Sorting takes about 60 ns for each number, checking all series 2 ns for each.
     const isFew = locals.length * 32 < this.#sorted.length

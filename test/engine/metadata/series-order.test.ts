@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { finish } from '../../../src/engine/domain/steps.js'
 import type { Expr } from '../../../src/engine/influxql/ast.js'
+import { parseExpr } from '../../../src/engine/influxql/parse-query.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
 import { compareTags } from '../../../src/engine/metadata/series-order.js'
 import type { Tag } from '../../../src/engine/metadata/series-table.js'
@@ -76,4 +77,21 @@ test('a search whose steps are interleaved with new series answers for the momen
     }
     index.add(table.intern('m', [['host', `new${i}7`]]))
   }
+})
+
+test('few series of many have the same order before and after all were sorted', () => {
+  const table = new MemorySeriesTable()
+  const index = new TagSeriesIndex(table)
+  const add = (host: string): void => index.add(table.intern('m', [['host', host]]))
+  const few = () => {
+    const ordinals = finish(index.seriesMatching('m', parseExpr('host =~ /000$/'), () => false))
+    return [...ordinals].map((ordinal) => table.tagsOf(ordinal)[0][1]).join()
+  }
+  for (let i = 4999; i > 0; i--) add(String(i))
+  expect(few()).toBe('1000,2000,3000,4000')
+  inOrder(index)
+  add('0')
+  expect(few()).toBe('1000,2000,3000,4000')
+  add('25000')
+  expect(few()).toBe('1000,2000,25000,3000,4000')
 })
