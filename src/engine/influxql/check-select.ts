@@ -19,9 +19,11 @@ interface OuterQuery {
   readonly isDescending: boolean
 }
 
-/** Throws `invalid` with the text for `results[i].error`. Does not check types or names of fields. */
-export function checkSelect(statement: SelectStatement): void {
-  checkFolded(foldSelect(statement), null)
+/** Returns the folded statement. Throws `invalid` with the text for `results[i].error`. Does not check types or names of fields. */
+export function checkSelect(statement: SelectStatement): SelectStatement {
+  const folded = foldSelect(statement)
+  checkFolded(folded, null)
+  return folded
 }
 
 function checkFolded(statement: SelectStatement, outer: OuterQuery | null): void {

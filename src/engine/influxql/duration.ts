@@ -16,6 +16,8 @@ const UNITS: readonly (readonly [unit: string, ns: bigint])[] = [
 
 const NS_BY_UNIT: ReadonlyMap<string, bigint> = new Map([...UNITS, ['us', 1_000n], ['µ', 1_000n], ['ns', 1n]])
 
+const PART = /(\d+)(ms|ns|us|[uµsmhdw])/y
+
 const DURATION_NS_MAX = 2n ** 63n - 1n
 
 /** Nobody needs longer durations, and parsing them would be slow. */
@@ -27,17 +29,17 @@ export function parseDuration(text: string): bigint | { readonly error: string }
   const isNegative = text.startsWith('-')
   const rest = isNegative ? text.slice(1) : text
   if (rest === '' || rest.length > LENGTH_MAX) return { error: 'invalid duration' }
-  let matchedLength = 0
-  for (const [part, digits, unit] of rest.matchAll(/(\d+)(ms|ns|us|[uµsmhdw])/gy)) {
+  for (PART.lastIndex = 0; PART.lastIndex < rest.length; ) {
+    const part = PART.exec(rest)
+    if (part === null) return { error: 'invalid duration' }
+    const { 1: digits, 2: unit } = part
     const count = integerOf(digits)
     if (count > DURATION_NS_MAX) return { error: 'invalid duration' }
     totalNs += count * NS_BY_UNIT.get(unit)!
-    matchedLength += part.length
     if (totalNs > DURATION_NS_MAX) {
       return { error: `overflowed duration ${count}${unit}: choose a smaller duration or INF` }
     }
   }
-  if (matchedLength !== rest.length) return { error: 'invalid duration' }
   return isNegative ? -totalNs : totalNs
 }
 

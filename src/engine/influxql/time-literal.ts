@@ -33,23 +33,31 @@ export function readTimeLiteral(text: string, localToUtc: LocalToUtc | null): Ti
   if (!LOOKS_LIKE_DATE.test(text)) return null
   const match = TIME.exec(text)
   if (match === null) throw invalidTime()
-  const [, year, month, day, hour = '0', minute = '0', second = '0', fraction = '', zone] = match
+  const { 7: fraction, 8: zone } = match
   // A time with a T must have a zone, and a time with a space must have none.
   if (match[4] !== undefined && (text[10] === 'T') !== (zone !== undefined)) throw invalidTime()
-  const wall = new Date(0)
-  wall.setUTCFullYear(Number(year), Number(month) - 1, Number(day))
-  wall.setUTCHours(Number(hour), Number(minute), Number(second))
-  const isReal =
-    wall.getUTCMonth() === Number(month) - 1 &&
-    wall.getUTCDate() === Number(day) &&
-    wall.getUTCHours() === Number(hour) &&
-    wall.getUTCMinutes() === Number(minute) &&
-    wall.getUTCSeconds() === Number(second)
-  if (!isReal) throw invalidTime()
-  const wallNs = BigInt(wall.getTime()) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
+  const wallNs = BigInt(wallMsOf(match)) * 1_000_000n + (fraction === undefined ? 0n : BigInt(fraction.padEnd(9, '0')))
   if (zone !== undefined) return { ns: wallNs - zoneOffsetNs(zone), offsetNs: zoneOffsetNs(zone) }
   const ns = localToUtc === null ? wallNs : localToUtc(wallNs)
   return { ns, offsetNs: wallNs - ns }
+}
+
+/** `Date.UTC` takes the years 0 to 99 for 1900 to 1999. So it gets a year of the calendar's next cycle. */
+const CYCLE_YEARS = 400
+const CYCLE_MS = 146_097 * 86_400_000
+
+function wallMsOf({
+  1: year,
+  2: month,
+  3: day,
+  4: hour = '0',
+  5: minute = '0',
+  6: second = '0',
+}: RegExpExecArray): number {
+  const ms = Date.UTC(+year + CYCLE_YEARS, +month - 1, +day, +hour, +minute, +second)
+  const isDate = +month >= 1 && +month <= 12 && +day >= 1 && ms < Date.UTC(+year + CYCLE_YEARS, +month)
+  if (!isDate || +hour > 23 || +minute > 59 || +second > 59) throw invalidTime()
+  return ms - CYCLE_MS
 }
 
 function zoneOffsetNs(zone: string): bigint {

@@ -28,7 +28,10 @@ export async function* aggregateFrames(
   const memory = pace.memory.open()
   try {
     for await (const { name, values, series } of groups) {
-      yield* pace.pieces(groupFrames(plan, frameSeries(plan, name, values), series, memory))
+      for (const frame of groupFrames(plan, frameSeries(plan, name, values), series, memory)) {
+        if (frame !== null) yield frame
+        if (pace.isPauseDue) await pace.pause()
+      }
       memory.release()
     }
   } finally {
@@ -84,7 +87,7 @@ function* groupFrames(
     }
     if (waiting !== null) yield* framesOf(plan, frames, waiting, false)
     const auxiliary = defaultMissing(joined.auxiliary, joined.rowCount, plan.fill, frames.carried)
-    waiting = { ...joined, columns: [...joined.columns, ...auxiliary] }
+    waiting = { rowCount: joined.rowCount, times: joined.times, columns: [...joined.columns, ...auxiliary] }
   }
   if (waiting !== null) yield* framesOf(plan, frames, waiting, true)
 }

@@ -8,7 +8,6 @@ import type { Pieces, Steps } from '../domain/steps.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import type { SelectStatement } from '../influxql/ast.js'
 import { checkSelect } from '../influxql/check-select.js'
-import { foldSelect } from '../influxql/fold-select.js'
 import type { Catalog } from './catalog.js'
 import { cutShards } from './cut-shards.js'
 import { collectedPieces, type GroupPiece, tablePieces } from './group-pieces.js'
@@ -34,8 +33,7 @@ export async function* runSelect(statement: SelectStatement, context: SelectCont
 
 /** Throws the errors that `runSelect` throws before its first frame. */
 export function* planSelect(statement: SelectStatement, { catalog, request }: PlanContext): Steps<SelectPlan> {
-  checkSelect(statement)
-  const plan = yield* normaliseSelect(foldSelect(statement), catalog, request)
+  const plan = yield* normaliseSelect(checkSelect(statement), catalog, request)
   const fault = yield* faultOf(plan, catalog)
   if (fault !== null) throw fault
   return plan
@@ -84,7 +82,7 @@ export async function* runPlan(plan: SelectPlan, context: SelectContext): AsyncG
   if (plan.subqueries.length > 0) return yield* runOverSubqueries(plan, context)
   for (const tables of plan.tables) {
     const scans = await planScans(plan, tables, context)
-    if (scans.length > 0) yield* runOverTables(plan, scans, context)
+    if (scans.length > 0) yield* await runOverTables(plan, scans, context)
   }
 }
 
@@ -96,7 +94,7 @@ async function planScans(
   const { catalog, request, pace } = context
   const scans: TableScan[] = []
   for (const table of tables) {
-    const counted = await countedSeries(plan, table, context)
+    const counted = plan.seriesLimit + plan.seriesOffset > 0 ? await countedSeries(table, context) : null
     const scan = await pace.run(planTableScan(plan, table, catalog, request.limits, counted))
     if (scan !== null) scans.push(scan)
   }
@@ -108,12 +106,7 @@ async function planScans(
  * policies. If other policies have the measurement too, this reads which series have points in the right one. Null =
  * every series counts.
  */
-async function countedSeries(
-  { seriesLimit, seriesOffset }: SelectPlan,
-  table: TableName,
-  { catalog, pace }: SelectContext,
-): Promise<ReadonlySet<number> | null> {
-  if (seriesLimit === 0 && seriesOffset === 0) return null
+async function countedSeries(table: TableName, { catalog, pace }: SelectContext): Promise<ReadonlySet<number> | null> {
   const policies = catalog.database(table.database)?.retentionPolicies ?? []
   const isElsewhere = policies.some(
     ({ name }) =>
@@ -125,18 +118,18 @@ async function countedSeries(
 }
 
 /** `scans` are the tables of one measurement name. */
-async function* runOverTables(
+async function runOverTables(
   plan: SelectPlan,
   scans: readonly TableScan[],
   context: SelectContext,
-): AsyncGenerator<SeriesFrame> {
+): Promise<AsyncIterable<SeriesFrame>> {
   const pushed = plan.calls.length === 0 ? null : await pushedAggregates(plan, scans, context)
-  if (pushed !== null) return yield* aggregateFrames(plan, pushed, context.pace)
+  if (pushed !== null) return aggregateFrames(plan, pushed, context.pace)
   const pieces = scans.map((scan) => scannedPieces(plan, scan, context))
   const merge = (rows: readonly Rows[]): Pieces<Rows> =>
     mergeRows(plan.isDescending ? [...rows].reverse() : rows, plan.isDescending)
   const all = pieces.length === 1 ? pieces[0] : collectedPieces(plan, pieces, merge, context.pace)
-  yield* runOverPieces(plan, all, context)
+  return runOverPieces(plan, all, context)
 }
 
 function scannedPieces(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece> {

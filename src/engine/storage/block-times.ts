@@ -69,16 +69,15 @@ export function timeReader({ values, runs }: BlockTimes): TimeOf {
 
 /** Returns the first of the rows `[from, to)` that is not before `timeNs`, or `to`. Their times are ascending. */
 export function firstRowFrom(times: BlockTimes, from: number, to: number, timeNs: bigint): number {
+  const { runs } = times
   const timeOf = timeReader(times)
-  if (from === to || timeOf(to - 1) < timeNs) return to
+  const run = runs === null ? 0 : runOf(runs.starts, from)
+  const isOneRun = runs !== null && (run + 1 === runs.starts.length || to <= runs.starts[run + 1])
+  if (!isOneRun || from === to) return firstNotBelow(timeOf, from, to, timeNs)
   const aheadNs = timeNs - timeOf(from)
   if (aheadNs <= 0n) return from
-  const { runs } = times
-  if (runs === null || runOf(runs.starts, from) !== runOf(runs.starts, to - 1)) {
-    return firstNotBelow(timeOf, from, to, timeNs)
-  }
-  const stepNs = BigInt.asUintN(64, runs.steps[runOf(runs.starts, from)])
-  return from + Number((aheadNs - 1n) / stepNs) + 1
+  const stepNs = BigInt.asUintN(64, runs.steps[run])
+  return stepNs === 0n ? to : Math.min(to, from + Number((aheadNs - 1n) / stepNs) + 1)
 }
 
 /** Returns the times of the rows `[from, to)`. */

@@ -26,7 +26,7 @@ const WALKED_PER_STEP = 16_384
 
 /**
  * Returns at least the `newestCountMax` newest rows of the range. Rows with the same time stay together. Each field is
- * in at most one column.
+ * in at most one column. Returns null when there are no rows.
  */
 export function* readMemtableSeries(
   { rows, rowCount, hidden }: MemtableSource,
@@ -35,10 +35,11 @@ export function* readMemtableSeries(
   range: TimeRange,
   fields: readonly ScanField[],
   newestCountMax: number,
-): Steps<MemtableRead> {
+): Steps<MemtableRead | null> {
   const hiding = hidden.filter(({ tombstone }) => hidesSeries(tombstone, seriesId))
   const walk = new SeriesWalk(rows, series, { rowCount, range, hiding, newestCountMax })
   while (!walk.goOn()) yield null
+  if (walk.found.length === 0) return null
   const found = walk.found.reverse()
   if (!rows.isOrdered) sortByTime(rows, found)
   const parts = splitByChunk(rows, found)

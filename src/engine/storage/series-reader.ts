@@ -134,7 +134,7 @@ export class SeriesReader {
       }
     }
     const { dirtySpans } = this.#set
-    if (this.#sources.length === 1 && dirtySpans.length === 0) return slices
+    if (slices.length === 0 || (this.#sources.length === 1 && dirtySpans.length === 0)) return slices
     return await finishWith(
       orderSlices(slices, dirtySpans, (tangled) => this.#merge(tangled)),
       pause,
@@ -244,12 +244,11 @@ export class SeriesReader {
     return rowCount
   }
 
-  async #readMemtable(source: MemtableSource, ordinal: number, newestCountMax: number): Promise<SeriesRead | null> {
+  #readMemtable(source: MemtableSource, ordinal: number, newestCountMax: number): Promise<SeriesRead | null> {
     const { seriesTable, pause } = this.#context
     const { range } = this.#request
     const steps = readMemtableSeries(source, ordinal, seriesTable.idOf(ordinal), range, this.#fields, newestCountMax)
-    const read = await finishWith(steps, pause)
-    return read.segment.times.length === 0 ? null : read
+    return finishWith(steps, pause)
   }
 
   /** Returns the first `rowCountMax` rows in the order of the answer. */

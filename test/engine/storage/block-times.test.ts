@@ -32,6 +32,7 @@ test.each([0, 1, 2])('a block may have %i rows', (length) => {
 test.each([
   ['one run', (i: number) => BigInt(i) * 10n],
   ['two runs', (i: number) => BigInt(i < 50 ? i : i + 7) * 10n],
+  ['one time', () => 7n],
   ['no runs', (i: number) => BigInt(i ** 2)],
 ])('the first row from a time on is found in %s', (_, timeOf) => {
   const rows = BigInt64Array.from({ length: 120 }, (_, i) => timeOf(i))
