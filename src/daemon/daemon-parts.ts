@@ -13,9 +13,11 @@ export async function loadDaemonParts(): Promise<DaemonParts> {
   ])
   return {
     openEngine,
-    // A node of a cluster may have to begin anew before anybody asks it.
-    startHttpServer: (engine, settings, log, activity, faults) =>
-      startHttpServer(engine, settings, log, activity, faults, settings.cluster === undefined ? rehearse : undefined),
+    startHttpServer: (engine, settings, log, activity, faults, stopAsked) =>
+      startHttpServer(engine, settings, log, activity, faults, async (context, closing) => {
+        // A node of a cluster may have to begin anew before anybody asks it.
+        if (settings.cluster === undefined) await Promise.race([rehearse(context, closing), stopAsked])
+      }),
     startServices,
   }
 }

@@ -46,6 +46,7 @@ export interface DaemonParts {
     log: DaemonLog,
     activity: ServerActivity,
     faults: FaultBoard | null,
+    stopAsked: Promise<unknown>,
   ): Promise<RunningServer>
 }
 
@@ -186,7 +187,7 @@ async function serveHttp(
 ): Promise<void> {
   const certificate = readCertificate(values, Date.now())
   const settings = { ...toHttpSettings(values, isDev), certificate, configurationText, cluster: cluster ?? undefined }
-  const server = await parts.startHttpServer(engine, settings, log, activity, faults)
+  const server = await parts.startHttpServer(engine, settings, log, activity, faults, signals.first)
   const renewal = certificate === null ? null : new CertificateRenewal(certificate, server.setCertificate, log)
   if (renewal !== null) reloads.add(renewal.reload)
   try {

@@ -175,6 +175,7 @@ class LocalEngine implements Engine, WritePath {
   readonly #digests: RowDigests
   readonly #storedListeners = new Set<StoredListener>()
   readonly #queries: RunningQueries
+  readonly #unlistedQueries: RunningQueries
   readonly #statistics: StatementStatistics
   readonly observe: EngineInsight
   readonly replica: Replica
@@ -207,6 +208,7 @@ class LocalEngine implements Engine, WritePath {
     })
     const { monotonicMs, log } = state.options
     this.#queries = new RunningQueries(monotonicMs, state.queryMemory)
+    this.#unlistedQueries = new RunningQueries(monotonicMs, state.queryMemory)
     this.#fileWatch = new FileWatch(state, () => this.#isBusy())
     this.#warmUp = new WarmUp(state, () => this.#queries.isBusy || this.#isBusy())
     this.damages = {
@@ -309,8 +311,8 @@ class LocalEngine implements Engine, WritePath {
     const events = runQuery(request, {
       catalog,
       writer: this,
-      queries: this.#queries,
-      statistics: this.#statistics,
+      queries: request.isUnlisted ? this.#unlistedQueries : this.#queries,
+      statistics: request.isUnlisted ? undefined : this.#statistics,
       watchSql: (signal, onSql) => stores.duckdb.onStatement(signal, onSql),
       randomBytes: options.randomBytes,
       self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },

@@ -4,6 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
+import type { EndSignal } from './domain/ending.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { Statement } from './influxql/ast.js'
 import { parseQuery } from './influxql/parse-query.js'
@@ -31,9 +32,9 @@ export interface QueryStage {
   /** The server's answers to SHOW STATS and SHOW DIAGNOSTICS; absent: they are empty. */
   readonly self?: MetaStatementContext['self']
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
-  readonly watchSql?: (signal: AbortSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
+  readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
   /** Absent: the engine keeps no statistics of statements. */
-  readonly statistics?: StatementStatistics
+  readonly statistics?: StatementStatistics | undefined
   /** Unpredictable bytes, for password salts. */
   readonly randomBytes: (byteCount: number) => Uint8Array
 }
@@ -44,8 +45,8 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
   request.authorizer?.checkStatements(statements, request.database)
   const { database, user = '' } = request
   const query = stage.queries.start({ statements, database, user })
-  const { signal } = query.controller
-  const stopWatching = watchForEnd(query.controller, request.signal, request.limits.timeoutMs)
+  const signal = query.ending
+  const stopWatching = watchForEnd(query.ending, request.signal, request.limits.timeoutMs)
   if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)
   try {
     for (let statementId = 0; statementId < statements.length; statementId++) {
@@ -60,22 +61,20 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       )
       stage.statistics?.record({
         printText: () => printStatement(statements[statementId]),
+        textLength: request.text.length,
         database,
         elapsedMs: stage.queries.nowMs() - startedMs,
         rowCount: query.progress.answeredRowCount - rowsBefore,
         isFailed: error !== null,
       })
-      yield {
-        kind: 'statement-end',
-        statementId,
-        messages: error === null ? messagesFor(statements[statementId], request, stage.catalog) : [],
-        error,
-      }
       if (error === null) {
+        const messages = messagesFor(statements[statementId], request, stage.catalog)
+        yield { kind: 'statement-end', statementId, messages, error }
         // A text of a megabyte can have 90,000 statements that never wait, and would block the event loop.
         if (statementId % STATEMENTS_PER_TURN === STATEMENTS_PER_TURN - 1) await setImmediate()
         continue
       }
+      yield { kind: 'statement-end', statementId, messages: [], error: error.message, errorCode: error.code }
       // As InfluxDB 1.9 does. In older versions the first `not executed` replaces the error.
       for (let next = statementId + 1; next < statements.length; next++) {
         yield { kind: 'statement-end', statementId: next, messages: [], error: 'not executed' }
@@ -97,14 +96,14 @@ function parse(request: QueryRequest): readonly Statement[] {
   }
 }
 
-/** Yields the statement's frames; returns the text of its error, or null. */
+/** Yields the statement's frames; returns its error, or null. */
 async function* runStatement(
   statement: Statement,
   statementId: number,
   request: QueryRequest,
   stage: QueryStage,
   progress: QueryProgress,
-): AsyncGenerator<QueryEvent, string | null> {
+): AsyncGenerator<QueryEvent, HyperbyteError | null> {
   try {
     throwIfEnded(request.signal)
     const delivery = deliveryOf(statement)
@@ -116,13 +115,13 @@ async function* runStatement(
     return null
   } catch (error) {
     if (!(error instanceof HyperbyteError) || error.code === 'internal') throw error
-    return error.code === 'query-interrupted' ? reasonOfEnd(request.signal) : error.message
+    return error.code === 'query-interrupted' ? reasonOfEnd(request.signal) : error
   }
 }
 
 /** Storage knows only that it was interrupted; the signal knows why. */
-function reasonOfEnd({ reason }: AbortSignal): string {
-  return reason instanceof HyperbyteError ? reason.message : 'query interrupted'
+function reasonOfEnd({ reason }: EndSignal): HyperbyteError {
+  return reason instanceof HyperbyteError ? reason : new HyperbyteError('query-interrupted', 'query interrupted')
 }
 
 function framesOf(

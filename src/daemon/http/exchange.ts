@@ -107,6 +107,13 @@ export class Exchange {
     else this.res.end(this.req.method === 'HEAD' ? undefined : body)
   }
 
+  /** Shows the client that the answer is not complete. In HTTP/1.0, which nginx speaks, a closed connection is the normal end. */
+  breakOff(): void {
+    const { socket, httpVersion } = this.req
+    if (httpVersion === '1.0' && !socket.destroyed && !('encrypted' in socket)) socket.resetAndDestroy()
+    else this.res.destroy()
+  }
+
   /**
    * Sends the answer at once. Closes the connection when the client has stopped sending, or after a time in which it
    * could read the answer.

@@ -49,7 +49,7 @@ async function serveCounted(context: ServerContext, exchange: Exchange, route: R
   } catch (error) {
     const path = exchange.req.url?.split('?', 1)[0]
     context.log.error('request failed', { error, path, request: exchange.requestId })
-    if (exchange.res.headersSent) exchange.res.destroy()
+    if (exchange.res.headersSent) exchange.breakOff()
     else exchange.error(500, 'internal error')
   } finally {
     counts.activeCount--

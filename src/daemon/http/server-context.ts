@@ -1,6 +1,6 @@
 /** The parts of the server that routes use; one object, made when the server starts. */
 
-import type { Engine, EngineLog } from '../../engine/index.js'
+import type { Ending, Engine, EngineLog } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
 import type { Authenticator } from '../auth/authenticator.js'
 import type { MergeJobs } from '../debug/merge-jobs.js'
@@ -33,8 +33,10 @@ export interface ServerContext {
   readonly status: ServerStatus
   /** Null unless fault injection is enabled. */
   readonly faults: FaultBoard | null
+  /** The requests are the server's own. */
+  readonly isRehearsal: boolean
   readonly startedAtMs: number
   readonly nowNs: () => bigint
   /** Running queries; a closing server may abort them. */
-  readonly runningQueries: Set<AbortController>
+  readonly runningQueries: Set<Ending>
 }

@@ -56,7 +56,7 @@ export async function startHttpServer(
   log: EngineLog,
   activity: ServerActivity = new ServerActivity(),
   faults: FaultBoard | null = null,
-  beforeListening?: (context: ServerContext) => Promise<void>,
+  beforeListening?: (context: ServerContext, closing: AbortSignal) => Promise<void>,
 ): Promise<RunningHttpServer> {
   const context = createContext(engine, settings, log, activity, faults)
   const noteEnd = (certificate: ServerCertificate | null): void => {
@@ -91,7 +91,8 @@ export async function startHttpServer(
     if (failure !== null) refusedByTls.add(failure, { client: clientOf(socket) })
     answerClientError(error, socket)
   })
-  await beforeListening?.(context)
+  const closed = new AbortController()
+  await beforeListening?.(context, closed.signal)
   await listen(server, settings)
   const address = server.address() as AddressInfo
   const bindAddress = hostOf(address)
@@ -106,6 +107,7 @@ export async function startHttpServer(
       noteEnd(certificate)
     },
     close: () => {
+      closed.abort()
       closing ??= closeServer(server, context).finally(unreport)
       return closing
     },
@@ -162,6 +164,7 @@ function createContext(
       cluster: settings.cluster,
     }),
     faults,
+    isRehearsal: false,
     startedAtMs,
     nowNs: createSystemClock(),
     runningQueries: new Set(),

@@ -6,6 +6,7 @@
 
 import type { DuckDBConnection, DuckDBDataChunk, DuckDBInstance, DuckDBPreparedStatement } from '@duckdb/node-api'
 import type { Column, ColumnType } from '../domain/column.js'
+import type { EndSignal } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ColumnAppender, PartAppender } from './column-appender.js'
 import type { CollectedColumn, ColumnCollector } from './column-collector.js'
@@ -50,7 +51,7 @@ export class Duckdb {
   #idleWaiters: (() => void)[] = []
   #isClosed = false
   /** The key is the signal that ends the query. */
-  readonly #listeners = new WeakMap<AbortSignal, SqlListener>()
+  readonly #listeners = new WeakMap<EndSignal, SqlListener>()
 
   private constructor(instance: DuckDBInstance) {
     this.#instance = instance
@@ -74,6 +75,8 @@ export class Duckdb {
         'SET autoinstall_known_extensions = false',
         'SET autoload_known_extensions = false',
         'SET preserve_insertion_order = true',
+        // DuckDB would keep a copy of all bytes that it has read from files. The system's cache has them already.
+        'SET enable_external_file_cache = false',
         // Returns memory to the system seconds after a query, not only with the next large one. Works where DuckDB has
         // its own allocator.
         'SET allocator_background_threads = true',
@@ -114,7 +117,7 @@ export class Duckdb {
     sql: string,
     values: readonly SqlValue[],
     types: readonly ColumnType[],
-    signal: AbortSignal | null,
+    signal: EndSignal | null,
   ): AsyncGenerator<ColumnChunk> {
     const reader = new ColumnReader(types)
     for await (const chunk of this.#chunks(sql, values, signal)) yield reader.read(chunk)
@@ -126,11 +129,7 @@ export class Duckdb {
   }
 
   /** Returns DuckDB's own chunks. The caller must copy what it needs from a chunk before it asks for the next one. */
-  async *#chunks(
-    sql: string,
-    values: readonly SqlValue[],
-    signal: AbortSignal | null,
-  ): AsyncGenerator<DuckDBDataChunk> {
+  async *#chunks(sql: string, values: readonly SqlValue[], signal: EndSignal | null): AsyncGenerator<DuckDBDataChunk> {
     if (signal?.aborted) throw interrupted()
     const tellEnd = signal === null ? undefined : this.#listeners.get(signal)?.(sql)
     let rowCount = 0
@@ -141,7 +140,7 @@ export class Duckdb {
       connection.interrupt()
       again ??= setInterval(() => connection.interrupt(), INTERRUPT_INTERVAL_MS)
     }
-    signal?.addEventListener('abort', interrupt, { once: true })
+    signal?.addEventListener('abort', interrupt)
     let prepared: DuckDBPreparedStatement | null = null
     let isAtEnd = false
     try {
@@ -178,7 +177,7 @@ export class Duckdb {
   }
 
   /** Calls `listener` with each statement that `stream` runs with `signal`, as long as the signal exists. */
-  onStatement(signal: AbortSignal, listener: SqlListener): void {
+  onStatement(signal: EndSignal, listener: SqlListener): void {
     this.#listeners.set(signal, listener)
   }
 

@@ -3,6 +3,7 @@
  * storage. Queries have no other way to these.
  */
 
+import type { EndSignal } from '../domain/ending.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { Statement } from '../influxql/ast.js'
@@ -128,11 +129,13 @@ export interface QueryRequest {
   readonly authorizer: QueryAuthorizer | null
   /** The user's name, for the list of running queries. */
   readonly user?: string
+  /** Keeps the query out of that list, and out of the statistics of statements. */
+  readonly isUnlisted?: boolean
   /**
    * Called with each SQL statement that DuckDB begins for this query. Call the returned function with the number of
    * rows when the statement ends.
    */
   readonly onSql?: (sql: string) => (rowCount: number) => void
   /** Aborts when the client disconnects or the server shuts down. */
-  readonly signal: AbortSignal
+  readonly signal: EndSignal
 }

@@ -5,6 +5,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
+import type { EndSignal } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EventLoopTurns } from '../domain/event-loop-turns.js'
 import type { MemoryBudget } from '../domain/memory-budget.js'
@@ -25,7 +26,7 @@ export interface QueryResources {
 }
 
 export interface PaceOptions {
-  readonly signal: AbortSignal
+  readonly signal: EndSignal
   /** 0 = no limit. */
   readonly pointCountMax: number
   readonly progress: QueryProgress
@@ -33,7 +34,7 @@ export interface PaceOptions {
 }
 
 export class Pace {
-  readonly signal: AbortSignal
+  readonly signal: EndSignal
   readonly memory: MemoryBudget
   readonly #options: PaceOptions
   #pointCount = 0
@@ -93,13 +94,13 @@ export class Pace {
 }
 
 /** Pauses for one turn of the event loop. Throws as `throwIfEnded` does. */
-export async function letOthersRun(signal: AbortSignal): Promise<void> {
+export async function letOthersRun(signal: EndSignal): Promise<void> {
   await setImmediate()
   throwIfEnded(signal)
 }
 
 /** Throws the signal's reason if it is a HyperbyteError, else `query-interrupted`. */
-export function throwIfEnded(signal: AbortSignal): void {
+export function throwIfEnded(signal: EndSignal): void {
   if (!signal.aborted) return
   if (signal.reason instanceof HyperbyteError) throw signal.reason
   throw new HyperbyteError('query-interrupted', 'query interrupted')

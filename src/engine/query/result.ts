@@ -7,6 +7,7 @@
  */
 
 import type { Column } from '../domain/column.js'
+import type { ErrorCode } from '../domain/errors.js'
 
 export interface SeriesFrame {
   /** '' when the answer's series has no name (some SHOW statements). */
@@ -55,4 +56,6 @@ export type QueryEvent =
       readonly messages: readonly ResultMessage[]
       /** Text for `results[i].error`, or null. */
       readonly error: string | null
+      /** Absent without an error, and for `not executed`. */
+      readonly errorCode?: ErrorCode
     }

@@ -3,6 +3,7 @@
  * runs, so reading them does not slow it down.
  */
 
+import { Ending } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { EventLoopTurns } from '../domain/event-loop-turns.js'
 import { MemoryBudget } from '../domain/memory-budget.js'
@@ -41,7 +42,7 @@ export interface RunningQuery {
   readonly id: number
   readonly progress: QueryProgress
   /** Ends the query. KILL QUERY aborts it with `query-interrupted`. */
-  readonly controller: AbortController
+  readonly ending: Ending
   /** Call it once, however the query ended. */
   finish(): void
 }
@@ -54,7 +55,7 @@ export interface QueryStart {
 
 interface Entry extends QueryStart {
   readonly startedMs: number
-  readonly controller: AbortController
+  readonly ending: Ending
   readonly progress: QueryProgress
 }
 
@@ -78,11 +79,11 @@ export class RunningQueries implements QueryResources {
 
   start({ statements, database, user }: QueryStart): RunningQuery {
     const id = ++this.#lastId
-    const controller = new AbortController()
+    const ending = new Ending()
     const progress = { readRowCount: 0, answeredRowCount: 0, heldBytes: 0 }
     this.#lastStartedMs = this.#monotonicMs()
-    this.#entries.set(id, { statements, database, user, startedMs: this.#lastStartedMs, controller, progress })
-    return { id, progress, controller, finish: () => void this.#entries.delete(id) }
+    this.#entries.set(id, { statements, database, user, startedMs: this.#lastStartedMs, ending, progress })
+    return { id, progress, ending, finish: () => void this.#entries.delete(id) }
   }
 
   /** Whether a query runs, or another is likely to follow at once: the panels of a dashboard ask one after the other. */
@@ -93,13 +94,13 @@ export class RunningQueries implements QueryResources {
   /** Sorted by start. Statements are printed only here, not when they run. */
   list(): QueryInfo[] {
     const nowMs = this.#monotonicMs()
-    return [...this.#entries].map(([id, { statements, database, user, startedMs, controller, progress }]) => ({
+    return [...this.#entries].map(([id, { statements, database, user, startedMs, ending, progress }]) => ({
       id,
       text: statements.map(printStatement).join(';\n'),
       database,
       user,
       elapsedMs: nowMs - startedMs,
-      status: controller.signal.aborted ? 'killed' : 'running',
+      status: ending.aborted ? 'killed' : 'running',
       ...progress,
     }))
   }
@@ -108,7 +109,7 @@ export class RunningQueries implements QueryResources {
   kill(id: bigint): void {
     const entry = this.#entries.get(Number(id))
     if (entry === undefined) throw new HyperbyteError('invalid', `no such query id: ${id}`)
-    if (entry.controller.signal.aborted) throw new HyperbyteError('conflict', 'already killed')
-    entry.controller.abort(new HyperbyteError('query-interrupted', 'query interrupted'))
+    if (entry.ending.aborted) throw new HyperbyteError('conflict', 'already killed')
+    entry.ending.abort(new HyperbyteError('query-interrupted', 'query interrupted'))
   }
 }

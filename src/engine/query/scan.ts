@@ -7,6 +7,7 @@
  */
 
 import type { Column } from '../domain/column.js'
+import type { EndSignal } from '../domain/ending.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
@@ -141,11 +142,11 @@ export interface Scanner {
    * Returns groups in ascending order of `group`, without groups that have no rows. Each group is one GroupRows, but a
    * very large group is several, in time order. Throws `query-interrupted` when `signal` aborts.
    */
-  scan(request: ScanRequest, signal: AbortSignal): AsyncIterable<GroupRows>
+  scan(request: ScanRequest, signal: EndSignal): AsyncIterable<GroupRows>
 
   /**
    * Like `scan`, but reduced. Returns null when storage prefers to return rows: there are few, or it cannot compute
    * this combination of calls.
    */
-  aggregate(request: AggregateRequest, signal: AbortSignal): Promise<AsyncIterable<GroupAggregates> | null>
+  aggregate(request: AggregateRequest, signal: EndSignal): Promise<AsyncIterable<GroupAggregates> | null>
 }

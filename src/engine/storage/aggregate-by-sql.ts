@@ -4,6 +4,7 @@
  */
 
 import type { Column, ColumnType } from '../domain/column.js'
+import type { EndSignal } from '../domain/ending.js'
 import type { FieldType } from '../domain/field-type.js'
 import { isNumeric } from '../domain/field-type.js'
 import { floorToInterval } from '../domain/time-range.js'
@@ -68,7 +69,7 @@ export async function* aggregateBySql(
   request: AggregateRequest,
   survey: GroupSurvey,
   allSeriesCount: number,
-  signal: AbortSignal,
+  signal: EndSignal,
 ): AsyncGenerator<GroupAggregates> {
   const grouping = chooseGrouping(context, request, survey, allSeriesCount)
   if (grouping.kind === 'selection') {

@@ -4,6 +4,7 @@
  */
 
 import type { Column } from '../domain/column.js'
+import type { EndSignal } from '../domain/ending.js'
 import type { MemoryBudget } from '../domain/memory-budget.js'
 import { finish } from '../domain/steps.js'
 import type { TimeRange } from '../domain/time-range.js'
@@ -23,7 +24,7 @@ import type { GroupSurvey } from './survey-groups.js'
  * smaller.
  */
 const PIECE_ROWS = 65_536
-const PIECE_VALUES = PIECE_ROWS * 2
+const PIECE_VALUES = PIECE_ROWS / 2
 /** The size of a piece that is filtered here, which takes about 5 ms. */
 const FILTERED_PIECE_ROWS = 8192
 /** The greatest limit for which the first rows of a group are searched by time alone. */
@@ -45,7 +46,7 @@ export async function* scanBySql(
   set: SourceSet,
   request: ScanRequest,
   survey: GroupSurvey,
-  signal: AbortSignal,
+  signal: EndSignal,
 ): AsyncGenerator<GroupRows> {
   const selection = context.nextTableName()
   await writeSelection(context.duckdb, selection, request.groups, context.seriesTable, context.pause)
@@ -109,7 +110,7 @@ async function narrowToFirstRows(
   request: ScanRequest,
   survey: GroupSurvey,
   selection: string,
-  signal: AbortSignal,
+  signal: EndSignal,
 ): Promise<ScanRequest> {
   const { rowLimitPerGroup: limit, groups, isDescending, range } = request
   if (limit === 0 || limit > FIRST_ROWS_MAX || groups.length < 2 || survey.filter !== null) return request
@@ -135,7 +136,7 @@ async function hasEmptyRows(
   set: SourceSet,
   request: ScanRequest,
   range: TimeRange,
-  signal: AbortSignal,
+  signal: EndSignal,
 ): Promise<boolean> {
   const outputs = request.fields.slice(0, request.outputFieldCount)
   const relation = compileRelation(set, outputs, range, '')

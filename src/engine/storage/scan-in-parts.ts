@@ -4,6 +4,7 @@
  * has to wait for them.
  */
 
+import type { EndSignal } from '../domain/ending.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { GroupRows, ScanGroup, ScanRequest } from '../query/scan.js'
 import { estimateRows } from './estimate-read.js'
@@ -11,9 +12,9 @@ import { type SqlScanContext, scanBySql } from './scan-by-sql.js'
 import { clipToSources, type Source, type SourceSet, selectSources } from './source-set.js'
 import { type GroupSurvey, surveyGroups } from './survey-groups.js'
 
-const PART_BYTES_MIN = 4 * 2 ** 20
+const PART_BYTES_MIN = 2 * 2 ** 20
 /** A scan that has fewer of the smallest parts is not cut. */
-const PART_COUNT_MIN = 32
+const PART_COUNT_MIN = 64
 /** A guess at the rows that pass a filter. */
 const PASSING_SHARE = 0.1
 /** The reader should wait for a part no longer than this share of the time in which it reads the part. */
@@ -32,30 +33,36 @@ export async function* scanInParts(
   set: SourceSet,
   request: ScanRequest,
   survey: GroupSurvey,
-  signal: AbortSignal,
+  signal: EndSignal,
 ): AsyncGenerator<GroupRows> {
   const { monotonicMs, partBytesMin = PART_BYTES_MIN } = context
   // Besides its fields, a row has a group, a series and a time.
-  const rowBytes = (request.fields.length + 3) * 8 * (survey.filter === null ? 1 : PASSING_SHARE)
-  const parts = new Parts(set.sources, request, rowBytes / Math.max(1, context.seriesCount))
-  const isSmall = parts.bytesOf(survey.seriesCount, request.range) < PART_COUNT_MIN * partBytesMin
-  if (isSmall || request.rowLimitPerGroup > 0) return yield* scanBySql(context, set, request, survey, signal)
+  const rowBytes = (request.fields.length + 3) * 8
+  const share = (survey.filter === null ? 1 : PASSING_SHARE) / Math.max(1, context.seriesCount)
+  const parts = new Parts(set.sources, request, rowBytes * share)
+  const limitedBytes = (request.rowLimitPerGroup || Number.POSITIVE_INFINITY) * request.groups.length * rowBytes
+  const isSmall =
+    Math.min(limitedBytes, parts.bytesOf(survey.seriesCount, request.range)) < PART_COUNT_MIN * partBytesMin
+  if (isSmall) return yield* scanBySql(context, set, request, survey, signal)
   let byteCount = partBytesMin
-  for (let part = parts.take(byteCount); part !== null; part = parts.take(byteCount)) {
-    const { firstGroup, groups, range } = part
+  for (let number = 0, part = parts.take(byteCount); part !== null; number++, part = parts.take(byteCount)) {
+    const { firstGroup, groups, range, rowLimitPerGroup } = part
     const startedMs = monotonicMs()
     let firstRowMs: number | null = null
     const ofPart = await surveyGroups(groups, context.pause)
     for await (const rows of scanBySql(
       context,
       selectSources(set.sources, range),
-      { ...request, groups, range },
+      { ...request, groups, range, rowLimitPerGroup },
       ofPart,
       signal,
     )) {
       firstRowMs ??= monotonicMs()
+      parts.count(rows.rowCount)
       yield { ...rows, group: firstGroup + rows.group }
     }
+    // The first part fits into the buffers of the connection, so every reader seems fast.
+    if (number === 0) continue
     const growth =
       firstRowMs === null
         ? GROWTH_MAX
@@ -69,6 +76,8 @@ interface Part {
   readonly groups: readonly ScanGroup[]
   /** Some source has rows in it. */
   readonly range: TimeRange
+  /** What earlier parts have left of the request's limit; 0 = no limit. */
+  readonly rowLimitPerGroup: number
 }
 
 /** Hands out parts in the order of the answer. Their sizes are guesses: as if all series had equally many rows, evenly spread. */
@@ -80,6 +89,7 @@ class Parts {
   #group = 0
   /** What is left of the group; null = all. */
   #rest: TimeRange | null = null
+  #restLimit = 0
 
   constructor(sources: readonly Source[], request: ScanRequest, bytesPerRow: number) {
     this.#sources = sources
@@ -95,13 +105,25 @@ class Parts {
   take(byteCount: number): Part | null {
     const { groups, range } = this.#request
     const firstGroup = this.#group
+    if (this.#rest === null) this.#restLimit = this.#request.rowLimitPerGroup
+    const rowLimitPerGroup = this.#restLimit
     if (firstGroup === groups.length) return null
     let room = this.#rest === null ? byteCount / this.bytesOf(1, range) : -1
     while (this.#group < groups.length && seriesCountOf(groups[this.#group]) <= room) {
       room -= seriesCountOf(groups[this.#group++])
     }
-    if (this.#group > firstGroup) return { firstGroup, groups: groups.slice(firstGroup, this.#group), range }
-    return { firstGroup, groups: [groups[firstGroup]], range: this.#takeSpan(byteCount) }
+    if (this.#group > firstGroup)
+      return { firstGroup, groups: groups.slice(firstGroup, this.#group), range, rowLimitPerGroup }
+    return { firstGroup, groups: [groups[firstGroup]], range: this.#takeSpan(byteCount), rowLimitPerGroup }
+  }
+
+  /** Counts rows of the last part. Skips the rest of a group that has reached its limit. */
+  count(rowCount: number): void {
+    if (this.#rest === null || this.#restLimit === 0) return
+    this.#restLimit -= rowCount
+    if (this.#restLimit > 0) return
+    this.#rest = null
+    this.#group++
   }
 
   #takeSpan(byteCount: number): TimeRange {

@@ -3,6 +3,7 @@
  * uses is pinned until it ends.
  */
 
+import type { EndSignal } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
@@ -42,7 +43,7 @@ export class TableReader implements Scanner {
     this.#parts = parts
   }
 
-  async *scan(request: ScanRequest, signal: AbortSignal): AsyncGenerator<GroupRows> {
+  async *scan(request: ScanRequest, signal: EndSignal): AsyncGenerator<GroupRows> {
     const { set, release } = await this.#open(request.table, request.range)
     try {
       if (set.sources.length === 0 || request.groups.length === 0) return
@@ -67,7 +68,7 @@ export class TableReader implements Scanner {
     }
   }
 
-  async aggregate(request: AggregateRequest, signal: AbortSignal): Promise<AsyncIterable<GroupAggregates> | null> {
+  async aggregate(request: AggregateRequest, signal: EndSignal): Promise<AsyncIterable<GroupAggregates> | null> {
     if (request.groups.length === 0) return null
     const survey = await surveyGroups(request.groups, this.#pauseOf(signal))
     if (!isPushable(request, survey)) return null
@@ -200,7 +201,7 @@ export class TableReader implements Scanner {
   async *#aggregate(
     request: AggregateRequest,
     survey: GroupSurvey,
-    signal: AbortSignal,
+    signal: EndSignal,
   ): AsyncGenerator<GroupAggregates> {
     const { set, release } = await this.#open(request.table, request.range)
     try {
@@ -254,14 +255,14 @@ export class TableReader implements Scanner {
     return { kind: 'file', file, path: this.#parts.files.absolute(file), hidden: table.hiddenIn(file.id) }
   }
 
-  #pauseOf(signal: AbortSignal): () => Promise<void> {
+  #pauseOf(signal: EndSignal): () => Promise<void> {
     return async () => {
       await this.#parts.pause()
       throwIfEnded(signal)
     }
   }
 
-  #narrowContext({ database, measurement }: TableName, signal: AbortSignal): NarrowContext {
+  #narrowContext({ database, measurement }: TableName, signal: EndSignal): NarrowContext {
     const { fileReader, options } = this.#parts
     return {
       reader: fileReader,
@@ -272,7 +273,7 @@ export class TableReader implements Scanner {
     }
   }
 
-  #scanContext(database: string, signal: AbortSignal): SqlScanContext {
+  #scanContext(database: string, signal: EndSignal): SqlScanContext {
     return {
       duckdb: this.#parts.options.duckdb,
       seriesTable: this.#parts.options.seriesTableOf(database),

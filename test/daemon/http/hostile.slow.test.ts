@@ -245,7 +245,7 @@ test('connections above the limit are closed', async () => {
 })
 
 /** One row a turn, until the query is aborted. */
-async function* endless(signal: AbortSignal, onEnd: () => void): AsyncIterable<QueryEvent> {
+async function* endless(signal: { aborted: boolean }, onEnd: () => void): AsyncIterable<QueryEvent> {
   try {
     while (!signal.aborted) {
       await sleep(1)

@@ -15,10 +15,7 @@ beforeEach(async () => {
 
 afterEach(() => db.remove())
 
-test.each([
-  ['with tags', (i: number) => `cpu,host=it's\\ ${i % 10}`],
-  ['without tags', () => 'cpu'],
-])('the questions before the first client find data %s, and leave no trace', async (_, seriesOf) => {
+async function load(seriesOf: (row: number) => string): Promise<void> {
   for (let from = 0; from < ROWS; from += 20_000) {
     const lines = Array.from(
       { length: 20_000 },
@@ -27,12 +24,19 @@ test.each([
     await db.write(lines.join('\n'))
   }
   await db.engine.flush()
+}
+
+test.each([
+  ['with tags', (i: number) => `cpu,host=it's\\ ${i % 10}`],
+  ['without tags', () => 'cpu'],
+])('the questions before the first client find data %s, and leave no trace', async (_, seriesOf) => {
+  await load(seriesOf)
   const { engine } = db
   const query = vi.spyOn(engine, 'query')
   const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() }
   const settings = { ...DEFAULT_HTTP_SETTINGS, bindPort: 0, isAuthEnabled: true }
-  const server = await startHttpServer(engine, settings, log, undefined, null, async (context) => {
-    await rehearse(context)
+  const server = await startHttpServer(engine, settings, log, undefined, null, async (context, closing) => {
+    await rehearse(context, closing)
     expect(context.metrics.counts.requestCount).toBe(0)
   })
   try {
@@ -48,4 +52,24 @@ test.each([
     const text = questionOf(findSubject(engine)!, turn, (1_600_000_000 + ROWS) * 1000)
     expect(await db.ask(text), text).not.toEqual([])
   }
+})
+
+test('a new server rehearses when it has data, unseen by clients, until it closes', async () => {
+  const { engine } = db
+  const query = vi.spyOn(engine, 'query')
+  const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() }
+  const settings = { ...DEFAULT_HTTP_SETTINGS, bindPort: 0, concurrentQueryCountMax: 1 }
+  const server = await startHttpServer(engine, settings, log, undefined, null, rehearse)
+  try {
+    await load((i) => `cpu,host=${i % 10}`)
+    await vi.waitUntil(() => query.mock.calls.length > 8, { timeout: 20_000, interval: 1 })
+    const answer = await fetch(`${server.url}/query?q=SHOW+QUERIES`)
+    expect(await answer.text()).toMatch(/"values":\[\[\d,"SHOW QUERIES"[^[]*$/)
+    expect(engine.observe.statements(10).filter(({ fingerprint }) => fingerprint.startsWith('SELECT'))).toEqual([])
+  } finally {
+    await server.close()
+  }
+  query.mockClear()
+  await new Promise((resolve) => setTimeout(resolve, 1200))
+  expect(query).not.toHaveBeenCalled()
 })

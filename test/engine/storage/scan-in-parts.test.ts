@@ -4,26 +4,29 @@ import { openTestEngine, queryRequestOf } from '../open-test-engine.js'
 const ROWS = 600
 
 test.each([
-  'SELECT v FROM m',
-  'SELECT v FROM m ORDER BY time DESC',
-  'SELECT v FROM m GROUP BY host',
-  'SELECT v FROM m GROUP BY half ORDER BY time DESC',
-])('%s has the same rows in parts, and DuckDB sorts few of them for a slow reader', async (text) => {
+  ['SELECT v FROM m', ROWS],
+  ['SELECT v FROM m ORDER BY time DESC', ROWS],
+  ['SELECT v FROM m GROUP BY host', ROWS],
+  ['SELECT v FROM m GROUP BY half ORDER BY time DESC', ROWS],
+  ['SELECT v FROM m LIMIT 530 OFFSET 3', 533],
+  ['SELECT v FROM m LIMIT 9000', ROWS],
+  ['SELECT v FROM m GROUP BY half ORDER BY time DESC LIMIT 277', 554],
+])('%s has the same rows in parts, and DuckDB sorts few of them for a slow reader', async (text, rowCount) => {
   let nowMs = 0
   let db = await openTestEngine({ narrowRowCountMax: 0 })
   onTestFinished(() => db.remove())
   const lines = Array.from({ length: ROWS }, (_, i) => `m,host=${i % 100},half=${i % 2} v=${i} ${i >> 1}`)
   await db.write(lines.join('\n'))
   const whole = await db.ask(text)
-  db = await db.reopen({ scanPartBytesMin: 512, monotonicMs: () => nowMs })
+  db = await db.reopen({ scanPartBytesMin: 256, monotonicMs: () => nowMs })
   expect(await db.ask(text)).toEqual(whole)
 
   const sorted: number[] = []
   const events = db.engine.query({
     ...queryRequestOf(text, 'db'),
-    onSql: () => (rowCount) => sorted.push(rowCount),
+    onSql: () => (count) => sorted.push(count),
   })
   for await (const _ of events) nowMs += 100
-  expect(sorted.reduce((sum, count) => sum + count)).toBe(ROWS)
+  expect(sorted.reduce((sum, count) => sum + count)).toBe(rowCount)
   expect(Math.max(...sorted)).toBeLessThan(ROWS / 8)
 })

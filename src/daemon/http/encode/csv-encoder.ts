@@ -1,15 +1,27 @@
 /**
  * Encodes answers as CSV: `name,tags,<columns>`. Each statement has a header, and so does each change of the columns; a
  * blank line precedes every header but the first. Times are integers. As in InfluxDB, statements without series and
- * errors leave no trace.
+ * wrong statements leave no trace. The format has no place for an error. So the encoder throws when rows are missing that the
+ * client expects, and the request fails.
  */
 
-import type { QueryEvent, SeriesFrame } from '../../../engine/index.js'
+import { type ErrorCode, HyperbyteError, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
 import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { viewColumns } from './column-view.js'
 import { csvField } from './csv-field.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
 import { writeCsvRows } from './write-csv-rows.js'
+
+/** The statement is right, but the server did not finish it. */
+const UNFINISHED: readonly ErrorCode[] = [
+  'query-timeout',
+  'query-interrupted',
+  'limit-exceeded',
+  'unavailable',
+  'write-timeout',
+  'no-space',
+  'corrupt',
+]
 
 export class CsvEncoder implements ResultEncoder {
   readonly contentType: string
@@ -32,7 +44,7 @@ export class CsvEncoder implements ResultEncoder {
 
   *encode(event: QueryEvent): Iterable<Buffer> {
     if (event.kind === 'statement-end') {
-      if (event.error !== null && event.statementId === this.#statementId) this.#forgetStatement()
+      if (event.error !== null) this.#forgetStatement(event.statementId, event.error, event.errorCode)
       return
     }
     const { frame } = event
@@ -65,8 +77,10 @@ export class CsvEncoder implements ResultEncoder {
     this.#writer.utf8(`${isFirst ? '' : '\n'}${['name', 'tags', ...names].map(csvField).join()}\n`)
   }
 
-  #forgetStatement(): void {
-    if (this.#statementStart === -1) return
+  #forgetStatement(statementId: number, error: string, code: ErrorCode = 'invalid'): void {
+    const hasRows = statementId === this.#statementId
+    if (UNFINISHED.includes(code) || (hasRows && this.#statementStart === -1)) throw new HyperbyteError(code, error)
+    if (!hasRows) return
     this.#writer.length = this.#statementStart
     this.#statementId = this.#previousStatementId
   }

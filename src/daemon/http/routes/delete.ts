@@ -3,7 +3,7 @@
  * privileges and errors of a DELETE. A bucket `db/rp` means that policy alone; InfluxDB also deletes from the others.
  */
 
-import { HyperbyteError } from '../../../engine/index.js'
+import { Ending, HyperbyteError } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
 import { deleteStatement } from '../delete-statement.js'
@@ -25,8 +25,8 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   }
   const body = await readQueryBody(context, exchange)
   if (body === null) return
-  const controller = new AbortController()
-  context.runningQueries.add(controller)
+  const ending = new Ending()
+  context.runningQueries.add(ending)
   try {
     const events = context.engine.query({
       text: deleteStatement({ retentionPolicy, ...orderOf(body) }),
@@ -38,7 +38,7 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
       limits: context.settings.limits,
       authorizer: authorizerOf(identity),
       user: identity.kind === 'user' ? identity.user.name : '',
-      signal: controller.signal,
+      signal: ending,
     })
     for await (const event of events) {
       if (event.kind === 'statement-end' && event.error !== null) return exchange.error(400, event.error)
@@ -48,7 +48,7 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
     if (!(error instanceof HyperbyteError)) throw error
     exchange.error(STATUS_OF_ERROR[error.code], error.message)
   } finally {
-    context.runningQueries.delete(controller)
+    context.runningQueries.delete(ending)
   }
 }
 

@@ -4,7 +4,7 @@
  * errors are part of an answer with status 200. When the client leaves, its query ends.
  */
 
-import { HyperbyteError, type QueryEvent, type QueryRequest } from '../../../engine/index.js'
+import { Ending, HyperbyteError, type QueryEvent, type QueryRequest } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
 import { type AnswerFormat, answerFormatOf } from '../answer-format.js'
@@ -29,7 +29,7 @@ export async function serveQuery(context: ServerContext, exchange: Exchange, ide
   const { concurrentQueryCountMax } = context.settings
   if (concurrentQueryCountMax > 0 && context.runningQueries.size >= concurrentQueryCountMax) {
     const text = `max-concurrent-queries limit exceeded(${context.runningQueries.size}, ${concurrentQueryCountMax})`
-    return await sendEvents(context, exchange, parameters, refusedEvents(text), new AbortController())
+    return await sendEvents(context, exchange, parameters, refusedEvents(text), new Ending())
   }
   await runQuery(context, exchange, parameters, identity)
 }
@@ -72,7 +72,7 @@ function parametersOrRefuse(exchange: Exchange, body: Uint8Array): QueryParamete
 
 /** As influxd does, reports the refusal in the result of the first statement. */
 async function* refusedEvents(text: string): AsyncIterable<QueryEvent> {
-  yield { kind: 'statement-end', statementId: 0, messages: [], error: text }
+  yield { kind: 'statement-end', statementId: 0, messages: [], error: text, errorCode: 'limit-exceeded' }
 }
 
 async function runQuery(
@@ -82,7 +82,7 @@ async function runQuery(
   identity: Identity,
 ): Promise<void> {
   const { engine, settings, runningQueries } = context
-  const controller = new AbortController()
+  const ending = new Ending()
   const request: QueryRequest = {
     text: parameters.text,
     database: parameters.database,
@@ -93,15 +93,16 @@ async function runQuery(
     limits: settings.limits,
     authorizer: authorizerOf(identity),
     user: identity.kind === 'user' ? identity.user.name : '',
-    signal: controller.signal,
+    isUnlisted: context.isRehearsal,
+    signal: ending,
   }
-  runningQueries.add(controller)
+  runningQueries.add(ending)
   try {
     const events = engine.query(request)
     if (parameters.isAsync) await runDetached(context, exchange, events)
-    else await sendEvents(context, exchange, parameters, events, controller)
+    else await sendEvents(context, exchange, parameters, events, ending)
   } finally {
-    runningQueries.delete(controller)
+    runningQueries.delete(ending)
   }
 }
 
@@ -135,7 +136,7 @@ async function sendEvents(
   exchange: Exchange,
   parameters: QueryParameters,
   events: AsyncIterable<QueryEvent>,
-  controller: AbortController,
+  ending: Ending,
 ): Promise<void> {
   const { res } = exchange
   // The client left before the query began, so no event will report it.
@@ -143,7 +144,7 @@ async function sendEvents(
   const { maxRowLimit } = context.settings.limits
   const isLimited = maxRowLimit > 0 && !parameters.isChunked
   const iterator = (isLimited ? limitRows(events, maxRowLimit) : events)[Symbol.asyncIterator]()
-  const abort = () => controller.abort(new Error('client went away'))
+  const abort = () => ending.abort(new Error('client went away'))
   res.once('close', abort)
   try {
     let first: IteratorResult<QueryEvent>
@@ -161,7 +162,7 @@ async function sendEvents(
     else {
       // The status is sent already, so only a closed connection can show that the answer is not complete.
       if (!res.closed) context.log.error('answer cut off', { error, request: exchange.requestId })
-      res.destroy()
+      exchange.breakOff()
     }
   } finally {
     res.off('close', abort)
