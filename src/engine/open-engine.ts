@@ -36,6 +36,7 @@ import type {
   WriteRequest,
 } from './engine.js'
 import { EngineState, type EngineStores } from './engine-state.js'
+import { QueryShapes } from './influxql/query-shapes.js'
 import { isLevelError, isNoSpace, translateLevelError } from './leveldb/open-leveldb.js'
 import { Reserve } from './leveldb/reserve.js'
 import { Witness } from './leveldb/witness.js'
@@ -175,7 +176,8 @@ class LocalEngine implements Engine, WritePath {
   readonly #digests: RowDigests
   readonly #storedListeners = new Set<StoredListener>()
   readonly #queries: RunningQueries
-  readonly #unlistedQueries: RunningQueries
+  readonly #unlisted: { readonly queries: RunningQueries; readonly statistics: StatementStatistics }
+  readonly #shapes = new QueryShapes()
   readonly #statistics: StatementStatistics
   readonly observe: EngineInsight
   readonly replica: Replica
@@ -208,9 +210,12 @@ class LocalEngine implements Engine, WritePath {
     })
     const { monotonicMs, log } = state.options
     this.#queries = new RunningQueries(monotonicMs, state.queryMemory)
-    this.#unlistedQueries = new RunningQueries(monotonicMs, state.queryMemory)
+    this.#unlisted = {
+      queries: new RunningQueries(monotonicMs, state.queryMemory),
+      statistics: new StatementStatistics(monotonicMs),
+    }
     this.#fileWatch = new FileWatch(state, () => this.#isBusy())
-    this.#warmUp = new WarmUp(state, () => this.#queries.isBusy || this.#isBusy())
+    this.#warmUp = new WarmUp(state, () => this.#queries.isBusy || this.#unlisted.queries.isBusy || this.#isBusy())
     this.damages = {
       list: () => state.damages.list(),
       accept: (ids) => acceptDamages(state, ids),
@@ -311,8 +316,9 @@ class LocalEngine implements Engine, WritePath {
     const events = runQuery(request, {
       catalog,
       writer: this,
-      queries: request.isUnlisted ? this.#unlistedQueries : this.#queries,
-      statistics: request.isUnlisted ? undefined : this.#statistics,
+      queries: request.isUnlisted ? this.#unlisted.queries : this.#queries,
+      statistics: request.isUnlisted ? this.#unlisted.statistics : this.#statistics,
+      shapes: this.#shapes,
       watchSql: (signal, onSql) => stores.duckdb.onStatement(signal, onSql),
       randomBytes: options.randomBytes,
       self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },

@@ -7,8 +7,8 @@ import { setImmediate } from 'node:timers/promises'
 import type { EndSignal } from './domain/ending.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { Statement } from './influxql/ast.js'
-import { parseQuery } from './influxql/parse-query.js'
 import { printStatement } from './influxql/print-statement.js'
+import type { QueryShapes } from './influxql/query-shapes.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import { explainAnalyze, explainSelect } from './query/explain/explain-select.js'
 import { Pace, throwIfEnded } from './query/pace.js'
@@ -29,19 +29,20 @@ export interface QueryStage {
   readonly catalog: Catalog
   readonly writer: CatalogWriter
   readonly queries: RunningQueries
+  readonly shapes: QueryShapes
   /** The server's answers to SHOW STATS and SHOW DIAGNOSTICS; absent: they are empty. */
   readonly self?: MetaStatementContext['self']
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
   readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
   /** Absent: the engine keeps no statistics of statements. */
-  readonly statistics?: StatementStatistics | undefined
+  readonly statistics?: StatementStatistics
   /** Unpredictable bytes, for password salts. */
   readonly randomBytes: (byteCount: number) => Uint8Array
 }
 
 /** Throws `invalid` with `error parsing query: …` and `forbidden` before the first event; all else is events. */
 export async function* runQuery(request: QueryRequest, stage: QueryStage): AsyncGenerator<QueryEvent> {
-  const statements = parse(request)
+  const statements = parse(request, stage.shapes)
   request.authorizer?.checkStatements(statements, request.database)
   const { database, user = '' } = request
   const query = stage.queries.start({ statements, database, user })
@@ -61,7 +62,6 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       )
       stage.statistics?.record({
         printText: () => printStatement(statements[statementId]),
-        textLength: request.text.length,
         database,
         elapsedMs: stage.queries.nowMs() - startedMs,
         rowCount: query.progress.answeredRowCount - rowsBefore,
@@ -87,9 +87,9 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
   }
 }
 
-function parse(request: QueryRequest): readonly Statement[] {
+function parse(request: QueryRequest, shapes: QueryShapes): readonly Statement[] {
   try {
-    return parseQuery(request.text, request.params)
+    return shapes.parse(request.text, request.params)
   } catch (error) {
     if (!(error instanceof HyperbyteError)) throw error
     throw new HyperbyteError('invalid', `error parsing query: ${error.message}`, { cause: error })

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { QueryShapes } from '../../src/engine/influxql/query-shapes.js'
 import type { QueryEvent } from '../../src/engine/query/result.js'
 import { RunningQueries } from '../../src/engine/query/running-queries.js'
 import { runQuery } from '../../src/engine/run-influxql.js'
@@ -16,6 +17,7 @@ async function events(text: string, options: AskOptions = {}): Promise<QueryEven
   const stage = {
     catalog,
     writer: catalog,
+    shapes: new QueryShapes(),
     queries: new RunningQueries(() => performance.now()),
     randomBytes: (count: number) => new Uint8Array(count),
   }

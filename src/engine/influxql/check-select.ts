@@ -19,10 +19,20 @@ interface OuterQuery {
   readonly isDescending: boolean
 }
 
-/** Returns the folded statement. Throws `invalid` with the text for `results[i].error`. Does not check types or names of fields. */
+/** A folded statement of each shape that has passed. */
+const passed = new WeakMap<object, SelectStatement>()
+
+/**
+ * Returns the folded statement. Throws `invalid` with the text for `results[i].error`. Does not check types or names of fields. Once a
+ * shape has passed, only its times can be wrong; the planner reads them first, and throws the same errors.
+ */
 export function checkSelect(statement: SelectStatement): SelectStatement {
+  const { shape, condition } = statement
+  const known = shape && passed.get(shape)
+  if (known) return { ...known, condition }
   const folded = foldSelect(statement)
   checkFolded(folded, null)
+  if (shape) passed.set(shape, { ...folded, condition: null })
   return folded
 }
 

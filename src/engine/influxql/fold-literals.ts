@@ -22,7 +22,12 @@ type Literal<K extends Expr['kind']> = Extract<Expr, { kind: K }>
 
 /** Without a context `now()` stays a call, and times are UTC. */
 export function foldLiterals(expr: Expr, context: FoldContext | null): Expr {
+  if (isLeaf(expr) || (expr.kind === 'binary' && expr.lhs.kind === 'varref' && expr.rhs.kind === 'string')) return expr
   return rewriteExpr(expr, (node) => foldNode(node, context))
+}
+
+function isLeaf({ kind }: Expr): boolean {
+  return kind !== 'call' && kind !== 'paren' && kind !== 'binary'
 }
 
 function foldNode(node: Expr, context: FoldContext | null): Expr {

@@ -13,7 +13,7 @@ import { checkRegex } from './regex-source.js'
 import { isOperator, precedenceOf, type Token } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
 
-const INT64_MAX = 2n ** 63n - 1n
+export const INT64_MAX = 2n ** 63n - 1n
 const UINT64_MAX = 2n ** 64n - 1n
 
 const SLASH = 47

@@ -43,25 +43,36 @@ export class FieldTypes {
   dormantCount = 0
   /** By policy, then by start. */
   readonly #policies = new Map<string, Map<bigint, MutableShardGroup>>()
-  /** The answers of `typesIn` for ranges within one shard group, as most queries have. */
+  /** The answers of `typesIn` for single shard groups. */
   readonly #typeSets = new WeakMap<Fields, TypeSets>()
+  /** By measurement. Most of its shard groups have the same fields, and then share one answer. */
+  readonly #lastTypeSets = new Map<string, TypeSets>()
 
   /** undefined when no point was ever stored there. */
   shardGroup(retentionPolicy: string, startNs: bigint): ShardGroupTypes | undefined {
     return this.#policies.get(retentionPolicy)?.get(startNs)
   }
 
-  /** Every type each field has in the shard groups that `range` touches. */
+  /** Every type each field has in the shard groups that `range` touches. An answer never changes afterwards. */
   typesIn(retentionPolicy: string, measurement: string, range: TimeRange): TypeSets {
-    const found: Fields[] = []
+    const found: TypeSets[] = []
     for (const group of this.#policies.get(retentionPolicy)?.values() ?? []) {
       if (!intersects(group, range) || group.dormant.has(measurement)) continue
       const fields = group.measurements.get(measurement)
-      if (fields !== undefined) found.push(fields)
+      const types = fields && (this.#typeSets.get(fields) ?? this.#makeTypeSets(measurement, fields))
+      if (types && types !== found.at(-1)) found.push(types)
     }
-    if (found.length !== 1) return uniteTypes(found)
-    if (!this.#typeSets.has(found[0])) this.#typeSets.set(found[0], uniteTypes(found))
-    return this.#typeSets.get(found[0])!
+    return uniteTypes(found)
+  }
+
+  #makeTypeSets(measurement: string, fields: Fields): TypeSets {
+    const made = new Map([...fields].map(([field, type]) => [field, ONLY_TYPE.get(type)!]))
+    const last = this.#lastTypeSets.get(measurement)
+    const isSame = last?.size === made.size && [...made].every(([field, types]) => last.get(field) === types)
+    const typeSets = isSame ? last : made
+    this.#typeSets.set(fields, typeSets)
+    this.#lastTypeSets.set(measurement, typeSets)
+    return typeSets
   }
 
   /** How many of the shard groups that `range` touches have rows of the measurement. */
@@ -139,6 +150,7 @@ export class FieldTypes {
 
   /** Removes the measurement from all policies, for DROP MEASUREMENT. */
   removeMeasurement(measurement: string): void {
+    this.#lastTypeSets.delete(measurement)
     for (const [policy, groups] of this.#policies) {
       for (const [startNs, group] of groups) {
         this.setDormant(policy, startNs, measurement, false)
@@ -169,13 +181,13 @@ export class FieldTypes {
   }
 }
 
-function uniteTypes(groups: readonly Fields[]): TypeSets {
+function uniteTypes(groups: readonly TypeSets[]): TypeSets {
+  if (groups.length === 1) return groups[0]
   const united = new Map<string, ReadonlySet<FieldType>>()
   for (const fields of groups) {
-    for (const [field, type] of fields) {
-      const types = united.get(field)
-      if (types === undefined) united.set(field, ONLY_TYPE.get(type)!)
-      else if (!types.has(type)) united.set(field, new Set([...types, type]))
+    for (const [field, types] of fields) {
+      const known = united.get(field) ?? types
+      united.set(field, known === types ? types : new Set([...known, ...types]))
     }
   }
   return united

@@ -17,7 +17,7 @@ export type NumberValues =
   | Float64Array
   | Uint8Array
 
-/** Unpacks a page of Zstandard that has so many bytes. Throws when it is damaged. */
+/** Unpacks a page of Zstandard that has so many bytes. A damaged one has fewer. They are valid until the next call. */
 export type Unpack = (packed: Uint8Array, byteCount: number) => Uint8Array
 
 export interface NumberColumn {

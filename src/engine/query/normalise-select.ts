@@ -9,21 +9,17 @@ import type { FieldType } from '../domain/field-type.js'
 import type { Steps } from '../domain/steps.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../domain/time-range.js'
 import { localToUtcOf } from '../domain/zone-offset.js'
-import type { Expr, FillMode, MeasurementRef, SelectField, SelectStatement, Source, SubQuery } from '../influxql/ast.js'
+import type { Expr, MeasurementRef, SelectStatement, Source, SubQuery } from '../influxql/ast.js'
 import { splitTime } from '../influxql/split-time.js'
-import { hasCall, varRefsOf } from '../influxql/walk-expr.js'
+import { varRefsOf } from '../influxql/walk-expr.js'
 import type { Catalog, QueryRequest } from './catalog.js'
-import { ColumnKinds, subqueryColumns, tableColumns } from './column-kinds.js'
-import { compileFields } from './compile-fields.js'
-import { expandWildcards } from './expand-wildcards.js'
+import { type ColumnKinds, type SourceColumns, subqueryColumns, tableColumns } from './column-kinds.js'
 import { groupWindow } from './group-window.js'
 import { lookingBack } from './looking-back.js'
 import { bucketStart, type Window } from './operators/window.js'
+import { planColumns, recallColumns } from './plan-columns.js'
 import { resolveSources } from './resolve-sources.js'
 import type { SelectPlan } from './select-plan.js'
-
-const FILL_NULL: FillMode = { kind: 'null' }
-const FILL_NONE: FillMode = { kind: 'none' }
 
 /** What a subquery inherits from the outer select. */
 export interface OuterSelect extends Pick<SelectPlan, 'range' | 'window' | 'isDescending'> {
@@ -52,17 +48,12 @@ export function* normaliseSelect(
       yield* normaliseSelect(source.statement, catalog, request, { range, window, isDescending, typeRange }),
     )
   }
-  const kinds = new ColumnKinds([
-    ...tables.flat().map((table) => tableColumns(catalog, table, typeRange)),
-    ...subqueries.map(subqueryColumns),
-  ])
-  const { fields, dimensions } = yield* expandWildcards(withoutTime(statement.fields), statement.dimensions, kinds)
-  const fill = fillOf(statement, fields, outer)
-  const compiled = yield* compileFields(fields, kinds, {
-    fill,
-    intervalNs: window?.intervalNs ?? null,
-    isSubquery: outer !== null,
-  })
+  const sources: SourceColumns[] = []
+  for (const ofName of tables) for (const table of ofName) sources.push(tableColumns(catalog, table, typeRange))
+  for (const subquery of subqueries) sources.push(subqueryColumns(subquery))
+  const { kinds, dimensions, fill, compiled, timeName } =
+    recallColumns(statement, sources) ??
+    (yield* planColumns(statement, sources, window?.intervalNs ?? null, outer !== null))
   const isWithoutArguments = compiled.isWithoutArguments && compiled.fault === null
   // Without fill, there are never more buckets than rows.
   const bucketCountMax = fill.kind === 'none' ? 0 : limits.maxSelectBuckets
@@ -85,7 +76,7 @@ export function* normaliseSelect(
     isSubquery: outer !== null,
     tables: isWithoutArguments ? [] : isDescending ? [...tables].reverse() : tables,
     subqueries: isWithoutArguments ? [] : grouped,
-    timeName: timeNameOf(statement.fields),
+    timeName,
     condition,
     conditionFields: fieldsOf(condition, kinds),
     range,
@@ -148,17 +139,6 @@ function intersection(a: TimeRange, b: TimeRange): TimeRange {
   }
 }
 
-/**
- * An outer select and INTO ignore null buckets, so these are not made for them. Counts of 0 in such buckets disappear
- * too (influxd 1.6.7).
- */
-function fillOf(statement: SelectStatement, fields: readonly SelectField[], outer: OuterSelect | null): FillMode {
-  const fill = statement.fill ?? FILL_NULL
-  const isAggregate = fields.some(({ expr }) => expr.kind === 'distinct' || hasCall(expr))
-  const isPassedOn = outer !== null || statement.target !== null
-  return isPassedOn && fill.kind === 'null' && isAggregate ? FILL_NONE : fill
-}
-
 /** A subquery also groups by the GROUP BY tags of all outer selects. */
 function groupedBy(plan: SelectPlan, dimensions: readonly string[], rootDimensions: readonly string[]): SelectPlan {
   const all = [...new Set([...plan.dimensions, ...dimensions])]
@@ -214,19 +194,6 @@ function fieldsOf(condition: Expr | null, kinds: ColumnKinds): ReadonlyMap<strin
     if (type !== undefined) types.set(name, type)
   }
   return types
-}
-
-/** `time` among the fields only renames the first column. */
-function withoutTime(fields: readonly SelectField[]): readonly SelectField[] {
-  return fields.filter((field) => !isTime(field))
-}
-
-function isTime({ expr }: SelectField): boolean {
-  return expr.kind === 'varref' && expr.name === 'time'
-}
-
-function timeNameOf(fields: readonly SelectField[]): string {
-  return fields.filter(isTime).at(-1)?.alias || 'time'
 }
 
 function checkBucketCount(window: Window, range: TimeRange, bucketCountMax: number): void {

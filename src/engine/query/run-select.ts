@@ -34,7 +34,7 @@ export async function* runSelect(statement: SelectStatement, context: SelectCont
 /** Throws the errors that `runSelect` throws before its first frame. */
 export function* planSelect(statement: SelectStatement, { catalog, request }: PlanContext): Steps<SelectPlan> {
   const plan = yield* normaliseSelect(checkSelect(statement), catalog, request)
-  const fault = yield* faultOf(plan, catalog)
+  const fault = plan.fault === null && plan.subqueries.length === 0 ? null : yield* faultOf(plan, catalog)
   if (fault !== null) throw fault
   return plan
 }

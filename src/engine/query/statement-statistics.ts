@@ -12,14 +12,12 @@ const BUCKETS_PER_DOUBLING = 4
 const BUCKET_COUNT = 120
 const SHORTEST_MS = 0.1
 
-/** Runs are counted together, which takes a fraction of the time for each. Some dozen queries of a dashboard have so many characters. */
-const WAITING_CHARACTERS_MAX = 8192
+/** Runs are counted together, which takes a fraction of the time for each. */
+const WAITING_MS = 50
 
 export interface StatementRun {
   /** Returns the canonical text, without passwords. */
   readonly printText: () => string
-  /** Of the query's text, which stays in memory until the run is counted. */
-  readonly textLength: number
   /** '' = none. */
   readonly database: string
   readonly elapsedMs: number
@@ -57,8 +55,7 @@ export class StatementStatistics {
   /** Ordered by last run; the latest is at the end. */
   readonly #entries = new Map<string, Entry>()
   /** Runs that are not counted yet. */
-  #waiting: { readonly run: StatementRun; readonly atMs: number }[] = []
-  #waitingLength = 0
+  #waiting: StatementRun[] = []
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
@@ -66,20 +63,16 @@ export class StatementStatistics {
 
   /** Counts the run later, so that nobody waits longer for an answer. */
   record(run: StatementRun): void {
-    this.#waiting.push({ run, atMs: this.#nowMs() })
-    this.#waitingLength += run.textLength
-    if (this.#waitingLength < WAITING_CHARACTERS_MAX) return
-    this.#waitingLength = 0
-    setImmediate(() => this.#countWaiting())
+    if (this.#waiting.push(run) === 1) setTimeout(() => this.#countWaiting(), WAITING_MS).unref()
   }
 
   #countWaiting(): void {
     const runs = this.#waiting
     this.#waiting = []
-    for (const { run, atMs } of runs) this.#count(run, atMs)
+    for (const run of runs) this.#count(run)
   }
 
-  #count({ printText, database, elapsedMs, rowCount, isFailed }: StatementRun, atMs: number): void {
+  #count({ printText, database, elapsedMs, rowCount, isFailed }: StatementRun): void {
     const fingerprint = fingerprintOf(printText())
     const key = `${database}\0${fingerprint}`
     const entry = this.#entries.get(key) ?? newEntry(fingerprint, database)
@@ -90,7 +83,7 @@ export class StatementStatistics {
     entry.rowCount += rowCount
     entry.totalMs += elapsedMs
     entry.maxMs = Math.max(entry.maxMs, elapsedMs)
-    entry.lastAtMs = atMs
+    entry.lastAtMs = this.#nowMs()
     entry.buckets[bucketOf(elapsedMs)]++
     if (this.#entries.size > SHAPE_COUNT_MAX) this.#entries.delete(this.#entries.keys().next().value as string)
   }

@@ -7,13 +7,14 @@ import type { Duckdb } from '../duckdb/duckdb.js'
 import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
 import { decodeChunk, type NumberValues, type Unpack } from '../parquet/decode-chunk.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
+import { openZstd } from '../parquet/open-zstd.js'
 import type { FileLayout } from '../parquet/read-layout.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
 import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
 import { type ChunkRead, decodeChunks } from './decode-chunks.js'
 import type { OpenFiles } from './open-files.js'
-import type { ReadBytes } from './read-bytes.js'
+import { type ReadAtOnce, readByPool } from './read-bytes.js'
 import { type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 
 export interface StoredColumn {
@@ -48,13 +49,14 @@ interface ColumnRead {
 export interface FileAccess {
   readonly duckdb: Duckdb
   readonly openFiles: OpenFiles
-  readonly readBytes: ReadBytes
+  readonly readAtOnce: ReadAtOnce
   readonly absolute: (file: FileEntry) => string
   readonly pause: () => Promise<void>
 }
 
 export class BlockLoader {
   readonly #access: FileAccess
+  #unpack: Unpack | null = null
 
   constructor(access: FileAccess) {
     this.#access = access
@@ -62,7 +64,7 @@ export class BlockLoader {
 
   /** Of the series, returns where each one begins, and of the times runs of equal steps. */
   async load(place: BlockPlace, wanted: readonly StoredColumn[]): Promise<Piece[]> {
-    const rowCount = place.layout.groupStarts[place.block + 1] - place.layout.groupStarts[place.block]
+    const rowCount = rowCountOf(place)
     const reads = wanted.map((column, index) => planRead(column, index, place, rowCount))
     const others = reads.filter(({ chunk }) => chunk === null)
     const ours = reads.filter(({ chunk }) => chunk !== null).sort((a, b) => a.chunk!.offset - b.chunk!.offset)
@@ -75,11 +77,29 @@ export class BlockLoader {
     return pieces
   }
 
-  #decode(file: FileEntry, reads: readonly ColumnRead[]): Promise<Piece[]> {
-    const { openFiles, readBytes, absolute, pause } = this.#access
+  /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, or for DuckDB. */
+  loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
+    const { openFiles, readAtOnce, absolute } = this.#access
+    const path = absolute(place.file)
+    const handle = openFiles.opened(path)
+    const { chunk } = planRead(column, 0, place, rowCountOf(place))
+    if (handle === null || chunk === null || this.#unpack === null) return undefined
+    try {
+      const bytes = readAtOnce(handle, chunk.offset, chunk.byteCount)
+      return bytes === null ? undefined : chunk.decode(bytes, this.#unpack)
+    } catch (error) {
+      // The next reader looks at the disk again.
+      openFiles.forget(path)
+      throw error
+    }
+  }
+
+  async #decode(file: FileEntry, reads: readonly ColumnRead[]): Promise<Piece[]> {
+    const { openFiles, absolute, pause } = this.#access
+    this.#unpack ??= await openZstd()
     const chunks = reads.map(({ chunk }) => chunk!)
-    return openFiles.use(absolute(file), (handle) =>
-      decodeChunks((offset, byteCount) => readBytes(handle, offset, byteCount), chunks, pause),
+    return await openFiles.use(absolute(file), (handle) =>
+      decodeChunks((offset, byteCount) => readByPool(handle, offset, byteCount), chunks, pause),
     )
   }
 
@@ -111,6 +131,10 @@ export class BlockLoader {
 
 export function fileRelation(path: string): string {
   return `read_parquet(${quoteString(path)}, hive_partitioning = false)`
+}
+
+function rowCountOf({ layout, block }: BlockPlace): number {
+  return layout.groupStarts[block + 1] - layout.groupStarts[block]
 }
 
 function planRead(column: StoredColumn, index: number, { layout, block }: BlockPlace, rowCount: number): ColumnRead {

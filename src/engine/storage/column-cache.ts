@@ -1,6 +1,6 @@
 /**
- * Keeps decoded pieces of Parquet files, up to a limit of bytes. The least recently used entry goes first. When several
- * queries need the same missing entry, it is loaded once.
+ * Keeps decoded pieces of Parquet files, up to a limit of bytes. The oldest entry goes first, but one that was used gets
+ * another round. When several queries need the same missing entry, it is loaded once.
  */
 
 export interface CacheEntry {
@@ -9,8 +9,8 @@ export interface CacheEntry {
 
 export class ColumnCache<T extends CacheEntry> {
   readonly byteCountMax: number
-  /** In order of last use. */
-  readonly #entries = new Map<string, T>()
+  /** Oldest first. */
+  readonly #entries = new Map<string, { readonly entry: T; isUsed: boolean }>()
   readonly #loading = new Map<string, Promise<T>>()
   #byteCount = 0
 
@@ -23,11 +23,10 @@ export class ColumnCache<T extends CacheEntry> {
   }
 
   get(key: string): T | undefined {
-    const entry = this.#entries.get(key)
-    if (entry === undefined) return undefined
-    this.#entries.delete(key)
-    this.#entries.set(key, entry)
-    return entry
+    const kept = this.#entries.get(key)
+    if (kept === undefined) return undefined
+    kept.isUsed = true
+    return kept.entry
   }
 
   /** Returns the entry, or the promise of a load that has begun. */
@@ -40,7 +39,7 @@ export class ColumnCache<T extends CacheEntry> {
     const kept = loaded.then(
       (entry) => {
         this.#loading.delete(key)
-        this.#put(key, entry)
+        this.put(key, entry)
         return entry
       },
       (error) => {
@@ -54,20 +53,26 @@ export class ColumnCache<T extends CacheEntry> {
 
   /** Forgets every entry whose key begins with `prefix`. */
   forget(prefix: string): void {
-    for (const [key, entry] of this.#entries) {
+    for (const [key, { entry }] of this.#entries) {
       if (!key.startsWith(prefix)) continue
       this.#entries.delete(key)
       this.#byteCount -= entry.byteCount
     }
   }
 
-  #put(key: string, entry: T): void {
-    this.#entries.set(key, entry)
+  put(key: string, entry: T): void {
+    if (this.#entries.has(key) || entry.byteCount > this.byteCountMax) return
     this.#byteCount += entry.byteCount
-    for (const [oldest, { byteCount }] of this.#entries) {
+    if (this.#byteCount > this.byteCountMax) this.#makeRoom()
+    this.#entries.set(key, { entry, isUsed: false })
+  }
+
+  #makeRoom(): void {
+    for (const [key, { entry, isUsed }] of this.#entries) {
       if (this.#byteCount <= this.byteCountMax) return
-      this.#entries.delete(oldest)
-      this.#byteCount -= byteCount
+      this.#entries.delete(key)
+      if (isUsed) this.#entries.set(key, { entry, isUsed: false })
+      else this.#byteCount -= entry.byteCount
     }
   }
 }

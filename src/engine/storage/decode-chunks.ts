@@ -1,6 +1,7 @@
 /** Reads column chunks of a file and decodes them, without DuckDB. */
 
 import type { Unpack } from '../parquet/decode-chunk.js'
+import { openZstd } from '../parquet/open-zstd.js'
 
 export interface ChunkRead<T> {
   /** First byte in the file. */
@@ -12,22 +13,13 @@ export interface ChunkRead<T> {
 /** Chunks with less between them are read together. */
 const GAP_BYTES_MAX = 32 * 1024
 
-let zstd: Promise<Unpack> | null = null
-
-async function openZstd(): Promise<Unpack> {
-  const { default: library } = await import('@foxglove/wasm-zstd')
-  await library.isLoaded
-  return library.decompress
-}
-
 /** `chunks` are in the order of the file. Calls `pause` after each one, which takes a fraction of a millisecond. */
 export async function decodeChunks<T>(
   read: (offset: number, byteCount: number) => Promise<Uint8Array>,
   chunks: readonly ChunkRead<T>[],
   pause: () => Promise<void>,
 ): Promise<T[]> {
-  zstd ??= openZstd()
-  const unpack = await zstd
+  const unpack = await openZstd()
   const decoded: T[] = []
   for (const { offset, end, chunks: ofSpan } of spansOf(chunks)) {
     const bytes = await read(offset, end - offset)

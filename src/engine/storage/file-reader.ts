@@ -10,7 +10,15 @@ import type { TimeRange } from '../domain/time-range.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import { type FileLayout, readLayout } from '../parquet/read-layout.js'
 import type { FileColumn, FileEntry } from '../registry/file-entry.js'
-import { BlockLoader, type FileAccess, fileRelation, SERIES, type StoredColumn, TIME } from './block-loader.js'
+import {
+  BlockLoader,
+  type BlockPlace,
+  type FileAccess,
+  fileRelation,
+  SERIES,
+  type StoredColumn,
+  TIME,
+} from './block-loader.js'
 import type { BlockTimes } from './block-times.js'
 import type { ColumnCache } from './column-cache.js'
 import type { CompactColumn } from './compact-column.js'
@@ -110,33 +118,41 @@ export class FileReader {
     }
   }
 
-  /** Returns columns of a block, and null for null. Reads all that the cache lacks together. */
+  /** Returns columns of a block, and null for null. */
   async block(
     file: FileEntry,
     layout: FileLayout,
     block: number,
     fields: readonly (FileColumn | null)[],
   ): Promise<Block> {
-    const prefix = `${file.id}/${block}/`
+    const place = { file, layout, block }
     const asked = [SERIES, TIME, ...fields]
-    let found = asked.map((each) => each && this.#cache.get(prefix + each.column))
-    if (found.includes(undefined)) {
-      // A query may read a field as two types.
-      const missing = [...new Set(asked)].filter(
-        (each): each is StoredColumn => each !== null && this.#cache.peek(prefix + each.column) === undefined,
-      )
-      const loaded = this.#loader.load({ file, layout, block }, missing)
-      for (let i = 0; i < missing.length; i++) {
-        const piece = loaded.then((all) => all[i])
-        void this.#cache.load(prefix + missing[i].column, piece)
+    const found: (CachedPiece | null)[] = []
+    for (const column of asked) {
+      let piece = column && this.#cache.get(keyOf(place, column))
+      if (column !== null && piece === undefined) {
+        piece = this.#loader.loadAtOnce(place, column)
+        if (piece === undefined)
+          return blockOf(found.concat(await this.#loadTogether(place, asked.slice(found.length))))
+        this.#cache.put(keyOf(place, column), piece)
+        await this.#access.pause()
       }
-      found = await Promise.all(asked.map((each) => each && this.#cache.peek(prefix + each.column)))
+      found.push(piece ?? null)
     }
-    return {
-      series: found[0] as SeriesRuns,
-      times: found[1] as BlockTimes,
-      columns: found.slice(2) as Block['columns'],
+    return blockOf(found)
+  }
+
+  #loadTogether(place: BlockPlace, asked: readonly (StoredColumn | null)[]): Promise<(CachedPiece | null)[]> {
+    // A query may read a field as two types.
+    const missing = [...new Set(asked)].filter(
+      (each): each is StoredColumn => each !== null && this.#cache.peek(keyOf(place, each)) === undefined,
+    )
+    const loaded = this.#loader.load(place, missing)
+    for (let i = 0; i < missing.length; i++) {
+      const piece = loaded.then((all) => all[i])
+      void this.#cache.load(keyOf(place, missing[i]), piece)
     }
+    return Promise.all(asked.map((each) => each && this.#cache.peek(keyOf(place, each))!))
   }
 
   /** As `block`, but the fields do not go into the cache. */
@@ -153,7 +169,19 @@ export class FileReader {
     return { series, times, columns: fields.map((field) => field && byField.get(field)!) }
   }
 
-  async #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {
-    return (await (this.#cache.peek(key) ?? this.#cache.load(key, load()))) as T
+  #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {
+    return Promise.resolve(this.#cache.peek(key) ?? this.#cache.load(key, load())) as Promise<T>
+  }
+}
+
+function keyOf({ file, block }: BlockPlace, { column }: StoredColumn): string {
+  return `${file.id}/${block}/${column}`
+}
+
+function blockOf(pieces: readonly (CachedPiece | null)[]): Block {
+  return {
+    series: pieces[0] as SeriesRuns,
+    times: pieces[1] as BlockTimes,
+    columns: pieces.slice(2) as Block['columns'],
   }
 }

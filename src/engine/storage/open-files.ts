@@ -6,21 +6,23 @@ const OPEN_FILES_MAX = 64
 
 interface OpenFile {
   readonly handle: Promise<FileHandle>
+  opened: FileHandle | null
   userCount: number
   isWanted: boolean
 }
 
 export class OpenFiles {
-  /** By path, in order of last use. */
+  /** By path, in order of the last `use`. */
   readonly #files = new Map<string, OpenFile>()
 
   async use<T>(path: string, read: (handle: FileHandle) => Promise<T>): Promise<T> {
-    const file = this.#files.get(path) ?? { handle: open(path), userCount: 0, isWanted: true }
+    const file = this.#files.get(path) ?? { handle: open(path), opened: null, userCount: 0, isWanted: true }
     this.#files.delete(path)
     this.#files.set(path, file)
     file.userCount++
     try {
-      return await read(await file.handle)
+      file.opened = await file.handle
+      return await read(file.opened)
     } catch (error) {
       // The next reader looks at the disk again.
       this.forget(path)
@@ -33,6 +35,11 @@ export class OpenFiles {
         this.forget(oldest)
       }
     }
+  }
+
+  /** Returns null unless the file is open. It may be closed after the caller's next `await`. */
+  opened(path: string): FileHandle | null {
+    return this.#files.get(path)?.opened ?? null
   }
 
   /** Closes the file as soon as nobody reads it. Until then a removed file takes room on the disk. */

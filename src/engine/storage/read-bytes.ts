@@ -11,23 +11,30 @@ const SLOW_MS = 1
 /** The pool reads for this many times as long as a slow read took. So a slow disk holds the event loop for 2 % of the time. */
 const POOL_FACTOR = 50
 
-/** Throws when the file does not have all the bytes. */
-export type ReadBytes = (file: FileHandle, offset: number, byteCount: number) => Promise<Buffer>
+const scratch = new Uint8Array(DIRECT_BYTES_MAX)
 
-export function makeReadBytes(monotonicMs: () => number): ReadBytes {
+/** Returns null when the pool must read. The bytes are valid until the next call. Throws when the file does not have all of them. */
+export type ReadAtOnce = (file: FileHandle, offset: number, byteCount: number) => Uint8Array | null
+
+export function makeReadAtOnce(monotonicMs: () => number): ReadAtOnce {
   let directFromMs = Number.NEGATIVE_INFINITY
-  return async (file, offset, byteCount) => {
-    const bytes = Buffer.allocUnsafe(byteCount)
+  return (file, offset, byteCount) => {
     const startMs = monotonicMs()
-    let readCount: number
-    if (startMs < directFromMs || byteCount > DIRECT_BYTES_MAX) {
-      readCount = (await file.read(bytes, 0, byteCount, offset)).bytesRead
-    } else {
-      readCount = readSync(file.fd, bytes, 0, byteCount, offset)
-      const elapsedMs = monotonicMs() - startMs
-      if (elapsedMs > SLOW_MS) directFromMs = startMs + elapsedMs * POOL_FACTOR
-    }
-    if (readCount < byteCount) throw new Error('a column chunk ends early')
-    return bytes
+    if (startMs < directFromMs || byteCount > DIRECT_BYTES_MAX) return null
+    checkWhole(readSync(file.fd, scratch, 0, byteCount, offset), byteCount)
+    const elapsedMs = monotonicMs() - startMs
+    if (elapsedMs > SLOW_MS) directFromMs = startMs + elapsedMs * POOL_FACTOR
+    return scratch.subarray(0, byteCount)
   }
+}
+
+/** Throws when the file does not have all the bytes. */
+export async function readByPool(file: FileHandle, offset: number, byteCount: number): Promise<Uint8Array> {
+  const { buffer, bytesRead } = await file.read(new Uint8Array(byteCount), 0, byteCount, offset)
+  checkWhole(bytesRead, byteCount)
+  return buffer
+}
+
+function checkWhole(readCount: number, byteCount: number): void {
+  if (readCount < byteCount) throw new Error('a column chunk ends early')
 }

@@ -35,7 +35,7 @@ import {
 } from './merge-shard-group.js'
 import { OpenFiles } from './open-files.js'
 import { pacer } from './pacer.js'
-import { makeReadBytes } from './read-bytes.js'
+import { makeReadAtOnce } from './read-bytes.js'
 import { seriesInSource, tagsInFile } from './series-in-files.js'
 import type { StorageOptions, StorageParts } from './storage-parts.js'
 import { type FileHold, StoredFiles } from './stored-files.js'
@@ -350,7 +350,7 @@ export class Storage {
     const fileReader = new FileReader(this.#cache, {
       duckdb,
       openFiles: this.#openFiles,
-      readBytes: makeReadBytes(monotonicMs),
+      readAtOnce: makeReadAtOnce(monotonicMs),
       absolute: (file) => files.absolute(file),
       pause,
     })

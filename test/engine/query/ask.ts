@@ -3,6 +3,7 @@
 import { epochDivisorOf } from '../../../src/daemon/http/encode/epoch-divisor.js'
 import { JsonEncoder } from '../../../src/daemon/http/encode/json-encoder.js'
 import { HyperbyteError } from '../../../src/engine/domain/errors.js'
+import { QueryShapes } from '../../../src/engine/influxql/query-shapes.js'
 import type { QueryLimits, QueryRequest } from '../../../src/engine/query/catalog.js'
 import { RunningQueries } from '../../../src/engine/query/running-queries.js'
 import { type QueryStage, runQuery } from '../../../src/engine/run-influxql.js'
@@ -39,7 +40,13 @@ export function requestOf(text: string, { epoch: _, limits, ...options }: AskOpt
 /** The whole body, or `{"error":…}` for what fails before the first event. */
 export function ask(catalog: MemoryDatabase, text: string, options: AskOptions = {}): Promise<string> {
   return askStage(
-    { catalog, writer: catalog, queries: new RunningQueries(() => 0), randomBytes: (count) => new Uint8Array(count) },
+    {
+      catalog,
+      writer: catalog,
+      shapes: new QueryShapes(),
+      queries: new RunningQueries(() => 0),
+      randomBytes: (count) => new Uint8Array(count),
+    },
     text,
     options,
   )

@@ -1,14 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { fingerprintOf, StatementStatistics } from '../../../src/engine/query/statement-statistics.js'
 
-const RUN = {
-  printText: () => 'SHOW DATABASES',
-  textLength: 14,
-  database: '',
-  elapsedMs: 1,
-  rowCount: 2,
-  isFailed: false,
-}
+const RUN = { printText: () => 'SHOW DATABASES', database: '', elapsedMs: 1, rowCount: 2, isFailed: false }
 
 describe('the shape of a statement', () => {
   it('has ? for whatever is a value, and keeps names', () => {
@@ -27,7 +20,6 @@ describe('statistics of statements', () => {
     const statistics = new StatementStatistics(() => 7)
     for (let i = 1; i <= 100; i++) {
       statistics.record({
-        textLength: 20,
         printText: () => `SELECT v FROM m LIMIT ${i}`,
         database: 'd',
         elapsedMs: i,

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
+import { QueryShapes } from '../../../src/engine/influxql/query-shapes.js'
 import { RunningQueries } from '../../../src/engine/query/running-queries.js'
 import { openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
 import { ask, askStage } from '../query/ask.js'
@@ -206,6 +207,7 @@ async function askBoth(db: TestEngine, oracle: MemoryDatabase, text: string): Pr
   const stage = {
     catalog: db.engine.catalog,
     writer: db.engine,
+    shapes: new QueryShapes(),
     queries: new RunningQueries(() => 0),
     randomBytes: (count: number) => new Uint8Array(count),
   }

@@ -15,7 +15,7 @@ import {
 import { type FileLayout, readLayout } from '../../../src/engine/parquet/read-layout.js'
 import { blockTimesIn, blockTimesOf } from '../../../src/engine/storage/block-times.js'
 import { decodeChunks } from '../../../src/engine/storage/decode-chunks.js'
-import { makeReadBytes } from '../../../src/engine/storage/read-bytes.js'
+import { readByPool } from '../../../src/engine/storage/read-bytes.js'
 import { seriesRunsIn, seriesRunsOf } from '../../../src/engine/storage/series-runs.js'
 
 const ROWS = 20_000
@@ -125,9 +125,8 @@ test.each([0, 1, 2, 3])('the numbers of row group %i are what DuckDB reads', asy
     }
     return { offset: offsets[group], byteCount: byteCounts[group], decode }
   })
-  const read = makeReadBytes(() => 0)
   const columns = await decodeChunks(
-    (offset, byteCount) => read(handle, offset, byteCount),
+    (offset, byteCount) => readByPool(handle, offset, byteCount),
     chunks,
     async () => {},
   )
@@ -149,11 +148,10 @@ test.each([0, 1, 2, 3])('the runs in the pages of row group %i are those of its 
     const { offsets, byteCounts } = layout.columns.get(name)!
     const column = { values: new BigInt64Array(valuesOf(name).length), validity: null }
     const decode = (bytes: Uint8Array, unpack: Unpack) => decodeChunk(bytes, unpack, column, readPage)
-    const read = makeReadBytes(() => 0)
     const chunk = { offset: offsets[group], byteCount: byteCounts[group], decode }
     return (
       await decodeChunks(
-        (offset, byteCount) => read(handle, offset, byteCount),
+        (offset, byteCount) => readByPool(handle, offset, byteCount),
         [chunk],
         async () => {},
       )

@@ -64,7 +64,9 @@ class Head {
   *refill(): Steps<void> {
     if (this.hasPoints && (this.piece === null || this.at < this.piece.count)) return
     this.at = 0
-    for (const piece of drain(this.input.points)) {
+    // Leaving a `for … of` would end the generator.
+    for (let next = this.input.points.next(); next.done !== true; next = this.input.points.next()) {
+      const piece = next.value
       if (piece === null || piece.count === 0) {
         yield null
         continue
@@ -76,14 +78,6 @@ class Head {
     }
     this.piece = null
   }
-}
-
-/**
- * Reads the pieces like the generator itself. But when a `for … of` over this is left early, the generator does not
- * end.
- */
-function* drain<T>(pieces: Pieces<T>): Pieces<T> {
-  for (let next = pieces.next(); next.done !== true; next = pieces.next()) yield next.value
 }
 
 type FilledHead = Head & { piece: Series }
