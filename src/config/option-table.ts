@@ -231,6 +231,12 @@ export const OPTIONS = {
     scope: 'start',
     text: 'Memory for the column cache, which speeds up narrow queries. The server fills half of it with the newest data by itself. 0: no cache.',
   }),
+  'data.warm-up-max': option<number>({
+    parser: duration({ min: 0, max: 60_000 }),
+    default: 2500,
+    scope: 'start',
+    text: 'Longest time in which a server with data queries itself before it listens. The first queries of clients are then some milliseconds faster. A new server does this beside its writes; nodes of a cluster do not. 0: never.',
+  }),
   'data.max-series-per-database': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),
     default: 1_000_000,

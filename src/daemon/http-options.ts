@@ -24,6 +24,7 @@ export function toHttpSettings(values: ConfigValues, isDev: boolean): HttpSettin
       maxRowLimit: values['http.max-row-limit'],
       timeoutMs: values['coordinator.query-timeout'],
     },
+    warmUpMsMax: values['data.warm-up-max'],
     isAuthEnabled: values['http.auth-enabled'],
     isDatabaseCreatedOnWrite: isDev,
     sharedSecret: values['http.shared-secret'],

@@ -24,6 +24,7 @@ import type { HttpSettings } from './http/http-settings.js'
 import { RefusalLog } from './http/refusal-log.js'
 import { toHttpSettings } from './http-options.js'
 import { type DaemonLog, openLog } from './open-log.js'
+import { paceCompiler } from './pace-compiler.js'
 import { paceGarbage } from './pace-garbage.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
@@ -126,6 +127,7 @@ async function serve(
   try {
     log.info('opened', { dataDir, elapsedMs: Math.round(performance.now() - startedMs) })
     if (signals.received() !== null) return
+    paceCompiler()
     await cluster?.start(engine.replica)
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.
     await Promise.race([cluster?.learnNames(), signals.first])

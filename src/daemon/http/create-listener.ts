@@ -18,14 +18,13 @@ export function createListener(
   certificate: ServerCertificate | null,
   onRequest: RequestListener,
 ): Server {
-  if (certificate === null) return createServer(options, onRequest)
+  if (certificate === null) return createServer(options, onRequest).prependListener('connection', noteAddress)
   const waitMs = options.headersTimeout ?? 0
   const server = new SecureServer({ ...options, ...certificate.secrets, handshakeTimeout: waitMs }, onRequest)
   const [startTls] = server.listeners('connection')
   server.removeAllListeners('connection')
   server.on('connection', (socket: Socket) => {
-    // A closed socket knows the address only when it was asked before.
-    void socket.remoteAddress
+    noteAddress(socket)
     socket.setTimeout(waitMs, () => socket.destroy())
     socket.on('error', () => socket.destroy())
     socket.once('data', (first) => {
@@ -37,6 +36,11 @@ export function createListener(
     })
   })
   return server
+}
+
+/** A closed socket knows the address only when it was asked before. Asking adds a field, and V8 is faster when all sockets have it. */
+function noteAddress(socket: Socket): void {
+  void socket.remoteAddress
 }
 
 /** For new connections; others keep what they have. */

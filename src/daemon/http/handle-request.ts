@@ -35,7 +35,7 @@ function answerPreflight(exchange: Exchange): void {
 }
 
 async function serveCounted(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
-  const { metrics } = context
+  const { metrics, faults, writeThrottle } = context
   const { counts } = metrics
   const startMs = performance.now()
   counts.requestCount++
@@ -45,7 +45,9 @@ async function serveCounted(context: ServerContext, exchange: Exchange, route: R
   if (isQuery) counts.activeQueryCount++
   if (isWrite) counts.activeWriteCount++
   try {
-    await serveRoute(context, exchange, route)
+    if (faults !== null && (await isDropped(faults, route))) exchange.req.socket.destroy()
+    else if (route.kind === 'throttled-write' && writeThrottle.isOn) await serveThrottled(context, exchange, route)
+    else await serveIdentified(context, exchange, route)
   } catch (error) {
     const path = exchange.req.url?.split('?', 1)[0]
     context.log.error('request failed', { error, path, request: exchange.requestId })
@@ -68,10 +70,8 @@ async function serveCounted(context: ServerContext, exchange: Exchange, route: R
   }
 }
 
-async function serveRoute(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
-  const { writeThrottle, faults } = context
-  if (faults !== null && (await isDropped(faults, route))) return void exchange.req.socket.destroy()
-  if (route.kind !== 'throttled-write' || !writeThrottle.isOn) return await serveIdentified(context, exchange, route)
+async function serveThrottled(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
+  const { writeThrottle } = context
   const refusal = await writeThrottle.enter()
   if (refusal !== null) return exchange.plain(503, `${refusal}\n`, 'Retry-After', '1')
   try {
@@ -87,11 +87,13 @@ async function isDropped(faults: FaultBoard, { kind }: Route): Promise<boolean> 
   return (await faults.onRequest(isWrite ? 'writes' : 'queries')) === 'drop'
 }
 
-async function serveIdentified(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
-  if (!isIdentityNeeded(context, route)) {
-    countClient(context, exchange, route, UNRESTRICTED)
-    return await route.serve(context, exchange, UNRESTRICTED)
-  }
+function serveIdentified(context: ServerContext, exchange: Exchange, route: Route): Promise<void> | void {
+  if (isIdentityNeeded(context, route)) return serveAuthenticated(context, exchange, route)
+  countClient(context, exchange, route, UNRESTRICTED)
+  return route.serve(context, exchange, UNRESTRICTED)
+}
+
+async function serveAuthenticated(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
   const identity = await identify(context, exchange)
   if (identity.kind === 'refused') {
     context.metrics.counts.authFailureCount++

@@ -87,6 +87,8 @@ export interface HttpSettings {
   readonly bodySilenceMsMax: number
   /** How long `close` waits for requests in flight before it cuts them off. */
   readonly closeTimeoutMs: number
+  /** How long the rehearsal may delay listening; 0 = no rehearsal. */
+  readonly warmUpMsMax: number
 }
 
 /** The defaults. */
@@ -114,4 +116,5 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   headersTimeoutMs: 10_000,
   bodySilenceMsMax: 60_000,
   closeTimeoutMs: 10_000,
+  warmUpMsMax: 2500,
 }

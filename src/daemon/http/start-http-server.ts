@@ -58,7 +58,8 @@ export async function startHttpServer(
   faults: FaultBoard | null = null,
   beforeListening?: (context: ServerContext, closing: AbortSignal) => Promise<void>,
 ): Promise<RunningHttpServer> {
-  const context = createContext(engine, settings, log, activity, faults)
+  // A copy, as the rehearsal's context is: V8 lays out both alike, so that the compiled code fits both.
+  const context = { ...createContext(engine, settings, log, activity, faults) }
   const noteEnd = (certificate: ServerCertificate | null): void => {
     context.metrics.counts.certificateEndSeconds = (certificate?.endsAtMs ?? 0) / 1000
   }
@@ -93,7 +94,10 @@ export async function startHttpServer(
   })
   const closed = new AbortController()
   await beforeListening?.(context, closed.signal)
-  await listen(server, settings)
+  await listen(server, settings).catch((error) => {
+    closed.abort()
+    throw error
+  })
   const address = server.address() as AddressInfo
   const bindAddress = hostOf(address)
   const unreport = engine.observe.reports.add({

@@ -21,8 +21,8 @@ export class MetricsPage {
 
   /** `cluster`: absent on a single node. */
   constructor(requests: RequestMetrics, { observe }: Engine, cluster?: ClusterControl) {
-    this.#registry.registerMetric(requests.writeLatency)
-    this.#registry.registerMetric(requests.queryLatency)
+    this.#registry.registerMetric(requests.writeLatency.histogram)
+    this.#registry.registerMetric(requests.queryLatency.histogram)
     this.#tables = [
       this.#register(REQUEST_COUNTERS, () => requests.counts),
       this.#register(ENGINE_COUNTERS, () => observe.stats()),

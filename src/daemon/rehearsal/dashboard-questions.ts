@@ -6,14 +6,15 @@ import { ALL_TIME, type Engine, type TableName } from '../../engine/index.js'
 /** With less data, no question takes long. */
 const ROWS_MIN = 100_000
 const FIELDS_MAX = 5
-/** What a question about rows in the cache runs is most of the code, and it takes a fraction of the time of one that has to decode them. */
-const TURNS_PER_HOST = 16
+/** Each kind of question comes early, because Node compiles only what it has seen. Later, most are short: these run most of the same code. */
+const MIXED_TURNS = 40
+const MIXED_AGAIN_TURNS = 11
 const HOSTS_TOGETHER = 8
 /** These are enough to see which tag tells them apart. */
 const SERIES_MAX = 1000
-/** A question about many series comes once in so many turns. It has few enough of them to decode only a part of a large file. */
-const OVERVIEW_TURNS = 64
-const OVERVIEW_SERIES = 50
+/** Few enough to decode only a part of a large file. */
+const OVERVIEW_SERIES = 8
+const SHIFT_MS = 47_000
 const MINUTE_MS = 60_000
 
 export interface Subject {
@@ -72,29 +73,33 @@ function subjectOf({ catalog }: Pick<Engine, 'catalog'>, table: TableName): Subj
 
 /** What dashboards ask about the last hours: mostly the course of a host's values. */
 export function questionOf({ from, fields, hosts, tag }: Subject, turn: number, lastMs: number): string {
-  const first = Math.floor(turn / TURNS_PER_HOST) % hosts.length
-  const some = `(${hosts.slice(first, first + HOSTS_TOGETHER).join(' OR ')})`
+  const host = hosts[turn % Math.min(hosts.length, HOSTS_TOGETHER)]
+  const some = `(${hosts.slice(0, HOSTS_TOGETHER).join(' OR ')})`
   // Clients write times in both ways.
   const timeOf = (ms: number) => (turn % 3 === 0 ? `${ms}ms` : `'${new Date(ms).toISOString()}'`)
-  const within = (minutes: number) => `time >= ${timeOf(lastMs - minutes * MINUTE_MS)} AND time < ${timeOf(lastMs)}`
+  // Some questions begin in the middle of a bucket, and some end with an empty one.
+  const endMs = lastMs + ((turn % 7) - 4) * SHIFT_MS
+  const within = (minutes: number) => `time >= ${timeOf(endMs - minutes * MINUTE_MS)} AND time < ${timeOf(endMs)}`
   const byHost = `GROUP BY ${tag === null ? '*' : quoteName(tag)}`
-  if (turn % OVERVIEW_TURNS === 16)
-    return `SELECT * FROM ${from} ${byHost} ORDER BY time DESC LIMIT 1 SLIMIT ${OVERVIEW_SERIES}`
-  if (turn % OVERVIEW_TURNS === 17) {
+  if (turn >= MIXED_TURNS && turn % MIXED_AGAIN_TURNS !== 0) {
+    return `SELECT mean(${fields[0]}) FROM ${from} WHERE (${host}) AND ${within(10)} GROUP BY time(1m)`
+  }
+  if (turn === 8) return `SELECT * FROM ${from} ${byHost} ORDER BY time DESC LIMIT 1 SLIMIT ${OVERVIEW_SERIES}`
+  if (turn === 9) {
     return `SELECT mean(${fields[0]}) FROM ${from} WHERE ${within(60)} ${byHost}, time(10m) SLIMIT ${OVERVIEW_SERIES}`
   }
   switch (turn % 8) {
     case 3:
       return `SELECT max(${fields[0]}) FROM ${from} WHERE ${some} AND ${within(60)} GROUP BY time(1m)`
     case 5:
-      return `SELECT * FROM ${from} WHERE ${fields[0]} > 0 AND ${hosts[first]} AND ${within(10)}`
+      return `SELECT * FROM ${from} WHERE ${fields[0]} > 0 AND ${host} AND ${within(10)}`
     case 7:
       return `SELECT * FROM ${from} WHERE ${some} ${byHost} ORDER BY time DESC LIMIT 1`
     default: {
       const calls = fields
         .slice(0, 1 + (turn % FIELDS_MAX))
         .map((name) => `${turn % 4 === 2 ? 'mean' : 'max'}(${name})`)
-      return `SELECT ${calls.join(', ')} FROM ${from} WHERE (${hosts[first]}) AND ${within(turn % 8 === 1 ? 360 : 60)} GROUP BY time(1m)`
+      return `SELECT ${calls.join(', ')} FROM ${from} WHERE (${host}) AND ${within(turn % 8 === 1 ? 360 : 60)} GROUP BY time(1m)`
     }
   }
 }

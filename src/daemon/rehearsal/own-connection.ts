@@ -1,8 +1,8 @@
 /** A connection from the server to itself, on which requests take the same way as those of clients. Nobody else can use it. */
 
 import { once } from 'node:events'
-import { createServer as createHttpServer, type RequestListener } from 'node:http'
-import { type AddressInfo, connect, createServer } from 'node:net'
+import { createServer, type RequestListener } from 'node:http'
+import { type AddressInfo, connect, Server } from 'node:net'
 
 const LOOPBACK = '127.0.0.1'
 
@@ -14,18 +14,17 @@ export interface OwnConnection {
 
 export async function openOwnConnection(onRequest: RequestListener): Promise<OwnConnection> {
   let onEnd = (): void => {}
-  const http = createHttpServer((req, res) => {
+  const listener = createServer({ noDelay: true }, (req, res) => {
     res.once('close', () => onEnd())
     onRequest(req, res)
-  })
-  const listener = createServer({ noDelay: true }).listen(0, LOOPBACK)
+  }).listen(0, LOOPBACK)
   await once(listener, 'listening')
   const client = connect({ host: LOOPBACK, port: (listener.address() as AddressInfo).port, noDelay: true }).resume()
-  listener.on('connection', (socket) => {
+  listener.prependListener('connection', (socket) => {
     const isOwn = socket.remoteAddress === client.localAddress && socket.remotePort === client.localPort
-    if (!isOwn) return void socket.destroy()
-    listener.close()
-    http.emit('connection', socket)
+    if (!isOwn) socket.destroy()
+    // Only frees the port. The `close` of HTTP would end this connection, too.
+    else Server.prototype.close.call(listener)
   })
   listener.on('error', () => client.destroy())
   client.on('error', () => client.destroy())

@@ -10,58 +10,78 @@ import { ClientProfiles } from '../http/client-profiles.js'
 import { handleRequest } from '../http/handle-request.js'
 import type { ServerContext } from '../http/server-context.js'
 import { RequestMetrics } from '../metrics/request-metrics.js'
+import { withHurriedCompiler } from '../pace-compiler.js'
 import { findSubject, questionOf, type Subject } from './dashboard-questions.js'
 import { openOwnConnection } from './own-connection.js'
 
-/** The start takes at most so much longer. With less, the first fifty questions take twice as long. */
-const REHEARSAL_MS = 1500
-/** Of that, for decoding: some million rows of ten fields. */
-const DECODING_MS = 500
+/** After so many questions, those of clients included, Node has compiled most of their way. */
+const QUESTION_COUNT = 700
+/** A third of the time is for decoding: some million rows of ten fields. */
+const DECODING_SHARE = 1 / 3
 const END_MS = 100
 const LOOK_MS = 500
-/** A new server stops after so many questions, those of clients included, or after so much time. */
-const QUESTIONS_MAX = 300
-const BESIDE_WRITES_MS = 30_000
+const BESIDE_WRITES_MS_MAX = 30_000
 const NS_PER_MS = 1_000_000n
 
 /** Resolves when the server may listen. `closing` ends the rehearsal. */
 export async function rehearse(context: ServerContext, closing: AbortSignal): Promise<void> {
-  const subject = findSubject(context.engine)
-  if (subject === null) return void rehearseLater(context, closing).catch(leaveToClients)
-  context.log.info('warming up', { msMax: REHEARSAL_MS })
-  const ending = new AbortController()
-  const questions = context.engine
-    .warmUp(DECODING_MS)
-    .then(() => askAbout(context, subject, ending.signal, async () => true))
-    .catch(leaveToClients)
-  await Promise.race([questions, sleep(REHEARSAL_MS, null, { signal: closing }).catch(() => {})])
-  ending.abort(new Error('the rehearsal is over'))
-  // The last question ends soon, unless it waits for a whole file to be checked.
-  await Promise.race([questions, sleep(END_MS)])
+  const { engine, log, settings } = context
+  const { warmUpMsMax } = settings
+  if (warmUpMsMax === 0) return
+  const subject = findSubject(engine)
+  if (subject === null) return void rehearseLater(context, closing).catch(ignore)
+  log.info('warming up', { msMax: warmUpMsMax })
+  await withHurriedCompiler(() =>
+    runFor(warmUpMsMax, closing, async (signal) => {
+      await engine.warmUp(warmUpMsMax * DECODING_SHARE)
+      await askAbout(context, subject, signal, async (turn) => turn < QUESTION_COUNT)
+    }),
+  )
 }
 
-/** A client that asks the same gets the error. */
-function leaveToClients(): void {}
+/** For errors of the rehearsal: a client that asks the same gets them. */
+function ignore(): void {}
 
-async function rehearseLater(context: ServerContext, signal: AbortSignal): Promise<void> {
-  const { engine, metrics } = context
-  let subject: Subject | null = null
-  for (let seenCount = 0; subject === null; ) {
+async function runFor(
+  msMax: number,
+  closing: AbortSignal,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const ending = new AbortController()
+  const done = work(ending.signal).catch(ignore)
+  await Promise.race([done, sleep(msMax, null, { signal: closing }).catch(ignore)])
+  ending.abort(new Error('the rehearsal is over'))
+  // The last question ends soon, unless it waits for a whole file to be checked.
+  await Promise.race([done, sleep(END_MS)])
+}
+
+async function rehearseLater(context: ServerContext, closing: AbortSignal): Promise<void> {
+  const { counts } = context.metrics
+  const subject = await waitForSubject(context, closing)
+  if (subject === null) return
+  let { queryCount } = counts
+  await runFor(BESIDE_WRITES_MS_MAX, closing, (signal) =>
+    askAbout(context, subject, signal, async (turn) => {
+      // Clients go first.
+      while (counts.queryCount > queryCount || counts.activeQueryCount > 0) {
+        queryCount = counts.queryCount
+        await sleep(LOOK_MS, null, { signal })
+      }
+      return turn + queryCount < QUESTION_COUNT
+    }),
+  )
+}
+
+/** Returns null when clients have asked enough meanwhile. */
+async function waitForSubject({ engine, metrics }: ServerContext, signal: AbortSignal): Promise<Subject | null> {
+  for (let seenCount = 0; metrics.counts.queryCount < QUESTION_COUNT; ) {
     await sleep(LOOK_MS, null, { signal, ref: false })
-    if (metrics.counts.queryCount >= QUESTIONS_MAX) return
     const { flushCount } = engine.observe.stats()
-    if (flushCount > seenCount) subject = findSubject(engine)
+    const subject = flushCount > seenCount ? findSubject(engine) : null
+    if (subject !== null) return subject
     seenCount = flushCount
   }
-  const endMs = performance.now() + BESIDE_WRITES_MS
-  let { queryCount } = metrics.counts
-  await askAbout(context, subject, signal, async (turn) => {
-    while (metrics.counts.queryCount > queryCount || metrics.counts.activeQueryCount > 0) {
-      queryCount = metrics.counts.queryCount
-      await sleep(LOOK_MS, null, { signal, ref: false })
-    }
-    return turn + queryCount < QUESTIONS_MAX && performance.now() < endMs
-  })
+  return null
 }
 
 async function askAbout(
@@ -72,16 +92,22 @@ async function askAbout(
 ): Promise<void> {
   const own = ownContextOf(context)
   const lastMs = await findLastMs(own, subject, signal)
-  const connection = await openOwnConnection((req, res) => handleRequest(own, req, res, false))
-  signal.addEventListener('abort', connection.close)
-  try {
-    const target = `/query?db=${encodeURIComponent(subject.database)}`
-    for (let turn = 0; !signal.aborted && (await mayAsk(turn)); turn++) {
-      const epoch = turn % 3 === 0 ? '&epoch=ms' : ''
-      await connection.get(`${target}${epoch}&q=${encodeURIComponent(questionOf(subject, turn, lastMs))}`)
+  const target = `/query?db=${encodeURIComponent(subject.database)}`
+  for (let turn = 0; !signal.aborted; ) {
+    const connection = await openOwnConnection((req, res) => handleRequest(own, req, res, false))
+    signal.addEventListener('abort', connection.close)
+    try {
+      await connection.get('/ping')
+      // Node throws away compiled code when it meets something new, such as the first request on a connection.
+      for (const end = 2 * turn + 1; turn < end; turn++) {
+        if (signal.aborted || !(await mayAsk(turn))) return
+        const epoch = turn % 3 === 0 ? '&epoch=ms' : ''
+        await connection.get(`${target}${epoch}&q=${encodeURIComponent(questionOf(subject, turn, lastMs))}`)
+      }
+    } finally {
+      signal.removeEventListener('abort', connection.close)
+      connection.close()
     }
-  } finally {
-    connection.close()
   }
 }
 
@@ -91,8 +117,8 @@ function ownContextOf(context: ServerContext): ServerContext {
   return {
     ...context,
     isRehearsal: true,
-    settings: { ...settings, isAuthEnabled: false, limits: { ...settings.limits, timeoutMs: REHEARSAL_MS } },
-    log: { info: leaveToClients, warn: leaveToClients, error: leaveToClients },
+    settings: { ...settings, isAuthEnabled: false },
+    log: { info: ignore, warn: ignore, error: ignore },
     metrics: new RequestMetrics(),
     clientProfiles: new ClientProfiles(),
     faults: null,

@@ -71,8 +71,8 @@ export class ServerStatus {
     const { engine, requests, cluster } = this.#sources
     const [slow, writeLatency, queryLatency] = await Promise.all([
       this.#facts.slow(nowMs),
-      readHistogram(requests.writeLatency),
-      readHistogram(requests.queryLatency),
+      readHistogram(requests.writeLatency.histogram),
+      readHistogram(requests.queryLatency.histogram),
     ])
     return buildSample({
       ...this.#sources,

@@ -24,6 +24,7 @@ async function load(seriesOf: (row: number) => string): Promise<void> {
     await db.write(lines.join('\n'))
   }
   await db.engine.flush()
+  db.engine.forgetStatements()
 }
 
 test.each([

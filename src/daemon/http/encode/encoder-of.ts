@@ -1,7 +1,6 @@
 /** The encoder for a format and the request's shape. */
 
 import type { AnswerFormat } from '../answer-format.js'
-import { ArrowEncoder } from './arrow-encoder.js'
 import { ChunkedJsonEncoder } from './chunked-json-encoder.js'
 import { CsvEncoder } from './csv-encoder.js'
 import { epochDivisorOf } from './epoch-divisor.js'
@@ -17,7 +16,17 @@ export interface AnswerShape {
   readonly chunkSize: number
 }
 
-export function encoderOf(format: AnswerFormat, shape: AnswerShape): ResultEncoder {
+export const ARROW = 'application/vnd.apache.arrow.stream'
+
+/** The formats that InfluxDB has, too. */
+export type InfluxFormat = Exclude<AnswerFormat, typeof ARROW>
+
+/** Loads the library, which would add a fifth of a second to the start. */
+export async function openArrowEncoder(): Promise<ResultEncoder> {
+  return new (await import('./arrow-encoder.js')).ArrowEncoder()
+}
+
+export function encoderOf(format: InfluxFormat, shape: AnswerShape): ResultEncoder {
   const epochDivisor = epochDivisorOf(shape.epoch)
   switch (format) {
     case 'application/json': {
@@ -31,7 +40,5 @@ export function encoderOf(format: AnswerFormat, shape: AnswerShape): ResultEncod
       return new CsvEncoder({ contentType: format, epochDivisor, isChunked: shape.isChunked })
     case 'application/x-msgpack':
       return new MsgpackEncoder(epochDivisor, shape.isChunked ? shape.chunkSize : null)
-    case 'application/vnd.apache.arrow.stream':
-      return new ArrowEncoder()
   }
 }

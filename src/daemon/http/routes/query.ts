@@ -8,7 +8,7 @@ import { Ending, HyperbyteError, type QueryEvent, type QueryRequest } from '../.
 import type { Identity } from '../../auth/authenticator.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
 import { type AnswerFormat, answerFormatOf } from '../answer-format.js'
-import { encoderOf } from '../encode/encoder-of.js'
+import { ARROW, encoderOf, openArrowEncoder } from '../encode/encoder-of.js'
 import type { Exchange } from '../exchange.js'
 import { limitRows } from '../limit-rows.js'
 import { readBody } from '../read-body.js'
@@ -21,7 +21,7 @@ import { type QueryParameters, readQueryParameters } from './query-parameters.js
 const EMPTY_BODY = new Uint8Array(0)
 
 export async function serveQuery(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const body = await readQueryBody(context, exchange)
+  const body = exchange.req.method === 'POST' ? await readQueryBody(context, exchange) : EMPTY_BODY
   if (body === null) return
   const parameters = parametersOrRefuse(exchange, body)
   if (parameters === null) return
@@ -36,7 +36,6 @@ export async function serveQuery(context: ServerContext, exchange: Exchange, ide
 
 /** null when the body was refused or the client has left. */
 export async function readQueryBody(context: ServerContext, exchange: Exchange): Promise<Uint8Array | null> {
-  if (exchange.req.method !== 'POST') return EMPTY_BODY
   const { bodyBudget, bodyBuffers, settings } = context
   const { bodyBytesMax: bytesMax, bodySilenceMsMax: silenceMsMax } = settings
   const limits = { bytesMax, silenceMsMax, budget: bodyBudget, buffers: bodyBuffers }
@@ -145,7 +144,7 @@ async function sendEvents(
   const isLimited = maxRowLimit > 0 && !parameters.isChunked
   const iterator = (isLimited ? limitRows(events, maxRowLimit) : events)[Symbol.asyncIterator]()
   const abort = () => ending.abort(new Error('client went away'))
-  res.once('close', abort)
+  res.on('close', abort)
   try {
     let first: IteratorResult<QueryEvent>
     try {
@@ -153,7 +152,8 @@ async function sendEvents(
     } catch (error) {
       return refuseQuery(context, exchange, error)
     }
-    const encoder = encoderOf(formatFor(exchange, first), parameters)
+    const format = formatFor(exchange, first)
+    const encoder = format === ARROW ? await openArrowEncoder() : encoderOf(format, parameters)
     // In two lines, because `+=` with `await` would add to an outdated count.
     const byteCount = await sendPieces(exchange, encoder, first, iterator)
     context.metrics.counts.queryBytes += byteCount
@@ -173,7 +173,7 @@ async function sendEvents(
 /** Arrow cannot express a failed statement, so when the first event is an error, the answer is JSON. */
 function formatFor(exchange: Exchange, first: IteratorResult<QueryEvent>): AnswerFormat {
   const format = answerFormatOf(exchange.req.headers.accept)
-  if (format !== 'application/vnd.apache.arrow.stream' || first.done) return format
+  if (format !== ARROW || first.done) return format
   return first.value.kind === 'statement-end' && first.value.error !== null ? 'application/json' : format
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { createSocket } from 'node:dgram'
-import { Agent, request } from 'undici'
+import { createRequire } from 'node:module'
 
 export interface DestinationTarget {
   readonly database: string
@@ -34,6 +34,8 @@ function openHttp(
   options: DestinationOptions,
 ): Destination {
   const { timeoutMs, isCertificateChecked } = options
+  // Only now, because loading it adds a tenth of a second to the start.
+  const { Agent, request } = createRequire(import.meta.url)('undici') as typeof import('undici')
   const dispatcher = new Agent({
     headersTimeout: timeoutMs,
     bodyTimeout: timeoutMs,

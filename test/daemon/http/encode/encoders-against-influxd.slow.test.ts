@@ -5,8 +5,7 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { AnswerFormat } from '../../../../src/daemon/http/answer-format.js'
-import { type AnswerShape, encoderOf } from '../../../../src/daemon/http/encode/encoder-of.js'
+import { type AnswerShape, encoderOf, type InfluxFormat } from '../../../../src/daemon/http/encode/encoder-of.js'
 import type { Column, QueryEvent } from '../../../../src/engine/index.js'
 import type { ServerProcess } from '../../../conformance/harness/server-process.js'
 import { isInfluxdInstalled, startInfluxd } from '../../../conformance/influxd.js'
@@ -61,7 +60,7 @@ const SHAPES: readonly Partial<AnswerShape>[] = [
   { isChunked: true, chunkSize: 7, isPretty: true },
 ]
 
-const FORMATS: readonly AnswerFormat[] = ['application/json', 'text/csv', 'application/x-msgpack']
+const FORMATS: readonly InfluxFormat[] = ['application/json', 'text/csv', 'application/x-msgpack']
 
 const PLAIN: AnswerShape = { epoch: '', isPretty: false, isChunked: false, chunkSize: 10_000 }
 
@@ -93,7 +92,7 @@ describe.skipIf(!isInfluxdInstalled)('encoders', () => {
 })
 
 /** influxd writes MessagePack tags in random order, and a column's name where CSV should have a Go int. */
-function isUnstable(query: string, format: AnswerFormat): boolean {
+function isUnstable(query: string, format: InfluxFormat): boolean {
   if (format === 'text/csv') return query === 'SHOW RETENTION POLICIES'
   return format === 'application/x-msgpack' && /GROUP BY (\*|.*,)/.test(query)
 }
@@ -111,7 +110,7 @@ async function ask(query: string, shape: AnswerShape, format: string): Promise<B
   return Buffer.from(await answer.arrayBuffer())
 }
 
-function encode(events: readonly QueryEvent[], shape: AnswerShape, format: AnswerFormat): Buffer {
+function encode(events: readonly QueryEvent[], shape: AnswerShape, format: InfluxFormat): Buffer {
   const encoder = encoderOf(format, shape)
   const pieces: Buffer[] = []
   for (const event of events) pieces.push(...encoder.encode(event))

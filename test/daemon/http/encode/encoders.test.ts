@@ -2,8 +2,7 @@
 
 import { decodeMulti } from '@msgpack/msgpack'
 import { describe, expect, test } from 'vitest'
-import type { AnswerFormat } from '../../../../src/daemon/http/answer-format.js'
-import { type AnswerShape, encoderOf } from '../../../../src/daemon/http/encode/encoder-of.js'
+import { type AnswerShape, encoderOf, type InfluxFormat } from '../../../../src/daemon/http/encode/encoder-of.js'
 import { limitRows } from '../../../../src/daemon/http/limit-rows.js'
 import type { QueryEvent } from '../../../../src/engine/index.js'
 import { columnOf, endOf, eventsOf, frameEvent, frameOf } from '../fake-engine.js'
@@ -13,7 +12,7 @@ const PLAIN: AnswerShape = { epoch: '', isPretty: false, isChunked: false, chunk
 function encode(
   events: readonly QueryEvent[],
   shape: Partial<AnswerShape> = {},
-  format: AnswerFormat = 'application/json',
+  format: InfluxFormat = 'application/json',
 ): Buffer {
   const encoder = encoderOf(format, { ...PLAIN, ...shape })
   const pieces: Buffer[] = []
