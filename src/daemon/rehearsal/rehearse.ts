@@ -10,7 +10,6 @@ import { ClientProfiles } from '../http/client-profiles.js'
 import { handleRequest } from '../http/handle-request.js'
 import type { ServerContext } from '../http/server-context.js'
 import { RequestMetrics } from '../metrics/request-metrics.js'
-import { withHurriedCompiler } from '../pace-compiler.js'
 import { findSubject, questionOf, type Subject } from './dashboard-questions.js'
 import { openOwnConnection } from './own-connection.js'
 
@@ -31,12 +30,10 @@ export async function rehearse(context: ServerContext, closing: AbortSignal): Pr
   const subject = findSubject(engine)
   if (subject === null) return void rehearseLater(context, closing).catch(ignore)
   log.info('warming up', { msMax: warmUpMsMax })
-  await withHurriedCompiler(() =>
-    runFor(warmUpMsMax, closing, async (signal) => {
-      await engine.warmUp(warmUpMsMax * DECODING_SHARE)
-      await askAbout(context, subject, signal, async (turn) => turn < QUESTION_COUNT)
-    }),
-  )
+  await runFor(warmUpMsMax, closing, async (signal) => {
+    await engine.warmUp(warmUpMsMax * DECODING_SHARE)
+    await askAbout(context, subject, signal, async (turn) => turn < QUESTION_COUNT)
+  })
 }
 
 /** For errors of the rehearsal: a client that asks the same gets them. */

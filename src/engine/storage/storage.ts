@@ -34,7 +34,7 @@ import {
   shardGroupsOf,
 } from './merge-shard-group.js'
 import { OpenFiles } from './open-files.js'
-import { pacer } from './pacer.js'
+import { makePauses } from './pacer.js'
 import { makeReadAtOnce } from './read-bytes.js'
 import { seriesInSource, tagsInFile } from './series-in-files.js'
 import type { StorageOptions, StorageParts } from './storage-parts.js'
@@ -346,7 +346,7 @@ export class Storage {
     const files = new StoredFiles({ dataDir, monotonicMs, faults: fileFaults, isMember, onRemoved, log, forget })
     let tableNumber = 0
     const nextTableName = (): string => `t${tableNumber++}`
-    const pause = pacer(monotonicMs)
+    const { ofReads: pause, ofFlushes } = makePauses(monotonicMs, () => this.frozenCount > 1)
     const fileReader = new FileReader(this.#cache, {
       duckdb,
       openFiles: this.#openFiles,
@@ -362,7 +362,7 @@ export class Storage {
       generations: new Generations({ duckdb, monotonicMs, seriesTableOf, nextTableName, pause, logFault }),
       files,
       fileReader,
-      filesWriter: new FilesWriter({ writer, spare, dataDir, nextTableName, pause, firstFileId }),
+      filesWriter: new FilesWriter({ writer, spare, dataDir, nextTableName, pause: ofFlushes, firstFileId }),
       nextTableName,
       pause,
     }

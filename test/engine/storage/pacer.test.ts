@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest'
+import { makePauses } from '../../../src/engine/storage/pacer.js'
+
+test('a short read does not wait because a flush has used up its own time', async () => {
+  let nowMs = 0
+  const { ofReads, ofFlushes } = makePauses(
+    () => nowMs,
+    () => false,
+  )
+  const order: string[] = []
+  setImmediate(() => order.push('next turn'))
+  await ofFlushes()
+  nowMs = 5
+  await Promise.all([ofFlushes().then(() => order.push('flush')), ofReads().then(() => order.push('read'))])
+  expect(order).toEqual(['read', 'next turn', 'flush'])
+})
+
+test.each([
+  [false, ['request', 'flush']],
+  [true, ['flush', 'request']],
+])('a flush rests after a read, unless it is behind: %s', async (isBehind, expected) => {
+  let nowMs = 0
+  const { ofReads, ofFlushes } = makePauses(
+    () => nowMs,
+    () => isBehind,
+  )
+  const order: string[] = []
+  // From a timer, so that the loop runs immediates before it looks at timers again.
+  await new Promise((resolve) => setTimeout(resolve))
+  await Promise.all([ofFlushes(), ofReads()])
+  nowMs = 5
+  await Promise.all([
+    ofFlushes().then(() => order.push('flush')),
+    new Promise((resolve) => setImmediate(resolve)).then(() => order.push('request')),
+  ])
+  expect(order).toEqual(expected)
+})
