@@ -6,6 +6,7 @@
 
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 
 /** V8 collects young buffers at 32 MiB, and a memtable adds 64 MiB that stay. */
 const ROOM_BYTES_MAX = 96 * 2 ** 20
@@ -25,6 +26,21 @@ export function paceGarbage(memoryBytes: number): void {
     const kinds = list.getEntries().map((entry) => (entry as { detail?: NodeGCPerformanceDetail }).detail?.kind)
     if (kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) setGrowth()
   }).observe({ entryTypes: ['gc'] })
+}
+
+/** More collections would move the buffers of running writes among the old objects. */
+const COLLECT_GAP_MS = 200
+
+let collectedAtMs = Number.NEGATIVE_INFINITY
+let collect: ((options: { type: 'minor' }) => void) | null = null
+
+/** Frees young buffers now, unless it has just done so. Takes about a millisecond. */
+export function collectYoung(): void {
+  if (performance.now() - collectedAtMs < COLLECT_GAP_MS) return
+  collectedAtMs = performance.now()
+  if (collect === null) setFlagsFromString('--expose-gc')
+  collect ??= runInNewContext('gc') as () => void
+  collect({ type: 'minor' })
 }
 
 export function growthPercentOf(heapBytes: number, memoryBytes: number): number {

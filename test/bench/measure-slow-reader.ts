@@ -1,4 +1,4 @@
-/** Measures how much our server grows while a client slowly reads an answer of ten million rows, or of all rows if there are fewer. */
+/** Measures how much our server grows while clients slowly read an answer of ten million rows, or of all rows if there are fewer. */
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,12 +8,14 @@ import { queryPath } from './http-connection.js'
 import { loadedFolder } from './measure-ingest.js'
 import { DATABASE, type ServerKind } from './server-kinds.js'
 
-export type SlowReaderResult = { rowCount: number; peakGrowthBytes: number }
+/** Growth of the peak. The first reader also pays for what all share: DuckDB's code, and the buffers of its threads. */
+export type SlowReaderResult = { rowCount: number; firstBytes: number; furtherBytes: number }
 
 const ROW_COUNT = 10_000_000
 const BYTES_PER_MS = 1000
 /** The server ends a query after 30 s. */
 const READING_MS = 25_000
+const FURTHER_COUNT = 3
 const SAMPLE_MS = 20
 
 export async function measureSlowReader(
@@ -27,12 +29,19 @@ export async function measureSlowReader(
   const samples = [server.usage().rssBytes]
   const timer = setInterval(() => samples.push(server.usage().rssBytes), SAMPLE_MS)
   try {
-    await readSlowly(server, `SELECT * FROM cpu WHERE time < ${endS}s`)
+    const read = () => readSlowly(server, `SELECT * FROM cpu WHERE time < ${endS}s`)
+    await read()
+    const withOne = Math.max(...samples)
+    await Promise.all(Array.from({ length: 1 + FURTHER_COUNT }, read))
+    return {
+      rowCount,
+      firstBytes: withOne - samples[0]!,
+      furtherBytes: (Math.max(...samples) - withOne) / FURTHER_COUNT,
+    }
   } finally {
     clearInterval(timer)
     await server.stop()
   }
-  return { rowCount, peakGrowthBytes: Math.max(...samples) - samples[0]! }
 }
 
 /** After its start the server fills its cache, which is not the reader's doing. */

@@ -220,8 +220,11 @@ function queryRows(queries: QueryResult | undefined, state: 'fresh' | 'recent' |
 
 function slowReaderRows(result: SlowReaderResult | undefined): Row[] {
   if (result === undefined) return []
-  const what = `peak growth for a slow reader of ${rate(result.rowCount)} rows, MiB`
-  return [limited(what, [result.peakGrowthBytes / 2 ** 20], whole, 32)]
+  const what = `slow reader of ${rate(result.rowCount)} rows, MiB`
+  return [
+    limited(`first ${what}`, [result.firstBytes / 2 ** 20], whole, 32),
+    limited(`each further ${what}`, [result.furtherBytes / 2 ** 20], whole, 32),
+  ]
 }
 
 function diskRows(results: DiskResult[] | undefined): Row[] {

@@ -9,6 +9,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { createGzip, gzip, gzipSync, constants as zlibConstants } from 'node:zlib'
 import type { QueryEvent } from '../../engine/index.js'
+import { collectYoung } from '../pace-garbage.js'
 import { reuse } from './encode/byte-writer.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
 import type { Exchange } from './exchange.js'
@@ -20,6 +21,8 @@ const NOTHING: Buffer = Buffer.alloc(0)
 const GZIP = { level: zlibConstants.Z_BEST_SPEED }
 /** Packing so much takes less time than a trip to the thread pool. */
 const SYNC_BYTES_MAX = 16 * 1024
+/** The columns of sent rows are freed after so many bytes of an answer. V8 would let 32 MiB of them pile up. */
+const COLLECT_BYTES = 2 ** 20
 
 /** Resolves with the number of bytes before packing; rejects when the client has left. */
 export async function sendPieces(
@@ -87,10 +90,16 @@ function openSink(exchange: Exchange, contentType: string): Sink {
 
 function streamSink(stream: Writable, res: Writable): Sink {
   let wake: () => void = () => undefined
+  let byteCount = 0
   stream.on('drain', () => wake())
   res.on('close', () => wake())
   return {
     write: async (piece) => {
+      byteCount += piece.length
+      if (byteCount >= COLLECT_BYTES) {
+        byteCount = 0
+        collectYoung()
+      }
       if (!res.closed && !stream.write(piece, (error) => error || reuse(piece))) {
         await new Promise<void>((resolve) => {
           wake = resolve

@@ -32,6 +32,8 @@ export interface TableScan {
    * have.
    */
   readonly scanColumns: readonly number[]
+  /** Null until rows need their tags. */
+  tagValues: TagValues | null
 }
 
 /** Returns null when the table has no row for the answer. `counted` are the series that SLIMIT counts; null = all. */
@@ -78,6 +80,7 @@ export function* planTableScan(
     groups,
     seriesTable,
     scanColumns,
+    tagValues: null,
   }
 }
 
@@ -148,15 +151,15 @@ function checkSeriesCount(selections: readonly { readonly series: Uint32Array }[
 export function* rowsOf(scan: TableScan, refs: readonly PlanRef[], scanned: GroupRows): Steps<Rows> {
   const { rowCount, timestamps } = scanned
   const tags = refs.some(({ kind }) => kind === 'tag') ? onlyTags(scan, scanned.group) : null
-  let tagValues: TagValues | null = null
+  scan.tagValues?.trim()
   const columns: Column[] = []
   for (let i = 0; i < refs.length; i++) {
     const ref = refs[i]
     if (ref.kind === 'field') columns.push(fieldColumn(scan.scanColumns[i], ref.type, scanned))
     else if (tags !== null) columns.push(constantStrings(findTag(tags, ref.name), rowCount))
     else {
-      tagValues ??= new TagValues(scan.seriesTable, refs)
-      columns.push(yield* tagColumn(tagValues.readerOf(ref.name), scanned))
+      scan.tagValues ??= new TagValues(scan.seriesTable, refs)
+      columns.push(yield* tagColumn(scan.tagValues.readerOf(ref.name), scanned))
     }
     if (i % COLUMNS_PER_STEP === COLUMNS_PER_STEP - 1) yield null
   }
@@ -178,7 +181,10 @@ function onlyTags({ groups, seriesTable }: TableScan, group: number): readonly T
 
 const TAGS_PER_STEP = 4096
 
-/** Decodes the tags of a series once for all columns. */
+/** Some MiB. */
+const KEPT_TAG_VALUES_MAX = 100_000
+
+/** Decodes the tags of a series once for all columns and pieces. */
 class TagValues {
   readonly #seriesTable: SeriesTable
   readonly #keys: readonly string[]
@@ -187,6 +193,11 @@ class TagValues {
   constructor(seriesTable: SeriesTable, refs: readonly PlanRef[]) {
     this.#seriesTable = seriesTable
     this.#keys = refs.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
+  }
+
+  /** Call it between two pieces. */
+  trim(): void {
+    if (this.#values.size * this.#keys.length > KEPT_TAG_VALUES_MAX) this.#values.clear()
   }
 
   /** Returns a function that tells the value of this key for a series; null = none. */

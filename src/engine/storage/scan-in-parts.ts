@@ -20,6 +20,8 @@ const PASSING_SHARE = 0.1
 /** The reader should wait for a part no longer than this share of the time in which it reads the part. */
 const WAITING_SHARE = 0.25
 const GROWTH_MAX = 32
+/** Parts grow when the reader has waited for so many in a row. Fewer fit into the buffers of a connection, so every reader seems fast. */
+const WAITED_PARTS = 4
 
 export interface PartsContext extends SqlScanContext {
   /** Of the whole measurement. */
@@ -45,7 +47,8 @@ export async function* scanInParts(
     Math.min(limitedBytes, parts.bytesOf(survey.seriesCount, request.range)) < PART_COUNT_MIN * partBytesMin
   if (isSmall) return yield* scanBySql(context, set, request, survey, signal)
   let byteCount = partBytesMin
-  for (let number = 0, part = parts.take(byteCount); part !== null; number++, part = parts.take(byteCount)) {
+  let wanted = new Array<number>(WAITED_PARTS).fill(byteCount)
+  for (let part = parts.take(byteCount); part !== null; part = parts.take(byteCount)) {
     const { firstGroup, groups, range, rowLimitPerGroup } = part
     const startedMs = monotonicMs()
     let firstRowMs: number | null = null
@@ -61,13 +64,12 @@ export async function* scanInParts(
       parts.count(rows.rowCount)
       yield { ...rows, group: firstGroup + rows.group }
     }
-    // The first part fits into the buffers of the connection, so every reader seems fast.
-    if (number === 0) continue
     const growth =
       firstRowMs === null
         ? GROWTH_MAX
         : (firstRowMs - startedMs + 1) / (WAITING_SHARE * (monotonicMs() - firstRowMs + 1))
-    byteCount = Math.max(partBytesMin, byteCount * Math.min(GROWTH_MAX, growth))
+    wanted = [...wanted.slice(1), byteCount * Math.min(GROWTH_MAX, growth)]
+    byteCount = Math.max(partBytesMin, Math.min(...wanted))
   }
 }
 
