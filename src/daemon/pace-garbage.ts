@@ -28,8 +28,8 @@ export function paceGarbage(memoryBytes: number): void {
   }).observe({ entryTypes: ['gc'] })
 }
 
-/** More collections would move the buffers of running writes among the old objects. */
-const COLLECT_GAP_MS = 200
+/** More collections would move the buffers of other requests among the old objects. */
+const COLLECT_GAP_MS = 2000
 
 let collectedAtMs = Number.NEGATIVE_INFINITY
 let collect: ((options: { type: 'minor' }) => void) | null = null
