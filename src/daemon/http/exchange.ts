@@ -110,7 +110,7 @@ export class Exchange {
   /** Shows the client that the answer is not complete. In HTTP/1.0, which nginx speaks, a closed connection is the normal end. */
   breakOff(): void {
     const { socket, httpVersion } = this.req
-    if (httpVersion === '1.0' && !socket.destroyed && !('encrypted' in socket)) socket.resetAndDestroy()
+    if (httpVersion === '1.0' && socket.writable && !('encrypted' in socket)) socket.resetAndDestroy()
     else this.res.destroy()
   }
 

@@ -1,9 +1,10 @@
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { DEFAULT_HTTP_SETTINGS } from '../../../src/daemon/http/http-settings.js'
 import { openTestEngine } from '../../engine/open-test-engine.js'
-import { openServerFor } from './open-test-server.js'
+import { columnOf, endOf, frameEvent, frameOf } from './fake-engine.js'
+import { openServerFor, openTestServer } from './open-test-server.js'
 
 const TARGET = '/query?db=db&q=SELECT+*+FROM+m+GROUP+BY+host'
 const headers = { Accept: 'application/csv' }
@@ -39,9 +40,24 @@ test('the connection breaks off when rows were sent already', async () => {
   expect(logged[0]).toMatch(/^answer cut off .*max-select-point/)
 })
 
-test('a client of HTTP/1.0 sees that, too', async () => {
-  const { server } = await openLimited(19_500)
-  const socket = connect(server.address.port, '127.0.0.1').resume()
+test.each(['the query fails', 'the server stops'])('a client of HTTP/1.0 sees the break when %s', async (cause) => {
+  const { server, engine } = await openTestServer({ closeTimeoutMs: 50 })
+  onTestFinished(() => server.close())
+  const steps = new EventEmitter()
+  engine.queryAnswer = async function* ({ signal }) {
+    const failure = once(steps, 'fail')
+    signal.addEventListener('abort', () => steps.emit('fail'))
+    yield frameEvent(0, frameOf('m', { v: columnOf('string', ['a'.repeat(200_000)]) }))
+    await failure
+    yield endOf(0, 'query interrupted')
+  }
+  let text = ''
+  const socket = connect(server.address.port, '127.0.0.1').on('data', (bytes) => {
+    text += bytes
+    if (!text.endsWith('aaa\n')) return
+    if (cause === 'the query fails') steps.emit('fail')
+    else void server.close()
+  })
   socket.write(`GET ${TARGET} HTTP/1.0\r\nAccept: application/csv\r\n\r\n`)
   await expect(once(socket, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' })
 })

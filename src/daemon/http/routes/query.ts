@@ -145,6 +145,8 @@ async function sendEvents(
   const iterator = (isLimited ? limitRows(events, maxRowLimit) : events)[Symbol.asyncIterator]()
   const abort = () => ending.abort(new Error('client went away'))
   res.on('close', abort)
+  // A server that stops would close the connection as after a complete answer.
+  ending.addEventListener('abort', () => exchange.breakOff())
   try {
     let first: IteratorResult<QueryEvent>
     try {
@@ -161,13 +163,18 @@ async function sendEvents(
     if (!res.headersSent && !res.closed) refuseQuery(context, exchange, error)
     else {
       // The status is sent already, so only a closed connection can show that the answer is not complete.
-      if (!res.closed) context.log.error('answer cut off', { error, request: exchange.requestId })
+      if (!res.closed) logCutOff(context, exchange, error)
       exchange.breakOff()
     }
   } finally {
     res.off('close', abort)
     await iterator.return?.()
   }
+}
+
+function logCutOff({ log }: ServerContext, { requestId: request }: Exchange, error: unknown): void {
+  if (error instanceof HyperbyteError) log.warn('answer cut off', { error: error.message, request })
+  else log.error('answer cut off', { error, request })
 }
 
 /** Arrow cannot express a failed statement, so when the first event is an error, the answer is JSON. */
