@@ -176,6 +176,7 @@ class LocalEngine implements Engine, WritePath {
   readonly #digests: RowDigests
   readonly #storedListeners = new Set<StoredListener>()
   readonly #queries: RunningQueries
+  /** Nobody reads these statistics. They make the rehearsal run the same code as other queries. */
   readonly #unlisted: { readonly queries: RunningQueries; readonly statistics: StatementStatistics }
   readonly #shapes = new QueryShapes()
   readonly #statistics: StatementStatistics

@@ -11,7 +11,7 @@ import { printStatement } from './influxql/print-statement.js'
 import type { QueryShapes } from './influxql/query-shapes.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import { explainAnalyze, explainSelect } from './query/explain/explain-select.js'
-import { Pace, throwIfEnded } from './query/pace.js'
+import { Pace, reasonOfEnd, throwIfEnded } from './query/pace.js'
 import { qualifyStatement } from './query/qualify-select.js'
 import { watchForEnd } from './query/query-ending.js'
 import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from './query/result.js'
@@ -115,13 +115,9 @@ async function* runStatement(
     return null
   } catch (error) {
     if (!(error instanceof HyperbyteError) || error.code === 'internal') throw error
+    // Storage knows only that it was interrupted; the signal knows why.
     return error.code === 'query-interrupted' ? reasonOfEnd(request.signal) : error
   }
-}
-
-/** Storage knows only that it was interrupted; the signal knows why. */
-function reasonOfEnd({ reason }: EndSignal): HyperbyteError {
-  return reason instanceof HyperbyteError ? reason : new HyperbyteError('query-interrupted', 'query interrupted')
 }
 
 function framesOf(

@@ -68,7 +68,7 @@ interface Grouping {
 }
 
 function checkFields(statement: SelectStatement, grouping: Grouping): void {
-  const fields = statement.fields.filter((field) => !isTime(field))
+  const fields = statement.fields.filter((field) => !isTimeField(field))
   const checker = new FieldChecker({
     intervalNs: grouping.intervalNs,
     isAggregateRequired: grouping.intervalNs !== 0n && !grouping.isInherited,
@@ -82,7 +82,7 @@ function checkFields(statement: SelectStatement, grouping: Grouping): void {
 }
 
 /** `time` among the fields only names the first column. */
-function isTime({ expr }: SelectField): boolean {
+export function isTimeField({ expr }: SelectField): boolean {
   return expr.kind === 'varref' && expr.name === 'time'
 }
 

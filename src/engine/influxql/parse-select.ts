@@ -15,7 +15,7 @@ import type {
 } from './ast.js'
 import { integerOf } from './integer-literal.js'
 import { parseError } from './parse-error.js'
-import { parseExpr, parseIdent, parseRegex, parseSegments } from './parse-expr.js'
+import { INT64_MAX, parseExpr, parseIdent, parseRegex, parseSegments } from './parse-expr.js'
 import { printExpr } from './print-expr.js'
 import { zoneOf } from './time-zone.js'
 import { isArithmetic } from './token.js'
@@ -248,8 +248,6 @@ function parseSortField(cursor: TokenCursor): SortField {
   cursor.accept('ASC')
   return { name, isAscending: true }
 }
-
-const INT64_MAX = 2n ** 63n - 1n
 
 /** The number after a keyword such as LIMIT; 0 without the keyword. A number beyond int64 becomes the largest int64. */
 export function parseCount(cursor: TokenCursor, keyword: 'LIMIT' | 'OFFSET' | 'SLIMIT' | 'SOFFSET'): number {

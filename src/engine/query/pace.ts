@@ -99,9 +99,12 @@ export async function letOthersRun(signal: EndSignal): Promise<void> {
   throwIfEnded(signal)
 }
 
-/** Throws the signal's reason if it is a HyperbyteError, else `query-interrupted`. */
+/** Throws `reasonOfEnd`. */
 export function throwIfEnded(signal: EndSignal): void {
-  if (!signal.aborted) return
-  if (signal.reason instanceof HyperbyteError) throw signal.reason
-  throw new HyperbyteError('query-interrupted', 'query interrupted')
+  if (signal.aborted) throw reasonOfEnd(signal)
+}
+
+/** The signal's reason if it is a HyperbyteError, else `query-interrupted`. */
+export function reasonOfEnd({ reason }: EndSignal): HyperbyteError {
+  return reason instanceof HyperbyteError ? reason : new HyperbyteError('query-interrupted', 'query interrupted')
 }

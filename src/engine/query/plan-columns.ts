@@ -5,6 +5,7 @@
 
 import type { Steps } from '../domain/steps.js'
 import type { FillMode, SelectField, SelectStatement } from '../influxql/ast.js'
+import { isTimeField } from '../influxql/check-select.js'
 import { hasCall } from '../influxql/walk-expr.js'
 import { ColumnKinds, type SourceColumns } from './column-kinds.js'
 import { type CompiledFields, compileFields } from './compile-fields.js'
@@ -73,15 +74,10 @@ function fillOf(statement: SelectStatement, fields: readonly SelectField[], isSu
   return isPassedOn && fill.kind === 'null' && isAggregate ? FILL_NONE : fill
 }
 
-/** `time` among the fields only renames the first column. */
 function withoutTime(fields: readonly SelectField[]): readonly SelectField[] {
-  return fields.filter((field) => !isTime(field))
-}
-
-function isTime({ expr }: SelectField): boolean {
-  return expr.kind === 'varref' && expr.name === 'time'
+  return fields.filter((field) => !isTimeField(field))
 }
 
 function timeNameOf(fields: readonly SelectField[]): string {
-  return fields.filter(isTime).at(-1)?.alias || 'time'
+  return fields.filter(isTimeField).at(-1)?.alias || 'time'
 }
