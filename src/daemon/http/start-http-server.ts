@@ -4,7 +4,7 @@
  */
 
 import type { Server } from 'node:http'
-import type { AddressInfo, Socket } from 'node:net'
+import { type AddressInfo, createServer, type Server as NetServer, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import { type Engine, type EngineLog, verifyPassword } from '../../engine/index.js'
@@ -93,7 +93,10 @@ export async function startHttpServer(
     answerClientError(error, socket)
   })
   const closed = new AbortController()
-  await beforeListening?.(context, closed.signal)
+  if (beforeListening !== undefined) {
+    await checkAddress(settings)
+    await beforeListening(context, closed.signal)
+  }
   await listen(server, settings).catch((error) => {
     closed.abort()
     throw error
@@ -182,7 +185,14 @@ function tellMergeJob(title: string, job: MergeJob, { events }: ServerActivity, 
   for (const failure of failures) log.error('merge failed', { error: failure.text })
 }
 
-function listen(server: Server, { bindHost, bindPort }: HttpSettings): Promise<void> {
+/** Rejects at once when the address is taken or is not of this machine. */
+async function checkAddress(settings: HttpSettings): Promise<void> {
+  const probe = createServer((socket) => socket.destroy())
+  await listen(probe, settings)
+  await new Promise((resolve) => probe.close(resolve))
+}
+
+function listen(server: NetServer, { bindHost, bindPort }: HttpSettings): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
     server.listen({ host: bindHost, port: bindPort, backlog: 1024 }, () => {

@@ -74,3 +74,18 @@ test('a new server rehearses when it has data, unseen by clients, until it close
   await new Promise((resolve) => setTimeout(resolve, 1200))
   expect(query).not.toHaveBeenCalled()
 })
+
+test('a port that is taken is reported without a rehearsal', async () => {
+  const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() }
+  const other = await startHttpServer(db.engine, { ...DEFAULT_HTTP_SETTINGS, bindPort: 0 }, log)
+  const settings = { ...DEFAULT_HTTP_SETTINGS, bindPort: other.address.port }
+  const beforeListening = vi.fn(rehearse)
+  try {
+    await expect(startHttpServer(db.engine, settings, log, undefined, null, beforeListening)).rejects.toThrow(
+      'EADDRINUSE',
+    )
+    expect(beforeListening).not.toHaveBeenCalled()
+  } finally {
+    await other.close()
+  }
+})
