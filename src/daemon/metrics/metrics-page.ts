@@ -39,10 +39,25 @@ export class MetricsPage {
       // From the first request on, because the measurement of delays wakes the process a hundred times a second.
       this.#isWatching = true
       collectDefaultMetrics({ register: this.#registry })
+      this.#addEarlierProcessorTime()
       await sleep(FIRST_DELAYS_MS)
     }
     for (const update of this.#tables) update()
     return await this.#registry.metrics()
+  }
+
+  /** prom-client counts from the call that registers its metrics. */
+  #addEarlierProcessorTime(): void {
+    const { user, system } = process.cpuUsage()
+    const microseconds = {
+      process_cpu_user_seconds_total: user,
+      process_cpu_system_seconds_total: system,
+      process_cpu_seconds_total: user + system,
+    }
+    for (const [name, value] of Object.entries(microseconds)) {
+      const counter = this.#registry.getSingleMetric(name) as Counter
+      counter.inc(value / 1e6)
+    }
   }
 
   /** Returns a function that updates the metrics of the table, all from one reading. */

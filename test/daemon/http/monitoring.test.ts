@@ -12,13 +12,15 @@ afterAll(() => target.server.close())
 test('/metrics has requests, latencies, the engine and the process', async () => {
   await target.send('POST', '/write?db=d', { body: 'm f=1' })
   await target.send('GET', '/query?q=x')
+  const { user, system } = process.cpuUsage()
   const answer = await target.send('GET', '/metrics')
   expect(answer.headers['content-type']).toMatch(/^text\/plain/)
   expect(answer.text).toContain('\nhyperbyte_http_write_requests_total 1\n')
   expect(answer.text).toContain('\nhyperbyte_http_write_duration_seconds_bucket{le="+Inf"} 1\n')
   expect(answer.text).toContain('\nhyperbyte_http_query_duration_seconds_count 1\n')
   expect(answer.text).toContain('\nhyperbyte_rows_written_total 1\n')
-  expect(answer.text).toContain('\nprocess_cpu_seconds_total ')
+  const [, seconds] = /\nprocess_cpu_seconds_total (.+)/.exec(answer.text)!
+  expect(Number(seconds)).toBeGreaterThanOrEqual((user + system) / 1e6)
 })
 
 test('/debug/vars has the entries that Telegraf reads', async () => {
