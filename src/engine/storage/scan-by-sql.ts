@@ -61,6 +61,29 @@ export async function* scanBySql(
   }
 }
 
+/** Whether DuckDB has to sort at least so many rows for a scan without a limit. Reads only the fields of the filter. */
+export async function hasRowsToSort(
+  context: SqlScanContext,
+  set: SourceSet,
+  request: ScanRequest,
+  survey: GroupSurvey,
+  rowCount: number,
+  signal: EndSignal,
+): Promise<boolean> {
+  const selection = context.nextTableName()
+  await writeSelection(context.duckdb, selection, request.groups, context.seriesTable, context.pause)
+  try {
+    const { sql, values } = compileRows(context, set, { ...request, outputFieldCount: 0 }, survey, selection)
+    const counting = `SELECT count(*)::BIGINT FROM (SELECT 1 ${sql} LIMIT ${rowCount})`
+    for await (const { columns } of context.duckdb.stream(counting, values, ['integer'], signal)) {
+      return Number(columns[0].values[0]) === rowCount
+    }
+    return false
+  } finally {
+    await context.duckdb.run(`DROP TABLE ${selection}`)
+  }
+}
+
 interface CompiledScan {
   readonly sql: string
   readonly values: readonly SqlValue[]
@@ -75,27 +98,42 @@ function compileScan(
   survey: GroupSurvey,
   selection: string,
 ): CompiledScan {
-  const { fields, outputFieldCount, isDescending, rowLimitPerGroup, groups } = request
-  const relation = compileRelation(set, fields, request.range, seriesPredicate(groups, survey, context.seriesTable))
-  const { filter } = survey
-  const compiled = filter === null || filter === undefined ? null : compileFilter(filter, fields)
-  const isFiltered = filter === null || compiled !== null
-  const conditions: string[] = []
-  const outputs = Array.from({ length: outputFieldCount }, (_, i) => `f${i} IS NOT NULL`)
-  if (outputs.length > 0) conditions.push(`(${outputs.join(' OR ')})`)
-  if (compiled !== null) conditions.push(compiled.sql)
+  const { fields, isDescending, rowLimitPerGroup, groups } = request
+  const rows = compileRows(context, set, request, survey, selection)
   const columns = ['s.grp', 's.ord', 'r."time"', ...fields.map((_, i) => `r.f${i}`)]
   const direction = isDescending ? ' DESC' : ''
   const order = `r."time"${direction}, s.position${direction}`
-  let sql = `SELECT ${columns.join(', ')} FROM (${relation}) AS r JOIN ${selection} AS s USING (_series)`
-  if (conditions.length > 0) sql += ` WHERE ${conditions.join(' AND ')}`
-  const isCut = rowLimitPerGroup > 0 && isFiltered
+  let sql = `SELECT ${columns.join(', ')} ${rows.sql}`
+  const isCut = rowLimitPerGroup > 0 && rows.isFiltered
   if (isCut && groups.length > 1) {
     sql += ` QUALIFY row_number() OVER (PARTITION BY s.grp ORDER BY ${order}) <= ${rowLimitPerGroup}`
   }
   sql += ` ORDER BY s.grp, ${order}`
   if (isCut && groups.length === 1) sql += ` LIMIT ${rowLimitPerGroup}`
-  return { sql, values: compiled?.values ?? [], isFiltered }
+  return { ...rows, sql }
+}
+
+/** The clauses FROM and WHERE, with the rows as `r` and the selection as `s`. */
+function compileRows(
+  context: SqlScanContext,
+  set: SourceSet,
+  { fields, outputFieldCount, groups, range }: ScanRequest,
+  survey: GroupSurvey,
+  selection: string,
+): CompiledScan {
+  const relation = compileRelation(set, fields, range, seriesPredicate(groups, survey, context.seriesTable))
+  const { filter } = survey
+  const compiled = filter === null || filter === undefined ? null : compileFilter(filter, fields)
+  const conditions: string[] = []
+  const outputs = Array.from({ length: outputFieldCount }, (_, i) => `f${i} IS NOT NULL`)
+  if (outputs.length > 0) conditions.push(`(${outputs.join(' OR ')})`)
+  if (compiled !== null) conditions.push(compiled.sql)
+  const where = conditions.length === 0 ? '' : ` WHERE ${conditions.join(' AND ')}`
+  return {
+    sql: `FROM (${relation}) AS r JOIN ${selection} AS s USING (_series)${where}`,
+    values: compiled?.values ?? [],
+    isFiltered: filter === null || compiled !== null,
+  }
 }
 
 /**

@@ -8,15 +8,13 @@ import type { EndSignal } from '../domain/ending.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { GroupRows, ScanGroup, ScanRequest } from '../query/scan.js'
 import { estimateRows } from './estimate-read.js'
-import { type SqlScanContext, scanBySql } from './scan-by-sql.js'
+import { hasRowsToSort, type SqlScanContext, scanBySql } from './scan-by-sql.js'
 import { clipToSources, type Source, type SourceSet, selectSources } from './source-set.js'
 import { type GroupSurvey, surveyGroups } from './survey-groups.js'
 
 const PART_BYTES_MIN = 2 * 2 ** 20
 /** A scan that has fewer of the smallest parts is not cut. */
 const PART_COUNT_MIN = 64
-/** A guess at the rows that pass a filter. */
-const PASSING_SHARE = 0.1
 /** The reader should wait for a part no longer than this share of the time in which it reads the part. */
 const WAITING_SHARE = 0.25
 const GROWTH_MAX = 32
@@ -40,12 +38,14 @@ export async function* scanInParts(
   const { monotonicMs, partBytesMin = PART_BYTES_MIN } = context
   // Besides its fields, a row has a group, a series and a time.
   const rowBytes = (request.fields.length + 3) * 8
-  const share = (survey.filter === null ? 1 : PASSING_SHARE) / Math.max(1, context.seriesCount)
-  const parts = new Parts(set.sources, request, rowBytes * share)
+  const parts = new Parts(set.sources, request, rowBytes / Math.max(1, context.seriesCount))
   const limitedBytes = (request.rowLimitPerGroup || Number.POSITIVE_INFINITY) * request.groups.length * rowBytes
-  const isSmall =
-    Math.min(limitedBytes, parts.bytesOf(survey.seriesCount, request.range)) < PART_COUNT_MIN * partBytesMin
-  if (isSmall) return yield* scanBySql(context, set, request, survey, signal)
+  const largeBytes = PART_COUNT_MIN * partBytesMin
+  const isLarge =
+    Math.min(limitedBytes, parts.bytesOf(survey.seriesCount, request.range)) >= largeBytes &&
+    (survey.filter === null ||
+      (await hasRowsToSort(context, set, request, survey, Math.ceil(largeBytes / rowBytes), signal)))
+  if (!isLarge) return yield* scanBySql(context, set, request, survey, signal)
   let byteCount = partBytesMin
   let wanted = new Array<number>(WAITED_PARTS).fill(byteCount)
   for (let part = parts.take(byteCount); part !== null; part = parts.take(byteCount)) {

@@ -30,3 +30,20 @@ test.each([
   expect(sorted.reduce((sum, count) => sum + count)).toBe(rowCount)
   expect(Math.max(...sorted)).toBeLessThan(ROWS / 8)
 })
+
+test.each([
+  ['v >= 5', true],
+  ['v >= 5 AND v < 500', false],
+  ['abs(v) >= 5 AND abs(v) < 50', true],
+])('a scan where %s is cut into parts only when DuckDB would sort many rows: %s', async (filter, isCut) => {
+  const db = await openTestEngine({ narrowRowCountMax: 0, scanPartBytesMin: 256, monotonicMs: () => 0 })
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: ROWS }, (_, i) => `m,host=${i % 100} v=${i} ${i}`).join('\n'))
+  let sortCount = 0
+  const onSql = (sql: string) => () => {
+    if (sql.includes('ORDER BY')) sortCount++
+  }
+  for await (const _ of db.engine.query({ ...queryRequestOf(`SELECT v FROM m WHERE ${filter}`, 'db'), onSql }));
+  expect(sortCount).toBeGreaterThan(0)
+  expect(sortCount > 1).toBe(isCut)
+})
