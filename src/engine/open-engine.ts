@@ -216,7 +216,7 @@ class LocalEngine implements Engine, WritePath {
       statistics: new StatementStatistics(monotonicMs),
     }
     this.#fileWatch = new FileWatch(state, () => this.#isBusy())
-    this.#warmUp = new WarmUp(state, () => this.#queries.isBusy || this.#unlisted.queries.isBusy || this.#isBusy())
+    this.#warmUp = new WarmUp(state, () => this.#queries.isBusy || this.#unlisted.queries.isBusy)
     this.damages = {
       list: () => state.damages.list(),
       accept: (ids) => acceptDamages(state, ids),

@@ -28,7 +28,7 @@ export interface CompactionLimits {
   readonly hiddenCountMax: number
 }
 
-/** Up to here, a file has the smallest row groups. */
+/** Up to here, the row groups of a file have at most 30,720 rows. */
 const SUCCESSIVE_ROWS = 256 * 30_720
 /** With fewer rows of each series, a file compresses worse. */
 const ROWS_PER_SERIES = 4096

@@ -28,7 +28,7 @@ import type { NewFiles } from './new-files.js'
  * A query about one series reads a whole row group, so it is small. Large files get larger ones, because a footer lists the columns of
  * each, and DuckDB reads it for every statement.
  */
-const ROW_GROUP_ROWS = 30_720
+const ROW_GROUP_ROWS = 12_288
 const ROW_GROUP_ROWS_MAX = 122_880
 const ROW_GROUPS_MAX = 256
 /** Rows with long texts get smaller row groups, because DuckDB has three copies of a row group in memory while it writes it. */

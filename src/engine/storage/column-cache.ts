@@ -1,30 +1,37 @@
 /**
- * Keeps decoded pieces of Parquet files, up to a limit of bytes. The oldest entry goes first, but one that was used gets
- * another round. When several queries need the same missing entry, it is loaded once.
+ * Keeps decoded pieces of Parquet files, up to a limit of bytes. A key begins with the file's id and a slash.
+ *
+ * Up to half of the cache is warm: it has the newest files, whether anybody asks for them or not. The rest has the pieces that queries
+ * loaded. There the oldest entry goes first, but one that was used gets another round. When several queries need the same missing entry,
+ * it is loaded once.
  */
 
-export interface CacheEntry {
-  readonly byteCount: number
-}
+import { type CachedFile, type CacheEntry, NewestEntries } from './newest-entries.js'
+
+/** `index`: where the series of a file lie, and at what times. It is small and every query needs it, so it stays for many more files. */
+export type WarmPart = 'index' | 'fields'
 
 export class ColumnCache<T extends CacheEntry> {
   readonly byteCountMax: number
+  readonly #warm: Record<WarmPart, NewestEntries<T>>
   /** Oldest first. */
   readonly #entries = new Map<string, { readonly entry: T; isUsed: boolean }>()
   readonly #loading = new Map<string, Promise<T>>()
+  /** Of `#entries`. */
   #byteCount = 0
 
   constructor(byteCountMax: number) {
     this.byteCountMax = byteCountMax
+    this.#warm = { index: new NewestEntries(byteCountMax / 16), fields: new NewestEntries((byteCountMax * 7) / 16) }
   }
 
   get byteCount(): number {
-    return this.#byteCount
+    return this.#byteCount + this.#warmByteCount
   }
 
   get(key: string): T | undefined {
     const kept = this.#entries.get(key)
-    if (kept === undefined) return undefined
+    if (kept === undefined) return this.#getWarm(key)
     kept.isUsed = true
     return kept.entry
   }
@@ -51,25 +58,46 @@ export class ColumnCache<T extends CacheEntry> {
     return kept
   }
 
-  /** Forgets every entry whose key begins with `prefix`. */
-  forget(prefix: string): void {
-    for (const [key, { entry }] of this.#entries) {
-      if (!key.startsWith(prefix)) continue
-      this.#entries.delete(key)
-      this.#byteCount -= entry.byteCount
-    }
+  put(key: string, entry: T): void {
+    if (this.#entries.has(key) || this.#getWarm(key) !== undefined) return
+    if (entry.byteCount > this.byteCountMax - this.#warmByteCount) return
+    this.#byteCount += entry.byteCount
+    this.#makeRoom()
+    this.#entries.set(key, { entry, isUsed: false })
   }
 
-  put(key: string, entry: T): void {
-    if (this.#entries.has(key) || entry.byteCount > this.byteCountMax) return
-    this.#byteCount += entry.byteCount
-    if (this.#byteCount > this.byteCountMax) this.#makeRoom()
-    this.#entries.set(key, { entry, isUsed: false })
+  /** Keeps an entry until newer files need its room. Returns false when they have all of it already. */
+  warm(part: WarmPart, file: CachedFile, key: string, entry: T): boolean {
+    if (this.#getWarm(key) !== undefined) return true
+    if (!this.#warm[part].put(file, key, entry)) return false
+    this.#remove(key)
+    this.#makeRoom()
+    return true
+  }
+
+  forget(file: CachedFile): void {
+    this.#warm.index.forget(file)
+    this.#warm.fields.forget(file)
+    const prefix = `${file.id}/`
+    for (const key of this.#entries.keys()) if (key.startsWith(prefix)) this.#remove(key)
+  }
+
+  get #warmByteCount(): number {
+    return this.#warm.index.byteCount + this.#warm.fields.byteCount
+  }
+
+  #getWarm(key: string): T | undefined {
+    return this.#warm.index.get(key) ?? this.#warm.fields.get(key)
+  }
+
+  #remove(key: string): void {
+    this.#byteCount -= this.#entries.get(key)?.entry.byteCount ?? 0
+    this.#entries.delete(key)
   }
 
   #makeRoom(): void {
     for (const [key, { entry, isUsed }] of this.#entries) {
-      if (this.#byteCount <= this.byteCountMax) return
+      if (this.byteCount <= this.byteCountMax) return
       this.#entries.delete(key)
       if (isUsed) this.#entries.set(key, { entry, isUsed: false })
       else this.#byteCount -= entry.byteCount

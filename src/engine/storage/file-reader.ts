@@ -20,13 +20,15 @@ import {
   TIME,
 } from './block-loader.js'
 import type { BlockTimes } from './block-times.js'
-import type { ColumnCache } from './column-cache.js'
+import type { ColumnCache, WarmPart } from './column-cache.js'
 import type { CompactColumn } from './compact-column.js'
 import { type ColumnPiece, concatColumns } from './concat-columns.js'
 import type { SeriesRuns } from './series-runs.js'
 
 /** A scan may decode so much however small the cache is. */
 const SCAN_BYTES_MIN = 16 * 2 ** 20
+/** Few dashboards look at more fields of a wide measurement. */
+const WARM_FIELDS_MAX = 32
 
 /** A row group: which series it has, and the columns that were asked for. */
 export interface Block {
@@ -76,7 +78,7 @@ export class FileReader {
   }
 
   layout(file: FileEntry): Promise<FileLayout> {
-    return this.#cached(`${file.id}/layout`, async () => {
+    return this.#cached(layoutKeyOf(file), async () => {
       const { openFiles, absolute } = this.#access
       const layout = await openFiles.use(absolute(file), (handle) => readLayout(handle, file.byteCount))
       assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
@@ -99,23 +101,28 @@ export class FileReader {
     })
   }
 
-  /** Half of the cache is for what queries ask for. */
-  get hasRoomToWarm(): boolean {
-    return this.#cache.byteCount < this.#cache.byteCountMax / 2
-  }
-
   /**
-   * Decodes a file's times and numbers of its first fields while there is room to warm. Calls `pause` before each block; what it
-   * throws ends the work.
+   * Decodes a part of a file into the warm half of the cache. Returns false when newer files leave no room for all of it. Calls `pause`
+   * before each column of a block; what it throws ends the work.
    */
-  async warm(file: FileEntry, fieldCountMax: number, pause: () => Promise<void>): Promise<void> {
+  async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
     const numbers = file.columns.filter(({ kind, type }) => kind === 'field' && type !== 'string')
+    const columns = [SERIES, TIME, ...(part === 'fields' ? numbers.slice(0, WARM_FIELDS_MAX) : [])]
     const layout = await this.layout(file)
+    if (!this.#cache.warm(part, file, layoutKeyOf(file), layout)) return false
     for (let block = 0; block < layout.groupStarts.length - 1; block++) {
-      await pause()
-      if (!this.hasRoomToWarm) return
-      await this.block(file, layout, block, numbers.slice(0, fieldCountMax))
+      const place = { file, layout, block }
+      for (const column of columns) {
+        await pause()
+        const key = keyOf(place, column)
+        const piece =
+          this.#cache.get(key) ??
+          this.#loader.loadAtOnce(place, column) ??
+          (await this.#loader.load(place, [column]))[0]
+        if (!this.#cache.warm(part, file, key, piece)) return false
+      }
     }
+    return true
   }
 
   /** Returns columns of a block, and null for null. */
@@ -172,6 +179,10 @@ export class FileReader {
   #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {
     return Promise.resolve(this.#cache.peek(key) ?? this.#cache.load(key, load())) as Promise<T>
   }
+}
+
+function layoutKeyOf({ id }: FileEntry): string {
+  return `${id}/layout`
 }
 
 function keyOf({ file, block }: BlockPlace, { column }: StoredColumn): string {

@@ -2,7 +2,7 @@
 
 import { type FileHandle, open } from 'node:fs/promises'
 
-const OPEN_FILES_MAX = 64
+const OPEN_FILES_MAX = 256
 
 interface OpenFile {
   readonly handle: Promise<FileHandle>

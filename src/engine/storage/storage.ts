@@ -16,7 +16,7 @@ import type { Tag } from '../metadata/series-table.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
 import { type Adoption, adoptFiles } from './adopt-files.js'
-import { ColumnCache } from './column-cache.js'
+import { ColumnCache, type WarmPart } from './column-cache.js'
 import { type BucketCopy, copyBucket } from './copy-bucket.js'
 import type { FileChange, FileRemoval } from './file-change.js'
 import { type CachedPiece, FileReader } from './file-reader.js'
@@ -292,17 +292,17 @@ export class Storage {
     }
   }
 
-  get hasRoomToWarm(): boolean {
-    return this.#parts.fileReader.hasRoomToWarm
-  }
-
-  /** See `FileReader`. Does nothing when the file was merged or dropped meanwhile. */
-  async warm(file: FileEntry, fieldCountMax: number, pause: () => Promise<void>): Promise<void> {
-    if (!this.#parts.tables.get(tableKey(file.table))?.files.includes(file)) return
+  /** See `FileReader`. Throws when the file is merged or dropped meanwhile, because it stays on the disk until then. */
+  async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
+    const isGone = (): boolean => !this.filesOf(file.table).includes(file)
+    if (isGone()) return true
     const unpin = this.#parts.files.pin([file])
     try {
       await this.#parts.files.verify([file])
-      await this.#parts.fileReader.warm(file, fieldCountMax, pause)
+      return await this.#parts.fileReader.warm(file, part, async () => {
+        await pause()
+        if (isGone()) throw new Error('the file is no longer needed')
+      })
     } finally {
       unpin()
     }
@@ -340,7 +340,7 @@ export class Storage {
   #makeParts(options: StorageOptions, firstFileId: number): StorageParts {
     const { dataDir, duckdb, writer, spare, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
     const forget = (file: FileEntry): void => {
-      this.#cache.forget(`${file.id}/`)
+      this.#cache.forget(file)
       this.#openFiles.forget(files.absolute(file))
     }
     const files = new StoredFiles({ dataDir, monotonicMs, faults: fileFaults, isMember, onRemoved, log, forget })

@@ -208,7 +208,6 @@ export class StoredFiles {
   /** Removes files that no new query will use. Each file goes when the last query that uses it has ended. */
   retire(files: readonly FileEntry[]): void {
     for (const file of files) {
-      this.#options.forget(file)
       this.#checks.delete(file.id)
       this.#leaving.add(file.id)
       if (this.#options.faults.isFaulty(file)) this.#options.faults.over(file)
@@ -232,6 +231,8 @@ export class StoredFiles {
   #removeUnpinned(file: FileEntry): void {
     this.#pins.retire(file.id, () => {
       this.#leaving.delete(file.id)
+      // Not earlier, because the last reader may have opened the file again, and filled the cache.
+      this.#options.forget(file)
       void this.remove([file])
     })
   }

@@ -1,4 +1,5 @@
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
+import { BlockLoader } from '../../../src/engine/storage/block-loader.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 const ROWS = 20_000
@@ -25,11 +26,34 @@ test('a new file is in the cache before anybody asks for it', async () => {
   expect(await db.ask('SELECT sum(v), last(s) FROM m')).toEqual(['m | time=0 sum=990000 last=text'])
 })
 
+/** The warm half holds two of the files. */
+const SMALL_CACHE = { columnCacheBytesMax: 6 * FILE_BYTES }
+
 test('half of the cache is left to what people ask for', async () => {
-  db = await openTestEngine({ columnCacheBytesMax: 5 * FILE_BYTES, hasHousekeeping: false })
+  db = await openTestEngine({ hasHousekeeping: false, ...SMALL_CACHE })
   for (const day of [1, 8, 15, 22, 29]) await writeFile(day)
-  db = await db.reopen({ columnCacheBytesMax: 5 * FILE_BYTES, hasHousekeeping: true })
-  await expect.poll(cachedBytes).toBeGreaterThan(2.5 * FILE_BYTES)
-  await new Promise((resolve) => setTimeout(resolve, 1200))
-  expect(cachedBytes()).toBeLessThan(4 * FILE_BYTES)
+  await db.engine.warmUp(60_000)
+  expect(cachedBytes()).toBeGreaterThan(2 * FILE_BYTES)
+  expect(cachedBytes()).toBeLessThanOrEqual(3 * FILE_BYTES)
+})
+
+test('a new file is decoded although queries have filled the cache, and its first query decodes nothing', async () => {
+  db = await openTestEngine({ hasHousekeeping: false, ...SMALL_CACHE })
+  for (const day of [1, 8, 15, 22, 29, 36]) await writeFile(day)
+  await db.engine.warmUp(60_000)
+  await db.ask('SELECT sum(v) FROM m')
+  await writeFile(43)
+  await db.engine.warmUp(60_000)
+  const decode = vi.spyOn(BlockLoader.prototype, 'loadAtOnce')
+  expect(await db.ask('SELECT sum(v) FROM m WHERE time >= 43d')).toEqual(['m | time=3715200000000000 sum=990000'])
+  expect(decode).not.toHaveBeenCalled()
+  await db.ask('SELECT sum(v) FROM m')
+  expect(decode).toHaveBeenCalled()
+})
+
+test('a file that is dropped while it is decoded leaves nothing in the cache', async () => {
+  db = await openTestEngine({ hasHousekeeping: false })
+  await writeFile(1)
+  await Promise.all([db.engine.warmUp(60_000), db.ask('DROP MEASUREMENT m')])
+  expect(cachedBytes()).toBe(0)
 })
