@@ -13,4 +13,6 @@ export function paceCompiler(): void {
   setFlagsFromString('--interrupt-budget=5000')
   // With the default of 920, compiling takes longer. With 200, large writes are a tenth slower.
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=400')
+  // V8 would throw away the code of queries during a long load, and the next question would have to compile it again.
+  setFlagsFromString('--no-flush-bytecode')
 }
