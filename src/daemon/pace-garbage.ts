@@ -29,15 +29,18 @@ export function paceGarbage(memoryBytes: number): void {
 }
 
 /** More collections would move the buffers of other requests among the old objects. */
-const COLLECT_GAP_MS = 2000
+const COLLECT_GAP_MS = 500
+/** The buffers of a connection take the first megabytes of an answer at once, also for a slow reader. */
+const COLLECTS_AT_ONCE = 8
 
-let collectedAtMs = Number.NEGATIVE_INFINITY
+let collectFromMs = Number.NEGATIVE_INFINITY
 let collect: ((options: { type: 'minor' }) => void) | null = null
 
-/** Frees young buffers now, unless it has just done so. Takes about a millisecond. */
+/** Frees young buffers now, unless it has done so too often. Takes about a millisecond. */
 export function collectYoung(): void {
-  if (performance.now() - collectedAtMs < COLLECT_GAP_MS) return
-  collectedAtMs = performance.now()
+  const nowMs = performance.now()
+  if (nowMs < collectFromMs) return
+  collectFromMs = Math.max(collectFromMs, nowMs - COLLECTS_AT_ONCE * COLLECT_GAP_MS) + COLLECT_GAP_MS
   if (collect === null) setFlagsFromString('--expose-gc')
   collect ??= runInNewContext('gc') as () => void
   collect({ type: 'minor' })

@@ -15,7 +15,7 @@ import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
 import { type ColumnPiece, concatColumns } from './concat-columns.js'
 import type { SqlScanContext } from './scan-by-sql.js'
-import { seriesPredicate, writeSelection } from './series-selection.js'
+import { joinSelection, seriesPredicate, writeSelection } from './series-selection.js'
 import { clipToSources, type SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
 
@@ -130,14 +130,14 @@ function compileAggregate(
   } as const
   const bucket = window === null ? '0::BIGINT' : `(epoch_ns(r."time") - (${baseNs})::BIGINT) // ${window.intervalNs}`
   const columns = calls.flatMap((call) => callColumns(call, fields[call.field].type, request.needsTimes))
-  const from = grouping.kind === 'selection' ? ` JOIN ${grouping.table} AS s USING (_series)` : ''
+  const from = grouping.kind === 'selection' ? joinSelection(relation) : `(${relation}) AS r`
   const where = compiled === null ? '' : ` WHERE ${compiled.sql}`
   const sql =
     `SELECT ${keys[grouping.kind].column} AS k, ${bucket} AS b, ${columns.map(({ sql }) => sql).join(', ')} ` +
-    `FROM (${relation}) AS r${from}${where} GROUP BY k, b HAVING ${hasAnyValue(calls)} ORDER BY k, b`
+    `FROM ${from}${where} GROUP BY k, b HAVING ${hasAnyValue(calls)} ORDER BY k, b`
   return {
     sql,
-    values: compiled?.values ?? [],
+    values: [...(grouping.kind === 'selection' ? [grouping.table] : []), ...(compiled?.values ?? [])],
     types: ['unsigned', 'integer', ...columns.map(({ type }) => type)],
     baseNs,
   }

@@ -11,16 +11,17 @@ export interface ColumnPiece {
 
 type NumericValues = Float64Array | BigInt64Array | BigUint64Array | Uint8Array
 
-/** Joins column `index` of all pieces. Together these have `rowCount` rows of one type. */
+/** Joins column `index` of all pieces. Together these have `rowCount` rows of one type. The result may be a piece's own column. */
 export function concatColumns(pieces: readonly ColumnPiece[], index: number, rowCount: number): Column {
-  const { type } = pieces[0].columns[index]
+  const column = pieces[0].columns[index]
+  if (pieces.length === 1 && column.values.length === rowCount && column.validity === null) return column
+  const { type } = column
   const validity = concatValidity(pieces, index, rowCount)
   if (type === 'string') {
     const values = pieces.flatMap(({ columns, from, to }) => (columns[index].values as string[]).slice(from, to))
     return { type, values, validity }
   }
-  const first = pieces[0].columns[index].values as NumericValues
-  const values = new (first.constructor as new (length: number) => NumericValues)(rowCount)
+  const values = new (column.values.constructor as new (length: number) => NumericValues)(rowCount)
   let at = 0
   for (const { columns, from, to } of pieces) {
     values.set((columns[index].values as Float64Array).subarray(from, to) as never, at)

@@ -15,7 +15,7 @@ import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
 import { type ColumnPiece, concatColumns } from './concat-columns.js'
 import { filterRows } from './filter-rows.js'
-import { seriesPredicate, writeSelection } from './series-selection.js'
+import { joinSelection, seriesPredicate, writeSelection } from './series-selection.js'
 import type { SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
 
@@ -24,7 +24,7 @@ import type { GroupSurvey } from './survey-groups.js'
  * smaller.
  */
 const PIECE_ROWS = 65_536
-const PIECE_VALUES = PIECE_ROWS / 2
+const PIECE_VALUES = PIECE_ROWS / 4
 /** The size of a piece that is filtered here, which takes about 5 ms. */
 const FILTERED_PIECE_ROWS = 8192
 /** The greatest limit for which the first rows of a group are searched by time alone. */
@@ -130,8 +130,8 @@ function compileRows(
   if (compiled !== null) conditions.push(compiled.sql)
   const where = conditions.length === 0 ? '' : ` WHERE ${conditions.join(' AND ')}`
   return {
-    sql: `FROM (${relation}) AS r JOIN ${selection} AS s USING (_series)${where}`,
-    values: compiled?.values ?? [],
+    sql: `FROM ${joinSelection(relation)}${where}`,
+    values: [selection, ...(compiled?.values ?? [])],
     isFiltered: filter === null || compiled !== null,
   }
 }

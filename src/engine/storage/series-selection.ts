@@ -26,6 +26,14 @@ export function seriesPredicate(
   return `_series IN (${ids.join(', ')})`
 }
 
+/**
+ * Returns SQL that joins the selection `s` and the rows `r`. The name of the selection's table is the statement's first value. DuckDB
+ * stops preparing a statement at such a table. Otherwise it reads the footers of all files twice, and a large one takes 12 ms and 4.5 MiB.
+ */
+export function joinSelection(relation: string): string {
+  return `query_table(?) AS s JOIN (${relation}) AS r USING (_series)`
+}
+
 const COLUMNS = '_series UBIGINT, ord BIGINT, grp BIGINT, position BIGINT'
 
 /** Creates a table with `COLUMNS`. The caller drops it. */
