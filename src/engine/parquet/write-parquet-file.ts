@@ -43,6 +43,8 @@ const ROW_GROUP_ROWS_MIN = 2048
 const DICTIONARY_VALUES_MAX = 64
 /** 7 % smaller than with level 3, for 9 % more time in COPY. Higher ones take 45 % more time for 15 %. */
 const ZSTD_LEVEL = 9
+/** 9 % larger, in a fifth less time. A merge packs the rows again. */
+const HURRIED_ZSTD_LEVEL = 1
 /** From this many rows per series on, lists of tags are faster. The exact limit is 6 with ten tags and 20 with three. */
 const ROWS_PER_SERIES_MIN = 10
 
@@ -61,6 +63,8 @@ export interface ParquetRows {
   readonly bytesPerRow: number
   /** Where points may have several rows; null = nowhere. */
   readonly repeatsIn: TimeSpan | null
+  /** Time matters more than size, because more rows wait in memory. */
+  readonly isHurried?: boolean
 }
 
 export interface WrittenFile extends TimeSpan {
@@ -132,9 +136,10 @@ function rowGroupRows({ rowCountMax, bytesPerRow }: ParquetRows): number {
 
 function copyStatement(rows: ParquetRows, target: string): string {
   const { columns, notes, hasManySeries } = rows
+  const level = rows.isHurried ? HURRIED_ZSTD_LEVEL : ZSTD_LEVEL
   return (
     `COPY (${hasManySeries ? sortWithTags(rows) : sortThenPickTags(rows)}) ` +
-    `TO ${quoteString(target)} (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, COMPRESSION_LEVEL ${ZSTD_LEVEL}, ` +
+    `TO ${quoteString(target)} (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, COMPRESSION_LEVEL ${level}, ` +
     `ROW_GROUP_SIZE ${rowGroupRows(rows)}, DICTIONARY_SIZE_LIMIT ${DICTIONARY_VALUES_MAX}, ` +
     `KV_METADATA {${METADATA_KEY}: ${quoteString(columnMetadata(columns, notes))}})`
   )

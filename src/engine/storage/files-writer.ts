@@ -20,6 +20,8 @@ export interface FilesWriterOptions {
   /** Returns a name for a table inside DuckDB. */
   readonly nextTableName: () => string
   readonly pause: () => Promise<void>
+  /** Whether another memtable waits for its flush. */
+  readonly isFlushBehind: () => boolean
 }
 
 /** The names of a file that will be written. */
@@ -30,7 +32,8 @@ export interface NewFile {
   readonly absolute: string
 }
 
-export interface WriteContext extends Pick<FilesWriterOptions, 'dataDir' | 'nextTableName' | 'pause'> {
+export interface WriteContext
+  extends Pick<FilesWriterOptions, 'dataDir' | 'nextTableName' | 'pause' | 'isFlushBehind'> {
   readonly newFiles: NewFiles
   /** Where the rows of the new files come from. */
   readonly origin: FileOrigin
@@ -53,7 +56,7 @@ export class FilesWriter {
    * When this resolves, the files that `work` makes are complete and on disk. When it rejects, none of them is left.
    */
   async write<T>(origin: FileOrigin, work: (context: WriteContext) => Promise<T>): Promise<T> {
-    const { dataDir, nextTableName } = this.#options
+    const { dataDir, nextTableName, isFlushBehind } = this.#options
     const pause = async (): Promise<void> => {
       this.#checkOpen()
       await this.#options.pause()
@@ -66,7 +69,16 @@ export class FilesWriter {
     }
     try {
       const withDuckdb = <R>(use: (duckdb: Duckdb) => Promise<R>): Promise<R> => this.#withDuckdb(use)
-      const result = await work({ dataDir, nextTableName, pause, newFiles, origin, nextFile, withDuckdb })
+      const result = await work({
+        dataDir,
+        nextTableName,
+        pause,
+        isFlushBehind,
+        newFiles,
+        origin,
+        nextFile,
+        withDuckdb,
+      })
       await newFiles.settle()
       return result
     } catch (error) {

@@ -46,7 +46,15 @@ export async function flushManyRows(
       const place = context.nextFile(task.table, shardGroup.startNs)
       const notes = { table: task.table, origin: context.origin }
       const shape = { rowCountMax: rows.rowCount, hasManySeries: isManySeries, bytesPerRow }
-      const content = { relation, dictionaryTable, columns, notes, repeatsIn, ...shape }
+      const content = {
+        relation,
+        dictionaryTable,
+        columns,
+        notes,
+        repeatsIn,
+        isHurried: context.isFlushBehind(),
+        ...shape,
+      }
       const written = await writeParquetFile(duckdb, context.newFiles, content, place.absolute)
       if (written !== null) files.push(newFileEntry(task, shardGroup, place, columns, written))
     }

@@ -346,7 +346,8 @@ export class Storage {
     const files = new StoredFiles({ dataDir, monotonicMs, faults: fileFaults, isMember, onRemoved, log, forget })
     let tableNumber = 0
     const nextTableName = (): string => `t${tableNumber++}`
-    const { ofReads: pause, ofFlushes } = makePauses(monotonicMs, () => this.frozenCount > 1)
+    const isFlushBehind = (): boolean => this.frozenCount > 1
+    const { ofReads: pause, ofFlushes } = makePauses(monotonicMs, isFlushBehind)
     const fileReader = new FileReader(this.#cache, {
       duckdb,
       openFiles: this.#openFiles,
@@ -362,7 +363,15 @@ export class Storage {
       generations: new Generations({ duckdb, monotonicMs, seriesTableOf, nextTableName, pause, logFault }),
       files,
       fileReader,
-      filesWriter: new FilesWriter({ writer, spare, dataDir, nextTableName, pause: ofFlushes, firstFileId }),
+      filesWriter: new FilesWriter({
+        writer,
+        spare,
+        dataDir,
+        nextTableName,
+        pause: ofFlushes,
+        isFlushBehind,
+        firstFileId,
+      }),
       nextTableName,
       pause,
     }

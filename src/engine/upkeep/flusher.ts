@@ -1,9 +1,9 @@
 /**
  * Flushes memtables to files, one at a time and in order. Reasons for a flush are the memtable's size and age, the size of the
- * WAL, lack of memory, and many deletes. When memory is full, writes wait here for a flush.
+ * WAL, lack of memory, and many deletes. When flushes fall behind, writes are slowed down here, and when memory is full, they wait for a flush.
  */
 
-import { setImmediate } from 'node:timers/promises'
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
@@ -18,6 +18,12 @@ import { rememberMeasurements, storeManySeries } from '../stored-facts.js'
 
 /** A write waits this long for memory before it is refused. Telegraf gives up after 5 s. */
 const ROOM_WAIT_MS_MAX = 4000
+/**
+ * Flushes share the event loop with writes. Under a full load they would fall behind until memory is full, and that would make the load no
+ * faster. So each write waits a moment for each frozen memtable beyond this number.
+ */
+const FROZEN_COUNT_MAX = 2
+const SLOW_DOWN_MS = 20
 /** So many deletes that hide rows of a memtable cause a flush: queries check every row against each of them. */
 const HIDDEN_COUNT_MAX = 64
 /**
@@ -170,7 +176,9 @@ export class Flusher {
 
   /** Resolves when there is room for more rows; throws `no-space` or `unavailable`. */
   async waitForRoom(): Promise<void> {
-    const { stores, options } = this.#state
+    const { storage, stores, options } = this.#state
+    const behindCount = Math.min(FROZEN_COUNT_MAX, storage.frozenCount - FROZEN_COUNT_MAX)
+    if (behindCount > 0 && this.#flushing !== null) await sleep(behindCount * SLOW_DOWN_MS)
     if (this.#state.isReadOnly || options.faults?.refusesWrite()) {
       const why = REFUSAL_TEXTS[stores.reserve.refusal]
       throw new HyperbyteError('no-space', `the disk refuses writes until it recovers: ${why}`)

@@ -1,4 +1,5 @@
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Storage } from '../../../src/engine/storage/storage.js'
 import { openTestEngine } from '../open-test-engine.js'
 
 test('what was frozen behind a flush is flushed after it, though no write comes again', async () => {
@@ -10,4 +11,27 @@ test('what was frozen behind a flush is flushed after it, though no write comes 
   } finally {
     await opened.remove()
   }
+})
+
+test('writes are slowed down, not refused, while flushes are far behind', async () => {
+  const db = await openTestEngine({ flushBytesMax: 1 })
+  onTestFinished(() => db.remove())
+  let goOn = (): void => {}
+  const { flushOldest } = Storage.prototype
+  const held = new Promise<void>((resolve) => {
+    goOn = resolve
+  })
+  const spy = vi.spyOn(Storage.prototype, 'flushOldest').mockImplementationOnce(async function (this: Storage) {
+    await held
+    return await flushOldest.call(this)
+  })
+  onTestFinished(() => spy.mockRestore())
+  for (let time = 0; time < 6; time++) await db.write(`m v=1 ${time}`)
+  const startMs = performance.now()
+  await db.write('m v=1 6')
+  const elapsedMs = performance.now() - startMs
+  goOn()
+  expect(elapsedMs).toBeGreaterThan(20)
+  await db.engine.flush()
+  expect(await db.ask('SELECT v FROM m')).toHaveLength(7)
 })

@@ -1,4 +1,4 @@
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { BlockLoader } from '../../../src/engine/storage/block-loader.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 
@@ -45,6 +45,7 @@ test('a new file is decoded although queries have filled the cache, and its firs
   await writeFile(43)
   await db.engine.warmUp(60_000)
   const decode = vi.spyOn(BlockLoader.prototype, 'loadAtOnce')
+  onTestFinished(() => decode.mockRestore())
   expect(await db.ask('SELECT sum(v) FROM m WHERE time >= 43d')).toEqual(['m | time=3715200000000000 sum=990000'])
   expect(decode).not.toHaveBeenCalled()
   await db.ask('SELECT sum(v) FROM m')
