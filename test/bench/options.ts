@@ -9,6 +9,7 @@ export const PARTS = [
   'recent',
   'repeated',
   'slow-reader',
+  'growth',
   'restart',
   'writes',
   'visible',
@@ -58,9 +59,10 @@ export const HELP = `usage: npm run bench -- [flags]
 Prints a table, and leaves all figures in bench-results/. Takes about half an hour on two cores.
 
   --only PART[,PART]   ingest, disk, restart; fresh, recent, repeated (queries); slow-reader (memory for a
-                       large answer); writes (single points); visible (a point and its query); version
-                       (time of --version). Only on request: victoria (beside VictoriaMetrics), backup,
-                       import, backfill, and with three nodes: cluster, join, damage, idle
+                       large answer); growth (of reads, with rows and fields); writes (single points);
+                       visible (a point and its query); version (time of --version). Only on request:
+                       victoria (beside VictoriaMetrics), backup, import, backfill, and with three nodes:
+                       cluster, join, damage, idle
   --hosts N            hosts in the load (1000)
   --hours N            hours in the load, a row each ten seconds (12)
   --quick              100 hosts, 2 hours, one round

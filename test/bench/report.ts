@@ -3,6 +3,7 @@ import type { BackfillResult } from './measure-backfill.js'
 import type { BackupResult } from './measure-backup.js'
 import type { ClusterResult } from './measure-cluster.js'
 import type { DiskResult } from './measure-disk.js'
+import type { GrowthResult } from './measure-growth.js'
 import type { DamageResult, JoinResult } from './measure-healing.js'
 import type { IdleResult } from './measure-idle.js'
 import type { ImportResult } from './measure-import.js'
@@ -24,6 +25,7 @@ export type Measurements = {
   /** The reference is VictoriaMetrics. */
   victoria?: { ingest: IngestResult[]; fresh: QueryResult; repeated: QueryResult }
   slowReader?: SlowReaderResult
+  growth?: GrowthResult[]
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -50,6 +52,7 @@ export function renderReport(measured: Measurements): string {
     ...queryRows(measured.recent, 'recent'),
     ...queryRows(measured.repeated, 'repeated'),
     ...slowReaderRows(measured.slowReader),
+    ...growthRows(measured.growth),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),
@@ -225,6 +228,13 @@ function slowReaderRows(result: SlowReaderResult | undefined): Row[] {
     limited(`first ${what}`, [result.firstBytes / 2 ** 20], whole, 32),
     limited(`each further ${what}`, [result.furtherBytes / 2 ** 20], whole, 32),
   ]
+}
+
+function growthRows(results: GrowthResult[] = []): Row[] {
+  return results.flatMap(({ what, firstMs, laterMs }) => [
+    limited(`${what}, first, ms`, [firstMs], tenth),
+    limited(`${what}, later, ms`, [laterMs], tenth),
+  ])
 }
 
 function diskRows(results: DiskResult[] | undefined): Row[] {

@@ -13,6 +13,7 @@ import { measureBackfill } from './measure-backfill.js'
 import { measureBackup } from './measure-backup.js'
 import { measureCluster } from './measure-cluster.js'
 import { measureDisk } from './measure-disk.js'
+import { measureGrowth } from './measure-growth.js'
 import { measureDamage, measureJoins } from './measure-healing.js'
 import { measureIdle } from './measure-idle.js'
 import { measureImport } from './measure-import.js'
@@ -97,6 +98,10 @@ async function measureParts(options: BenchOptions, workDir: string, measured: Me
   if (has('recent')) {
     announce('queries right after a load')
     measured.recent = await measureRecent(kinds, writeLoad(options, workDir), context)
+  }
+  if (has('growth')) {
+    announce('reads of more rows and of more fields')
+    measured.growth = await measureGrowth(kinds.at(-1)!, workDir)
   }
   if (has('victoria')) {
     announce('beside VictoriaMetrics')
