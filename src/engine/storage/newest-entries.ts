@@ -14,8 +14,10 @@ export const ENTRY_BYTES = 512
 export class NewestEntries<T extends CacheEntry> {
   readonly #byteCountMax: number
   readonly #entries = new Map<string, T>()
-  /** Newest first. Each has a key. */
-  readonly #files: (CachedFile & { readonly keys: string[] })[] = []
+  /** Newest first. */
+  readonly #files: CachedFile[] = []
+  /** By file id; never empty. */
+  readonly #keys = new Map<number, string[]>()
   #byteCount = 0
 
   constructor(byteCountMax: number) {
@@ -35,10 +37,11 @@ export class NewestEntries<T extends CacheEntry> {
     const byteCount = entry.byteCount + ENTRY_BYTES
     if (byteCount > this.#byteCountMax) return false
     while (this.#byteCount + byteCount > this.#byteCountMax) {
-      const { maxNs, keys } = this.#files[this.#files.length - 1]
-      if (maxNs >= file.maxNs) return false
+      const oldest = this.#files[this.#files.length - 1]
+      if (oldest.maxNs >= file.maxNs) return false
+      const keys = this.#keysOf(oldest)
       this.#remove(keys.pop()!)
-      if (keys.length === 0) this.#files.pop()
+      if (keys.length === 0) this.forget(oldest)
     }
     this.#keysOf(file).push(key)
     this.#entries.set(key, entry)
@@ -46,18 +49,23 @@ export class NewestEntries<T extends CacheEntry> {
     return true
   }
 
-  forget(file: CachedFile): void {
-    const at = this.#files.findIndex(({ id }) => id === file.id)
-    if (at < 0) return
-    for (const key of this.#files[at].keys) this.#remove(key)
-    this.#files.splice(at, 1)
+  forget({ id }: CachedFile): void {
+    const keys = this.#keys.get(id)
+    if (keys === undefined) return
+    for (const key of keys) this.#remove(key)
+    this.#keys.delete(id)
+    this.#files.splice(
+      this.#files.findLastIndex((file) => file.id === id),
+      1,
+    )
   }
 
-  #keysOf({ id, maxNs }: CachedFile): string[] {
-    const known = this.#files.find((file) => file.id === id)
-    if (known !== undefined) return known.keys
-    const keys: string[] = []
-    this.#files.splice(this.#files.findLastIndex((file) => file.maxNs >= maxNs) + 1, 0, { id, maxNs, keys })
+  #keysOf(file: CachedFile): string[] {
+    let keys = this.#keys.get(file.id)
+    if (keys === undefined) {
+      this.#keys.set(file.id, (keys = []))
+      this.#files.splice(this.#files.findLastIndex(({ maxNs }) => maxNs >= file.maxNs) + 1, 0, file)
+    }
     return keys
   }
 

@@ -11,9 +11,11 @@ import type { WarmPart } from '../storage/column-cache.js'
 
 /** Smaller files take no longer to read than DuckDB takes to open them. */
 const FILE_ROWS_MIN = 16_384
-/** The indexes of all files come first, because every question needs them. */
+/** The index comes first, because every question needs it. */
 const PARTS: readonly WarmPart[] = ['index', 'fields']
 const LOOK_MS = 1000
+/** After a start there are thousands of indexes to read. The fields of the newest files do not wait for all of them. */
+const TURN_MS = 1000
 const SLICE_MS = 1
 /** A slice that took longer has waited for the event loop or the disk. */
 const SLICE_MS_MAX = 20
@@ -26,8 +28,8 @@ class Stopped extends Error {}
 export class WarmUp {
   readonly #state: EngineState
   readonly #isBusy: () => boolean
-  /** Files that have had their turn. */
-  #seenIds = new Set<number>()
+  /** By file id: the part that is decoded next. */
+  #nextParts = new Map<number, WarmPart | 'none'>()
   #sliceStartMs = 0
   #running: Promise<void> = Promise.resolve()
   readonly #waits = new StoppableWaits()
@@ -51,47 +53,51 @@ export class WarmUp {
   async hurry(durationMs: number): Promise<void> {
     const { storage, options } = this.#state
     const endMs = options.monotonicMs() + durationMs
-    await this.#warmNewFiles(async () => {
+    const pause = async (): Promise<void> => {
       await storage.pause()
       if (this.#waits.isStopped || options.monotonicMs() >= endMs) throw new Stopped()
-    })
+    }
+    for (const part of PARTS) await this.#takeTurn(part, endMs, pause)
   }
 
   async #run(): Promise<void> {
+    const { monotonicMs } = this.#state.options
     while (!this.#waits.isStopped) {
-      this.#sliceStartMs = this.#state.options.monotonicMs()
-      await this.#warmNewFiles(() => this.#rest())
+      this.#sliceStartMs = monotonicMs()
+      for (const part of PARTS) await this.#takeTurn(part, monotonicMs() + TURN_MS, () => this.#rest())
       await this.#waits.wait(LOOK_MS)
     }
   }
 
-  async #warmNewFiles(pause: () => Promise<void>): Promise<void> {
-    const files = this.#newFiles()
-    for (const part of PARTS) {
-      for (const file of files) {
-        try {
-          if (!(await this.#state.storage.warm(file, part, pause))) break
-        } catch (error) {
-          if (error instanceof Stopped) return
-          // A query that needs this file gets the error.
-        }
+  /** Begins no file after `endMs`. */
+  async #takeTurn(part: WarmPart, endMs: number, pause: () => Promise<void>): Promise<void> {
+    const { storage, options } = this.#state
+    let hasRoom = true
+    for (const file of this.#filesWaitingFor(part)) {
+      if (this.#waits.isStopped || options.monotonicMs() >= endMs) return
+      try {
+        if (hasRoom) hasRoom = await storage.warm(file, part, pause)
+      } catch (error) {
+        // Other errors are for the query that needs this file.
+        if (error instanceof Stopped) return
       }
+      this.#nextParts.set(file.id, part === 'index' ? 'fields' : 'none')
     }
-    for (const { id } of files) this.#seenIds.add(id)
   }
 
   /** Newest first. */
-  #newFiles(): FileEntry[] {
+  #filesWaitingFor(part: WarmPart): FileEntry[] {
     const found: FileEntry[] = []
-    const seenIds = new Set<number>()
+    const nextParts = new Map<number, WarmPart | 'none'>()
     for (const { files } of this.#state.storage.tables()) {
       for (const file of files) {
-        if (file.rowCount < FILE_ROWS_MIN) continue
-        if (this.#seenIds.has(file.id)) seenIds.add(file.id)
-        else if (!this.#state.fileDamages.isFaulty(file)) found.push(file)
+        if (file.rowCount < FILE_ROWS_MIN || this.#state.fileDamages.isFaulty(file)) continue
+        const next = this.#nextParts.get(file.id) ?? 'index'
+        nextParts.set(file.id, next)
+        if (next === part) found.push(file)
       }
     }
-    this.#seenIds = seenIds
+    this.#nextParts = nextParts
     return found.sort((a, b) => (a.maxNs < b.maxNs ? 1 : -1))
   }
 
