@@ -41,24 +41,20 @@ export interface SqlScanContext {
   readonly memory: MemoryBudget
 }
 
-export async function* scanBySql(
+export function scanBySql(
   context: SqlScanContext,
   set: SourceSet,
   request: ScanRequest,
   survey: GroupSurvey,
   signal: EndSignal,
 ): AsyncGenerator<GroupRows> {
-  const selection = context.nextTableName()
-  await writeSelection(context.duckdb, selection, request.groups, context.seriesTable, context.pause)
-  try {
+  return withSelection(context, request, async function* (selection) {
     const narrowed = await narrowToFirstRows(context, set, request, survey, selection, signal)
     const { sql, values, isFiltered } = compileScan(context, set, narrowed, survey, selection)
     const types = ['integer' as const, 'integer' as const, 'time' as const, ...request.fields.map(({ type }) => type)]
     const chunks = context.duckdb.stream(sql, values, types, signal)
     yield* groupChunks(chunks, request, isFiltered ? null : request.groups)
-  } finally {
-    await context.duckdb.run(`DROP TABLE ${selection}`)
-  }
+  })
 }
 
 /** Whether DuckDB has to sort at least so many rows for a scan without a limit. Reads only the fields of the filter. */
@@ -70,17 +66,27 @@ export async function hasRowsToSort(
   rowCount: number,
   signal: EndSignal,
 ): Promise<boolean> {
-  const selection = context.nextTableName()
-  await writeSelection(context.duckdb, selection, request.groups, context.seriesTable, context.pause)
-  try {
+  const counts = withSelection(context, request, (selection) => {
     const { sql, values } = compileRows(context, set, { ...request, outputFieldCount: 0 }, survey, selection)
     const counting = `SELECT count(*)::BIGINT FROM (SELECT 1 ${sql} LIMIT ${rowCount})`
-    for await (const { columns } of context.duckdb.stream(counting, values, ['integer'], signal)) {
-      return Number(columns[0].values[0]) === rowCount
-    }
-    return false
+    return context.duckdb.stream(counting, values, ['integer'], signal)
+  })
+  for await (const { columns } of counts) return Number(columns[0].values[0]) === rowCount
+  return false
+}
+
+/** `read` gets the name of a table with the request's series. */
+async function* withSelection<T>(
+  { duckdb, seriesTable, nextTableName, pause }: SqlScanContext,
+  { groups }: ScanRequest,
+  read: (selection: string) => AsyncIterable<T>,
+): AsyncGenerator<T> {
+  const selection = nextTableName()
+  await writeSelection(duckdb, selection, groups, seriesTable, pause)
+  try {
+    yield* read(selection)
   } finally {
-    await context.duckdb.run(`DROP TABLE ${selection}`)
+    await duckdb.run(`DROP TABLE ${selection}`)
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * Flushes memtables to files, one at a time and in order. Reasons for a flush are the memtable's size and age, the size of the
- * WAL, lack of memory, and many deletes. When flushes fall behind, writes are slowed down here, and when memory is full, they wait for a flush.
+ * WAL, lack of memory, and many deletes. Writes are slowed down here when flushes fall behind. When memory is full, they wait
+ * for a flush.
  */
 
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
@@ -20,7 +21,7 @@ import { rememberMeasurements, storeManySeries } from '../stored-facts.js'
 const ROOM_WAIT_MS_MAX = 4000
 /**
  * Flushes share the event loop with writes. Under a full load they would fall behind until memory is full, and that would make the load no
- * faster. So each write waits a moment for each frozen memtable beyond this number.
+ * faster. So each write waits a moment when more memtables are frozen, and twice as long from two more on.
  */
 const FROZEN_COUNT_MAX = 2
 const SLOW_DOWN_MS = 20
@@ -177,7 +178,7 @@ export class Flusher {
   /** Resolves when there is room for more rows; throws `no-space` or `unavailable`. */
   async waitForRoom(): Promise<void> {
     const { storage, stores, options } = this.#state
-    const behindCount = Math.min(FROZEN_COUNT_MAX, storage.frozenCount - FROZEN_COUNT_MAX)
+    const behindCount = Math.min(2, storage.frozenCount - FROZEN_COUNT_MAX)
     if (behindCount > 0 && this.#flushing !== null) await sleep(behindCount * SLOW_DOWN_MS)
     if (this.#state.isReadOnly || options.faults?.refusesWrite()) {
       const why = REFUSAL_TEXTS[stores.reserve.refusal]
