@@ -25,7 +25,7 @@ export type CollectedValues = ColumnValues[ColumnType] | Int8Array | Int16Array 
 
 export class ColumnReader {
   readonly #types: readonly ColumnType[]
-  readonly #decoder = new TextDecoder()
+  readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
   constructor(types: readonly ColumnType[]) {
     this.#types = types

@@ -91,7 +91,7 @@ async function* keysInTime(statement: ShowSeries, context: ShowContext): AsyncIt
 }
 
 function keyTexts(table: { keyOf(ordinal: number): Uint8Array }, series: Uint32Array): string[] {
-  const decoder = new TextDecoder()
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
   return Array.from(series, (ordinal) => decoder.decode(table.keyOf(ordinal)))
 }
 
