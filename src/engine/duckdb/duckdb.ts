@@ -44,6 +44,7 @@ export interface ColumnChunk {
 }
 
 export class Duckdb {
+  readonly memoryBytesMax: number
   readonly #instance: DuckDBInstance
   readonly #idle: DuckDBConnection[] = []
   readonly #busy = new Set<DuckDBConnection>()
@@ -53,7 +54,8 @@ export class Duckdb {
   /** The key is the signal that ends the query. */
   readonly #listeners = new WeakMap<EndSignal, SqlListener>()
 
-  private constructor(instance: DuckDBInstance) {
+  private constructor(instance: DuckDBInstance, memoryBytesMax: number) {
+    this.memoryBytesMax = memoryBytesMax
     this.#instance = instance
   }
 
@@ -63,8 +65,9 @@ export class Duckdb {
    */
   static async open(options: DuckdbOptions): Promise<Duckdb> {
     const { DuckDBInstance } = duckdbLibrary()
-    const duckdb = new Duckdb(await DuckDBInstance.create(':memory:', { threads: String(options.threads) }))
     const memoryMib = Math.max(64, Math.floor(options.memoryBytesMax / 2 ** 20))
+    const instance = await DuckDBInstance.create(':memory:', { threads: String(options.threads) })
+    const duckdb = new Duckdb(instance, memoryMib * 2 ** 20)
     await duckdb.#use(async (connection) => {
       for (const setting of [
         `SET memory_limit = '${memoryMib}MiB'`,
@@ -124,8 +127,8 @@ export class Duckdb {
   }
 
   /** Adds all rows of a query to the collector, which must have room for them. */
-  async collect(sql: string, collector: ColumnCollector<CollectedColumn>): Promise<void> {
-    for await (const chunk of this.#chunks(sql, [], null)) collector.add(chunk)
+  async collect(sql: string, values: readonly SqlValue[], collector: ColumnCollector<CollectedColumn>): Promise<void> {
+    for await (const chunk of this.#chunks(sql, values, null)) collector.add(chunk)
   }
 
   /** Returns DuckDB's own chunks. The caller must copy what it needs from a chunk before it asks for the next one. */

@@ -7,7 +7,7 @@ import { finishWith } from '../domain/steps.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import type { AggregateRequest, GroupAggregates } from '../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS, foldSlices } from './bucket-totals.js'
-import { estimateRead, estimateRows, shareOf } from './estimate-read.js'
+import { estimateDirtyRows, estimateRead, estimateRows, shareOf } from './estimate-read.js'
 import type { RowSlice } from './row-slice.js'
 import { type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
 import { clipToSources, type SourceSet } from './source-set.js'
@@ -71,14 +71,9 @@ function bucketsOf({ sources }: SourceSet, { window, range, calls, groups }: Agg
 
 /** Guesses how many rows of all series would be copied one by one: those in memory, and those that may repeat a point. */
 function countCopied({ sources, dirtySpans }: SourceSet, { range }: AggregateRequest): number {
-  const dirty = dirtySpans.map(({ minNs, maxNs }) => ({ startNs: minNs, endNs: maxNs + 1n }))
-  let rowCount = 0
-  for (const source of sources) {
-    for (const each of source.kind === 'memtable' ? [range] : dirty) {
-      rowCount += estimateRows([source], each)
-    }
-  }
-  return rowCount
+  const memtables = sources.filter(({ kind }) => kind === 'memtable')
+  const files = sources.filter(({ kind }) => kind === 'file')
+  return estimateRows(memtables, range) + estimateDirtyRows({ sources: files, dirtySpans })
 }
 
 async function* aggregateGroups(

@@ -4,7 +4,7 @@ import type { ColumnType } from '../domain/column.js'
 import { assert } from '../domain/errors.js'
 import { type CollectedColumn, ColumnCollector, roomFor } from '../duckdb/column-collector.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
-import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
+import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { decodeChunk, type NumberValues, type Unpack } from '../parquet/decode-chunk.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import { openZstd } from '../parquet/open-zstd.js'
@@ -25,6 +25,9 @@ export interface StoredColumn {
 
 export const SERIES: StoredColumn = { column: SERIES_COLUMN, type: 'unsigned' }
 export const TIME: StoredColumn = { column: TIME_COLUMN, type: 'time' }
+
+/** The file's path is a value of the statement. DuckDB then reads the footer once, see `joinSelection`. */
+export const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
 
 export interface BlockPlace {
   readonly file: FileEntry
@@ -120,17 +123,11 @@ export class BlockLoader {
     const rows = isNumberHidden
       ? `LIMIT ${rowCount} OFFSET ${first}`
       : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
-    await this.#access.duckdb.collect(
-      `SELECT ${names.join(', ')} FROM ${fileRelation(this.#access.absolute(file))} ${rows}`,
-      collector,
-    )
+    const sql = `SELECT ${names.join(', ')} FROM ${FILE_RELATION} ${rows}`
+    await this.#access.duckdb.collect(sql, [this.#access.absolute(file)], collector)
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
     return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
   }
-}
-
-export function fileRelation(path: string): string {
-  return `read_parquet(${quoteString(path)}, hive_partitioning = false)`
 }
 
 function rowCountOf({ layout, block }: BlockPlace): number {

@@ -13,14 +13,21 @@ import { type Tombstone, touchesSpan } from '../domain/tombstone.js'
 import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
 import type { HiddenRows } from '../memtable/memtable-table.js'
+import { estimateDirtyRows, estimateRows } from './estimate-read.js'
 import { compileNewestValues } from './newest-values.js'
 import type { FileSource, Source, SourceSet } from './source-set.js'
-import { spanOf } from './source-set.js'
+import { repeatingSpans, spanOf } from './source-set.js'
 
 export interface RelationField {
   readonly name: string
   readonly type: FieldType
 }
+
+/**
+ * A few late points can make days dirty, and reducing takes hundreds of bytes a row. So from this share of the rows on, only the points
+ * are reduced that a late or repeated row has. Below it, looking up every row would take longer than it saves.
+ */
+const DIRTY_SHARE_MAX = 0.02
 
 /** The distance between the ranks of two sources. The rows of a source have their ranks in between, by arrival. */
 const ROWS_PER_SOURCE = '4294967296'
@@ -40,20 +47,37 @@ export function compileRelation(
     ...hiddenPredicates(source),
     ...(seriesPredicate === '' ? [] : [seriesPredicate]),
   ]
-  const isClean = set.dirtySpans.map((span) => `NOT ${insideSpan(span)}`)
-  const clean = groupSources(set.sources, fields).map((group) =>
-    selectFrom(group, fields, [...new Set(group.flatMap(predicate)), ...isClean], ''),
-  )
-  if (set.dirtySpans.length === 0) return clean.join(' UNION ALL ')
+  const rowsWhere = (conditions: readonly string[]): string =>
+    groupSources(set.sources, fields)
+      .map((group) => selectFrom(group, fields, [...new Set(group.flatMap(predicate)), ...conditions], ''))
+      .join(' UNION ALL ')
+  if (set.dirtySpans.length === 0) return rowsWhere([])
 
   const isDirty = insideSpans(set.dirtySpans)
-  const dirty = set.sources.map((source, rank) =>
-    selectFrom([source], fields, [...predicate(source), isDirty], `, ${rankOf(source, rank)} AS rank`),
+  const dirty = set.sources
+    .map((source, rank) =>
+      selectFrom([source], fields, [...predicate(source), isDirty], `, ${rankOf(source, rank)} AS rank`),
+    )
+    .join(' UNION ALL ')
+  if (estimateDirtyRows(set) < DIRTY_SHARE_MAX * estimateRows(set.sources, range)) {
+    return `${rowsWhere([`NOT ${isDirty}`])} UNION ALL ${compileNewest(dirty, fields)}`
+  }
+  const suspects = set.sources.flatMap((source, i) => {
+    const spans = repeatingSpans(set.sources, i)
+    return spans.length === 0 ? [] : selectFrom([source], [], [...predicate(source), insideSpans(spans)], '')
+  })
+  const join = (rows: string, kind: string): string => `FROM (${rows}) ${kind} JOIN suspects USING (_series, "time")`
+  return (
+    `WITH suspects AS MATERIALIZED (${suspects.join(' UNION ALL ')}) ` +
+    `${join(rowsWhere([]), 'ANTI')} UNION ALL ${compileNewest(join(dirty, 'SEMI'), fields)}`
   )
-  const rows = dirty.join(' UNION ALL ')
-  if (fields.some(isStampField)) return [...clean, compileNewestValues(rows, fields)].join(' UNION ALL ')
+}
+
+/** `rows` have a `rank`. */
+function compileNewest(rows: string, fields: readonly RelationField[]): string {
+  if (fields.some(isStampField)) return compileNewestValues(rows, fields)
   const newest = fields.map((_, i) => `, arg_max(f${i}, rank) AS f${i}`).join('')
-  return [...clean, `SELECT _series, "time"${newest} FROM (${rows}) GROUP BY _series, "time"`].join(' UNION ALL ')
+  return `SELECT _series, "time"${newest} FROM (${rows}) GROUP BY _series, "time"`
 }
 
 /** Returns a time as an SQL constant, with which DuckDB can skip row groups. */

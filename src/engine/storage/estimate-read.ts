@@ -6,7 +6,7 @@ import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import type { FileLayout } from '../parquet/read-layout.js'
 import type { ScanRequest } from '../query/scan.js'
 import { blocksOf } from './file-reader.js'
-import { coveredShare, rowCountOf, type Source, spanOf } from './source-set.js'
+import { coveredShare, rowCountOf, type Source, type SourceSet, spanOf } from './source-set.js'
 
 export interface ReadEstimate {
   /** Rows that the read returns. Of a block with several series it counts one row for each: the footer tells no more. */
@@ -23,6 +23,14 @@ export function shareOf(asked: { readonly seriesCount: number }, all: { readonly
 /** Rows of all series in the range, as if they were evenly spread over time. */
 export function estimateRows(sources: readonly Source[], range: TimeRange): number {
   return sources.reduce((sum, source) => sum + rowCountOf(source) * coveredShare(spanOf(source), range), 0)
+}
+
+/** As `estimateRows`, for the times at which a point may have several rows. */
+export function estimateDirtyRows({ sources, dirtySpans }: SourceSet): number {
+  return dirtySpans.reduce(
+    (sum, { minNs, maxNs }) => sum + estimateRows(sources, { startNs: minNs, endNs: maxNs + 1n }),
+    0,
+  )
 }
 
 /** For all rows of the request's series. */

@@ -13,8 +13,8 @@ import type { FileColumn, FileEntry } from '../registry/file-entry.js'
 import {
   BlockLoader,
   type BlockPlace,
+  FILE_RELATION,
   type FileAccess,
-  fileRelation,
   SERIES,
   type StoredColumn,
   TIME,
@@ -89,10 +89,11 @@ export class FileReader {
   /** All series of a file. */
   seriesIds(file: FileEntry): Promise<SeriesIds> {
     return this.#cached(`${file.id}/series`, async () => {
-      const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${fileRelation(this.#access.absolute(file))} ORDER BY 1`
+      const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${FILE_RELATION} ORDER BY 1`
+      const { duckdb, absolute } = this.#access
       const pieces: ColumnPiece[] = []
       let count = 0
-      for await (const { rowCount, columns } of this.#access.duckdb.stream(sql, [], ['unsigned'], null)) {
+      for await (const { rowCount, columns } of duckdb.stream(sql, [absolute(file)], ['unsigned'], null)) {
         pieces.push({ columns, from: 0, to: rowCount })
         count += rowCount
       }

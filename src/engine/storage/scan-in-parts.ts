@@ -15,6 +15,8 @@ import { type GroupSurvey, surveyGroups } from './survey-groups.js'
 const PART_BYTES_MIN = 2 * 2 ** 20
 /** A scan that has fewer of the smallest parts is not cut. */
 const PART_COUNT_MIN = 64
+/** A part takes at most this share of DuckDB's memory. A sort needs several times the bytes of its rows, and with a limit it cannot spill. */
+const MEMORY_SHARE = 1 / 16
 /** The reader should wait for a part no longer than this share of the time in which it reads the part. */
 const WAITING_SHARE = 0.25
 const GROWTH_MAX = 32
@@ -40,7 +42,8 @@ export async function* scanInParts(
   const rowBytes = (request.fields.length + 3) * 8
   const parts = new Parts(set.sources, request, rowBytes / Math.max(1, context.seriesCount))
   const limitedBytes = (request.rowLimitPerGroup || Number.POSITIVE_INFINITY) * request.groups.length * rowBytes
-  const largeBytes = PART_COUNT_MIN * partBytesMin
+  const partBytesMax = context.duckdb.memoryBytesMax * MEMORY_SHARE
+  const largeBytes = Math.min(PART_COUNT_MIN * partBytesMin, partBytesMax)
   const isLarge =
     Math.min(limitedBytes, parts.bytesOf(survey.seriesCount, request.range)) >= largeBytes &&
     (survey.filter === null ||
@@ -69,7 +72,7 @@ export async function* scanInParts(
         ? GROWTH_MAX
         : (firstRowMs - startedMs + 1) / (WAITING_SHARE * (monotonicMs() - firstRowMs + 1))
     wanted = [...wanted.slice(1), byteCount * Math.min(GROWTH_MAX, growth)]
-    byteCount = Math.max(partBytesMin, Math.min(...wanted))
+    byteCount = Math.max(partBytesMin, Math.min(partBytesMax, ...wanted))
   }
 }
 

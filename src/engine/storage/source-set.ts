@@ -11,7 +11,7 @@ import type { Tombstone } from '../domain/tombstone.js'
 import type { HiddenRows, MemtableField, MemtableTable } from '../memtable/memtable-table.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { StagedTable } from './staged-table.js'
-import { clipSpan, spansOverlap, unionSpans } from './time-span.js'
+import { clipSpan, unionSpans } from './time-span.js'
 
 export interface FileSource {
   readonly kind: 'file'
@@ -46,18 +46,22 @@ export const EMPTY_SOURCE_SET: SourceSet = { sources: [], dirtySpans: [] }
 /** `sources` must be oldest first. The result has those that overlap the range. */
 export function selectSources(sources: readonly Source[], range: TimeRange): SourceSet {
   const touched = sources.filter((source) => clipSpan(spanOf(source), range) !== null)
-  const dirty: TimeSpan[] = []
-  for (let i = 0; i < touched.length; i++) {
-    const source = touched[i]
-    const late = source.kind === 'file' ? source.file.late : source.rows.late
-    if (late !== null && touched.slice(0, i).some((earlier) => spansOverlap(spanOf(earlier), late))) dirty.push(late)
-    const repeated = source.kind === 'file' ? source.file.repeats : source.rows.duplicates
-    if (repeated) dirty.push(repeated)
-  }
-  const dirtySpans = unionSpans(dirty)
+  const dirtySpans = unionSpans(touched.flatMap((_, i) => repeatingSpans(touched, i)))
     .map((span) => clipSpan(span, range))
     .filter((span) => span !== null)
   return { sources: touched, dirtySpans }
+}
+
+/** The spans in which rows of one source may repeat a point: of this source, or of one before it. */
+export function repeatingSpans(sources: readonly Source[], index: number): TimeSpan[] {
+  const source = sources[index]
+  const late = source.kind === 'file' ? source.file.late : source.rows.late
+  const repeated = source.kind === 'file' ? source.file.repeats : source.rows.duplicates
+  const spans = repeated ? [repeated] : []
+  if (late === null) return spans
+  const range = { startNs: late.minNs, endNs: late.maxNs + 1n }
+  const shared = clipToSources(sources.slice(0, index), range)
+  return shared === null ? spans : [...spans, { minNs: shared.startNs, maxNs: shared.endNs - 1n }]
 }
 
 /** Whether stamps decide which value of a point wins, and not the order of the sources. */

@@ -26,7 +26,7 @@ test('the last points of a file that is too large for the cache come from one pa
       return `m host=${host} | time=${time} ${valuesOf(host, time).join(' ')}`
     }),
   )
-  expect(reads.mock.calls.map(([, , block]) => block)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8])
+  expect(reads.mock.calls.map(([, , block]) => block)).toEqual([...Array(21).keys()])
 })
 
 test('the last value of a field that is no longer written needs only files that have the field', async () => {

@@ -1,0 +1,43 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { openTestEngine, queryRequestOf } from '../open-test-engine.js'
+
+const HOSTS = 400
+const TIMES = 1000
+const FIELDS = [...'abcdefgh']
+
+test.each([
+  ['at both ends of the time', 0, TIMES - 1],
+  ['close together', 500, 501],
+])('a small server answers about all rows when a few late points lie %s', async (_, early, late) => {
+  const db = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20, narrowRowCountMax: 0 })
+  onTestFinished(() => db.remove())
+  const values = FIELDS.map((name) => `${name}=1`).join(',')
+  for (let host = 0; host < HOSTS; host++) {
+    await db.write(Array.from({ length: TIMES }, (_, time) => `m,host=${host} ${values},s="x" ${time}`).join('\n'))
+  }
+  await db.engine.flush()
+  await db.write(`m,host=1 a=5 ${early}\nm,host=2 a=7 ${late}`)
+  await db.engine.flush()
+  await db.write(`m,host=2 b=3 ${late}\nm,host=2 b=4 ${late}\nm,host=new b=1 ${late}`)
+
+  const rowCount = HOSTS * TIMES
+  const others = FIELDS.slice(2).map((name) => `count(${name})`)
+  const [totals] = await db.ask(`SELECT sum(a) AS a, sum(b) AS b, count(s) AS s, ${others.join(' + ')} AS n FROM m`)
+  expect(totals).toBe(`m | time=0 a=${rowCount + 10} b=${rowCount + 4} s=${rowCount} n=${6 * rowCount}`)
+  expect(await db.ask('SELECT a, b, c, host FROM m WHERE a > 1')).toEqual([
+    `m | time=${early} a=5 b=1 c=1 host=1`,
+    `m | time=${late} a=7 b=4 c=1 host=2`,
+  ])
+  for (const [text, expected] of [
+    ['SELECT * FROM m', rowCount + 1],
+    ['SELECT * FROM m LIMIT 300000', 300_000],
+    ['SELECT * FROM m WHERE a < 2 GROUP BY host LIMIT 900', HOSTS * 900],
+  ] as const) {
+    let count = 0
+    for await (const event of db.engine.query(queryRequestOf(text, 'db'))) {
+      if (event.kind === 'frame') count += event.frame.rowCount
+      else expect(event.error, text).toBe(null)
+    }
+    expect(count, text).toBe(expected)
+  }
+})
