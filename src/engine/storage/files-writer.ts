@@ -3,6 +3,7 @@
  * work.
  */
 
+import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
@@ -62,13 +63,16 @@ export class FilesWriter {
       await this.#options.pause()
     }
     const newFiles = new NewFiles()
+    const named: string[] = []
     const nextFile = (table: TableName, bucketStartNs: bigint): NewFile => {
       const id = this.#nextFileId++
       const relative = filePath(table, bucketStartNs, id)
-      return { id, path: relative, absolute: path.join(dataDir, relative) }
+      const absolute = path.join(dataDir, relative)
+      named.push(absolute)
+      return { id, path: relative, absolute }
     }
     try {
-      const withDuckdb = <R>(use: (duckdb: Duckdb) => Promise<R>): Promise<R> => this.#withDuckdb(use)
+      const withDuckdb = <R>(use: (duckdb: Duckdb) => Promise<R>): Promise<R> => this.#withDuckdb(use, named)
       const result = await work({
         dataDir,
         nextTableName,
@@ -98,14 +102,17 @@ export class FilesWriter {
     if (this.#isStopped) throw new HyperbyteError('unavailable', 'the database is closing')
   }
 
-  /** Rows with long strings can need more memory than the writer has. The spare one has more. */
-  async #withDuckdb<T>(work: (duckdb: Duckdb) => Promise<T>): Promise<T> {
+  /** Rows with long strings can need more memory than the writer has. The spare one has more. `named` grows with each new file. */
+  async #withDuckdb<T>(work: (duckdb: Duckdb) => Promise<T>, named: readonly string[]): Promise<T> {
     const { writer, spare } = this.#options
     this.#checkOpen()
+    const earlierCount = named.length
     try {
       return await work(writer)
     } catch (error) {
       if (!isOutOfMemory(error)) throw error
+      // The second try writes them again. A start would take these for files that the registry has lost.
+      for (const file of named.slice(earlierCount)) await rm(file, { force: true })
       return await work(spare)
     }
   }
