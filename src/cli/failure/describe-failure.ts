@@ -70,6 +70,9 @@ const NO_QUORUM = /^(?:write needs \d+ of \d+ nodes|the cluster has no leader|no
 const HINT_OF_MISSING_DATABASE =
   'hyperbyte db list lists the databases, hyperbyte db create NAME creates one (with the same --host or --data-dir)'
 
+const HINT_OF_TIMEOUT =
+  'ask for less time at once (export: --partition day), or raise coordinator.query-timeout on the server; the time of reading counts'
+
 const HINT_OF_ENGINE_ERROR: Partial<Record<ErrorCode, string>> = {
   'database-not-found': HINT_OF_MISSING_DATABASE,
   unsupported: 'use the version of hyperbyte that wrote it, or a newer one',
@@ -81,6 +84,7 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (message === NO_CLUSTER) return 'a cluster begins with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
+  if (message.endsWith('query-timeout limit exceeded')) return HINT_OF_TIMEOUT
   if (/ file system is read-only/.test(message)) return 'repair the disk of the server, or mount it again for writing'
   if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} tells what is wrong`
   if (kind === 'unreachable') return `is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`

@@ -93,3 +93,8 @@ test.each(['the cluster has no leader', 'no leader: this change needs 2 of 3 nod
     })
   },
 )
+
+test.each([undefined, 503])('the hint after a time limit names its option, with status %s', (status) => {
+  const error = new ClientError('rejected', 'query-timeout limit exceeded', status === undefined ? {} : { status })
+  expect(describeFailure(error).hint).toContain('coordinator.query-timeout')
+})
