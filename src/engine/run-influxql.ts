@@ -18,7 +18,7 @@ import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from './qu
 import { runInto } from './query/run-into.js'
 import { isWritingStatement, type MetaStatementContext, runMetaStatement } from './query/run-meta-statement.js'
 import { runSelect } from './query/run-select.js'
-import type { QueryProgress, RunningQueries } from './query/running-queries.js'
+import type { QueryProgress, RunningQueries, RunningQuery } from './query/running-queries.js'
 import type { SelectContext } from './query/select-context.js'
 import type { StatementStatistics } from './query/statement-statistics.js'
 
@@ -53,13 +53,7 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
     for (let statementId = 0; statementId < statements.length; statementId++) {
       const startedMs = stage.queries.nowMs()
       const rowsBefore = query.progress.answeredRowCount
-      const error = yield* runStatement(
-        statements[statementId],
-        statementId,
-        { ...request, signal },
-        stage,
-        query.progress,
-      )
+      const error = yield* runStatement(statements[statementId], statementId, { ...request, signal }, stage, query)
       stage.statistics?.record({
         printText: () => printStatement(statements[statementId]),
         database,
@@ -102,15 +96,28 @@ async function* runStatement(
   statementId: number,
   request: QueryRequest,
   stage: QueryStage,
-  progress: QueryProgress,
+  { progress, finish }: RunningQuery,
 ): AsyncGenerator<QueryEvent, HyperbyteError | null> {
   try {
     throwIfEnded(request.signal)
     const delivery = deliveryOf(statement)
-    for await (const frame of framesOf(statement, request, stage, progress)) {
+    const frames = framesOf(statement, request, stage, progress)
+    let isClosed = false
+    // A client that has stopped reading may never ask for the next frame. It must not keep memory and files of an ended query.
+    const close = (): void => {
+      isClosed = true
+      void frames.return(undefined).then(finish, finish)
+    }
+    for await (const frame of frames) {
       throwIfEnded(request.signal)
       progress.answeredRowCount += frame.rowCount
-      yield { kind: 'frame', statementId, frame: { delivery, ...frame } }
+      request.signal.addEventListener('abort', close)
+      try {
+        yield { kind: 'frame', statementId, frame: { delivery, ...frame } }
+      } finally {
+        request.signal.removeEventListener('abort', close)
+      }
+      if (isClosed) throw reasonOfEnd(request.signal)
     }
     return null
   } catch (error) {
@@ -125,7 +132,7 @@ function framesOf(
   request: QueryRequest,
   stage: QueryStage,
   progress: QueryProgress,
-): AsyncIterable<SeriesFrame> {
+): AsyncGenerator<SeriesFrame> {
   switch (statement.kind) {
     case 'select': {
       const frames = runSelect(statement, selectContext(request, stage, progress))

@@ -52,7 +52,7 @@ export function isWritingStatement(statement: MetaStatement): boolean {
 export async function* runMetaStatement(
   statement: MetaStatement,
   context: MetaStatementContext,
-): AsyncIterable<SeriesFrame> {
+): AsyncGenerator<SeriesFrame> {
   const { meta } = context.catalog
   switch (statement.kind) {
     case 'show-databases':

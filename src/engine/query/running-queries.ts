@@ -43,7 +43,7 @@ export interface RunningQuery {
   readonly progress: QueryProgress
   /** Ends the query. KILL QUERY aborts it with `query-interrupted`. */
   readonly ending: Ending
-  /** Call it once, however the query ended. */
+  /** Call it however the query ended; idempotent. */
   finish(): void
 }
 

@@ -1,0 +1,23 @@
+import { readdir } from 'node:fs/promises'
+import { expect, onTestFinished, test } from 'vitest'
+import { openTestEngine, queryRequestOf } from './open-test-engine.js'
+
+test('a killed query lets its files go while nobody reads its answer, and the rest of the answer is the error', async () => {
+  const db = await openTestEngine({ narrowRowCountMax: 0 })
+  onTestFinished(() => db.remove())
+  await db.write(['a', 'b', 'c', 'd'].map((host) => `m,host=${host} v=1 1`).join('\n'))
+  await db.engine.flush()
+  const events = db.engine.query(queryRequestOf('SELECT v FROM m GROUP BY host', 'db'))[Symbol.asyncIterator]()
+  expect((await events.next()).value).toMatchObject({ kind: 'frame' })
+  const [{ id }] = db.engine.runningQueries()
+  await db.ask('DROP MEASUREMENT m')
+  const countFiles = async () =>
+    (await readdir(db.dataDir, { recursive: true })).filter((name) => name.endsWith('.parquet')).length
+  expect(await countFiles()).toBe(1)
+
+  await db.ask(`KILL QUERY ${id}`)
+  await expect.poll(countFiles, { timeout: 20_000 }).toBe(0)
+  await expect.poll(() => db.engine.runningQueries()).toEqual([])
+  expect((await events.next()).value).toMatchObject({ kind: 'statement-end', error: 'query interrupted' })
+  expect((await events.next()).done).toBe(true)
+})
