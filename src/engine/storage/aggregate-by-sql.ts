@@ -29,16 +29,18 @@ type Grouping =
   | { readonly kind: 'selection'; readonly table: string }
 
 /** Whether DuckDB computes this request as the operators would. */
-export function isPushable(request: AggregateRequest, { isSeriesEach, filter }: GroupSurvey): boolean {
-  if (filter === undefined || !request.calls.every((call) => isCallPushable(call, request, isSeriesEach))) return false
+export function isPushable(request: AggregateRequest, { filter }: GroupSurvey): boolean {
+  if (filter === undefined || !request.calls.every((call) => isCallPushable(call, request))) return false
   return filter === null || compileFilter(filter, request.fields) !== null
 }
 
-function isCallPushable(call: AggregateCall, request: AggregateRequest, isSingleSeries: boolean): boolean {
+function isCallPushable(call: AggregateCall, request: AggregateRequest): boolean {
   const { type } = request.fields[call.field]
   switch (call.function) {
     case 'count':
     case 'count-distinct':
+    case 'first':
+    case 'last':
       return true
     case 'sum':
     case 'mean':
@@ -49,10 +51,6 @@ function isCallPushable(call: AggregateCall, request: AggregateRequest, isSingle
     case 'min':
     case 'max':
       return type !== 'string'
-    case 'first':
-    case 'last':
-      // When several series have the same time, the greatest value wins, and SQL sorts strings by other code units.
-      return isSingleSeries || type !== 'string'
     case 'percentile':
       // Among equal values the order of the rows decides which time is shown.
       return isNumeric(type) && !(request.needsTimes && request.isDescending)

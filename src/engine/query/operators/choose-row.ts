@@ -5,6 +5,7 @@
  */
 
 import { type Column, isValid } from '../../domain/column.js'
+import { compareBytewise } from '../../domain/compare-bytewise.js'
 import { maxRowFloat, minRowFloat } from './accumulate.js'
 import type { Rows } from './rows.js'
 import type { Value } from './series-builder.js'
@@ -21,12 +22,14 @@ export type IsBetter = (a: Candidate, b: Candidate) => boolean
 
 const isEarlier: IsBetter = (a, b) => a.timeNs < b.timeNs
 const isEqualTime: IsBetter = (a, b) => a.timeNs === b.timeNs
+const isGreater: IsBetter = (a, b) =>
+  typeof a.value === 'string' && typeof b.value === 'string' ? compareBytewise(a.value, b.value) > 0 : a.value > b.value
 
 export const IS_BETTER: Record<SelectorName, IsBetter> = {
   min: (a, b) => a.value < b.value || (a.value === b.value && isEarlier(a, b)),
   max: (a, b) => a.value > b.value || (a.value === b.value && isEarlier(a, b)),
-  first: (a, b) => isEarlier(a, b) || (isEqualTime(a, b) && a.value > b.value),
-  last: (a, b) => isEarlier(b, a) || (isEqualTime(a, b) && a.value > b.value),
+  first: (a, b) => isEarlier(a, b) || (isEqualTime(a, b) && isGreater(a, b)),
+  last: (a, b) => isEarlier(b, a) || (isEqualTime(a, b) && isGreater(a, b)),
 }
 
 const isFirstBoolean: IsBetter = (a, b) => isEarlier(a, b) || (isEqualTime(a, b) && a.value < b.value)
