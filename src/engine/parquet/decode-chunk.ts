@@ -29,7 +29,7 @@ export interface NumberColumn {
 const DATA_PAGE = 0
 const DICTIONARY_PAGE = 2
 
-/** Headers of numbers have less: their smallest and largest value take 8 bytes each. */
+/** Ours have less: DuckDB writes the smallest and the largest value only to the footer. */
 const HEADER_BYTES_MAX = 256
 const HEADER_FIELD_COUNT = 5
 
@@ -57,17 +57,13 @@ export function decodeChunk<T>(
   const dictionary = placeAfter(KERNEL_START, HEADER_BYTES_MAX + 4 * HEADER_FIELD_COUNT)
   let at = dictionary
   for (let position = 0, row = 0; row < column.values.length; ) {
-    const { kind, byteCount, packedByteCount, rowCount, encoding, length } = readHeader(chunk, position)
-    const start = position + length
-    position = start + packedByteCount
-    const bytes = unpack(chunk.subarray(start, position), byteCount)
-    if (bytes.length !== byteCount) throw new Error('a Parquet page cannot be unpacked')
-    if (kind === DICTIONARY_PAGE) {
+    const { isDictionary, bytes, rowCount, encoding, next } = unpackPage(chunk, position, unpack)
+    position = next
+    if (isDictionary) {
       at = place(bytes, dictionary)
       continue
     }
-    if (kind !== DATA_PAGE) throw new Error(`a Parquet page has the kind ${kind}`)
-    const page = { at, end: at + byteCount, encoding, dictionary, rowCount, free: place(bytes, at) }
+    const page = { at, end: at + bytes.length, encoding, dictionary, rowCount, free: place(bytes, at) }
     const result = rowCount === column.values.length ? readPage?.(page) : null
     if (result) return result
     decodePage(page, column, row)
@@ -76,29 +72,34 @@ export function decodeChunk<T>(
   return null
 }
 
-interface PageHeader {
-  readonly kind: number
-  readonly byteCount: number
-  readonly packedByteCount: number
+export interface UnpackedPage {
+  readonly isDictionary: boolean
+  /** Valid until the next page is unpacked. */
+  readonly bytes: Uint8Array
   readonly rowCount: number
   readonly encoding: number
-  /** Of the header itself. */
-  readonly length: number
+  /** The position of the next page. */
+  readonly next: number
 }
 
-function readHeader(chunk: Uint8Array, position: number): PageHeader {
+/** Uses the first `HEADER_BYTES_MAX` bytes of the kernel's memory, and a few more. */
+export function unpackPage(chunk: Uint8Array, position: number, unpack: Unpack): UnpackedPage {
   const fields = place(chunk.subarray(position, position + HEADER_BYTES_MAX), KERNEL_START)
-  const end = kernel.readPageHeader(KERNEL_START, fields)
+  const start = position + kernel.readPageHeader(KERNEL_START, fields) - KERNEL_START
   const [kind, byteCount, packedByteCount, rowCount, encoding] = new Int32Array(
     kernel.memory.buffer,
     fields,
     HEADER_FIELD_COUNT,
   )
-  return { kind, byteCount, packedByteCount, rowCount, encoding, length: end - KERNEL_START }
+  if (kind !== DATA_PAGE && kind !== DICTIONARY_PAGE) throw new Error(`a Parquet page has the kind ${kind}`)
+  const next = start + packedByteCount
+  const bytes = unpack(chunk.subarray(start, next), byteCount)
+  if (bytes.length !== byteCount) throw new Error('a Parquet page cannot be unpacked')
+  return { isDictionary: kind === DICTIONARY_PAGE, bytes, rowCount, encoding, next }
 }
 
 /** The rows go to the column from row `row` on. */
-function decodePage(page: Page, column: NumberColumn, row: number): void {
+export function decodePage(page: Page, column: NumberColumn, row: number): void {
   const { at, end, encoding, dictionary, rowCount, free: target } = page
   const { BYTES_PER_ELEMENT: width } = column.values
   const words = validityWordCount(rowCount)

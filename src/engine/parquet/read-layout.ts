@@ -1,4 +1,4 @@
-/** Finds out where the column chunks of one of our Parquet files are, which of them `decodeChunk` can read, and their bounds. */
+/** Finds out where the column chunks of one of our Parquet files are, which of them we can decode, and their bounds. */
 
 import type { FileHandle } from 'node:fs/promises'
 import { KERNEL_START, kernel, place, placeAfter } from './kernel/kernel.js'
@@ -13,12 +13,17 @@ const FOOTER_CHUNK_BYTES_MIN = 32
 const BOOLEAN = 0
 const INT64 = 2
 const DOUBLE = 5
+const BYTE_ARRAY = 6
 const ZSTD = 6
 /** PLAIN, PLAIN_DICTIONARY, RLE (of the bits that tell which rows have a value), DELTA_BINARY_PACKED, RLE_DICTIONARY, BYTE_STREAM_SPLIT. */
-const ENCODINGS = [0, 2, 3, 5, 8, 9].reduce((mask, encoding) => mask | (1 << encoding), 0)
+const NUMBER_ENCODINGS = maskOf([0, 2, 3, 5, 8, 9])
+/** RLE, DELTA_LENGTH_BYTE_ARRAY, RLE_DICTIONARY. */
+const TEXT_ENCODINGS = maskOf([3, 6, 8])
+/** Longer chunks of texts would hold the event loop for more than a few milliseconds. */
+const TEXT_BYTES_MAX = 2 * 2 ** 20
 
 export interface ColumnChunks {
-  /** Whether `decodeChunk` can read all of them. */
+  /** Whether `decodeChunk` or `decodeTexts` can read all of them. */
   readonly isDecoded: boolean
   /** The first byte of each chunk, one for each row group. */
   readonly offsets: Float64Array
@@ -92,15 +97,21 @@ class ChunkTable {
     for (let group = 0; group < groupCount; group++) {
       const at = (first + group * step) * CHUNK_BYTES
       offsets[group] = Number(this.#view.getBigInt64(at, true))
-      byteCounts[group] = Number(this.#view.getBigInt64(at + 8, true))
+      byteCounts[group] = this.#view.getUint32(at + 8, true)
       min[group] = this.#view.getBigInt64(at + 24, true)
       max[group] = this.#view.getBigInt64(at + 32, true)
       const type = this.#view.getInt32(at + 40, true)
       const codec = this.#view.getInt32(at + 44, true)
       const encodings = this.#view.getInt32(at + 48, true)
-      isDecoded &&= codec === ZSTD && [BOOLEAN, INT64, DOUBLE].includes(type) && (encodings & ~ENCODINGS) === 0
+      const isText = type === BYTE_ARRAY && this.#view.getUint32(at + 12, true) <= TEXT_BYTES_MAX
+      const known = isText ? TEXT_ENCODINGS : NUMBER_ENCODINGS
+      isDecoded &&= codec === ZSTD && (isText || [BOOLEAN, INT64, DOUBLE].includes(type)) && (encodings & ~known) === 0
       isBounded &&= this.#view.getInt32(at + 52, true) === 1
     }
     return { isDecoded, offsets, byteCounts, bounds: isBounded ? { min, max } : null }
   }
+}
+
+function maskOf(encodings: readonly number[]): number {
+  return encodings.reduce((mask, encoding) => mask | (1 << encoding), 0)
 }

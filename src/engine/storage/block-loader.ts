@@ -1,4 +1,4 @@
-/** Reads columns of a row group of a file: numbers are decoded here, DuckDB reads the rest. */
+/** Reads columns of a row group of a file: most are decoded here. DuckDB reads long texts, and files that it did not write. */
 
 import type { ColumnType } from '../domain/column.js'
 import { assert } from '../domain/errors.js'
@@ -6,6 +6,7 @@ import { type CollectedColumn, ColumnCollector, roomFor } from '../duckdb/column
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { decodeChunk, type NumberValues, type Unpack } from '../parquet/decode-chunk.js'
+import { decodeTexts } from '../parquet/decode-texts.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import { openZstd } from '../parquet/open-zstd.js'
 import type { FileLayout } from '../parquet/read-layout.js'
@@ -140,6 +141,7 @@ function planRead(column: StoredColumn, index: number, { layout, block }: BlockP
   const narrow = isBounded ? narrowTypeOf(bounds.min[block], bounds.max[block]) : undefined
   if (!isDecoded) return { column, index, narrow, chunk: null }
   const decode = (bytes: Uint8Array, unpack: Unpack): Piece => {
+    if (column.type === 'string') return compactColumn(decodeTexts(bytes, unpack, rowCount))
     const runsIn = column === SERIES ? seriesRunsIn : column === TIME ? blockTimesIn : undefined
     const room = runsIn === undefined ? roomForRead(column, narrow, rowCount) : scratchFor(column, rowCount)
     const decoded = { values: room.values as NumberValues, validity: null }

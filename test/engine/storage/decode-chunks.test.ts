@@ -12,6 +12,8 @@ import {
   type Page,
   type Unpack,
 } from '../../../src/engine/parquet/decode-chunk.js'
+import { decodeTexts } from '../../../src/engine/parquet/decode-texts.js'
+import { openZstd } from '../../../src/engine/parquet/open-zstd.js'
 import { type FileLayout, readLayout } from '../../../src/engine/parquet/read-layout.js'
 import { blockTimesIn, blockTimesOf } from '../../../src/engine/storage/block-times.js'
 import { decodeChunks } from '../../../src/engine/storage/decode-chunks.js'
@@ -60,6 +62,17 @@ const COLUMNS: Record<string, { sql: string; arrays: ((length: number) => Number
   flag: { sql: 'hash(i) % 2 = 0', arrays: [(length) => new Uint8Array(length)] },
 }
 
+const TEXTS: Record<string, string> = {
+  word: "['', 'é😀', chr(65279) || 'x', 'a' || chr(0)][(hash(i) % 4)::INT + 1]",
+  constant: "'text'",
+  rareWord: "CASE WHEN hash(i) % 7 = 0 THEN 'w' || i % 40 END",
+  message: "repeat('ü', i % 30) || CASE WHEN i % 11 > 0 THEN i::VARCHAR ELSE '' END",
+  rareMessage: "CASE WHEN hash(i) % 3 = 0 THEN repeat('😀', i % 50) || i END",
+  lateMessage: "CASE WHEN i > 9000 THEN 'm' || i END",
+  noText: 'NULL::VARCHAR',
+}
+const ALL_COLUMNS = [...Object.entries(COLUMNS).map(([name, { sql }]) => [name, sql]), ...Object.entries(TEXTS)]
+
 const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-test-'))
 const file = path.join(folder, 'rows.parquet')
 const expected = new Map<string, unknown[]>()
@@ -69,13 +82,13 @@ let layout: FileLayout
 beforeAll(async () => {
   const instance = await DuckDBInstance.create(':memory:')
   const connection = await instance.connect()
-  const columns = Object.entries(COLUMNS).map(([name, { sql }]) => `${sql} AS "${name}"`)
+  const columns = ALL_COLUMNS.map(([name, sql]) => `${sql} AS "${name}"`)
   await connection.run(
-    `COPY (SELECT ${columns.join(', ')}, 'text' AS text FROM range(${ROWS}) AS t(i)) TO '${file}' (FORMAT parquet, ` +
+    `COPY (SELECT ${columns.join(', ')}, repeat('x', 400) || i AS long FROM range(${ROWS}) AS t(i)) TO '${file}' (FORMAT parquet, ` +
       'PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 6144, DICTIONARY_SIZE_LIMIT 64)',
   )
-  for (const name of Object.keys(COLUMNS)) {
-    const value = name === 'time' ? 'epoch_ns(time)' : `"${name}"`
+  for (const [name] of ALL_COLUMNS) {
+    const value = name === 'time' ? 'epoch_ns(time)' : name in TEXTS ? `hex("${name}")` : `"${name}"`
     const rows = (await connection.runAndReadAll(`SELECT ${value} FROM '${file}'`)).getRows()
     expected.set(
       name,
@@ -93,9 +106,9 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-test('a layout tells which columns are numbers, and where row groups begin', () => {
+test('a layout tells which columns are numbers or short texts, and where row groups begin', () => {
   const decoded = [...layout.columns].filter(([, { isDecoded }]) => isDecoded).map(([name]) => name)
-  expect(decoded.sort()).toEqual(Object.keys(COLUMNS).sort())
+  expect(decoded.sort()).toEqual(ALL_COLUMNS.map(([name]) => name).sort())
   expect([...layout.groupStarts]).toEqual([0, 6144, 12_288, 18_432, ROWS])
 })
 
@@ -165,4 +178,17 @@ test.each([0, 1, 2, 3])('the runs in the pages of row group %i are those of its 
   }
   for (const name of ['wide', 'few', 'sparse']) expect(await runsOf(name, blockTimesIn), name).toBeNull()
   expect(await runsOf('unsigned', seriesRunsIn)).toBeNull()
+})
+
+test.each([0, 1, 2, 3])('the texts of row group %i are what DuckDB reads', async (group) => {
+  const [from, to] = [layout.groupStarts[group], layout.groupStarts[group + 1]]
+  for (const name of Object.keys(TEXTS)) {
+    const { offsets, byteCounts } = layout.columns.get(name)!
+    const chunk = await readByPool(handle, offsets[group], byteCounts[group])
+    const { values, validity } = decodeTexts(chunk, await openZstd(), to - from)
+    const found = values.map((text, row) =>
+      isValid(validity, row) ? Buffer.from(text).toString('hex').toUpperCase() : null,
+    )
+    expect(found, name).toEqual(expected.get(name)!.slice(from, to))
+  }
 })

@@ -8,9 +8,9 @@ const CHUNK_BYTES: usize = 64
 let target: usize = 0
 
 /**
- * Writes each chunk to `chunks`, by row group: eight bytes each for its first byte in the file, its length, its number of rows, its
- * smallest and its largest value, then four each for its type, its codec, a bit for each encoding, whether both bounds are known, and
- * the place and the length of its column's name. Returns the end.
+ * Writes each chunk to `chunks`, by row group: eight bytes for its first byte in the file, four each for its length after and before
+ * packing, eight each for its number of rows, its smallest and its largest value, then four each for its type, its codec, a bit for each
+ * encoding, whether both bounds are known, and the place and the length of its column's name. Returns the end.
  */
 export function readFooter(footer: usize, chunks: usize): usize {
   target = chunks
@@ -55,7 +55,8 @@ function readMetadata(): void {
     } else if (field === 3) readName()
     else if (field === 4) store<i32>(target, readInteger() as i32, 44)
     else if (field === 5) store<i64>(target, readInteger(), 16)
-    else if (field === 7) store<i64>(target, readInteger(), 8)
+    else if (field === 6) store<u32>(target, min(readInteger(), 0xffffffff) as u32, 12)
+    else if (field === 7) store<u32>(target, readInteger() as u32, 8)
     // The chunk begins with its dictionary, if it has one.
     else if (field === 9) store<i64>(target, readInteger())
     else if (field === 11) store<i64>(target, readInteger())
