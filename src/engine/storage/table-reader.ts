@@ -11,7 +11,7 @@ import { rowGroupRowsOf } from '../parquet/write-parquet-file.js'
 import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, Scanner, ScanRequest } from '../query/scan.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import { aggregateBySql, isPushable } from './aggregate-by-sql.js'
+import { aggregateBySql, fitsMemory, isPushable } from './aggregate-by-sql.js'
 import { asksForEnds, openEnds } from './aggregate-ends.js'
 import { openNarrowAggregate, planBuckets } from './aggregate-narrow.js'
 import type { RelationField } from './compile-relation.js'
@@ -77,7 +77,8 @@ export class TableReader implements Scanner {
     // For few rows, returning them costs less than planning SQL.
     if (needsSql) {
       const context = this.#narrowContext(request.table, signal)
-      if (estimateRows(set.sources, request.range) * shareOf(survey, context) < context.rowCountMax) return null
+      const rowCount = estimateRows(set.sources, request.range) * shareOf(survey, context)
+      if (rowCount < context.rowCountMax || !fitsMemory(request, rowCount, this.#parts.options.duckdb)) return null
     }
     return this.#aggregate(request, survey, signal)
   }

@@ -29,6 +29,10 @@ test.each([
     `m | time=${late} a=7 b=4 c=1 host=2`,
   ])
   for (const [text, expected] of [
+    [
+      'SELECT percentile(a, 95), percentile(b, 95), percentile(c, 95), percentile(d, 95) FROM m GROUP BY host',
+      HOSTS + 1,
+    ],
     ['SELECT * FROM m', rowCount + 1],
     ['SELECT * FROM m LIMIT 300000', 300_000],
     ['SELECT * FROM m WHERE a < 2 GROUP BY host LIMIT 900', HOSTS * 900],
