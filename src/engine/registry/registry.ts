@@ -146,6 +146,7 @@ export class Registry {
   #store: LevelStore
   #lastChange: Promise<void> = Promise.resolve()
   #isBroken = false
+  #isClosed = false
   /** Known also while a full disk keeps the store closed; null = not read yet. */
   #flushedSequence: bigint | null = null
 
@@ -360,9 +361,11 @@ export class Registry {
 
   /**
    * Writes all changes or none, in the order of the calls. They are on disk when the promise resolves. Throws `no-space`
-   * when the disk refuses the write.
+   * when the disk refuses the write, and `unavailable` after `close`.
    */
   apply(changes: readonly MetaChange[]): Promise<void> {
+    // The write would fail, and the one after it would open the store again.
+    if (this.#isClosed) return Promise.reject(new HyperbyteError('unavailable', 'the database is closing'))
     const applied = this.#lastChange.then(async () => {
       await this.#write(() => operationsOf(changes))
       for (const change of changes) if (change.kind === 'set-flushed') this.#flushedSequence = change.sequence
@@ -437,6 +440,7 @@ export class Registry {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
     await this.#lastChange
     await this.#store.close()
   }

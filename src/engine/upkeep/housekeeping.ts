@@ -53,6 +53,8 @@ export class Housekeeping {
   readonly #openedAtMs: number
   #timer: NodeJS.Timeout | null = null
   #compacting: Promise<void> | null = null
+  /** Work that has begun and that a stop must wait for. */
+  readonly #chores = new Set<Promise<void>>()
   #retentionCheckedAtMs = 0
   /** The metadata at the last check: an altered policy applies at once. */
   #checkedMeta: MetaState | null = null
@@ -71,16 +73,18 @@ export class Housekeeping {
     this.#checkedMeta = this.#state.meta
     this.#timer = setInterval(() => this.#tick(), TICK_MS)
     this.#timer.unref()
-    void this.#noteTime()
+    this.#noteTime()
   }
 
-  /** Stops the running merges. Nothing is lost: their input files are still there. */
+  /** Stops expiry and the running merges. Nothing is lost: the next start does them again. */
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.retention.stop()
     if (this.#timer !== null) {
       clearInterval(this.#timer)
-      await this.#noteTime()
+      this.#noteTime()
     }
+    await Promise.all(this.#chores)
     await this.#flusher.settle()
     await this.#disk.settle()
     await this.#merges.stop()
@@ -157,13 +161,13 @@ export class Housekeeping {
     if (this.#state.isReadOnly) {
       this.#disk.recover().catch((error) => this.#state.logFault('make the disk take writes again', error))
     } else {
-      void stores.reserve.look()
-      stores.wal.shareRoom().catch((error) => this.#state.logFault('give up old records of the WAL', error))
+      this.#begin('look at the free space', stores.reserve.look())
+      this.#begin('give up old records of the WAL', stores.wal.shareRoom())
     }
     if (this.#isRetentionDue()) {
       this.#retentionCheckedAtMs = options.monotonicMs()
       this.#checkedMeta = this.#state.meta
-      void this.retention.enforce().catch((error) => this.#state.logFault('enforce retention', error))
+      this.#begin('enforce retention', this.retention.enforce())
     }
     // On a full disk, the room of the reserve is for drops and deletes.
     if (this.#compacting === null && !this.#flusher.isBusy && !this.#state.isReadOnly) this.#startCompaction()
@@ -211,7 +215,15 @@ export class Housekeeping {
     return Math.max(REST_MS_MIN, 2 * this.#state.options.flushAgeMsMax)
   }
 
-  async #noteTime(): Promise<void> {
-    await this.retention.look().catch((error) => this.#state.logFault('check the clock', error))
+  #noteTime(): void {
+    this.#begin('check the clock', this.retention.look())
+  }
+
+  /** `action` is for the log, in case the work fails. */
+  #begin(action: string, work: Promise<unknown>): void {
+    const chore: Promise<void> = work
+      .catch((error) => this.#state.logFault(action, error))
+      .then(() => void this.#chores.delete(chore))
+    this.#chores.add(chore)
   }
 }

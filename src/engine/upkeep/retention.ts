@@ -42,6 +42,7 @@ export class Retention implements RetentionControl {
   readonly #deletions: RowDeletions
   #note: ClockNote | null = null
   #held: readonly HeldShardGroup[] = []
+  #isStopped = false
   /** Shard groups have expired by this node's clock, and the other nodes have not confirmed it yet. */
   isUnconfirmed = false
 
@@ -80,12 +81,18 @@ export class Retention implements RetentionControl {
     const note = await this.look()
     const expired = await this.#count(await this.#groupsToDrop(note))
     for (const { id, database, retentionPolicy, startNs, endNs, rowCount } of expired) {
+      if (this.#isStopped) return
       await this.#deletions.dropShardGroup(id)
       const [from, to] = [startNs, endNs].map((ns) => new Date(Number(ns / NS_PER_MS)).toISOString())
       const place = { database, retentionPolicy, from, to }
       log.info('dropped a shard group that its policy no longer keeps', { ...place, rows: rowCount })
       onEvent?.({ kind: 'expiry', database, retentionPolicy, startNs })
     }
+  }
+
+  /** `enforce` drops no further shard group. */
+  stop(): void {
+    this.#isStopped = true
   }
 
   async #groupsToDrop(note: ClockNote): Promise<readonly ShardGroup[]> {

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 
@@ -99,4 +100,22 @@ test('without housekeeping everything stays', async () => {
   opened = await opened.reopen({ hasHousekeeping: false })
   await passDays()
   expect(await opened.ask('SELECT v FROM p.m')).toHaveLength(1)
+})
+
+test('a stop in the middle of expiry reports no fault, and the next start goes on with it', async () => {
+  const faults: string[] = []
+  const log = { info: () => {}, warn: () => {}, error: (message: string) => void faults.push(message) }
+  let hasExpired = false
+  opened = await opened.reopen({ log, onEvent: ({ kind }) => void (hasExpired ||= kind === 'expiry') })
+  const hours = Array.from({ length: 200 }, (_, hour) => `m v=1 ${TEST_NOW_NS - BigInt(hour + 48) * (DAY_NS / 24n)}`)
+  await opened.ask('CREATE RETENTION POLICY long ON db DURATION INF REPLICATION 1 SHARD DURATION 1h', '')
+  await opened.write(hours.join('\n'), 'db', 'long')
+  await opened.ask('ALTER RETENTION POLICY long ON db DURATION 1d', '')
+  vi.advanceTimersByTime(1000)
+  while (!hasExpired) await setImmediate()
+  opened = await opened.reopen()
+  expect((await opened.ask('SELECT v FROM long.m')).length).toBeGreaterThan(190)
+  await opened.engine.retention.acceptClock()
+  expect(await opened.ask('SELECT v FROM long.m')).toEqual([])
+  expect(faults).toEqual([])
 })
