@@ -15,7 +15,7 @@ import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
 import { type ColumnPiece, concatColumns } from './concat-columns.js'
 import type { SqlScanContext } from './scan-by-sql.js'
-import { joinSelection, seriesPredicate, writeSelection } from './series-selection.js'
+import { joinSelection, seriesPredicate, withSelection } from './series-selection.js'
 import { clipToSources, type SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
 
@@ -70,7 +70,7 @@ function isCallPushable(call: AggregateCall, request: AggregateRequest): boolean
 }
 
 /** `allSeriesCount` is the number of series in the measurement. A request for all of them needs no selection. */
-export async function* aggregateBySql(
+export function aggregateBySql(
   context: SqlScanContext,
   set: SourceSet,
   request: AggregateRequest,
@@ -78,32 +78,18 @@ export async function* aggregateBySql(
   allSeriesCount: number,
   signal: EndSignal,
 ): AsyncGenerator<GroupAggregates> {
-  const grouping = chooseGrouping(context, request, survey, allSeriesCount)
-  if (grouping.kind === 'selection') {
-    await writeSelection(context.duckdb, grouping.table, request.groups, context.seriesTable, context.pause)
-  }
-  try {
+  const aggregate = (grouping: Grouping): AsyncGenerator<GroupAggregates> => {
     const { sql, values, types, baseNs } = compileAggregate(context, set, request, survey, grouping)
     const chunks = context.duckdb.stream(sql, values, types, signal)
     const read = { request, baseNs, pause: context.pause }
-    if (grouping.kind === 'series') yield* groupsBySeries(chunks, read, context)
-    else yield* groupsInOrder(chunks, read)
-  } finally {
-    if (grouping.kind === 'selection') await context.duckdb.run(`DROP TABLE ${grouping.table}`)
+    return grouping.kind === 'series' ? groupsBySeries(chunks, read, context) : groupsInOrder(chunks, read)
   }
-}
-
-function chooseGrouping(
-  context: SqlScanContext,
-  { groups }: AggregateRequest,
-  survey: GroupSurvey,
-  allSeriesCount: number,
-): Grouping {
+  const { groups } = request
   const { seriesCount: count } = survey
   const isNarrowed = count < allSeriesCount && seriesPredicate(groups, survey, context.seriesTable) === ''
-  if (!isNarrowed && groups.length === 1) return { kind: 'single' }
-  if (!isNarrowed && groups.length === count) return { kind: 'series' }
-  return { kind: 'selection', table: context.nextTableName() }
+  if (!isNarrowed && groups.length === 1) return aggregate({ kind: 'single' })
+  if (!isNarrowed && groups.length === count) return aggregate({ kind: 'series' })
+  return withSelection(context, groups, (table) => aggregate({ kind: 'selection', table }))
 }
 
 interface CompiledAggregate {

@@ -8,14 +8,13 @@ import type { EndSignal } from '../domain/ending.js'
 import type { MemoryBudget } from '../domain/memory-budget.js'
 import { finish } from '../domain/steps.js'
 import type { TimeRange } from '../domain/time-range.js'
-import type { ColumnChunk, Duckdb, SqlValue } from '../duckdb/duckdb.js'
-import type { SeriesTable } from '../metadata/series-table.js'
+import type { ColumnChunk, SqlValue } from '../duckdb/duckdb.js'
 import type { GroupRows, ScanGroup, ScanRequest } from '../query/scan.js'
 import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
 import { type ColumnPiece, concatColumns } from './concat-columns.js'
 import { filterRows } from './filter-rows.js'
-import { joinSelection, seriesPredicate, writeSelection } from './series-selection.js'
+import { joinSelection, type SelectionContext, seriesPredicate, withSelection } from './series-selection.js'
 import type { SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
 
@@ -30,13 +29,7 @@ const FILTERED_PIECE_ROWS = 8192
 /** The greatest limit for which the first rows of a group are searched by time alone. */
 const FIRST_ROWS_MAX = 16
 
-export interface SqlScanContext {
-  readonly duckdb: Duckdb
-  readonly seriesTable: SeriesTable
-  /** Returns an unused name for a table. */
-  readonly nextTableName: () => string
-  /** Throws when the query was ended. */
-  readonly pause: () => Promise<void>
+export interface SqlScanContext extends SelectionContext {
   /** For results that must be kept in memory before they can be returned. */
   readonly memory: MemoryBudget
 }
@@ -48,7 +41,7 @@ export function scanBySql(
   survey: GroupSurvey,
   signal: EndSignal,
 ): AsyncGenerator<GroupRows> {
-  return withSelection(context, request, async function* (selection) {
+  return withSelection(context, request.groups, async function* (selection) {
     const narrowed = await narrowToFirstRows(context, set, request, survey, selection, signal)
     const { sql, values, isFiltered } = compileScan(context, set, narrowed, survey, selection)
     const types = ['integer' as const, 'integer' as const, 'time' as const, ...request.fields.map(({ type }) => type)]
@@ -66,28 +59,13 @@ export async function hasRowsToSort(
   rowCount: number,
   signal: EndSignal,
 ): Promise<boolean> {
-  const counts = withSelection(context, request, (selection) => {
+  const counts = withSelection(context, request.groups, (selection) => {
     const { sql, values } = compileRows(context, set, { ...request, outputFieldCount: 0 }, survey, selection)
     const counting = `SELECT count(*)::BIGINT FROM (SELECT 1 ${sql} LIMIT ${rowCount})`
     return context.duckdb.stream(counting, values, ['integer'], signal)
   })
   for await (const { columns } of counts) return Number(columns[0].values[0]) === rowCount
   return false
-}
-
-/** `read` gets the name of a table with the request's series. */
-async function* withSelection<T>(
-  { duckdb, seriesTable, nextTableName, pause }: SqlScanContext,
-  { groups }: ScanRequest,
-  read: (selection: string) => AsyncIterable<T>,
-): AsyncGenerator<T> {
-  const selection = nextTableName()
-  await writeSelection(duckdb, selection, groups, seriesTable, pause)
-  try {
-    yield* read(selection)
-  } finally {
-    await duckdb.run(`DROP TABLE ${selection}`)
-  }
 }
 
 interface CompiledScan {

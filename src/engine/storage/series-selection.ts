@@ -36,13 +36,34 @@ export function joinSelection(relation: string): string {
 
 const COLUMNS = '_series UBIGINT, ord BIGINT, grp BIGINT, position BIGINT'
 
-/** Creates a table with `COLUMNS`. The caller drops it. */
-export async function writeSelection(
-  duckdb: Duckdb,
+export interface SelectionContext {
+  readonly duckdb: Duckdb
+  readonly seriesTable: SeriesTable
+  /** Returns an unused name for a table. */
+  readonly nextTableName: () => string
+  /** Throws when the query was ended. */
+  readonly pause: () => Promise<void>
+}
+
+/** `read` gets the name of a table with `COLUMNS` and the series of the groups. */
+export async function* withSelection<T>(
+  context: SelectionContext,
+  groups: readonly ScanGroup[],
+  read: (selection: string) => AsyncIterable<T>,
+): AsyncGenerator<T> {
+  const selection = context.nextTableName()
+  await writeSelection(context, selection, groups)
+  try {
+    yield* read(selection)
+  } finally {
+    await context.duckdb.run(`DROP TABLE ${selection}`)
+  }
+}
+
+async function writeSelection(
+  { duckdb, seriesTable, pause }: SelectionContext,
   table: string,
   groups: readonly ScanGroup[],
-  seriesTable: SeriesTable,
-  pause: () => Promise<void>,
 ): Promise<void> {
   const ids = new BigUint64Array(VECTOR_ROWS)
   const ordinals = new BigInt64Array(VECTOR_ROWS)
