@@ -46,8 +46,12 @@ export function makeQueryFamilies(shape: LoadShape, questionCount: number, draft
     ...Object.entries(FAMILIES).map(([name, make]) => ({ name, isSuiteFamily: true, make })),
     ...Object.entries(COUNTS).map(([name, make]) => ({ name, isSuiteFamily: false, make })),
   ].map(({ name, isSuiteFamily, make }) => {
-    const drawn = Array.from({ length: questionCount }, () => make(draw))
-    const questions = new Map(drawn.map((question) => [question.text, question]))
+    const questions = new Map<string, Question>()
+    // Some families have fewer different questions.
+    for (let drawnCount = 0; drawnCount < 2 * questionCount && questions.size < questionCount; drawnCount++) {
+      const question = make(draw)
+      questions.set(question.text, question)
+    }
     return { name, isSuiteFamily, questions: [...questions.values()] }
   })
 }

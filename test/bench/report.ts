@@ -409,6 +409,7 @@ function backfillRows(result: BackfillResult | undefined): Row[] {
 
 function victoriaRows(victoria: Measurements['victoria']): Row[] {
   if (victoria === undefined) return []
+  const queries = [...queryRows(victoria.fresh, 'fresh'), ...queryRows(victoria.repeated, 'repeated')]
   const rows = [
     faster(
       'ingest, rows/s',
@@ -416,8 +417,8 @@ function victoriaRows(victoria: Measurements['victoria']): Row[] {
       rate,
       1,
     ),
-    ...queryRows(victoria.fresh, 'fresh'),
-    ...queryRows(victoria.repeated, 'repeated'),
+    // Their targets are against influxd.
+    ...queries.map((row) => ({ ...row, asked: undefined })),
   ]
   return rows.map((row) => ({ ...row, what: `VictoriaMetrics: ${row.what}` }))
 }
