@@ -99,18 +99,7 @@ export class EngineState {
     const state = await registry.metaState()
     if (state !== null) this.meta = state as MetaState
     for (const name of this.meta.databases.keys()) this.addRuntime(name)
-    for await (const { database, keys } of registry.series()) {
-      const runtime = this.runtimes.get(database)
-      if (runtime === undefined) continue
-      for (const key of keys) {
-        const ordinal = runtime.seriesTable.internKey(key)
-        runtime.seriesIndex.add(ordinal)
-        runtime.setStored(ordinal, true)
-      }
-    }
-    for await (const { key, types } of registry.types()) {
-      this.runtimes.get(databaseOfTypesKey(key))?.fieldTypes.record(types as FieldTypeEntry[])
-    }
+    await this.#loadSeriesAndTypes()
     await this.#loadShardGroups()
     const files = await this.#loadFiles()
     // Files from an older version, which did not number groups, have none yet.
@@ -309,6 +298,30 @@ export class EngineState {
 
   async #forgetFiles(files: readonly FileEntry[]): Promise<void> {
     if (files.length > 0) await this.stores.registry.apply(changesOfFiles([], files))
+  }
+
+  /** Removes what a crash in the middle of a database's drop has left: the next database of that name would get it. */
+  async #loadSeriesAndTypes(): Promise<void> {
+    const { registry } = this.stores
+    const left: MetaChange[] = []
+    for await (const { database, keys } of registry.series()) {
+      const runtime = this.runtimes.get(database)
+      if (runtime === undefined) {
+        left.push({ kind: 'remove-series', database, keys })
+        continue
+      }
+      for (const key of keys) {
+        const ordinal = runtime.seriesTable.internKey(key)
+        runtime.seriesIndex.add(ordinal)
+        runtime.setStored(ordinal, true)
+      }
+    }
+    for await (const { key, types } of registry.types()) {
+      const runtime = this.runtimes.get(databaseOfTypesKey(key))
+      if (runtime === undefined) left.push({ kind: 'remove-types', key })
+      else runtime.fieldTypes.record(types as FieldTypeEntry[])
+    }
+    await this.#record(left)
   }
 
   async #loadFiles(): Promise<FileEntry[]> {

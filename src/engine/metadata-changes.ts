@@ -5,6 +5,7 @@
  * a database of the same name, and a replay would drop its rows.
  */
 
+import type { DatabaseRuntime } from './database-runtime.js'
 import { SerialQueue } from './domain/serial-queue.js'
 import { ALL_TIME } from './domain/time-range.js'
 import type { EngineState } from './engine-state.js'
@@ -13,7 +14,6 @@ import { type RemovedRows, rememberRemoval } from './metadata/row-removals.js'
 import { keepShardDurations } from './metadata/shard-durations.js'
 import type { MetaChange } from './registry/registry.js'
 import type { RowDeletions } from './row-deletions.js'
-import type { FileRemoval } from './storage/file-change.js'
 import { forgetDatabase, forgetSeries, forgetTypes } from './stored-facts.js'
 import { encodeRecord, NO_SERIES, type WalRecord } from './wal/wal-record.js'
 
@@ -129,17 +129,20 @@ export class MetadataChanges {
     })
   }
 
+  /** At a start: removes the field types and series that a crash in the middle of a policy's drop has left. */
+  async finishDrops(): Promise<void> {
+    for (const runtime of this.#state.runtimes.values()) {
+      for (const policy of runtime.fieldTypes.policies()) {
+        if (this.#state.policy(runtime.name, policy) === undefined) await this.#forgetPolicy(runtime, policy, [])()
+      }
+    }
+  }
+
   /** The metadata no longer has the database or policy, or has a newer one of that name. So this removes only older rows. */
   async replayDrop({ scope, database, retentionPolicy, measurement }: DropRecord): Promise<void> {
-    const { runtimes, storage } = this.#state
-    const runtime = runtimes.get(database)
-    if (scope === 'measurement') {
-      if (runtime !== undefined) await this.#forgetMeasurement(database, measurement)
-      return
-    }
-    const removal = storage.drop(
-      (table) => table.database === database && (scope === 'database' || table.retentionPolicy === retentionPolicy),
-    )
+    const runtime = this.#state.runtimes.get(database)
+    if (runtime === undefined) return
+    if (scope === 'measurement') return await this.#forgetMeasurement(database, measurement)
     // The replay has made these groups for rows that this drop removes.
     const { unsaved } = this.#state.shardGroups
     this.#state.forgetShardGroups(
@@ -148,9 +151,10 @@ export class MetadataChanges {
         group.database === database &&
         (scope === 'database' || group.retentionPolicy === retentionPolicy),
     )
-    const isMadeAnew = scope === 'database' && runtime !== undefined
-    if (isMadeAnew) this.#state.addRuntime(database)
-    await this.#state.recordRemoval(removal, isMadeAnew ? forgetDatabase(runtime) : [])
+    if (scope === 'retention-policy') return await this.#forgetPolicy(runtime, retentionPolicy, [])()
+    const removal = this.#state.storage.drop((table) => table.database === database)
+    this.#state.addRuntime(database)
+    await this.#state.recordRemoval(removal, forgetDatabase(runtime))
   }
 
   async #dropDatabase(database: string): Promise<void> {
@@ -160,29 +164,34 @@ export class MetadataChanges {
     const removal = storage.drop((table) => table.database === database)
     const groups = this.#state.forgetShardGroups((group) => group.database === database)
     const facts = runtime === undefined ? [] : forgetDatabase(runtime)
-    const record = { kind: 'drop', scope: 'database', database, retentionPolicy: '', measurement: '' } as const
-    await this.#recordDrop(record, removal, [...groups, ...facts])
+    const drop = { kind: 'drop', scope: 'database', database, retentionPolicy: '', measurement: '' } as const
+    await this.#logDrop(drop, () => this.#state.recordRemoval(removal, [...groups, ...facts]))
   }
 
   async #dropPolicy(database: string, retentionPolicy: string): Promise<void> {
     const runtime = this.#state.runtime(database)
-    const measurements = [...runtime.fieldTypes.measurementsOf(retentionPolicy)]
-    const removals = forgetTypes(runtime, (entry) => entry.retentionPolicy === retentionPolicy)
-    removals.push(
-      ...this.#state.forgetShardGroups(
-        (group) => group.database === database && group.retentionPolicy === retentionPolicy,
-      ),
+    const groups = this.#state.forgetShardGroups(
+      (group) => group.database === database && group.retentionPolicy === retentionPolicy,
     )
-    runtime.fieldTypes.removePolicy(retentionPolicy)
+    const drop = { kind: 'drop', scope: 'retention-policy', database, retentionPolicy, measurement: '' } as const
+    await this.#logDrop(drop, this.#forgetPolicy(runtime, retentionPolicy, groups))
+  }
+
+  /** Takes the policy's rows and field types out of memory. The returned function tells the registry of that, and of `more`. */
+  #forgetPolicy(runtime: DatabaseRuntime, retentionPolicy: string, more: readonly MetaChange[]): () => Promise<void> {
+    const { name: database, fieldTypes } = runtime
+    const measurements = fieldTypes.measurementsOf(retentionPolicy)
+    const facts = [...more, ...forgetTypes(runtime, (entry) => entry.retentionPolicy === retentionPolicy)]
+    fieldTypes.removePolicy(retentionPolicy)
     const removal = this.#state.storage.drop(
       (table) => table.database === database && table.retentionPolicy === retentionPolicy,
     )
+    const shared: string[] = []
     for (const measurement of measurements) {
-      if (this.#isStored(database, measurement)) continue
-      for (const removal of forgetSeries(runtime, measurement)) removals.push(removal)
+      if (this.#isStored(database, measurement)) shared.push(measurement)
+      else facts.push(...forgetSeries(runtime, measurement))
     }
-    const record = { kind: 'drop', scope: 'retention-policy', database, retentionPolicy, measurement: '' } as const
-    await this.#recordDrop(record, removal, removals)
+    return () => this.#deletions.recordDrop(runtime, shared, removal, facts)
   }
 
   async #forgetMeasurement(database: string, measurement: string): Promise<void> {
@@ -196,13 +205,13 @@ export class MetadataChanges {
     await this.#state.recordRemoval(removal, [...types, ...series])
   }
 
-  /** Removes the files even when the WAL cannot be written: the drop is in force already. */
-  async #recordDrop(record: DropRecord, removal: FileRemoval, facts: readonly MetaChange[]): Promise<void> {
-    this.#unlogged = [...this.#unlogged, record]
+  /** Calls `record`, which removes the files, even when the WAL cannot be written: the drop is in force already. */
+  async #logDrop(drop: DropRecord, record: () => Promise<void>): Promise<void> {
+    this.#unlogged = [...this.#unlogged, drop]
     try {
       await this.#logDrops()
     } finally {
-      await this.#state.recordRemoval(removal, facts)
+      await record()
     }
   }
 

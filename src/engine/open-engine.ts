@@ -250,6 +250,7 @@ class LocalEngine implements Engine, WritePath {
     await this.#state.load()
     if (this.#isInCluster && !this.#state.hasStamps) await this.#beginStamps()
     await clearUnregistered(this.#state)
+    await this.#changes.finishDrops()
     await replayLog(this.#state, this.#changes, this.#deletions, this.#flusher, this.#disk.pending)
     const { reserve, registry } = this.#state.stores
     // On a full disk the next write saves them.

@@ -17,6 +17,7 @@ import { type RemovedRows, rowsRemovedBy } from './metadata/row-removals.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
 import type { RowDeletion } from './query/catalog.js'
 import type { MetaChange } from './registry/registry.js'
+import type { FileRemoval } from './storage/file-change.js'
 import type { RowsOfTable } from './storage/flush-memtable.js'
 import { forgetStored, forgetTypes, rememberTypes } from './stored-facts.js'
 import { encodeRecord, type WalRecord } from './wal/wal-record.js'
@@ -151,19 +152,24 @@ export class RowDeletions {
     const measurements = measurement === '' ? runtime.fieldTypes.measurementsIn(retentionPolicy, range) : [measurement]
     if (record.shardGroupId !== 0) changes.push(this.#forgetShardGroup(runtime, record))
     for (const name of measurements) {
-      gone.push(await this.#removeGone(runtime, name, record))
+      gone.push(await this.#removeGone(runtime, name, series, isTotal(record)))
       changes.push(await this.#hideTypes(runtime, name, range))
     }
-    // In the moment of the record: a flush may have told the registry of a series that has come back since.
-    for (const series of gone) {
-      changes.push(
-        forgetStored(
-          runtime,
-          keepNumbers(series, (ordinal) => !runtime.seriesIndex.has(ordinal)),
-        ),
-      )
-    }
-    await this.#state.recordInTurn(removal, changes.flat())
+    await this.#state.recordInTurn(removal, [...changes.flat(), ...forgetGone(runtime, gone)])
+  }
+
+  /** Records a drop, together with the series of these measurements that it has left without a row. */
+  recordDrop(
+    runtime: DatabaseRuntime,
+    measurements: readonly string[],
+    removal: FileRemoval,
+    facts: readonly MetaChange[],
+  ): Promise<void> {
+    return this.#state.takeTurn(async () => {
+      const gone: Uint32Array[] = []
+      for (const name of measurements) gone.push(await this.#removeGone(runtime, name, null, false))
+      await this.#state.recordInTurn(removal, [...facts, ...forgetGone(runtime, gone)])
+    })
   }
 
   /**
@@ -186,8 +192,13 @@ export class RowDeletions {
     return [...types, ...groups]
   }
 
-  /** Removes the series that have lost their last row from the index. */
-  async #removeGone(runtime: DatabaseRuntime, measurement: string, record: DeleteRecord): Promise<Uint32Array> {
+  /** Removes those of the series (null = all) that have lost their last row from the index. `isTotal`: they have lost all older rows. */
+  async #removeGone(
+    runtime: DatabaseRuntime,
+    measurement: string,
+    series: DeleteRecord['series'],
+    isTotal: boolean,
+  ): Promise<Uint32Array> {
     const { seriesIndex, seriesTable, name: database } = runtime
     const { reader, pause } = this.#state.storage
     const tables = this.#tablesOf(database, measurement)
@@ -196,8 +207,8 @@ export class RowDeletions {
       const isInMemory = reader.seriesInMemory(tables)
       return (ordinal) => isInMemory(ordinal, seriesTable.idOf(ordinal))
     }
-    let candidates = record.series ?? seriesIndex.ordinalsOf(measurement).slice()
-    if (!isTotal(record)) {
+    let candidates = series ?? seriesIndex.ordinalsOf(measurement).slice()
+    if (!isTotal) {
       const isInMemory = keepers()
       candidates = keepNumbers(candidates, (ordinal) => !isInMemory(ordinal))
       const ids = new Set<bigint>()
@@ -261,6 +272,12 @@ export class RowDeletions {
     const policies = this.#state.database(database)?.retentionPolicies ?? []
     return policies.map(({ name: retentionPolicy }) => ({ database, retentionPolicy, measurement }))
   }
+}
+
+/** Call it in the moment of the record: a flush may have told the registry of a series that has come back since. */
+function forgetGone(runtime: DatabaseRuntime, gone: readonly Uint32Array[]): MetaChange[] {
+  const isStillGone = (ordinal: number): boolean => !runtime.seriesIndex.has(ordinal)
+  return gone.flatMap((series) => forgetStored(runtime, keepNumbers(series, isStillGone)))
 }
 
 /** Whether the delete covers all times and policies, so that none of its series keeps an older row. */

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { HyperbyteError } from '../../src/engine/index.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { Wal } from '../../src/engine/wal/wal.js'
@@ -10,7 +10,7 @@ import { openTestEngine, type TestEngine } from './open-test-engine.js'
 let db: TestEngine
 
 beforeEach(async () => {
-  db = await openTestEngine()
+  db = await openTestEngine({ hasHousekeeping: false })
 })
 
 afterEach(async () => {
@@ -44,9 +44,7 @@ test.each(['DROP DATABASE db', 'DROP RETENTION POLICY autogen ON db'])(
       isDatabase ? 'CREATE DATABASE db' : 'CREATE RETENTION POLICY autogen ON db DURATION INF REPLICATION 1 DEFAULT',
     )
     await db.write('m v=2 2')
-    // As after a crash: what is in memory now comes from the log.
-    vi.spyOn(db.engine, 'flush').mockImplementation(async () => {})
-    db = await db.reopen()
+    db = await db.crash()
     expect(await db.ask('SELECT v FROM m')).toEqual(['m | time=2 v=2'])
   },
 )
@@ -94,10 +92,76 @@ test('a write beside a drop of its measurement is before or after it, and stays 
     await Promise.all([drop, db.write(`${measurement} v=2 2`)])
   }
   const before = await db.ask('SHOW MEASUREMENTS')
-  vi.spyOn(db.engine, 'flush').mockImplementation(async () => {})
-  db = await db.reopen()
+  db = await db.crash()
   expect(await db.ask('SHOW MEASUREMENTS')).toEqual(before)
 })
+
+const CREATE_POLICY = 'CREATE RETENTION POLICY autogen ON db DURATION INF REPLICATION 1 DEFAULT'
+const DROPS = [
+  ['DROP DATABASE db', 'CREATE DATABASE db'],
+  ['DROP RETENTION POLICY autogen ON db', CREATE_POLICY],
+]
+
+/** Nothing is left of rows, series and fields but one integer. */
+async function expectOnlyNewPoint(): Promise<void> {
+  expect(await db.ask('SELECT * FROM /./')).toEqual(['m | time=2 host=new v=2'])
+  expect(await db.ask('SHOW SERIES')).toEqual([' | key=m,host=new'])
+  expect(await db.ask('SHOW FIELD KEYS')).toEqual(['m | fieldKey=v fieldType=integer'])
+}
+
+describe.each(DROPS)('%s', (drop, create) => {
+  test('frees the type of a field, also after a crash', async () => {
+    await db.write('m,host=old v=1.5,w=1 1\nother v=1 1')
+    await db.ask(`${drop}; ${create}`)
+    await db.write('m,host=new v=2i 2')
+    db = await db.crash()
+    await expectOnlyNewPoint()
+  })
+
+  test.each([
+    ['small', 1],
+    ['large', 200_000],
+  ])('leaves nothing of a %s write that it overtakes', async (_, count) => {
+    await Promise.allSettled([db.ask(drop), db.write('m,host=old v=1.5,w=1 1\n'.repeat(count))])
+    await db.ask(create)
+    await db.write('m,host=new v=2i 2')
+    await expectOnlyNewPoint()
+    db = await db.crash()
+    await expectOnlyNewPoint()
+  })
+
+  test('is finished by the start after a crash in the middle of it', async () => {
+    await db.write('m,host=old v=1.5,w=1 1\nother v=1 1')
+    await db.engine.flush()
+    const { apply } = Registry.prototype
+    vi.spyOn(Wal.prototype, 'append').mockImplementation(refuse)
+    vi.spyOn(Registry.prototype, 'apply').mockImplementationOnce(apply).mockImplementation(refuse)
+    await expect(db.ask(drop)).rejects.toThrow('the disk refuses')
+    vi.restoreAllMocks()
+    db = await db.crash()
+    await db.ask(create)
+    await db.write('m,host=new v=2i 2')
+    db = await db.crash()
+    await expectOnlyNewPoint()
+  })
+})
+
+test.each([false, true])(
+  'a dropped policy takes the series that no other policy has (flushed: %s)',
+  async (isFlushed) => {
+    await db.ask('CREATE RETENTION POLICY p ON db DURATION INF REPLICATION 1')
+    await db.write('m,host=both v=1 1\nm,host=kept v=1 1')
+    await db.write('m,host=both v=1 1\nm,host=gone v=1 1\nother v=1 1', 'db', 'p')
+    if (isFlushed) await db.engine.flush()
+    await db.ask('DROP RETENTION POLICY p ON db; CREATE RETENTION POLICY p ON db DURATION INF REPLICATION 1')
+    const expected = [' | key=m,host=both', ' | key=m,host=kept']
+    expect(await db.ask('SHOW SERIES')).toEqual(expected)
+    db = await db.crash()
+    expect(await db.ask('SHOW SERIES')).toEqual(expected)
+    db = await db.reopen()
+    expect(await db.ask('SHOW SERIES')).toEqual(expected)
+  },
+)
 
 test('two clients that create the same database at the same moment both succeed, unless they ask for different policies', async () => {
   const create = (text = '') => db.ask(`CREATE DATABASE twice${text}`)

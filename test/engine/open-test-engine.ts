@@ -1,6 +1,6 @@
 /** A real engine in a temporary folder with a clock that only moves when told, and shorthands for writing and asking. */
 
-import { mkdtemp, rm } from 'node:fs/promises'
+import { cp, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import {
@@ -21,8 +21,10 @@ export interface TestEngine {
   write(lines: string, database?: string, retentionPolicy?: string): Promise<void>
   /** Rows of all series of the first statement, each as `name tag=value | column=value …`. Throws the statement's error. */
   ask(text: string, database?: string): Promise<string[]>
-  /** Closes and opens the same directory again; `crash` leaves without closing in order. */
+  /** Closes and opens the same directory again. */
   reopen(options?: Partial<EngineOptions>): Promise<TestEngine>
+  /** Opens the directory as a kill would leave it now. No flush or merge may be running. */
+  crash(): Promise<TestEngine>
   /** Closes and removes the folder. */
   remove(): Promise<void>
 }
@@ -66,6 +68,14 @@ export async function openAt(dataDir: string, options: Partial<EngineOptions>): 
     reopen: async (more) => {
       await engine.close()
       return openAt(dataDir, { ...options, ...more })
+    },
+    crash: async () => {
+      const copy = `${dataDir}.killed`
+      await cp(dataDir, copy, { recursive: true })
+      await engine.close()
+      await rm(dataDir, { recursive: true })
+      await rename(copy, dataDir)
+      return openAt(dataDir, options)
     },
     remove: async () => {
       await engine.close()

@@ -48,6 +48,11 @@ export class FieldTypes {
   /** By measurement. Most of its shard groups have the same fields, and then share one answer. */
   readonly #lastTypeSets = new Map<string, TypeSets>()
 
+  /** The policies that have types. */
+  policies(): string[] {
+    return [...this.#policies.keys()]
+  }
+
   /** undefined when no point was ever stored there. */
   shardGroup(retentionPolicy: string, startNs: bigint): ShardGroupTypes | undefined {
     return this.#policies.get(retentionPolicy)?.get(startNs)

@@ -123,7 +123,7 @@ export class TableReader implements Scanner {
   async seriesInFiles(name: TableName, candidates: ReadonlySet<bigint>): Promise<Set<bigint>> {
     const table = this.#parts.tables.get(tableKey(name))
     const found = new Set<bigint>()
-    if (table === undefined) return found
+    if (table === undefined || candidates.size === 0) return found
     const { files } = table
     const sources = files.map((file) => this.#fileSource(table, file))
     const unpin = this.#parts.files.pin(files)

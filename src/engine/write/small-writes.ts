@@ -86,9 +86,10 @@ function haveSameTarget(a: WriteRequest, b: WriteRequest): boolean {
 /** Returns how many rows each request had. Null: nothing was stored, because some point needs a closer look. */
 async function writeTogether(path: WritePath, requests: readonly WriteRequest[]): Promise<readonly number[] | null> {
   const last = requests[requests.length - 1]
-  const policy = findPolicy(findDatabase(path, last.database), last.retentionPolicy)
+  // A write that cannot succeed does not wait for room.
+  findPolicy(findDatabase(path, last.database), last.retentionPolicy)
   await path.waitForRoom()
   const runtime = path.runtime(last.database)
   const parsed = parseBodies(requests, runtime.seriesTable, last.precision)
-  return parsed !== null && (await storeIfPlain(path, runtime, policy, parsed.batch, last)) ? parsed.rowCounts : null
+  return parsed !== null && (await storeIfPlain(path, runtime, parsed.batch, last)) ? parsed.rowCounts : null
 }

@@ -48,17 +48,21 @@ export interface PointOrder {
   readonly client?: string
 }
 
-/** Calls `makePoints` once there is room. Throws `retention-policy-not-found`, `unavailable`, `no-space`. */
+/**
+ * Calls `makePoints` once there is room. Throws `retention-policy-not-found`, `unavailable`, `no-space`, and `database-not-found` when a
+ * drop overtakes the write.
+ */
 export async function storePoints(
   path: WritePath,
   database: Database,
   order: PointOrder,
   makePoints: (runtime: DatabaseRuntime) => ParsedPoints | Promise<ParsedPoints>,
 ): Promise<WriteOutcome> {
-  const policy = findPolicy(database, order.retentionPolicy)
+  const { name } = findPolicy(database, order.retentionPolicy)
   await path.waitForRoom()
   const runtime = path.runtime(database.name)
   const points = await makePoints(runtime)
+  const policy = currentPolicy(path, runtime, name)
   const tags = checkTagValues(runtime.seriesTable, runtime.seriesIndex, points.batch, path.maxValuesPerTag)
   const checked = checkBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), tags.batch, order.nowNs)
   await storeChecked(path, runtime, policy, checked, order)
@@ -80,14 +84,26 @@ export function findPolicy(database: Database, name: string): RetentionPolicy {
   return policy
 }
 
+/**
+ * Call it after each pause before the WAL gets a record. A record behind a drop would put its rows, in a replay, into the next database
+ * or policy of that name.
+ */
+function currentPolicy(path: WritePath, runtime: DatabaseRuntime, name: string): RetentionPolicy {
+  const database = path.database(runtime.name)
+  if (database === undefined || path.runtime(runtime.name) !== runtime) {
+    throw new HyperbyteError('database-not-found', `database not found: ${runtime.name}`)
+  }
+  return findPolicy(database, name)
+}
+
 /** Stores all rows, or none when a rule could refuse one of them. Resolves when the WAL has them. */
 export async function storeIfPlain(
   path: WritePath,
   runtime: DatabaseRuntime,
-  policy: RetentionPolicy,
   batch: PointBatch,
   order: PointOrder,
 ): Promise<boolean> {
+  const policy = currentPolicy(path, runtime, order.retentionPolicy)
   if (checkTagValues(runtime.seriesTable, runtime.seriesIndex, batch, path.maxValuesPerTag).batch !== batch)
     return false
   const checked = checkPlainBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), batch, order.nowNs)
@@ -117,7 +133,10 @@ async function storeChecked(
   for (const span of checked.shardGroups) shardGroups.open(runtime.name, policy.name, span)
   // Save the groups first: a client may have seen their numbers, and no other group may ever get them, even if this
   // write fails.
-  if (shardGroups.unsaved.length > 0) await path.saveShardGroups()
+  if (shardGroups.unsaved.length > 0) {
+    await path.saveShardGroups()
+    currentPolicy(path, runtime, policy.name)
+  }
   const { measurements } = batch
   const mark = path.mark()
   const record = {
