@@ -8,7 +8,7 @@ import type { FieldType } from '../domain/field-type.js'
 import type { SqlValue } from '../duckdb/duckdb.js'
 import type { CastType, Expr } from '../influxql/ast.js'
 import { referredField } from '../query/scan.js'
-import type { RelationField } from './compile-relation.js'
+import type { RelationField } from './compile-field.js'
 
 export interface CompiledFilter {
   readonly sql: string

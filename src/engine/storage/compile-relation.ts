@@ -3,25 +3,21 @@
  * and aggregates build on it. If a source has a field with another type, numbers are converted and other values are
  * null. Points that may be duplicates (`dirtySpans`) are reduced to the last value of each field, by source and
  * arrival, or by stamp. Before that, rows that a delete has hidden are left out of their source.
+ *
+ * Each branch of a UNION takes about 2 MiB, which DuckDB cannot spill. So one SELECT reads many files, and finds what differs
+ * between them by the place of the file in its list.
  */
 
-import type { FieldType } from '../domain/field-type.js'
-import { isNumeric } from '../domain/field-type.js'
+import { groupBy } from '../domain/group-by.js'
 import { isStampField, STAMP_FIELD } from '../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../domain/time-range.js'
 import { type Tombstone, touchesSpan } from '../domain/tombstone.js'
-import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
-import { SQL_TYPE } from '../duckdb/sql-type.js'
+import { quoteString } from '../duckdb/quote-sql.js'
 import type { HiddenRows } from '../memtable/memtable-table.js'
+import { columnsByName, compileField, type RelationField } from './compile-field.js'
 import { estimateDirtyRows, estimateRows } from './estimate-read.js'
 import { compileNewestValues } from './newest-values.js'
-import type { FileSource, Source, SourceSet } from './source-set.js'
-import { repeatingSpans, spanOf } from './source-set.js'
-
-export interface RelationField {
-  readonly name: string
-  readonly type: FieldType
-}
+import { type FileSource, repeatingSpans, type Source, type SourceSet, spanOf } from './source-set.js'
 
 /**
  * A few late points can make days dirty, and reducing takes hundreds of bytes a row. So from this share of the rows on, only the points
@@ -31,6 +27,22 @@ const DIRTY_SHARE_MAX = 0.02
 
 /** The distance between the ranks of two sources. The rows of a source have their ranks in between, by arrival. */
 const ROWS_PER_SOURCE = '4294967296'
+
+/** DuckDB's virtual column with the place of a row's file in the list, from 0. A real column of that name hides it. */
+const FILE_INDEX = 'file_index'
+
+interface PlacedSource {
+  readonly source: Source
+  /** In the set. */
+  readonly index: number
+}
+
+/** One memtable part, or files that one SELECT reads. */
+interface Branch {
+  readonly members: readonly PlacedSource[]
+  /** The fields, each behind a comma. */
+  readonly columns: string
+}
 
 /**
  * `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources. With the stamp among the `fields`, a point keeps a
@@ -42,35 +54,40 @@ export function compileRelation(
   range: TimeRange,
   seriesPredicate: string,
 ): string {
-  const predicate = (source: Source): string[] => [
-    ...timePredicates(source, range),
-    ...hiddenPredicates(source),
-    ...(seriesPredicate === '' ? [] : [seriesPredicate]),
-  ]
+  const select = ({ members, columns }: Branch, conditions: readonly string[], extra = ''): string => {
+    const sources = members.map(({ source }) => source)
+    const predicates = [
+      ...new Set(sources.flatMap((source) => timePredicates(source, range))),
+      ...hiddenPredicates(sources),
+      ...(seriesPredicate === '' ? [] : [seriesPredicate]),
+      ...conditions,
+    ]
+    const where = predicates.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`
+    return `SELECT _series, "time"${columns}${extra} FROM ${fromClause(sources)}${where}`
+  }
+  const placed = set.sources.map((source, index) => ({ source, index }))
+  const branches = makeBranches(placed, fields)
   const rowsWhere = (conditions: readonly string[]): string =>
-    groupSources(set.sources, fields)
-      .map((group) => selectFrom(group, fields, [...new Set(group.flatMap(predicate)), ...conditions], ''))
-      .join(' UNION ALL ')
+    unite(branches.map((branch) => select(branch, conditions)))
   if (set.dirtySpans.length === 0) return rowsWhere([])
 
   const isDirty = insideSpans(set.dirtySpans)
-  const dirty = set.sources
-    .map((source, rank) =>
-      selectFrom([source], fields, [...predicate(source), isDirty], `, ${rankOf(source, rank)} AS rank`),
-    )
-    .join(' UNION ALL ')
+  const dirty = unite(branches.map((branch) => select(branch, [isDirty], `, ${rankOf(branch)} AS rank`)))
   if (estimateDirtyRows(set) < DIRTY_SHARE_MAX * estimateRows(set.sources, range)) {
-    return `${rowsWhere([`NOT ${isDirty}`])} UNION ALL ${compileNewest(dirty, fields)}`
+    return unite([rowsWhere([`NOT ${isDirty}`]), compileNewest(dirty, fields)])
   }
-  const suspects = set.sources.flatMap((source, i) => {
-    const spans = repeatingSpans(set.sources, i)
-    return spans.length === 0 ? [] : selectFrom([source], [], [...predicate(source), insideSpans(spans)], '')
-  })
-  const join = (rows: string, kind: string): string => `FROM (${rows}) ${kind} JOIN suspects USING (_series, "time")`
-  return (
-    `WITH suspects AS MATERIALIZED (${suspects.join(' UNION ALL ')}) ` +
-    `${join(rowsWhere([]), 'ANTI')} UNION ALL ${compileNewest(join(dirty, 'SEMI'), fields)}`
+  const spans = placed.map(({ index }) => repeatingSpans(set.sources, index))
+  const repeating = placed.filter(({ index }) => spans[index].length > 0)
+  const suspects = makeBranches(repeating, []).map((branch) =>
+    select(branch, [isDirty, insideOwnSpans(branch.members.map(({ index }) => spans[index]))]),
   )
+  const join = (rows: string, kind: string): string => `FROM (${rows}) ${kind} JOIN suspects USING (_series, "time")`
+  const points = unite([join(rowsWhere([]), 'ANTI'), compileNewest(join(dirty, 'SEMI'), fields)])
+  return `WITH suspects AS MATERIALIZED (${unite(suspects)}) ${points}`
+}
+
+function unite(selects: readonly string[]): string {
+  return selects.join(' UNION ALL ')
 }
 
 /** `rows` have a `rank`. */
@@ -85,45 +102,31 @@ export function timeLiteral(timeNs: bigint): string {
   return `make_timestamp_ns(${timeNs})`
 }
 
-function selectFrom(
-  group: readonly Source[],
-  fields: readonly RelationField[],
-  predicates: string[],
-  extra: string,
-): string {
-  const stored = columnsByName(group[0])
+/** Files share a branch when they store the fields and the stamp alike. Those with hidden rows stay among themselves. */
+function makeBranches(placed: readonly PlacedSource[], fields: readonly RelationField[]): Branch[] {
   const isExact = fields.some(isStampField)
-  const columns = fields.map((field, i) => `, ${fieldExpression(stored, field, isExact)} AS f${i}`).join('')
-  const where = predicates.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`
-  return `SELECT _series, "time"${columns}${extra} FROM ${fromClause(group)}${where}`
+  const groups = groupBy(placed, ({ source, index }) => {
+    if (source.kind === 'memtable' || source.file.columns.some(({ column }) => column.toLowerCase() === FILE_INDEX)) {
+      return `${index}`
+    }
+    const stored = columnsByName(source)
+    return JSON.stringify([source.hidden.length > 0, [STAMP_FIELD, ...fields].map(({ name }) => stored.get(name))])
+  })
+  return Array.from(groups.values(), (members) => {
+    const stored = columnsByName(members[0].source)
+    return { members, columns: fields.map((field, i) => `, ${compileField(stored, field, isExact)} AS f${i}`).join('') }
+  })
 }
 
-/**
- * One scan reads all files with the same columns. Each memtable part and each file with hidden rows has its own scan.
- */
-function groupSources(sources: readonly Source[], fields: readonly RelationField[]): Source[][] {
-  const groups = new Map<string, Source[]>()
-  for (const source of sources) {
-    const key = source.kind === 'memtable' || source.hidden.length > 0 ? nameOf(source) : columnsKey(source, fields)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [source])
-    else group.push(source)
-  }
-  return [...groups.values()]
+/** Returns SQL for the value that belongs to the source of a row. */
+function ofOwnSource(values: readonly (string | number)[]): string {
+  return values.length === 1 ? `${values[0]}` : `[${values.join(', ')}][${FILE_INDEX}::BIGINT + 1]`
 }
 
-function nameOf(source: Source): string {
-  return source.kind === 'memtable' ? source.staged.name : source.path
-}
-
-function columnsKey({ file }: FileSource, fields: readonly RelationField[]): string {
-  return JSON.stringify(file.columns) + fields.length.toString()
-}
-
-function fromClause(group: readonly Source[]): string {
-  const first = group[0]
+function fromClause(sources: readonly Source[]): string {
+  const [first] = sources
   if (first.kind === 'memtable') return first.staged.name
-  const paths = (group as readonly FileSource[]).map(({ path }) => quoteString(path))
+  const paths = (sources as readonly FileSource[]).map(({ path }) => quoteString(path))
   return `read_parquet([${paths.join(', ')}], hive_partitioning = false)`
 }
 
@@ -136,14 +139,20 @@ function timePredicates(source: Source, range: TimeRange): string[] {
   return predicates
 }
 
-function hiddenPredicates(source: Source): string[] {
-  const span = spanOf(source)
-  if (source.kind === 'file') {
-    return source.hidden
-      .filter((tombstone) => touchesSpan(tombstone, span))
-      .map((tombstone) => `NOT ${compileTombstone(tombstone, span)}`)
-  }
-  return compileHiddenRows(source.hidden, span)
+function hiddenPredicates(sources: readonly Source[]): string[] {
+  const [first] = sources
+  if (first.kind === 'memtable') return compileHiddenRows(first.hidden, spanOf(first))
+  const hiding = (sources as readonly FileSource[]).flatMap(({ file, hidden }, place) =>
+    hidden.filter((each) => touchesSpan(each, file)).map((each) => ({ place, sql: compileTombstone(each, file) })),
+  )
+  return Array.from(
+    groupBy(hiding, ({ sql }) => sql),
+    ([sql, files]) => {
+      const places = [...new Set(files.map(({ place }) => place))]
+      if (places.length === sources.length) return `NOT ${sql}`
+      return `NOT (list_contains([${places.join(', ')}], ${FILE_INDEX}) AND ${sql})`
+    },
+  )
 }
 
 /** Returns SQL for a staged memtable part that is true for rows that are not hidden. */
@@ -163,83 +172,35 @@ function compileTombstone(tombstone: Tombstone, span: TimeSpan): string {
   return conditions.length === 0 ? '(true)' : `(${conditions.join(' AND ')})`
 }
 
-export function insideSpans(spans: readonly TimeSpan[]): string {
-  return `(${spans.map(insideSpan).join(' OR ')})`
+function insideSpans(spans: readonly TimeSpan[]): string {
+  return `(${spans.map((span) => insideOwnSpan([span])).join(' OR ')})`
 }
 
-function insideSpan({ minNs, maxNs }: TimeSpan): string {
-  return `("time" BETWEEN ${timeLiteral(minNs)} AND ${timeLiteral(maxNs)})`
+/** Each source of a branch has one span or more. */
+function insideOwnSpans(spansBySource: readonly (readonly TimeSpan[])[]): string {
+  const count = spansBySource.reduce((max, { length }) => Math.max(max, length), 0)
+  const nth = (n: number): string => insideOwnSpan(spansBySource.map((spans) => spans[n] ?? spans[0]))
+  return `(${Array.from({ length: count }, (_, n) => nth(n)).join(' OR ')})`
 }
 
-function rankOf(source: Source, index: number): string {
-  const [stamp] = columnsByName(source).get(STAMP_FIELD.name) ?? []
+/** Each source of a branch has one span. */
+function insideOwnSpan(spans: readonly TimeSpan[]): string {
+  const min = ofOwnSource(spans.map(({ minNs }) => timeLiteral(minNs)))
+  const max = ofOwnSource(spans.map(({ maxNs }) => timeLiteral(maxNs)))
+  return `("time" BETWEEN ${min} AND ${max})`
+}
+
+function rankOf({ members }: Branch): string {
+  const [{ source }] = members
+  const index = ofOwnSource(members.map((member) => member.index))
+  const stamp = stampOf(source)
   // Rows from before the cluster have no stamp. All stamps are above the number of sources.
-  const rank = stamp === undefined ? `${index}::BIGINT` : `coalesce(${stamp.sql}, ${index})::HUGEINT`
-  const base = `${rank} * ${ROWS_PER_SOURCE}`
+  const rank = stamp === null ? `(${index})::BIGINT` : `coalesce(${stamp}, ${index})::HUGEINT`
   // Two files may have the same row, with the same stamp.
-  return `${base} + ${source.kind === 'memtable' ? 'rowid' : index}`
+  return `${rank} * ${ROWS_PER_SOURCE} + ${source.kind === 'memtable' ? 'rowid' : index}`
 }
 
-function fieldExpression(
-  stored: ReadonlyMap<string, readonly TypedSql[]>,
-  field: RelationField,
-  isExact: boolean,
-): string {
-  const expressions = (stored.get(field.name) ?? [])
-    .filter(({ type }) => !isExact || type === field.type)
-    .map(({ sql, type }) => castExpression(sql, type, field.type))
-    .filter((sql) => sql !== null)
-  if (expressions.length === 0) return `NULL::${SQL_TYPE[field.type]}`
-  return expressions.length === 1 ? expressions[0] : `coalesce(${expressions.join(', ')})`
-}
-
-interface TypedSql {
-  readonly sql: string
-  readonly type: FieldType
-}
-
-/** Returns the fields of a source. A memtable part may span several shards, in which a field has different types. */
-function columnsByName(source: Source): ReadonlyMap<string, readonly TypedSql[]> {
-  const columns = new Map<string, TypedSql[]>()
-  const add = (name: string, column: TypedSql): void => {
-    const known = columns.get(name)
-    if (known === undefined) columns.set(name, [column])
-    else known.push(column)
-  }
-  if (source.kind === 'memtable') {
-    for (const [i, { name, type }] of source.fields.entries()) add(name, { sql: `c${i}`, type })
-    return columns
-  }
-  for (const { kind, name, column, type } of source.file.columns) {
-    if (kind === 'field') add(name, { sql: quoteIdentifier(column), type })
-  }
-  return columns
-}
-
-const INTEGER_MIN = '(-9223372036854775808)::BIGINT'
-
-/**
- * Returns SQL that reads a column of type `from` as type `to`, as castColumn does. Returns null when its values count
- * as missing.
- */
-function castExpression(sql: string, from: FieldType, to: FieldType): string | null {
-  if (from === to) return sql
-  if (!isNumeric(from) || !isNumeric(to)) return null
-  if (to === 'float') return `CAST(${sql} AS ${SQL_TYPE[to]})`
-  if (from !== 'float') return wrapped(sql, to)
-  // Go truncates where DuckDB rounds, and makes the smallest integer of values that do not fit.
-  const integer = `coalesce(try_cast(trunc(${sql}) AS BIGINT), ${INTEGER_MIN})`
-  if (to === 'integer') return `CASE WHEN ${sql} IS NULL THEN NULL ELSE ${integer} END`
-  const large = `coalesce(try_cast(trunc(${sql}) AS UBIGINT), 0)`
-  return `CASE WHEN ${sql} IS NULL THEN NULL WHEN ${sql} < ${HALF_RANGE} THEN ${wrapped(integer, to)} ELSE ${large} END`
-}
-
-const HALF_RANGE = '9223372036854775808'
-
-/** Reads the same 64 bits with or without a sign. */
-function wrapped(sql: string, to: FieldType): string {
-  const whole = `(${sql})::HUGEINT`
-  return to === 'unsigned'
-    ? `((${whole} + 18446744073709551616) % 18446744073709551616)::UBIGINT`
-    : `((${whole} + ${HALF_RANGE}) % 18446744073709551616 - ${HALF_RANGE})::BIGINT`
+/** The column of the stamp; null = there is none. */
+function stampOf(source: Source): string | null {
+  return columnsByName(source).get(STAMP_FIELD.name)?.[0].sql ?? null
 }

@@ -8,7 +8,8 @@
 import type { TimeRange } from '../domain/time-range.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { quoteString } from '../duckdb/quote-sql.js'
-import { compileRelation, type RelationField } from './compile-relation.js'
+import type { RelationField } from './compile-field.js'
+import { compileRelation } from './compile-relation.js'
 import { coveredShare, rowCountOf, type SourceSet, spanOf } from './source-set.js'
 
 /** Other programs may hash in another way. Change it together with the SQL below, and with DuckDB's `hash`. */

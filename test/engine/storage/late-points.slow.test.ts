@@ -45,3 +45,40 @@ test.each([
     expect(count, text).toBe(expected)
   }
 })
+
+test.each(['v', 'file_index'])(
+  'a small server answers from many files that overlap and have deleted rows (field %s)',
+  async (field) => {
+    const db = await openTestEngine({
+      duckdbMemoryBytesMax: 64 * 2 ** 20,
+      narrowRowCountMax: 0,
+      hasHousekeeping: false,
+    })
+    onTestFinished(() => db.remove())
+    const points = new Map<string, { host: number; time: number; value: number }>()
+    // Files with a column of DuckDB's own name are read one by one.
+    const fileCount = field === 'v' ? 80 : 4
+    for (let value = 0; value < fileCount; value++) {
+      const lines: string[] = []
+      for (let host = 0; host < 10; host++) {
+        for (let step = 0; step < 20; step++) {
+          const time = ((value * 37) % 23) * 10 + step
+          points.set(`${host} ${time}`, { host, time, value })
+          // Each file has another set of columns.
+          lines.push(`m,host=${host} ${field}=${value}i,s="x",other${value}=1 ${time}`)
+        }
+      }
+      await db.write(lines.join('\n'))
+      await db.engine.flush()
+      if (value % 3 > 0) continue
+      await db.ask(`DELETE FROM m WHERE host = '${value % 10}' AND time >= ${value}`)
+      for (const [key, { host, time }] of points) if (host === value % 10 && time >= value) points.delete(key)
+    }
+    const expected = [...points.values()]
+      .sort((a, b) => a.host - b.host || a.time - b.time)
+      .map(({ host, time, value }) => `m host=${host} | time=${time} ${field}=${value} s=x`)
+    expect(await db.ask(`SELECT ${field}, s FROM m GROUP BY host`)).toEqual(expected)
+    await db.engine.compact()
+    expect(await db.ask(`SELECT ${field}, s FROM m GROUP BY host`)).toEqual(expected)
+  },
+)
