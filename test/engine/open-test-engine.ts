@@ -20,7 +20,7 @@ export interface TestEngine {
   /** Writes line protocol with ns timestamps into `db` and throws what was refused. */
   write(lines: string, database?: string, retentionPolicy?: string): Promise<void>
   /** Rows of all series of the first statement, each as `name tag=value | column=value …`. Throws the statement's error. */
-  ask(text: string, database?: string): Promise<string[]>
+  ask(text: string, database?: string, limits?: Partial<QueryRequest['limits']>): Promise<string[]>
   /** Closes and opens the same directory again. */
   reopen(options?: Partial<EngineOptions>): Promise<TestEngine>
   /** Opens the directory as a kill would leave it now. No flush or merge may be running. */
@@ -64,7 +64,10 @@ export async function openAt(dataDir: string, options: Partial<EngineOptions>): 
     engine,
     dataDir,
     write: (lines, database = 'db', retentionPolicy = '') => write(engine, lines, database, retentionPolicy),
-    ask: (text, database = 'db') => ask(engine, text, database),
+    ask: (text, database = 'db', limits = {}) => {
+      const request = queryRequestOf(text, database)
+      return ask(engine, { ...request, limits: { ...request.limits, ...limits } })
+    },
     reopen: async (more) => {
       await engine.close()
       return openAt(dataDir, { ...options, ...more })
@@ -110,9 +113,9 @@ export function queryRequestOf(text: string, database: string): QueryRequest {
   }
 }
 
-async function ask(engine: Engine, text: string, database: string): Promise<string[]> {
+async function ask(engine: Engine, request: QueryRequest): Promise<string[]> {
   const rows: string[] = []
-  const events = engine.query(queryRequestOf(text, database))
+  const events = engine.query(request)
   for await (const event of events) {
     if (event.kind === 'statement-end') {
       if (event.error !== null) throw new Error(event.error)

@@ -20,6 +20,7 @@ import type { SeriesFrame } from './result.js'
 import { aggregateFrames, reducedGroups } from './run-aggregate-select.js'
 import { runRawSelect } from './run-raw-select.js'
 import type { TableName } from './scan.js'
+import { endPieces } from './scan-ends.js'
 import type { PlanContext, SelectContext } from './select-context.js'
 import type { SelectPlan } from './select-plan.js'
 import { seriesInTime } from './show/series-in-time.js'
@@ -133,8 +134,8 @@ async function runOverTables(
 }
 
 function scannedPieces(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece> {
+  if (plan.rowsPerShardMax === 0) return endPieces(plan, scan, context) ?? tablePieces(plan.refs, scan, context)
   const pieces = tablePieces(plan.refs, scan, context)
-  if (plan.rowsPerShardMax === 0) return pieces
   const { database, retentionPolicy } = scan.request.table
   const policy = context.catalog.database(database)?.retentionPolicies.find(({ name }) => name === retentionPolicy)
   if (policy === undefined) return pieces

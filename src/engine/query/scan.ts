@@ -42,6 +42,10 @@ export interface ScanGroup {
   readonly parts: readonly ScanPart[]
 }
 
+export function seriesCountOf({ parts }: ScanGroup): number {
+  return parts.reduce((sum, { series }) => sum + series.length, 0)
+}
+
 /**
  * The index of the field that a reference in a filter reads: the one with its cast type, else the last one with its
  * name. -1 when there is none.
@@ -56,14 +60,19 @@ export interface ScanRequest {
   readonly groups: readonly ScanGroup[]
   /** First the fields to return, then fields that only filters need; see `referredField`. */
   readonly fields: readonly ScanField[]
-  /**
-   * How many of `fields` are returned. A row is returned when at least one of these has a value and the filter is true.
-   */
+  /** How many of `fields` are returned. */
   readonly outputFieldCount: number
+  /** Rows without a value of the first field are left out. */
+  readonly needsFirstField?: boolean
   readonly range: TimeRange
   readonly isDescending: boolean
   /** When above 0, storage returns only this many first rows of each group. It must not return more. */
   readonly rowLimitPerGroup: number
+}
+
+/** A row is returned when the filter is true and at least one of so many first fields has a value. */
+export function decidingFieldCount({ outputFieldCount, needsFirstField }: ScanRequest): number {
+  return needsFirstField ? Math.min(1, outputFieldCount) : outputFieldCount
 }
 
 /**

@@ -9,7 +9,7 @@ import type { MemoryBudget } from '../domain/memory-budget.js'
 import { finish } from '../domain/steps.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { ColumnChunk, SqlValue } from '../duckdb/duckdb.js'
-import type { GroupRows, ScanGroup, ScanRequest } from '../query/scan.js'
+import { decidingFieldCount, type GroupRows, type ScanGroup, type ScanRequest } from '../query/scan.js'
 import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
 import { type ColumnPiece, concatColumns } from './concat-columns.js'
@@ -101,16 +101,17 @@ function compileScan(
 function compileRows(
   context: SqlScanContext,
   set: SourceSet,
-  { fields, outputFieldCount, groups, range }: ScanRequest,
+  request: ScanRequest,
   survey: GroupSurvey,
   selection: string,
 ): CompiledScan {
+  const { fields, groups, range } = request
   const relation = compileRelation(set, fields, range, seriesPredicate(groups, survey, context.seriesTable))
   const { filter } = survey
   const compiled = filter === null || filter === undefined ? null : compileFilter(filter, fields)
   const conditions: string[] = []
-  const outputs = Array.from({ length: outputFieldCount }, (_, i) => `f${i} IS NOT NULL`)
-  if (outputs.length > 0) conditions.push(`(${outputs.join(' OR ')})`)
+  const present = Array.from({ length: decidingFieldCount(request) }, (_, i) => `f${i} IS NOT NULL`)
+  if (present.length > 0) conditions.push(`(${present.join(' OR ')})`)
   if (compiled !== null) conditions.push(compiled.sql)
   const where = conditions.length === 0 ? '' : ` WHERE ${conditions.join(' AND ')}`
   return {
@@ -152,7 +153,7 @@ async function narrowToFirstRows(
   return request
 }
 
-/** Whether a row in the range has none of the output fields. Such a row is not in the answer. */
+/** Whether a row in the range has none of the deciding fields. Such a row is not in the answer. */
 async function hasEmptyRows(
   context: SqlScanContext,
   set: SourceSet,
@@ -160,9 +161,9 @@ async function hasEmptyRows(
   range: TimeRange,
   signal: EndSignal,
 ): Promise<boolean> {
-  const outputs = request.fields.slice(0, request.outputFieldCount)
-  const relation = compileRelation(set, outputs, range, '')
-  const isEmpty = outputs.map((_, i) => `f${i} IS NULL`).join(' AND ')
+  const deciding = request.fields.slice(0, decidingFieldCount(request))
+  const relation = compileRelation(set, deciding, range, '')
+  const isEmpty = deciding.map((_, i) => `f${i} IS NULL`).join(' AND ')
   const sql = `SELECT count(*)::BIGINT FROM (${relation}) WHERE ${isEmpty === '' ? 'false' : isEmpty}`
   for await (const { columns } of context.duckdb.stream(sql, [], ['integer'], signal)) {
     return (columns[0].values as BigInt64Array)[0] > 0n

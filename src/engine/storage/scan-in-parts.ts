@@ -6,7 +6,7 @@
 
 import type { EndSignal } from '../domain/ending.js'
 import type { TimeRange } from '../domain/time-range.js'
-import type { GroupRows, ScanGroup, ScanRequest } from '../query/scan.js'
+import { type GroupRows, type ScanGroup, type ScanRequest, seriesCountOf } from '../query/scan.js'
 import { estimateRows } from './estimate-read.js'
 import { hasRowsToSort, type SqlScanContext, scanBySql } from './scan-by-sql.js'
 import { clipToSources, type Source, type SourceSet, selectSources } from './source-set.js'
@@ -146,8 +146,4 @@ class Parts {
       return span
     }
   }
-}
-
-function seriesCountOf({ parts }: ScanGroup): number {
-  return parts.reduce((sum, { series }) => sum + series.length, 0)
 }

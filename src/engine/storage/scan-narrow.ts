@@ -8,14 +8,14 @@
 
 import { finishWith, type Steps } from '../domain/steps.js'
 import type { Expr } from '../influxql/ast.js'
-import type { GroupRows, ScanRequest } from '../query/scan.js'
+import { decidingFieldCount, type GroupRows, type ScanRequest } from '../query/scan.js'
 import { estimateFirstRows, estimateRead, estimateRows, shareOf } from './estimate-read.js'
 import { filterSlice, takeRows } from './filter-slice.js'
 import { isAnyValid } from './first-rows.js'
 import { type GroupSegment, mergeGroups } from './merge-groups.js'
 import { type RowSlice, segmentOf } from './row-slice.js'
-import { isRanked, type NarrowContext, openSeriesReader } from './series-reader.js'
-import { joinSegments, type SeriesSegment } from './series-segment.js'
+import { isRanked, type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
+import { gather, joinSegments, type SeriesSegment } from './series-segment.js'
 import type { SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
 
@@ -31,8 +31,9 @@ export async function openNarrowScan(
   context: NarrowContext,
   set: SourceSet,
   request: ScanRequest,
-  { filter, seriesCount }: GroupSurvey,
+  survey: GroupSurvey,
 ): Promise<AsyncGenerator<GroupRows> | null> {
+  const { filter, seriesCount } = survey
   // Only the first rows of each series can be in the answer: there is a limit and no filter to pass first.
   const isCut = request.rowLimitPerGroup > 0 && filter === null && !isRanked(set)
   if (seriesCount > (isCut ? CUT_SERIES_MAX : SERIES_MAX)) return null
@@ -55,6 +56,13 @@ export async function openNarrowScan(
   const countMax = END_VALUES_MAX / (request.fields.length + 1)
   const decodedCount = reader.fitsCache(estimate.decodedCount) ? 0 : await reader.countNearestRows(countMax)
   if (decodedCount > countMax) return null
+  if (decidingFieldCount(request) < request.outputFieldCount) {
+    if (!reader.fitsCache(decodedCount)) return null
+    // The first field may be rare, and the others long texts. So it is searched alone.
+    const ofFirst = { ...request, fields: request.fields.slice(0, 1), outputFieldCount: 1 }
+    const found = await openNarrowScan(context, set, ofFirst, survey)
+    return found && withAllFields(found, reader, request, context)
+  }
   if (reader.fitsCache(decodedCount)) return scanGroups(request, context, (series) => reader.readFirst(series))
   if (request.fields.some(({ type }) => type === 'string')) return null
   const ends = await reader.readFirstOfAll()
@@ -66,20 +74,42 @@ async function* scanGroups(
   { pause }: NarrowContext,
   read: (series: number, filter: Expr | null) => Promise<SeriesSegment | null>,
 ): AsyncGenerator<GroupRows> {
-  const { groups, outputFieldCount } = request
+  const { groups } = request
+  const fieldCount = decidingFieldCount(request)
   for (let group = 0; group < groups.length; group++) {
     const segments: GroupSegment[] = []
     for (const { series: ordinals, filter } of groups[group].parts) {
       for (const series of ordinals) {
         let segment = await read(series, filter)
-        if (segment !== null && mayLackValues(segment, outputFieldCount)) {
-          segment = await finishWith(keepPresent(segment, outputFieldCount), pause)
+        if (segment !== null && mayLackValues(segment, fieldCount)) {
+          segment = await finishWith(keepPresent(segment, fieldCount), pause)
         }
         if (segment !== null && segment.times.length > 0) segments.push({ series, segment })
         await pause()
       }
     }
     if (segments.length > 0) yield finishRows(await finishWith(mergeGroups(group, segments, request), pause), request)
+  }
+}
+
+/** Reads each of the rows that were found again, with all fields of the request. */
+async function* withAllFields(
+  found: AsyncIterable<GroupRows>,
+  reader: SeriesReader,
+  request: ScanRequest,
+  { pause }: NarrowContext,
+): AsyncGenerator<GroupRows> {
+  const outputs = request.fields.slice(0, request.outputFieldCount)
+  for await (const rows of found) {
+    const points: SeriesSegment[] = []
+    for (let row = 0; row < rows.rowCount; row++) {
+      const startNs = rows.timestamps[row]
+      const [slice] = await reader.read(rows.series[row], { startNs, endNs: startNs + 1n })
+      points.push(segmentOf(slice, request.fields))
+      await pause()
+    }
+    const columns = outputs.map(({ type }, c) => gather(type, rows.rowCount, (row) => [points[row].columns[c], 0]))
+    yield { ...rows, columns }
   }
 }
 
@@ -96,16 +126,16 @@ function* copyRows(
   return segments.length === 0 ? null : joinSegments(segments)
 }
 
-function mayLackValues({ columns }: SeriesSegment, outputFieldCount: number): boolean {
-  for (let i = 0; i < outputFieldCount; i++) if (columns[i].validity === null) return false
-  return outputFieldCount > 0
+function mayLackValues({ columns }: SeriesSegment, fieldCount: number): boolean {
+  for (let i = 0; i < fieldCount; i++) if (columns[i].validity === null) return false
+  return fieldCount > 0
 }
 
-/** Rows in which at least one of the output fields has a value. */
-function* keepPresent(segment: SeriesSegment, outputFieldCount: number): Steps<SeriesSegment> {
-  const outputs = segment.columns.slice(0, outputFieldCount)
+/** Rows in which at least one of the first `fieldCount` fields has a value. */
+function* keepPresent(segment: SeriesSegment, fieldCount: number): Steps<SeriesSegment> {
+  const deciding = segment.columns.slice(0, fieldCount)
   const kept: number[] = []
-  for (let row = 0; row < segment.times.length; row++) if (isAnyValid(outputs, row)) kept.push(row)
+  for (let row = 0; row < segment.times.length; row++) if (isAnyValid(deciding, row)) kept.push(row)
   return kept.length === segment.times.length ? segment : yield* takeRows(segment, kept)
 }
 

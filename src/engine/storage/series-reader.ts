@@ -2,6 +2,7 @@
 
 import { STAMP_FIELD } from '../domain/stamp-field.js'
 import { finishWith, type Steps } from '../domain/steps.js'
+import type { TimeRange } from '../domain/time-range.js'
 import { hiddenRanges } from '../domain/tombstone.js'
 import type { SeriesTable } from '../metadata/series-table.js'
 import type { FileLayout } from '../parquet/read-layout.js'
@@ -118,19 +119,19 @@ export class SeriesReader {
   }
 
   /** Returns all rows of a series in the range, in the order of time, each point once. */
-  async read(ordinal: number): Promise<RowSlice[]> {
+  async read(ordinal: number, range = this.#request.range): Promise<RowSlice[]> {
     const { seriesTable, pause } = this.#context
     const seriesId = seriesTable.idOf(ordinal)
     const slices: RowSlice[] = []
     for (const source of this.#sources) {
       if (source.kind === 'memtable') {
-        const read = await this.#readMemtable(source, ordinal, Number.POSITIVE_INFINITY)
+        const read = await this.#readMemtable(source, ordinal, range, Number.POSITIVE_INFINITY)
         if (read !== null) slices.push(sliceOf(read.segment))
         continue
       }
-      for (const number of blocksOf(source.layout, seriesId, this.#request.range)) {
+      for (const number of blocksOf(source.layout, seriesId, range)) {
         const block = source.blocks.get(number) ?? (await this.#readBlock(source, number))
-        for (const run of this.#visibleRuns(source, block, seriesId)) slices.push(cut(block, run))
+        for (const run of this.#visibleRuns(source, block, seriesId, range)) slices.push(cut(block, run))
       }
     }
     const { dirtySpans } = this.#set
@@ -151,7 +152,7 @@ export class SeriesReader {
    * Reads only the sources that it needs. They must not be ranked.
    */
   async readFirst(ordinal: number): Promise<SeriesSegment | null> {
-    const { rowLimitPerGroup, isDescending, outputFieldCount } = this.#request
+    const { rowLimitPerGroup, isDescending, outputFieldCount, range } = this.#request
     const nearestFirst = this.#nearestFirst()
     // Rows without a value of any wanted field, and points that several sources have, take up some of what was read.
     for (let rowCountMax = rowLimitPerGroup; ; rowCountMax *= 4) {
@@ -163,7 +164,7 @@ export class SeriesReader {
         const source = this.#sources[age]
         const read = await (source.kind === 'file'
           ? this.#readFileEnd(source, ordinal, rowCountMax)
-          : this.#readMemtable(source, ordinal, isDescending ? rowCountMax : Number.POSITIVE_INFINITY))
+          : this.#readMemtable(source, ordinal, range, isDescending ? rowCountMax : Number.POSITIVE_INFINITY))
         if (read?.isCut) cutReads.push(read)
         if (read !== null && this.#hasValue(read.segment)) {
           valued.push({ segment: read.segment, age })
@@ -244,9 +245,13 @@ export class SeriesReader {
     return rowCount
   }
 
-  #readMemtable(source: MemtableSource, ordinal: number, newestCountMax: number): Promise<SeriesRead | null> {
+  #readMemtable(
+    source: MemtableSource,
+    ordinal: number,
+    range: TimeRange,
+    newestCountMax: number,
+  ): Promise<SeriesRead | null> {
     const { seriesTable, pause } = this.#context
-    const { range } = this.#request
     const steps = readMemtableSeries(source, ordinal, seriesTable.idOf(ordinal), range, this.#fields, newestCountMax)
     return finishWith(steps, pause)
   }
@@ -263,7 +268,7 @@ export class SeriesReader {
       if (room === 0) isCut = true
       if (isCut) break
       const block = file.blocks.get(number) ?? (await this.#readBlock(file, number))
-      const first = cutRuns(this.#visibleRuns(file, block, seriesId), room, isDescending)
+      const first = cutRuns(this.#visibleRuns(file, block, seriesId, range), room, isDescending)
       if (first.runs.length === 0) continue
       const segment = joinSegments(first.runs.map((run) => segmentOf(cut(block, run), this.#fields)))
       segments.push(segment)
@@ -274,8 +279,12 @@ export class SeriesReader {
     return { segment: joinSegments(isDescending ? segments.reverse() : segments), isCut }
   }
 
-  #visibleRuns({ source }: OpenFile, { series, times }: Block, seriesId: bigint): RowRun[] {
-    const { startNs, endNs } = this.#request.range
+  #visibleRuns(
+    { source }: OpenFile,
+    { series, times }: Block,
+    seriesId: bigint,
+    { startNs, endNs }: TimeRange,
+  ): RowRun[] {
     const rows = findSeries(series, seriesId)
     if (rows === null) return []
     const from = startNs <= source.file.minNs ? rows.from : firstRowFrom(times, rows.from, rows.to, startNs)

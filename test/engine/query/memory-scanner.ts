@@ -45,7 +45,7 @@ export class MemoryScanner implements Scanner {
   }
 
   #pointsOf(request: ScanRequest, group: number): StoredPoint[] {
-    const outputs = request.fields.slice(0, request.outputFieldCount)
+    const outputs = request.fields.slice(0, request.needsFirstField ? 1 : request.outputFieldCount)
     const order = new Map<number, number>()
     const filters = new Map<number, Expr | null>()
     for (const { series, filter } of request.groups[group].parts) {
