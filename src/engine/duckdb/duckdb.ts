@@ -26,6 +26,7 @@ export interface DuckdbOptions {
 }
 
 const INTERRUPT_INTERVAL_MS = 50
+const DROP_AGAIN_MS = 200
 
 /** The most columns that DuckDB gets at once. They take about 10 ms of the event loop. */
 const PART_COLUMNS_MAX = 256
@@ -157,7 +158,7 @@ export class Duckdb {
         if (chunk === null || chunk.rowCount === 0) {
           isAtEnd = true
           // A result that fails after its first rows ends like a complete one, but is no longer streaming.
-          if (isStreaming && !result.isStreaming) throw endedEarly()
+          if (isStreaming && !result.isStreaming) throw this.#endedEarly()
           return
         }
         rowCount += chunk.rowCount
@@ -166,7 +167,7 @@ export class Duckdb {
       }
     } catch (error) {
       if (signal?.aborted) throw interrupted(error)
-      throw isOutOfMemory(error) ? outOfMemory(error) : error
+      throw this.#withMemoryAdvice(error, 1)
     } finally {
       signal?.removeEventListener('abort', interrupt)
       if (again !== null) clearInterval(again)
@@ -174,7 +175,8 @@ export class Duckdb {
       // When a result is not read to its end, it keeps its buffers and sources until the connection runs another
       // statement.
       if (!isAtEnd) await connection.run('SELECT 1').catch(() => {})
-      this.#give(connection)
+      // Such a result also keeps a closed connection alive until it is collected, so no transaction may begin on this one.
+      this.#give(connection, isAtEnd)
       tellEnd?.(rowCount)
     }
   }
@@ -197,13 +199,8 @@ export class Duckdb {
   ): Promise<void> {
     await this.#use(async (connection) => {
       await connection.run('BEGIN')
-      try {
-        if (types.length <= PART_COLUMNS_MAX) await appendTo(connection, [{ table, types }], pause, work)
-        else await appendInParts(connection, table, types, pause, work)
-      } catch (error) {
-        await connection.run('ROLLBACK').catch(() => {})
-        throw error
-      }
+      if (types.length <= PART_COLUMNS_MAX) await appendTo(connection, [{ table, types }], pause, work)
+      else await appendInParts(connection, table, types, pause, work)
       await connection.run('COMMIT')
     })
   }
@@ -220,9 +217,36 @@ export class Duckdb {
     try {
       await this.append(table, types, pause, work)
     } catch (error) {
-      await this.run(`DROP TABLE ${table}`)
+      await this.dropTable(table)
       throw error
     }
+  }
+
+  /** A drop needs some KiB itself. While other statements hold all memory, it is repeated in the background. */
+  async dropTable(table: string): Promise<void> {
+    try {
+      await this.run(`DROP TABLE ${table}`)
+    } catch (error) {
+      if (!isOutOfMemory(error)) throw error
+      setTimeout(() => this.dropTable(table).catch(() => {}), DROP_AGAIN_MS).unref()
+    }
+  }
+
+  /** Turns DuckDB's lack of memory into `limit-exceeded`, with advice for the client. Returns other errors as they are. */
+  explain(error: unknown): unknown {
+    return this.#withMemoryAdvice(error, 0)
+  }
+
+  /** `ownCount`: the connections that the failed statement still has. */
+  #withMemoryAdvice(cause: unknown, ownCount: number): unknown {
+    if (cause instanceof HyperbyteError || !isOutOfMemory(cause)) return cause
+    return new HyperbyteError('limit-exceeded', memoryAdvice(this.#busy.size - ownCount), { cause })
+  }
+
+  /** DuckDB does not report the reason. Files are checked before they are read, so it is most likely memory. */
+  #endedEarly(): HyperbyteError {
+    const advice = memoryAdvice(this.#busy.size - 1)
+    return new HyperbyteError('limit-exceeded', `the query ended before its last row, most likely because ${advice}`)
   }
 
   /** Ends every running statement with an error. */
@@ -243,12 +267,16 @@ export class Duckdb {
     this.#instance.closeSync()
   }
 
+  /** Closes the connection after a failure. That ends its transaction, also when there is no memory for a ROLLBACK. */
   async #use<T>(work: (connection: DuckDBConnection) => Promise<T>): Promise<T> {
     const connection = await this.#take()
+    let isDone = false
     try {
-      return await work(connection)
+      const result = await work(connection)
+      isDone = true
+      return result
     } finally {
-      this.#give(connection)
+      this.#give(connection, isDone)
     }
   }
 
@@ -268,9 +296,10 @@ export class Duckdb {
     }
   }
 
-  #give(connection: DuckDBConnection): void {
+  #give(connection: DuckDBConnection, isReusable: boolean): void {
     this.#busy.delete(connection)
-    this.#idle.push(connection)
+    if (isReusable) this.#idle.push(connection)
+    else connection.closeSync()
     if (this.#busy.size + this.#connectingCount === 0) for (const wake of this.#idleWaiters.splice(0)) wake()
   }
 }
@@ -320,10 +349,13 @@ async function appendInParts(
   for (const name of names) await connection.run(`DROP TABLE ${name}`)
 }
 
+/** An appender has DuckDB's words behind its own. */
+const OUT_OF_MEMORY = /^Out of Memory Error|^Failed to \w+: (could not|failed to) (allocate|pin|offload) /
+
 /** Whether a statement failed because it needed more than `memoryBytesMax`. */
 export function isOutOfMemory(error: unknown): boolean {
   if (!(error instanceof Error)) return false
-  return error.message.startsWith('Out of Memory Error') || isOutOfMemory(error.cause)
+  return OUT_OF_MEMORY.test(error.message) || isOutOfMemory(error.cause)
 }
 
 function bindValues(prepared: DuckDBPreparedStatement, values: readonly SqlValue[]): void {
@@ -338,20 +370,12 @@ function bindValues(prepared: DuckDBPreparedStatement, values: readonly SqlValue
   }
 }
 
-/** DuckDB does not report the reason. Files are checked before they are read, so it is most likely memory. */
-function endedEarly(): HyperbyteError {
-  return new HyperbyteError(
-    'limit-exceeded',
-    `the query ended before its last row, most likely because ${MEMORY_ADVICE}`,
-  )
+function memoryAdvice(otherCount: number): string {
+  const lack = 'it needs more memory than the query engine has'
+  const raise = 'or raise duckdb.memory-limit'
+  if (otherCount === 0) return `${lack}: ask for less time or fewer series, ${raise}`
+  return `${lack} beside other queries (see SHOW QUERIES): try again later, ask for less time or fewer series, ${raise}`
 }
-
-function outOfMemory(cause: unknown): HyperbyteError {
-  return new HyperbyteError('limit-exceeded', MEMORY_ADVICE, { cause })
-}
-
-const MEMORY_ADVICE =
-  'it needs more memory than the query engine has: ask for less time or fewer series, or raise duckdb.memory-limit'
 
 function interrupted(cause?: unknown): HyperbyteError {
   return new HyperbyteError('query-interrupted', 'query interrupted', { cause })

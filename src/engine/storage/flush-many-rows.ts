@@ -60,7 +60,7 @@ export async function flushManyRows(
     }
     return files
   } finally {
-    await duckdb.run(`DROP TABLE ${dictionaryTable}`)
+    await duckdb.dropTable(dictionaryTable)
     await staged.drop()
   }
 }

@@ -137,7 +137,7 @@ async function mergeManyRows(
     const written = await writeParquetFile(duckdb, context.newFiles, content, place.absolute)
     return written === null ? null : { place, written, columns }
   } finally {
-    await duckdb.run(`DROP TABLE ${dictionaryTable}`)
+    await duckdb.dropTable(dictionaryTable)
   }
 }
 

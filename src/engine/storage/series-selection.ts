@@ -56,7 +56,7 @@ export async function* withSelection<T>(
   try {
     yield* read(selection)
   } finally {
-    await context.duckdb.run(`DROP TABLE ${selection}`)
+    await context.duckdb.dropTable(selection)
   }
 }
 

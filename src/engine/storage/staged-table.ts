@@ -41,7 +41,7 @@ export class StagedTable {
   async drop(): Promise<void> {
     this.#isDropped = true
     await this.#staging
-    if (this.#columnCount >= 0) await this.#duckdb.run(`DROP TABLE ${this.name}`)
+    if (this.#columnCount >= 0) await this.#duckdb.dropTable(this.name)
     this.#columnCount = -1
   }
 

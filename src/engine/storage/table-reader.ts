@@ -62,7 +62,7 @@ export class TableReader implements Scanner {
       }
       yield* scanInParts(sql, set, request, survey, signal)
     } catch (error) {
-      throw await this.#parts.files.explain(filesOf(set), error)
+      throw await this.#parts.files.explain(filesOf(set), this.#parts.options.duckdb.explain(error))
     } finally {
       release()
     }
@@ -216,7 +216,7 @@ export class TableReader implements Scanner {
       await stageSources(set)
       yield* aggregateBySql(this.#scanContext(database, signal), set, request, survey, context.seriesCount, signal)
     } catch (error) {
-      throw await this.#parts.files.explain(filesOf(set), error)
+      throw await this.#parts.files.explain(filesOf(set), this.#parts.options.duckdb.explain(error))
     } finally {
       release()
     }

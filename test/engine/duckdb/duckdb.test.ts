@@ -89,3 +89,60 @@ it('a table of thousands of columns is filled in their order and in that of its 
   expect(pauseCount).toBeGreaterThanOrEqual(12)
   await duckdb.run('DROP TABLE broad')
 })
+
+it('nothing stays behind of what failed while other statements held all memory', async () => {
+  const column = { type: 'integer', values: new BigInt64Array(2048), validity: null } as const
+  const holders: AsyncGenerator<unknown>[] = []
+  const failures: unknown[] = []
+  const holdAllMemory = async (): Promise<void> => {
+    for (const sql of ['SELECT range FROM range(200000) ORDER BY hash(range)', 'FROM range(3000)', 'FROM range(3)']) {
+      for (const count = failures.length + 5; failures.length < count; ) {
+        holders.push(duckdb.stream(sql, [], ['integer'], null))
+        await holders
+          .at(-1)!
+          .next()
+          .catch((error) => failures.push(error))
+      }
+    }
+  }
+  const created = duckdb.createTable(
+    'failed',
+    'n BIGINT',
+    ['integer'],
+    async () => {},
+    async (appender) => {
+      await appender.append([{ column, start: 0 }], 2048)
+      await holdAllMemory()
+    },
+  )
+  const error = await created.catch((cause) => duckdb.explain(cause))
+  expect(error).toMatchObject({ code: 'limit-exceeded', message: expect.stringContaining('beside other queries') })
+  for (const holder of holders) await holder.return(undefined)
+
+  // As many at once as there were connections.
+  expect(new Set(await Promise.all(holders.map(() => countRows('FROM range(3)'))))).toEqual(new Set([3]))
+  await expect.poll(() => countRows(`SELECT 1::BIGINT FROM duckdb_tables() WHERE table_name = 'failed'`)).toBe(0)
+})
+
+it.each([1, 600])('a failed append of %d columns gives its memory back at once, and can be repeated', async (count) => {
+  const table = `repeated${count}`
+  await duckdb.run(`CREATE TABLE ${table} (${Array.from({ length: count }, (_, i) => `n${i} BIGINT`).join(', ')})`)
+  const column = { type: 'integer', values: new BigInt64Array(100), validity: null } as const
+  const append = (end: () => void): Promise<void> =>
+    duckdb.append(
+      table,
+      new Array(count).fill('integer'),
+      async () => {},
+      async (appender) => {
+        await appender.append(new Array(count).fill({ column, start: 0 }), 100)
+        await appender.flush()
+        end()
+      },
+    )
+  const used = `SELECT 1::BIGINT FROM duckdb_memory() WHERE tag = 'IN_MEMORY_TABLE' AND memory_usage_bytes > 0`
+  await expect(append(() => expect.unreachable('stopped'))).rejects.toThrow('stopped')
+  expect(await countRows(used)).toBe(0)
+  await append(() => {})
+  expect(await countRows(`SELECT n0 FROM ${table}`)).toBe(100)
+  await duckdb.dropTable(table)
+})
