@@ -9,7 +9,7 @@ import { emptyColumn, missingColumn } from '../domain/empty-column.js'
 import { halvesOf, INLINE_VALUES_MAX } from '../domain/halves-of.js'
 import { indexByName } from '../domain/index-by-name.js'
 import { mapColumnsInSteps, type Steps } from '../domain/steps.js'
-import { isInside, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, isInside, type TimeRange } from '../domain/time-range.js'
 import { hidesSeries } from '../domain/tombstone.js'
 import type { HiddenRows, MemtableChunk, MemtableTable } from '../memtable/memtable-table.js'
 import type { ScanField } from '../query/scan.js'
@@ -65,12 +65,14 @@ interface WantedRows {
 }
 
 class SeriesWalk {
-  /** The newest first. */
+  /** The one that came last is the first. */
   readonly found: number[] = []
   isCut = false
   readonly #rows: MemtableTable
   readonly #wanted: WantedRows
   #next: number
+  /** Of the rows that were found. When there are enough of them, earlier ones are left out. */
+  #earliestNs: bigint = ALL_TIME.endNs
 
   constructor(rows: MemtableTable, series: number, wanted: WantedRows) {
     this.#rows = rows
@@ -91,8 +93,12 @@ class SeriesWalk {
       if (timeNs < range.startNs && rows.isOrdered) break
       this.#next = previous[row - firstRow]
       if (row >= rowCount || !isInside(range, timeNs) || (hiding.length > 0 && isHidden(hiding, row, timeNs))) continue
-      this.isCut = found.length >= newestCountMax && rows.isOrdered && timeNs !== timeOf(rows, found.at(-1)!)
-      if (this.isCut) break
+      if (found.length >= newestCountMax && timeNs < this.#earliestNs) {
+        this.isCut = true
+        if (rows.isOrdered) break
+        continue
+      }
+      if (timeNs < this.#earliestNs) this.#earliestNs = timeNs
       found.push(row)
     }
     return true

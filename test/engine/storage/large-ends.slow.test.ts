@@ -41,3 +41,22 @@ test('the last value of a field that is no longer written needs only files that 
   expect(await db.ask('SELECT last(rare) FROM m GROUP BY host')).toEqual(['m host=a | time=1 last=1'])
   expect(reads.mock.calls.map(([file]) => file.minNs)).toEqual([1n])
 })
+
+test('the last rows in memory are right after points that came very late, or twice', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: 500 }, (_, time) => `m,host=a v=1 ${time}\nm,host=b v=1 ${time}`).join('\n'))
+  await db.write('m,host=a v=2 3\nm,host=b v=2 3')
+  await db.write('m,host=a v=3 499\nm,host=a w=4 499\nm,host=a v=5 497')
+  expect(await db.ask('SELECT v, w FROM m GROUP BY host ORDER BY time DESC LIMIT 2')).toEqual([
+    'm host=b | time=499 v=1 w=null',
+    'm host=b | time=498 v=1 w=null',
+    'm host=a | time=499 v=3 w=4',
+    'm host=a | time=498 v=1 w=null',
+  ])
+  await db.write('m,host=a w=6 499\nm,host=a w=7 499')
+  expect(await db.ask('SELECT last(v), w FROM m GROUP BY host')).toEqual([
+    'm host=a | time=499 last=3 w=7',
+    'm host=b | time=499 last=1 w=null',
+  ])
+})
