@@ -10,6 +10,7 @@ export default defineConfig({
     dir: 'test',
     include: ['**/*.test.ts', '**/*.test.tsx'],
     exclude: isSlowIncluded ? [] : ['**/*.slow.test.ts'],
+    setupFiles: ['test/support/explain-timeout.ts'],
     pool: 'forks',
     // Fast tests share two processes, one module cache each: 12 s instead of 33 s. Slow ones get a process of their own.
     isolate: isSlowIncluded,
