@@ -386,7 +386,7 @@ export const OPTIONS = {
       Math.min(memoryShare(1 / 4, 0, 64 * GIB)(machine), memoryShare(3 / 8, 0, TIB)(machine) - 128 * MIB),
     defaultText: 'a quarter of memory.limit, at most 64g; less below 1g, down to 64m',
     scope: 'start',
-    text: 'Memory of the query engine. Larger queries use temporary files in the data directory, at most a quarter of its free space.',
+    text: 'Memory of the query engine. Larger queries use temporary files in the data directory, at most a quarter of its free space. Texts of many kilobytes need at least 256m.',
   }),
   'duckdb.threads': option<number>({
     parser: integer({ min: 1, max: 256 }),
