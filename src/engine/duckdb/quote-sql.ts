@@ -14,3 +14,8 @@ export function quoteString(text: string): string {
   assert(!text.includes('\0'), 'an SQL string literal has no NUL')
   return `'${text.replaceAll("'", "''")}'`
 }
+
+/** Returns a time as an SQL constant, with which DuckDB can skip row groups. */
+export function timeLiteral(timeNs: bigint): string {
+  return `make_timestamp_ns(${timeNs})`
+}

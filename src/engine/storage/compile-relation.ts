@@ -11,10 +11,9 @@
 import { groupBy } from '../domain/group-by.js'
 import { isStampField, STAMP_FIELD } from '../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../domain/time-range.js'
-import { type Tombstone, touchesSpan } from '../domain/tombstone.js'
-import { quoteString } from '../duckdb/quote-sql.js'
-import type { HiddenRows } from '../memtable/memtable-table.js'
+import { quoteString, timeLiteral } from '../duckdb/quote-sql.js'
 import { columnsByName, compileField, type RelationField } from './compile-field.js'
+import { compileHidden, FILE_INDEX } from './compile-hidden.js'
 import { estimateDirtyRows, estimateRows } from './estimate-read.js'
 import { compileNewestValues } from './newest-values.js'
 import { type FileSource, repeatingSpans, type Source, type SourceSet, spanOf } from './source-set.js'
@@ -27,9 +26,6 @@ const DIRTY_SHARE_MAX = 0.02
 
 /** The distance between the ranks of two sources. The rows of a source have their ranks in between, by arrival. */
 const ROWS_PER_SOURCE = '4294967296'
-
-/** DuckDB's virtual column with the place of a row's file in the list, from 0. A real column of that name hides it. */
-const FILE_INDEX = 'file_index'
 
 interface PlacedSource {
   readonly source: Source
@@ -58,7 +54,7 @@ export function compileRelation(
     const sources = members.map(({ source }) => source)
     const predicates = [
       ...new Set(sources.flatMap((source) => timePredicates(source, range))),
-      ...hiddenPredicates(sources),
+      ...compileHidden(sources),
       ...(seriesPredicate === '' ? [] : [seriesPredicate]),
       ...conditions,
     ]
@@ -97,11 +93,6 @@ function compileNewest(rows: string, fields: readonly RelationField[]): string {
   return `SELECT _series, "time"${newest} FROM (${rows}) GROUP BY _series, "time"`
 }
 
-/** Returns a time as an SQL constant, with which DuckDB can skip row groups. */
-export function timeLiteral(timeNs: bigint): string {
-  return `make_timestamp_ns(${timeNs})`
-}
-
 /** Files share a branch when they store the fields and the stamp alike. Those with hidden rows stay among themselves. */
 function makeBranches(placed: readonly PlacedSource[], fields: readonly RelationField[]): Branch[] {
   const isExact = fields.some(isStampField)
@@ -137,39 +128,6 @@ function timePredicates(source: Source, range: TimeRange): string[] {
   if (range.endNs <= span.maxNs) predicates.push(`"time" < ${timeLiteral(range.endNs)}`)
   if (source.kind === 'memtable') predicates.push(`rowid < ${source.rowCount}`)
   return predicates
-}
-
-function hiddenPredicates(sources: readonly Source[]): string[] {
-  const [first] = sources
-  if (first.kind === 'memtable') return compileHiddenRows(first.hidden, spanOf(first))
-  const hiding = (sources as readonly FileSource[]).flatMap(({ file, hidden }, place) =>
-    hidden.filter((each) => touchesSpan(each, file)).map((each) => ({ place, sql: compileTombstone(each, file) })),
-  )
-  return Array.from(
-    groupBy(hiding, ({ sql }) => sql),
-    ([sql, files]) => {
-      const places = [...new Set(files.map(({ place }) => place))]
-      if (places.length === sources.length) return `NOT ${sql}`
-      return `NOT (list_contains([${places.join(', ')}], ${FILE_INDEX}) AND ${sql})`
-    },
-  )
-}
-
-/** Returns SQL for a staged memtable part that is true for rows that are not hidden. */
-export function compileHiddenRows(hidden: readonly HiddenRows[], span: TimeSpan): string[] {
-  return hidden
-    .filter(({ tombstone }) => touchesSpan(tombstone, span))
-    .map(({ tombstone, rowCount }) => `NOT (rowid < ${rowCount} AND ${compileTombstone(tombstone, span)})`)
-}
-
-/** Returns SQL that is true for rows that the tombstone hides. The times of the source are in `span`. */
-function compileTombstone(tombstone: Tombstone, span: TimeSpan): string {
-  const { range, seriesIds } = tombstone
-  const conditions: string[] = []
-  if (range.startNs > span.minNs) conditions.push(`"time" >= ${timeLiteral(range.startNs)}`)
-  if (range.endNs <= span.maxNs) conditions.push(`"time" < ${timeLiteral(range.endNs)}`)
-  if (seriesIds !== null) conditions.push(`_series IN (${[...seriesIds].join(', ')})`)
-  return conditions.length === 0 ? '(true)' : `(${conditions.join(' AND ')})`
 }
 
 function insideSpans(spans: readonly TimeSpan[]): string {

@@ -82,3 +82,28 @@ test.each(['v', 'file_index'])(
     expect(await db.ask(`SELECT ${field}, s FROM m GROUP BY host`)).toEqual(expected)
   },
 )
+
+test.each([false, true])(
+  'a small server answers after many deletes of several series (flushed: %s)',
+  async (isFlushed) => {
+    const db = await openTestEngine({
+      duckdbMemoryBytesMax: 64 * 2 ** 20,
+      narrowRowCountMax: 0,
+      hasHousekeeping: false,
+    })
+    onTestFinished(() => db.remove())
+    const times = Array.from({ length: 100 }, (_, time) => time)
+    // Each point twice. A rack has ten hosts, and the hall more than are compared one by one.
+    for (const value of [0, 1]) {
+      for (let host = 0; host < 200; host++) {
+        await db.write(times.map((time) => `m,hall=a,rack=${host % 20},host=${host} v=${value}i ${time}`).join('\n'))
+      }
+      if (isFlushed) await db.engine.flush()
+    }
+    for (let time = 0; time < 60; time++) await db.ask(`DELETE FROM m WHERE rack = '${time % 20}' AND time = ${time}`)
+    await db.ask(`DELETE FROM m WHERE hall = 'a' AND time = 99`)
+    const count = 200 * 99 - 60 * 10
+    expect(await db.ask('SELECT count(v), sum(v) FROM m')).toEqual([`m | time=0 count=${count} sum=${count}`])
+    expect(await db.ask(`SELECT v FROM m WHERE host = '21' AND time < 3`)).toEqual(['m | time=0 v=1', 'm | time=2 v=1'])
+  },
+)
