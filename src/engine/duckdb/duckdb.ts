@@ -349,8 +349,8 @@ async function appendInParts(
   for (const name of names) await connection.run(`DROP TABLE ${name}`)
 }
 
-/** An appender has DuckDB's words behind its own. */
-const OUT_OF_MEMORY = /^Out of Memory Error|^Failed to \w+: (could not|failed to) (allocate|pin|offload) /
+/** An appender and a commit have these words behind their own. */
+const OUT_OF_MEMORY = /^Out of Memory Error|Failed to \w+: (could not|failed to) (allocate|pin|offload) /
 
 /** Whether a statement failed because it needed more than `memoryBytesMax`. */
 export function isOutOfMemory(error: unknown): boolean {
