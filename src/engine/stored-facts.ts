@@ -75,14 +75,20 @@ export function forgetSeries(runtime: DatabaseRuntime, measurement: string): Met
 export function forgetStored(runtime: DatabaseRuntime, ordinals: Uint32Array): MetaChange[] {
   const stored = keepNumbers(ordinals, (ordinal) => runtime.isStored(ordinal))
   for (const ordinal of stored) runtime.setStored(ordinal, false)
-  return stored.length === 0 ? [] : [{ kind: 'remove-series', database: runtime.name, keys: keysOf(runtime, stored) }]
+  // Until the registry writes this, a series may get rows again, and a flush may store it.
+  const keys = keysOf(runtime, stored, (ordinal) => !runtime.isStored(ordinal))
+  return stored.length === 0 ? [] : [{ kind: 'remove-series', database: runtime.name, keys }]
 }
 
 /** Reads each key only when the registry writes it: copying a million keys would block the event loop for half a second. */
-function keysOf({ seriesTable }: DatabaseRuntime, ordinals: Iterable<number>): Iterable<Uint8Array> {
+function keysOf(
+  { seriesTable }: DatabaseRuntime,
+  ordinals: Iterable<number>,
+  isMeant: (ordinal: number) => boolean = () => true,
+): Iterable<Uint8Array> {
   return {
     *[Symbol.iterator]() {
-      for (const ordinal of ordinals) yield seriesTable.keyOf(ordinal)
+      for (const ordinal of ordinals) if (isMeant(ordinal)) yield seriesTable.keyOf(ordinal)
     },
   }
 }

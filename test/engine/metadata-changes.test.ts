@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { EngineState } from '../../src/engine/engine-state.js'
 import { HyperbyteError } from '../../src/engine/index.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { Wal } from '../../src/engine/wal/wal.js'
@@ -162,6 +163,30 @@ test.each([false, true])(
     expect(await db.ask('SHOW SERIES')).toEqual(expected)
   },
 )
+
+test('series that are written and flushed again before their drop is recorded stay', async () => {
+  const lines = Array.from({ length: 5000 }, (_, host) => `m,host=${host} v=1 1`).join('\n')
+  await db.write(lines)
+  await db.engine.flush()
+  const { recordInTurn } = EngineState.prototype
+  const { apply } = Registry.prototype
+  let flushed: Promise<void> | undefined
+  vi.spyOn(EngineState.prototype, 'recordInTurn').mockImplementationOnce(async function (this: EngineState, ...args) {
+    await db.write(lines)
+    await new Promise<void>((resolve) => {
+      vi.spyOn(Registry.prototype, 'apply').mockImplementation(function (this: Registry, changes) {
+        if (changes.some(({ kind }) => kind === 'put-series')) resolve()
+        return apply.call(this, changes)
+      })
+      flushed = db.engine.flush()
+    })
+    await recordInTurn.apply(this, args)
+  })
+  await db.ask('DROP MEASUREMENT m')
+  await flushed
+  db = await db.reopen()
+  expect(await db.ask('SHOW SERIES')).toHaveLength(5000)
+})
 
 test('two clients that create the same database at the same moment both succeed, unless they ask for different policies', async () => {
   const create = (text = '') => db.ask(`CREATE DATABASE twice${text}`)

@@ -263,6 +263,8 @@ export class Flusher {
   }
 
   async #storeManySeries(files: readonly FileEntry[]): Promise<void> {
+    // The drop of an earlier database of this name would otherwise remove them again.
+    await this.#state.recordOwed()
     for (const { runtime, measurements } of this.#measurementsOf(files)) {
       for (const measurement of measurements) {
         await storeManySeries(runtime, measurement, (changes) => this.#state.stores.registry.apply(changes))
