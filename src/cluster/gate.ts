@@ -1,7 +1,7 @@
 /** Says why this node refuses writes or queries, if it does. */
 
 import { HyperbyteError } from '../engine/domain/errors.js'
-import type { Consistency, EngineLog } from '../engine/index.js'
+import type { Consistency, EngineLog, QueryNeeds } from '../engine/index.js'
 import { nodesNeeded } from './node/write-acks.js'
 import type { Members, NodeId } from './raft/messages.js'
 
@@ -75,12 +75,13 @@ export class Gate {
     this.#parts.log.error('this node takes no part any more', { reason: this.#fault })
   }
 
-  checkQuery(): void {
+  checkQuery({ needsRows }: QueryNeeds = { needsRows: true }): void {
     const { id, members, copiedPercent, hasLostRecords } = this.#parts
     const { exclusion } = this
     const percent = copiedPercent()
     if (this.#fault !== null) throw new HyperbyteError('unavailable', this.#fault)
     if (exclusion === 'removed') throw new HyperbyteError('unavailable', `node ${id} was removed`)
+    if (!needsRows && members().voters.includes(id)) return
     if (hasLostRecords()) throw lostRecordsError(id)
     if (percent !== null) throw joiningError(`${percent} % copied`)
     // Without these records, answers would lack points.

@@ -5,7 +5,7 @@
 
 import type { ClusterDifference, RepairOutcome } from '../client/cluster-documents.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
-import type { Agreement, Consistency, EngineLog, MetaCommand, Replica } from '../engine/index.js'
+import type { Agreement, Consistency, EngineLog, MetaCommand, QueryNeeds, Replica } from '../engine/index.js'
 import { parseJson, printJson } from '../engine/registry/json-with-bigint.js'
 import { BucketAdoption } from './adopt-buckets.js'
 import { agreedTimeNs } from './agreed-time.js'
@@ -344,8 +344,8 @@ export class Member implements Agreement {
     throw new HyperbyteError('unavailable', `${text}; ask another node, or try again when /health/ready answers 200`)
   }
 
-  checkQuery(): void {
-    this.#gate.checkQuery()
+  checkQuery(needs?: QueryNeeds): void {
+    this.#gate.checkQuery(needs)
   }
 
   checkCurrent(): void {

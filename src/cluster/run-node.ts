@@ -16,6 +16,7 @@ import {
   type EngineOptions,
   isDataDirectory,
   type MetaCommand,
+  type QueryNeeds,
   type Replica,
   raftDirectoryOf,
 } from '../engine/index.js'
@@ -166,8 +167,8 @@ export class ClusterNode implements Agreement {
     return (await this.#member?.readTimeNs()) ?? null
   }
 
-  checkQuery(): void {
-    this.#requireMember().checkQuery()
+  checkQuery(needs?: QueryNeeds): void {
+    this.#requireMember().checkQuery(needs)
   }
 
   checkWrite(consistency?: Consistency): void {

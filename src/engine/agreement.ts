@@ -6,6 +6,10 @@ import type { MetaCommand } from './metadata/meta-state.js'
 /** How many of a cluster's nodes have a write on disk when it ends: this one, more than half, or all. */
 export type Consistency = 'one' | 'quorum' | 'all'
 
+export interface QueryNeeds {
+  readonly needsRows: boolean
+}
+
 export interface Agreement {
   /** Number of this node in the cluster, below 1000; 0 while it joins. */
   readonly node: number
@@ -20,8 +24,8 @@ export interface Agreement {
    * answer. Absent: the own clock decides.
    */
   readTimeNs?(): Promise<bigint | null>
-  /** Throws `unavailable` while this node has only a part of the data. */
-  checkQuery(): void
+  /** Throws `unavailable` while this node is no full member, or has only a part of the data that the query needs. */
+  checkQuery(needs?: QueryNeeds): void
   /**
    * Throws `unavailable` when too few nodes are there to confirm a write. Nothing is stored then. Without `consistency`, the
    * cluster's own applies, here and in `confirm`.

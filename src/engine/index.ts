@@ -1,6 +1,6 @@
 /** The public interface of the engine. All code outside of `src/engine` imports only from this file. */
 
-export { type Agreement, type Consistency, raftDirectoryOf } from './agreement.js'
+export { type Agreement, type Consistency, type QueryNeeds, raftDirectoryOf } from './agreement.js'
 export type { Checkpoint, CheckpointInfo } from './backup/checkpoint.js'
 export {
   type DirectoryContent,

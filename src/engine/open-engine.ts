@@ -10,7 +10,7 @@
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { type Agreement, type Consistency, raftDirectoryOf } from './agreement.js'
+import { type Consistency, raftDirectoryOf } from './agreement.js'
 import { BackupNotes } from './backup/backup-notes.js'
 import { type Checkpoint, openCheckpoint } from './backup/checkpoint.js'
 import { DamageBook } from './damage/damage-book.js'
@@ -156,11 +156,6 @@ async function openStores(
 }
 
 const ALL_ROWS = { retentionPolicy: '', measurement: '', range: ALL_TIME, series: null } as const
-
-async function* checkedEvents(agreement: Agreement, events: AsyncIterable<QueryEvent>): AsyncIterable<QueryEvent> {
-  agreement.checkQuery()
-  yield* events
-}
 
 class LocalEngine implements Engine, WritePath {
   readonly turns = new EventLoopTurns()
@@ -315,7 +310,8 @@ class LocalEngine implements Engine, WritePath {
 
   query(request: QueryRequest): AsyncIterable<QueryEvent> {
     const { catalog, options, stores } = this.#state
-    const events = runQuery(request, {
+    return runQuery(request, {
+      agreement: options.agreement,
       catalog,
       writer: this,
       queries: request.isUnlisted ? this.#unlisted.queries : this.#queries,
@@ -325,7 +321,6 @@ class LocalEngine implements Engine, WritePath {
       randomBytes: options.randomBytes,
       self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },
     })
-    return options.agreement === undefined ? events : checkedEvents(options.agreement, events)
   }
 
   onStored(listener: StoredListener): () => void {

@@ -4,6 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
+import type { Agreement } from './agreement.js'
 import type { EndSignal } from './domain/ending.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { Statement } from './influxql/ast.js'
@@ -23,9 +24,13 @@ import type { SelectContext } from './query/select-context.js'
 import type { StatementStatistics } from './query/statement-statistics.js'
 
 const STATEMENTS_PER_TURN = 16
+/** They need no rows. On a full disk, they make the room that a node needs to get the rows that it lacks. */
+const DROPS: ReadonlySet<Statement['kind']> = new Set(['drop-database', 'drop-retention-policy', 'drop-measurement'])
 
 /** The parts of the engine that queries use. */
 export interface QueryStage {
+  /** Absent on a single node. */
+  readonly agreement?: Pick<Agreement, 'checkQuery'> | undefined
   readonly catalog: Catalog
   readonly writer: CatalogWriter
   readonly queries: RunningQueries
@@ -40,9 +45,10 @@ export interface QueryStage {
   readonly randomBytes: (byteCount: number) => Uint8Array
 }
 
-/** Throws `invalid` with `error parsing query: …` and `forbidden` before the first event; all else is events. */
+/** Throws `invalid` with `error parsing query: …`, `unavailable` and `forbidden` before the first event; all else is events. */
 export async function* runQuery(request: QueryRequest, stage: QueryStage): AsyncGenerator<QueryEvent> {
   const statements = parse(request, stage.shapes)
+  stage.agreement?.checkQuery({ needsRows: !statements.every(({ kind }) => DROPS.has(kind)) })
   request.authorizer?.checkStatements(statements, request.database)
   const { database, user = '' } = request
   const query = stage.queries.start({ statements, database, user })

@@ -54,6 +54,14 @@ test('a node that finds its removal in the log says so, also when nobody else is
   expect(() => gate.checkQuery()).toThrow('node 1 was removed')
 })
 
+test('a node that lacks rows still drops, unless it does not vote', () => {
+  const lacking = { needsFiles: () => true, copiedPercent: () => 0 }
+  expect(() => gateOf(lacking).checkQuery()).toThrow('node is joining: 0 % copied')
+  expect(() => gateOf(lacking).checkQuery({ needsRows: false })).not.toThrow()
+  const learner = gateOf({ ...lacking, members: () => ({ voters: [2, 3], learners: [1] }) })
+  expect(() => learner.checkQuery({ needsRows: false })).toThrow('node is joining')
+})
+
 test('load balancers do not ask a node until it has most of what the nodes in contact have written', async () => {
   const { puller, answer } = reading()
   const inContact = new Set([1, 2])

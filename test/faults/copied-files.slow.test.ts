@@ -86,25 +86,35 @@ test.skipIf(!canMount)('a copy goes on after a full disk, a lost giver and a cra
   expect((await runBin(['debug', 'damage', '--host', cluster.urlOf(3)])).stdout).toContain('no damage')
 })
 
-test.skipIf(!canMount)('a cluster whose disks are all full starts, and a DROP makes room', async () => {
-  const cluster = await startCluster('full')
-  await cluster.ask(1, 'CREATE DATABASE db')
-  for (let time = 0; time < 10; time++) {
-    await cluster.writeSurely(1, `old s="${randomBytes(3_000_000).toString('base64')}" ${time}`)
-  }
-  await cluster.writeSurely(1, 'm v=1i 1')
-  for (const node of NODES) await cluster.waitForCount(node, 1)
-  for (const node of NODES) await cluster.stop(node, 'SIGTERM')
-  for (const node of NODES) fillDisk(path.join(cluster.directoryOf(node), 'ballast'))
-  await Promise.all(NODES.map((node) => cluster.startNode(node)))
-  let answer: unknown
-  await pollUntil(
-    async () => {
-      answer = await cluster.ask(1, 'DROP MEASUREMENT old').catch(String)
-      return answer === undefined
-    },
-    () => `${answer}\n${cluster.logOf(1)}`,
-  )
-  await cluster.writeSurely(2, 'm v=1i 2')
-  for (const node of NODES) await cluster.waitForCount(node, 2)
-})
+test.skipIf(!canMount)(
+  'a cluster whose disks are all full starts, and a DROP makes room, also on a node that needs files',
+  async () => {
+    const cluster = await startCluster('full')
+    await cluster.ask(1, 'CREATE DATABASE db')
+    await cluster.writeSurely(1, 'm v=1i 1')
+    for (const node of NODES) await cluster.waitForCount(node, 1)
+    // More than a log keeps, and than a copy wants to have free.
+    const writeOld = async (node: number, from: number, to: number): Promise<void> => {
+      for (let time = from; time < to; time++) {
+        await cluster.writeSurely(node, `old s="${randomBytes(3_000_000).toString('base64')}" ${time}`)
+      }
+    }
+    await writeOld(1, 0, 30)
+    await cluster.stop(1, 'SIGTERM')
+    await writeOld(2, 30, 40)
+    for (const node of [2, 3]) await cluster.stop(node, 'SIGTERM')
+    for (const node of NODES) fillDisk(path.join(cluster.directoryOf(node), 'ballast'))
+    await Promise.all(NODES.map((node) => cluster.startNode(node)))
+    await waitForLog(cluster, 1, 'are free')
+    let answer: unknown
+    await pollUntil(
+      async () => {
+        answer = await cluster.ask(1, 'DROP MEASUREMENT old').catch(String)
+        return answer === undefined
+      },
+      () => `${answer}\n${cluster.logOf(1)}`,
+    )
+    await cluster.writeSurely(2, 'm v=1i 2')
+    for (const node of NODES) await cluster.waitForCount(node, 2)
+  },
+)
