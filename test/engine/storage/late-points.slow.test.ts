@@ -1,16 +1,23 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openTestEngine, queryRequestOf } from '../open-test-engine.js'
+import type { EngineOptions } from '../../../src/engine/index.js'
+import { openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
 
 const HOSTS = 400
 const TIMES = 1000
 const FIELDS = [...'abcdefgh']
 
+/** DuckDB has the least memory that is allowed, and answers every query. */
+async function openSmallServer(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
+  const db = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20, narrowRowCountMax: 0, ...options })
+  onTestFinished(() => db.remove())
+  return db
+}
+
 test.each([
   ['at both ends of the time', 0, TIMES - 1],
   ['close together', 500, 501],
 ])('a small server answers about all rows when a few late points lie %s', async (_, early, late) => {
-  const db = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20, narrowRowCountMax: 0 })
-  onTestFinished(() => db.remove())
+  const db = await openSmallServer()
   const values = FIELDS.map((name) => `${name}=1`).join(',')
   for (let host = 0; host < HOSTS; host++) {
     await db.write(Array.from({ length: TIMES }, (_, time) => `m,host=${host} ${values},s="x" ${time}`).join('\n'))
@@ -49,12 +56,7 @@ test.each([
 test.each(['v', 'file_index'])(
   'a small server answers from many files that overlap and have deleted rows (field %s)',
   async (field) => {
-    const db = await openTestEngine({
-      duckdbMemoryBytesMax: 64 * 2 ** 20,
-      narrowRowCountMax: 0,
-      hasHousekeeping: false,
-    })
-    onTestFinished(() => db.remove())
+    const db = await openSmallServer({ hasHousekeeping: false })
     const points = new Map<string, { host: number; time: number; value: number }>()
     // Files with a column of DuckDB's own name are read one by one.
     const fileCount = field === 'v' ? 80 : 4
@@ -86,12 +88,7 @@ test.each(['v', 'file_index'])(
 test.each([false, true])(
   'a small server answers after many deletes of several series (flushed: %s)',
   async (isFlushed) => {
-    const db = await openTestEngine({
-      duckdbMemoryBytesMax: 64 * 2 ** 20,
-      narrowRowCountMax: 0,
-      hasHousekeeping: false,
-    })
-    onTestFinished(() => db.remove())
+    const db = await openSmallServer({ hasHousekeeping: false })
     const times = Array.from({ length: 100 }, (_, time) => time)
     // Each point twice. A rack has ten hosts, and the hall more than are compared one by one.
     for (const value of [0, 1]) {
