@@ -71,8 +71,9 @@ export class SourceGuard {
 
   async #probeIfDue(): Promise<void> {
     if (this.#baseMs === null) {
+      // These answers are not among the recent ones: nothing was read yet, so the backfill did not slow them.
       const times: number[] = []
-      for (let i = 0; i < BASE_PROBES; i++) times.push(await this.#probe())
+      for (let i = 0; i < BASE_PROBES; i++) times.push(await this.#timeProbe())
       this.#baseMs = times.sort((a, b) => a - b)[BASE_PROBES >> 1]
       return
     }
@@ -82,13 +83,17 @@ export class SourceGuard {
   }
 
   async #probe(): Promise<number> {
+    const elapsedMs = await this.#timeProbe()
+    this.#recentMs = [...this.#recentMs.slice(1 - RECENT_PROBES), elapsedMs]
+    return elapsedMs
+  }
+
+  async #timeProbe(): Promise<number> {
     const { probe, clock } = this.#options
     const startedMs = clock.nowMs()
     await probe()
     this.#probedAtMs = clock.nowMs()
-    const elapsedMs = this.#probedAtMs - startedMs
-    this.#recentMs = [...this.#recentMs.slice(1 - RECENT_PROBES), elapsedMs]
-    return elapsedMs
+    return this.#probedAtMs - startedMs
   }
 
   get #limitMs(): number {
@@ -98,6 +103,6 @@ export class SourceGuard {
   /** With few answers, this leaves out the slowest. */
   #p95Ms(): number {
     const sorted = [...this.#recentMs].sort((a, b) => a - b)
-    return sorted[Math.max(0, Math.floor(sorted.length * 0.95) - 1)] ?? 0
+    return sorted[Math.floor(sorted.length * 0.95) - 1] ?? 0
   }
 }

@@ -118,13 +118,12 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
     const limits = ['--max-source-load', '2', '--rate', '1000', '--source-jobs', '1']
     const run = start([...argsOf('gentle', front.url), ...limits])
     try {
+      // The front sees a backfill that waits: it asks whether the source is fast again, and reads no rows.
+      await until(() => front.slowProbesSinceRead >= 3)
       await run.says('ms, waiting')
-      // What was asked for before comes to its end.
-      await sleep(3000)
       const { rowReads } = front
-      expect(rowReads).toBeGreaterThanOrEqual(front.fastReads)
       expect(rowReads).toBeLessThan(HOUR_COUNT)
-      await sleep(2000)
+      await until(() => front.slowProbesSinceRead >= 4)
       expect(front.rowReads).toBe(rowReads)
       expect(await countIn('gentle', 'load')).toBeLessThanOrEqual(rowReads * ROWS_PER_HOUR)
       front.delayMs = 0
@@ -251,12 +250,22 @@ interface Front {
   isClosed: boolean
   /** How often rows were asked for. */
   rowReads: number
+  /** How often the backfill has measured a delayed answer since it last asked for rows. */
+  slowProbesSinceRead: number
   stop(): Promise<void>
 }
 
 /** Stands before a server and slows it down. */
 async function startFront(port: number): Promise<Front> {
-  const front = { url: '', delayMs: 0, fastReads: 0, isClosed: false, rowReads: 0, stop: async () => {} }
+  const front = {
+    url: '',
+    delayMs: 0,
+    fastReads: 0,
+    isClosed: false,
+    rowReads: 0,
+    slowProbesSinceRead: 0,
+    stop: async () => {},
+  }
   const server: Server = createServer(async (req, res) => {
     if (front.isClosed) {
       req.socket.destroy()
@@ -264,8 +273,15 @@ async function startFront(port: number): Promise<Front> {
     }
     const body: Buffer[] = []
     for await (const piece of req) body.push(piece as Buffer)
-    if (isRowRead(`${req.url} ${Buffer.concat(body)}`)) front.rowReads++
-    if (front.rowReads >= front.fastReads) await sleep(front.delayMs)
+    const request = decodeURIComponent(`${req.url} ${Buffer.concat(body)}`.replaceAll('+', ' '))
+    if (/SELECT .* GROUP BY \*/.test(request)) {
+      front.rowReads++
+      front.slowProbesSinceRead = 0
+    }
+    if (front.rowReads >= front.fastReads) {
+      if (request.includes('SHOW DATABASES')) front.slowProbesSinceRead++
+      await sleep(front.delayMs)
+    }
     const headers = Object.entries(req.headers).filter(([name]) => !/^(host|connection|content-length)$/.test(name))
     const answer = await fetch(`http://127.0.0.1:${port}${req.url}`, {
       method: req.method!,
@@ -281,10 +297,6 @@ async function startFront(port: number): Promise<Front> {
     await new Promise((resolve) => server.close(resolve))
   }
   return front
-}
-
-function isRowRead(request: string): boolean {
-  return /SELECT .* GROUP BY \*/.test(decodeURIComponent(request.replaceAll('+', ' ')))
 }
 
 async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {

@@ -61,6 +61,20 @@ test('one slow answer is chance', async () => {
   expect(state.waits).toEqual([])
 })
 
+test('slow answers before the first read are no reason to wait', async () => {
+  const { state, guard } = simulate({
+    probe: async () => {
+      state.probes++
+      state.ms += state.probes <= 2 ? 300 : 20
+    },
+  })
+  for (let i = 0; i < 3; i++) {
+    await guard.pass(NEVER)
+    state.ms += 2000
+  }
+  expect(state.waits).toEqual([])
+})
+
 test('reading goes on soon after the source has recovered', async () => {
   const { state, guard } = simulate({})
   await guard.pass(NEVER)
