@@ -87,10 +87,7 @@ function describeTheme(theme: string): void {
   })
 
   afterAll(async () => {
-    for (const context of [ours, influxd]) {
-      await context?.server.stop()
-      context?.server.discard()
-    }
+    for (const context of [ours, influxd]) await context?.server.stop()
     if (MODE === 'record' && fresh.size > 0) writeFileSync(recordedPath, printRecording(fresh))
   })
 

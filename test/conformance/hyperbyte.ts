@@ -9,7 +9,7 @@ import { type ServerProcess, startServer } from './harness/server-process.js'
 export const isHyperbyteBuilt = existsSync('bin/run.js') && existsSync('dist')
 
 export interface HyperbyteOptions {
-  /** Kept by its owner; default: a new temporary folder, removed by `discard`. */
+  /** Kept by its owner; default: a new temporary folder, removed by `stop`. */
   readonly folder?: string
   /** Default: any that is free. */
   readonly port?: number
@@ -34,6 +34,7 @@ export function startHyperbyte(options: HyperbyteOptions = {}): Promise<ServerPr
       ...(options.flags ?? []),
     ],
     folder,
+    isFolderTemporary: options.folder === undefined,
     env: options.env,
     startMsMax: 120_000,
   })

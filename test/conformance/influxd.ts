@@ -28,6 +28,7 @@ export function startInfluxd(
     args: ['-config', config],
     env,
     folder,
+    isFolderTemporary: true,
     startMsMax: 120_000,
   })
 }

@@ -47,7 +47,6 @@ test.runIf(isHyperbyteBuilt)(
       }
     } finally {
       await server.stop()
-      server.discard()
     }
     expect(faults, repeatWith('heavy-statements', 'STATEMENTS', COUNT)).toEqual([])
   },

@@ -77,10 +77,7 @@ export class Servers {
   }
 
   async stop(): Promise<void> {
-    for (const server of [this.#ours, this.#inmem, this.#tsi1]) {
-      await server.stop()
-      server.discard()
-    }
+    for (const server of [this.#ours, this.#inmem, this.#tsi1]) await server.stop()
   }
 
   /** Names of new databases, one for each load. The waits are shared. */

@@ -23,6 +23,5 @@ async function withServer(
     return await session(server)
   } finally {
     await server.stop()
-    server.discard()
   }
 }

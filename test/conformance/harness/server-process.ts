@@ -17,6 +17,8 @@ export interface ServerCommand {
   readonly args: readonly string[]
   /** Holds the data and `output.log`. */
   readonly folder: string
+  /** The folder is removed when the server is stopped, or does not start. */
+  readonly isFolderTemporary: boolean
   readonly env?: Readonly<Record<string, string>>
   readonly startMsMax: number
 }
@@ -32,8 +34,6 @@ export interface ServerProcess {
   stop(): Promise<void>
   /** SIGKILL; resolves when the process is gone. */
   kill(): Promise<void>
-  /** Removes the folder; call it after `stop`. */
-  discard(): void
 }
 
 export async function startServer(server: ServerCommand): Promise<ServerProcess> {
@@ -46,12 +46,21 @@ export async function startServer(server: ServerCommand): Promise<ServerProcess>
   })
   closeSync(log)
   const failed = once(child, 'error').then(([error]) => error as Error)
-  const output = (): string => readFileSync(logPath, 'utf8')
+  let lastOutput: string | null = null
+  const output = (): string => lastOutput ?? readFileSync(logPath, 'utf8')
+  const discard = (): void => {
+    if (!server.isFolderTemporary) return
+    lastOutput = output()
+    rmSync(server.folder, { recursive: true, force: true, maxRetries: 5 })
+  }
   try {
     const port = await Promise.race([failed.then((error) => Promise.reject(error)), readyPort(child, server, output)])
-    return processHandle(server, child, port, output)
+    const { stop, kill } = endingsOf(child)
+    const url = `http://127.0.0.1:${port}`
+    return { name: server.name, pid: child.pid!, port, url, output, kill, stop: () => stop().then(discard) }
   } catch (error) {
     child.kill('SIGKILL')
+    discard()
     throw error
   }
 }
@@ -78,7 +87,7 @@ async function answersPing(port: number): Promise<boolean> {
   }
 }
 
-function processHandle(server: ServerCommand, child: ChildProcess, port: number, output: () => string): ServerProcess {
+function endingsOf(child: ChildProcess): Pick<ServerProcess, 'stop' | 'kill'> {
   const exited = once(child, 'exit')
   const isGone = (): boolean => child.exitCode !== null || child.signalCode !== null
   const kill = async (): Promise<void> => {
@@ -93,14 +102,5 @@ function processHandle(server: ServerCommand, child: ChildProcess, port: number,
     await Promise.race([exited, sleep(60_000, undefined, { signal: patience.signal }).then(kill, () => undefined)])
     patience.abort()
   }
-  return {
-    name: server.name,
-    pid: child.pid!,
-    port,
-    url: `http://127.0.0.1:${port}`,
-    output,
-    stop,
-    kill,
-    discard: () => rmSync(server.folder, { recursive: true, force: true }),
-  }
+  return { stop, kill }
 }

@@ -34,7 +34,13 @@ export function serve(place: Place, options: ServeOptions = {}): Promise<ServerP
   const folder = path.join(place.folder, `log-${path.basename(dataDirOf(place, options))}`)
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder)
-  return startServer({ name: 'hyperbyte', folder, startMsMax: START_MS_MAX, ...commandOf(place, options) })
+  return startServer({
+    name: 'hyperbyte',
+    folder,
+    isFolderTemporary: false,
+    startMsMax: START_MS_MAX,
+    ...commandOf(place, options),
+  })
 }
 
 /** A server that is killed after this time, whether it listens by then or not. */

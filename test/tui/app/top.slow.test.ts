@@ -314,6 +314,5 @@ it.skipIf(!isInfluxdInstalled)('shows an InfluxDB 1.x server as far as it can', 
     expect(await terminal.ended).toBe(0)
   } finally {
     await influxd.stop()
-    influxd.discard()
   }
 })
