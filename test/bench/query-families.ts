@@ -1,5 +1,5 @@
 /**
- * The fifteen devops query families of the Time Series Benchmark Suite, as InfluxQL, and two counts over everything.
+ * The fifteen devops query families of the Time Series Benchmark Suite, as InfluxQL, and three of our own.
  * Hosts and windows are drawn from a seeded generator, so every server and every run is asked the same questions.
  */
 import { FIELD_NAMES, LOAD_START_S, type LoadShape } from './devops-load.js'
@@ -13,6 +13,8 @@ export type RangeQuestion = { query: string; startS: number; endS: number; stepS
 type Draw = { random: SeededRandom; shape: LoadShape }
 type MakeQuestion = (draw: Draw) => Question
 type Window = { startS: number; endS: number }
+
+const START_SPREAD_S_MIN = 300
 
 const FAMILIES: Record<string, MakeQuestion> = {
   'single-groupby-1-1-1': (draw) => singleGroupBy(draw, { fieldCount: 1, hostCount: 1, hours: 1 }),
@@ -34,7 +36,11 @@ const FAMILIES: Record<string, MakeQuestion> = {
   }),
 }
 
-const COUNTS: Record<string, MakeQuestion> = {
+const OWN_FAMILIES: Record<string, MakeQuestion> = {
+  // `lastpoint` has one text, so only its first answer is a fresh one.
+  'lastpoint-before': (draw) => ({
+    text: `SELECT * from cpu where time < '${timeText(windowOf(draw, 1).endS)}' group by "hostname" order by time desc limit 1`,
+  }),
   'count-one-field': () => ({ text: 'SELECT count(usage_user) FROM cpu' }),
   'count-all-fields': () => ({ text: 'SELECT count(*) FROM cpu' }),
 }
@@ -44,7 +50,7 @@ export function makeQueryFamilies(shape: LoadShape, questionCount: number, draft
   const draw = { random: new SeededRandom(shape.seed + 1 + 1000 * draft), shape }
   return [
     ...Object.entries(FAMILIES).map(([name, make]) => ({ name, isSuiteFamily: true, make })),
-    ...Object.entries(COUNTS).map(([name, make]) => ({ name, isSuiteFamily: false, make })),
+    ...Object.entries(OWN_FAMILIES).map(([name, make]) => ({ name, isSuiteFamily: false, make })),
   ].map(({ name, isSuiteFamily, make }) => {
     const questions = new Map<string, Question>()
     // Some families have fewer different questions.
@@ -108,10 +114,13 @@ function timeCondition({ startS, endS }: Window): string {
   return `time >= '${timeText(startS)}' and time < '${timeText(endS)}'`
 }
 
-/** A random window of whole seconds inside the data; all of it when the data is shorter than the window. */
+/**
+ * A random window of whole seconds inside the data. A window as long as the data has no room there: it begins in the data's
+ * first minutes, so that there are many such windows.
+ */
 function windowOf({ random, shape }: Draw, hours: number): Window {
   const lengthS = Math.min(hours, shape.hours) * 3600
-  const startS = LOAD_START_S + random.below(shape.hours * 3600 - lengthS + 1)
+  const startS = LOAD_START_S + random.below(Math.max(shape.hours * 3600 - lengthS, START_SPREAD_S_MIN) + 1)
   return { startS, endS: startS + lengthS }
 }
 

@@ -196,7 +196,7 @@ function queryRows(queries: QueryResult | undefined, state: 'fresh' | 'recent' |
   const { families, peakRssBytes } = queries
   const rows = families.map(({ family, ms }) => {
     const medians = ms.map((spread) => spread.median)
-    return shorter(`${state}: ${family}, ms`, medians, 1)
+    return shorter(`${state}: ${family} (${ms[0]!.count} runs), ms`, medians, 1)
   })
   const peakRow = limited(
     `${state}: peak RSS during queries, MiB`,
