@@ -20,9 +20,9 @@ import type { SeriesFrame } from './result.js'
 import { aggregateFrames, reducedGroups } from './run-aggregate-select.js'
 import { runRawSelect } from './run-raw-select.js'
 import type { TableName } from './scan.js'
-import { endPieces } from './scan-ends.js'
 import type { PlanContext, SelectContext } from './select-context.js'
 import type { SelectPlan } from './select-plan.js'
+import { selectedPieces } from './selected-pieces.js'
 import { seriesInTime } from './show/series-in-time.js'
 import { subqueryPieces } from './subquery-pieces.js'
 import { hasSeriesWith, planTableScan, type TableScan } from './table-scan.js'
@@ -134,7 +134,7 @@ async function runOverTables(
 }
 
 function scannedPieces(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece> {
-  if (plan.rowsPerShardMax === 0) return endPieces(plan, scan, context) ?? tablePieces(plan.refs, scan, context)
+  if (plan.rowsPerShardMax === 0) return selectedPieces(plan, scan, context) ?? tablePieces(plan.refs, scan, context)
   const pieces = tablePieces(plan.refs, scan, context)
   const { database, retentionPolicy } = scan.request.table
   const policy = context.catalog.database(database)?.retentionPolicies.find(({ name }) => name === retentionPolicy)

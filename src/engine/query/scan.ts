@@ -55,6 +55,8 @@ export function referredField(fields: readonly ScanField[], { name, type }: VarR
   return exact >= 0 ? exact : fields.findLastIndex((field) => field.name === name)
 }
 
+export type Peak = 'min' | 'max'
+
 export interface ScanRequest {
   readonly table: TableName
   readonly groups: readonly ScanGroup[]
@@ -64,6 +66,8 @@ export interface ScanRequest {
   readonly outputFieldCount: number
   /** Rows without a value of the first field are left out. */
   readonly needsFirstField?: boolean
+  /** The first field is a number, and only a group's earliest rows with this peak of it are needed. Storage may return more. */
+  readonly peak?: Peak
   readonly range: TimeRange
   readonly isDescending: boolean
   /** When above 0, storage returns only this many first rows of each group. It must not return more. */

@@ -1,8 +1,9 @@
 /**
- * Reads only the ends of groups for a `first` or `last` that has other columns beside it, as in `SELECT last(used), path`. The operators
- * choose among these rows as they would among all.
+ * Reads few rows for a selector that has other columns beside it: the ends of groups for `SELECT last(used), path`, and their peaks for
+ * `SELECT max(load), host`. The operators choose among these rows as they would among all.
  */
 
+import { isNumeric } from '../domain/field-type.js'
 import { takeTimes, takeValues } from '../domain/take-values.js'
 import { type GroupPiece, tablePieces } from './group-pieces.js'
 import type { Rows } from './operators/rows.js'
@@ -15,16 +16,31 @@ import type { TableScan } from './table-scan.js'
 const GROUP_SERIES_MAX = 10_000
 
 /** Returns null when the plan needs all rows. With max-select-point it does, because they are counted. */
-export function endPieces(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece> | null {
+export function selectedPieces(
+  plan: SelectPlan,
+  scan: TableScan,
+  context: SelectContext,
+): AsyncIterable<GroupPiece> | null {
   const { calls, auxiliary, window } = plan
   if (calls.length !== 1 || auxiliary.length === 0 || window !== null) return null
   const [{ input }] = calls
-  if (input.kind !== 'reduce' || (input.function !== 'first' && input.function !== 'last')) return null
-  if (scan.scanColumns[input.ref] !== 0 || context.request.limits.maxSelectPoint > 0) return null
+  if (input.kind !== 'reduce' || scan.scanColumns[input.ref] !== 0 || context.request.limits.maxSelectPoint > 0)
+    return null
+  if (input.function === 'first' || input.function === 'last') return endPieces(plan, scan, input.function, context)
+  if ((input.function !== 'min' && input.function !== 'max') || !isNumeric(scan.request.fields[0].type)) return null
+  return tablePieces(plan.refs, { ...scan, request: { ...scan.request, peak: input.function } }, context)
+}
+
+function endPieces(
+  plan: SelectPlan,
+  scan: TableScan,
+  end: 'first' | 'last',
+  context: SelectContext,
+): AsyncIterable<GroupPiece> | null {
   // All series of a group may have a row at its end. Their values decide.
   const rowLimitPerGroup = scan.request.groups.reduce((max, group) => Math.max(max, seriesCountOf(group)), 0)
   if (rowLimitPerGroup > GROUP_SERIES_MAX) return null
-  const isDescending = input.function === 'last'
+  const isDescending = end === 'last'
   const request = { ...scan.request, needsFirstField: true, isDescending, rowLimitPerGroup }
   const pieces = tablePieces(plan.refs, { ...scan, request }, context)
   return isDescending === plan.isDescending ? pieces : reverseGroups(pieces)

@@ -14,10 +14,11 @@ import { filterSlice, takeRows } from './filter-slice.js'
 import { isAnyValid } from './first-rows.js'
 import { type GroupSegment, mergeGroups } from './merge-groups.js'
 import { type RowSlice, segmentOf } from './row-slice.js'
-import { isRanked, type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
-import { gather, joinSegments, type SeriesSegment } from './series-segment.js'
+import { isRanked, type NarrowContext, openSeriesReader } from './series-reader.js'
+import { joinSegments, type SeriesSegment } from './series-segment.js'
 import type { SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
+import { ofFirstField, withAllFields } from './with-all-fields.js'
 
 const SERIES_MAX = 256
 /** Series of which only the first or last rows are wanted: a few microseconds each. */
@@ -59,8 +60,7 @@ export async function openNarrowScan(
   if (decidingFieldCount(request) < request.outputFieldCount) {
     if (!reader.fitsCache(decodedCount)) return null
     // The first field may be rare, and the others long texts. So it is searched alone.
-    const ofFirst = { ...request, fields: request.fields.slice(0, 1), outputFieldCount: 1 }
-    const found = await openNarrowScan(context, set, ofFirst, survey)
+    const found = await openNarrowScan(context, set, ofFirstField(request), survey)
     return found && withAllFields(found, reader, request, context)
   }
   if (reader.fitsCache(decodedCount)) return scanGroups(request, context, (series) => reader.readFirst(series))
@@ -89,27 +89,6 @@ async function* scanGroups(
       }
     }
     if (segments.length > 0) yield finishRows(await finishWith(mergeGroups(group, segments, request), pause), request)
-  }
-}
-
-/** Reads each of the rows that were found again, with all fields of the request. */
-async function* withAllFields(
-  found: AsyncIterable<GroupRows>,
-  reader: SeriesReader,
-  request: ScanRequest,
-  { pause }: NarrowContext,
-): AsyncGenerator<GroupRows> {
-  const outputs = request.fields.slice(0, request.outputFieldCount)
-  for await (const rows of found) {
-    const points: SeriesSegment[] = []
-    for (let row = 0; row < rows.rowCount; row++) {
-      const startNs = rows.timestamps[row]
-      const [slice] = await reader.read(rows.series[row], { startNs, endNs: startNs + 1n })
-      points.push(segmentOf(slice, request.fields))
-      await pause()
-    }
-    const columns = outputs.map(({ type }, c) => gather(type, rows.rowCount, (row) => [points[row].columns[c], 0]))
-    yield { ...rows, columns }
   }
 }
 

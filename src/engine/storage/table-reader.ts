@@ -21,6 +21,7 @@ import { findDisorder } from './find-disorder.js'
 import type { SqlScanContext } from './scan-by-sql.js'
 import { scanInParts } from './scan-in-parts.js'
 import { openNarrowScan } from './scan-narrow.js'
+import { openPeakScan } from './scan-peaks.js'
 import type { NarrowContext } from './series-reader.js'
 import { EMPTY_SOURCE_SET, type FileSource, type Source, type SourceSet, selectSources } from './source-set.js'
 import type { StorageParts } from './storage-parts.js'
@@ -50,7 +51,8 @@ export class TableReader implements Scanner {
       const { database } = request.table
       const context = this.#narrowContext(request.table, signal)
       const survey = await surveyGroups(request.groups, context.pause)
-      const narrow = await openNarrowScan(context, set, request, survey)
+      const narrow =
+        (await openPeakScan(context, set, request, survey)) ?? (await openNarrowScan(context, set, request, survey))
       if (narrow !== null) return yield* narrow
       await stageSources(set)
       const { scanPartBytesMin: partBytesMin, monotonicMs } = this.#parts.options

@@ -1,0 +1,95 @@
+/**
+ * Finds the rows with the smallest or greatest value of each group without SQL: what `SELECT max(load), host` needs. Only the
+ * first field is searched, series by series. DuckDB would sort all rows and return them, which takes about a microsecond each.
+ */
+
+import { type Column, isValid } from '../domain/column.js'
+import { type Candidate, IS_BETTER } from '../query/operators/choose-row.js'
+import type { GroupRows, Peak, ScanField, ScanRequest } from '../query/scan.js'
+import { timeReader } from './block-times.js'
+import { estimateRead, estimateRows, shareOf } from './estimate-read.js'
+import { columnOf, type RowSlice } from './row-slice.js'
+import { type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
+import type { SourceSet } from './source-set.js'
+import type { GroupSurvey } from './survey-groups.js'
+import { ofFirstField, withAllFields } from './with-all-fields.js'
+
+/** Reads are series times sources. More than these must have `READ_ROWS_MIN` rows each, or else DuckDB is faster. */
+const FEW_READS_MAX = 8192
+const READ_ROWS_MIN = 16
+const SERIES_MAX = 20_000
+
+interface SeriesPeak extends Candidate {
+  readonly series: number
+}
+
+/** Returns null when the request asks for no peak, or when all rows have to be scanned. */
+export async function openPeakScan(
+  context: NarrowContext,
+  set: SourceSet,
+  request: ScanRequest,
+  survey: GroupSurvey,
+): Promise<AsyncGenerator<GroupRows> | null> {
+  const { peak, groups, range } = request
+  if (peak === undefined || survey.filter !== null || survey.seriesCount > SERIES_MAX) return null
+  const rowCount = estimateRows(set.sources, range) * shareOf(survey, context)
+  if (survey.seriesCount * set.sources.length > Math.max(FEW_READS_MAX, rowCount / READ_ROWS_MIN)) return null
+  const ofFirst = await openSeriesReader(context, set, ofFirstField(request))
+  const ofAll = await openSeriesReader(context, set, request)
+  if (ofFirst === null || ofAll === null) return null
+  const { decodedCount } = estimateRead(ofFirst.layouts, request, context.seriesTable)
+  // The other fields are decoded for about one block a group.
+  const blockRowsMax = Math.max(0, ...ofAll.layouts.map(({ groupStarts }) => groupStarts[1]))
+  if (!ofFirst.fitsCache(decodedCount) || !ofAll.fitsCache(Math.min(decodedCount, groups.length * blockRowsMax)))
+    return null
+  return withAllFields(findPeaks(ofFirst, request, peak, context), ofAll, request, context)
+}
+
+/** Returns rows without columns. A group has several when its series have the same peak at the same time. */
+async function* findPeaks(
+  reader: SeriesReader,
+  { groups, fields, isDescending }: ScanRequest,
+  peak: Peak,
+  { pause }: NarrowContext,
+): AsyncGenerator<GroupRows> {
+  const isBetter = IS_BETTER[peak]
+  for (let group = 0; group < groups.length; group++) {
+    let best: SeriesPeak[] = []
+    for (const series of groups[group].parts.flatMap((part) => [...part.series])) {
+      for (const slice of await reader.read(series)) {
+        const found = peakOf(slice, fields[0], peak)
+        await pause()
+        if (found === null) continue
+        if (best.length === 0 || isBetter(found, best[0])) best = [{ ...found, series }]
+        else if (!isBetter(best[0], found)) best.push({ ...found, series })
+      }
+      await pause()
+    }
+    if (best.length === 0) continue
+    if (isDescending) best.reverse()
+    const timestamps = BigInt64Array.from(best, ({ timeNs }) => timeNs)
+    yield {
+      group,
+      rowCount: best.length,
+      timestamps,
+      series: Uint32Array.from(best, ({ series }) => series),
+      columns: [],
+    }
+  }
+}
+
+function peakOf(slice: RowSlice, field: ScanField, peak: Peak): Candidate | null {
+  const column = columnOf(slice, 0, field)
+  const row = firstPeakRow(column, slice.to - slice.from, peak === 'max')
+  return row < 0 ? null : { value: column.values[row], timeNs: timeReader(slice.times)(slice.from + row) }
+}
+
+/** -1 when no row has a value. */
+function firstPeakRow({ values, validity }: Column, rowCount: number, isMax: boolean): number {
+  let best = -1
+  for (let row = 0; row < rowCount; row++) {
+    if (!isValid(validity, row)) continue
+    if (best < 0 || (isMax ? values[row] > values[best] : values[row] < values[best])) best = row
+  }
+  return best
+}
