@@ -135,7 +135,7 @@ test('two nodes that each have points that logs no longer have end with all of t
       const line = `m,host=${i} v=${node}i,s="${PADDING.slice(i)}" ${1000 * node + i}`
       expect(await cluster.write(node, line, 'one')).toBe('204')
     }
-    await sleep(3000)
+    await cluster.waitForFlush(node)
     await cluster.stop(node, 'SIGKILL')
   }
   await cluster.stop(2, 'SIGKILL')

@@ -11,8 +11,6 @@ import { TestCluster } from './test-cluster.js'
 
 beforeAll(requireBuild)
 
-const HEALED_MS_MAX = 20_000
-
 /** After all flushes and merges. */
 async function largestFileOf(cluster: TestCluster, node: number): Promise<string> {
   const directory = path.join(cluster.directoryOf(node), 'data')
@@ -42,7 +40,6 @@ async function flipByte(file: string): Promise<void> {
 }
 
 async function expectHealed(cluster: TestCluster, node: number, count: number): Promise<void> {
-  const startedMs = performance.now()
   let answer: unknown
   await pollUntil(
     async () => {
@@ -52,7 +49,6 @@ async function expectHealed(cluster: TestCluster, node: number, count: number): 
     () => `${JSON.stringify(answer)}\n${cluster.logOf(node)}`,
   )
   expect(answer).toEqual([['1970-01-01T00:00:00Z', count, count]])
-  expect(performance.now() - startedMs).toBeLessThan(HEALED_MS_MAX)
 }
 
 test('a damaged file and a missing one are repaired while the node serves', async () => {

@@ -37,7 +37,7 @@ test('a node leaves with its points on the others, a lost one is replaced, and t
 
   // By force, after it is gone.
   await cluster.stop(3, 'SIGKILL')
-  await expect.poll(async () => (await statusOf(cluster.urlOf(1))).nodes.at(-1)?.state, { timeout: 8000 }).toBe('away')
+  await expect.poll(async () => (await statusOf(cluster.urlOf(1))).nodes.at(-1)?.state).toBe('away')
   const refused = await runBin(['cluster', 'remove', '4', '--host', cluster.urlOf(1)])
   expect(refused.exit).toBe(7)
   expect(refused.stderr).toMatch(/node 4 is away for \d+s: records that only it has would be lost/)

@@ -208,6 +208,14 @@ export class TestCluster {
     )
   }
 
+  /** Waits until all that the node has taken is in files, and its log has let go of what it does not keep. */
+  async waitForFlush(node: number): Promise<void> {
+    await pollUntil(
+      async () => /^hyperbyte_wal_bytes 0$/m.test(await (await fetch(`${this.urlOf(node)}/metrics`)).text()),
+      () => `node ${node} has flushed its log\n${this.logOf(node)}`,
+    )
+  }
+
   async #waitFor(node: number, what: string, isSo: (status: ClusterDocument) => boolean): Promise<void> {
     let status: ClusterDocument | null = null
     await pollUntil(

@@ -8,7 +8,6 @@
 import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/cluster-documents.js'
 import { TestCluster } from '../cluster/test-cluster.js'
@@ -64,7 +63,8 @@ test.skipIf(!canMount)('a copy goes on after a full disk, a lost giver and a cra
     const text = randomBytes(3_000_000).toString('base64')
     await cluster.writeSurely(1, `m v=${hour}i,s="${text}" ${BigInt(hour) * HOUR_NS}`)
   }
-  await sleep(5000)
+  for (const node of [1, 2]) await cluster.waitForCount(node, HOURS + 1)
+  for (const node of [1, 2]) await cluster.waitForFlush(node)
 
   const ballast = path.join(cluster.directoryOf(3), 'ballast')
   fillDisk(ballast)
@@ -102,6 +102,7 @@ test.skipIf(!canMount)(
     await writeOld(1, 0, 30)
     await cluster.stop(1, 'SIGTERM')
     await writeOld(2, 30, 40)
+    for (const node of [2, 3]) await cluster.waitForFlush(node)
     for (const node of [2, 3]) await cluster.stop(node, 'SIGTERM')
     for (const node of NODES) fillDisk(path.join(cluster.directoryOf(node), 'ballast'))
     await Promise.all(NODES.map((node) => cluster.startNode(node)))

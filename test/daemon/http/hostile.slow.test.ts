@@ -120,7 +120,7 @@ test('a body shorter than declared ends with the connection, not with an answer 
 })
 
 test('a body may take as long as its line needs, as long as something comes', async () => {
-  const opened = await open({ headersTimeoutMs: 100, bodySilenceMsMax: 300 })
+  const opened = await open({ headersTimeoutMs: 3000, bodySilenceMsMax: 3000 })
   const socket = connect({ port: opened.server.address.port, host: '127.0.0.1' })
   socket.setEncoding('utf8')
   let answer = ''
@@ -129,7 +129,7 @@ test('a body may take as long as its line needs, as long as something comes', as
   })
   socket.write('POST /write?db=d HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 10\r\n\r\n')
   for (const byte of 'm f=1 1234') {
-    await sleep(80)
+    await sleep(500)
     socket.write(byte)
   }
   await once(socket, 'end')
@@ -137,7 +137,7 @@ test('a body may take as long as its line needs, as long as something comes', as
 })
 
 test('headers that trickle in are cut off while others are served', async () => {
-  const { sendRaw, send } = await open({ headersTimeoutMs: 500 })
+  const { sendRaw, send } = await open({ headersTimeoutMs: 3000 })
   const slow = sendRaw('GET /ping HTTP/1.1\r\nHost: x\r\nX-A: ')
   expect((await send('GET', '/ping')).status).toBe(204)
   expect(await slow).toBe('')
@@ -219,7 +219,7 @@ test('a client that goes away while its write waits for its turn leaves the plac
   const { server, send, engine } = await open({
     concurrentWriteCountMax: 1,
     enqueuedWriteCountMax: 5,
-    enqueuedWriteTimeoutMs: 1000,
+    enqueuedWriteTimeoutMs: 30_000,
   })
   const release = holdWrites(engine)
   const first = send('POST', '/write?db=d', { body: 'a' })

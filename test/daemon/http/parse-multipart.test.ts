@@ -18,8 +18,9 @@ test('a field and a file are told apart, whatever other lines their heads have',
 })
 
 test('a head of many words takes no longer than any other', () => {
-  const startMs = performance.now()
+  const before = process.cpuUsage()
   const { fields } = parseMultipart(TYPE, bodyOf('content-disposition:'.repeat(20_000), 'x'))
   expect(fields.size).toBe(0)
-  expect(performance.now() - startMs).toBeLessThan(500)
+  // Processor time, which a busy machine does not stretch.
+  expect(process.cpuUsage(before).user / 1000).toBeLessThan(500)
 })
