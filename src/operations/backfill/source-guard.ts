@@ -36,14 +36,22 @@ export class SourceGuard {
   #baseMs: number | null = null
   #recentMs: number[] = []
   #probedAtMs = Number.NEGATIVE_INFINITY
+  #passing: Promise<void> | null = null
   waitedMs = 0
 
   constructor(options: SourceGuardOptions) {
     this.#options = options
   }
 
-  /** Resolves when the next slice may be read. Rejects with the signal's reason. */
-  async pass(signal: AbortSignal): Promise<void> {
+  /** Resolves when the next slice may be read. Rejects with the signal's reason. Jobs that come meanwhile share the wait, and its signal. */
+  pass(signal: AbortSignal): Promise<void> {
+    this.#passing ??= this.#wait(signal).finally(() => {
+      this.#passing = null
+    })
+    return this.#passing
+  }
+
+  async #wait(signal: AbortSignal): Promise<void> {
     await this.#waitForQuietHours(signal)
     if (this.#options.loadMax === 0) return
     await this.#probeIfDue()

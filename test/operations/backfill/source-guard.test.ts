@@ -47,6 +47,17 @@ test('a source that became slow is waited for', async () => {
   expect(guard.waitedMs).toBeGreaterThan(10_000)
 })
 
+test('several jobs wait together, and the user is told once', async () => {
+  const { state, guard } = simulate({})
+  const passAll = () => Promise.all([1, 2, 3].map(() => guard.pass(NEVER)))
+  await passAll()
+  expect(state.probes).toBe(5)
+  state.latencyMs = 200
+  state.ms += 5000
+  await passAll()
+  expect(state.waits).toEqual(['the source answers in 200 ms, waiting'])
+})
+
 test('one slow answer is chance', async () => {
   const { state, guard } = simulate({
     probe: async () => {
