@@ -1,17 +1,20 @@
-import { existsSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
 import { type LoadedConfig, loadConfig } from '../../src/config/load-config.js'
 import type { ConfigKey } from '../../src/config/option-table.js'
 import { type DaemonParts, runDaemon } from '../../src/daemon/run-daemon.js'
 import type { Engine } from '../../src/engine/index.js'
 
+const folder = mkdtempSync(join(tmpdir(), 'run-daemon-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
 function quietConfig(): LoadedConfig {
   return loadConfig({
     flags: new Map<ConfigKey, string>([
       ['logging.level', 'error'],
-      ['data.dir', join(tmpdir(), 'never-made')],
+      ['data.dir', folder],
     ]),
     environment: {},
     files: [],

@@ -89,6 +89,7 @@ describe.each(SHELLS.filter(([name]) => spawnSync(name, ['--version']).status ==
         PATH: `${path.join(folder, 'bin')}:${process.env['PATH']}`,
         HOME: folder,
         XDG_CACHE_HOME: path.join(folder, name),
+        XDG_RUNTIME_DIR: folder,
         HYPERBYTE_HOST: url,
         TERM: 'xterm',
         PS1: '$ ',
