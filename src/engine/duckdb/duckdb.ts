@@ -45,6 +45,7 @@ export interface ColumnChunk {
 }
 
 export class Duckdb {
+  readonly threadCount: number
   readonly memoryBytesMax: number
   readonly #instance: DuckDBInstance
   readonly #idle: DuckDBConnection[] = []
@@ -55,8 +56,9 @@ export class Duckdb {
   /** The key is the signal that ends the query. */
   readonly #listeners = new WeakMap<EndSignal, SqlListener>()
 
-  private constructor(instance: DuckDBInstance, memoryBytesMax: number) {
+  private constructor(instance: DuckDBInstance, memoryBytesMax: number, threadCount: number) {
     this.memoryBytesMax = memoryBytesMax
+    this.threadCount = threadCount
     this.#instance = instance
   }
 
@@ -68,7 +70,7 @@ export class Duckdb {
     const { DuckDBInstance } = duckdbLibrary()
     const memoryMib = Math.max(64, Math.floor(options.memoryBytesMax / 2 ** 20))
     const instance = await DuckDBInstance.create(':memory:', { threads: String(options.threads) })
-    const duckdb = new Duckdb(instance, memoryMib * 2 ** 20)
+    const duckdb = new Duckdb(instance, memoryMib * 2 ** 20, options.threads)
     await duckdb.#use(async (connection) => {
       for (const setting of [
         `SET memory_limit = '${memoryMib}MiB'`,
@@ -240,12 +242,14 @@ export class Duckdb {
   /** `ownCount`: the connections that the failed statement still has. */
   #withMemoryAdvice(cause: unknown, ownCount: number): unknown {
     if (cause instanceof HyperbyteError || !isOutOfMemory(cause)) return cause
-    return new HyperbyteError('limit-exceeded', memoryAdvice(this.#busy.size - ownCount), { cause })
+    return new HyperbyteError('limit-exceeded', memoryAdvice(this.#busy.size - ownCount, this.memoryBytesMax), {
+      cause,
+    })
   }
 
   /** DuckDB does not report the reason. Files are checked before they are read, so it is most likely memory. */
   #endedEarly(): HyperbyteError {
-    const advice = memoryAdvice(this.#busy.size - 1)
+    const advice = memoryAdvice(this.#busy.size - 1, this.memoryBytesMax)
     return new HyperbyteError('limit-exceeded', `the query ended before its last row, most likely because ${advice}`)
   }
 
@@ -370,9 +374,14 @@ function bindValues(prepared: DuckDBPreparedStatement, values: readonly SqlValue
   }
 }
 
-function memoryAdvice(otherCount: number): string {
+/** Texts are read a row group at a time, however few rows a query asks for. */
+const LONG_TEXTS_MIB_MIN = 256
+
+function memoryAdvice(otherCount: number, memoryBytesMax: number): string {
   const lack = 'it needs more memory than the query engine has'
-  const raise = 'or raise duckdb.memory-limit'
+  const texts =
+    memoryBytesMax < LONG_TEXTS_MIB_MIN * 2 ** 20 ? ` (texts of many kilobytes need ${LONG_TEXTS_MIB_MIN}m)` : ''
+  const raise = `or raise duckdb.memory-limit${texts}`
   if (otherCount === 0) return `${lack}: ask for less time or fewer series, ${raise}`
   return `${lack} beside other queries (see SHOW QUERIES): try again later, ask for less time or fewer series, ${raise}`
 }

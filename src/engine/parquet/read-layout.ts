@@ -28,6 +28,8 @@ export interface ColumnChunks {
   /** The first byte of each chunk, one for each row group. */
   readonly offsets: Float64Array
   readonly byteCounts: Uint32Array
+  /** Of all chunks, before compression. */
+  readonly unpackedByteCount: number
   /** The smallest and the largest value of each chunk, as 64 bits; null when one is not known. */
   readonly bounds: { readonly min: BigInt64Array; readonly max: BigInt64Array } | null
 }
@@ -92,6 +94,7 @@ class ChunkTable {
     const byteCounts = new Uint32Array(groupCount)
     const min = new BigInt64Array(groupCount)
     const max = new BigInt64Array(groupCount)
+    let unpackedByteCount = 0
     let isDecoded = true
     let isBounded = true
     for (let group = 0; group < groupCount; group++) {
@@ -103,12 +106,14 @@ class ChunkTable {
       const type = this.#view.getInt32(at + 40, true)
       const codec = this.#view.getInt32(at + 44, true)
       const encodings = this.#view.getInt32(at + 48, true)
-      const isText = type === BYTE_ARRAY && this.#view.getUint32(at + 12, true) <= TEXT_BYTES_MAX
+      const unpacked = this.#view.getUint32(at + 12, true)
+      unpackedByteCount += unpacked
+      const isText = type === BYTE_ARRAY && unpacked <= TEXT_BYTES_MAX
       const known = isText ? TEXT_ENCODINGS : NUMBER_ENCODINGS
       isDecoded &&= codec === ZSTD && (isText || [BOOLEAN, INT64, DOUBLE].includes(type)) && (encodings & ~known) === 0
       isBounded &&= this.#view.getInt32(at + 52, true) === 1
     }
-    return { isDecoded, offsets, byteCounts, bounds: isBounded ? { min, max } : null }
+    return { isDecoded, offsets, byteCounts, unpackedByteCount, bounds: isBounded ? { min, max } : null }
   }
 }
 

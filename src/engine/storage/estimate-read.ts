@@ -15,6 +15,11 @@ export interface ReadEstimate {
   readonly decodedCount: number
 }
 
+export interface FullReadEstimate extends ReadEstimate {
+  /** As `decodedCount`, but a block counts once for each series that needs it. So much is decoded when no block can be kept. */
+  readonly visitedCount: number
+}
+
 /** The part of the measurement's series that a request asks for. */
 export function shareOf(asked: { readonly seriesCount: number }, all: { readonly seriesCount: number }): number {
   return Math.min(1, asked.seriesCount / Math.max(1, all.seriesCount))
@@ -38,12 +43,13 @@ export function estimateRead(
   layouts: readonly FileLayout[],
   { groups, range }: ScanRequest,
   seriesTable: SeriesTable,
-): ReadEstimate {
+): FullReadEstimate {
   const ids: bigint[] = []
   for (const { parts } of groups) {
     for (const { series } of parts) for (const ordinal of series) ids.push(seriesTable.idOf(ordinal))
   }
   let readCount = 0
+  let visitedCount = 0
   let decodedCount = 0
   for (const layout of layouts) {
     const series = layout.columns.get(SERIES_COLUMN)?.bounds ?? null
@@ -54,13 +60,14 @@ export function estimateRead(
         const rowCount = layout.groupStarts[block + 1] - layout.groupStarts[block]
         if (!touched.has(block)) decodedCount += rowCount
         touched.add(block)
+        visitedCount += rowCount
         if (series !== null && series.min[block] !== series.max[block]) readCount++
         else if (times === null) readCount += rowCount
         else readCount += rowCount * coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range)
       }
     }
   }
-  return { readCount, decodedCount }
+  return { readCount, decodedCount, visitedCount }
 }
 
 /** For the first rows of each series. Mostly one block of one file has them. This takes the largest file. */

@@ -61,6 +61,11 @@ export function blocksOf({ columns, groupStarts }: FileLayout, seriesId: bigint,
   return found
 }
 
+/** All blocks of a file but the last one have about so many rows. */
+export function blockRowsOf({ groupStarts }: FileLayout): number {
+  return groupStarts[1]
+}
+
 export class FileReader {
   readonly #cache: ColumnCache<CachedPiece>
   readonly #access: FileAccess

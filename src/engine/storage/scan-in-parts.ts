@@ -26,6 +26,8 @@ const WAITED_PARTS = 4
 export interface PartsContext extends SqlScanContext {
   /** Of the whole measurement. */
   readonly seriesCount: number
+  /** Of the request's texts in an average row. */
+  readonly textBytes: number
   readonly partBytesMin: number | undefined
   readonly monotonicMs: () => number
 }
@@ -39,7 +41,7 @@ export async function* scanInParts(
 ): AsyncGenerator<GroupRows> {
   const { monotonicMs, partBytesMin = PART_BYTES_MIN } = context
   // Besides its fields, a row has a group, a series and a time.
-  const rowBytes = (request.fields.length + 3) * 8
+  const rowBytes = (request.fields.length + 3) * 8 + context.textBytes
   const parts = new Parts(set.sources, request, rowBytes / Math.max(1, context.seriesCount))
   const limitedBytes = (request.rowLimitPerGroup || Number.POSITIVE_INFINITY) * request.groups.length * rowBytes
   const partBytesMax = context.duckdb.memoryBytesMax * MEMORY_SHARE

@@ -18,6 +18,7 @@ import { isRanked, type NarrowContext, openSeriesReader } from './series-reader.
 import { joinSegments, type SeriesSegment } from './series-segment.js'
 import type { SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
+import { weighTexts } from './weigh-texts.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
 
 const SERIES_MAX = 256
@@ -26,6 +27,8 @@ const CUT_SERIES_MAX = 20_000
 /** Decoding so many values for the ends of series takes about a second. DuckDB would read the times of all files. */
 const END_VALUES_MAX = 200_000_000
 const ORDINARY_FIELD_COUNT = 10
+/** Blocks with more texts than can be held are decoded anew for each of their series. For more series than this, SQL is faster. */
+const VISITS_MAX = 4
 
 /** Returns null when the request is not narrow. */
 export async function openNarrowScan(
@@ -43,17 +46,21 @@ export async function openNarrowScan(
     return null
   const reader = await openSeriesReader(context, set, request)
   if (reader === null) return null
-  const estimate = isCut
-    ? estimateFirstRows(reader.layouts, request, seriesCount)
-    : estimateRead(reader.layouts, request, context.seriesTable)
   // More fields than usual make rows dearer.
-  const cost = estimate.readCount * Math.max(1, request.fields.length / ORDINARY_FIELD_COUNT)
-  if (cost >= context.rowCountMax) return null
+  const rowCountMax = context.rowCountMax / Math.max(1, request.fields.length / ORDINARY_FIELD_COUNT)
   if (!isCut) {
+    const { readCount, decodedCount, visitedCount } = estimateRead(reader.layouts, request, context.seriesTable)
+    if (readCount >= rowCountMax) return null
+    if (visitedCount > VISITS_MAX * decodedCount) {
+      const texts = await weighTexts(context.reader, set, request.fields)
+      if (!reader.holdsTexts(decodedCount, texts) && texts.threadBytes <= context.sqlThreadBytesMax) return null
+    }
     return scanGroups(request, context, async (series, filter) =>
       finishWith(copyRows(await reader.read(series), filter, request), context.pause),
     )
   }
+  const estimate = estimateFirstRows(reader.layouts, request, seriesCount)
+  if (estimate.readCount >= rowCountMax) return null
   const countMax = END_VALUES_MAX / (request.fields.length + 1)
   const decodedCount = reader.fitsCache(estimate.decodedCount) ? 0 : await reader.countNearestRows(countMax)
   if (decodedCount > countMax) return null
@@ -63,8 +70,12 @@ export async function openNarrowScan(
     const found = await openNarrowScan(context, set, ofFirstField(request), survey)
     return found && withAllFields(found, reader, request, context)
   }
-  if (reader.fitsCache(decodedCount)) return scanGroups(request, context, (series) => reader.readFirst(series))
-  if (request.fields.some(({ type }) => type === 'string')) return null
+  if (reader.fitsCache(decodedCount)) {
+    const isHeld =
+      seriesCount === 1 ||
+      reader.holdsTexts(estimate.decodedCount, await weighTexts(context.reader, set, request.fields))
+    if (isHeld) return scanGroups(request, context, (series) => reader.readFirst(series))
+  } else if (request.fields.some(({ type }) => type === 'string')) return null
   const ends = await reader.readFirstOfAll()
   return scanGroups(request, context, async (series) => ends.get(series) ?? null)
 }

@@ -8,16 +8,20 @@ import { type Candidate, IS_BETTER } from '../query/operators/choose-row.js'
 import type { GroupRows, Peak, ScanField, ScanRequest } from '../query/scan.js'
 import { timeReader } from './block-times.js'
 import { estimateRead, estimateRows, shareOf } from './estimate-read.js'
+import { blockRowsOf } from './file-reader.js'
 import { columnOf, type RowSlice } from './row-slice.js'
 import { type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
 import type { SourceSet } from './source-set.js'
 import type { GroupSurvey } from './survey-groups.js'
+import { weighTexts } from './weigh-texts.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
 
 /** Reads are series times sources. More than these must have `READ_ROWS_MIN` rows each, or else DuckDB is faster. */
 const FEW_READS_MAX = 8192
 const READ_ROWS_MIN = 16
 const SERIES_MAX = 20_000
+/** Blocks that cannot be held are decoded anew for each peak in them. For more peaks than this, a scan of all rows is faster. */
+const VISITS_MAX = 8
 
 interface SeriesPeak extends Candidate {
   readonly series: number
@@ -38,10 +42,13 @@ export async function openPeakScan(
   const ofAll = await openSeriesReader(context, set, request)
   if (ofFirst === null || ofAll === null) return null
   const { decodedCount } = estimateRead(ofFirst.layouts, request, context.seriesTable)
-  // The other fields are decoded for about one block a group.
-  const blockRowsMax = Math.max(0, ...ofAll.layouts.map(({ groupStarts }) => groupStarts[1]))
-  if (!ofFirst.fitsCache(decodedCount) || !ofAll.fitsCache(Math.min(decodedCount, groups.length * blockRowsMax)))
-    return null
+  if (!ofFirst.fitsCache(decodedCount)) return null
+  // Each group needs the other fields of one block.
+  const visitedCount = groups.length * ofAll.layouts.reduce((max, layout) => Math.max(max, blockRowsOf(layout)), 0)
+  if (visitedCount > VISITS_MAX * decodedCount) {
+    const texts = await weighTexts(context.reader, set, request.fields)
+    if (!ofAll.fitsCache(decodedCount) || !ofAll.holdsTexts(decodedCount, texts)) return null
+  }
   return withAllFields(findPeaks(ofFirst, request, peak, context), ofAll, request, context)
 }
 

@@ -21,6 +21,7 @@ import { joinSegments, mergeSegments, type SeriesSegment } from './series-segmen
 import { sortByStamp } from './sort-by-stamp.js'
 import { type FileSource, hasStamps, type MemtableSource, rowCountOf, type SourceSet } from './source-set.js'
 import { cutHidden, cutRuns, type RowRun } from './visible-runs.js'
+import type { TextWeight } from './weigh-texts.js'
 
 /** Small sources beyond this make too many small reads. */
 const SMALL_SOURCES_MAX = 32
@@ -33,6 +34,8 @@ export interface NarrowContext {
   readonly seriesCount: number
   /** DuckDB reads more rows than this. 0: it reads all. */
   readonly rowCountMax: number
+  /** The memory that DuckDB has for each of its threads. */
+  readonly sqlThreadBytesMax: number
   /** Called between steps; what it throws ends the read. */
   readonly pause: () => Promise<void>
 }
@@ -107,6 +110,16 @@ export class SeriesReader {
 
   get layouts(): FileLayout[] {
     return this.#sources.filter((source) => source.kind === 'file').map(({ layout }) => layout)
+  }
+
+  /** A read holds so many bytes of blocks, whatever the cache keeps. */
+  get #heldByteCountMax(): number {
+    return 2 * this.#context.reader.scanByteCountMax
+  }
+
+  /** Whether the read can hold the texts of so many rows. */
+  holdsTexts(rowCount: number, { rowBytes }: TextWeight): boolean {
+    return rowCount * rowBytes <= this.#heldByteCountMax
   }
 
   /** Whether the cache can keep the fields of so many rows without losing everything else. */
@@ -297,14 +310,23 @@ export class SeriesReader {
     if (this.#isPassing) {
       const block = await reader.blockOnce(source.file, layout, number, columns)
       blocks.clear()
+      const held = this.#sources.flatMap((each) => (each.kind === 'file' ? [each.blocks] : []))
+      const heldByteCount = held
+        .flatMap((each) => [...each.values()])
+        .reduce((sum, each) => sum + byteCountOf(each), byteCountOf(block))
+      if (heldByteCount > this.#heldByteCountMax) for (const each of held) each.clear()
       blocks.set(number, block)
       return block
     }
     const block = await reader.block(source.file, layout, number, columns)
-    this.#readByteCount += block.columns.reduce((sum, column) => sum + (column?.byteCount ?? 0), block.times.byteCount)
-    if (this.#readByteCount <= 2 * reader.scanByteCountMax) blocks.set(number, block)
+    this.#readByteCount += byteCountOf(block)
+    if (this.#readByteCount <= this.#heldByteCountMax) blocks.set(number, block)
     return block
   }
+}
+
+function byteCountOf({ times, columns }: Block): number {
+  return columns.reduce((sum, column) => sum + (column?.byteCount ?? 0), times.byteCount)
 }
 
 /** In the cache, judged by the first block. Times at a fixed interval take hardly anything, and others 8 bytes. */

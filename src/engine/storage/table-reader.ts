@@ -28,6 +28,7 @@ import type { StorageParts } from './storage-parts.js'
 import { type GroupSurvey, surveyGroups } from './survey-groups.js'
 import type { TableState } from './table-state.js'
 import { findVisibleSeries, hasVisibleRows } from './visible-series.js'
+import { weighTexts } from './weigh-texts.js'
 
 export interface SourceCounts {
   readonly memoryRowCount: number
@@ -58,6 +59,7 @@ export class TableReader implements Scanner {
       const { scanPartBytesMin: partBytesMin, monotonicMs } = this.#parts.options
       const sql = {
         seriesCount: context.seriesCount,
+        textBytes: (await weighTexts(context.reader, set, request.fields)).rowBytes,
         partBytesMin,
         monotonicMs,
         ...this.#scanContext(database, signal),
@@ -272,6 +274,7 @@ export class TableReader implements Scanner {
       seriesTable: options.seriesTableOf(database),
       seriesCount: options.seriesCountOf(database, measurement),
       rowCountMax: options.narrowRowCountMax,
+      sqlThreadBytesMax: options.duckdb.memoryBytesMax / options.duckdb.threadCount,
       pause: this.#pauseOf(signal),
     }
   }

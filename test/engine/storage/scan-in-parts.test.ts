@@ -47,3 +47,19 @@ test.each([
   expect(sortCount).toBeGreaterThan(0)
   expect(sortCount > 1).toBe(isCut)
 })
+
+test('long texts count with their length when a scan is cut into parts', async () => {
+  const db = await openTestEngine({ narrowRowCountMax: 0, scanPartBytesMin: 2048, monotonicMs: () => 0 })
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: 100 }, (_, i) => `m v=${i},s="${String(i).padEnd(2000, 'x')}" ${i}`).join('\n'))
+  await db.engine.flush()
+  const sortCountOf = async (text: string): Promise<number> => {
+    const statements: string[] = []
+    const onSql = (sql: string) => () => void statements.push(sql)
+    for await (const _ of db.engine.query({ ...queryRequestOf(text, 'db'), onSql }));
+    return statements.filter((sql) => sql.includes('ORDER BY')).length
+  }
+  expect(await sortCountOf('SELECT v FROM m')).toBe(1)
+  expect(await sortCountOf('SELECT s FROM m')).toBeGreaterThan(1)
+  expect(await db.ask('SELECT s FROM m')).toHaveLength(100)
+})

@@ -37,3 +37,10 @@ test('so are rows that came to others, and fields that came with them', async ()
   await expect(db.ask('SELECT sum(v) FROM m')).rejects.toThrow('raise duckdb.memory-limit')
   expect(await db.ask('SELECT count(v), sum(v), sum(w) FROM m')).toEqual(['m | time=0 count=2 sum=3 sum_1=5'])
 })
+
+test('a small query engine that lacks memory says how much long texts need', async () => {
+  db = await openTestEngine({ narrowRowCountMax: 0, duckdbMemoryBytesMax: 2 ** 26 })
+  await db.write('m v=1 1')
+  failNextAppend()
+  await expect(db.ask('SELECT sum(v) FROM m')).rejects.toThrow('memory-limit (texts of many kilobytes need 256m)')
+})
