@@ -45,8 +45,8 @@ export interface ColumnChunk {
 }
 
 export class Duckdb {
-  readonly threadCount: number
   readonly memoryBytesMax: number
+  readonly threadCount: number
   readonly #instance: DuckDBInstance
   readonly #idle: DuckDBConnection[] = []
   readonly #busy = new Set<DuckDBConnection>()

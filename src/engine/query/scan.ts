@@ -66,7 +66,7 @@ export interface ScanRequest {
   readonly outputFieldCount: number
   /** Rows without a value of the first field are left out. */
   readonly needsFirstField?: boolean
-  /** The first field is a number, and only a group's earliest rows with this peak of it are needed. Storage may return more. */
+  /** The first field is a number. Of each group, only the row that `min` or `max` chooses is needed. Storage may return more. */
   readonly peak?: Peak
   readonly range: TimeRange
   readonly isDescending: boolean

@@ -52,7 +52,7 @@ export async function openPeakScan(
   return withAllFields(findPeaks(ofFirst, request, peak, context), ofAll, request, context)
 }
 
-/** Returns rows without columns. A group has several when its series have the same peak at the same time. */
+/** Returns one row of each group, without columns. Of series with the same peak at the same time, it is the first in the order of the scan. */
 async function* findPeaks(
   reader: SeriesReader,
   { groups, fields, isDescending }: ScanRequest,
@@ -61,27 +61,20 @@ async function* findPeaks(
 ): AsyncGenerator<GroupRows> {
   const isBetter = IS_BETTER[peak]
   for (let group = 0; group < groups.length; group++) {
-    let best: SeriesPeak[] = []
+    let best: SeriesPeak | null = null
     for (const series of groups[group].parts.flatMap((part) => [...part.series])) {
       for (const slice of await reader.read(series)) {
         const found = peakOf(slice, fields[0], peak)
         await pause()
         if (found === null) continue
-        if (best.length === 0 || isBetter(found, best[0])) best = [{ ...found, series }]
-        else if (!isBetter(best[0], found)) best.push({ ...found, series })
+        const isChosen: boolean = best === null || (isDescending ? !isBetter(best, found) : isBetter(found, best))
+        if (isChosen) best = { ...found, series }
       }
       await pause()
     }
-    if (best.length === 0) continue
-    if (isDescending) best.reverse()
-    const timestamps = BigInt64Array.from(best, ({ timeNs }) => timeNs)
-    yield {
-      group,
-      rowCount: best.length,
-      timestamps,
-      series: Uint32Array.from(best, ({ series }) => series),
-      columns: [],
-    }
+    if (best === null) continue
+    const [timestamps, series] = [BigInt64Array.of(best.timeNs), Uint32Array.of(best.series)]
+    yield { group, rowCount: 1, timestamps, series, columns: [] }
   }
 }
 

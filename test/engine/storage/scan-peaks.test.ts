@@ -29,11 +29,18 @@ test.each(['', 'i'])(
     expect(await db.ask('SELECT max(v), note FROM m')).toEqual(['m | time=26 max=20 note=b26'])
     expect(await db.ask('SELECT min(v), note FROM m')).toEqual(['m | time=27 min=-9 note=b27'])
     for (const call of ['min', 'max']) {
-      for (const rest of ['', 'GROUP BY host', 'GROUP BY *', 'WHERE time > 27 GROUP BY host']) {
+      for (const [rest, groupCount] of [
+        ['', 1],
+        ['GROUP BY host', 2],
+        ['GROUP BY *', 4],
+        ['WHERE time > 27 GROUP BY host', 2],
+      ]) {
         for (const order of ['ASC', 'DESC']) {
           const text = `SELECT ${call}(v), note, core FROM m ${rest} ORDER BY time ${order}`
           expect(await db.ask(text), text).toEqual(await askAllRows(db, text))
-          expect((await db.ask(`EXPLAIN ANALYZE ${text}`)).join('\n'), text).toMatch(/rows_read: [24]\b/)
+          expect((await db.ask(`EXPLAIN ANALYZE ${text}`)).join('\n'), text).toMatch(
+            new RegExp(`rows_read: ${groupCount}\\b`),
+          )
         }
       }
     }
