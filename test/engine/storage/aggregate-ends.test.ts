@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { openTestEngine } from '../open-test-engine.js'
+import { askAllRows } from './ask-all-rows.js'
 
 /** By UTF-8 bytes the emoji is the greater one, and in JavaScript's order the smaller one. */
 const [SMALLER, GREATER] = ['\uff01', '😀']
@@ -50,8 +51,3 @@ test.each([100_000, 0])(
     }
   },
 )
-
-/** A limit of points makes the query stage read all rows. */
-function askAllRows(db: TestEngine, text: string): Promise<string[]> {
-  return db.ask(text, 'db', { maxSelectPoint: 1_000_000 })
-}

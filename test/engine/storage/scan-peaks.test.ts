@@ -1,15 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { askAllRows } from './ask-all-rows.js'
 
 async function open(): Promise<TestEngine> {
   const db = await openTestEngine()
   onTestFinished(() => db.remove())
   return db
-}
-
-/** A limit of points makes the query stage read all rows. */
-function askAllRows(db: TestEngine, text: string): Promise<string[]> {
-  return db.ask(text, 'db', { maxSelectPoint: 1_000_000 })
 }
 
 test.each(['', 'i'])(
