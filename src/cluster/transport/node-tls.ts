@@ -38,16 +38,19 @@ const ONE_SECRET = 'only one of the two nodes has a cluster.secret: set the same
 const TWO_SECRETS = 'the two nodes have different values of cluster.secret: set the same on both'
 const NO_NODE = 'the other end is no node of a cluster; --join takes the address of --cluster, not that of --bind'
 
-/** Each failure has one code at the node that asks, and another at the node that is asked. */
-const REASON_OF_CODE: ReadonlyMap<string, string> = new Map([
-  ['ERR_SSL_TLSV1_ALERT_UNKNOWN_PSK_IDENTITY', ONE_SECRET],
-  ['ERR_SSL_PSK_IDENTITY_NOT_FOUND', ONE_SECRET],
-  ['ERR_SSL_SSLV3_ALERT_BAD_RECORD_MAC', TWO_SECRETS],
-  ['ERR_SSL_DECRYPTION_FAILED_OR_BAD_RECORD_MAC', TWO_SECRETS],
-])
+/**
+ * Each failure has one code at the node that asks, and another at the node that is asked. Only their ends are the same in all versions
+ * of OpenSSL: `ERR_SSL_SSLV3_ALERT_BAD_RECORD_MAC` on Node 20 is `ERR_SSL_SSL/TLS_ALERT_BAD_RECORD_MAC` on Node 24.
+ */
+const REASON_OF_ENDING = [
+  ['_UNKNOWN_PSK_IDENTITY', ONE_SECRET],
+  ['_PSK_IDENTITY_NOT_FOUND', ONE_SECRET],
+  ['_BAD_RECORD_MAC', TWO_SECRETS],
+] as const
 
 /** Why two nodes did not come together; null when TLS is not the reason. */
 export function reasonOfTls(error: unknown): string | null {
   const { code = '' } = (error ?? {}) as { readonly code?: string }
-  return code.startsWith('ERR_SSL_') ? (REASON_OF_CODE.get(code) ?? NO_NODE) : null
+  if (!code.startsWith('ERR_SSL_')) return null
+  return REASON_OF_ENDING.find(([ending]) => code.endsWith(ending))?.[1] ?? NO_NODE
 }

@@ -53,17 +53,19 @@ export function clientOf(socket: Socket & { readonly _parent?: Socket }): string
   return socket.remoteAddress ?? socket._parent?.remoteAddress ?? 'unknown'
 }
 
-const REASON_OF_CODE: ReadonlyMap<string, string> = new Map([
-  ['ERR_SSL_TLSV1_ALERT_UNKNOWN_CA', 'the client does not trust the authority that signed the certificate'],
-  ['ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE', 'the client does not accept the certificate'],
-  ['ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED', 'the client finds that the certificate has ended'],
-  ['ERR_SSL_UNSUPPORTED_PROTOCOL', 'the client only speaks versions of TLS older than tls.min-version'],
-])
+/** By the end of the code, because its start differs between versions of OpenSSL: `SSLV3_ALERT_…`, `SSL/TLS_ALERT_…`. */
+const REASON_OF_ENDING = [
+  ['_ALERT_UNKNOWN_CA', 'the client does not trust the authority that signed the certificate'],
+  ['_ALERT_BAD_CERTIFICATE', 'the client does not accept the certificate'],
+  ['_ALERT_CERTIFICATE_EXPIRED', 'the client finds that the certificate has ended'],
+  ['_UNSUPPORTED_PROTOCOL', 'the client only speaks versions of TLS older than tls.min-version'],
+] as const
 
 /** Why a connection with TLS failed; null for other errors. */
 export function tlsFailureOf(
   error: NodeJS.ErrnoException & { reason?: string },
 ): { code: string; message: string } | null {
   const { code = '', reason, message } = error
-  return /^ERR_(SSL|TLS)_/.test(code) ? { code, message: REASON_OF_CODE.get(code) ?? reason ?? message } : null
+  if (!/^ERR_(SSL|TLS)_/.test(code)) return null
+  return { code, message: REASON_OF_ENDING.find(([ending]) => code.endsWith(ending))?.[1] ?? reason ?? message }
 }
