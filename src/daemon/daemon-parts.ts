@@ -13,8 +13,8 @@ export async function loadDaemonParts(): Promise<DaemonParts> {
   ])
   return {
     openEngine,
-    startHttpServer: (engine, settings, log, activity, faults, stopAsked) =>
-      startHttpServer(engine, settings, log, activity, faults, async (context, closing) => {
+    startHttpServer: (engine, settings, log, shared, stopAsked) =>
+      startHttpServer(engine, settings, log, shared, async (context, closing) => {
         // A node of a cluster may have to begin anew before anybody asks it.
         if (settings.cluster === undefined) await Promise.race([rehearse(context, closing), stopAsked])
       }),

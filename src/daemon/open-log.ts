@@ -59,7 +59,7 @@ export function openLog({ level, format, isColored, onLine = () => {} }: LogOpti
  * Opens stderr. Writing waits for a slow reader. Errors are ignored, because a closed terminal or pipe must not end the
  * server.
  */
-function openStderr() {
+export function openStderr() {
   const stderr = pino.destination({ dest: STDERR, sync: true, maxLength: UNPRINTED_CHARACTERS_MAX })
   stderr.on('error', () => {})
   return stderr

@@ -18,11 +18,13 @@ import { type Engine, type EngineOptions, makePrivateDirectory } from '../engine
 import { ServerActivity } from './activity/server-activity.js'
 import { renderBanner } from './banner.js'
 import { CertificateRenewal } from './certificate-renewal.js'
+import { ClientRecords } from './clients/client-records.js'
 import { toEngineOptions } from './engine-options.js'
 import { FaultBoard } from './faults/fault-board.js'
 import type { HttpSettings } from './http/http-settings.js'
-import { RefusalLog } from './http/refusal-log.js'
+import type { SharedParts } from './http/start-http-server.js'
 import { toHttpSettings } from './http-options.js'
+import { NodeRefusalLog } from './node-refusal-log.js'
 import { type DaemonLog, openLog } from './open-log.js'
 import { paceCompiler } from './pace-compiler.js'
 import { paceGarbage } from './pace-garbage.js'
@@ -45,8 +47,7 @@ export interface DaemonParts {
     engine: Engine,
     settings: HttpSettings,
     log: DaemonLog,
-    activity: ServerActivity,
-    faults: FaultBoard | null,
+    shared: SharedParts,
     stopAsked: Promise<unknown>,
   ): Promise<RunningServer>
 }
@@ -78,7 +79,8 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
   const signals = listenForStop((signal) => log.warn('stopped at once by a second signal', { signal }))
   const stopListening = listenForTrouble(log, options.reloadConfig, reloads)
   try {
-    const context = { log, activity, signals, reloads, configurationText, isBannerShown: format === 'pretty' }
+    const clients = new ClientRecords(log)
+    const context = { log, activity, clients, signals, reloads, configurationText, isBannerShown: format === 'pretty' }
     await serve(values, options, parts, context)
   } finally {
     signals.release()
@@ -93,6 +95,7 @@ type Reloads = Set<(values: ConfigValues) => void>
 interface ServeContext {
   readonly log: DaemonLog
   readonly activity: ServerActivity
+  readonly clients: ClientRecords
   readonly signals: StopSignals
   readonly reloads: Reloads
   readonly configurationText: string
@@ -161,7 +164,7 @@ async function makeClusterNode(values: ConfigValues, version: string, log: Daemo
     intervalMs: values['cluster.compare-interval'],
     isSelfRepairing: values['cluster.self-repair'],
     log,
-    refusals: new RefusalLog(log, 'node'),
+    refusals: new NodeRefusalLog(log),
     nowMs: () => performance.now(),
     random: Math.random,
   })
@@ -185,11 +188,17 @@ async function serveHttp(
   values: ConfigValues,
   { version, isDev }: DaemonOptions,
   parts: DaemonParts,
-  { log, activity, signals, reloads, configurationText, isBannerShown }: ServeContext,
+  { log, activity, clients, signals, reloads, configurationText, isBannerShown }: ServeContext,
 ): Promise<void> {
   const certificate = readCertificate(values, Date.now())
   const settings = { ...toHttpSettings(values, isDev), certificate, configurationText, cluster: cluster ?? undefined }
-  const server = await parts.startHttpServer(engine, settings, log, activity, faults, signals.first)
+  const server = await parts.startHttpServer(
+    engine,
+    settings,
+    log,
+    { activity, clients, accessLog: null, faults },
+    signals.first,
+  )
   const renewal = certificate === null ? null : new CertificateRenewal(certificate, server.setCertificate, log)
   if (renewal !== null) reloads.add(renewal.reload)
   try {

@@ -1,7 +1,9 @@
 /**
  * Counts writes and queries by client for /debug/requests, only while a request for it is open. A client is
- * `user:address`, or the address alone without authentication.
+ * `user:address`, or the address alone without authentication. Users who are not admins see only their own requests.
  */
+
+import type { Client } from '../clients/refusal.js'
 
 interface ClientCounts {
   writes: number
@@ -17,14 +19,17 @@ const CLIENT_COUNT_MAX = 10_000
 const OPEN_COUNT_MAX = 16
 
 export class ClientProfiles {
-  readonly #open = new Set<Profile>()
+  /** Each with the user whose requests it counts; null = everybody's. */
+  readonly #open = new Map<Profile, string | null>()
 
   get isAnyOpen(): boolean {
     return this.#open.size > 0
   }
 
-  count(client: string, kind: 'writes' | 'queries'): void {
-    for (const profile of this.#open) {
+  count({ user, address }: Pick<Client, 'user' | 'address'>, kind: 'writes' | 'queries'): void {
+    const client = user === '' ? address : `${user}:${address}`
+    for (const [profile, onlyUser] of this.#open) {
+      if (onlyUser !== null && onlyUser !== user) continue
       let counts = profile.get(client)
       if (counts === undefined) {
         if (profile.size >= CLIENT_COUNT_MAX) continue
@@ -36,10 +41,10 @@ export class ClientProfiles {
   }
 
   /** Starts counting. The returned function stops it and returns the text. Null when too many profiles are open. */
-  start(): (() => string) | null {
+  start(onlyUser: string | null): (() => string) | null {
     if (this.#open.size >= OPEN_COUNT_MAX) return null
     const profile: Profile = new Map()
-    this.#open.add(profile)
+    this.#open.set(profile, onlyUser)
     return () => {
       this.#open.delete(profile)
       const lines = [...profile].map(([client, counts]) => `${JSON.stringify(client)}: ${JSON.stringify(counts)}`)

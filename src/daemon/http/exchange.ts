@@ -4,10 +4,11 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Refusal } from '../clients/refusal.js'
 import { answerFormatOf, encodeError } from './answer-format.js'
 import type { Params } from './parse-target.js'
 import { requestIdOf } from './request-id.js'
-import { RETRY_AFTER_SECONDS } from './status-of-error.js'
+import { causeOfStatus, RETRY_AFTER_SECONDS } from './status-of-error.js'
 import { INFLUXDB_BUILD, INFLUXDB_VERSION, PROGRAM_VERSION } from './versions.js'
 
 /** InfluxDB cuts the copy of an error text in the header at this length. */
@@ -31,6 +32,13 @@ export class Exchange {
   isLastOnConnection = false
   /** True when the rest of a refused body is still arriving. It is discarded, and the connection closes. */
   isBodyUnread = false
+  /** The user that the client is, or claims to be; '' = none. */
+  user = ''
+  /** The database that the request names; '' = none. */
+  database: string
+  storedPointCount = 0
+  /** Why the request is refused. `error` derives it from the status, unless a route has set a more exact one before. */
+  refusal: Refusal | null = null
   #requestId: string | null = null
 
   constructor(req: IncomingMessage, res: ServerResponse, path: string, params: Params) {
@@ -38,6 +46,7 @@ export class Exchange {
     this.res = res
     this.path = path
     this.params = params
+    this.database = params.get('db') ?? params.get('bucket')?.split('/', 1)[0] ?? ''
   }
 
   /** '' when absent: an empty parameter means an absent one everywhere. */
@@ -90,6 +99,7 @@ export class Exchange {
 
   /** `{"error":…}` or its CSV or MessagePack form, by what the client accepts. */
   error(status: number, text: string, ...extraHeaders: string[]): void {
+    this.refusal ??= { cause: causeOfStatus(status), reason: text }
     const format = answerFormatOf(this.req.headers.accept)
     if (status === 401) extraHeaders.push('WWW-Authenticate', 'Basic realm="InfluxDB"')
     else extraHeaders.push('X-Influxdb-Error', headerText(text))

@@ -4,9 +4,12 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Authentication, Identity } from '../auth/authenticator.js'
+import { readCredentials } from '../auth/read-credentials.js'
+import { refusalOfBug, type Use } from '../clients/refusal.js'
 import type { FaultBoard } from '../faults/fault-board.js'
 import { Exchange } from './exchange.js'
 import { parseTarget } from './parse-target.js'
+import { recordClient } from './record-client.js'
 import { refuseUnread } from './refuse-unread.js'
 import { findRoute, type Route } from './route-table.js'
 import type { ServerContext } from './server-context.js'
@@ -22,11 +25,25 @@ export function handleRequest(
   exchange.isLastOnConnection = isClosing
   const route = findRoute(path)
   const method = req.method ?? ''
-  if (route === undefined) exchange.plain(404, '404 page not found\n')
-  else if (!route.methods.includes(method)) {
-    exchange.plain(405, 'Method Not Allowed\n', 'Allow', route.methods.join(', '))
-  } else if (method === 'OPTIONS') answerPreflight(exchange)
+  context.accessLog?.watch(exchange, routeUse(route))
+  if (route === undefined || !route.methods.includes(method)) refuseUnrouted(context, exchange, route)
+  else if (method === 'OPTIONS') answerPreflight(exchange)
   else void serveCounted(context, exchange, route)
+}
+
+function routeUse(route: Route | undefined): Use {
+  if (route?.kind === 'write' || route?.kind === 'throttled-write') return 'write'
+  return route?.kind === 'query' ? 'query' : 'other'
+}
+
+function refuseUnrouted({ clients }: ServerContext, exchange: Exchange, route: Route | undefined): void {
+  if (route === undefined) exchange.plain(404, '404 page not found\n')
+  else exchange.plain(405, 'Method Not Allowed\n', 'Allow', route.methods.join(', '))
+  const { method } = exchange.req
+  // Browsers and probes ask for many paths. Only a request that may carry points or a query is worth a notice.
+  if (routeUse(route) === 'other' && method !== 'POST' && method !== 'PUT') return
+  exchange.refusal = { cause: 'unsupported', reason: `there is no route ${method} ${exchange.path}` }
+  recordClient(clients, exchange, routeUse(route))
 }
 
 function answerPreflight(exchange: Exchange): void {
@@ -40,21 +57,22 @@ async function serveCounted(context: ServerContext, exchange: Exchange, route: R
   const startMs = performance.now()
   counts.requestCount++
   counts.activeCount++
-  const isQuery = route.kind === 'query'
-  const isWrite = route.kind === 'write' || route.kind === 'throttled-write'
+  const use = routeUse(route)
+  const isQuery = use === 'query'
+  const isWrite = use === 'write'
   if (isQuery) counts.activeQueryCount++
   if (isWrite) counts.activeWriteCount++
   try {
-    if (faults !== null && (await isDropped(faults, route))) exchange.req.socket.destroy()
+    if (faults !== null && (await isDropped(faults, use))) exchange.req.socket.destroy()
     else if (route.kind === 'throttled-write' && writeThrottle.isOn) await serveThrottled(context, exchange, route)
     else await serveIdentified(context, exchange, route)
   } catch (error) {
-    const path = exchange.req.url?.split('?', 1)[0]
-    context.log.error('request failed', { error, path, request: exchange.requestId })
+    exchange.refusal = refusalOfBug(error)
     if (exchange.res.headersSent) exchange.breakOff()
     else exchange.error(500, 'internal error')
   } finally {
     counts.activeCount--
+    recordClient(context.clients, exchange, use)
     const { statusCode } = exchange.res
     if (statusCode >= 500) counts.serverErrorCount++
     else if (statusCode >= 400) counts.clientErrorCount++
@@ -73,7 +91,10 @@ async function serveCounted(context: ServerContext, exchange: Exchange, route: R
 async function serveThrottled(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
   const { writeThrottle } = context
   const refusal = await writeThrottle.enter()
-  if (refusal !== null) return exchange.plain(503, `${refusal}\n`, 'Retry-After', '1')
+  if (refusal !== null) {
+    exchange.refusal = { cause: 'limit', reason: `max-concurrent-write-limit: ${refusal}` }
+    return exchange.plain(503, `${refusal}\n`, 'Retry-After', '1')
+  }
   try {
     await serveIdentified(context, exchange, route)
   } finally {
@@ -81,36 +102,51 @@ async function serveThrottled(context: ServerContext, exchange: Exchange, route:
   }
 }
 
-async function isDropped(faults: FaultBoard, { kind }: Route): Promise<boolean> {
-  const isWrite = kind === 'write' || kind === 'throttled-write'
-  if (!isWrite && kind !== 'query') return false
-  return (await faults.onRequest(isWrite ? 'writes' : 'queries')) === 'drop'
+async function isDropped(faults: FaultBoard, use: Use): Promise<boolean> {
+  return use !== 'other' && (await faults.onRequest(use === 'write' ? 'writes' : 'queries')) === 'drop'
 }
 
 function serveIdentified(context: ServerContext, exchange: Exchange, route: Route): Promise<void> | void {
   if (isIdentityNeeded(context, route)) return serveAuthenticated(context, exchange, route)
-  countClient(context, exchange, route, UNRESTRICTED)
+  countProfile(context, exchange, route)
   return route.serve(context, exchange, UNRESTRICTED)
 }
 
 async function serveAuthenticated(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
   const identity = await identify(context, exchange)
-  if (identity.kind === 'refused') {
-    context.metrics.counts.authFailureCount++
-    return refuseUnread(exchange, 401, identity.text)
-  }
-  if (identity.kind === 'unchecked') return refuseUnread(exchange, 503, identity.text)
-  countClient(context, exchange, route, identity)
+  if (identity.kind === 'refused' || identity.kind === 'unchecked') return refuseLogin(context, exchange, identity)
+  if (identity.kind === 'user') exchange.user = identity.user.name
+  countProfile(context, exchange, route)
   await route.serve(context, exchange, identity)
+}
+
+/** The client does not learn whether the user exists. The record of clients, which only admins see, says it. */
+function refuseLogin(
+  context: ServerContext,
+  exchange: Exchange,
+  { kind, text }: Exclude<Authentication, Identity>,
+): void {
+  const credentials = readCredentials(exchange.req.headers.authorization, exchange.params)
+  if (credentials.kind === 'password') exchange.user = credentials.username
+  if (kind === 'unchecked') {
+    refuseUnread(exchange, 503, text)
+    return
+  }
+  context.metrics.counts.authFailureCount++
+  const reasons = {
+    none: 'no credentials',
+    bearer: text,
+    password: context.engine.catalog.meta.users.has(exchange.user) ? 'wrong password' : 'unknown user',
+  }
+  exchange.refusal = { cause: 'login', reason: reasons[credentials.kind] }
+  refuseUnread(exchange, 401, text)
 }
 
 const UNRESTRICTED: Identity = { kind: 'unrestricted' }
 
-function countClient({ clientProfiles }: ServerContext, { req }: Exchange, { kind }: Route, identity: Identity): void {
-  if (!clientProfiles.isAnyOpen || kind === 'ping' || kind === 'other') return
-  const address = req.socket.remoteAddress ?? ''
-  const client = identity.kind === 'user' ? `${identity.user.name}:${address}` : address
-  clientProfiles.count(client, kind === 'query' ? 'queries' : 'writes')
+function countProfile({ clientProfiles }: ServerContext, { req, user }: Exchange, route: Route): void {
+  if (!clientProfiles.isAnyOpen || routeUse(route) === 'other') return
+  clientProfiles.count({ user, address: req.socket.remoteAddress ?? '' }, route.kind === 'query' ? 'queries' : 'writes')
 }
 
 function isIdentityNeeded({ settings }: ServerContext, { access }: Route): boolean {

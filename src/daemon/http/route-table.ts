@@ -112,7 +112,10 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       methods: ['POST', 'OPTIONS'],
       access: 'credentials',
       kind: 'other',
-      serve: (_context, exchange) => exchange.plain(403, FLUX_DISABLED),
+      serve: (_context, exchange) => {
+        exchange.refusal = { cause: 'unsupported', reason: 'Flux is not supported: use InfluxQL' }
+        exchange.plain(403, FLUX_DISABLED)
+      },
     },
   ],
   ['/ping', PING],

@@ -9,6 +9,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { createGzip, gzip, gzipSync, constants as zlibConstants } from 'node:zlib'
 import type { QueryEvent } from '../../engine/index.js'
+import { refusalOfStatement } from '../clients/refusal.js'
 import { collectYoung } from '../pace-garbage.js'
 import { reuse } from './encode/byte-writer.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
@@ -34,7 +35,11 @@ export async function sendPieces(
   let sink: Sink | null = null
   let byteCount = 0
   for (let next = first; !next.done && !encoder.isFinished; next = await events.next()) {
-    for (const piece of encoder.encode(next.value)) {
+    const event = next.value
+    if (event.kind === 'statement-end' && event.errorCode !== undefined) {
+      exchange.refusal = refusalOfStatement(event.errorCode, event.error ?? '')
+    }
+    for (const piece of encoder.encode(event)) {
       byteCount += piece.length
       sink ??= openSink(exchange, encoder.contentType)
       await sink.write(piece)

@@ -3,16 +3,17 @@
 import type { Ending, Engine, EngineLog } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
 import type { Authenticator } from '../auth/authenticator.js'
+import type { ClientRecords } from '../clients/client-records.js'
 import type { MergeJobs } from '../debug/merge-jobs.js'
 import type { FaultBoard } from '../faults/fault-board.js'
 import type { MetricsPage } from '../metrics/metrics-page.js'
 import type { RequestMetrics } from '../metrics/request-metrics.js'
 import type { ServerStatus } from '../status/server-status.js'
+import type { AccessLog } from './access-log.js'
 import type { CheckpointSessions } from './checkpoint-sessions.js'
 import type { ClientProfiles } from './client-profiles.js'
 import type { HttpSettings } from './http-settings.js'
 import type { BodyBudget, BodyBuffers } from './read-body.js'
-import type { RefusalLog } from './refusal-log.js'
 import type { WriteThrottle } from './write-throttle.js'
 
 export interface ServerContext {
@@ -23,7 +24,9 @@ export interface ServerContext {
   readonly bodyBudget: BodyBudget
   readonly bodyBuffers: BodyBuffers
   readonly writeThrottle: WriteThrottle
-  readonly refusals: RefusalLog
+  readonly clients: ClientRecords
+  /** Null unless it is enabled. */
+  readonly accessLog: AccessLog | null
   readonly metrics: RequestMetrics
   readonly metricsPage: MetricsPage
   readonly checkpoints: CheckpointSessions

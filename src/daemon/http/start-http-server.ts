@@ -10,8 +10,9 @@ import type { ServerCertificate } from '../../config/read-certificate.js'
 import { type Engine, type EngineLog, verifyPassword } from '../../engine/index.js'
 import { ServerActivity } from '../activity/server-activity.js'
 import { Authenticator } from '../auth/authenticator.js'
+import { ClientRecords } from '../clients/client-records.js'
+import type { Refusal } from '../clients/refusal.js'
 import { type MergeJob, MergeJobs } from '../debug/merge-jobs.js'
-import type { FaultBoard } from '../faults/fault-board.js'
 import { MetricsPage } from '../metrics/metrics-page.js'
 import { RequestMetrics } from '../metrics/request-metrics.js'
 import { serverStatistics } from '../metrics/server-statistics.js'
@@ -23,7 +24,7 @@ import { clientOf, createListener, replaceCertificate, tlsFailureOf } from './cr
 import { handleRequest } from './handle-request.js'
 import type { HttpSettings } from './http-settings.js'
 import { BodyBudget, BodyBuffers } from './read-body.js'
-import { RefusalLog } from './refusal-log.js'
+import { recordConnection } from './record-client.js'
 import type { ServerContext } from './server-context.js'
 import { PROGRAM_VERSION } from './versions.js'
 import { WriteThrottle } from './write-throttle.js'
@@ -38,6 +39,9 @@ export interface RunningHttpServer {
   close(): Promise<void>
 }
 
+/** The parts that the daemon makes once, for all its listeners. */
+export type SharedParts = Pick<ServerContext, 'activity' | 'clients' | 'accessLog' | 'faults'>
+
 /** Clients send whole query texts in the URL; the default of 16 KiB refuses them. */
 const HEADER_BYTES_MAX = 1024 * 1024
 
@@ -49,17 +53,18 @@ const UNWATCHED_MS_MAX = 2000
 /** Time that a client has to read why the connection closes. */
 const REFUSED_LINGER_MS = 500
 
+const TOO_MANY_CONNECTIONS: Refusal = { cause: 'limit', reason: 'max-connection-limit exceeded' }
+
 /** Resolves once it listens; rejects when the address cannot be bound. */
 export async function startHttpServer(
   engine: Engine,
   settings: HttpSettings,
   log: EngineLog,
-  activity: ServerActivity = new ServerActivity(),
-  faults: FaultBoard | null = null,
+  shared: Partial<SharedParts> = {},
   beforeListening?: (context: ServerContext, closing: AbortSignal) => Promise<void>,
 ): Promise<RunningHttpServer> {
   // A copy, as the rehearsal's context is: V8 lays out both alike, so that the compiled code fits both.
-  const context = { ...createContext(engine, settings, log, activity, faults) }
+  const context = { ...createContext(engine, settings, log, shared) }
   const noteEnd = (certificate: ServerCertificate | null): void => {
     context.metrics.counts.certificateEndSeconds = (certificate?.endsAtMs ?? 0) / 1000
   }
@@ -86,10 +91,10 @@ export async function startHttpServer(
   )
   server.maxRequestsPerSocket = 0
   if (settings.connectionCountMax > 0) server.maxConnections = settings.connectionCountMax
-  const refusedByTls = new RefusalLog(log, 'TLS connection')
+  server.on('drop', (peer) => recordConnection(context.clients, peer?.remoteAddress ?? '', TOO_MANY_CONNECTIONS))
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
-    const failure = tlsFailureOf(error)
-    if (failure !== null) refusedByTls.add(failure, { client: clientOf(socket) })
+    const refusal = refusalOfConnection(error)
+    if (refusal !== null) recordConnection(context.clients, clientOf(socket), refusal)
     answerClientError(error, socket)
   })
   const closed = new AbortController()
@@ -125,9 +130,9 @@ function createContext(
   engine: Engine,
   settings: HttpSettings,
   log: EngineLog,
-  activity: ServerActivity,
-  faults: FaultBoard | null,
+  shared: Partial<SharedParts>,
 ): ServerContext {
+  const { activity = new ServerActivity(), clients = new ClientRecords(log), accessLog = null, faults = null } = shared
   const metrics = new RequestMetrics()
   const startedAtMs = Date.now()
   return {
@@ -147,7 +152,8 @@ function createContext(
       enqueuedCountMax: settings.enqueuedWriteCountMax,
       timeoutMs: settings.enqueuedWriteTimeoutMs,
     }),
-    refusals: new RefusalLog(log, 'write'),
+    clients,
+    accessLog,
     metrics,
     metricsPage: new MetricsPage(metrics, engine, settings.cluster),
     checkpoints: new CheckpointSessions(engine, log),
@@ -233,6 +239,21 @@ async function endUnwatched({ runningQueries, metrics }: ServerContext): Promise
   for (const query of runningQueries) query.abort(new Error('server is shutting down'))
   const endMs = performance.now() + UNWATCHED_MS_MAX
   while (metrics.counts.activeCount > 0 && performance.now() < endMs) await sleep(SWEEP_INTERVAL_MS)
+}
+
+/** A TLS connection begins with these bytes: a handshake, and the major version of the record. */
+const TLS_START = Buffer.of(22, 3)
+
+/** Null when the client has only left, or was silent. */
+function refusalOfConnection(error: NodeJS.ErrnoException & { rawPacket?: Buffer }): Refusal | null {
+  const failure = tlsFailureOf(error)
+  if (failure !== null) return { cause: 'tls', reason: failure.message }
+  const { code = '', message, rawPacket } = error
+  if (!code.startsWith('HPE_') || code === 'HPE_INVALID_EOF_STATE') return null
+  if (rawPacket?.subarray(0, TLS_START.length).equals(TLS_START)) {
+    return { cause: 'tls', reason: 'the client speaks TLS, and http.https-enabled is off' }
+  }
+  return { cause: 'syntax', reason: `invalid HTTP: ${message}` }
 }
 
 /**

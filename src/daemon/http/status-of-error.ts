@@ -3,6 +3,7 @@
  * that may pass has a 5xx.
  */
 
+import type { RefusalCause } from '../../client/refusal-causes.js'
 import type { ErrorCode } from '../../engine/index.js'
 
 export const STATUS_OF_ERROR = {
@@ -24,6 +25,20 @@ export const STATUS_OF_ERROR = {
   unsupported: 400,
   internal: 500,
 } satisfies Record<ErrorCode, number>
+
+const CAUSE_OF_STATUS: Readonly<Record<number, RefusalCause>> = {
+  401: 'login',
+  403: 'privilege',
+  404: 'database',
+  413: 'size',
+  500: 'internal',
+  507: 'storage',
+}
+
+/** The usual cause of a refusal with this status. */
+export function causeOfStatus(status: number): RefusalCause {
+  return CAUSE_OF_STATUS[status] ?? (status < 500 ? 'syntax' : 'unavailable')
+}
 
 /** Seconds after which a client should come back. */
 export const RETRY_AFTER_SECONDS = '1'

@@ -6,6 +6,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ClientRecords } from '../clients/client-records.js'
 import { ClientProfiles } from '../http/client-profiles.js'
 import { handleRequest } from '../http/handle-request.js'
 import type { ServerContext } from '../http/server-context.js'
@@ -111,11 +112,14 @@ async function askAbout(
 /** The server's own requests have no user, count for nothing, and take no client's place. */
 function ownContextOf(context: ServerContext): ServerContext {
   const { settings } = context
+  const log = { info: ignore, warn: ignore, error: ignore }
   return {
     ...context,
     isRehearsal: true,
     settings: { ...settings, isAuthEnabled: false },
-    log: { info: ignore, warn: ignore, error: ignore },
+    log,
+    clients: new ClientRecords(log),
+    accessLog: null,
     metrics: new RequestMetrics(),
     clientProfiles: new ClientProfiles(),
     faults: null,

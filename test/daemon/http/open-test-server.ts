@@ -2,10 +2,14 @@
 
 import { type IncomingHttpHeaders, request } from 'node:http'
 import { connect } from 'node:net'
-import { ServerActivity } from '../../../src/daemon/activity/server-activity.js'
+import { ClientRecords } from '../../../src/daemon/clients/client-records.js'
 import type { FaultBoard } from '../../../src/daemon/faults/fault-board.js'
 import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from '../../../src/daemon/http/http-settings.js'
-import { type RunningHttpServer, startHttpServer } from '../../../src/daemon/http/start-http-server.js'
+import {
+  type RunningHttpServer,
+  type SharedParts,
+  startHttpServer,
+} from '../../../src/daemon/http/start-http-server.js'
 import type { Engine } from '../../../src/engine/index.js'
 import { FakeEngine } from './fake-engine.js'
 
@@ -13,6 +17,7 @@ export interface TestServer<E extends Engine = FakeEngine> {
   readonly engine: E
   readonly server: RunningHttpServer
   readonly logged: string[]
+  readonly clients: ClientRecords
   send(method: string, target: string, options?: SendOptions): Promise<Answer>
   /** Bytes as they are to a new connection, until the server ends it. */
   sendRaw(bytes: string | Uint8Array): Promise<string>
@@ -40,6 +45,7 @@ export async function openServerFor<E extends Engine>(
   engine: E,
   settings: Partial<HttpSettings> = {},
   faults: FaultBoard | null = null,
+  shared: Partial<SharedParts> = {},
 ): Promise<TestServer<E>> {
   const logged: string[] = []
   const record = (message: string, fields?: Record<string, unknown>) => {
@@ -47,12 +53,14 @@ export async function openServerFor<E extends Engine>(
   }
   const log = { info: record, warn: record, error: record }
   const allSettings = { ...DEFAULT_HTTP_SETTINGS, bindPort: 0, ...settings }
-  const server = await startHttpServer(engine, allSettings, log, new ServerActivity(), faults)
+  const clients = new ClientRecords(log)
+  const server = await startHttpServer(engine, allSettings, log, { faults, clients, ...shared })
   const { port } = server.address
   return {
     engine,
     server,
     logged,
+    clients,
     send: (method, target, options) => send(port, method, target, options),
     sendRaw: (bytes) => sendRaw(port, bytes),
   }

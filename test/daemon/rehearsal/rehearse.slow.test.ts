@@ -36,7 +36,7 @@ test.each([
   const query = vi.spyOn(engine, 'query')
   const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() }
   const settings = { ...DEFAULT_HTTP_SETTINGS, bindPort: 0, isAuthEnabled: true }
-  const server = await startHttpServer(engine, settings, log, undefined, null, async (context, closing) => {
+  const server = await startHttpServer(engine, settings, log, {}, async (context, closing) => {
     await rehearse(context, closing)
     expect(context.metrics.counts.requestCount).toBe(0)
   })
@@ -60,7 +60,7 @@ test('a new server rehearses when it has data, unseen by clients, until it close
   const query = vi.spyOn(engine, 'query')
   const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() }
   const settings = { ...DEFAULT_HTTP_SETTINGS, bindPort: 0, concurrentQueryCountMax: 1 }
-  const server = await startHttpServer(engine, settings, log, undefined, null, rehearse)
+  const server = await startHttpServer(engine, settings, log, {}, rehearse)
   try {
     await load((i) => `cpu,host=${i % 10}`)
     await vi.waitUntil(() => query.mock.calls.length > 8, { timeout: 20_000, interval: 1 })
@@ -81,9 +81,7 @@ test('a port that is taken is reported without a rehearsal', async () => {
   const settings = { ...DEFAULT_HTTP_SETTINGS, bindPort: other.address.port }
   const beforeListening = vi.fn(rehearse)
   try {
-    await expect(startHttpServer(db.engine, settings, log, undefined, null, beforeListening)).rejects.toThrow(
-      'EADDRINUSE',
-    )
+    await expect(startHttpServer(db.engine, settings, log, {}, beforeListening)).rejects.toThrow('EADDRINUSE')
     expect(beforeListening).not.toHaveBeenCalled()
   } finally {
     await other.close()

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Identity } from '../../auth/authenticator.js'
 import { printDebugVars } from '../../metrics/debug-vars.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
@@ -23,14 +24,20 @@ export function serveDebugVars(context: ServerContext, exchange: Exchange): void
   exchange.body(200, JSON_TYPE, text)
 }
 
-export async function serveDebugRequests(context: ServerContext, exchange: Exchange): Promise<void> {
+export async function serveDebugRequests(
+  context: ServerContext,
+  exchange: Exchange,
+  identity: Identity,
+): Promise<void> {
   const secondsText = exchange.param('seconds')
   const seconds = secondsText === '' ? PROFILE_SECONDS_DEFAULT : Number(secondsText)
   if (!Number.isInteger(seconds)) {
     exchange.error(400, `strconv.ParseInt: parsing ${JSON.stringify(secondsText)}: invalid syntax`)
     return
   }
-  const stop = context.clientProfiles.start()
+  const stop = context.clientProfiles.start(
+    identity.kind === 'user' && !identity.user.isAdmin ? identity.user.name : null,
+  )
   if (stop === null) return exchange.error(503, 'too many profiles of requests are being made')
   const gone = once(exchange.res, 'close')
   await Promise.race([sleep(Math.min(seconds, PROFILE_SECONDS_MAX) * 1000, undefined, { ref: false }), gone])

@@ -7,6 +7,7 @@
 import { Ending, HyperbyteError, type QueryEvent, type QueryRequest } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
+import { refusalOfBug, refusalOfError } from '../../clients/refusal.js'
 import { type AnswerFormat, answerFormatOf } from '../answer-format.js'
 import { ARROW, encoderOf, openArrowEncoder } from '../encode/encoder-of.js'
 import type { Exchange } from '../exchange.js'
@@ -25,6 +26,7 @@ export async function serveQuery(context: ServerContext, exchange: Exchange, ide
   if (body === null) return
   const parameters = parametersOrRefuse(exchange, body)
   if (parameters === null) return
+  exchange.database = parameters.database
   if (parameters.text === '') return exchange.error(400, 'missing required parameter "q"')
   const { concurrentQueryCountMax } = context.settings
   if (concurrentQueryCountMax > 0 && context.runningQueries.size >= concurrentQueryCountMax) {
@@ -126,7 +128,7 @@ async function runDetached(
     if (!isAnswered) exchange.noContent()
   } catch (error) {
     if (isAnswered) context.log.warn('async query failed', { error })
-    else refuseQuery(context, exchange, error)
+    else refuseQuery(exchange, error)
   }
 }
 
@@ -152,7 +154,7 @@ async function sendEvents(
     try {
       first = await iterator.next()
     } catch (error) {
-      return refuseQuery(context, exchange, error)
+      return refuseQuery(exchange, error)
     }
     const format = formatFor(exchange, first)
     const encoder = format === ARROW ? await openArrowEncoder() : encoderOf(format, parameters)
@@ -160,7 +162,7 @@ async function sendEvents(
     const byteCount = await sendPieces(exchange, encoder, first, iterator)
     context.metrics.counts.queryBytes += byteCount
   } catch (error) {
-    if (!res.headersSent && !res.closed) refuseQuery(context, exchange, error)
+    if (!res.headersSent && !res.closed) refuseQuery(exchange, error)
     else {
       // The status is sent already, so only a closed connection can show that the answer is not complete.
       if (!res.closed) logCutOff(context, exchange, error)
@@ -184,11 +186,9 @@ function formatFor(exchange: Exchange, first: IteratorResult<QueryEvent>): Answe
   return first.value.kind === 'statement-end' && first.value.error !== null ? 'application/json' : format
 }
 
-function refuseQuery(context: ServerContext, exchange: Exchange, error: unknown): void {
-  if (error instanceof HyperbyteError) {
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
-    return
-  }
-  context.log.error('query failed', { error, request: exchange.requestId })
-  exchange.error(500, 'internal error')
+function refuseQuery(exchange: Exchange, error: unknown): void {
+  const isExpected = error instanceof HyperbyteError
+  exchange.refusal = isExpected ? refusalOfError(error) : refusalOfBug(error)
+  if (isExpected) exchange.error(STATUS_OF_ERROR[error.code], error.message)
+  else exchange.error(500, 'internal error')
 }

@@ -6,9 +6,11 @@
 import { type Consistency, HyperbyteError, type Precision, type WriteFormat } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { checkWrite } from '../../auth/check-write.js'
+import { refusalOfBug, refusalOfError, refusalOfWrite } from '../../clients/refusal.js'
 import { createOnWrite } from '../create-on-write.js'
 import type { Exchange } from '../exchange.js'
 import { type BodyOutcome, readBody } from '../read-body.js'
+import { plainAddress } from '../record-client.js'
 import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
@@ -133,7 +135,7 @@ export async function serveWrite(
   const body = await readBody(exchange.req, { bytesMax, silenceMsMax, budget: bodyBudget, buffers: bodyBuffers })
   if (body.kind !== 'body') return refuseBody(exchange, body)
   try {
-    await writeBody(context, exchange, { client: clientOf(exchange, identity), ...target }, body.body)
+    await writeBody(context, exchange, { client: clientOf(exchange), ...target }, body.body)
   } finally {
     context.bodyBudget.give(body.heldBytes)
     context.bodyBuffers.giveBack(body.body)
@@ -141,10 +143,9 @@ export async function serveWrite(
 }
 
 /** `user@address`, or the address alone without a user. */
-function clientOf({ req }: Exchange, identity: Identity): string {
-  // Removes the prefix of IPv4 addresses on a socket for both versions.
-  const address = (req.socket.remoteAddress ?? '').replace(/^::ffff:/, '')
-  return identity.kind === 'user' ? `${identity.user.name}@${address}` : address
+function clientOf({ req, user }: Exchange): string {
+  const address = plainAddress(req.socket.remoteAddress)
+  return user === '' ? address : `${user}@${address}`
 }
 
 async function writeBody(
@@ -167,11 +168,13 @@ async function writeBody(
     const outcome = await engine.write({ format, body, nowNs: context.nowNs(), consistency, ...target })
     counts.pointCount += outcome.writtenCount
     counts.rejectedPointCount += outcome.rejectedCount
+    exchange.storedPointCount = outcome.writtenCount
+    exchange.refusal = refusalOfWrite(outcome)
     if (outcome.message === null) exchange.noContent()
     else exchange.error(400, outcome.message)
   } catch (error) {
     counts.failedWriteCount++
-    answerWriteError(context, exchange, target, error)
+    answerWriteError(exchange, target, error)
   }
 }
 
@@ -206,14 +209,14 @@ function refuseBody(exchange: Exchange, body: Exclude<BodyOutcome, { kind: 'body
   }
 }
 
-function answerWriteError(context: ServerContext, exchange: Exchange, target: WriteTarget, error: unknown): void {
+function answerWriteError(exchange: Exchange, target: WriteTarget, error: unknown): void {
   if (!(error instanceof HyperbyteError)) {
-    context.log.error('write failed', { error, request: exchange.requestId })
+    exchange.refusal = refusalOfBug(error)
     exchange.error(500, 'write failed')
     return
   }
   const status = STATUS_OF_ERROR[error.code]
-  if (status >= 500) context.refusals.add(error, { request: exchange.requestId })
+  exchange.refusal = refusalOfError(error)
   exchange.error(status, error.code === 'database-not-found' ? databaseNotFound(target.database) : error.message)
 }
 

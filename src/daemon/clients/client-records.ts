@@ -1,0 +1,77 @@
+/**
+ * Records who writes and queries, and who is refused and why. The server has one, and every listener reports to it,
+ * whatever its protocol. The server log, the dashboard, `debug status` and `/metrics` show what it has. Its memory is
+ * bounded, and its texts are harmless (harmless-text.ts).
+ */
+
+import type { RefusalCause } from '../../client/refusal-causes.js'
+import type { EngineLog } from '../../engine/index.js'
+import type { Client, Refusal, Use } from './refusal.js'
+import { RefusalLog } from './refusal-log.js'
+import { type RefusedClient, RefusedClients } from './refused-clients.js'
+import { type ServedClient, ServedClients } from './served-clients.js'
+
+/** Since the start. */
+export interface RefusalTotals {
+  readonly requestCounts: Record<Use, number>
+  pointCount: number
+}
+
+interface OfCause extends RefusalTotals {
+  readonly clients: RefusedClients
+}
+
+export class ClientRecords {
+  readonly #served = new ServedClients()
+  readonly #causes = new Map<RefusalCause, OfCause>()
+  readonly #log: RefusalLog
+  readonly #nowMs: () => number
+
+  constructor(log: EngineLog, nowMs: () => number = Date.now) {
+    this.#log = new RefusalLog(log)
+    this.#nowMs = nowMs
+  }
+
+  /** Also for a partial write, with the points that it has stored. */
+  countWrite(client: Client, pointCount: number): void {
+    const counters = this.#served.countersOf(client, this.#nowMs())
+    counters.writeCount++
+    counters.pointCount += pointCount
+  }
+
+  countQuery(client: Client): void {
+    this.#served.countersOf(client, this.#nowMs()).queryCount++
+  }
+
+  /** `request`: its id, for the server log. */
+  countRefusal(client: Client, use: Use, refusal: Refusal, request = ''): void {
+    const ofCause = this.#causes.get(refusal.cause) ?? { clients: new RefusedClients(), ...noRefusals() }
+    this.#causes.set(refusal.cause, ofCause)
+    ofCause.requestCounts[use]++
+    ofCause.pointCount += refusal.pointCount ?? 0
+    this.#log.add(ofCause.clients.add(client, use, refusal, this.#nowMs()), refusal, request)
+  }
+
+  /** The busiest first. */
+  served(countMax: number): readonly Readonly<ServedClient>[] {
+    return this.#served.list(countMax, this.#nowMs())
+  }
+
+  get servedCount(): number {
+    return this.#served.count
+  }
+
+  /** Of the last 24 hours, the latest first. */
+  refused(): readonly Readonly<RefusedClient>[] {
+    const nowMs = this.#nowMs()
+    return [...this.#causes.values()].flatMap(({ clients }) => clients.list(nowMs)).sort((a, b) => b.lastMs - a.lastMs)
+  }
+
+  totalsOf(cause: RefusalCause): Readonly<RefusalTotals> {
+    return this.#causes.get(cause) ?? noRefusals()
+  }
+}
+
+function noRefusals(): RefusalTotals {
+  return { requestCounts: { write: 0, query: 0, other: 0 }, pointCount: 0 }
+}

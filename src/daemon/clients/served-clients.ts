@@ -1,0 +1,61 @@
+/**
+ * Counts the accepted writes and queries of each client. Every request comes here, so a known client costs one look-up.
+ * When there are too many clients, the half that has been silent longest is forgotten.
+ */
+
+import { harmlessName, NAME_CHARACTERS_MAX } from './harmless-text.js'
+import type { Client } from './refusal.js'
+
+export interface ServedClient extends Client {
+  writeCount: number
+  pointCount: number
+  queryCount: number
+  lastMs: number
+}
+
+/** About 3 MB. */
+const CLIENT_COUNT_MAX = 10_000
+const ACTIVE_MS = 15 * 60_000
+
+export class ServedClients {
+  readonly #clients = new Map<string, ServedClient>()
+
+  get count(): number {
+    return this.#clients.size
+  }
+
+  /** The counters of a client that has just sent a request. */
+  countersOf(client: Client, nowMs: number): ServedClient {
+    const key = keyOf(client)
+    const served = this.#clients.get(key) ?? this.#add(key, client)
+    served.lastMs = nowMs
+    return served
+  }
+
+  /** The clients of the last 15 minutes come first, each group by its number of requests. */
+  list(countMax: number, nowMs: number): readonly Readonly<ServedClient>[] {
+    const activity = ({ lastMs }: ServedClient) => Number(nowMs - lastMs < ACTIVE_MS)
+    const requests = ({ writeCount, queryCount }: ServedClient) => writeCount + queryCount
+    const all = [...this.#clients.values()]
+    return all.sort((a, b) => activity(b) - activity(a) || requests(b) - requests(a)).slice(0, countMax)
+  }
+
+  #add(key: string, client: Client): ServedClient {
+    if (this.#clients.size >= CLIENT_COUNT_MAX) {
+      const oldestFirst = [...this.#clients].sort(([, a], [, b]) => a.lastMs - b.lastMs)
+      for (const [silent] of oldestFirst.slice(0, CLIENT_COUNT_MAX / 2)) this.#clients.delete(silent)
+    }
+    const served = { writeCount: 0, pointCount: 0, queryCount: 0, lastMs: 0, ...harmlessClient(client) }
+    // A copy: the parts of the key are substrings of the request.
+    this.#clients.set(structuredClone(key), served)
+    return served
+  }
+}
+
+export function keyOf({ address, user, database }: Client): string {
+  return `${address}\n${user.slice(0, NAME_CHARACTERS_MAX)}\n${database.slice(0, NAME_CHARACTERS_MAX)}`
+}
+
+export function harmlessClient({ address, user, database }: Client): Client {
+  return { address: harmlessName(address), user: harmlessName(user), database: harmlessName(database) }
+}

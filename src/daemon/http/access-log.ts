@@ -1,0 +1,118 @@
+/**
+ * InfluxDB's access log: a line for each request, in a file or on stderr. A line that cannot be written is lost, and the
+ * request is served all the same.
+ */
+
+import { appendFileSync, closeSync, openSync } from 'node:fs'
+import type { ServerResponse } from 'node:http'
+import type { EngineLog } from '../../engine/index.js'
+import { readCredentials } from '../auth/read-credentials.js'
+import type { Use } from '../clients/refusal.js'
+import { OnceAMinute } from '../once-a-minute.js'
+import { openStderr } from '../open-log.js'
+import { formatAccessLine } from './access-line.js'
+import type { Exchange } from './exchange.js'
+import { plainAddress } from './record-client.js'
+
+export interface AccessLogSettings {
+  /** '' = stderr. */
+  readonly path: string
+  /** Such as `404` and `5xx`; none = every status. */
+  readonly statusFilters: readonly string[]
+  readonly isWriteSuppressed: boolean
+}
+
+/** nginx's status for a request whose client has left before the answer. */
+const CLIENT_LEFT = 499
+
+export class AccessLog {
+  readonly #settings: AccessLogSettings
+  readonly #log: EngineLog
+  readonly #stderr = openStderr()
+  readonly #failures = new OnceAMinute()
+  /** Null: the lines go to stderr. */
+  #file: number | null = null
+
+  constructor(settings: AccessLogSettings, log: EngineLog) {
+    this.#settings = settings
+    this.#log = log
+    this.reopen()
+  }
+
+  /** Call it before the answer begins. The line is written when the answer has ended. */
+  watch(exchange: Exchange, use: Use): void {
+    if (use === 'write' && this.#settings.isWriteSuppressed) return
+    const { req, res, params } = exchange
+    const { headers } = req
+    const [start, startMs] = [new Date(), performance.now()]
+    const sent = countBody(res)
+    res.once('close', () => {
+      const status = res.headersSent ? res.statusCode : CLIENT_LEFT
+      if (!this.#isWanted(status)) return
+      const credentials = readCredentials(headers.authorization, params)
+      const line = formatAccessLine({
+        address: plainAddress(req.socket.remoteAddress),
+        forwardedFor: String(headers['x-forwarded-for'] ?? ''),
+        user: credentials.kind === 'password' ? credentials.username : exchange.user,
+        start,
+        method: req.method ?? '',
+        target: req.url ?? '',
+        httpVersion: req.httpVersion,
+        status,
+        bodyBytes: sent.byteCount,
+        referer: headers.referer ?? '',
+        userAgent: headers['user-agent'] ?? '',
+        requestId: exchange.requestId,
+        elapsedMs: performance.now() - startMs,
+      })
+      this.#write(line)
+    })
+  }
+
+  /** Opens the file again, which logrotate may have renamed. As in InfluxDB, the lines go to stderr when that fails. */
+  readonly reopen = (): void => {
+    this.close()
+    const { path } = this.#settings
+    if (path === '') return
+    try {
+      this.#file = openSync(path, 'a', 0o640)
+    } catch (error) {
+      this.#log.error('cannot open the access log, its lines go to stderr', { path, reason: (error as Error).message })
+    }
+  }
+
+  close(): void {
+    if (this.#file !== null) closeSync(this.#file)
+    this.#file = null
+  }
+
+  #isWanted(status: number): boolean {
+    const { statusFilters } = this.#settings
+    const matches = (filter: string) => String(status).startsWith(filter.replace(/x+$/i, ''))
+    return statusFilters.length === 0 || statusFilters.some(matches)
+  }
+
+  #write(line: string): void {
+    if (this.#file === null) return void this.#stderr.write(`[httpd] ${line}\n`)
+    try {
+      appendFileSync(this.#file, `${line}\n`)
+    } catch (error) {
+      const fields = { path: this.#settings.path, reason: (error as Error).message }
+      this.#failures.ask('write', () => this.#log.warn('lines of the access log are lost', fields))
+    }
+  }
+}
+
+/** Counts the bytes of the body as they are sent. Node counts only those of the socket, with headers and framing. */
+function countBody(res: ServerResponse): { readonly byteCount: number } {
+  const sent = { byteCount: 0 }
+  for (const name of ['write', 'end'] as const) {
+    const send = res[name].bind(res) as (...args: unknown[]) => never
+    res[name] = (...args: unknown[]) => {
+      const [chunk] = args
+      if (typeof chunk === 'string' || chunk instanceof Uint8Array) sent.byteCount += Buffer.byteLength(chunk)
+      return send(...args)
+    }
+  }
+  return sent
+}
