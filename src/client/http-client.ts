@@ -209,11 +209,12 @@ export class HttpClient implements Target {
   }
 
   async #write(
-    { database, retentionPolicy, precision, body, isCompressed }: WriteCall,
+    { database, retentionPolicy, precision, body, isCompressed, isRestore }: WriteCall & { isRestore?: boolean },
     contentType: string | null,
   ): Promise<void> {
     const search = new URLSearchParams({ db: database, precision })
     if (retentionPolicy !== '') search.set('rp', retentionPolicy)
+    if (isRestore) search.set('restore', 'true')
     const headers: Record<string, string> = { 'content-type': contentType ?? 'text/plain; charset=utf-8' }
     if (isCompressed) headers['content-encoding'] = 'gzip'
     const answer = await this.#call({
@@ -294,9 +295,9 @@ export class HttpClient implements Target {
   }
 
   /** Sends columns to a HyperbyteDB, which accepts every name. Other servers get line protocol. */
-  async writeColumns({ database, retentionPolicy, columns, isCompressed }: ColumnWriteCall): Promise<number> {
+  async writeColumns({ columns, ...call }: ColumnWriteCall): Promise<number> {
     this.#isColumnar ??= (await this.#isHyperbyte()) && IS_COLUMNAR_POSSIBLE
-    const place = { database, retentionPolicy, precision: 'ns', isCompressed }
+    const place = { precision: 'ns', ...call }
     const text = this.#isColumnar && isColumnarWorthwhile(columns) ? null : encodeBody(columns)
     if (text === null || (this.#isColumnar && text.unspelledCount > 0)) {
       await this.#write({ ...place, body: encodeColumnarMsgpack(columns.map(groupBySeries)) }, COLUMNAR_TYPE)

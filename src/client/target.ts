@@ -49,4 +49,6 @@ export interface ColumnWriteCall {
   readonly retentionPolicy: string
   readonly columns: readonly PointColumns[]
   readonly isCompressed: boolean
+  /** The rows come from a backup: the target's limits of series do not apply. A server grants that only to an admin. */
+  readonly isRestore?: boolean
 }

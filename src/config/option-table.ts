@@ -241,13 +241,19 @@ export const OPTIONS = {
     parser: integer({ min: 0, max: COUNT_MAX }),
     default: 1_000_000,
     scope: 'start',
-    text: 'Most series in one database; points of further series are rejected. 0: no limit.',
+    text: 'Most series that exist in one database; points of further series are rejected. The server warns at 80%. 0: no limit.',
+  }),
+  'data.max-measurements-per-database': option<number>({
+    parser: integer({ min: 0, max: COUNT_MAX }),
+    default: 0,
+    scope: 'start',
+    text: 'Most measurements in one database; points of further measurements are rejected. The server warns at 80%. 0: no limit.',
   }),
   'data.max-values-per-tag': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),
     default: 100_000,
     scope: 'start',
-    text: 'Most values of one tag in one measurement; points with further values are rejected. 0: no limit.',
+    text: 'Most values of one tag in one measurement; points with further values are rejected. The server warns at 80%. 0: no limit.',
   }),
 
   'coordinator.query-timeout': option<number>({

@@ -93,9 +93,9 @@ export class DirectoryTarget implements Target {
     }
   }
 
-  async writeColumns({ database, retentionPolicy, columns }: ColumnWriteCall): Promise<number> {
+  async writeColumns({ database, retentionPolicy, columns, isRestore = false }: ColumnWriteCall): Promise<number> {
     const nowNs = this.#nowNs()
-    const { message } = await this.engine.writeColumns({ database, retentionPolicy, columns, nowNs })
+    const { message } = await this.engine.writeColumns({ database, retentionPolicy, columns, nowNs, isRestore })
     this.#refuse(message)
     return 0
   }

@@ -51,6 +51,7 @@ export function toEngineOptions(
     queryMemoryBytesMax: queryMemoryBytes(values),
     duckdbThreads: values['duckdb.threads'],
     maxSeriesPerDatabase: values['data.max-series-per-database'],
+    maxMeasurementsPerDatabase: values['data.max-measurements-per-database'],
     maxValuesPerTag: values['data.max-values-per-tag'],
     log,
     ...(onEvent === undefined ? {} : { onEvent }),

@@ -1,7 +1,10 @@
-/** What a database has in memory besides its rows: its series and the types of its fields. */
+/** What a database has in memory besides its rows: its series, their limits, and the types of its fields. */
 
-import type { FieldTypes } from './metadata/field-types.js'
-import { DEFAULT_SERIES_TABLE_LIMITS, MemorySeriesTable } from './metadata/memory-series-table.js'
+import { FieldTypes } from './metadata/field-types.js'
+import { LimitWarnings } from './metadata/limit-warnings.js'
+import type { MemorySeriesTable } from './metadata/memory-series-table.js'
+import type { SeriesHolds } from './metadata/series-holds.js'
+import { type Limits, SeriesLimits } from './metadata/series-limits.js'
 import { SeriesOrigins } from './metadata/series-origins.js'
 import { TagSeriesIndex } from './metadata/tag-series-index.js'
 
@@ -9,18 +12,23 @@ export class DatabaseRuntime {
   readonly name: string
   readonly seriesTable: MemorySeriesTable
   readonly seriesIndex: TagSeriesIndex
-  readonly fieldTypes: FieldTypes
+  readonly holds: SeriesHolds
+  readonly limits: SeriesLimits
+  readonly warnings: LimitWarnings
+  readonly fieldTypes = new FieldTypes()
   readonly origins = new SeriesOrigins()
   /** Since the start. */
   writtenRowCount = 0
   /** One bit per ordinal: the registry has the series' key. */
   #stored = new Uint32Array(32)
 
-  constructor(name: string, seriesCountMax: number, fieldTypes: FieldTypes) {
+  constructor(name: string, seriesTable: MemorySeriesTable, holds: SeriesHolds, limits: Limits) {
     this.name = name
-    this.seriesTable = new MemorySeriesTable({ ...DEFAULT_SERIES_TABLE_LIMITS, seriesCountMax })
-    this.seriesIndex = new TagSeriesIndex(this.seriesTable)
-    this.fieldTypes = fieldTypes
+    this.seriesTable = seriesTable
+    this.seriesIndex = new TagSeriesIndex(seriesTable)
+    this.holds = holds
+    this.limits = new SeriesLimits(seriesTable, this.seriesIndex, limits)
+    this.warnings = new LimitWarnings(this, limits)
   }
 
   isStored(ordinal: number): boolean {

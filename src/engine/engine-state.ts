@@ -23,9 +23,11 @@ import type { EngineOptions } from './engine.js'
 import { leaveOutLate } from './late-rows.js'
 import type { Reserve } from './leveldb/reserve.js'
 import { checkBatch } from './metadata/check-batch.js'
-import { type FieldTypeEntry, FieldTypes } from './metadata/field-types.js'
+import type { FieldTypeEntry, FieldTypes } from './metadata/field-types.js'
+import { MemorySeriesTable } from './metadata/memory-series-table.js'
 import { type Database, EMPTY_META_STATE, type MetaState, type RetentionPolicy } from './metadata/meta-state.js'
 import { removalsAfter } from './metadata/row-removals.js'
+import { SeriesHolds } from './metadata/series-holds.js'
 import { type ShardGroup, ShardGroups } from './metadata/shard-groups.js'
 import { withNumbers } from './metadata/shard-numbers.js'
 import { typesInBatch } from './metadata/types-in-batch.js'
@@ -55,6 +57,9 @@ export class EngineState {
   readonly options: EngineOptions
   readonly stores: EngineStores
   readonly runtimes = new Map<string, DatabaseRuntime>()
+  /** As `runtimes`, and with dropped databases until no work holds their series. */
+  readonly latestRuntimes = new Map<string, DatabaseRuntime>()
+  readonly holds = new SeriesHolds()
   readonly catalog: Catalog
   /** Made at the first start. */
   ownInstanceId = ''
@@ -128,7 +133,16 @@ export class EngineState {
   }
 
   addRuntime(name: string): void {
-    this.runtimes.set(name, new DatabaseRuntime(name, this.options.maxSeriesPerDatabase, new FieldTypes()))
+    const { maxSeriesPerDatabase, maxMeasurementsPerDatabase = 0, maxValuesPerTag } = this.options
+    // A query of a dropped database of this name may still run. In a new table, its ordinals would mean other series.
+    const seriesTable = this.latestRuntimes.get(name)?.seriesTable ?? new MemorySeriesTable()
+    const runtime = new DatabaseRuntime(name, seriesTable, this.holds, {
+      seriesCountMax: maxSeriesPerDatabase,
+      measurementCountMax: maxMeasurementsPerDatabase,
+      valuesPerTagMax: maxValuesPerTag,
+    })
+    this.runtimes.set(name, runtime)
+    this.latestRuntimes.set(name, runtime)
   }
 
   /** Call it before there are rows. */
@@ -179,7 +193,7 @@ export class EngineState {
     runtime.fieldTypes.record(checked.newTypes)
     for (const span of checked.shardGroups) this.shardGroups.open(runtime.name, policy.name, span)
     if (runtime.fieldTypes.dormantCount > 0) wakeTypes(runtime.fieldTypes, policy.name, batch, checked.shardGroups)
-    const { seriesIndex, origins } = runtime
+    const { seriesIndex, origins, warnings } = runtime
     for (const part of batch.measurements) {
       const { measurement, rowCount } = part
       let createdCount = 0
@@ -190,8 +204,12 @@ export class EngineState {
       }
       const rows = this.hasStamps ? withStamp(part, timeNs) : part
       this.storage.append(runtime.name, retentionPolicy, rows, sequence)
-      if (client === null) continue
-      origins.add({ measurement, client, rowCount, createdCount, atMs: this.options.monotonicMs() })
+      const atMs = this.options.monotonicMs()
+      if (client !== null) origins.add({ measurement, client, rowCount, createdCount, atMs })
+      if (createdCount === 0) continue
+      for (const { text, fields } of warnings.afterGrowth(measurement, createdCount, atMs)) {
+        this.options.log.warn(text, fields)
+      }
     }
     return true
   }
@@ -208,9 +226,9 @@ export class EngineState {
     return this.shardGroups.remove(isMeant).map(({ id }) => ({ kind: 'remove-shard-group', id }))
   }
 
-  /** Runs changes of the set of files, and deletes of rows, one after the other. */
+  /** Runs changes of the set of files, and deletes of rows, one after the other. The task may keep ordinals of series. */
   takeTurn<T>(task: () => Promise<T>): Promise<T> {
-    return this.#turns.run(task)
+    return this.holds.changes.during(() => this.#turns.run(task))
   }
 
   /**

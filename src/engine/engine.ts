@@ -63,7 +63,9 @@ export interface EngineOptions {
   readonly scrubIntervalMs?: number
   /** Threads for flushes and merges, each with memory of its own. Absent: one, as a server needs the other cores for writes. */
   readonly writerThreads?: number
+  /** The limits of a database, see metadata/series-limits.ts. 0 or absent: none. */
   readonly maxSeriesPerDatabase: number
+  readonly maxMeasurementsPerDatabase?: number
   readonly maxValuesPerTag: number
   readonly log: EngineLog
   /**
@@ -110,6 +112,8 @@ export interface WriteRequest {
   readonly nowNs: bigint
   /** The client that writes, for the report of where series come from. */
   readonly client?: string
+  /** The points come from a backup: no limit of series applies, and no `PAST LIMIT` or `FUTURE LIMIT`. */
+  readonly isRestore?: boolean
   /** Absent: that of the cluster. A single node has none. */
   readonly consistency?: Consistency | undefined
 }
@@ -123,6 +127,7 @@ export interface ColumnWriteRequest {
   readonly columns: readonly PointColumns[]
   readonly nowNs: bigint
   readonly client?: string
+  readonly isRestore?: boolean
 }
 
 export interface WriteOutcome {
@@ -185,6 +190,11 @@ export interface Engine extends CatalogWriter {
   killQuery(id: number): void
   /** Writes all memtables to Parquet files. Resolves when the registry lists them. */
   flush(): Promise<void>
+  /**
+   * Frees the memory of all series that do not exist; the background does that only when there are many. It may flush, and waits
+   * for the writes and queries that are running.
+   */
+  freeSeries(): Promise<void>
   /** Merges files until no shard group needs a merge. */
   compact(): Promise<void>
   /**

@@ -263,6 +263,8 @@ export class LocalReplica implements Replica {
       storeRecord(state, runtime, record, { sequence, timeNs: timeNs ?? 0n })
     })
     this.#stored = storing.catch(() => {})
+    // The record has ordinals of series until its rows are in the memtable.
+    void this.#stored.then(state.holds.changes.take())
     return storing
   }
 

@@ -205,9 +205,9 @@ class LocalEngine implements Engine, WritePath {
       turns: this.turns,
     })
     const { monotonicMs, log } = state.options
-    this.#queries = new RunningQueries(monotonicMs, state.queryMemory)
+    this.#queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries)
     this.#unlisted = {
-      queries: new RunningQueries(monotonicMs, state.queryMemory),
+      queries: new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries),
       statistics: new StatementStatistics(monotonicMs),
     }
     this.#fileWatch = new FileWatch(state, () => this.#isBusy())
@@ -431,6 +431,10 @@ class LocalEngine implements Engine, WritePath {
     return this.#flusher.flushLog()
   }
 
+  freeSeries(): Promise<void> {
+    return this.#housekeeping.seriesSweep.sweepAll()
+  }
+
   async compact(): Promise<void> {
     await this.flush()
     await this.#housekeeping.compactAll()
@@ -467,10 +471,6 @@ class LocalEngine implements Engine, WritePath {
 
   // The methods of `WritePath`.
 
-  get maxValuesPerTag(): number {
-    return this.#state.options.maxValuesPerTag
-  }
-
   get shardGroups(): ShardGroups {
     return this.#state.shardGroups
   }
@@ -502,13 +502,15 @@ class LocalEngine implements Engine, WritePath {
 
   tellStored(runtime: DatabaseRuntime, retentionPolicy: string, batch: PointBatch): void {
     if (this.#storedListeners.size === 0) return
+    // A listener may print the points when their series are dropped and freed.
+    const { keys } = runtime.seriesTable
     const points: StoredPoints = {
       database: runtime.name,
       retentionPolicy,
       rowCount: batch.rowCount,
       // A time, a series and each value take eight bytes. Short texts take no more.
       byteCount: batch.measurements.reduce((sum, { rowCount, fields }) => sum + rowCount * (fields.length + 2) * 8, 0),
-      lines: () => printLines(batch.measurements, (series) => runtime.seriesTable.keyOf(series)),
+      lines: () => printLines(batch.measurements, (series) => keys.keyOf(series)),
     }
     for (const listener of this.#storedListeners) listener(points)
   }

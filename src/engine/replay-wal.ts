@@ -98,7 +98,7 @@ export async function replayLog(
   if (hasRoom) await pending.clear()
 }
 
-/** Series keys by database. A database that was dropped and created again meanwhile has a new series table. */
+/** Series keys by database. A database that was dropped and created again meanwhile may have a new series table. */
 export function keysInTurn({ runtimes }: EngineState): (database: string) => SeriesKeys {
   const recalled = new WeakMap<SeriesTable, SeriesKeys>()
   return (database) => {

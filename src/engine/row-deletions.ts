@@ -84,7 +84,9 @@ export class RowDeletions {
     if (runtime === undefined) return
     const isEach = rows.measurement === '' && !rows.isDrop
     const names = isEach ? runtime.seriesIndex.measurements() : [rows.measurement]
-    for (const measurement of names) await this.#carryOutIn(runtime, { ...rows, measurement })
+    for (const measurement of names) {
+      await runtime.holds.changes.during(() => this.#carryOutIn(runtime, { ...rows, measurement }))
+    }
   }
 
   async #carryOutIn(runtime: DatabaseRuntime, rows: RemovedRows): Promise<void> {
@@ -130,7 +132,7 @@ export class RowDeletions {
   async #log(record: DeleteRecord): Promise<void> {
     const runtime = this.#state.runtime(record.database)
     await this.#state.takeTurn(async () => {
-      // A drop came first. A new database of the same name numbers its series anew.
+      // A drop came first. The delete is not meant for a new database of the same name.
       if (this.#state.runtimes.get(record.database) !== runtime) return
       await this.#state.stores.wal.append(encodeRecord(record, runtime.seriesTable))
       // Hide without a pause after the WAL has the record: this delete must not hide rows that the WAL gets later.

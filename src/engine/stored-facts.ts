@@ -76,19 +76,28 @@ export function forgetStored(runtime: DatabaseRuntime, ordinals: Uint32Array): M
   const stored = keepNumbers(ordinals, (ordinal) => runtime.isStored(ordinal))
   for (const ordinal of stored) runtime.setStored(ordinal, false)
   // Until the registry writes this, a series may get rows again, and a flush may store it.
-  const keys = keysOf(runtime, stored, (ordinal) => !runtime.isStored(ordinal))
+  const keys = keysOf(runtime, stored, (id) => !isStoredId(runtime, id))
   return stored.length === 0 ? [] : [{ kind: 'remove-series', database: runtime.name, keys }]
 }
 
-/** Reads each key only when the registry writes it: copying a million keys would block the event loop for half a second. */
+/** By id, because the series may have another ordinal by now. */
+function isStoredId(runtime: DatabaseRuntime, id: bigint): boolean {
+  const ordinal = runtime.seriesTable.findId(id)
+  return ordinal >= 0 && runtime.isStored(ordinal)
+}
+
+/**
+ * Reads each key only when the registry writes it: copying a million keys would block the event loop for half a second. On a full
+ * disk that is much later, so it reads the keys as they are now.
+ */
 function keysOf(
-  { seriesTable }: DatabaseRuntime,
+  { seriesTable: { keys } }: DatabaseRuntime,
   ordinals: Iterable<number>,
-  isMeant: (ordinal: number) => boolean = () => true,
+  isMeant: (id: bigint) => boolean = () => true,
 ): Iterable<Uint8Array> {
   return {
     *[Symbol.iterator]() {
-      for (const ordinal of ordinals) if (isMeant(ordinal)) yield seriesTable.keyOf(ordinal)
+      for (const ordinal of ordinals) if (isMeant(keys.idOf(ordinal))) yield keys.keyOf(ordinal)
     },
   }
 }

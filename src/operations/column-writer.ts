@@ -24,6 +24,8 @@ export interface ColumnWriterOptions {
   readonly database: string
   readonly retentionPolicy: string
   readonly isCompressed: boolean
+  /** See `ColumnWriteCall`. */
+  readonly isRestore?: boolean
   readonly refusals: RefusalHandler
   /** At most so many rows in a request. */
   readonly rowsPerRequest?: number
@@ -79,8 +81,8 @@ export class ColumnWriter {
   }
 
   async #write(columns: readonly PointColumns[]): Promise<void> {
-    const { target, database, retentionPolicy, isCompressed, refusals, signal } = this.#options
-    const call = { database, retentionPolicy, columns, isCompressed }
+    const { target, database, retentionPolicy, isCompressed, isRestore = false, refusals, signal } = this.#options
+    const call = { database, retentionPolicy, columns, isCompressed, isRestore }
     try {
       const unspelledCount = await retryBusy(() => target.writeColumns(call), signal)
       if (unspelledCount > 0) refusals.onUnspelled(unspelledCount)

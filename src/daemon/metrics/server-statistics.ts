@@ -64,7 +64,7 @@ function databaseStatistics({ catalog }: Engine): Statistic[] {
   return [...catalog.meta.databases.keys()].map((database) => {
     const values = {
       numMeasurements: catalog.seriesIndex(database).measurements().length,
-      numSeries: catalog.seriesTable(database).count,
+      numSeries: catalog.seriesIndex(database).count,
     }
     return { name: 'database', tags: { database }, values }
   })

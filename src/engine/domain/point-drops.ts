@@ -1,11 +1,11 @@
 /**
  * Well-formed points that may not be stored. InfluxDB counts all of them and names one reason: first a fault of a series key,
- * then the limit of series, then a fault of a field.
+ * then a fault of a field.
  */
 
-export type DropStage = 'key' | 'series-limit' | 'field'
+export type DropStage = 'key' | 'field'
 
-const STAGES: readonly DropStage[] = ['key', 'series-limit', 'field']
+const STAGES: readonly DropStage[] = ['key', 'field']
 
 export class PointDrops {
   #count = 0

@@ -2,8 +2,8 @@
  * Parses line protocol into columns, in slices, so that the caller can let other work run in between. Good lines become rows of
  * the batch. Bad lines become errors in InfluxDB's words. Points that may not be stored are counted, with a reason.
  *
- * The parser adds a series to the table as soon as a line names it, even if the batch is not stored in the end. The table of
- * keys takes little memory, and only stored points make a series visible to queries.
+ * The parser adds a series to the table as soon as a line names it, even if the batch is not stored in the end. Only stored
+ * points make a series exist for queries and limits. upkeep/series-sweep.ts frees the others.
  */
 
 import type { ParsedPoints, PointParser } from '../domain/parsed-points.js'

@@ -107,9 +107,8 @@ function seriesOf(context: LineContext, drops: PointDrops, spans: PointSpans): n
     drops.add('key', `invalid tag key: input tag "time" on measurement "${measurement}" is invalid`)
     return -1
   }
-  const series = table.admitKey(canonicalKey(body, spans))
-  if (series < 0) drops.add('series-limit', table.limitReason())
-  else learnSpelling(context, series, keyStart, keyEnd)
+  const series = table.internKey(canonicalKey(body, spans))
+  learnSpelling(context, series, keyStart, keyEnd)
   return series
 }
 

@@ -38,6 +38,12 @@ export class NewestTimes {
     this.#raisedHigh = high
   }
 
+  /** Forgets series that have no visible row, so that other series can get their ordinals. */
+  forget(isGone: (series: number) => boolean): void {
+    this.#generation.reset(isGone)
+    this.#halves.reset((at) => isGone(at >>> 2))
+  }
+
   /**
    * Records the time of a row, given as two 32-bit halves. Returns true when the row is late: generations before
    * `generation` may have a row of the same time or a newer one.

@@ -45,6 +45,23 @@ export class PagedInt32 {
     return indexes
   }
 
+  /** Sets the entries that `isMeant` chooses to the initial value. Gives up pages that have no other value left. */
+  reset(isMeant: (index: number) => boolean): void {
+    for (let p = 0; p < this.#pages.length; p++) {
+      const page = this.#pages[p]
+      if (page === undefined) continue
+      let isEmpty = true
+      for (let i = 0; i < PAGE_ENTRIES; i++) {
+        if (page[i] === this.#initial) continue
+        if (isMeant((p << PAGE_BITS) | i)) page[i] = this.#initial
+        else isEmpty = false
+      }
+      if (!isEmpty) continue
+      this.#pages[p] = undefined
+      this.#byteCount -= page.byteLength
+    }
+  }
+
   #makePage(pageIndex: number): Int32Array {
     const page = new Int32Array(PAGE_ENTRIES)
     if (this.#initial !== 0) page.fill(this.#initial)

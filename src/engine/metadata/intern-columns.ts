@@ -58,8 +58,7 @@ function admit(table: MemorySeriesTable, measurement: string, tags: TagSet): num
   try {
     const key = encodeSeriesKey(measurement, tags)
     if (key.length > SERIES_KEY_BYTES_MAX) return `max key length exceeded: ${key.length} > ${SERIES_KEY_BYTES_MAX}`
-    const ordinal = table.admitKey(key)
-    return ordinal < 0 ? table.limitReason() : ordinal
+    return table.internKey(key)
   } catch (error) {
     if (error instanceof HyperbyteError && error.code === 'invalid') return error.message
     throw error

@@ -17,6 +17,9 @@ import { HASH_START, hashByte, TagSegments } from './tag-segments.js'
 const BACKSLASH = 0x5c
 const COMMA = 0x2c
 
+/** So many of the newest series tell which tag grows. */
+const NEWEST_COUNT = 1000
+
 export class MeasurementSeries {
   readonly name: string
   readonly #ordinals = new Uint32List()
@@ -91,6 +94,21 @@ export class MeasurementSeries {
 
   postingsOf(key: string): TagPostings | undefined {
     return this.#byKey.get(key)
+  }
+
+  /**
+   * The tag key that has got the most new values with the newest series: at most `NEWEST_COUNT`, and at most half of all. Null
+   * when there are no tags.
+   */
+  fastestTag(): string | null {
+    const firstNew = Math.max(this.count >>> 1, this.count - NEWEST_COUNT)
+    const gains = new Map([...this.#byKey.values()].map((postings) => [postings, 0]))
+    // Segments are numbered in the order of their first series.
+    for (let number = this.#keys.length - 1; number >= 0 && this.#postings.members(number)[0] >= firstNew; number--) {
+      gains.set(this.#keys[number], gains.get(this.#keys[number])! + 1)
+    }
+    const ranked = [...gains].sort(([a, gainOfA], [b, gainOfB]) => gainOfB - gainOfA || b.valueCount - a.valueCount)
+    return ranked[0]?.[0].key ?? null
   }
 
   /** Converts local numbers (ascending, distinct) to ordinals, sorted by series key. */

@@ -23,6 +23,9 @@ export interface SeriesSelection {
 
 /** Methods that take long with many series run in steps. Their answer is still the state at one moment. */
 export interface SeriesIndex {
+  /** Of all measurements. */
+  readonly count: number
+  readonly measurementCount: number
   /** Idempotent. */
   add(ordinal: number): void
   has(ordinal: number): boolean

@@ -72,6 +72,10 @@ export class SeriesOrigins {
     this.#origins.delete(measurement)
   }
 
+  keepOnly(exists: (measurement: string) => boolean): void {
+    for (const measurement of this.#origins.keys()) if (!exists(measurement)) this.forget(measurement)
+  }
+
   #open(measurement: string): Origin {
     let origin = this.#origins.get(measurement)
     if (origin === undefined) {

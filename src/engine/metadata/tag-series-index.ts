@@ -36,13 +36,24 @@ export class TagSeriesIndex implements SeriesIndex {
   #names = new SortedTexts()
   /** By ordinal: 1 + its local number within the measurement; 0 = not in the index. */
   #locals = new Uint32Array(64)
+  #count = 0
 
   constructor(table: SeriesTable) {
     this.#table = table
   }
 
+  get count(): number {
+    return this.#count
+  }
+
+  get measurementCount(): number {
+    return this.#measurements.size
+  }
+
   add(ordinal: number): void {
     if (this.has(ordinal)) return
+    this.#table.noteIndexed(ordinal)
+    this.#count++
     const name = this.#table.measurementOf(ordinal)
     let series = this.#measurements.get(name)
     if (series === undefined) {
@@ -61,6 +72,7 @@ export class TagSeriesIndex implements SeriesIndex {
     const series = this.#measurements.get(measurement)
     if (series === undefined) return
     for (const ordinal of series.ordinals()) this.#locals[ordinal] = 0
+    this.#count -= series.count
     this.#measurements.delete(measurement)
     this.#names = new SortedTexts()
     for (const name of this.#measurements.keys()) this.#names.add(name)
@@ -107,7 +119,10 @@ export class TagSeriesIndex implements SeriesIndex {
       for (const ordinal of leaving) if (this.has(ordinal)) remaining.add(ordinal, this.#table.keyOf(ordinal))
     }
     if (remaining.count === 0) this.removeMeasurement(series.name)
-    else this.#measurements.set(series.name, remaining)
+    else {
+      this.#measurements.set(series.name, remaining)
+      this.#count -= removed.length
+    }
     const kept = remaining.ordinals()
     for (let local = 0; local < kept.length; local++) this.#setLocal(kept[local], local)
     return removed
@@ -139,6 +154,11 @@ export class TagSeriesIndex implements SeriesIndex {
     return this.#measurements.get(measurement)?.postingsOf(key)?.valueCount ?? 0
   }
 
+  /** See `MeasurementSeries.fastestTag`. */
+  fastestTag(measurement: string): string | null {
+    return this.#measurements.get(measurement)?.fastestTag() ?? null
+  }
+
   hasTagValue(measurement: string, key: string, value: string): boolean {
     return this.#measurements.get(measurement)?.postingsOf(key)?.has(value) ?? false
   }
@@ -152,11 +172,11 @@ export class TagSeriesIndex implements SeriesIndex {
   tagReader(measurement: string, key: string): (ordinal: number) => string {
     const series = this.#measurements.get(measurement)
     const postings = series?.postingsOf(key)
-    if (series === undefined || postings === undefined) return () => ''
     return (ordinal) => {
-      // After a removal of series the local numbers are different.
-      if (this.#measurements.get(measurement) !== series) return tagOf(this.#table, ordinal, key)
-      return series.tagValueOfLocal(this.#locals[ordinal] - 1, postings)
+      // After a removal of series the local numbers are different, and a query may have chosen a series that has left since.
+      const isIndexed = series !== undefined && this.#measurements.get(measurement) === series && this.has(ordinal)
+      if (!isIndexed) return tagOf(this.#table, ordinal, key)
+      return postings === undefined ? '' : series.tagValueOfLocal(this.#locals[ordinal] - 1, postings)
     }
   }
 

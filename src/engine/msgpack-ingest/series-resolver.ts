@@ -78,9 +78,7 @@ export class SeriesResolver {
     if (key.length > SERIES_KEY_BYTES_MAX) {
       throw new MessagePackFault(`max key length exceeded: ${key.length} > ${SERIES_KEY_BYTES_MAX}`)
     }
-    const series = this.#table.admitKey(key)
-    if (series < 0) this.#drops.add('series-limit', this.#table.limitReason())
-    return series
+    return this.#table.internKey(key)
   }
 }
 

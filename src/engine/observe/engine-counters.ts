@@ -114,7 +114,7 @@ export const ENGINE_COUNTERS = {
     unit: 'series',
     metric: 'series',
     text: 'Series in all databases.',
-    read: ({ state }) => sumOf(state.runtimes.values(), ({ seriesTable }) => seriesTable.count),
+    read: ({ state }) => sumOf(state.runtimes.values(), ({ seriesIndex }) => seriesIndex.count),
   },
   isReadOnly: {
     kind: 'gauge',

@@ -151,8 +151,8 @@ export class LocalInsight implements EngineInsight {
       return {
         name,
         writtenRowCount: runtime.writtenRowCount,
-        seriesCount: runtime.seriesTable.count,
-        measurementCount: runtime.seriesIndex.measurements().length,
+        seriesCount: runtime.seriesIndex.count,
+        measurementCount: runtime.seriesIndex.measurementCount,
         defaultRetentionPolicy,
         policies,
         ...sumOf(policies),

@@ -12,7 +12,7 @@ import { tagValueColumns } from './tag-columns.js'
 /** Sorts ordinals by series id, which is the order of series in a file. */
 export function sortBySeriesId(series: readonly number[], seriesTable: SeriesTable): number[] {
   const ids = BigUint64Array.from(series, (ordinal) => seriesTable.idOf(ordinal)).sort()
-  return Array.from(ids, (id) => seriesTable.ordinalOfId(id))
+  return Array.from(ids, (id) => seriesTable.findId(id))
 }
 
 /** Makes the table; the caller drops it. `series` come from `sortBySeriesId`. */

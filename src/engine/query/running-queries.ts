@@ -9,6 +9,7 @@ import { EventLoopTurns } from '../domain/event-loop-turns.js'
 import { MemoryBudget } from '../domain/memory-budget.js'
 import type { Statement } from '../influxql/ast.js'
 import { printStatement } from '../influxql/print-statement.js'
+import { Holds } from '../metadata/series-holds.js'
 import type { QueryResources } from './pace.js'
 
 const BURST_GAP_MS = 100
@@ -63,11 +64,14 @@ export class RunningQueries implements QueryResources {
   readonly memory: MemoryBudget
   readonly turns = new EventLoopTurns()
   readonly #monotonicMs: () => number
+  readonly #holds: Holds
   readonly #entries = new Map<number, Entry>()
   #lastId = 0
   #lastStartedMs = Number.NEGATIVE_INFINITY
 
-  constructor(monotonicMs: () => number, memory: MemoryBudget = new MemoryBudget(Number.POSITIVE_INFINITY)) {
+  /** Each query has one of `holds` until it finishes. */
+  constructor(monotonicMs: () => number, memory = new MemoryBudget(Number.POSITIVE_INFINITY), holds = new Holds()) {
+    this.#holds = holds
     this.#monotonicMs = monotonicMs
     this.memory = memory
   }
@@ -83,7 +87,12 @@ export class RunningQueries implements QueryResources {
     const progress = { readRowCount: 0, answeredRowCount: 0, heldBytes: 0 }
     this.#lastStartedMs = this.#monotonicMs()
     this.#entries.set(id, { statements, database, user, startedMs: this.#lastStartedMs, ending, progress })
-    return { id, progress, ending, finish: () => void this.#entries.delete(id) }
+    const release = this.#holds.take()
+    const finish = (): void => {
+      this.#entries.delete(id)
+      release()
+    }
+    return { id, progress, ending, finish }
   }
 
   /** Whether a query runs, or another is likely to follow at once: the panels of a dashboard ask one after the other. */

@@ -324,7 +324,7 @@ async function* groupsBySeries(
       const keys = columns[0].values as BigUint64Array
       for (let from = 0; from < rowCount; ) {
         const to = endOfRun(keys, from, rowCount)
-        const group = groupOf[seriesTable.ordinalOfId(keys[from])] - 1
+        const group = groupOf[seriesTable.findId(keys[from])] - 1
         if (group >= 0) {
           const known = pieces[group]
           if (known === undefined) pieces[group] = [{ columns, from, to }]
@@ -353,7 +353,7 @@ async function groupsBySeriesOrdinal(
   seriesTable: SeriesTable,
   pause: () => Promise<void>,
 ): Promise<Uint32Array> {
-  const groupOf = new Uint32Array(seriesTable.count)
+  const groupOf = new Uint32Array(seriesTable.capacity)
   for (let group = 0; group < groups.length; group++) {
     groupOf[groups[group].parts[0].series[0]] = group + 1
     if (group % GROUPS_PER_PAUSE === GROUPS_PER_PAUSE - 1) await pause()

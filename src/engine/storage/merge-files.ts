@@ -113,8 +113,8 @@ async function mergeFewRows(
   }
   if (rowCount === 0) return null
   const [ids, times, ...values] = types.map((_, i) => concatColumns(pieces, i, rowCount))
-  const series = Array.from(ids.values as BigUint64Array, (id) => seriesTable.ordinalOfId(id))
-  // If the registry has lost a series, its tags come from the files.
+  const series = Array.from(ids.values as BigUint64Array, (id) => seriesTable.findId(id))
+  // The tags come from the files if the registry has lost a series, or if a series was dropped and freed during the merge.
   if (series.includes(-1)) return await mergeManyRows(context, duckdb, task)
   const rows = toFileRows(series, times.values as BigInt64Array, fields, values, seriesTable)
   const [{ file }] = sources

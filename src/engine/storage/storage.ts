@@ -200,6 +200,15 @@ export class Storage {
     )
   }
 
+  /** Forgets the database's tables that have no rows. No other change of the set of files may be under way. */
+  forgetEmptyTables(database: string): void {
+    const { tables, generations } = this.#parts
+    for (const { name, key, files, tombstones } of tables.values()) {
+      const isEmpty = files.length === 0 && tombstones.length === 0 && generations.spansOf(key).length === 0
+      if (name.database === database && isEmpty) tables.delete(key)
+    }
+  }
+
   /**
    * Hides stored rows from the next read on. Memtable parts and files in which no row remains are removed at once. The
    * registry must record the change before anything else changes files.

@@ -1,6 +1,6 @@
 /**
  * Background work of an open database. Once a second it checks for flushes that are due by age, for merges, for expired shard
- * groups, and for room on a disk that was full.
+ * groups, for unused series, and for room on a disk that was full.
  */
 
 import { type CompactionVerdict, explainCompaction } from '../compaction/explain-compaction.js'
@@ -18,6 +18,7 @@ import type { Flusher } from './flusher.js'
 import { MergeRunner, totalBytes } from './merge-runner.js'
 import type { DoneMerge, PlannedMerge } from './planned-merge.js'
 import { Retention } from './retention.js'
+import { SeriesSweep } from './series-sweep.js'
 
 const TICK_MS = 1000
 /** A shard group is at rest when it got no flush for this long, and for two flush ages. */
@@ -49,6 +50,7 @@ export class Housekeeping {
   readonly #flusher: Flusher
   readonly #disk: DiskRecovery
   readonly retention: Retention
+  readonly seriesSweep: SeriesSweep
   readonly #merges: MergeRunner
   readonly #openedAtMs: number
   #timer: NodeJS.Timeout | null = null
@@ -65,6 +67,7 @@ export class Housekeeping {
     this.#disk = disk
     this.#flusher = flusher
     this.retention = new Retention(state, deletions)
+    this.seriesSweep = new SeriesSweep(state, flusher)
     this.#merges = new MergeRunner(state)
     this.#openedAtMs = state.options.monotonicMs()
   }
@@ -84,6 +87,7 @@ export class Housekeeping {
       clearInterval(this.#timer)
       this.#noteTime()
     }
+    await this.seriesSweep.stop()
     await Promise.all(this.#chores)
     await this.#flusher.settle()
     await this.#disk.settle()
@@ -169,6 +173,7 @@ export class Housekeeping {
       this.#checkedMeta = this.#state.meta
       this.#begin('enforce retention', this.retention.enforce())
     }
+    this.#begin('free the memory of unused series', this.seriesSweep.sweepIfDue())
     // On a full disk, the room of the reserve is for drops and deletes.
     if (this.#compacting === null && !this.#flusher.isBusy && !this.#state.isReadOnly) this.#startCompaction()
   }

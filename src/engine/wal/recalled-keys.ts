@@ -6,13 +6,18 @@
 
 import type { SeriesKeys } from './wal-record.js'
 
+export interface GuessableKeys extends SeriesKeys {
+  /** Whether the ordinal is that of the key. It may be free by now, or belong to another series. */
+  confirm(ordinal: number, canonicalKey: Uint8Array): boolean
+}
+
 export class RecalledKeys implements SeriesKeys {
-  readonly #table: SeriesKeys
+  readonly #table: GuessableKeys
   /** For each ordinal, the one that came after it the last time, plus 1; 0 = none yet. */
   #followers = new Uint32Array(1024)
   #last = 0
 
-  constructor(table: SeriesKeys) {
+  constructor(table: GuessableKeys) {
     this.#table = table
   }
 
@@ -22,7 +27,7 @@ export class RecalledKeys implements SeriesKeys {
 
   internKey(canonicalKey: Uint8Array): number {
     const guess = this.#followers[this.#last] - 1
-    const isRight = guess >= 0 && isSame(this.#table.keyOf(guess), canonicalKey)
+    const isRight = guess >= 0 && this.#table.confirm(guess, canonicalKey)
     const ordinal = isRight ? guess : this.#table.internKey(canonicalKey)
     this.#followers[this.#last] = ordinal + 1
     this.#last = ordinal
@@ -35,11 +40,4 @@ export class RecalledKeys implements SeriesKeys {
     followers.set(this.#followers)
     this.#followers = followers
   }
-}
-
-/** Keys are short, so a loop is faster than a native function. It starts at the end, where keys differ most. */
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false
-  for (let i = a.length - 1; i >= 0; i--) if (a[i] !== b[i]) return false
-  return true
 }

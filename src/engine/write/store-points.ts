@@ -14,7 +14,6 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { WriteOutcome } from '../engine.js'
 import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
 import { type CheckedBatch, checkBatch, checkPlainBatch, type WritePolicy } from '../metadata/check-batch.js'
-import { checkTagValues } from '../metadata/check-tag-values.js'
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
 import { encodeRecord } from '../wal/wal-record.js'
@@ -22,7 +21,7 @@ import { encodeRecord } from '../wal/wal-record.js'
 export interface WritePath {
   database(name: string): Database | undefined
   runtime(database: string): DatabaseRuntime
-  readonly maxValuesPerTag: number
+  readonly maxValuesPerTag?: number
   readonly turns: EventLoopTurns
   readonly shardGroups: ShardGroups
   /** Resolves when the registry has all shard groups; throws `no-space`. */
@@ -46,6 +45,8 @@ export interface PointOrder {
   readonly nowNs: bigint
   /** The client that writes, for the report of where series come from. */
   readonly client?: string
+  /** Neither the limits of series nor the write limits of the policy apply. */
+  readonly isRestore?: boolean
 }
 
 /**
@@ -61,17 +62,33 @@ export async function storePoints(
   const { name } = findPolicy(database, order.retentionPolicy)
   await path.waitForRoom()
   const runtime = path.runtime(database.name)
-  const points = await makePoints(runtime)
-  const policy = currentPolicy(path, runtime, name)
-  const tags = checkTagValues(runtime.seriesTable, runtime.seriesIndex, points.batch, path.maxValuesPerTag)
-  const checked = checkBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), tags.batch, order.nowNs)
+  return await runtime.holds.changes.during(async () => {
+    const points = await makePoints(runtime)
+    return await checkAndStore(path, runtime, currentPolicy(path, runtime, name), points, order)
+  })
+}
+
+async function checkAndStore(
+  path: WritePath,
+  runtime: DatabaseRuntime,
+  policy: RetentionPolicy,
+  points: ParsedPoints,
+  order: PointOrder,
+): Promise<WriteOutcome> {
+  const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
+  const rules = rulesOf(path, runtime, order.isRestore ? withoutWriteLimits(policy) : policy)
+  const checked = checkBatch(runtime.fieldTypes, rules, limited.batch, order.nowNs)
   await storeChecked(path, runtime, policy, checked, order)
   const storedCount = checked.batch.rowCount
   return {
     writtenCount: storedCount,
     rejectedCount: points.faultyCount + points.droppedCount + points.batch.rowCount - storedCount,
-    message: composeWriteMessage(points, [...tags.refusals, ...checked.refusals]),
+    message: composeWriteMessage(points, [...limited.refusals, ...checked.refusals]),
   }
+}
+
+function withoutWriteLimits({ futureLimitNs, pastLimitNs, ...policy }: RetentionPolicy): RetentionPolicy {
+  return policy
 }
 
 /** `name` '' = the default. */
@@ -96,7 +113,10 @@ function currentPolicy(path: WritePath, runtime: DatabaseRuntime, name: string):
   return findPolicy(database, name)
 }
 
-/** Stores all rows, or none when a rule could refuse one of them. Resolves when the WAL has them. */
+/**
+ * Stores all rows, or none when a rule could refuse one of them. Call it without a pause after the parser. Resolves when the WAL has
+ * the rows.
+ */
 export async function storeIfPlain(
   path: WritePath,
   runtime: DatabaseRuntime,
@@ -104,10 +124,9 @@ export async function storeIfPlain(
   order: PointOrder,
 ): Promise<boolean> {
   const policy = currentPolicy(path, runtime, order.retentionPolicy)
-  if (checkTagValues(runtime.seriesTable, runtime.seriesIndex, batch, path.maxValuesPerTag).batch !== batch)
-    return false
+  if (runtime.limits.check(batch).batch !== batch) return false
   const checked = checkPlainBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), batch, order.nowNs)
-  if (checked !== null) await storeChecked(path, runtime, policy, checked, order)
+  if (checked !== null) await runtime.holds.changes.during(() => storeChecked(path, runtime, policy, checked, order))
   return checked !== null
 }
 
@@ -131,22 +150,27 @@ async function storeChecked(
   // Record types before the WAL has the points, so that other writes are checked against them in the meantime.
   runtime.fieldTypes.record(checked.newTypes)
   for (const span of checked.shardGroups) shardGroups.open(runtime.name, policy.name, span)
-  // Save the groups first: a client may have seen their numbers, and no other group may ever get them, even if this
-  // write fails.
-  if (shardGroups.unsaved.length > 0) {
-    await path.saveShardGroups()
-    currentPolicy(path, runtime, policy.name)
+  const endReservation = runtime.limits.reserve(batch)
+  try {
+    // Save the groups first: a client may have seen their numbers, and no other group may ever get them, even if this
+    // write fails.
+    if (shardGroups.unsaved.length > 0) {
+      await path.saveShardGroups()
+      currentPolicy(path, runtime, policy.name)
+    }
+    const { measurements } = batch
+    const mark = path.mark()
+    const record = {
+      kind: 'points',
+      database: runtime.name,
+      retentionPolicy: policy.name,
+      agreedIndex: mark.agreedIndex,
+      measurements,
+    } as const
+    const sequence = await path.append(() => encodeRecord(record, runtime.seriesTable), mark)
+    path.store(runtime, policy.name, batch, { sequence, ...mark }, client)
+  } finally {
+    endReservation()
   }
-  const { measurements } = batch
-  const mark = path.mark()
-  const record = {
-    kind: 'points',
-    database: runtime.name,
-    retentionPolicy: policy.name,
-    agreedIndex: mark.agreedIndex,
-    measurements,
-  } as const
-  const sequence = await path.append(() => encodeRecord(record, runtime.seriesTable), mark)
-  path.store(runtime, policy.name, batch, { sequence, ...mark }, client)
   path.tellStored(runtime, policy.name, batch)
 }

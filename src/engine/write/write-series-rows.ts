@@ -63,12 +63,7 @@ function admit(
   if (key.length > SERIES_KEY_BYTES_MAX) {
     throw new HyperbyteError('invalid', `max key length exceeded: ${key.length} > ${SERIES_KEY_BYTES_MAX}`)
   }
-  const series = table.admitKey(key)
-  if (series < 0) {
-    drops.add('series-limit', table.limitReason())
-    drops.addCount(rowCount - 1)
-  }
-  return series
+  return table.internKey(key)
 }
 
 function appendRows(batch: PointBatchBuilder, series: number, part: SeriesRows): void {

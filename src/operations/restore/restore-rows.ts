@@ -315,7 +315,8 @@ class RowRestore {
     const { database, retentionPolicy } = slice
     const { signal } = pace
     const refusals = new RowRefusals(target.name, slice)
-    const writer = new ColumnWriter({ target, database, retentionPolicy, isCompressed: false, refusals, signal })
+    const place = { target, database, retentionPolicy }
+    const writer = new ColumnWriter({ ...place, isCompressed: false, isRestore: true, refusals, signal })
     let rowCount = 0
     for await (const columns of this.#staged.read(slice)) {
       await pace.limit(byteCountOf(columns))

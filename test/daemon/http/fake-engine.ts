@@ -23,7 +23,6 @@ import type {
 } from '../../../src/engine/index.js'
 import { EMPTY_META_STATE, type Inspection, SelfReports } from '../../../src/engine/index.js'
 import type { SeriesIndex } from '../../../src/engine/metadata/series-index.js'
-import type { SeriesTable } from '../../../src/engine/metadata/series-table.js'
 import { EMPTY_STATS } from '../../engine/empty-stats.js'
 
 const STATS: EngineStats = { ...EMPTY_STATS, writtenRowCount: 1 }
@@ -47,8 +46,7 @@ export class FakeEngine implements Engine {
     const catalog: Partial<Catalog> = {
       meta,
       database: (name) => meta.databases.get(name),
-      seriesTable: () => ({ count: 3 }) as SeriesTable,
-      seriesIndex: () => ({ measurements: () => ['m'] }) as Partial<SeriesIndex> as SeriesIndex,
+      seriesIndex: () => ({ count: 3, measurements: () => ['m'] }) as Partial<SeriesIndex> as SeriesIndex,
     }
     return catalog as Catalog
   }
@@ -133,6 +131,7 @@ export class FakeEngine implements Engine {
   async mergeNext(): Promise<null> {
     return null
   }
+  async freeSeries(): Promise<void> {}
   async compact(): Promise<void> {}
   async close(): Promise<void> {}
 }

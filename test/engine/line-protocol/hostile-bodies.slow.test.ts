@@ -88,7 +88,7 @@ test('keys that are not UTF-8 are refused, values have the faulty bytes replaced
 })
 
 test('many spellings of one series are forgotten rather than kept without end', () => {
-  const table = new MemorySeriesTable({ seriesCountMax: 0, spellingCountMax: 100, spellingBytesMax: 4_000 })
+  const table = new MemorySeriesTable({ spellingCountMax: 100, spellingBytesMax: 4_000 })
   const orders = Array.from({ length: 120 }, (_, i) => `m,z=1,a${i}=1,b=2 v=1 1\n`).join('')
   expect(parse(orders, table).batch.rowCount).toBe(120)
   expect(parse(orders, table).batch.rowCount).toBe(120)

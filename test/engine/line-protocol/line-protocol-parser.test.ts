@@ -145,11 +145,4 @@ test('points that may not be stored are counted with a reason', () => {
     dropReason: 'invalid field name: input field "time" on measurement "m" is invalid',
     batch: { rowCount: 1 },
   })
-  const limits = { seriesCountMax: 2, spellingCountMax: 100, spellingBytesMax: 10_000 }
-  const limited = parse('m,t=1 v=1\nm,t=2 v=1\nm,t=3 v=1\nm,t=1 v=2\n', 'ns', new MemorySeriesTable(limits))
-  expect(limited).toMatchObject({
-    droppedCount: 1,
-    dropReason: 'max-series-per-database limit exceeded: (2)',
-    batch: { rowCount: 3 },
-  })
 })

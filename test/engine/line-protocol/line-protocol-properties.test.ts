@@ -3,7 +3,7 @@ import { isValid } from '../../../src/engine/domain/column.js'
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
 import type { PointBatch } from '../../../src/engine/domain/point-batch.js'
 import { LineProtocolParser, parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
-import { DEFAULT_SERIES_TABLE_LIMITS, MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import { DEFAULT_SPELLING_LIMITS, MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
 import { fc } from '../../support/fixed-random.js'
 
 interface Field {
@@ -181,7 +181,7 @@ const mutatedBody = fc
   })
 
 test('the fast way through a mutated body ends where the exact way ends', () => {
-  const exactOnly = { ...DEFAULT_SERIES_TABLE_LIMITS, spellingCountMax: 0 }
+  const exactOnly = { ...DEFAULT_SPELLING_LIMITS, spellingCountMax: 0 }
   fc.assert(
     fc.property(mutatedBody, (body) => {
       const repeated = Buffer.concat([body, Buffer.from('\n'), body, Buffer.from('\n')])

@@ -11,6 +11,6 @@ test('keys get the ordinals that the table gives them, in whatever order they co
     // Runs of the same order, with jumps in between.
     const number = random.chance(0.1) ? random.below(5000) : i % 3000
     const key = Buffer.from(`m,host=${number}`)
-    expect(recalled.internKey(key)).toBe(table.ordinalOfKey(key))
+    expect(recalled.internKey(key)).toBe(table.internKey(key))
   }
 })
