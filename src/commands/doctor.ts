@@ -31,7 +31,7 @@ EXIT CODES
 
 async function examine(flags: Parameters<typeof readServerConfig>[0]): Promise<Finding[]> {
   const { examineMachine } = await import('../operations/doctor/examine-machine.js')
-  const { thisMachine } = await import('../config/read-config.js')
+  const { thisMachine } = await import('../config/this-machine.js')
   const { finding, ...place } = await readPlace(flags)
   const { memoryBytes } = thisMachine()
   return [finding, ...(await examineMachine({ ...place, memoryBytes }))]
@@ -56,7 +56,7 @@ async function readPlace(flags: Parameters<typeof readServerConfig>[0]) {
     const { faults } = error as { faults?: readonly string[] }
     if (faults === undefined) throw error
     const { OPTIONS } = await import('../config/option-table.js')
-    const { thisMachine } = await import('../config/read-config.js')
+    const { thisMachine } = await import('../config/this-machine.js')
     const machine = thisMachine()
     return {
       finding: fail('configuration', faults[0], 'hyperbyte config check lists every fault'),

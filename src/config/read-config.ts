@@ -3,7 +3,6 @@
  */
 
 import { readFileSync } from 'node:fs'
-import { availableParallelism, totalmem } from 'node:os'
 import { join, resolve } from 'node:path'
 import {
   ConfigError,
@@ -14,7 +13,8 @@ import {
   loadConnection,
   profileNames,
 } from './load-config.js'
-import type { ConfigKey, Machine } from './option-table.js'
+import type { ConfigKey } from './option-table.js'
+import { memoryWarning, thisMachine } from './this-machine.js'
 import { userDirectory } from './user-directory.js'
 
 export interface ReadConfigOptions {
@@ -25,14 +25,17 @@ export interface ReadConfigOptions {
 }
 
 export function readConfig({ flags, configFile, profile }: ReadConfigOptions): LoadedConfig {
-  return loadConfig({
+  const machine = thisMachine()
+  const config = loadConfig({
     flags,
     environment: process.env,
     files: readConfigFiles(configFile),
     profile,
-    machine: thisMachine(),
+    machine,
     readSecretFile: (path) => readFileSync(path, 'utf8'),
   })
+  const warning = memoryWarning(machine, config.values['memory.limit'])
+  return warning === null ? config : { ...config, warnings: [...config.warnings, warning] }
 }
 
 /** Reads the connection options of commands that talk to a server. Their flags are applied later. */
@@ -86,11 +89,4 @@ function readIfExists(path: string, isUnreadableSkipped = false): string | null 
     if (code === 'EACCES' && isUnreadableSkipped) return null
     throw new ConfigError([`cannot read ${path}: ${message}`])
   }
-}
-
-export function thisMachine(): Machine {
-  // 0, or a number above the physical memory, means that the control group sets no limit.
-  const limit = process.constrainedMemory()
-  const memoryBytes = limit > 0 ? Math.min(limit, totalmem()) : totalmem()
-  return { memoryBytes, cpuCount: availableParallelism() }
 }

@@ -29,7 +29,7 @@ EXIT CODES
     const { flags, args } = await this.parse(ConfigInit)
     const [{ renderTemplate }, { thisMachine }] = await Promise.all([
       import('../../config/render-config.js'),
-      import('../../config/read-config.js'),
+      import('../../config/this-machine.js'),
     ])
     const text = renderTemplate(thisMachine())
     if (args.file === '-') {

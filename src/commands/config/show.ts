@@ -26,7 +26,7 @@ EXIT CODES
     const { flags } = await this.parse(ConfigShow)
     const render = await import('../../config/render-config.js')
     if (flags.defaults) {
-      const { thisMachine } = await import('../../config/read-config.js')
+      const { thisMachine } = await import('../../config/this-machine.js')
       const machine = thisMachine()
       this.log(render.renderDefaults(machine))
       return render.defaultsDocument(machine)

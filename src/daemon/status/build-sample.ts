@@ -1,6 +1,6 @@
 /** Builds the document of `GET /api/v1/top` from facts about engine, requests, process and activity. Pure. */
 
-import { availableParallelism, hostname } from 'node:os'
+import { hostname } from 'node:os'
 import {
   type DatabaseSample,
   type HistogramSample,
@@ -10,6 +10,7 @@ import {
   type StorageSample,
 } from '../../client/server-sample.js'
 import { describeEnd, RENEWAL_HINT } from '../../config/read-certificate.js'
+import { thisMachine } from '../../config/this-machine.js'
 import {
   type BackupNote,
   type Damage,
@@ -148,7 +149,7 @@ function certificateProbes(endsAtMs: number, nowMs: number): NodeSample['probes'
 }
 
 /** Read once, because listing the processors takes longer than building the rest of the sample. */
-const coreCount = availableParallelism()
+const coreCount = thisMachine().cpuCount
 
 function backupOf({ backups, backupAgeMsMax }: SampleFacts): ServerSample['backup'] {
   const note = newestNote(backups)
