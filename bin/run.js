@@ -14,6 +14,17 @@ if (!require('node:fs').existsSync(path.join(root, 'dist'))) {
   process.exit(1)
 }
 
+const fault = require('./platform-fault.js').platformFault(process)
+const isServing = process.argv[2] === 'serve'
+if (fault !== null) {
+  // Commands that only talk to a server may work.
+  process.stderr.write(`${isServing ? 'hyperbyte serve' : 'warning'}: ${fault}\n`)
+  if (isServing) process.exit(1)
+} else if (isServing && process.platform === 'darwin') {
+  // LevelDB calls fsync, which on macOS leaves the data in the cache of the drive.
+  process.stderr.write('warning: on macOS a loss of power can lose acknowledged writes; keep real data on Linux\n')
+}
+
 // The write-ahead log, DuckDB's files, gzip and the file system share this pool; four threads wait for each other.
 process.env.UV_THREADPOOL_SIZE ??= '16'
 

@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { platformFault } from '../bin/platform-fault.js'
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const NODE_NEEDED = [20, 18, 1]
@@ -13,6 +14,7 @@ const BUILD_STAMP = path.join(ROOT, 'dist', '.hyperbyte-build')
 
 export function prepare() {
   checkNode()
+  checkPlatform()
   if (!isShared(path.join(ROOT, 'node_modules'))) {
     stampedStep('installing packages', INSTALL_STAMP, hashFiles(['package-lock.json']), () =>
       run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error']),
@@ -46,6 +48,13 @@ function checkNode() {
   const difference = NODE_NEEDED.map((part, index) => found[index] - part).find((part) => part !== 0) ?? 0
   if (difference >= 0) return
   console.error(`hyperbyte needs Node.js ${NODE_NEEDED.join('.')} or newer, this is ${process.version}`)
+  process.exit(1)
+}
+
+function checkPlatform() {
+  const fault = platformFault(process)
+  if (fault === null) return
+  console.error(fault)
   process.exit(1)
 }
 

@@ -5,6 +5,16 @@ import { type Finding, fail, ok, warn } from './finding.js'
 
 const MIB = 2 ** 20
 const NODE_MIN = [20, 18, 1]
+/** The last day of security fixes for each major version, from the schedule in the repository nodejs/Release. */
+const NODE_ENDS: ReadonlyMap<number, string> = new Map([
+  [20, '2026-04-30'],
+  [21, '2024-06-01'],
+  [22, '2027-04-30'],
+  [23, '2025-06-01'],
+  [24, '2028-04-30'],
+  [25, '2026-06-01'],
+  [26, '2029-04-30'],
+])
 /** Every connection takes a descriptor, and so does every file that a query reads. */
 const OPEN_FILES_MIN = 1024
 const OPEN_FILES_WANTED = 16_384
@@ -13,15 +23,19 @@ const MEMORY_WANTED = 1024 * MIB
 /** A clock that shows an earlier time was never set. */
 const CLOCK_MIN_MS = Date.UTC(2026, 0, 1)
 
-export function checkNode(version: string): Finding {
+export function checkNode(version: string, nowMs: number): Finding {
   const parts = version.replace(/^v/, '').split('.').map(Number)
-  if (isAtLeast(parts, NODE_MIN)) return ok('node', `Node ${version}`)
-  return fail('node', `Node ${version} is too old`, `install Node ${NODE_MIN.join('.')} or newer`)
+  if (!isAtLeast(parts, NODE_MIN))
+    return fail('node', `Node ${version} is too old`, `install Node ${NODE_MIN.join('.')} or newer`)
+  const end = NODE_ENDS.get(parts[0])
+  if (end === undefined || nowMs < Date.parse(end)) return ok('node', `Node ${version}`)
+  return warn('node', `Node ${version} gets no security fixes since ${end}`, 'install the current LTS version of Node')
 }
 
 export function checkKernel(platform: string, release: string): Finding {
-  if (platform !== 'linux')
-    return warn('kernel', `${platform} ${release}`, 'for trying things out; run servers on Linux')
+  if (platform === 'darwin')
+    return warn('kernel', `macOS ${release}`, 'a loss of power can lose acknowledged writes; run servers on Linux')
+  if (platform !== 'linux') return fail('kernel', `${platform} ${release} is not supported`, 'run the server on Linux')
   if (/microsoft/i.test(release))
     return warn('kernel', `Linux ${release}`, 'disks of Windows sync slowly; keep the data inside WSL')
   const isCurrent = isAtLeast(release.split(/[.-]/).slice(0, 2).map(Number), [4, 18])

@@ -26,7 +26,7 @@ export interface MachineUnderTest {
 export async function examineMachine(machine: MachineUnderTest): Promise<Finding[]> {
   const { dataDir, address, isSecure, memoryBytes } = machine
   return [
-    checkNode(process.version),
+    checkNode(process.version, Date.now()),
     checkKernel(process.platform, release()),
     checkOpenFiles(readIfThere('/proc/self/limits')),
     checkMemory(memoryBytes),

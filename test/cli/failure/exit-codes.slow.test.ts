@@ -362,6 +362,7 @@ test('--version loads oclif and no command, and -V is the same', async () => {
   const files = loadedFiles(loaded)
   const ours = files.filter((file) => !file.includes('/node_modules/')).map((file) => file.slice(ROOT.length))
   expect(ours.sort()).toEqual([
+    'bin/platform-fault.js',
     'bin/run.js',
     'dist/cli/failure/exit-codes.js',
     'dist/cli/failure/stdout-failure.js',
