@@ -3,6 +3,8 @@
  * oclif (unknown flag, missing argument) keep their texts and their exit codes.
  */
 
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { ClientError, type ClientErrorKind } from '../../client/client-error.js'
 import { NO_CLUSTER } from '../../client/cluster-documents.js'
 import type { ErrorCode, HyperbyteError } from '../../engine/index.js'
@@ -140,6 +142,10 @@ export function describeFailure(error: unknown): Failure {
   if (isNamed(error, 'ConfigError')) {
     return expected('usage', 'usage', error.message, 'hyperbyte config show --defaults lists every option')
   }
+  if (isTemporaryRefused(error as NodeJS.ErrnoException)) {
+    const hint = `this command needs a temporary directory: set TMPDIR to a writable one, or mount a volume at ${tmpdir()}`
+    return elsewhere('failed', 'failed', (error as Error).message, hint)
+  }
   if ((error as NodeJS.ErrnoException).syscall === 'mkdir' && isNoPlace(error as NodeJS.ErrnoException)) {
     return expected(
       'failed',
@@ -164,6 +170,13 @@ export function describeFailure(error: unknown): Failure {
 /** DuckDB's errors have the system's words, and no code. */
 function systemCodeOf({ code, message }: NodeJS.ErrnoException): string {
   return code ?? (/no space left on device/i.test(message ?? '') ? 'ENOSPC' : '')
+}
+
+/** The system's temporary directory is missing or read-only, as in a container with a read-only root. */
+function isTemporaryRefused({ code = '', syscall, path = '' }: NodeJS.ErrnoException): boolean {
+  if (!['EROFS', 'EACCES', 'ENOENT', 'ENOTDIR'].includes(code)) return false
+  const prefix = syscall === 'mkdtemp' ? 'hyperbyte-' : 'hyperbyte-restore-'
+  return path.startsWith(join(tmpdir(), prefix))
 }
 
 /** mkdir fails so below a file, and in system directories such as `/proc`. */

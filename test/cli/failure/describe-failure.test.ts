@@ -1,3 +1,5 @@
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { describeFailure } from '../../../src/cli/failure/describe-failure.js'
 import { FAILURE_CODES, type FailureText } from '../../../src/cli/failure/error-codes.js'
@@ -97,4 +99,13 @@ test.each(['the cluster has no leader', 'no leader: this change needs 2 of 3 nod
 test.each([undefined, 503])('the hint after a time limit names its option, with status %s', (status) => {
   const error = new ClientError('rejected', 'query-timeout limit exceeded', status === undefined ? {} : { status })
   expect(describeFailure(error).hint).toContain('coordinator.query-timeout')
+})
+
+test.each([
+  ['mkdtemp', 'hyperbyte-export-XXXXXX', true],
+  ['mkdir', 'hyperbyte-restore-1f/data', true],
+  ['mkdir', 'named-by-the-user', false],
+])('%s of %s in a read-only temporary directory: a hint at TMPDIR is %s', (syscall, name, isHinted) => {
+  const { hint } = describeFailure(Object.assign(systemError('EROFS'), { syscall, path: join(tmpdir(), name) }))
+  expect(hint?.includes('TMPDIR')).toBe(isHinted)
 })
