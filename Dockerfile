@@ -1,5 +1,5 @@
 # docker build -t hyperbyte:0.1.0 .
-FROM node:20-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /opt/hyperbyte
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
@@ -12,7 +12,7 @@ RUN npm run build \
   && npm prune --omit=dev --ignore-scripts \
   && find dist node_modules -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.d.mts' -o -name '*.d.cts' \) -delete
 
-FROM node:20-bookworm-slim
+FROM node:24-bookworm-slim
 COPY --from=build /opt/hyperbyte/package.json /opt/hyperbyte/oclif.manifest.json /opt/hyperbyte/
 COPY --from=build /opt/hyperbyte/bin /opt/hyperbyte/bin
 COPY --from=build /opt/hyperbyte/dist /opt/hyperbyte/dist
@@ -20,9 +20,10 @@ COPY --from=build /opt/hyperbyte/node_modules /opt/hyperbyte/node_modules
 # The group 0 may write, too: some clusters choose the user themselves, and always give it this group.
 RUN ln -s /opt/hyperbyte/bin/run.js /usr/local/bin/hyperbyte \
   && install -d -o 10001 -g 0 -m 0770 /var/lib/hyperbyte
+# An address without a host takes IPv4, and IPv6 where the container has it.
 ENV NODE_ENV=production \
   HYPERBYTE_DATA_DIR=/var/lib/hyperbyte \
-  HYPERBYTE_HTTP_BIND_ADDRESS=0.0.0.0:8086
+  HYPERBYTE_HTTP_BIND_ADDRESS=:8086
 USER 10001:0
 VOLUME /var/lib/hyperbyte
 EXPOSE 8086 9086

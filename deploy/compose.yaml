@@ -5,21 +5,25 @@ name: hyperbyte
 
 x-node: &node
   image: hyperbyte:0.1.0
-  build: ..
+  # n1 builds the image. Several builds of one tag at the same time can fail.
+  pull_policy: never
   restart: unless-stopped
   # A stopping node waits some seconds until the others have its points.
   stop_grace_period: 1m
+  # The server uses three quarters of it. Without a limit, each node would plan with the whole machine.
+  mem_limit: 2g
   read_only: true
+  # For export, import and restore. It counts as memory.
+  tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   healthcheck:
     test: [CMD, hyperbyte, ping, --ready, --quiet]
-    start_interval: 2s
     start_period: 1m
-    interval: 1m
+    interval: 15s
 
 x-environment: &environment
-  HYPERBYTE_CLUSTER_BIND_ADDRESS: 0.0.0.0:9086
+  HYPERBYTE_CLUSTER_BIND_ADDRESS: ":9086"
   HYPERBYTE_CLUSTER_SECRET: ${HYPERBYTE_CLUSTER_SECRET:?the first lines of deploy/compose.yaml make one}
   # The first of the list founds the cluster.
   HYPERBYTE_CLUSTER_JOIN: n1:9086,n2:9086,n3:9086
@@ -29,6 +33,7 @@ x-environment: &environment
 services:
   n1:
     <<: *node
+    build: ..
     environment: { <<: *environment, HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS: "n1:9086" }
     ports: ["127.0.0.1:8086:8086"]
     volumes: ["n1:/var/lib/hyperbyte"]

@@ -1,8 +1,9 @@
-# A cluster of three nodes: kubectl apply -k deploy/kubernetes
+# A cluster of three nodes. Make their secret first, once:
+#   openssl rand -hex 32 | tr -d '\n' | kubectl create secret generic hyperbyte-cluster-secret --from-file=token=/dev/stdin
+#   kubectl apply -k deploy/kubernetes
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - secret.yaml
   - services.yaml
   - nodes.yaml
   - disruption-budget.yaml

@@ -7,7 +7,12 @@ spec:
   serviceName: hyperbyte-nodes
   # All at once: the first node founds the cluster only after it has heard from the others.
   podManagementPolicy: Parallel
-  # An upgrade leaves each node this time to get what it missed, before the next one stops.
+  # You restart the pods, see docs/kubernetes.md. A rolling update of parallel pods stops a second pod while one is down.
+  updateStrategy:
+    type: OnDelete
+    # Kubernetes refuses to change the type of an existing StatefulSet while this has its default.
+    rollingUpdate: null
+  # A pod counts as available after it has been ready for this long.
   minReadySeconds: 15
   selector:
     matchLabels:
@@ -50,7 +55,7 @@ spec:
                 fieldRef:
                   fieldPath: metadata.name
             - name: HYPERBYTE_CLUSTER_BIND_ADDRESS
-              value: 0.0.0.0:9086
+              value: ":9086"
             - name: HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS
               value: $(POD_NAME).hyperbyte-nodes:9086
             # The first of the list founds the cluster. More nodes join with the same list.
@@ -75,10 +80,10 @@ spec:
               port: http
             periodSeconds: 2
             failureThreshold: 1800
-          # Queries go on when too few nodes are left for writes.
+          # Ready: the node takes writes and is not behind. A node that is cut off from the others is not ready.
           readinessProbe:
             httpGet:
-              path: /health/ready?queries
+              path: /health/ready
               port: http
             periodSeconds: 5
             timeoutSeconds: 3
@@ -105,6 +110,12 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/hyperbyte
+            # For export, import and restore in the pod.
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        - name: tmp
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,4 +1,4 @@
-# For clients: http://hyperbyte:8086
+# For clients: http://hyperbyte:8086. It has the nodes that take writes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
       port: 8086
       targetPort: http
 ---
-# Gives each node a name of its own, as hyperbyte-0.hyperbyte-nodes.
+# Gives each node a name of its own, as hyperbyte-0.hyperbyte-nodes. It has all nodes, so queries can use it when none takes writes.
 apiVersion: v1
 kind: Service
 metadata:

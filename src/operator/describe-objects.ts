@@ -148,7 +148,7 @@ function describePod(
           args: ['serve'],
           env: [
             { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
-            { name: 'HYPERBYTE_CLUSTER_BIND_ADDRESS', value: `0.0.0.0:${CLUSTER_PORT}` },
+            { name: 'HYPERBYTE_CLUSTER_BIND_ADDRESS', value: `:${CLUSTER_PORT}` },
             {
               name: 'HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS',
               value: `$(POD_NAME).${metadata.name}-nodes:${CLUSTER_PORT}`,
@@ -173,8 +173,9 @@ function describePod(
             { name: 'cluster', containerPort: CLUSTER_PORT },
           ],
           startupProbe: { ...ping, periodSeconds: 2, failureThreshold: 1800 },
+          // The service and the disruption budget count only nodes that take writes.
           readinessProbe: {
-            httpGet: { path: '/health/ready?queries', port: 'http' },
+            httpGet: { path: '/health/ready', port: 'http' },
             periodSeconds: 5,
             timeoutSeconds: 3,
           },
@@ -185,9 +186,13 @@ function describePod(
             readOnlyRootFilesystem: true,
             capabilities: { drop: ['ALL'] },
           },
-          volumeMounts: [{ name: VOLUME, mountPath: '/var/lib/hyperbyte' }],
+          volumeMounts: [
+            { name: VOLUME, mountPath: '/var/lib/hyperbyte' },
+            { name: 'tmp', mountPath: '/tmp' },
+          ],
         },
       ],
+      volumes: [{ name: 'tmp', emptyDir: {} }],
     },
   }
 }

@@ -7,7 +7,7 @@ import { membersOf } from '../client/cluster-documents.js'
 import { selectorOf } from './describe-objects.js'
 import type { ClusterStatus, Condition } from './hyperbyte-cluster.js'
 import {
-  isReady,
+  isListening,
   isSmaller,
   isWhole,
   missingIn,
@@ -49,7 +49,8 @@ export function describeStatus(
 }
 
 function findAvailable({ nodes, pods, silence }: Observed): Finding {
-  if (nodes === null) return { status: pods.some(isReady) ? 'Unknown' : 'False', reason: 'NoAnswer', message: silence }
+  if (nodes === null)
+    return { status: pods.some(isListening) ? 'Unknown' : 'False', reason: 'NoAnswer', message: silence }
   const { leader, write_needs: needed } = nodes
   const present = nodes.nodes.filter(({ state, role }) => state === 'active' && role !== 'learner').length
   if (present < needed) return no('TooFewNodes', `a write needs ${needed} nodes, ${present} are there`)

@@ -126,7 +126,7 @@ function restartOutdated(observed: Observed): Step | null {
 }
 
 function isApart(pod: V1Pod, { cluster, nodes }: Observed): boolean {
-  if (nodes === null || nodes.leader !== nodes.node || !isReady(pod)) return false
+  if (nodes === null || nodes.leader !== nodes.node || !isListening(pod)) return false
   const members = membersOf(nodes).filter((member) => placeOf(cluster, member) === placeOfName(pod.metadata?.name))
   return members.length > 0 && members.every(({ state }) => state === 'away')
 }
@@ -193,7 +193,12 @@ function isPresent({ metadata }: V1Pod): boolean {
   return metadata?.deletionTimestamp === undefined
 }
 
-export function isReady({ status }: V1Pod): boolean {
+/** Its server answers, even if it takes no writes and so is not ready. */
+export function isListening(pod: V1Pod): boolean {
+  return isReady(pod) || pod.status?.containerStatuses?.some(({ started }) => started === true) === true
+}
+
+function isReady({ status }: V1Pod): boolean {
   return status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
 }
 

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { V1PodDisruptionBudget, V1Service, V1StatefulSet } from '@kubernetes/client-node'
+import { load } from 'js-yaml'
 import { expect, test } from 'vitest'
 import { faultsOf } from '../support/check-kubernetes-object.js'
 import { readKustomization } from '../support/read-kustomization.js'
@@ -34,6 +35,27 @@ test('services and disruption budget select the pods, and the nodes have names',
   expect(
     services.filter((service) => service.spec!.clusterIP === 'None').map((service) => service.metadata!.name),
   ).toEqual([spec!.serviceName])
+})
+
+function statefulSet() {
+  return (readKustomization('kubernetes').find(({ kind }) => kind === 'StatefulSet') as unknown as V1StatefulSet).spec!
+}
+
+test('a pod that takes no writes is out of the service, and Kubernetes restarts no pod for an upgrade', () => {
+  const { template, updateStrategy } = statefulSet()
+  expect(template.spec!.containers[0].readinessProbe!.httpGet!.path).toBe('/health/ready')
+  expect(updateStrategy!.type).toBe('OnDelete')
+})
+
+test('an apply makes no secret, so it cannot replace the one that the nodes have', () => {
+  expect(readKustomization('kubernetes').map(({ kind }) => kind)).not.toContain('Secret')
+})
+
+test('one service of Compose builds the image, and each has a memory limit and a temporary directory', () => {
+  const text = readFileSync(new URL('../../deploy/compose.yaml', import.meta.url), 'utf8')
+  const services = Object.values((load(text) as { services: Record<string, object> }).services)
+  expect(services.filter((service) => 'build' in service)).toHaveLength(1)
+  for (const service of services) expect(service).toMatchObject({ mem_limit: '2g', tmpfs: ['/tmp'] })
 })
 
 test('everything starts the version that is here', () => {

@@ -15,13 +15,21 @@ const ARRANGEMENT = { replicas: 3, storage: CLUSTER.spec.storage, image: 'hyperb
 const OWN_SOURCE = ['HYPERBYTE_CLUSTER_JOIN', 'HYPERBYTE_CLUSTER_SECRET']
 
 function withoutSources({ spec }: V1StatefulSet) {
-  const { template, volumeClaimTemplates, selector, serviceName, podManagementPolicy } = spec!
+  const { template, volumeClaimTemplates, selector, serviceName, podManagementPolicy, updateStrategy } = spec!
   const [container] = template.spec!.containers
   const env = container.env!.map((variable: V1EnvVar) =>
     OWN_SOURCE.includes(variable.name) ? variable.name : variable,
   )
   const pod = { ...template.spec, containers: [{ ...container, env }] }
-  return { pod, labels: template.metadata, volumeClaimTemplates, selector, serviceName, podManagementPolicy }
+  return {
+    pod,
+    labels: template.metadata,
+    volumeClaimTemplates,
+    selector,
+    serviceName,
+    podManagementPolicy,
+    restarts: updateStrategy!.type,
+  }
 }
 
 test('the pods are those of deploy/kubernetes', () => {

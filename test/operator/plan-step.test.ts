@@ -147,7 +147,8 @@ test('an old pod that cannot start is replaced at once', () => {
 })
 
 test('an old pod that runs apart from the others is replaced at once', () => {
-  const pods = [podAt(0, 'new'), podAt(1, 'new'), podAt(2, 'old')]
+  const container = { name: 'hyperbyte', image: '', imageID: '', ready: false, restartCount: 0, started: true }
+  const pods = [podAt(0, 'new'), podAt(1, 'new'), podAt(2, 'old', { conditions: [], containerStatuses: [container] })]
   expect(planStep(observe({ pods, nodes: nodesIn('active', 'active', 'away') }))).toMatchObject({ name: 'm-2' })
 })
 

@@ -43,7 +43,8 @@ class Servers implements Machines {
     const container = containerOfPod(name, spec!, { serviceName: 'm-nodes', sources, volume })
     this.#running.set(name, runContainer(container, this.#ports))
     const { http: port } = this.#ports.get(container.name)!
-    const isReady = async () => (await fetch(`http://127.0.0.1:${port}/health/ready?queries`).catch(() => null))?.ok
+    const probe = spec!.containers[0].readinessProbe!.httpGet!
+    const isReady = async () => (await fetch(`http://127.0.0.1:${port}${probe.path}`).catch(() => null))?.ok
     while (!(await isReady())) await sleep(100)
     return { port }
   }

@@ -45,7 +45,8 @@ function unknownFields(value: unknown, type: string, place: string): string[] {
   const entry = /^\{ \[key: string\]: (.*); \}$/.exec(type)?.[1]
   const model = (client as unknown as Record<string, Model | undefined>)[type]
   if (entry === undefined && model?.getAttributeTypeMap === undefined) return []
-  return Object.entries(value as object).flatMap(([name, field]) => {
+  // A null removes the field.
+  return Object.entries(value ?? {}).flatMap(([name, field]) => {
     const known = entry ?? model?.getAttributeTypeMap().find(({ baseName }) => baseName === name)?.type
     return known === undefined ? [`${place} has no field ${name}`] : unknownFields(field, known, `${place}.${name}`)
   })

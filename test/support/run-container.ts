@@ -43,8 +43,8 @@ export function runContainer(container: Container, portsOf: ReadonlyMap<string, 
     key,
     value
       .replaceAll('/var/lib/hyperbyte', volume)
-      .replace(/^0\.0\.0\.0:8086$/, `127.0.0.1:${own.http}`)
-      .replace(/^0\.0\.0\.0:9086$/, `127.0.0.1:${own.cluster}`)
+      .replace(/^:8086$/, `127.0.0.1:${own.http}`)
+      .replace(/^:9086$/, `127.0.0.1:${own.cluster}`)
       .replace(/([\w.-]+):9086/g, (_, other: string) => `${other}:${portsOf.get(other)?.cluster}`),
   ])
   const user = userFor(image.user, volume)
