@@ -255,7 +255,8 @@ function readTable(
   for (const [key, raw] of flattenTable(table)) {
     const where = `${place}: ${key}`
     if (isConfigKey(key)) {
-      if (isRawValue(raw)) layer.set(key, { raw, origin: { kind: 'file', path, profile }, where })
+      const single = Array.isArray(raw) && optionRow(key).parser.isList ? raw.join(',') : raw
+      if (isRawValue(single)) layer.set(key, { raw: single, origin: { kind: 'file', path, profile }, where })
       else faults.push(`${where} is not a single value`)
     } else if (isIgnoredKey(key)) {
       ignored.push(key)

@@ -14,6 +14,8 @@ export type ParsedValue<T> =
 export interface OptionParser<T> {
   /** Form and bounds of a value, for the manual. */
   readonly describe: string
+  /** A file may also have a TOML array; `parse` gets its items with commas between them. */
+  readonly isList?: true
   parse(raw: RawValue): ParsedValue<T>
   print(value: T): string
 }
@@ -229,6 +231,20 @@ export const addressList: OptionParser<readonly ListenAddress[]> = {
     return value(addresses)
   },
   print: (addresses) => printString(addresses.map(printListenAddress).join(',')),
+}
+
+/** HTTP statuses as InfluxDB's access log selects them: `404`, `40x`, `5xx`. */
+export const statusFilters: OptionParser<readonly string[]> = {
+  describe: 'statuses such as 404, 40x or 5xx: an array, or with commas',
+  isList: true,
+  parse: (raw) => {
+    const filters = String(raw)
+      .split(/[\s,]+/)
+      .filter((filter) => filter !== '')
+    const isValid = filters.every((filter) => /^[1-5](?:\d\d|\dx|xx)$/i.test(filter))
+    return isValid ? value(filters) : fault('a list of statuses such as ["404", "5xx"]')
+  },
+  print: (filters) => printString(filters.join(',')),
 }
 
 export function printListenAddress({ host, port }: ListenAddress): string {

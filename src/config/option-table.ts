@@ -16,6 +16,7 @@ import {
   optionalAddress,
   path,
   size,
+  statusFilters,
   text,
   tlsVersion,
 } from './option-parsers.js'
@@ -124,6 +125,30 @@ export const OPTIONS = {
     default: '',
     scope: 'reload',
     text: 'PEM file with the private key. Empty: it is in the file of the certificate.',
+  }),
+  'http.log-enabled': option<boolean>({
+    parser: boolean,
+    default: false,
+    scope: 'start',
+    text: "Write an access log: a line for each request, in InfluxDB's format, without passwords. InfluxDB has it on by default.",
+  }),
+  'http.access-log-path': option<string>({
+    parser: text,
+    default: '',
+    scope: 'start',
+    text: 'File of the access log; SIGHUP opens it again. Empty: stderr.',
+  }),
+  'http.access-log-status-filters': option<readonly string[]>({
+    parser: statusFilters,
+    default: [],
+    scope: 'start',
+    text: 'The access log has only the requests with one of these statuses. Empty: all requests.',
+  }),
+  'http.suppress-write-log': option<boolean>({
+    parser: boolean,
+    default: false,
+    scope: 'start',
+    text: 'Leave writes out of the access log.',
   }),
   'http.max-body-size': option<number>({
     parser: size({ min: 0, max: 2 * GIB - 1 }),

@@ -21,6 +21,7 @@ import { CertificateRenewal } from './certificate-renewal.js'
 import { ClientRecords } from './clients/client-records.js'
 import { toEngineOptions } from './engine-options.js'
 import { FaultBoard } from './faults/fault-board.js'
+import { AccessLog } from './http/access-log.js'
 import type { HttpSettings } from './http/http-settings.js'
 import type { SharedParts } from './http/start-http-server.js'
 import { toHttpSettings } from './http-options.js'
@@ -192,11 +193,13 @@ async function serveHttp(
 ): Promise<void> {
   const certificate = readCertificate(values, Date.now())
   const settings = { ...toHttpSettings(values, isDev), certificate, configurationText, cluster: cluster ?? undefined }
+  const accessLog = openAccessLog(values, log)
+  if (accessLog !== null) reloads.add(accessLog.reopen)
   const server = await parts.startHttpServer(
     engine,
     settings,
     log,
-    { activity, clients, accessLog: null, faults },
+    { activity, clients, accessLog, faults },
     signals.first,
   )
   const renewal = certificate === null ? null : new CertificateRenewal(certificate, server.setCertificate, log)
@@ -211,7 +214,20 @@ async function serveHttp(
     if (renewal !== null) reloads.delete(renewal.reload)
     renewal?.close()
     await server.close()
+    if (accessLog !== null) reloads.delete(accessLog.reopen)
+    accessLog?.close()
   }
+}
+
+function openAccessLog(values: ConfigValues, log: DaemonLog): AccessLog | null {
+  const path = values['http.access-log-path']
+  if (!values['http.log-enabled']) {
+    // A configuration of InfluxDB may rely on its default.
+    if (path !== '') log.warn('http.access-log-path has no effect until http.log-enabled is true', { path })
+    return null
+  }
+  const statusFilters = values['http.access-log-status-filters']
+  return new AccessLog({ path, statusFilters, isWriteSuppressed: values['http.suppress-write-log'] }, log)
 }
 
 function chooseFormat(format: ConfigValues['logging.format'], isTerminal: boolean): 'json' | 'pretty' {

@@ -181,6 +181,15 @@ test('a configuration file of InfluxDB is taken: what means nothing here is a wa
   expect(warnings).toEqual([expect.stringMatching(/ignored: reporting-disabled, meta\.dir, data\.index-version, udp$/)])
 })
 
+test('the status filters of the access log are a TOML array, or a variable with commas', () => {
+  const key = 'http.access-log-status-filters'
+  const files = (filters: string) => [file(`[http]\naccess-log-status-filters = ${filters}`)]
+  expect(loadConfig(sources({ files: files('["4XX", "503"]') })).values[key]).toEqual(['4XX', '503'])
+  const environment = { HYPERBYTE_HTTP_ACCESS_LOG_STATUS_FILTERS: '40x,5xx' }
+  expect(loadConfig(sources({ environment })).values[key]).toEqual(['40x', '5xx'])
+  expect(faultsOf({ files: files('["4x4"]') })).toEqual([expect.stringContaining('a list of statuses')])
+})
+
 test('memory defaults fit a small machine', () => {
   const { values } = loadConfig(sources({ machine: { memoryBytes: GIB, cpuCount: 1 } }))
   const sum =
