@@ -1,4 +1,9 @@
-/** The runs of a continuous query: in the registry on a single node, with the query in the metadata of a cluster. */
+/**
+ * The runs of a continuous query: in the registry on a single node, with the query in the metadata of a cluster. Older
+ * versions do not write the optional keys. As followers they store a run whole, with the keys that they do not know.
+ */
+
+import type { TimeRange } from '../domain/time-range.js'
 
 export interface ContinuousRun {
   readonly database: string
@@ -13,9 +18,19 @@ export interface ContinuousRun {
     readonly endNs: bigint
     readonly durationMs: number
     readonly writtenCount: number
+    /** When the run began. */
+    readonly ranNs?: bigint
   } | null
   /** Why the last run failed; null when it did not. */
   readonly error: string | null
   readonly okCount: number
   readonly failCount: number
+  /** The first failure since the last success; null while the query works. */
+  readonly failingSinceNs?: bigint | null
+  /** The ranges whose runs failed and that no later run has computed, oldest first. */
+  readonly failedRanges?: readonly FailedRange[]
+}
+
+export interface FailedRange extends TimeRange {
+  readonly error: string
 }

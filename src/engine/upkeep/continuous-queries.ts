@@ -12,7 +12,8 @@ import type { ContinuousRun } from '../metadata/continuous-run.js'
 import type { ContinuousQuery, MetaState } from '../metadata/meta-state.js'
 import type { QueryRequest } from '../query/catalog.js'
 import { parseContinuousQuery, scheduleOf, selectOver } from '../query/continuous/due-statement.js'
-import { planRun } from '../query/continuous/plan-run.js'
+import { withFailed, withoutComputed } from '../query/continuous/failed-ranges.js'
+import { type DueRun, planRun } from '../query/continuous/plan-run.js'
 import type { QueryEvent } from '../query/result.js'
 import type { Registry } from '../registry/registry.js'
 
@@ -34,9 +35,15 @@ export interface ContinuousQueriesParts {
   readonly agreement: Agreement | undefined
 }
 
+const MINUTE_NS = 60_000_000_000n
+/** An error may quote names and values of any length, and every run stores it. */
+const ERROR_CHARACTERS_MAX = 500
+
 export class ContinuousQueries {
   readonly #parts: ContinuousQueriesParts
   readonly #runs = new Map<string, ContinuousRun>()
+  /** The last line about each query that has failed. */
+  readonly #logged = new Map<string, { readonly atNs: bigint; unloggedCount: number }>()
 
   constructor(parts: ContinuousQueriesParts) {
     this.#parts = parts
@@ -73,23 +80,27 @@ export class ContinuousQueries {
   async #runIfDue(query: ContinuousQueryInfo, nowNs: bigint, signal: AbortSignal): Promise<void> {
     const { database, run: before } = query
     const startedMs = this.#parts.monotonicMs()
-    let dueNs = nowNs
+    let due: DueRun | null = null
     try {
       const statement = parseContinuousQuery(query.text)
-      const due = planRun(scheduleOf(statement, nowNs), before?.lastRunNs ?? null, nowNs)
+      due = planRun(scheduleOf(statement, nowNs), before?.lastRunNs ?? null, nowNs)
       if (due === null) return
-      dueNs = due.dueNs
-      const { range } = due
-      if (range === null) return await this.#remember(nextRun(database, query, before, { lastRunNs: dueNs }))
+      const { dueNs: lastRunNs, range } = due
+      if (range === null) return await this.#remember(nextRun(query, { lastRunNs }))
       await this.#parts.agreement?.catchUp()
       const text = selectOver(statement.source, range, nowNs)
       const writtenCount = await this.#run(database, text, nowNs, signal)
-      const last = { ...range, durationMs: this.#parts.monotonicMs() - startedMs, writtenCount }
+      const last = { ...range, durationMs: this.#parts.monotonicMs() - startedMs, writtenCount, ranNs: nowNs }
       const okCount = (before?.okCount ?? 0) + 1
-      await this.#remember(nextRun(database, query, before, { lastRunNs: dueNs, last, error: null, okCount }))
+      const failedRanges = withoutComputed(before?.failedRanges ?? [], range)
+      await this.#remember(
+        nextRun(query, { lastRunNs, last, error: null, okCount, failingSinceNs: null, failedRanges }),
+      )
     } catch (error) {
       if (signal.aborted) return
-      await this.#fail(database, query, before, dueNs, error)
+      // A query that can never run has no schedule. It fails once a minute, and not at every check.
+      if (due === null && before?.error && isWithin(nowNs - before.lastRunNs, MINUTE_NS)) return
+      await this.#fail(query, due ?? { dueNs: nowNs, range: null }, nowNs, error)
     }
   }
 
@@ -115,19 +126,32 @@ export class ContinuousQueries {
   }
 
   /** A failed run is not repeated: as in InfluxDB, the query runs again only when it is due next. */
-  async #fail(
-    database: string,
-    query: Pick<ContinuousQuery, 'name' | 'text'>,
-    before: ContinuousRun | null,
-    lastRunNs: bigint,
-    error: unknown,
-  ): Promise<void> {
-    const reason = error instanceof Error ? error.message : String(error)
-    if (before?.error !== reason) {
-      this.#parts.log.warn('continuous query failed', { database, query: query.name, error: reason })
+  async #fail(query: ContinuousQueryInfo, { dueNs, range }: DueRun, nowNs: bigint, thrown: unknown): Promise<void> {
+    const { run: before } = query
+    const error = (thrown instanceof Error ? thrown.message : String(thrown)).slice(0, ERROR_CHARACTERS_MAX)
+    const failedBefore = before?.failedRanges ?? []
+    const run = nextRun(query, {
+      lastRunNs: dueNs,
+      error,
+      failCount: (before?.failCount ?? 0) + 1,
+      failingSinceNs: before?.failingSinceNs ?? nowNs,
+      failedRanges: range === null ? failedBefore : withFailed(failedBefore, { ...range, error }),
+    })
+    this.#logFailure(run, nowNs)
+    await this.#remember(run)
+  }
+
+  /** At most one line a minute for each query, with the number of failures since its last line. */
+  #logFailure({ database, name, error }: ContinuousRun, nowNs: bigint): void {
+    const key = keyOf(database, name)
+    const logged = this.#logged.get(key)
+    const count = (logged?.unloggedCount ?? 0) + 1
+    if (logged !== undefined && isWithin(nowNs - logged.atNs, MINUTE_NS)) {
+      logged.unloggedCount = count
+      return
     }
-    const failCount = (before?.failCount ?? 0) + 1
-    await this.#remember(nextRun(database, query, before, { lastRunNs, error: reason, failCount }))
+    this.#logged.set(key, { atNs: nowNs, unloggedCount: 0 })
+    this.#parts.log.warn('continuous query failed', { database, query: name, count, error })
   }
 
   async #remember(run: ContinuousRun): Promise<void> {
@@ -146,6 +170,7 @@ export class ContinuousQueries {
     for (const [key, { database, name }] of this.#runs) {
       if (databases.get(database)?.continuousQueries?.some((query) => query.name === name)) continue
       this.#runs.delete(key)
+      this.#logged.delete(key)
       await this.#parts.store.apply([{ kind: 'remove-run', database, name }])
     }
   }
@@ -164,14 +189,16 @@ const NO_LIMITS: QueryRequest['limits'] = {
   timeoutMs: 0,
 }
 
+/** False when the clock was set back. */
+function isWithin(elapsedNs: bigint, spanNs: bigint): boolean {
+  return elapsedNs >= 0n && elapsedNs < spanNs
+}
+
 function nextRun(
-  database: string,
-  { name, text }: Pick<ContinuousQuery, 'name' | 'text'>,
-  before: ContinuousRun | null,
+  { database, name, text, run }: ContinuousQueryInfo,
   change: Partial<ContinuousRun> & Pick<ContinuousRun, 'lastRunNs'>,
 ): ContinuousRun {
-  const { last = null, error = null, okCount = 0, failCount = 0 } = before ?? {}
-  return { database, name, text, last, error, okCount, failCount, ...change }
+  return { database, name, text, last: null, error: null, okCount: 0, failCount: 0, ...run, ...change }
 }
 
 function keyOf(database: string, name: string): string {

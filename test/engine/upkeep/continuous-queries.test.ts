@@ -82,6 +82,36 @@ test('a query that fails is told, does not stop others, and is tried again when 
   expect(db.engine.continuousQueries.list()[0].run?.failCount).toBe(2)
 })
 
+test('the intervals of failed runs stay after a success and a restart, until a run computes them', async () => {
+  const select = 'SELECT mean(v) INTO mean_v FROM cpu GROUP BY time(1m), host'
+  await db.ask(`${CREATE}; CREATE CONTINUOUS QUERY again ON db RESAMPLE FOR 2m BEGIN ${select} END`)
+  await db.write('mean_v mean="text" 1')
+  await runAt(MINUTE)
+  await runAt(2n * MINUTE)
+  const error = expect.stringContaining('field type conflict')
+  expect(db.engine.continuousQueries.list()[0].run).toMatchObject({ error, failCount: 2, failingSinceNs: MINUTE })
+  await db.ask('DROP MEASUREMENT mean_v')
+  await runAt(3n * MINUTE)
+  db = await db.reopen()
+  const works = { error: null, failingSinceNs: null, last: { ranNs: 3n * MINUTE } }
+  expect(db.engine.continuousQueries.list().map(({ run }) => run)).toMatchObject([
+    { failedRanges: [{ startNs: 0n, endNs: 2n * MINUTE, error }], ...works },
+    { failedRanges: [{ startNs: -MINUTE, endNs: MINUTE, error }], ...works },
+  ])
+})
+
+test('a failing query is a line a minute with its count, and one that can never run fails once a minute', async () => {
+  const lines: string[] = []
+  const warn = (_: string, fields: Record<string, unknown> = {}) =>
+    void lines.push(`${fields['query']} ${fields['count']}`)
+  db = await db.reopen({ log: { info: () => {}, warn, error: warn } })
+  await db.ask('CREATE CONTINUOUS QUERY bad ON db BEGIN SELECT nope(v) INTO x FROM cpu GROUP BY time(10s) END')
+  await db.ask('CREATE CONTINUOUS QUERY raw ON db BEGIN SELECT v INTO x FROM cpu END')
+  for (let nowNs = MINUTE; nowNs <= 2n * MINUTE; nowNs += MINUTE / 12n) await runAt(nowNs)
+  expect(lines).toEqual(['bad 1', 'raw 1', 'bad 6', 'raw 1'])
+  expect(db.engine.continuousQueries.list().map(({ run }) => run?.failCount)).toEqual([7, 2])
+})
+
 test('a dropped query that is created anew begins anew', async () => {
   await db.ask(CREATE)
   await runAt(MINUTE)
