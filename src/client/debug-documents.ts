@@ -241,30 +241,19 @@ export interface DebugShardGroup {
   readonly rows: number
 }
 
-export interface DebugServer {
-  readonly version: string
-  /** `v20.18.1`, `linux x64` and `6.1.0` of the machine that answers. */
-  readonly node_version: string
-  readonly platform: string
-  readonly kernel: string
-  readonly pid: number
-  readonly uptime_s: number | null
+/** The facts that decide whether a server is healthy. */
+export interface VerdictFacts {
   readonly data_dir: string
   readonly disk_free_bytes: string
   readonly disk_total_bytes: string
   /** Why the disk refuses writes; null while it takes them. Absent from servers of 0.1.0. */
   readonly disk_refusal?: string | null
-  readonly memory_rss_bytes: number
-  readonly log_sequence: string
-  readonly log_flushed_sequence: string
-  readonly durability: string
   /** The newest complete backup, or the newest partial one when there is no complete one. */
   readonly last_backup: (DebugBackup & { readonly age_s: number }) | null
   /** A backup older than this is overdue; null = no limit is configured. */
   readonly backup_age_max_s: number | null
   /** Null when no damage is known; absent from servers of 0.1.0. */
   readonly damage?: { readonly count: number; readonly text: string } | null
-  readonly scrub?: DebugScrub
   /** Number of shard groups that `retention` lists; absent from servers of 0.1.0. */
   readonly held_shard_groups?: number
   readonly stats: SnakeNames<EngineStats>
@@ -274,6 +263,27 @@ export interface DebugServer {
   readonly refusal?: string | null
   /** Counters of the HTTP server; null without an HTTP server, absent from servers of 0.1.0. */
   readonly requests?: Readonly<Record<string, number>> | null
+  /** Seconds until the disk is full; null = it does not fill up, or that is not known yet. Absent from older servers, as are the next two. */
+  readonly disk_full_in_s?: number | null
+  /** Each is a `RefusalSample`. */
+  readonly refusals?: readonly unknown[]
+  /** The queries that fail or have failed intervals. Each is a `ContinuousQueryState`. */
+  readonly failed_continuous_queries?: readonly unknown[]
+}
+
+export interface DebugServer extends VerdictFacts {
+  readonly version: string
+  /** `v20.18.1`, `linux x64` and `6.1.0` of the machine that answers. */
+  readonly node_version: string
+  readonly platform: string
+  readonly kernel: string
+  readonly pid: number
+  readonly uptime_s: number | null
+  readonly memory_rss_bytes: number
+  readonly log_sequence: string
+  readonly log_flushed_sequence: string
+  readonly durability: string
+  readonly scrub?: DebugScrub
   readonly databases: readonly {
     readonly name: string
     readonly policies: readonly string[]

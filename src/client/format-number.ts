@@ -1,4 +1,4 @@
-/** Prints sizes and counts for people, in at most three digits and a unit. Commands and the dashboard share these forms. */
+/** Prints sizes, counts and durations for people. Commands and the dashboard share these forms. */
 
 /** Stands for a value that is not known. */
 export const UNKNOWN = '–'
@@ -46,4 +46,18 @@ function scale(value: number | null, base: number, units: readonly string[]): Sc
 function threeDigits(value: number): string {
   if (value < 9.995) return value.toFixed(2)
   return value < 99.95 ? value.toFixed(1) : String(Math.round(value))
+}
+
+/** `41s`, `1m31s`, `4h10m`, `3d04h`. */
+export function formatSeconds(seconds: number): string {
+  const whole = Math.round(seconds)
+  if (whole < 60) return `${whole}s`
+  const minutes = Math.floor(whole / 60)
+  if (minutes < 60) return `${minutes}m${pad(whole % 60)}s`
+  const hours = Math.floor(minutes / 60)
+  return hours < 24 ? `${hours}h${pad(minutes % 60)}m` : `${Math.floor(hours / 24)}d${pad(hours % 24)}h`
+}
+
+function pad(value: number): string {
+  return String(value).padStart(2, '0')
 }

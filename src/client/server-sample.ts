@@ -30,6 +30,9 @@ const http = object({
   queryLatency: histogram,
 })
 
+/** The server forecasts only when it has watched its disk for so long. */
+export const FORECAST_SPAN_SECONDS_MIN = 6 * 3600
+
 const disk = object({
   totalBytes: count,
   freeBytes: count,
@@ -38,6 +41,35 @@ const disk = object({
 })
 
 const probe = object({ name: text, isPassing: flag, message: text })
+
+/** Accepted requests. `user` and `database` are '' when the requests have none. */
+const client = object({
+  user: text,
+  address: text,
+  database: text,
+  writeCount: count,
+  pointCount: count,
+  queryCount: count,
+  /** Since the last request. */
+  idleSeconds: count,
+})
+
+/** Refused requests of one client, for one cause of refusal-causes.ts. */
+const refusal = object({
+  user: text,
+  address: text,
+  database: text,
+  use: oneOf('other', 'write', 'query'),
+  cause: text,
+  count,
+  /** Of writes that were parsed. */
+  pointCount: count,
+  /** Of the last refusal. */
+  reason: text,
+  firstAt: text,
+  /** Since the last refusal. */
+  idleSeconds: count,
+})
 
 const node = object({
   id: text,
@@ -78,6 +110,10 @@ const node = object({
   http,
   disk,
   probes: listOf(probe),
+  clients: listOf(client),
+  /** Number of all clients; `clients` has only the busiest. */
+  clientCount: count,
+  refusals: listOf(refusal),
 })
 
 const policy = object({
@@ -207,6 +243,14 @@ const backup = object({
   ageSecondsMax: optional(count),
 })
 
+const finding = { code: text, node: count, text, hint: text }
+
+/** The result of `judgeServer`. */
+const verdict = object({
+  reasons: listOf(object({ severity: oneOf('warning', 'critical'), ...finding })),
+  notices: listOf(object(finding)),
+})
+
 const sample = object({
   schema: text,
   time: text,
@@ -226,6 +270,8 @@ const sample = object({
   events: listOf(event),
   /** Null when the server does not know about backups, as InfluxDB. */
   backup: optional(backup),
+  /** Null from InfluxDB and from older servers. */
+  verdict: optional(verdict),
 })
 
 const measurement = object({
@@ -247,6 +293,8 @@ const columnList = object({
 
 export type ServerSample = Shape<typeof sample>
 export type NodeSample = Shape<typeof node>
+export type ClientSample = Shape<typeof client>
+export type RefusalSample = Shape<typeof refusal>
 export type HttpSample = Shape<typeof http>
 export type HistogramSample = Shape<typeof histogram>
 export type DatabaseSample = Shape<typeof database>
@@ -265,5 +313,11 @@ export type ColumnList = Shape<typeof columnList>
 
 export const readServerSample = sample
 export const readNodeSample = node
+export const readRefusalSample = refusal
 export const readMeasurementList = measurementList
 export const readColumnList = columnList
+
+/** Seconds until the disk is full. Older servers forecast from their first minutes; that is left out. */
+export function forecastOf({ disk, uptimeSeconds }: NodeSample): number | null {
+  return uptimeSeconds < FORECAST_SPAN_SECONDS_MIN ? null : disk.fullInSeconds
+}

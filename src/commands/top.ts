@@ -7,9 +7,9 @@ import { parseDurationFlag } from '../cli/flags/parse-duration-flag.js'
 import { VIEW_IDS } from '../tui/model/view-id.js'
 
 export default class Top extends BaseCommand {
-  static override summary = 'Watch a server: traffic, nodes, data, queries, storage, jobs, events'
+  static override summary = 'Watch a server: traffic, nodes, data, queries, storage, jobs, events, clients'
   static override description =
-    `The keys 1 to 9 choose one of nine views; ? lists all keys. On a pipe, with TERM=dumb or CI=true it prints one picture and exits.
+    `The keys 1 to 9 and 0 choose one of ten views; ? lists all keys. On a pipe, with TERM=dumb or CI=true it prints one picture and exits.
 
 For an InfluxDB 1.x server only the views 1, 5 and 6 have data.
 
@@ -39,7 +39,9 @@ EXIT CODES
     }),
     readonly: Flags.boolean({ summary: 'Disable every action that changes the server.' }),
     once: Flags.boolean({ summary: 'Measure for one refresh, print, and exit.' }),
-    check: Flags.boolean({ summary: 'With --once: exit code 8 when the server is not healthy.' }),
+    check: Flags.boolean({
+      summary: 'With --once: exit code 8 when the server is not healthy, as debug status --check.',
+    }),
     jsonl: Flags.boolean({ summary: 'Print one JSON document a line for each refresh.', exclusive: ['json'] }),
     count: Flags.integer({
       min: 1,

@@ -6,6 +6,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
+import { describeEnd, RENEWAL_HINT } from '../client/certificate-end.js'
 import { ConfigError, type LoadedConfig } from './load-config.js'
 import type { ConfigValues } from './option-table.js'
 
@@ -16,9 +17,6 @@ export interface ServerCertificate {
   /** What Node's TLS needs: the certificate with its chain, the key, and the oldest version to speak. */
   readonly secrets: { readonly cert: string; readonly key: string; readonly minVersion: 'TLSv1.2' | 'TLSv1.3' }
 }
-
-const DAY_MS = 86_400_000
-const WARNING_DAYS = 14
 
 const PEM_NEEDED = 'the server reads files in PEM format'
 const NO_KEY_NAMED = 'name the file with the private key here'
@@ -50,14 +48,6 @@ export function readCertificate(values: ConfigValues, nowMs: number): ServerCert
 export function warningOfEnd({ path, endsAtMs }: ServerCertificate, nowMs: number): string | null {
   const end = describeEnd(endsAtMs, nowMs)
   return end === null ? null : `the certificate in ${path} ${end}; ${RENEWAL_HINT}`
-}
-
-export const RENEWAL_HINT = 'renew it, then send the server SIGHUP'
-
-/** `ends on 2027-01-31`; null unless that is soon. */
-export function describeEnd(endsAtMs: number, nowMs: number): string | null {
-  if (endsAtMs - nowMs > WARNING_DAYS * DAY_MS) return null
-  return `${endsAtMs > nowMs ? 'ends' : 'ended'} on ${dayOf(endsAtMs)}`
 }
 
 /** Adds a warning for a certificate that ends soon. Throws `ConfigError` when the server could not use it. */

@@ -77,6 +77,8 @@ const inCluster = (...args: string[]) => [...args, '-H', nodes[0].url]
 const repo = (...args: string[]) => [...args, '--repo', at('repo')]
 const state = (...args: string[]) => [...args, '--state', at('state')]
 
+const HOURLY = 'SELECT mean(v) INTO x FROM cpu GROUP BY time(1h)'
+
 /** In this order: later ones need what earlier ones made. A schema without a number is the first of its name. */
 const STEPS: readonly Step[] = [
   [() => on('db', 'create', 'd', '--rp-duration', '30000d'), 'db.create'],
@@ -86,6 +88,8 @@ const STEPS: readonly Step[] = [
   [() => on('query', '-d', 'd', '-e', 'SELECT * FROM cpu GROUP BY host; SHOW DATABASES; CREATE DATABASE e'), 'query'],
   [() => on('query', '-d', 'd', '-e', 'SELECT'), 'error'],
   [() => ['ping', '--bogus'], 'error'],
+  [() => on('query', '-d', 'e', '-e', `CREATE CONTINUOUS QUERY q ON e BEGIN ${HOURLY} END`), 'query'],
+  [() => on('cq', 'list'), 'cq.list'],
   [() => on('ping'), 'ping'],
   [() => on('health'), 'health'],
   [() => on('user', 'create', 'ada', '--password-stdin'), 'user.create', 'secret'],

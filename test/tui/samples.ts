@@ -1,6 +1,7 @@
 /** Samples of made-up servers at fixed times: one healthy node, a cluster in trouble, an empty server, an InfluxDB 1.8. */
 
-import { readServerSample, type ServerSample } from '../../src/client/server-sample.js'
+import { readRefusalSample, readServerSample, type ServerSample } from '../../src/client/server-sample.js'
+import { refusalNotices } from '../../src/client/verdict/refusal-notices.js'
 
 export const START_MS = Date.parse('2026-11-20T03:44:17Z')
 
@@ -76,8 +77,42 @@ function nodeAt(id: string, seconds: number, overrides: Document = {}): Document
       { name: 'ready', is_passing: true, message: 'takes writes and queries' },
       { name: 'disk', is_passing: true, message: 'writable' },
     ],
+    clients: clientsAt(seconds),
+    client_count: 2,
     ...overrides,
   }
+}
+
+function clientsAt(seconds: number): Document[] {
+  const writes = { write_count: 1_000_000 + 6200 * seconds, point_count: 67_000_000 + 415_400 * seconds }
+  return [
+    { user: 'telegraf', address: '10.0.0.5', database: 'telegraf', idle_seconds: 0, ...writes },
+    { user: 'grafana', address: '10.0.3.7', database: 'telegraf', idle_seconds: 1, query_count: 40_000 + 70 * seconds },
+  ]
+}
+
+const REFUSED = { database: 'telegraf', use: 'write', first_at: '2026-11-20T01:10:00Z', idle_seconds: 2 }
+
+const REFUSALS: Document[] = [
+  { ...REFUSED, user: 'sensors\u001b[31m', address: '10.0.0.9', cause: 'login', count: 4610, reason: 'unknown user' },
+  {
+    ...REFUSED,
+    user: 'telegraf',
+    address: '10.0.0.5',
+    cause: 'type',
+    count: 154,
+    point_count: 308,
+    reason:
+      'partial write: field type conflict: input field "usage" on measurement "cpu" is type integer, already exists as type float dropped=2',
+  },
+]
+
+const VERDICT: Document = {
+  reasons: [
+    { code: 'node_behind', severity: 'warning', node: 0, text: 'n3: 1m14s behind the others' },
+    { code: 'flush_failed', severity: 'warning', node: 0, text: 'n3: 2 flushes failed since the start' },
+  ],
+  notices: refusalNotices(REFUSALS.map(readRefusalSample)),
 }
 
 function databasesAt(seconds: number): Document[] {
@@ -261,11 +296,13 @@ export function degradedSample(seconds: number): ServerSample {
     cpu_seconds: 1000 + seconds * 0.72,
     event_loop_delay_seconds: 0.4,
     flush_error_count: 2,
+    refusals: REFUSALS,
     disk: { total_bytes: 1_000_204_886_016, free_bytes: 97_710_505_984, full_in_seconds: 6 * 86_400 },
   })
   return readServerSample(
     document(seconds, {
       cluster_name: 'prod',
+      verdict: VERDICT,
       nodes: [
         nodeAt('n1', seconds, { role: 'leader' }),
         nodeAt('n2', seconds, { role: 'follower', lag_seconds: 0 }),
@@ -325,6 +362,8 @@ export function emptySample(seconds: number): ServerSample {
     file_bytes: 0,
     series_count: 0,
     http: {},
+    clients: [],
+    client_count: 0,
   })
   return readServerSample(document(seconds, { nodes: [node] }))
 }

@@ -6,6 +6,7 @@ import {
   type ClusterMember,
   membersOf,
 } from '../../client/cluster-documents.js'
+import { formatCopied } from '../../client/verdict/cluster-reasons.js'
 import { textColumns } from '../debug/text-columns.js'
 import { formatBytes, formatSeconds } from '../progress/format-quantity.js'
 
@@ -53,10 +54,6 @@ export function describeDifference({
 }: ClusterDifference): string {
   const counts = points.map(({ node, count }) => `node ${node} has ${count}`).join(', ')
   return `${database}.${retention_policy}.${measurement} on ${day} (points: ${counts})`
-}
-
-export function formatCopied(percent: number): string {
-  return `joining: ${percent} % copied`
 }
 
 /** `–` for a node that has everything. */

@@ -36,7 +36,7 @@ export function nagiosCode(state: CheckState): number {
 
 export function renderNagios({ name, state, text, metrics }: CheckOutcome): string {
   const values = metrics.map((metric) => `${metric.name}=${metric.value}`).join(' ')
-  return `${name.toUpperCase()} ${state.toUpperCase()} - ${text.replaceAll('|', '/')}${values === '' ? '' : ` | ${values}`}`
+  return `${name.toUpperCase()} ${state.toUpperCase()} - ${text.replaceAll('|', '/').replace(/[\r\n]+/g, ' ')}${values === '' ? '' : ` | ${values}`}`
 }
 
 export function renderPrometheus({ name, state, metrics }: CheckOutcome): string {

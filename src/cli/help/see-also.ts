@@ -28,6 +28,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'config check': ['config show', 'config init', 'help config'],
   'config init': ['config check', 'help config', 'serve'],
   'config show': ['config check', 'help config', 'serve'],
+  'cq list': ['debug status', 'query', ...CONNECTING],
   'db create': ['db list', 'user grant', ...CONNECTING],
   'db drop': ['db list', 'backup'],
   'db list': ['db create', 'user list', ...CONNECTING],

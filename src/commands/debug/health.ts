@@ -10,13 +10,13 @@ import {
 } from '../../cli/debug/check-format.js'
 import { type DebugSource, withDebugSource } from '../../cli/debug/debug-source.js'
 import { nodeFlag, requireNode } from '../../cli/debug/node-flag.js'
-import { describeBackupAge, describeReadOnly, overdueBackup } from '../../cli/debug/server-status.js'
 import { textColumns } from '../../cli/debug/text-columns.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { ClientError } from '../../client/client-error.js'
 import { HttpClient } from '../../client/http-client.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
+import { describeBackupAge, describeReadOnly, overdueBackup } from '../../client/verdict/own-reasons.js'
 
 interface Probe {
   readonly node: number

@@ -6,13 +6,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { renderMembers } from '../../cli/cluster/render-cluster.js'
 import { checkFlags, nagiosCode, renderNagios, renderPrometheus } from '../../cli/debug/check-format.js'
 import { withDebugSource } from '../../cli/debug/debug-source.js'
-import {
-  checkOutcomeOf,
-  describeBackupAge,
-  type StatusDocument,
-  statusOf,
-  unknownStatus,
-} from '../../cli/debug/server-status.js'
+import { checkOutcomeOf, type StatusDocument, statusOf, unknownStatus } from '../../cli/debug/server-status.js'
 import { textColumns } from '../../cli/debug/text-columns.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
@@ -20,13 +14,15 @@ import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes, formatSeconds } from '../../cli/progress/format-quantity.js'
 import { ClientError } from '../../client/client-error.js'
 import { maskFor } from '../../client/mask-controls.js'
+import { describeBackupAge } from '../../client/verdict/own-reasons.js'
 
 /** `--watch 0s` would be a busy loop. */
 const WATCH_MS_MIN = 100
 
 export default class DebugStatus extends BaseCommand {
   static override summary = 'Show whether the server is healthy, and if not, why'
-  static override description = `With --check-format nagios it ends with 0 ok, 1 warning, 2 critical, 3 unknown instead.
+  static override description =
+    `Refused clients are notices: they change neither the state nor the exit code. With --check-format nagios it ends with 0 ok, 1 warning, 2 critical, 3 unknown instead.
 
 EXIT CODES
   0 answered   4 server unreachable   5 not an admin   8 with --check: something is wrong`
@@ -98,7 +94,7 @@ function now(): string {
   return new Date().toISOString()
 }
 
-function renderStatus({ state, reasons, nodes, members, scrub, last_backup }: StatusDocument): string {
+function renderStatus({ state, reasons, notices, nodes, members, scrub, last_backup }: StatusDocument): string {
   const rows = nodes.map((node) => [
     String(node.id),
     node.addr,
@@ -130,6 +126,7 @@ function renderStatus({ state, reasons, nodes, members, scrub, last_backup }: St
   const lines = [
     word,
     ...why,
+    ...notices.map(({ text, hint }) => `· ${text}\n    → ${hint}`),
     '',
     ...(members.length === 0 ? [] : [renderMembers(members), '']),
     textColumns(heading, rows),

@@ -45,11 +45,11 @@ export class ServerActivity {
     const watched: EngineLog = {
       info: (message, fields) => log.info(message, fields),
       warn: (message, fields) => {
-        events.add('warn', 'fault', withReason(message, fields))
+        events.add('warn', kindOf(fields), describeLine(message, fields))
         log.warn(message, fields)
       },
       error: (message, fields) => {
-        events.add('error', 'fault', withReason(message, fields))
+        events.add('error', kindOf(fields), describeLine(message, fields))
         log.error(message, fields)
       },
     }
@@ -68,10 +68,20 @@ function describeMerge(event: Extract<EngineEvent, { kind: 'merge' }>): string {
   return `${place}: ${files(event.inputFileCount)} became 1, ${sizes}, ${seconds(event.elapsedMs)}`
 }
 
-function withReason(message: string, fields: Record<string, unknown> | undefined): string {
-  const reason = fields?.['error'] ?? fields?.['reason']
-  if (reason === undefined) return message
-  return `${message}: ${reason instanceof Error ? reason.message : String(reason)}`
+function kindOf(fields: Record<string, unknown> = {}): string {
+  return 'cause' in fields && 'client' in fields ? 'refusal' : 'fault'
+}
+
+/** The fields of a log line that say whom and what it is about. */
+const SUBJECT_FIELDS = ['count', 'cause', 'user', 'client', 'database', 'query']
+
+/** `continuous query failed (count 1, database demo, query hourly): the reason` */
+function describeLine(message: string, fields: Record<string, unknown> = {}): string {
+  const subjects = SUBJECT_FIELDS.filter((name) => name in fields).map((name) => `${name} ${fields[name]}`)
+  const head = subjects.length === 0 ? message : `${message} (${subjects.join(', ')})`
+  const reason = fields['reason'] ?? fields['error']
+  if (reason === undefined) return head
+  return `${head}: ${reason instanceof Error ? reason.message : String(reason)}`
 }
 
 function files(count: number): string {

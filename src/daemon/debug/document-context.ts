@@ -1,10 +1,11 @@
 /** The sources of debug documents, and readers of their parameters, which are texts from a URL. */
 
-import type { ClusterDocument, RaftEntryDocument } from '../../client/cluster-documents.js'
+import type { RaftEntryDocument } from '../../client/cluster-documents.js'
 import type { DebugParams } from '../../client/debug-documents.js'
 import { type Engine, HyperbyteError, type TableName } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
-import type { RequestCounts } from '../metrics/request-counters.js'
+import type { DiskFacts } from '../status/process-facts.js'
+import type { RunningFacts } from '../status/verdict-facts.js'
 import type { MergeJobs } from './merge-jobs.js'
 
 export interface DocumentContext {
@@ -18,12 +19,7 @@ export interface DocumentContext {
   readonly server: {
     readonly activity: ServerActivity
     readonly configurationText: string
-    readonly backupAgeMsMax: number | null
-    readonly requestCounts: RequestCounts
-    /** Resolves to null on a single node, and while a node joins. */
-    readonly cluster: () => Promise<ClusterDocument | null>
-    /** Why load balancers should ask other nodes; null on a single node, too. */
-    readonly refusal: () => string | null
+    readonly runningFacts: (disk: DiskFacts) => Promise<RunningFacts>
     /** The last `count` entries. */
     readonly raftLog: (count: number) => readonly RaftEntryDocument[]
   } | null

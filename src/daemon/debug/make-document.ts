@@ -5,7 +5,6 @@
 
 import { statfsSync } from 'node:fs'
 import { release } from 'node:os'
-import { resolve } from 'node:path'
 import type {
   DebugDocuments,
   DebugLogRecord,
@@ -13,9 +12,7 @@ import type {
   DebugParams,
   DebugShardGroup,
 } from '../../client/debug-documents.js'
-import { toSnakeNames } from '../../client/read-shape.js'
 import {
-  type BackupNote,
   checkRecord,
   type FileFacts,
   formatTime,
@@ -24,13 +21,14 @@ import {
   splitRecords,
 } from '../../engine/index.js'
 import { PROGRAM_VERSION } from '../http/versions.js'
+import { diskFactsOf } from '../status/process-facts.js'
+import { verdictFactsOf } from '../status/verdict-facts.js'
 import { type DocumentContext, numberParam, tableFilter, timeParam } from './document-context.js'
 import { makeCardinality } from './make-cardinality.js'
-import { describeDamages, makeAccept, makeDamage, toScrub } from './make-damage.js'
+import { makeAccept, makeDamage, toScrub } from './make-damage.js'
 import { makeBuckets, makeCompact, makeCompaction, makeMerges } from './make-merges.js'
 import { makePlan } from './make-plan.js'
 import { toFile, toTable } from './table-documents.js'
-import { newestNote, toDebugBackup } from './to-debug-backup.js'
 
 type MakeDocument<Name extends DebugName> = (
   context: DocumentContext,
@@ -99,10 +97,11 @@ export function printDocument(document: unknown): string {
 
 async function makeServer({ engine, startedAtMs, nowNs, server }: DocumentContext): Promise<DebugDocuments['server']> {
   const { inspection } = engine.observe
-  const { bavail, blocks, bsize } = statfsSync(inspection.dataDir, { bigint: true })
+  const { dataDir } = inspection
+  const disk = diskFactsOf(statfsSync(dataDir))
+  const running = (await server?.runningFacts(disk)) ?? null
   const log = await inspection.log()
   const files = inspection.files()
-  const damages = engine.damages.list()
   return {
     version: PROGRAM_VERSION,
     node_version: process.version,
@@ -110,23 +109,12 @@ async function makeServer({ engine, startedAtMs, nowNs, server }: DocumentContex
     kernel: release(),
     pid: process.pid,
     uptime_s: startedAtMs === null ? null : Math.round((Date.now() - startedAtMs) / 1000),
-    data_dir: resolve(inspection.dataDir),
-    disk_free_bytes: String(bavail * bsize),
-    disk_total_bytes: String(blocks * bsize),
-    disk_refusal: engine.observe.writeRefusal(),
     memory_rss_bytes: process.memoryUsage.rss(),
     log_sequence: String(log.lastSequence),
     log_flushed_sequence: String(log.flushedSequence),
     durability: log.durability,
-    last_backup: lastBackup(engine.backups.list(), nowNs()),
-    backup_age_max_s: server === null || server.backupAgeMsMax === null ? null : server.backupAgeMsMax / 1000,
-    damage: damages.length === 0 ? null : { count: damages.length, text: describeDamages(damages) },
     scrub: toScrub(engine.damages.scrubProgress()),
-    held_shard_groups: engine.retention.held().length,
-    stats: toSnakeNames(engine.observe.stats()),
-    cluster: (await server?.cluster()) ?? null,
-    refusal: server?.refusal() ?? null,
-    requests: server === null ? null : toSnakeNames(server.requestCounts),
+    ...verdictFactsOf({ engine, dataDir, disk, nowNs: nowNs(), running }),
     databases: [...engine.catalog.meta.databases.values()].map(({ name, retentionPolicies }) => {
       const own = files.filter(({ file }) => file.table.database === name)
       return {
@@ -142,13 +130,6 @@ async function makeServer({ engine, startedAtMs, nowNs, server }: DocumentContex
 function toShardGroup({ database, retentionPolicy, startNs, endNs, rowCount }: HeldShardGroup): DebugShardGroup {
   const [start, end] = [startNs, endNs].map(formatTime)
   return { database, retention_policy: retentionPolicy, start, end, rows: rowCount }
-}
-
-/** `notes`: newest first. */
-function lastBackup(notes: readonly BackupNote[], nowNs: bigint): DebugDocuments['server']['last_backup'] {
-  const note = newestNote(notes)
-  if (note === null) return null
-  return { ...toDebugBackup(note), age_s: Number((nowNs - note.timeNs) / 1_000_000_000n) }
 }
 
 const LISTED_MAX = 10_000

@@ -169,6 +169,7 @@ function createContext(
       engine,
       requests: metrics,
       activity,
+      clients,
       version: PROGRAM_VERSION,
       dataDir: settings.dataDir,
       backupAgeMsMax: settings.backupAgeMsMax,

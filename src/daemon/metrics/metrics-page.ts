@@ -1,6 +1,6 @@
 /**
  * The page `/metrics` for Prometheus: all rows of the tables of counters, histograms of durations, and prom-client's
- * metrics of the process and of Node. No label has a name that users choose, so the number of time series never grows.
+ * metrics of the process and of Node. It is the same for every user; labelled-metrics.ts has the metrics with names.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'

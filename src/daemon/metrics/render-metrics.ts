@@ -3,6 +3,7 @@
 import { toSnakeNames } from '../../client/read-shape.js'
 import { type CounterRow, ENGINE_COUNTERS } from '../../engine/index.js'
 import { CLUSTER_METRICS } from './cluster-metrics.js'
+import { LABELLED_METRICS } from './labelled-metrics.js'
 import { REQUEST_COUNTERS } from './request-counters.js'
 import { LATENCIES } from './request-metrics.js'
 
@@ -18,6 +19,15 @@ export function renderMetricsManual(): string {
     '| `/metrics` | Meaning |',
     '|---|---|',
     ...latencies,
+    '',
+    '## Refusals and continuous queries',
+    '',
+    '| `/metrics` | Labels | Meaning |',
+    '|---|---|---|',
+    ...Object.entries(LABELLED_METRICS).map(
+      ([name, { labels, text }]) =>
+        `| \`hyperbyte_${name}\` | ${labels.map((label) => `\`${label}\``).join(', ')} | ${text} |`,
+    ),
     '',
     '## Cluster',
     '',

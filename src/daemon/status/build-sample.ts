@@ -1,6 +1,7 @@
 /** Builds the document of `GET /api/v1/top` from facts about engine, requests, process and activity. Pure. */
 
 import { hostname } from 'node:os'
+import { describeEnd, RENEWAL_HINT } from '../../client/certificate-end.js'
 import {
   type DatabaseSample,
   type HistogramSample,
@@ -9,7 +10,6 @@ import {
   type ServerSample,
   type StorageSample,
 } from '../../client/server-sample.js'
-import { describeEnd, RENEWAL_HINT } from '../../config/read-certificate.js'
 import { thisMachine } from '../../config/this-machine.js'
 import {
   type BackupNote,
@@ -22,11 +22,13 @@ import {
   type StorageInsight,
 } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
+import type { ClientRecords } from '../clients/client-records.js'
 import { describeDamages } from '../debug/make-damage.js'
 import { newestNote } from '../debug/to-debug-backup.js'
 import { nameForSample } from '../metrics/name-counters.js'
 import { REQUEST_COUNTERS } from '../metrics/request-counters.js'
 import type { RequestMetrics } from '../metrics/request-metrics.js'
+import { clientSamples, refusalSamples } from './client-samples.js'
 import type { GrowthHistory } from './growth-history.js'
 import type { SlowFacts } from './process-facts.js'
 
@@ -54,6 +56,7 @@ export interface SampleFacts {
   readonly slow: SlowFacts
   readonly growth: GrowthHistory
   readonly activity: ServerActivity
+  readonly clients: ClientRecords
   /** Newest first. */
   readonly backups: readonly BackupNote[]
   readonly backupAgeMsMax: number | null
@@ -83,6 +86,7 @@ export function buildSample(facts: SampleFacts): ServerSample {
     jobs: activity.jobs.list(),
     events: activity.events.list(EVENT_COUNT_MAX).map((event) => ({ ...event, node: id })),
     backup: backupOf(facts),
+    verdict: null,
   }
 }
 
@@ -137,6 +141,9 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight): NodeSa
         ? []
         : [{ name: 'cluster', isPassing: refusal === null, message: refusal ?? 'enough nodes are there for writes' }]),
     ],
+    clients: clientSamples(facts.clients, nowMs),
+    clientCount: facts.clients.servedCount,
+    refusals: refusalSamples(facts.clients, nowMs),
   }
 }
 

@@ -1,7 +1,9 @@
 /**
- * Measures how fast data grows and the disk fills. It takes a reading every few minutes and keeps it for a day. For the
- * first minutes it gives no answer, because they say nothing about the following days.
+ * Measures how fast data grows and the disk fills. It takes a reading every few minutes and keeps it for a day. It
+ * forecasts only after six hours, because the first minutes say nothing about the following days.
  */
+
+import { FORECAST_SPAN_SECONDS_MIN } from '../../client/server-sample.js'
 
 export interface GrowthReading {
   readonly atMs: number
@@ -44,12 +46,18 @@ export class GrowthHistory {
     return { bytes: nowBytes - (first.databases.get(name) ?? 0), seconds: (nowMs - first.atMs) / 1000 }
   }
 
-  /** null = the disk is not filling up, or it takes more than ten years, or it is not known yet. */
+  /**
+   * null = the disk is not filling up, or it takes more than ten years, or it is not known yet. It takes the lowest rate of
+   * the three thirds of the readings, so that one import or one backup makes no forecast.
+   */
   secondsUntilFull(usedBytes: number, freeBytes: number, nowMs: number): number | null {
     const first = this.#readings[0]
-    if (first === undefined || nowMs - first.atMs < SPAN_MS_MIN) return null
-    const perSecond = (usedBytes - first.usedBytes) / ((nowMs - first.atMs) / 1000)
-    if (perSecond <= 0) return null
+    if (first === undefined || nowMs - first.atMs < FORECAST_SPAN_SECONDS_MIN * 1000) return null
+    const thirds = [first, ...[1, 2].map((third) => this.#readings[Math.floor((this.#readings.length * third) / 3)])]
+    const ends = [...thirds.slice(1), { atMs: nowMs, usedBytes }]
+    const rates = thirds.map((start, i) => (ends[i].usedBytes - start.usedBytes) / ((ends[i].atMs - start.atMs) / 1000))
+    const perSecond = Math.min(...rates)
+    if (!(perSecond > 0)) return null
     const seconds = freeBytes / perSecond
     return seconds > TEN_YEARS_SECONDS ? null : seconds
   }

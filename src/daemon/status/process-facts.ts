@@ -2,6 +2,7 @@
  * Reads facts about this process and its disk from the operating system. Slow ones are read at most every ten seconds.
  */
 
+import type { StatsFs } from 'node:fs'
 import { readdir, statfs } from 'node:fs/promises'
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 
@@ -66,11 +67,14 @@ export class ProcessFacts {
 /** Never rejects: all numbers are 0 when the disk cannot be read. */
 export async function readDisk(path: string): Promise<DiskFacts> {
   try {
-    const { bsize, blocks, bavail, bfree } = await statfs(path)
-    return { totalBytes: blocks * bsize, freeBytes: bavail * bsize, usedBytes: (blocks - bfree) * bsize }
+    return diskFactsOf(await statfs(path))
   } catch {
     return { totalBytes: 0, freeBytes: 0, usedBytes: 0 }
   }
+}
+
+export function diskFactsOf({ bsize, blocks, bavail, bfree }: StatsFs): DiskFacts {
+  return { totalBytes: blocks * bsize, freeBytes: bavail * bsize, usedBytes: (blocks - bfree) * bsize }
 }
 
 async function countOpenFiles(): Promise<number | null> {

@@ -1,16 +1,20 @@
 /** Answers dashboards. A sample is built at most once a second; in between, all clients get the same text. */
 
 import type { Histogram } from 'prom-client'
+import type { ClusterDocument } from '../../client/cluster-documents.js'
 import { toSnakeNames } from '../../client/read-shape.js'
 import type { HistogramSample, ServerSample } from '../../client/server-sample.js'
+import { judgeServer } from '../../client/verdict/judge-server.js'
 import type { Engine } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
+import type { ClientRecords } from '../clients/client-records.js'
 import type { ClusterControl } from '../http/http-settings.js'
 import type { RequestMetrics } from '../metrics/request-metrics.js'
 import { buildSample } from './build-sample.js'
 import { withCluster } from './cluster-sample.js'
 import { GrowthHistory } from './growth-history.js'
-import { ProcessFacts, readDisk } from './process-facts.js'
+import { type DiskFacts, ProcessFacts, readDisk } from './process-facts.js'
+import { type RunningFacts, verdictFactsOf } from './verdict-facts.js'
 
 const SAMPLE_AGE_MS_MAX = 1000
 const WATCH_INTERVAL_MS = 60_000
@@ -19,6 +23,7 @@ export interface StatusSources {
   readonly engine: Engine
   readonly requests: RequestMetrics
   readonly activity: ServerActivity
+  readonly clients: ClientRecords
   readonly version: string
   readonly dataDir: string
   readonly startedAtMs: number
@@ -55,6 +60,11 @@ export class ServerStatus {
     return this.#text
   }
 
+  /** For `debug status`, which reads the disk itself. */
+  async runningFacts(disk: DiskFacts): Promise<RunningFacts> {
+    return this.#runningFacts(disk, (await this.#sources.cluster?.view?.document()) ?? null)
+  }
+
   close(): void {
     clearInterval(this.#timer)
     this.#facts.rest()
@@ -63,7 +73,24 @@ export class ServerStatus {
   async #build(address: string, nowMs: number): Promise<string> {
     const view = this.#sources.cluster?.view ?? null
     const [sample, cluster] = await Promise.all([this.#measure(address, nowMs), view?.document()])
-    return JSON.stringify(toSnakeNames(cluster === undefined ? sample : withCluster(sample, cluster)))
+    const { engine, dataDir } = this.#sources
+    const disk = await this.#facts.slow(nowMs)
+    const running = this.#runningFacts(disk, cluster ?? null)
+    const facts = verdictFactsOf({ engine, dataDir, disk, nowNs: BigInt(nowMs) * 1_000_000n, running })
+    const judged = { ...sample, verdict: judgeServer(facts, sample.time) }
+    return JSON.stringify(toSnakeNames(cluster === undefined ? judged : withCluster(judged, cluster)))
+  }
+
+  #runningFacts({ usedBytes, freeBytes }: DiskFacts, cluster: ClusterDocument | null): RunningFacts {
+    const { backupAgeMsMax, requests, clients, nowMs } = this.#sources
+    return {
+      backupAgeMsMax,
+      requestCounts: requests.counts,
+      clients,
+      cluster,
+      refusal: this.#sources.cluster?.refusalOf('writes') ?? null,
+      diskFullInSeconds: this.#growth.secondsUntilFull(usedBytes, freeBytes, nowMs()),
+    }
   }
 
   /** Of this server alone. */

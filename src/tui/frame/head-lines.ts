@@ -2,7 +2,7 @@
 
 import { refreshName } from '../model/palette.js'
 import type { TopState } from '../model/top-state.js'
-import { INFLUXDB_VIEWS, VIEW_IDS, VIEW_TITLES, type ViewId } from '../model/view-id.js'
+import { INFLUXDB_VIEWS, keyOfView, VIEW_IDS, VIEW_TITLES, type ViewId } from '../model/view-id.js'
 import { clean, cut, cutLine, type Line, lineOf, lineWidth, type Span, span, spread } from '../text/line.js'
 import { markOf } from '../text/state-mark.js'
 import { lookOf } from '../views/views.js'
@@ -112,15 +112,15 @@ function buildTabs(state: TopState, isShort: boolean): TabLine {
   const line: Span[] = [span(' ')]
   const tabs: Tab[] = []
   let from = 1
-  VIEW_IDS.forEach((view, i) => {
+  for (const view of VIEW_IDS) {
     const isShown = view === state.view
-    const text = isShort && !isShown ? String(i + 1) : `${i + 1} ${VIEW_TITLES[view]}`
+    const text = isShort && !isShown ? keyOfView(view) : `${keyOfView(view)} ${VIEW_TITLES[view]}`
     const isEmpty = state.sample?.product === 'influxdb' && !INFLUXDB_VIEWS.has(view)
     const title: Span = { text, tone: isEmpty ? 'dim' : isShown ? 'bold' : 'plain', isInverse: isShown }
     line.push(title, span(isShort ? ' ' : '  '))
     tabs.push({ view, from, to: from + text.length })
     from += text.length + (isShort ? 1 : 2)
-  })
+  }
   return { line, tabs }
 }
 

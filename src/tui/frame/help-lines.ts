@@ -5,7 +5,7 @@ import { fitText, type Line, lineOf, span } from '../text/line.js'
 import { VIEWS } from '../views/views.js'
 
 const GENERAL: readonly (readonly [string, string])[] = [
-  ['1 … 9, Tab', 'views'],
+  ['1 … 9, 0, Tab', 'views'],
   ['↑ ↓ j k PgUp PgDn g G', 'move'],
   ['Enter, Esc', 'open, go back'],
   ['s S ← →', 'sort by the next column, reverse, choose the column'],

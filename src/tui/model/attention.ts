@@ -1,11 +1,17 @@
-/** Lists the problems of the server, worst first, each with the view that shows more, and sums them up in one word. */
+/**
+ * Lists what needs attention, worst first, each with the view that shows more. The health word comes from the reasons of
+ * the server's verdict alone, as in `debug status`. Everything that only the dashboard sees is a notice.
+ */
 
-import type { NodeSample, ServerSample } from '../../client/server-sample.js'
+import { forecastOf, type NodeSample, type ServerSample } from '../../client/server-sample.js'
+import type { StatusNotice } from '../../client/verdict/node-reasons.js'
 import { formatAbout, formatBytes, formatLatency, formatRate, formatShare, formatSpan } from '../text/units.js'
 import type { Rates } from './rates.js'
 import type { ViewId } from './view-id.js'
 
-export type Severity = 'critical' | 'warning'
+const SEVERITIES = ['critical', 'warning', 'notice'] as const
+
+export type Severity = (typeof SEVERITIES)[number]
 
 export interface AttentionItem {
   /** The same problem has the same id in each sample. */
@@ -22,30 +28,46 @@ export interface Health {
   readonly reason: string
 }
 
-const DAY_SECONDS = 86_400
-const LAG_SECONDS_MAX = 60
+const FULL_IN_SECONDS_NOTICED = 7 * 86_400
 const DISK_FREE_SHARE_MIN = 0.05
 const SLOW_QUERY_SECONDS = 60
 /** The event loop of a healthy server is late by only a few milliseconds. */
 const EVENT_LOOP_DELAY_SECONDS_MAX = 0.25
 const MERGE_QUEUE_COUNT_MAX = 200
-/** These probes of the server fail when rows are lost or unreadable, and when the cluster refuses writes. */
-const CRITICAL_PROBES = new Set(['stored data', 'cluster'])
+
+/** By the code of a reason: the start of its id, and its view. Other codes are their own id, in the view of nodes. */
+const PLACES: Readonly<Record<string, readonly [kind: string, view: ViewId]>> = {
+  node_away: ['down', 'nodes'],
+  read_only: ['read-only', 'nodes'],
+  data_damaged: ['probe stored data', 'nodes'],
+  certificate_ends: ['probe certificate', 'nodes'],
+  clock_differs: ['probe clock', 'nodes'],
+  node_behind: ['lag', 'replication'],
+  no_leader: ['no_leader', 'raft'],
+  flush_failed: ['flush', 'storage'],
+  disk_full: ['disk-free', 'storage'],
+  disk_tight: ['disk-free', 'storage'],
+  disk_filling: ['disk-forecast', 'storage'],
+  backup_overdue: ['backup', 'jobs'],
+  continuous_query_fails: ['continuous_query_fails', 'log'],
+  continuous_query_gap: ['continuous_query_gap', 'log'],
+}
 
 export function listAttention(sample: ServerSample, rates: Rates | null): readonly AttentionItem[] {
-  const items = [
-    ...sample.nodes.flatMap((node) => nodeItems(node, rates, sample.nodes.length === 1)),
+  const judged =
+    sample.verdict === null ? sample.nodes.flatMap((node) => probeItems(node, sample)) : verdictItems(sample)
+  const noticed = [
+    ...sample.nodes.flatMap((node) => nodeItems(node, sample, rates)),
     ...queryItems(sample),
     ...jobItems(sample),
     ...storageItems(sample),
-    ...backupItems(sample),
-  ]
-  return items.sort((a, b) => Number(a.severity === 'warning') - Number(b.severity === 'warning'))
+  ].filter(({ id }) => judged.every((item) => item.id !== id))
+  return [...judged, ...noticed].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 }
 
 export function healthOf(sample: ServerSample, items: readonly AttentionItem[]): Health {
   const worst = items[0]
-  if (worst === undefined) return { word: 'healthy', reason: '' }
+  if (worst === undefined || worst.severity === 'notice') return { word: 'healthy', reason: '' }
   const troubled = sample.nodes.filter(({ state }) => state !== 'active')
   const reason =
     sample.nodes.length > 1 && troubled.length > 0
@@ -54,58 +76,76 @@ export function healthOf(sample: ServerSample, items: readonly AttentionItem[]):
   return { word: worst.severity === 'critical' ? 'critical' : 'degraded', reason }
 }
 
-type Item = Omit<AttentionItem, 'id' | 'view' | 'rowId' | 'severity'>
+function verdictItems(sample: ServerSample): AttentionItem[] {
+  const { reasons = [], notices = [] } = sample.verdict ?? {}
+  const items = [
+    ...reasons.map((reason) => itemOf(reason, reason.severity, sample)),
+    ...notices.map((notice) => itemOf(notice, 'notice', sample)),
+  ]
+  // Several clients or queries may have the same code.
+  const counts = new Map<string, number>()
+  return items.map((item) => {
+    const count = (counts.get(item.id) ?? 0) + 1
+    counts.set(item.id, count)
+    return count === 1 ? item : { ...item, id: `${item.id} ${count}` }
+  })
+}
 
-function nodeItems(node: NodeSample, rates: Rates | null, isSingle: boolean): AttentionItem[] {
-  const { id, lagSeconds, disk, isReadOnly, eventLoopDelaySeconds, flushErrorCount } = node
-  const who = isSingle ? '' : `${id} `
-  const items: AttentionItem[] = []
-  const add = (kind: string, severity: Severity, { text }: Item, view: ViewId = 'nodes') =>
-    items.push({ id: `${kind} ${id}`, severity, text: `${who}${text}`, view, rowId: view === 'nodes' ? id : '' })
-  if (node.state === 'down') add('down', 'warning', { text: 'is down' })
-  if (node.state === 'draining') add('draining', 'warning', { text: 'is draining' })
-  const ready = node.probes.find(({ name }) => name === 'ready')
-  if (isReadOnly) add('read-only', 'critical', { text: ready?.message ?? 'refuses writes' })
-  if (node.state !== 'down' && lagSeconds !== null && lagSeconds > LAG_SECONDS_MAX) {
-    const text = `replication lag ${formatSpan(lagSeconds)} > ${formatSpan(LAG_SECONDS_MAX)}`
-    add('lag', 'warning', { text }, 'replication')
+function itemOf({ code, node, text }: StatusNotice, severity: Severity, { nodes }: ServerSample): AttentionItem {
+  const [kind, view] = PLACES[code] ?? [code, code.startsWith('refused_') ? 'clients' : 'nodes']
+  const isOfNode = !['jobs', 'log', 'clients'].includes(view)
+  const nodeId = !isOfNode ? '' : nodes.length === 1 ? nodes[0].id : node === 0 ? '' : `node ${node}`
+  const who = nodes.length === 1 || text.includes(nodeId) ? '' : `${nodeId}: `
+  return {
+    id: `${kind} ${nodeId}`.trim(),
+    severity,
+    text: `${who}${text}`,
+    view,
+    rowId: view === 'nodes' ? nodeId : '',
   }
-  addDiskItems(disk, add)
-  if (flushErrorCount > 0) {
-    const text = `${flushErrorCount} flushes failed since the start; rows stay in memory and in the WAL`
-    add('flush', 'warning', { text }, 'storage')
+}
+
+/** For a sample without a verdict: that of InfluxDB, or one in an older recording. */
+function probeItems(node: NodeSample, sample: ServerSample): AttentionItem[] {
+  const failed = node.probes.filter(({ isPassing }) => !isPassing)
+  const severity = node.isReadOnly ? 'critical' : 'warning'
+  return [
+    ...(node.state === 'active' ? [] : [nodeItem(node, sample, node.state, `is ${node.state}`)]),
+    ...failed.map(({ name, message }) => nodeItem(node, sample, `probe ${name}`, `${name}: ${message}`)),
+  ].map((item) => ({ ...item, severity }))
+}
+
+function nodeItems(node: NodeSample, sample: ServerSample, rates: Rates | null): AttentionItem[] {
+  const { id, disk, eventLoopDelaySeconds, refusals } = node
+  const items: AttentionItem[] = []
+  const add = (kind: string, text: string, view: ViewId) => items.push(nodeItem(node, sample, kind, text, view))
+  const share = disk.freeBytes / disk.totalBytes
+  if (share < DISK_FREE_SHARE_MIN) {
+    add('disk-free', `disk has ${formatBytes(disk.freeBytes)} left (${formatShare(share)})`, 'storage')
+  }
+  const fullInSeconds = forecastOf(node)
+  if (fullInSeconds !== null && fullInSeconds < FULL_IN_SECONDS_NOTICED) {
+    add('disk-forecast', `disk full in about ${formatAbout(fullInSeconds)} at today's rate`, 'storage')
   }
   if (eventLoopDelaySeconds > EVENT_LOOP_DELAY_SECONDS_MAX) {
-    add('event-loop', 'warning', { text: `event loop late by ${formatLatency(eventLoopDelaySeconds)}` })
+    add('event-loop', `event loop late by ${formatLatency(eventLoopDelaySeconds)}`, 'nodes')
   }
   const serverErrors = rates?.nodes.get(id)?.serverErrors ?? 0
-  if (serverErrors > 0)
-    add('errors', 'warning', { text: `${formatRate(serverErrors)} server errors per second` }, 'log')
-  for (const { name, isPassing, message } of node.probes) {
-    if (isReadOnly && name === 'ready') continue
-    const severity = CRITICAL_PROBES.has(name) ? 'critical' : 'warning'
-    if (!isPassing) add(`probe ${name}`, severity, { text: `${name}: ${message}` })
+  if (serverErrors > 0 && refusals.length === 0) {
+    add('errors', `${formatRate(serverErrors)} server errors per second`, 'log')
   }
   return items
 }
 
-function addDiskItems(
-  { totalBytes, freeBytes, fullInSeconds }: NodeSample['disk'],
-  add: (kind: string, severity: Severity, item: Item, view?: ViewId) => void,
-): void {
-  if (totalBytes === 0) return
-  const share = freeBytes / totalBytes
-  if (share < DISK_FREE_SHARE_MIN) {
-    add('disk-free', 'critical', { text: `disk has ${formatBytes(freeBytes)} left (${formatShare(share)})` }, 'storage')
-  }
-  if (fullInSeconds === null || fullInSeconds > 7 * DAY_SECONDS) return
-  const severity = fullInSeconds < DAY_SECONDS ? 'critical' : 'warning'
-  add(
-    'disk-forecast',
-    severity,
-    { text: `disk full in about ${formatAbout(fullInSeconds)} at today's rate` },
-    'storage',
-  )
+function nodeItem(
+  { id }: NodeSample,
+  { nodes }: ServerSample,
+  kind: string,
+  text: string,
+  view: ViewId = 'nodes',
+): AttentionItem {
+  const who = nodes.length === 1 ? '' : `${id} `
+  return { id: `${kind} ${id}`, severity: 'notice', text: `${who}${text}`, view, rowId: view === 'nodes' ? id : '' }
 }
 
 function queryItems({ queries }: ServerSample): AttentionItem[] {
@@ -114,7 +154,7 @@ function queryItems({ queries }: ServerSample): AttentionItem[] {
   const oldest = slow.reduce((a, b) => (a.ageSeconds > b.ageSeconds ? a : b))
   const what = slow.length === 1 ? 'a query has' : `${slow.length} queries have`
   const text = `${what} been running for ${formatSpan(oldest.ageSeconds)}`
-  return [{ id: 'slow-queries', severity: 'warning', text, view: 'queries', rowId: oldest.id }]
+  return [{ id: 'slow-queries', severity: 'notice', text, view: 'queries', rowId: oldest.id }]
 }
 
 function jobItems({ jobs }: ServerSample): AttentionItem[] {
@@ -122,7 +162,7 @@ function jobItems({ jobs }: ServerSample): AttentionItem[] {
     .filter(({ state }) => state === 'failed')
     .map(({ id, kind, message }) => ({
       id: `job ${id}`,
-      severity: 'warning' as const,
+      severity: 'notice' as const,
       text: `${kind} failed: ${message}`,
       view: 'jobs' as const,
       rowId: id,
@@ -133,16 +173,5 @@ function storageItems({ storage }: ServerSample): AttentionItem[] {
   const { mergeQueueCount, mergeQueueBytes } = storage
   if (mergeQueueCount <= MERGE_QUEUE_COUNT_MAX) return []
   const text = `${mergeQueueCount} merges wait (${formatBytes(mergeQueueBytes)})`
-  return [{ id: 'merge-queue', severity: 'warning', text, view: 'storage', rowId: '' }]
-}
-
-function backupItems({ backup, time }: ServerSample): AttentionItem[] {
-  if (backup === null || backup.ageSecondsMax === null) return []
-  const age = (Date.parse(time) - Date.parse(backup.time)) / 1000
-  const isThere = backup.time !== '' && backup.isWhole
-  if (isThere && age <= backup.ageSecondsMax) return []
-  const text = isThere
-    ? `last backup ${formatSpan(age)} ago, more than ${formatSpan(backup.ageSecondsMax)}`
-    : 'there is no complete backup'
-  return [{ id: 'backup', severity: 'warning', text, view: 'jobs', rowId: '' }]
+  return [{ id: 'merge-queue', severity: 'notice', text, view: 'storage', rowId: '' }]
 }

@@ -4,6 +4,7 @@
  */
 
 import type { HistogramSample, NodeSample, ServerSample } from '../../client/server-sample.js'
+import { type ClientRates, clientRates } from './client-rows.js'
 
 export interface NodeRates {
   readonly writes: number | null
@@ -26,6 +27,7 @@ export interface Rates {
   readonly nodes: ReadonlyMap<string, NodeRates>
   /** Points per second by database. */
   readonly databases: ReadonlyMap<string, number>
+  readonly clients: ReadonlyMap<string, ClientRates>
 }
 
 export const NO_RATES: NodeRates = {
@@ -54,7 +56,9 @@ export function computeRates(before: ServerSample, after: ServerSample): Rates |
     nodes.set(node.id, nodeRates([[earlier, node]], intervalSeconds))
   }
   const total = pairs.length === 0 ? NO_RATES : nodeRates(pairs, intervalSeconds)
-  return { intervalSeconds, total, nodes, databases: databaseRates(before, after, intervalSeconds) }
+  const [earlier, later] = [0, 1].map((i) => ({ nodes: pairs.map((pair) => pair[i]) }))
+  const clients = clientRates(earlier, later, intervalSeconds)
+  return { intervalSeconds, total, nodes, databases: databaseRates(before, after, intervalSeconds), clients }
 }
 
 function nodeRates(pairs: readonly [NodeSample, NodeSample][], seconds: number): NodeRates {

@@ -13,7 +13,7 @@ import { computeRates } from './rates.js'
 import { showLatest, withDetail } from './show-latest.js'
 import type { Row, Sort } from './table.js'
 import { type Input, REFRESHES_MS, type TableLook, type TopState, tableKeyOf } from './top-state.js'
-import { VIEW_IDS, type ViewId } from './view-id.js'
+import { keyOfView, VIEW_IDS, type ViewId } from './view-id.js'
 
 export function stepKey(state: TopState, key: Key): Step {
   if (key.name === 'ctrl-c') return effect(state, { kind: 'quit' })
@@ -35,7 +35,8 @@ function notice(state: TopState, text: string): Step {
 function stepGeneralKey(state: TopState, key: Key): Step {
   const handler = GENERAL_KEYS[key.name]
   if (handler !== undefined) return handler(state, key)
-  if (/^[1-9]$/.test(key.name)) return showView(state, VIEW_IDS[Number(key.name) - 1])
+  const numbered = VIEW_IDS.find((view) => keyOfView(view) === key.name)
+  if (numbered !== undefined) return showView(state, numbered)
   if (state.view === 'queries' && key.name === 't') return switchQueryTable(state)
   return stepActionKey(state, key.name)
 }

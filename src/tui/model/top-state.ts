@@ -51,6 +51,7 @@ export interface Crumb {
     | 'merge'
     | 'job'
     | 'event'
+    | 'client'
   readonly id: string
   readonly title: string
   readonly text: string

@@ -1,4 +1,4 @@
-/** The nine views, in the order of their number keys. */
+/** The ten views, in the order of their number keys: 1 to 9, then 0. */
 
 export const VIEW_IDS = [
   'overview',
@@ -10,6 +10,7 @@ export const VIEW_IDS = [
   'storage',
   'jobs',
   'log',
+  'clients',
 ] as const
 
 export type ViewId = (typeof VIEW_IDS)[number]
@@ -24,6 +25,11 @@ export const VIEW_TITLES: Readonly<Record<ViewId, string>> = {
   storage: 'Storage',
   jobs: 'Jobs',
   log: 'Events',
+  clients: 'Clients',
+}
+
+export function keyOfView(view: ViewId): string {
+  return String((VIEW_IDS.indexOf(view) + 1) % 10)
 }
 
 /** The views for which an InfluxDB 1.x server has data. */

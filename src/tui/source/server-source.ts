@@ -4,9 +4,11 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import type { VerdictFacts } from '../../client/debug-documents.js'
 import { type ClientOptions, HttpClient } from '../../client/http-client.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import { readColumnList, readMeasurementList, readServerSample, type ServerSample } from '../../client/server-sample.js'
+import { judgeServer } from '../../client/verdict/judge-server.js'
 import type { DetailAnswer, DetailRequest, ServerAction } from '../model/top-state.js'
 import { sampleInfluxdb } from './influxdb-sample.js'
 import type { HeardSample, SampleSource } from './sample-source.js'
@@ -84,7 +86,7 @@ export class ServerSource implements SampleSource {
     const client = await this.#clientOf(host)
     if (!this.#others.has(host)) {
       try {
-        return readServerSample(await client.getJson(SAMPLE_PATH))
+        return await withVerdict(client, readServerSample(await client.getJson(SAMPLE_PATH)))
       } catch (error) {
         if (!isNotOurs(error)) throw error
         this.#others.add(host)
@@ -121,6 +123,13 @@ export class ServerSource implements SampleSource {
     this.#clients.set(host, client)
     return client
   }
+}
+
+/** An older server sends no verdict. It is then made here, from the document that `debug status` judges. */
+async function withVerdict(client: HttpClient, sample: ServerSample): Promise<ServerSample> {
+  if (sample.verdict !== null) return sample
+  const facts = (await client.getJson('/api/v1/debug/server')) as VerdictFacts
+  return { ...sample, verdict: judgeServer(facts, sample.time) }
 }
 
 /** Whether the server does not know the path. */

@@ -27,6 +27,7 @@ const MARKS: Readonly<Record<string, StateMark>> = {
   degraded: { sign: '▲', tone: 'warning' },
   critical: { sign: '✗', tone: 'critical' },
   warning: { sign: '▲', tone: 'warning' },
+  notice: { sign: '·', tone: 'accent' },
 }
 
 export function markOf(state: string): StateMark {

@@ -1,6 +1,6 @@
 /** View 2: the nodes. Enter shows all facts about a node. */
 
-import type { HistogramSample, NodeSample } from '../../client/server-sample.js'
+import { forecastOf, type HistogramSample, type NodeSample } from '../../client/server-sample.js'
 import { NO_RATES, quantileOf } from '../model/rates.js'
 import { type Table, textTable } from '../model/table.js'
 import { crumbOf, type TopState } from '../model/top-state.js'
@@ -140,7 +140,7 @@ function storeLines(node: NodeSample): string[] {
     row(
       'disk',
       `${formatBytes(disk.freeBytes)} of ${formatBytes(disk.totalBytes)} free`,
-      disk.fullInSeconds === null ? 'not filling up' : `full in about ${formatAbout(disk.fullInSeconds)}`,
+      forecastOf(node) === null ? 'no forecast' : `full in about ${formatAbout(forecastOf(node))}`,
     ),
   ]
 }

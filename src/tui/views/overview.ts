@@ -1,6 +1,6 @@
 /** View 1: six charts, the nodes, the problems that need attention, and the last events. */
 
-import type { NodeSample, ServerSample } from '../../client/server-sample.js'
+import { forecastOf, type NodeSample, type ServerSample } from '../../client/server-sample.js'
 import { valuesOf } from '../model/history.js'
 import { NO_RATES } from '../model/rates.js'
 import {
@@ -94,10 +94,12 @@ function cpuCell(cpu: number | null, { settings }: TopState): Cell {
   return { text, value: cpu, tone: cpu > 0.9 ? 'warning' : 'plain' }
 }
 
-function diskCell({ disk }: NodeSample): Cell {
+function diskCell(node: NodeSample): Cell {
+  const { disk } = node
+  const fullInSeconds = forecastOf(node)
   if (disk.totalBytes === 0) return numberCell(null, () => UNKNOWN)
-  const forecast = disk.fullInSeconds === null ? '' : ` (${formatAbout(disk.fullInSeconds)})`
-  const isUrgent = disk.fullInSeconds !== null && disk.fullInSeconds < 7 * 86_400
+  const forecast = fullInSeconds === null ? '' : ` (${formatAbout(fullInSeconds)})`
+  const isUrgent = fullInSeconds !== null && fullInSeconds < 7 * 86_400
   const text = `${formatBytes(disk.freeBytes)}${forecast}`
   return { text, value: disk.freeBytes, tone: isUrgent ? 'warning' : 'plain' }
 }

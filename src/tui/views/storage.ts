@@ -1,6 +1,7 @@
 /** View 7: WAL, memory, files by size, waiting merges, the next expiries, and the time until the disk is full. */
 
 import type { MergeGroupSample, StorageSample } from '../../client/server-sample.js'
+import { forecastOf } from '../../client/server-sample.js'
 import { NO_RATES } from '../model/rates.js'
 import {
   flexibleColumn,
@@ -46,11 +47,7 @@ function headLines(state: TopState): Line[] {
   const nodes = sample?.nodes ?? []
   const sum = (read: (node: (typeof nodes)[number]) => number) => nodes.reduce((total, node) => total + read(node), 0)
   const pair = (title: string, value: string) => [span(` ${title} `, 'dim'), span(value, 'bold'), span(' ')]
-  const fullIn = nodes.reduce<number | null>(
-    (soonest, { disk }) =>
-      disk.fullInSeconds === null ? soonest : Math.min(soonest ?? Number.POSITIVE_INFINITY, disk.fullInSeconds),
-    null,
-  )
+  const forecasts = nodes.flatMap((node) => forecastOf(node) ?? [])
   const storage = sample!.storage
   const work = [storage.isFlushing ? 'flushing' : '', storage.isCompacting ? 'merging' : ''].filter(
     (word) => word !== '',
@@ -68,7 +65,7 @@ function headLines(state: TopState): Line[] {
       ...pair('bytes', formatBytes(sum(({ fileBytes }) => fileBytes))),
       ...pair('small files', formatShare(storage.smallFileShare)),
       ...pair('disk free', formatBytes(sum(({ disk }) => disk.freeBytes))),
-      ...pair('full in', fullIn === null ? 'not filling up' : `about ${formatAbout(fullIn)}`),
+      ...pair('full in', forecasts.length === 0 ? 'no forecast' : `about ${formatAbout(Math.min(...forecasts))}`),
     ],
   ]
 }

@@ -4,6 +4,7 @@ import { matchesFilter, parseFilter } from '../model/filter.js'
 import { type Row, sortRows, type Table } from '../model/table.js'
 import { FRESH_LOOK, type TableLook, type TopState, tableKeyOf } from '../model/top-state.js'
 import { INFLUXDB_VIEWS, type ViewId } from '../model/view-id.js'
+import { clientsView } from './clients.js'
 import { dataView } from './data.js'
 import { jobsView } from './jobs.js'
 import { logView } from './log.js'
@@ -25,6 +26,7 @@ export const VIEWS: Readonly<Record<ViewId, View>> = {
   storage: storageView,
   jobs: jobsView,
   log: logView,
+  clients: clientsView,
 }
 
 export interface ShownTable {

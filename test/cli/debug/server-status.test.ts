@@ -1,15 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { nagiosCode, renderNagios, renderPrometheus } from '../../../src/cli/debug/check-format.js'
-import {
-  checkOutcomeOf,
-  describeBackupAge,
-  overdueBackup,
-  statusOf,
-  unknownStatus,
-} from '../../../src/cli/debug/server-status.js'
+import { checkOutcomeOf, statusOf, unknownStatus } from '../../../src/cli/debug/server-status.js'
 import type { ClusterDocument } from '../../../src/client/cluster-documents.js'
 import type { DebugServer } from '../../../src/client/debug-documents.js'
 import { toSnakeNames } from '../../../src/client/read-shape.js'
+import { describeBackupAge, overdueBackup } from '../../../src/client/verdict/own-reasons.js'
 import { EMPTY_STATS } from '../../engine/empty-stats.js'
 import { CLUSTER, viewOf } from '../../support/cluster-document.js'
 
@@ -86,6 +81,7 @@ test('the status document keeps its keys', () => {
     cluster: null,
     state: 'healthy',
     reasons: [],
+    notices: [],
     leader: { node: 0, term: null, since: null },
     nodes: [
       {

@@ -32,6 +32,11 @@ describe('growth', () => {
     expect(historyOf(10, 1).secondsUntilFull(1010, 1e12, 10 * HOUR_MS)).toBeNull()
   })
 
+  it('makes no forecast from the first hours, or from one import', () => {
+    expect(historyOf(5, 100).secondsUntilFull(1500, 1000, 5 * HOUR_MS)).toBeNull()
+    expect(historyOf(10, 0).secondsUntilFull(1e9, 1000, 10 * HOUR_MS + 60_000)).toBeNull()
+  })
+
   it('of a database begins when the database does', () => {
     const history = historyOf(10, 100)
     expect(history.ofDatabase('new', 70, 10 * HOUR_MS)).toBeNull()

@@ -51,6 +51,7 @@ describe('frames', () => {
       statement: press(healthy, '6 t down enter').state,
       'job page': press(healthy, '8 enter').state,
       'event page': press(healthy, '9 enter').state,
+      'page of a refused client': press(CONDITIONS.degraded(wide), '0 enter').state,
       'question before a query is killed': press(healthy, '6 K').state,
       'question before compaction': press(healthy, '7 C').state,
       help: press(healthy, '6 ?').state,

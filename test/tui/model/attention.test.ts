@@ -1,31 +1,85 @@
+/** The dashboard and `debug status` have one verdict. */
+
 import { expect, test } from 'vitest'
-import { listAttention } from '../../../src/tui/model/attention.js'
-import { healthySample } from '../samples.js'
+import type { VerdictFacts } from '../../../src/client/debug-documents.js'
+import { toSnakeNames } from '../../../src/client/read-shape.js'
+import type { ServerSample } from '../../../src/client/server-sample.js'
+import { judgeServer } from '../../../src/client/verdict/judge-server.js'
+import { healthOf, listAttention } from '../../../src/tui/model/attention.js'
+import { EMPTY_STATS } from '../../engine/empty-stats.js'
+import { CLUSTER } from '../../support/cluster-document.js'
+import { degradedSample, healthySample } from '../samples.js'
 
-const HOUR = 3600
-const at = (hoursAgo: number): string =>
-  new Date(Date.parse(healthySample(0).time) - hoursAgo * HOUR * 1000).toISOString()
+const GIB = 2 ** 30
+const HEALTHY = healthySample(0)
 
-test.each([
-  ['nobody counts', null, null],
-  ['nobody expects', { time: '', isWhole: false, isVerified: false, ageSecondsMax: null }, null],
-  ['is recent', { time: at(1), isWhole: true, isVerified: true, ageSecondsMax: 2 * HOUR }, null],
+const FACTS: VerdictFacts = {
+  data_dir: '/data',
+  disk_free_bytes: String(50 * GIB),
+  disk_total_bytes: String(100 * GIB),
+  last_backup: null,
+  backup_age_max_s: null,
+  stats: toSnakeNames(EMPTY_STATS),
+}
+
+const LOGIN = { cause: 'login', use: 'write', address: '10.0.0.5', count: 7, reason: 'no credentials', idle_seconds: 2 }
+const QUERY = { database: 'demo', name: 'q' }
+const gapUntil = (end: string) => ({ ...QUERY, failed_intervals: [{ start: '2026-11-01T00:00:00Z', end, error: 'e' }] })
+
+function shown(sample: ServerSample): string[] {
+  const items = listAttention(sample, null)
+  return [healthOf(sample, items).word, ...items.map(({ id, severity, view }) => `${severity} ${id} → ${view}`)]
+}
+
+function judged(facts: Partial<VerdictFacts>): ServerSample {
+  return { ...HEALTHY, verdict: judgeServer({ ...FACTS, ...facts }, HEALTHY.time) }
+}
+
+test.each<[string, Partial<VerdictFacts>, string[]]>([
+  ['nothing', {}, ['healthy']],
+  ['an overdue backup', { backup_age_max_s: 3600 }, ['degraded', 'warning backup → jobs']],
+  ['a full disk', { disk_free_bytes: '1' }, ['critical', 'critical disk-free n1 → storage']],
+  ['a disk that is full within a day', { disk_full_in_s: 7200 }, ['degraded', 'warning disk-forecast n1 → storage']],
+  ['a clock that has jumped', { held_shard_groups: 1 }, ['degraded', 'warning clock_jumped n1 → nodes']],
+  ['a refused client', { refusals: [LOGIN] }, ['healthy', 'notice refused_login → clients']],
+  ['a client that was refused an hour ago', { refusals: [{ ...LOGIN, idle_seconds: 3600 }] }, ['healthy']],
   [
-    'is too old',
-    { time: at(30), isWhole: true, isVerified: true, ageSecondsMax: 26 * HOUR },
-    'last backup 1d06h ago, more than 1d02h',
+    'a failing continuous query',
+    { failed_continuous_queries: [{ ...QUERY, last_error: 'e' }] },
+    ['degraded', 'warning continuous_query_fails → log'],
   ],
   [
-    'is only of a part',
-    { time: at(1), isWhole: false, isVerified: true, ageSecondsMax: 2 * HOUR },
-    'there is no complete backup',
+    'an interval that failed yesterday',
+    { failed_continuous_queries: [gapUntil('2026-11-19T00:00:00Z')] },
+    ['healthy', 'notice continuous_query_gap → log'],
   ],
-  [
-    'has never been made',
-    { time: '', isWhole: false, isVerified: false, ageSecondsMax: HOUR },
-    'there is no complete backup',
-  ],
-])('a backup that %s', (_, backup, text) => {
-  const items = listAttention({ ...healthySample(0), backup }, null)
-  expect(items.filter(({ id }) => id === 'backup').map((item) => item.text)).toEqual(text === null ? [] : [text])
+  ['an interval that failed weeks ago', { failed_continuous_queries: [gapUntil('2026-11-02T00:00:00Z')] }, ['healthy']],
+])('the verdict on %s is what the dashboard shows', (_, facts, expected) => {
+  expect(shown(judged(facts))).toEqual(expected)
+})
+
+test('what only the dashboard sees is a notice, and the server stays healthy', () => {
+  const [word, ...items] = shown({ ...degradedSample(0), verdict: { reasons: [], notices: [] } })
+  expect([word, items.length, items.every((item) => item.startsWith('notice'))]).toEqual(['healthy', 5, true])
+})
+
+test('the forecast of an older server from its first minutes is left out', () => {
+  const [node] = HEALTHY.nodes
+  const nodes = [{ ...node, uptimeSeconds: 900, disk: { ...node.disk, fullInSeconds: 600 } }]
+  expect(shown({ ...judged({}), nodes })).toEqual(['healthy'])
+})
+
+test('the refusals of all nodes are joined, and many clients of one cause are summed up', () => {
+  const crowd = Array.from({ length: 10 }, (_, i) => ({ ...LOGIN, address: `10.1.0.${i}`, count: 1 }))
+  const views = CLUSTER.views.map((view) => ({ ...view, server: { refusals: [LOGIN] } }))
+  const { notices } = judgeServer(
+    { ...FACTS, refusals: [LOGIN, ...crowd], cluster: { ...CLUSTER, views } },
+    HEALTHY.time,
+  )
+  expect(notices.map(({ text }) => text)).toEqual([
+    '10.0.0.5: 14 writes refused (login), last 2s ago: no credentials',
+    '10.1.0.0: 1 write refused (login), last 2s ago: no credentials',
+    '10.1.0.1: 1 write refused (login), last 2s ago: no credentials',
+    'other clients: 8 requests refused (login)',
+  ])
 })

@@ -66,10 +66,10 @@ describe('random keys', () => {
 describe('keys', () => {
   const healthy = CONDITIONS.healthy({})
 
-  it('1 to 9 and Tab go through the views', () => {
-    expect(VIEW_IDS.map((_, i) => press(healthy, String(i + 1)).state.view)).toEqual(VIEW_IDS)
+  it('1 to 9, 0 and Tab go through the views', () => {
+    expect([...'1234567890'].map((key) => press(healthy, key).state.view)).toEqual(VIEW_IDS)
     expect(press(healthy, 'tab').state.view).toBe('nodes')
-    expect(press(healthy, 'backtab').state.view).toBe('log')
+    expect(press(healthy, 'backtab').state.view).toBe('clients')
   })
 
   it('Enter goes deeper, Escape comes back to the row it left', () => {

@@ -12,6 +12,7 @@ import { isChange } from '../../../client/debug-documents.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { isDebugName, makeDocument, printDocument } from '../../debug/make-document.js'
+import type { DiskFacts } from '../../status/process-facts.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
@@ -28,14 +29,11 @@ export async function serveDebug(context: ServerContext, exchange: Exchange, ide
   const gone = new AbortController()
   exchange.res.once('close', () => gone.abort())
   const { engine, nowNs, startedAtMs, activity, settings, mergeJobs } = context
-  const { configurationText = '', backupAgeMsMax } = settings
+  const { configurationText = '' } = settings
   const server = {
     activity,
     configurationText,
-    backupAgeMsMax,
-    requestCounts: context.metrics.counts,
-    cluster: async () => (await settings.cluster?.view?.document()) ?? null,
-    refusal: () => settings.cluster?.refusalOf('writes') ?? null,
+    runningFacts: (disk: DiskFacts) => context.status.runningFacts(disk),
     raftLog: (count: number) => settings.cluster?.view?.raftLog(count) ?? [],
   }
   try {

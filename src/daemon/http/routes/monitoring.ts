@@ -4,8 +4,10 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Identity } from '../../auth/authenticator.js'
 import { printDebugVars } from '../../metrics/debug-vars.js'
+import { printLabelledMetrics } from '../../metrics/labelled-metrics.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
+import { visibleQueries } from './continuous-queries.js'
 
 const JSON_TYPE = 'application/json; charset=utf-8'
 
@@ -13,9 +15,12 @@ const JSON_TYPE = 'application/json; charset=utf-8'
 const PROFILE_SECONDS_DEFAULT = 10
 const PROFILE_SECONDS_MAX = 3600
 
-export async function serveMetrics(context: ServerContext, exchange: Exchange): Promise<void> {
-  const { metricsPage } = context
-  exchange.body(200, metricsPage.contentType, await metricsPage.print())
+export async function serveMetrics(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
+  const { metricsPage, engine, clients } = context
+  const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
+  const refused = isAdmin ? clients.refused() : []
+  const labelled = await printLabelledMetrics({ clients, refused, queries: visibleQueries(engine, identity) })
+  exchange.body(200, metricsPage.contentType, `${await metricsPage.print()}\n${labelled}`)
 }
 
 export function serveDebugVars(context: ServerContext, exchange: Exchange): void {

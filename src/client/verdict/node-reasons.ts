@@ -3,9 +3,9 @@
  * reports these troubles on any node of a cluster.
  */
 
-import { type ClusterDocument, type ClusterNodeView, membersOf } from '../../client/cluster-documents.js'
-import { readNodeSample } from '../../client/server-sample.js'
-import { formatSeconds } from '../progress/format-quantity.js'
+import { type ClusterDocument, type ClusterNodeView, membersOf } from '../cluster-documents.js'
+import { formatSeconds } from '../format-number.js'
+import { forecastOf, readNodeSample } from '../server-sample.js'
 
 export interface StatusReason {
   readonly code: string
@@ -15,12 +15,17 @@ export interface StatusReason {
   readonly hint: string
 }
 
+/** Unlike a reason, it changes no state and no exit code. */
+export type StatusNotice = Omit<StatusReason, 'severity'>
+
 type Trouble = Omit<StatusReason, 'node'>
 
 const MIB = 2 ** 20
 const FREE_CRITICAL = 256 * MIB
 const FREE_SHARE_WARNED = 0.1
 const FREE_WARNED = 5 * 1024 * MIB
+/** A later date is too uncertain for an alarm: retention may free the space before. */
+const FULL_IN_SECONDS_WARNED = 86_400
 /** From this lag on, balancers ask other nodes. */
 const BEHIND_SECONDS_MAX = 10
 
@@ -49,27 +54,32 @@ export function reasonsOfOthers(cluster: ClusterDocument): StatusReason[] {
 }
 
 function troublesIn({ server, disk_free_bytes: freeBytes }: ClusterNodeView): Trouble[] {
-  const { probes, disk, flushErrorCount } = readNodeSample(server)
+  const node = readNodeSample(server)
+  const { probes, disk, flushErrorCount } = node
   const failed = probes.flatMap(({ name, isPassing, message }) => {
     const trouble = PROBE_TROUBLES.get(name)
     if (isPassing || trouble === undefined) return []
     return [{ ...trouble, text: name === 'certificate' ? `certificate: ${message}` : message }]
   })
-  return [...failed, ...diskTroubles({ freeBytes, totalBytes: disk.totalBytes, flushErrorCount })]
+  const fullInSeconds = forecastOf(node)
+  return [...failed, ...diskTroubles({ freeBytes, totalBytes: disk.totalBytes, fullInSeconds, flushErrorCount })]
 }
 
 interface DiskFacts {
   readonly freeBytes: number
   readonly totalBytes: number
+  readonly fullInSeconds: number | null
   readonly flushErrorCount: number
 }
 
-export function diskTroubles({ freeBytes, totalBytes, flushErrorCount }: DiskFacts): Trouble[] {
+export function diskTroubles({ freeBytes, totalBytes, fullInSeconds, flushErrorCount }: DiskFacts): Trouble[] {
   const troubles: Trouble[] = []
   if (flushErrorCount > 0) {
     const text = `${flushErrorCount} flushes failed since the start`
     troubles.push({ code: 'flush_failed', severity: 'warning', text, hint: 'read the server log' })
   }
+  // The disk could not be read.
+  if (freeBytes === 0 && totalBytes === 0) return troubles
   const text = `${Math.round(freeBytes / MIB)} MiB of disk free`
   if (freeBytes < FREE_CRITICAL) {
     const hint = 'free disk space now, or the server will refuse writes'
@@ -77,6 +87,10 @@ export function diskTroubles({ freeBytes, totalBytes, flushErrorCount }: DiskFac
   } else if (freeBytes < FREE_WARNED && freeBytes < totalBytes * FREE_SHARE_WARNED) {
     const hint = 'free disk space, or shorten a retention policy'
     troubles.push({ code: 'disk_tight', severity: 'warning', text, hint })
+  } else if (fullInSeconds !== null && fullInSeconds < FULL_IN_SECONDS_WARNED) {
+    const forecast = `the disk is full in about ${formatSeconds(fullInSeconds)} at the rate of the last hours`
+    const hint = 'free disk space, or shorten a retention policy'
+    troubles.push({ code: 'disk_filling', severity: 'warning', text: forecast, hint })
   }
   return troubles
 }

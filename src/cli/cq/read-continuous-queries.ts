@@ -1,0 +1,34 @@
+/** Reads the continuous queries and their runs from a server or a data directory. */
+
+import { type ContinuousQueryState, readContinuousQuery } from '../../client/continuous-query-state.js'
+import { HttpClient } from '../../client/http-client.js'
+import { listOf, object, toSnakeNames } from '../../client/read-shape.js'
+import { columnOf, runStatement } from '../../client/run-statement.js'
+import type { Target } from '../../client/target.js'
+import type { DirectoryTarget } from '../../daemon/directory-target.js'
+import { OperationError } from '../failure/operation-error.js'
+
+const readList = object({ continuousQueries: listOf(readContinuousQuery) })
+
+/** Exits with code 6 when `database` does not exist: an empty list would look as if no query failed. */
+export async function readContinuousQueries(
+  target: Target,
+  database?: string,
+): Promise<readonly ContinuousQueryState[]> {
+  const queries = await readAll(target)
+  if (database === undefined) return queries
+  if (!columnOf(await runStatement(target, 'SHOW DATABASES'), 'name').includes(database)) {
+    const hint = 'hyperbyte db list lists them'
+    throw new OperationError(`there is no database ${database} in ${target.name}`, { exit: 'missing', hint })
+  }
+  return queries.filter((query) => query.database === database)
+}
+
+async function readAll(target: Target): Promise<readonly ContinuousQueryState[]> {
+  if (target instanceof HttpClient) {
+    // Unlike the other routes of `/api/v1`, this one has names in camelCase.
+    return readList(toSnakeNames(await target.getJson('/api/v1/continuous-queries'))).continuousQueries
+  }
+  const { continuousQueryStateOf } = await import('../../daemon/status/continuous-query-states.js')
+  return (target as DirectoryTarget).engine.continuousQueries.list().map(continuousQueryStateOf)
+}

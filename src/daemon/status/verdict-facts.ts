@@ -1,0 +1,68 @@
+/** Collects the facts that the verdict needs, for the document of `debug status` and for the dashboard's sample. */
+
+import { resolve } from 'node:path'
+import type { ClusterDocument } from '../../client/cluster-documents.js'
+import type { VerdictFacts } from '../../client/debug-documents.js'
+import { toSnakeNames } from '../../client/read-shape.js'
+import type { BackupNote, Engine } from '../../engine/index.js'
+import type { ClientRecords } from '../clients/client-records.js'
+import { describeDamages } from '../debug/make-damage.js'
+import { newestNote, toDebugBackup } from '../debug/to-debug-backup.js'
+import type { RequestCounts } from '../metrics/request-counters.js'
+import { refusalSamples } from './client-samples.js'
+import { continuousQueryStateOf } from './continuous-query-states.js'
+import type { DiskFacts } from './process-facts.js'
+
+/** What only a running server knows. */
+export interface RunningFacts {
+  readonly backupAgeMsMax: number | null
+  readonly requestCounts: RequestCounts
+  readonly clients: ClientRecords
+  /** Null on a single node, and while a node joins. */
+  readonly cluster: ClusterDocument | null
+  /** Why load balancers should ask other nodes; null on a single node, too. */
+  readonly refusal: string | null
+  readonly diskFullInSeconds: number | null
+}
+
+export interface VerdictSources {
+  readonly engine: Engine
+  readonly dataDir: string
+  readonly disk: DiskFacts
+  readonly nowNs: bigint
+  /** Null when a command has opened the data directory. */
+  readonly running: RunningFacts | null
+}
+
+export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: VerdictSources): VerdictFacts {
+  const damages = engine.damages.list()
+  const backupAgeMsMax = running?.backupAgeMsMax ?? null
+  const troubled = engine.continuousQueries
+    .list()
+    .filter(({ run }) => run !== null && (run.error !== null || (run.failedRanges ?? []).length > 0))
+  const refusals = running === null ? [] : refusalSamples(running.clients, Number(nowNs / 1_000_000n))
+  return {
+    data_dir: resolve(dataDir),
+    disk_free_bytes: String(disk.freeBytes),
+    disk_total_bytes: String(disk.totalBytes),
+    disk_full_in_s: running?.diskFullInSeconds ?? null,
+    disk_refusal: engine.observe.writeRefusal(),
+    last_backup: lastBackup(engine.backups.list(), nowNs),
+    backup_age_max_s: backupAgeMsMax === null ? null : backupAgeMsMax / 1000,
+    damage: damages.length === 0 ? null : { count: damages.length, text: describeDamages(damages) },
+    held_shard_groups: engine.retention.held().length,
+    stats: toSnakeNames(engine.observe.stats()),
+    cluster: running?.cluster ?? null,
+    refusal: running?.refusal ?? null,
+    requests: running === null ? null : toSnakeNames(running.requestCounts),
+    refusals: refusals.map((refusal) => toSnakeNames(refusal)),
+    failed_continuous_queries: troubled.map((query) => toSnakeNames(continuousQueryStateOf(query))),
+  }
+}
+
+/** `notes`: newest first. */
+function lastBackup(notes: readonly BackupNote[], nowNs: bigint): VerdictFacts['last_backup'] {
+  const note = newestNote(notes)
+  if (note === null) return null
+  return { ...toDebugBackup(note), age_s: Number((nowNs - note.timeNs) / 1_000_000_000n) }
+}
