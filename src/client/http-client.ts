@@ -13,6 +13,7 @@ import { encodeColumnarMsgpack, IS_COLUMNAR_POSSIBLE, isColumnarWorthwhile } fro
 import { encodeLines } from './encode-line-protocol.js'
 import { groupBySeries } from './group-by-series.js'
 import { type DeclaredTypes, MsgpackColumnReader } from './msgpack-column-reader.js'
+import { NODE_HEADER, NodePin, type PinnedRequest } from './node-pin.js'
 import { parseAnswers } from './parse-answers.js'
 import { parseExactJson } from './parse-exact-json.js'
 import type { QueryAnswer } from './query-answer.js'
@@ -110,6 +111,7 @@ export class HttpClient implements Target {
   readonly #dispatcher: Dispatcher
   readonly #request: typeof import('undici').request
   #hostIndex = 0
+  #pin: NodePin | null = null
   #closing: Promise<void> | null = null
   /** Whether the server accepts columns; null = not known yet. */
   #isColumnar: boolean | null = null
@@ -131,6 +133,29 @@ export class HttpClient implements Target {
 
   static async open(options: ClientOptions): Promise<HttpClient> {
     return new HttpClient(options, await import('undici'))
+  }
+
+  /** Sends all further requests to one node of a cluster, also through a load balancer. Null: the first node that answers. */
+  stayWithNode(node: number | null = null): this {
+    this.#pin = new NodePin(node)
+    return this
+  }
+
+  /** The node that the client stays with, if there is one. */
+  get node(): number | null {
+    return this.#pin?.node ?? null
+  }
+
+  /** Whether the host is this node, or a load balancer that leads to it now. */
+  async leadsToNode(node: number): Promise<boolean> {
+    try {
+      const answer = await this.#call(get('/ping'), new NodePin(node, 0))
+      await answer.body.dump()
+      return header(answer, NODE_HEADER) === String(node)
+    } catch (error) {
+      if (error instanceof ClientError) return false
+      throw error
+    }
   }
 
   /** Asks the server for its version. */
@@ -360,14 +385,15 @@ export class HttpClient implements Target {
   }
 
   /** Tries each host once, first the one that answered last. */
-  async #call(call: Call): Promise<Answer> {
+  async #call(call: Call, pin?: NodePin): Promise<Answer> {
     const { hosts } = this.#options
     for (let tryCount = 1; ; tryCount++) {
       const startedMs = performance.now()
       const index = this.#hostIndex
       const host = hosts[index]
       try {
-        const answer = await this.#callHost(host, call)
+        const ask = (pinned?: PinnedRequest) => this.#callHost(host, call, pinned)
+        const answer = await ((pin ?? this.#pin)?.send(host, ask) ?? ask())
         this.#tell(call, startedMs, { host, status: answer.statusCode, failure: '' })
         return answer
       } catch (error) {
@@ -375,7 +401,10 @@ export class HttpClient implements Target {
         this.#tell(call, startedMs, { host, status: null, failure: `no answer (${codeOf(error) || failure.message})` })
         if (!isNotConnected(error) || tryCount === hosts.length) throw failure
         // Another call may have switched to the next host in the meantime.
-        if (this.#hostIndex === index) this.#hostIndex = (index + 1) % hosts.length
+        if (this.#hostIndex !== index) continue
+        this.#hostIndex = (index + 1) % hosts.length
+        // Another host is another node.
+        if (this.#pin !== null) this.stayWithNode()
       }
     }
   }
@@ -392,13 +421,19 @@ export class HttpClient implements Target {
     return new ClientError(kind, message, { status, host: this.#host, hint: kind === 'denied' ? hintOfDenied : hint })
   }
 
-  #callHost(host: string, call: Call): Promise<Answer> {
+  #callHost(host: string, call: Call, pinned?: PinnedRequest): Promise<Answer> {
     const { method, headers, body, signal, readAheadBytes, timeoutMsMin = 0 } = call
     const { credentials, trace } = this.#options
     return this.#request(host + pathOf(call), {
       method,
-      headers: { ...headers, ...authorization(credentials), ...(trace !== undefined && { 'x-request-id': trace.id }) },
+      headers: {
+        ...headers,
+        ...authorization(credentials),
+        ...(trace !== undefined && { 'x-request-id': trace.id }),
+        ...(pinned !== undefined && { [NODE_HEADER]: pinned.node }),
+      },
       body,
+      ...(pinned?.isLastOnConnection && { reset: true }),
       dispatcher: this.#dispatcher,
       ...(signal !== undefined && { signal }),
       ...(readAheadBytes !== undefined && { highWaterMark: readAheadBytes }),

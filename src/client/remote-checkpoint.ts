@@ -1,4 +1,7 @@
-/** A checkpoint of a running server over HTTP, with the same interface as a checkpoint of the engine. */
+/**
+ * A checkpoint of a running server over HTTP, with the same interface as a checkpoint of the engine. In a cluster only one node has it,
+ * so the client stays with that node.
+ */
 
 import type { Checkpoint, CheckpointInfo } from '../engine/index.js'
 import { ClientError } from './client-error.js'
@@ -30,6 +33,7 @@ export class RemoteCheckpoint implements Checkpoint {
   readonly #path: string
   readonly #timer: NodeJS.Timeout
   #isReleased = false
+  #isKeepingAlive = false
 
   private constructor(client: HttpClient, document: CheckpointDocument) {
     this.#client = client
@@ -45,26 +49,21 @@ export class RemoteCheckpoint implements Checkpoint {
       fileCount: document.files,
       fileByteCount: Number(document.file_bytes),
     }
-    // Errors are ignored here, because the next read reports them.
-    this.#timer = setInterval(() => void client.askApi('GET', this.#path).catch(() => undefined), KEEP_ALIVE_MS)
+    this.#timer = setInterval(() => void this.#keepAlive(), KEEP_ALIVE_MS)
     this.#timer.unref()
   }
 
-  /** Throws `denied` when the user is no admin. */
+  /** Throws `denied` when the user is no admin. When `client` stays with a node, the checkpoint is of that node. */
   static async open(client: HttpClient): Promise<RemoteCheckpoint> {
-    try {
-      return new RemoteCheckpoint(client, (await client.askApi('POST', PATH, OPEN_MS_MAX)) as CheckpointDocument)
-    } catch (error) {
-      if (!(error instanceof ClientError) || error.status !== 404) throw error
-      throw new ClientError(
-        'unexpected',
-        'the server cannot be backed up this way: it is not hyperbyte, or an older version',
-        {
-          status: 404,
-          cause: error,
-        },
-      )
-    }
+    const wanted = client.node
+    const document = await askForCheckpoint(client)
+    if (document.node > 0) client.stayWithNode(document.node)
+    const checkpoint = new RemoteCheckpoint(client, document)
+    if (wanted === null || wanted === document.node) return checkpoint
+    await checkpoint.release()
+    throw new ClientError('conflict', `node ${document.node} answered at ${client.name} in place of node ${wanted}`, {
+      hint: 'a load balancer leads to a chosen node only when all nodes are upgraded; give --host the address of the node',
+    })
   }
 
   registry(): AsyncIterable<Uint8Array> {
@@ -85,5 +84,23 @@ export class RemoteCheckpoint implements Checkpoint {
     clearInterval(this.#timer)
     // A server that no longer runs has released it.
     await this.#client.askApi('DELETE', this.#path).catch(() => undefined)
+  }
+
+  async #keepAlive(): Promise<void> {
+    if (this.#isKeepingAlive) return
+    this.#isKeepingAlive = true
+    // Errors are ignored here, because the next read reports them.
+    await this.#client.askApi('GET', this.#path).catch(() => undefined)
+    this.#isKeepingAlive = false
+  }
+}
+
+async function askForCheckpoint(client: HttpClient): Promise<CheckpointDocument> {
+  try {
+    return (await client.askApi('POST', PATH, OPEN_MS_MAX)) as CheckpointDocument
+  } catch (error) {
+    if (!(error instanceof ClientError) || error.status !== 404) throw error
+    const text = 'the server cannot be backed up this way: it is not hyperbyte, or an older version'
+    throw new ClientError('unexpected', text, { status: 404, cause: error })
   }
 }

@@ -1,4 +1,4 @@
-/** Finds the nodes that `--from-node` means among the servers of `--host`. */
+/** Finds the nodes that `--from-node` means among the servers of `--host`, or behind them when they are load balancers. */
 
 import { ClientError } from '../../client/client-error.js'
 import type { ClusterDocument } from '../../client/cluster-documents.js'
@@ -8,23 +8,37 @@ import { BackupError } from '../../operations/backup/backup-error.js'
 /** What a server says of its place in the cluster. */
 export type NodePlace = Pick<ClusterDocument, 'node' | 'leader'>
 
+/** With the nodes that the server knows; absent on a single node. */
+type ClusterPlace = NodePlace & Partial<Pick<ClusterDocument, 'nodes'>>
+
 /** Its own leader. */
 export const SINGLE_NODE: NodePlace = { node: 0, leader: 0 }
 
-/** Throws `missing` when there is none, `usage` when `asked` can be none, and a server's own fault when none of them answers. */
+/** Each returned client stays with its node. Throws `missing` when there is none, `usage` when `asked` can be none, and a server's own fault when none of them answers. */
 export async function findNodes(clients: readonly HttpClient[], asked: string): Promise<HttpClient[]> {
   const found: HttpClient[] = []
   const others: string[] = []
   const faults: ClientError[] = []
+  const clusters = new Map<HttpClient, ClusterPlace>()
   for (const client of clients) {
     const place = await readPlace(client)
     if (place instanceof ClientError) {
       faults.push(place)
       others.push(`${client.name} does not say: ${place.message}`)
-    } else if (isAsked(asked, place)) found.push(client)
-    else others.push(`${client.name} is ${describePlace(place)}`)
+    } else if (isAsked(asked, place))
+      found.push(place.node === SINGLE_NODE.node ? client : client.stayWithNode(place.node))
+    else {
+      others.push(`${client.name} is ${describePlace(place)}`)
+      clusters.set(client, place)
+    }
   }
   if (found.length > 0) return found
+  for (const [client, { leader, nodes = [] }] of clusters) {
+    for (const { id: node, state } of nodes) {
+      const isCandidate = state === 'active' && isAsked(asked, { node, leader })
+      if (isCandidate && (await client.leadsToNode(node))) return [client.stayWithNode(node)]
+    }
+  }
   throw faults.length === clients.length ? faults[0] : noSuchNode(asked, others.join('; '))
 }
 
@@ -45,7 +59,7 @@ export function noSuchNode(asked: string, found: string): BackupError {
 }
 
 /** Or why the server does not tell it. */
-async function readPlace(client: HttpClient): Promise<NodePlace | ClientError> {
+async function readPlace(client: HttpClient): Promise<ClusterPlace | ClientError> {
   try {
     return (await client.getJson('/api/v1/cluster')) as ClusterDocument
   } catch (error) {

@@ -42,8 +42,9 @@ async function requireDatabase(source: DebugSource, name: string): Promise<void>
   })
 }
 
+/** The documents are about one node, so the client stays with the first that answers. */
 export function debugSourceOf(target: Target): DebugSource {
-  const ask = target instanceof HttpClient ? askServer(target) : askDirectory(target as DirectoryTarget)
+  const ask = target instanceof HttpClient ? askServer(target.stayWithNode()) : askDirectory(target as DirectoryTarget)
   return { kind: target.kind, name: target.name, target, ask }
 }
 

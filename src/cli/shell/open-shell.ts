@@ -29,6 +29,8 @@ export async function runShellOnTerminal(target: Target, shell: OpenShell): Prom
   const pager = process.env['PAGER'] ?? ''
   const terminal = { input: process.stdin, output: process.stdout, pager: pager === '' ? null : pager }
   const interactive = new InteractiveShell(terminal, history, names.ask)
+  // KILL QUERY takes a number that SHOW QUERIES gave on the same node.
+  if (target instanceof HttpClient) target.stayWithNode()
   const session: ShellSession = new ShellSession(target, shell.settings, shell.connection.username ?? '', {
     write: (text) => interactive.write(text),
     open: opener(shell.connection),
@@ -93,7 +95,7 @@ function opener(connection: TargetFlagValues): ShellPorts['open'] {
       await client.close()
       throw error
     }
-    return client
+    return client.stayWithNode()
   }
 }
 

@@ -59,7 +59,7 @@ ${EXIT_TEXT}`
       helpGroup: 'WHERE',
       helpValue: 'leader|follower|ID',
       summary:
-        'Which node of a cluster to back up, of those whose addresses --host names [default: the first that answers].',
+        'Which node of a cluster to back up, of those that --host names or a load balancer leads to [default: the first that answers].',
     }),
     label: Flags.string({
       multiple: true,

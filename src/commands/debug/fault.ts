@@ -73,6 +73,7 @@ EXIT CODES
       throw new OperationError('KIND and --clear cannot be given together', { exit: 'usage' })
     }
     const faults = await withClient(flags, async (client) => {
+      client.stayWithNode()
       if (flags.clear !== undefined) return await clear(client, flags.clear)
       if (args.kind === undefined) return await ask(client, 'GET')
       const { delay, share } = flags

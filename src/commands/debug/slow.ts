@@ -68,6 +68,7 @@ EXIT CODES
   async run() {
     const { flags } = await this.parse(DebugSlow)
     return await withClient(flags, async (client) => {
+      client.stayWithNode()
       if (flags.kill !== undefined) {
         await runStatement(client, `KILL QUERY ${flags.kill}`)
         this.log(`statement ${flags.kill} is ending`)

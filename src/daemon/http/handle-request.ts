@@ -10,6 +10,7 @@ import type { FaultBoard } from '../faults/fault-board.js'
 import { Exchange } from './exchange.js'
 import { parseTarget } from './parse-target.js'
 import { recordClient } from './record-client.js'
+import { refuseMisdirected } from './refuse-misdirected.js'
 import { refuseUnread } from './refuse-unread.js'
 import { findRoute, type Route } from './route-table.js'
 import type { ServerContext } from './server-context.js'
@@ -26,6 +27,7 @@ export function handleRequest(
   const route = findRoute(path)
   const method = req.method ?? ''
   context.accessLog?.watch(exchange, routeUse(route))
+  if (refuseMisdirected(context.settings.cluster, exchange)) return
   if (route === undefined || !route.methods.includes(method)) refuseUnrouted(context, exchange, route)
   else if (method === 'OPTIONS') answerPreflight(exchange)
   else void serveCounted(context, exchange, route)

@@ -120,7 +120,8 @@ export class ServerSource implements SampleSource {
     if (opened !== undefined) return opened
     const client = await HttpClient.open({ ...this.#options, hosts: [host] })
     if (this.#isClosed) await client.abandon()
-    this.#clients.set(host, client)
+    // Rates come from the counters of one node, and actions name its queries and jobs.
+    this.#clients.set(host, client.stayWithNode())
     return client
   }
 }

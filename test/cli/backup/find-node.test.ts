@@ -8,7 +8,8 @@ function client(name: string, answer: { node: number; leader: number | null } | 
     if (answer instanceof ClientError) throw answer
     return answer
   }
-  return { name, getJson } as unknown as HttpClient
+  const fake = { name, getJson, stayWithNode: () => fake }
+  return fake as unknown as HttpClient
 }
 
 const SERVERS = [
