@@ -16,6 +16,8 @@ export interface TestClusterOptions {
   readonly directory?: string
   /** The nodes reach each other through `links`. */
   readonly hasLinks?: boolean
+  /** Takes the function that stops the cluster, for tests that share one. Absent: it stops when the test ends. */
+  readonly onEnd?: (end: () => Promise<void>) => void
 }
 
 interface StartNodeOptions {
@@ -48,7 +50,8 @@ export class TestCluster {
     const directory = options.directory ?? (await mkdtemp(path.join(tmpdir(), 'hyperbyte-cluster-')))
     const ports = [await lastingPort(), await lastingPort(), await lastingPort()]
     const cluster = new TestCluster(directory, ports, environment)
-    onTestFinished(async () => {
+    const { onEnd = onTestFinished } = options
+    onEnd(async () => {
       for (const node of cluster.#nodes.keys()) await cluster.stop(node, 'SIGKILL')
       cluster.#links?.close()
       if (options.directory === undefined) await rm(directory, { recursive: true, force: true })
