@@ -176,6 +176,12 @@ export const OPTIONS = {
     scope: 'start',
     text: 'Most open connections; the server closes further ones at once. 0: no limit.',
   }),
+  'http.idle-timeout': option<number>({
+    parser: duration({ min: 1000, max: DAY_MS }),
+    default: 75_000,
+    scope: 'start',
+    text: 'How long a connection stays open between two requests. Behind a load balancer, it has to be longer than the balancer keeps idle connections.',
+  }),
   'http.max-concurrent-write-limit': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),
     default: 0,

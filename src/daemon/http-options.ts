@@ -13,6 +13,7 @@ export function toHttpSettings(values: ConfigValues, isDev: boolean): HttpSettin
     bodyBytesMax: values['http.max-body-size'],
     bodiesInFlightBytesMax: values['http.max-bodies-in-flight-size'],
     connectionCountMax: values['http.max-connection-limit'],
+    keepAliveTimeoutMs: values['http.idle-timeout'],
     concurrentWriteCountMax: values['http.max-concurrent-write-limit'],
     enqueuedWriteCountMax: values['http.max-enqueued-write-limit'],
     enqueuedWriteTimeoutMs: values['http.enqueued-write-timeout'],
