@@ -77,6 +77,8 @@ export class EngineState {
   /** Shared by all queries. */
   readonly queryMemory: MemoryBudget
   storage: Storage
+  /** Called after each drop, delete and expiry. */
+  onRemoval: () => void = () => {}
   readonly #turns = new SerialQueue()
   /** Changes that are in force already but that the registry does not have yet. */
   #owed: readonly MetaChange[] = []
@@ -272,6 +274,7 @@ export class EngineState {
       // registry cannot be written: a full disk needs their space.
       finish()
     }
+    this.onRemoval()
   }
 
   /** Records the changes that the disk has refused before. */

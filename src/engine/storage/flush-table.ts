@@ -5,7 +5,9 @@
  */
 
 import { isStampField } from '../domain/stamp-field.js'
+import { finishWith } from '../domain/steps.js'
 import type { FileEntry } from '../registry/file-entry.js'
+import { copyVisibleRows } from './copy-visible-rows.js'
 import type { WriteContext } from './files-writer.js'
 import { flushManyRows } from './flush-many-rows.js'
 import { type FlushTask, newFileEntry } from './flush-task.js'
@@ -13,7 +15,17 @@ import { sortFewRows } from './sort-few-rows.js'
 import { type ShardGroupRows, splitByShardGroup } from './split-by-shard-group.js'
 import { fewRowsMax, writeFewRows } from './write-few-rows.js'
 
+/** From so many hidden series on, a flush first copies the visible rows. */
+const HIDDEN_SERIES_MIN = 1000
+
 export async function flushTable(context: WriteContext, task: FlushTask): Promise<FileEntry[]> {
+  const hiddenCount = task.hidden.reduce((sum, { tombstone }) => sum + (tombstone.seriesIds?.size ?? 0), 0)
+  if (hiddenCount < HIDDEN_SERIES_MIN) return await flushRows(context, task)
+  const rows = await finishWith(copyVisibleRows(task), context.pause)
+  return await flushRows(context, { ...task, rows, hidden: [] })
+}
+
+async function flushRows(context: WriteContext, task: FlushTask): Promise<FileEntry[]> {
   const { rows, hidden, shardGroups } = task
   // DuckDB compares the stamps.
   const needsStamps = rows.duplicates !== null && rows.fields.some(isStampField)

@@ -76,6 +76,8 @@ export class Housekeeping {
     this.#checkedMeta = this.#state.meta
     this.#timer = setInterval(() => this.#tick(), TICK_MS)
     this.#timer.unref()
+    // At once, so that the sweep's flush finds few new rows, and new series get the free ordinals.
+    this.#state.onRemoval = () => this.#sweepSeries()
     this.#noteTime()
   }
 
@@ -173,9 +175,13 @@ export class Housekeeping {
       this.#checkedMeta = this.#state.meta
       this.#begin('enforce retention', this.retention.enforce())
     }
-    this.#begin('free the memory of unused series', this.seriesSweep.sweepIfDue())
+    this.#sweepSeries()
     // On a full disk, the room of the reserve is for drops and deletes.
     if (this.#compacting === null && !this.#flusher.isBusy && !this.#state.isReadOnly) this.#startCompaction()
+  }
+
+  #sweepSeries(): void {
+    this.#begin('free the memory of unused series', this.seriesSweep.sweepIfDue())
   }
 
   #isRetentionDue(): boolean {

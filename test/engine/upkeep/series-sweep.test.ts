@@ -265,3 +265,21 @@ test.each([
   }
   expect(errors).toEqual([])
 })
+
+test.each(['memory', 'files'])('a delete of many series in %s leaves all other rows and fields', async (place) => {
+  const db = await open()
+  await db.write('m,n=kept v=1,s="old" 5')
+  await db.engine.flush()
+  await db.write(`${linesOf('m', range(0, 1200))}\nm,n=kept v=2 5\nm,n=kept b=true 6\nm,n=7 v=7 20`)
+  if (place === 'files') await db.engine.flush()
+  await db.ask(`DELETE FROM m WHERE n != 'kept' AND time < 10`)
+  await db.write('m,n=8 v=8 1\nm,n=kept v=3 6')
+  await db.engine.flush()
+  await db.engine.compact()
+  expect(await db.ask('SELECT * FROM m')).toEqual([
+    'm | time=1 b=null n=8 s=null v=8',
+    'm | time=5 b=null n=kept s=old v=2',
+    'm | time=6 b=true n=kept s=null v=3',
+    'm | time=20 b=null n=7 s=null v=7',
+  ])
+})
