@@ -8,10 +8,11 @@
  * where it would have to decode days of each series in a merged one.
  *
  * Among equal choices, files with rows that deletes have hidden come first. A single such file is rewritten when its shard
- * group is at rest, or when so many deletes hide rows of it that reading becomes slow.
+ * group is at rest, or when so many deletes hide rows of it that reading becomes slow, or when the deletes take much memory.
  */
 
 import { isStampField } from '../domain/stamp-field.js'
+import type { Tombstone } from '../domain/tombstone.js'
 import type { FileEntry } from '../registry/file-entry.js'
 
 export interface CompactionLimits {
@@ -45,6 +46,21 @@ const LIMITS = {
   hiddenCountMax: 32,
 }
 
+/** A delete keeps some 70 bytes in memory for each of its series. Rewriting so many rows to free them is worth it. */
+const ROWS_PER_HIDDEN_SERIES = 64
+/** The series of smaller deletes take no memory to speak of. */
+const HIDDEN_SERIES_MIN = 10_000
+
+/**
+ * The `hiddenCount` of a file with these deletes: their number, or enough for a rewrite when they name very many series for the size
+ * of the file.
+ */
+export function weighHidden(file: FileEntry, tombstones: readonly Tombstone[]): number {
+  const seriesCount = tombstones.reduce((sum, { seriesIds }) => sum + (seriesIds?.size ?? 0), 0)
+  const isHeavy = seriesCount >= HIDDEN_SERIES_MIN && seriesCount * ROWS_PER_HIDDEN_SERIES >= file.rowCount
+  return isHeavy ? Math.max(tombstones.length, LIMITS.hiddenCountMax) : tombstones.length
+}
+
 /** For a measurement with so many series. */
 export function compactionLimitsFor(seriesCount: number): CompactionLimits {
   return { successiveRowsMax: Math.max(SUCCESSIVE_ROWS, seriesCount * ROWS_PER_SERIES), ...LIMITS }
@@ -55,7 +71,7 @@ export type CompactionPlan = readonly FileEntry[]
 
 /**
  * Returns null when there is nothing to merge. `files` belong to one measurement and shard group, in any order. `hiddenCount`
- * returns how many deletes hide rows of a file. No merge includes a missing or damaged file, or files on both sides of it:
+ * weighs the deletes that hide rows of a file, see `weighHidden`. No merge includes a missing or damaged file, or files on both sides of it:
  * it may come back.
  */
 export function planCompaction(

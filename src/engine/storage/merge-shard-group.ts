@@ -9,6 +9,7 @@ import {
   type CompactionPlan,
   compactionLimitsFor,
   planCompaction,
+  weighHidden,
 } from '../compaction/plan-compaction.js'
 import { groupBy } from '../domain/group-by.js'
 import { shortHash } from '../parquet/column-metadata.js'
@@ -68,7 +69,7 @@ export function* plannedMerges(
   isAtRest: IsShardGroupAtRest,
 ): Generator<ShardGroupMerge> {
   for (const { table, bucketStartNs, files } of shardGroupsOf(tables)) {
-    const hiddenCount = ({ id }: FileEntry): number => table.hiddenIn(id).length
+    const hiddenCount = (file: FileEntry): number => weighHidden(file, table.hiddenIn(file.id))
     const { isFaulty } = options.fileFaults
     const plan = planCompaction(files, isAtRest(table, bucketStartNs), limitsOf(options, table), hiddenCount, isFaulty)
     if (plan !== null) yield { table, bucketStartNs, files, plan }

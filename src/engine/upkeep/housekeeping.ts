@@ -4,6 +4,7 @@
  */
 
 import { type CompactionVerdict, explainCompaction } from '../compaction/explain-compaction.js'
+import { weighHidden } from '../compaction/plan-compaction.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import type { EngineState } from '../engine-state.js'
@@ -127,7 +128,7 @@ export class Housekeeping {
     const { storage, options } = this.#state
     return [...storage.shardGroupFiles()].map(({ table, bucketStartNs, files }) => {
       const isAtRest = this.#isAtRest(table, bucketStartNs)
-      const hiddenCount = ({ id }: FileEntry): number => table.hiddenIn(id).length
+      const hiddenCount = (file: FileEntry): number => weighHidden(file, table.hiddenIn(file.id))
       const flushedAtMs = this.#flusher.flushedAtMs({ table: table.name, bucketStartNs })
       const shardGroup = { table: table.name, bucketStartNs }
       return {

@@ -72,6 +72,9 @@ test('rounds of series that come and go are never refused, and the background ke
     await expect.poll(() => tableOf(db).count, { timeout: 20_000 }).toBe(1)
   }
   expect(byteCounts[1]).toBe(byteCounts[0])
+  // The file of the remaining series has got a tombstone with the ids of each round.
+  const tombstonedCount = () => db.engine.observe.inspection.shardGroups()[0].hiddenFileCount
+  await expect.poll(tombstonedCount, { timeout: 20_000 }).toBe(0)
   expect(await numbersIn(db, 'm')).toEqual([0])
 })
 
