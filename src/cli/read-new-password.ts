@@ -2,11 +2,12 @@
 
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { Flags } from '@oclif/core'
+import { decodeSecretFile } from '../client/decode-login.js'
 import { askLine } from './ask-line.js'
 import { OperationError } from './failure/operation-error.js'
-import { readNamedFile } from './flags/connection-flags.js'
-import { readWholeFile } from './read-input.js'
+import { readSecretFile } from './flags/connection-flags.js'
 
 export const newPasswordFlags = {
   'password-stdin': Flags.boolean({
@@ -21,8 +22,8 @@ export async function readNewPassword(flags: {
   readonly 'new-password-file'?: string
 }): Promise<string> {
   const file = flags['new-password-file']
-  if (file !== undefined) return withoutLineEnd(readNamedFile(file))
-  if (flags['password-stdin']) return withoutLineEnd(await readWholeFile('-'))
+  if (file !== undefined) return readSecretFile(file)
+  if (flags['password-stdin']) return decodeSecretFile(await buffer(process.stdin))
   if (process.stdin.isTTY !== true) {
     throw new OperationError('no password given', {
       exit: 'usage',
@@ -45,8 +46,4 @@ export async function askHidden(question: string): Promise<string> {
     terminal.close()
     process.stderr.write('\n')
   }
-}
-
-function withoutLineEnd(text: string): string {
-  return text.replace(/\r?\n$/, '')
 }

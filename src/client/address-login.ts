@@ -9,7 +9,8 @@ export interface AddressLogin {
 export function loginOf(address: string): AddressLogin {
   const text = /^https?:\/\//i.test(address) ? address : `http://${address}`
   if (!URL.canParse(text)) return {}
-  const { username, password } = new URL(text)
+  // Not from the URL, which escapes some characters and not a single `%`.
+  const [, username = '', password = ''] = /^https?:\/\/([^:/?#]*)(?::([^/?#]*))?@/i.exec(text) ?? []
   return {
     ...(username !== '' && { username: decode(username) }),
     ...(password !== '' && { password: decode(password) }),

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { Flags } from '@oclif/core'
 import { type AddressLogin, loginOf, withoutLogin } from '../../client/address-login.js'
+import { decodeSecretFile } from '../../client/decode-login.js'
 import type { ClientOptions, Credentials } from '../../client/http-client.js'
 import { fileFailure } from '../failure/file-failure.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -165,7 +166,7 @@ function readCredentials(flags: ServerFlagValues, address: AddressLogin, environ
 }
 
 function readSecret(file: string | undefined, fromEnvironment: string | undefined): string | null {
-  return file === undefined ? (fromEnvironment ?? null) : readNamedFile(file).replace(/\r?\n$/, '')
+  return file === undefined ? (fromEnvironment ?? null) : readSecretFile(file)
 }
 
 /** Without this check, Node would trust nobody and say that the authority is unknown. */
@@ -179,8 +180,16 @@ function readAuthority(path: string): string {
 }
 
 export function readNamedFile(path: string): string {
+  return readBytes(path).toString()
+}
+
+export function readSecretFile(path: string): string {
+  return decodeSecretFile(readBytes(path))
+}
+
+function readBytes(path: string): Buffer {
   try {
-    return readFileSync(path, 'utf8')
+    return readFileSync(path)
   } catch (cause) {
     throw fileFailure('read', path, cause)
   }

@@ -3,6 +3,7 @@
  * Authorization header as Bearer, Token or Basic. It verifies nothing.
  */
 
+import { decodeLogin } from '../../client/decode-login.js'
 import type { Params } from '../http/parse-target.js'
 
 export type Credentials =
@@ -22,7 +23,8 @@ export function readCredentials(authorization: string | undefined, params: Param
     case 'Bearer':
       return value === '' || value.includes(' ') ? { kind: 'none' } : { kind: 'bearer', token: value }
     case 'Token':
-      return splitPair(value.trim())
+      // Node gives a header as one character for each byte.
+      return splitPair(Buffer.from(value.replace(/^[ \t]+/, ''), 'latin1'))
     default:
       return scheme.toLowerCase() === 'basic' ? readBasic(value) : { kind: 'none' }
   }
@@ -31,10 +33,11 @@ export function readCredentials(authorization: string | undefined, params: Param
 function readBasic(value: string): Credentials {
   // Go refuses what is not strict base64; Buffer would skip over it.
   if (!/^[A-Za-z0-9+/]*={0,2}$/.test(value) || value.length % 4 !== 0) return { kind: 'none' }
-  return splitPair(Buffer.from(value, 'base64').toString('utf8'))
+  return splitPair(Buffer.from(value, 'base64'))
 }
 
-function splitPair(pair: string): Credentials {
+function splitPair(bytes: Buffer): Credentials {
+  const pair = decodeLogin(bytes)
   const colon = pair.indexOf(':')
   if (colon === -1) return { kind: 'none' }
   return { kind: 'password', username: pair.slice(0, colon), password: pair.slice(colon + 1) }

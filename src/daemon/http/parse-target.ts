@@ -4,6 +4,8 @@
  * writes. URLSearchParams is not faster, and its results differ.
  */
 
+import { decodeLogin } from '../../client/decode-login.js'
+
 export type Params = ReadonlyMap<string, string>
 
 export interface Target {
@@ -37,24 +39,30 @@ export function parseForm(text: string): Params {
 function addPair(params: Map<string, string>, pair: string): void {
   if (pair === '' || pair.includes(';')) return
   const equals = pair.indexOf('=')
-  const name = unescapeText(equals === -1 ? pair : pair.slice(0, equals))
-  const value = equals === -1 ? '' : unescapeText(pair.slice(equals + 1))
+  const name = unescapeText(equals === -1 ? pair : pair.slice(0, equals), decodeUtf8)
+  const decode = name === 'u' || name === 'p' ? decodeLogin : decodeUtf8
+  const value = equals === -1 ? '' : unescapeText(pair.slice(equals + 1), decode)
   if (name !== null && value !== null && !params.has(name)) params.set(name, value)
 }
 
-/** null for an escape that is not two hexadecimal digits. */
-function unescapeText(text: string): string | null {
+function decodeUtf8(bytes: Buffer): string {
+  return bytes.toString('utf8')
+}
+
+/** null for an escape that is not two hexadecimal digits. `decode` gets bytes that are no UTF-8. */
+function unescapeText(text: string, decode: (bytes: Buffer) => string): string | null {
   const spaced = text.includes('+') ? text.replaceAll('+', ' ') : text
   if (!spaced.includes('%')) return spaced
   try {
     return decodeURIComponent(spaced)
   } catch {
     // Escapes that are no UTF-8, or broken ones.
-    return unescapeBytes(spaced)
+    const bytes = unescapeBytes(spaced)
+    return bytes && decode(bytes)
   }
 }
 
-function unescapeBytes(text: string): string | null {
+function unescapeBytes(text: string): Buffer | null {
   const bytes = Buffer.from(text, 'utf8')
   let length = 0
   for (let i = 0; i < bytes.length; i++) {
@@ -67,5 +75,5 @@ function unescapeBytes(text: string): string | null {
     }
     bytes[length++] = byte
   }
-  return bytes.toString('utf8', 0, length)
+  return bytes.subarray(0, length)
 }
