@@ -5,6 +5,7 @@
 
 import { Chalk } from 'chalk'
 import { pino } from 'pino'
+import { escapeControls } from '../client/mask-controls.js'
 import type { EngineLog } from '../engine/index.js'
 import { formatLogLine, type LogRecord } from './format-log-line.js'
 
@@ -29,7 +30,9 @@ export function openLog({ level, format, isColored, onLine = () => {} }: LogOpti
   const stderr = openStderr()
   const print = format === 'json' ? (line: string) => line : prettyPrinter(isColored)
   const destination = {
-    write: (line: string) => {
+    write: (json: string) => {
+      // Errors quote names and values of clients, and people read JSON lines on terminals too.
+      const line = escapeControls(json)
       stderr.write(print(line))
       onLine(line)
     },

@@ -1,8 +1,10 @@
-/** A leader that goes away right after the end of a window leaves the window to the next one. */
+/** A leader that goes away right after the end of a window leaves the window to the next one. Every node reports failures. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, test } from 'vitest'
+import { statusOf } from '../../src/cli/debug/server-status.js'
 import type { ClusterDocument } from '../../src/client/cluster-documents.js'
+import type { DebugServer } from '../../src/client/debug-documents.js'
 import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
 import { TestCluster } from './test-cluster.js'
@@ -61,4 +63,21 @@ test('a continuous query computes every window, whenever its leader stops', { ti
     () => `of ${expected.join(' ')} only ${computed.join(' ')}`,
   )
   expect(expected.length).toBeGreaterThan(5)
+  await expectFailuresOnAllNodes(cluster)
 })
+
+/** Only the leader runs the query, and only node 1 refuses the write. */
+async function expectFailuresOnAllNodes(cluster: TestCluster): Promise<void> {
+  await cluster.ask(1, 'CREATE CONTINUOUS QUERY raw ON db BEGIN SELECT v INTO kept FROM m END')
+  await fetch(`${cluster.urlOf(1)}/write?db=none`, { method: 'POST', body: 'm v=1' })
+  for (const node of NODES) {
+    const texts = async (): Promise<string> => {
+      const server = (await (await fetch(`${cluster.urlOf(node)}/api/v1/debug/server`)).json()) as DebugServer
+      const { reasons, notices } = statusOf(server, '', new Date().toISOString())
+      return [...reasons, ...notices].map(({ text }) => text).join('\n')
+    }
+    await expect
+      .poll(texts, { timeout: 60_000 })
+      .toMatch(/continuous query raw of db fails since.*on none: 1 write refused/s)
+  }
+}

@@ -62,8 +62,10 @@ function clientTable(state: TopState): Table {
 }
 
 function emptyTextOf({ sample }: TopState): string {
-  const hasServed = sample?.nodes.some(({ http }) => http.pointCount > 0)
-  return hasServed ? 'this version of the server does not list its clients' : 'no client has written or queried yet'
+  const hasServed = sample?.nodes.some(({ http }) => http.writeCount + http.queryCount > 0)
+  return hasServed
+    ? 'the server lists no clients; older versions do not record them'
+    : 'no client has written or queried yet'
 }
 
 function isRefused({ refusals: [latest] }: ClientTotals): boolean {

@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -6,6 +7,8 @@ import { toSnakeNames } from '../../../src/client/read-shape.js'
 import { readServerSample } from '../../../src/client/server-sample.js'
 import { parseGoSeconds, toSample } from '../../../src/tui/source/influxdb-sample.js'
 import { Recorder, readRecording } from '../../../src/tui/source/recording.js'
+import { ServerSource } from '../../../src/tui/source/server-source.js'
+import { listen } from '../../support/listen.js'
 import { degradedSample, healthySample } from '../samples.js'
 
 const folders: string[] = []
@@ -37,6 +40,25 @@ describe('the document of a sample', () => {
       state: 'active',
       rssBytes: 0,
     })
+  })
+})
+
+describe('a server without a verdict in its sample', () => {
+  it('is judged from the document of debug status', async () => {
+    const facts = { disk_free_bytes: '1', disk_total_bytes: '9', last_backup: null, backup_age_max_s: null, stats: {} }
+    const server = createServer((req, res) => {
+      res.end(JSON.stringify(req.url === '/api/v1/top' ? toSnakeNames(healthySample(0)) : facts))
+    })
+    const source = new ServerSource({
+      hosts: [await listen(server)],
+      credentials: { kind: 'none' },
+      timeoutMs: 60_000,
+      authorityPem: null,
+      isCertificateChecked: true,
+      unixSocket: null,
+    })
+    const { sample } = await source.sample(60_000).finally(() => source.close().then(() => server.close()))
+    expect(sample.verdict?.reasons.map(({ code }) => code)).toEqual(['disk_full'])
   })
 })
 
