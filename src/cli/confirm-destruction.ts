@@ -12,9 +12,7 @@ export const yesFlag = {
 /** Returns when the user agrees, else throws. `what` reads like `drop database "x" with 3 measurements`. */
 export async function confirmDestruction(what: string, isAgreed: boolean): Promise<void> {
   if (isAgreed) return
-  if (process.stdin.isTTY !== true || process.stderr.isTTY !== true) {
-    throw new OperationError(`would ${what}`, { exit: 'usage', hint: 'add --yes to do it' })
-  }
+  if (!isTerminal()) throw new OperationError(`would ${what}`, { exit: 'usage', hint: 'add --yes to do it' })
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
     const answer = await askLine(terminal, `${what}? [y/N] `)
@@ -23,4 +21,13 @@ export async function confirmDestruction(what: string, isAgreed: boolean): Promi
     terminal.close()
   }
   throw new OperationError('nothing was done', { exit: 'failed' })
+}
+
+/** As `confirmDestruction`, but a script needs no `--yes`. */
+export function confirmOnTerminal(what: string, isAgreed: boolean): Promise<void> {
+  return confirmDestruction(what, isAgreed || !isTerminal())
+}
+
+function isTerminal(): boolean {
+  return process.stdin.isTTY === true && process.stderr.isTTY === true
 }

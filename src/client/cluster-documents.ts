@@ -63,6 +63,8 @@ export interface ClusterNodeView {
   }
   /** How far other nodes have its records. */
   readonly readers: readonly ClusterReader[]
+  /** Nodes that have not answered its calls for three seconds. Absent on nodes of version 0.2. */
+  readonly unreachable?: readonly number[]
   /** As an entry of `nodes` of `/api/v1/top`; null while its HTTP server starts. */
   readonly server: unknown
 }

@@ -5,7 +5,7 @@
 
 import { gzipSync } from 'node:zlib'
 import type { Dispatcher } from 'undici'
-import type { PointColumns } from '../engine/index.js'
+import type { Consistency, PointColumns } from '../engine/index.js'
 import { ClientError } from './client-error.js'
 import { columnsOfSeries } from './columns-of-series.js'
 import { codeOf, isNotConnected, translateFailure } from './connection-failure.js'
@@ -31,6 +31,8 @@ export interface ClientOptions {
   readonly authorityPem: string | null
   readonly isCertificateChecked: boolean
   readonly unixSocket: string | null
+  /** What queries see on a node of a cluster; other servers ignore it. Absent: the cluster's setting. */
+  readonly readConsistency?: Consistency | undefined
   readonly trace?: RequestTrace
   /** Of the flags for this server, for hints: `source-` makes `--source-ca-file`. Absent: none. */
   readonly flagPrefix?: string
@@ -274,7 +276,7 @@ export class HttpClient implements Target {
 
   async *readColumns(call: ReadCall): AsyncGenerator<PointColumns> {
     const { text, database, types, signal } = call
-    const search = new URLSearchParams({ db: database, epoch: 'ns', chunked: 'true' })
+    const search = new URLSearchParams({ db: database, epoch: 'ns', chunked: 'true', ...this.#consistency })
     const answer = await this.#call({
       method: 'POST',
       path: '/query',
@@ -359,11 +361,16 @@ export class HttpClient implements Target {
     return this.#options.hosts[this.#hostIndex]
   }
 
+  get #consistency(): Record<string, string> {
+    const { readConsistency } = this.#options
+    return readConsistency === undefined ? {} : { consistency: readConsistency }
+  }
+
   async #query(
     { text, database, retentionPolicy, epoch, paramsJson, isPretty, chunkRowCount = 0, signal }: QueryCall,
     isChunked: boolean,
   ): Promise<Answer> {
-    const search = new URLSearchParams()
+    const search = new URLSearchParams(this.#consistency)
     if (database !== '') search.set('db', database)
     if (retentionPolicy !== '') search.set('rp', retentionPolicy)
     if (epoch !== '') search.set('epoch', epoch)

@@ -4,7 +4,6 @@
  * fails is tried again, also with another node.
  */
 
-import { setImmediate } from 'node:timers/promises'
 import { bucketKey } from '../engine/domain/bucket.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
 import { SerialQueue } from '../engine/domain/serial-queue.js'
@@ -12,8 +11,9 @@ import type { Bucket, BucketFiles, BucketSource, EngineLog, Replica } from '../e
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
 import { Gathering } from './node/gathering.js'
+import { covers, positionsOf } from './positions.js'
 import type { LogPuller } from './pull-logs.js'
-import type { NodeId } from './raft/messages.js'
+import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { BucketOffer, Peer, Positions } from './transport/requests.js'
 
@@ -43,7 +43,7 @@ export interface AdoptionParts {
   readonly peers: () => readonly (Peer | null)[]
   readonly voters: () => readonly NodeId[]
   /** Also those that were removed. */
-  readonly nodes: () => readonly NodeId[]
+  readonly members: () => Members
   readonly log: EngineLog
 }
 
@@ -97,10 +97,15 @@ export class BucketAdoption {
       await condition.wait(() => puller.cut.size > 0, LOOK_MS)
       const damaged = replica.buckets.damaged()
       this.#repair.seek(damaged.map(bucketKey).join())
-      const wanted = this.isRefilling || (await this.#isStuck()) ? null : damaged
-      if (wanted?.length === 0 || this.#isClosed) continue
+      const needsAll = this.isRefilling || (await this.#isStuck())
+      if ((!needsAll && damaged.length === 0) || this.#isClosed) continue
       try {
-        await this.#copies.run(() => this.#copy(wanted, this.#choosePeer(attempt), false))
+        const peer = this.#choosePeer(attempt)
+        if (needsAll) await this.#copies.run(() => this.#copy(null, peer, false))
+        // The node that has what this one lacks may itself wait for files of this one, which gives none while one is damaged.
+        const left = this.isRefilling ? [] : replica.buckets.damaged()
+        this.#repair.seek(left.map(bucketKey).join())
+        if (left.length > 0) await this.#copies.run(() => this.#copy(left, peer, false))
         lastFault = ''
       } catch (error) {
         if (this.#isClosed) return
@@ -131,9 +136,9 @@ export class BucketAdoption {
 
   /** `wanted`: null = all, for a node that lacks records. */
   async #copy(wanted: readonly Bucket[] | null, peer: Peer, isCorrection: boolean): Promise<void> {
-    const { id, replica, client, condition, appliedIndex, nodes, log } = this.#parts
+    const { id, replica, client, condition, appliedIndex, members, log } = this.#parts
     const { logEnd } = replica
-    const least = await positionsOf(replica, id, nodes())
+    const least = await positionsOf(replica, id, members())
     const offer = await client.askBuckets(peer, { least, wanted })
     const isCovered = !offer.isIncomplete && covers(offer.positions, least)
     const isRefill = wanted === null && this.isRefilling
@@ -213,18 +218,6 @@ export class BucketAdoption {
     const text = `the next files need ${mebibytes(needed)}, and ${mebibytes(free)} are free`
     throw new HyperbyteError('no-space', text)
   }
-}
-
-/** What this node has of all logs. */
-export async function positionsOf(replica: Replica, self: NodeId, nodes: readonly NodeId[]): Promise<Positions> {
-  // The positions of received records are noted by then.
-  await setImmediate()
-  return nodes.map((node) => [node, node === self ? replica.sharedEnd : replica.positionOf(node)])
-}
-
-function covers(positions: Positions, least: Positions): boolean {
-  const known = new Map(positions)
-  return least.every(([node, position]) => (known.get(node) ?? 0n) >= position)
 }
 
 /** Whether only files can bring the other node what it lacks. This node gives none while one is damaged, so waiting would never end. */

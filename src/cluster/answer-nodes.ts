@@ -3,19 +3,19 @@
 import type { ClusterNodeView, RepairOutcome } from '../client/cluster-documents.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
 import type { Replica } from '../engine/index.js'
-import { positionsOf } from './adopt-buckets.js'
 import type { ClusterChanges } from './cluster-changes.js'
 import type { ClusterView } from './cluster-view.js'
 import type { NodeComparison } from './compare-nodes.js'
 import type { Condition } from './condition.js'
 import type { Departures } from './departures.js'
 import type { Gate } from './gate.js'
-import { areClocksClose, meetingTimeOf } from './node/are-clocks-close.js'
+import { areClocksClose, meetingTimeOf, OFFSET_MS_MAX } from './node/are-clocks-close.js'
 import { sourcesOf } from './node/pull-plan.js'
 import type { WriteAcks } from './node/write-acks.js'
 import { BucketOffers } from './offer-buckets.js'
 import type { Outbox } from './outbox.js'
 import type { PeerBook } from './peer-book.js'
+import { positionsOf } from './positions.js'
 import type { LogPuller } from './pull-logs.js'
 import type { Message, NodeId } from './raft/messages.js'
 import type { NodeIdentity } from './raft/raft-store.js'
@@ -99,8 +99,10 @@ export class NodeAnswers implements NodeRequests {
     condition.changed()
   }
 
-  #hearClock({ node, clock }: Sender): void {
-    const { replica, identity } = this.#parts
+  #hearClock(sender: Sender): void {
+    const { replica, identity, peers, nowMs } = this.#parts
+    const { node, clock, wallClockMs } = sender
+    peers.hearClock(sender, nowMs())
     if (!areClocksClose(clock, replica.clock)) {
       const ahead = clock > replica.clock ? node : identity.node
       const text = `the clock of node ${ahead} is more than an hour ahead, or was when it last wrote`
@@ -110,7 +112,8 @@ export class NodeAnswers implements NodeRequests {
         `${text}: ${wayOut}, or remove it with --force and start it with an empty directory`,
       )
     }
-    replica.hearClock(clock)
+    // A clock that is far ahead stamps nothing, and must not push this node's stamps ahead either.
+    if (wallClockMs - replica.wallClockMs <= OFFSET_MS_MAX) replica.hearClock(clock)
   }
 
   async takeMessages(from: NodeId, messages: readonly Message[]): Promise<readonly Message[]> {
@@ -148,10 +151,10 @@ export class NodeAnswers implements NodeRequests {
   }
 
   async readHoldings(): Promise<Holdings> {
-    const { identity, replica, raft } = this.#parts
-    const { voters, learners, removed = [] } = raft.core.members
-    const positions = await positionsOf(replica, identity.node, [...voters, ...learners, ...removed])
-    return { positions, lastIndex: raft.core.lastIndex }
+    const { identity, replica, raft, gate } = this.#parts
+    if (gate.fault !== null) throw new HyperbyteError('conflict', `node ${identity.node} takes no part any more`)
+    const positions = await positionsOf(replica, identity.node, raft.core.members)
+    return { positions, lastIndex: raft.core.lastIndex, ...(replica.buckets.hasLostRecords && { isIncomplete: true }) }
   }
 
   async offerBuckets(reader: NodeId, request: BucketRequest): Promise<BucketOffer> {

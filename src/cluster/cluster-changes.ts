@@ -34,6 +34,12 @@ export interface ClusterChangesParts {
   readonly hasApplied: (node: NodeId, index: number) => boolean
 }
 
+/** `purpose`: what cannot be done. */
+export function noLeaderError(purpose: string, { voters }: Members): HyperbyteError {
+  const text = `no leader: ${purpose} needs ${nodesNeeded(voters)} of ${voters.length} nodes`
+  return new HyperbyteError('unavailable', text)
+}
+
 export class ClusterChanges {
   readonly #parts: ClusterChangesParts
 
@@ -42,9 +48,9 @@ export class ClusterChanges {
   }
 
   /** Resolves when this node has applied the change. Throws why every node refuses it, and `unavailable` without a leader. */
-  async make(data: string): Promise<void> {
+  async make(data: string, purpose: string): Promise<void> {
     const { raft, condition } = this.#parts
-    const { index, fault } = await this.#bringToLeader(data)
+    const { index, fault } = await this.#bringToLeader(data, purpose)
     if (!(await condition.wait(() => raft.appliedIndex >= index, CHANGE_MS_MAX))) {
       throw new HyperbyteError(
         'unavailable',
@@ -54,7 +60,7 @@ export class ClusterChanges {
     if (fault !== undefined) throw new HyperbyteError(fault.code, fault.message)
   }
 
-  async #bringToLeader(data: string): Promise<ProposalAnswer & { readonly index: number }> {
+  async #bringToLeader(data: string, purpose: string): Promise<ProposalAnswer & { readonly index: number }> {
     const { id, raft, condition, peerOf, nowMs } = this.#parts
     const endMs = nowMs() + CHANGE_MS_MAX
     while (nowMs() < endMs) {
@@ -66,9 +72,7 @@ export class ClusterChanges {
       if (answer?.index) return { ...answer, index: answer.index }
       await condition.wait(() => false, RETRY_MS)
     }
-    const { voters } = raft.core.members
-    const text = `no leader: this change needs ${nodesNeeded(voters)} of ${voters.length} nodes`
-    throw new HyperbyteError('unavailable', text)
+    throw noLeaderError(purpose, raft.core.members)
   }
 
   /** Null when the leader has not heard of the change. */
@@ -96,12 +100,15 @@ export class ClusterChanges {
       const { code, message } = outcome.error
       return { index, fault: { code, message } }
     }
+    const command = parseJson(data) as MetaCommand
+    // A write waits for a claim, and no other node has to know of it.
+    if (command.kind === 'claim-types' || command.kind === 'release-types') return { index }
     const { members } = raft.core
     const others = sourcesOf(members, id)
     const hasIt = (node: NodeId): boolean => node === id || hasApplied(node, index)
     const isKnown = (): boolean => members.voters.filter(hasIt).length >= nodesNeeded(members.voters)
     const isEverywhere = (): boolean => others.every((node) => hasIt(node) || !isInContact(node))
-    const isRemoval = rowsRemovedBy(parseJson(data) as MetaCommand) !== null
+    const isRemoval = rowsRemovedBy(command) !== null
     await condition.wait(() => isKnown() && isEverywhere(), isRemoval ? CONTACT_MS : APPLIED_MS_MAX)
     if (isRemoval && !isKnown()) throw new HyperbyteError('unavailable', TOO_FEW_ANSWERS)
     return { index }

@@ -87,6 +87,7 @@ export class ClusterView {
         snapshot_index: snapshotIndex,
       },
       readers: describeReaders(known, replica.sharedEnd),
+      unreachable: sourcesOf(known.core.members, known.node).filter((node) => !known.canReach(node)),
     }
   }
 
@@ -106,9 +107,9 @@ export class ClusterView {
 
   async document(): Promise<ClusterDocument> {
     const { client, peerOf, facts } = this.#parts
-    const { core, node, acks, nowMs } = facts()
+    const { core, node, acks, canReach, nowMs } = facts()
     const peers = sourcesOf(core.members, node)
-      .filter((id) => acks.isInContact(id, nowMs) || acks.isStuck(id))
+      .filter((id) => canReach(id) || acks.isHeard(id, nowMs))
       .map(peerOf)
       .filter((peer) => peer !== null)
     const answers = await Promise.all([this.view(), ...peers.map((peer) => client.view(peer).catch(() => null))])

@@ -8,11 +8,12 @@ import { bucketKey } from '../engine/domain/bucket.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
 import { SerialQueue } from '../engine/domain/serial-queue.js'
 import { DIGEST_VERSION, type EngineLog, type Replica } from '../engine/index.js'
-import { type BucketAdoption, positionsOf } from './adopt-buckets.js'
+import type { BucketAdoption } from './adopt-buckets.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
 import { confirmDifferences, type Difference, findDifferences, nodesInTheRight } from './node/compare-digests.js'
-import type { NodeId } from './raft/messages.js'
+import { positionsOf } from './positions.js'
+import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { DigestAnswer, DigestRequest, Peer, Positions } from './transport/requests.js'
 
@@ -33,7 +34,7 @@ export interface ComparisonParts {
   readonly appliedIndex: () => number
   readonly voters: () => readonly NodeId[]
   /** Also those that were removed. */
-  readonly nodes: () => readonly NodeId[]
+  readonly members: () => Members
   /** Other voters in contact. */
   readonly peers: () => readonly (Peer | null)[]
   /** Between two comparisons; 0 = only when an operator asks. */
@@ -65,7 +66,7 @@ export class NodeComparison {
 
   /** For other nodes. */
   async answer({ least, appliedIndex, isNow }: DigestRequest): Promise<DigestAnswer> {
-    const { id, replica, condition, nodes } = this.#parts
+    const { id, replica, condition, members } = this.#parts
     // Two such nodes would outvote the one that has the rows.
     if (replica.buckets.hasLostRecords) throw lostRecordsError(id)
     const hasAll = (): boolean =>
@@ -75,7 +76,7 @@ export class NodeComparison {
       throw new HyperbyteError('unavailable', `node ${id} does not have all records yet`)
     }
     const applied = this.#parts.appliedIndex()
-    const positions = await positionsOf(replica, id, nodes())
+    const positions = await positionsOf(replica, id, members())
     return { positions, appliedIndex: applied, version: DIGEST_VERSION, digests: await replica.buckets.digests(isNow) }
   }
 

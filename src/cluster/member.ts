@@ -5,11 +5,23 @@
 
 import type { ClusterDifference, RepairOutcome } from '../client/cluster-documents.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
-import type { Agreement, Consistency, EngineLog, MetaCommand, QueryNeeds, Replica } from '../engine/index.js'
+import {
+  AGREED_TYPES_LEVEL,
+  type Agreement,
+  type AskedConsistency,
+  type CatchUpScope,
+  type Consistency,
+  type EngineLog,
+  type MetaCommand,
+  type QueryNeeds,
+  type Replica,
+  rowsRemovedBy,
+} from '../engine/index.js'
 import { parseJson, printJson } from '../engine/registry/json-with-bigint.js'
 import { BucketAdoption } from './adopt-buckets.js'
 import { agreedTimeNs } from './agreed-time.js'
 import { NodeAnswers } from './answer-nodes.js'
+import { CatchUp } from './catch-up.js'
 import { ClusterChanges } from './cluster-changes.js'
 import { ClusterLevel } from './cluster-level.js'
 import { ClusterView } from './cluster-view.js'
@@ -17,31 +29,40 @@ import { NodeComparison } from './compare-nodes.js'
 import { Condition } from './condition.js'
 import { Departures } from './departures.js'
 import { Forgetting } from './forget-removals.js'
-import { Gate } from './gate.js'
+import { Gate, type GateSettings } from './gate.js'
 import type { ClusterFacts } from './node/describe-cluster.js'
 import { sourcesOf } from './node/pull-plan.js'
 import { nodesNeeded, WriteAcks } from './node/write-acks.js'
 import { Outbox } from './outbox.js'
 import { PeerBook } from './peer-book.js'
 import { Promotion } from './promotion.js'
+import { Proofs } from './proofs.js'
 import { LogPuller } from './pull-logs.js'
 import type { Entry, Members, NodeId } from './raft/messages.js'
 import type { NodeIdentity, RaftStore, StoredNode } from './raft/raft-store.js'
+import { ClaimRelease } from './release-claims.js'
 import { RaftRunner } from './run-raft.js'
 import { SettledChanges } from './settled-changes.js'
 import type { NodeClient } from './transport/node-client.js'
-import { BACKUP_VERSION, OLDEST_VERSION, type Peer, PROTOCOL_VERSION, type Sender } from './transport/requests.js'
+import { OLDEST_VERSION, type Peer, PROTOCOL_VERSION, type Sender } from './transport/requests.js'
 
 /** Telegraf gives up after 5 s. */
 const WRITE_MS_MAX = 4000
 /** A stopping node waits this long until the others have its log. Docker kills a process after 10 s. */
 const STOP_MS_MAX = 5000
 const WITNESS_MS = 60_000
-/** A node that is away leaves records with others, which are asked for them after some seconds. */
-const GATHER_MS_MAX = 60_000
+const REWRITE_RETRY_MS = 1000
 const INTRODUCE_MS = 1000
 
-export interface MemberParts {
+export interface MemberSettings extends GateSettings {
+  /** Of queries that name none. */
+  readonly readConsistency: Consistency
+  /** Between two comparisons with the others; 0 = none. */
+  readonly intervalMs: number
+  readonly isSelfRepairing: boolean
+}
+
+export interface MemberParts extends MemberSettings {
   readonly identity: NodeIdentity
   readonly stored: StoredNode
   readonly store: Pick<RaftStore, 'save' | 'saveAddresses'>
@@ -56,11 +77,6 @@ export interface MemberParts {
   readonly dataDir: string
   /** Free bytes of the disk. */
   readonly readRoom: () => Promise<number>
-  /** Of writes that name none. */
-  readonly writeConsistency: Consistency
-  /** Between two comparisons with the others; 0 = none. */
-  readonly intervalMs: number
-  readonly isSelfRepairing: boolean
   /** Of the Raft log before the state replaces it; absent: 4 MiB. */
   readonly raftLogBytesMax?: number
   /** Between two times that the cluster forgets what was deleted. */
@@ -94,12 +110,17 @@ export class Member implements Agreement {
   readonly #promotion: Promotion
   readonly #forgetting: Forgetting
   readonly #level: ClusterLevel
+  readonly #proofs: Proofs
+  readonly #claimRelease: ClaimRelease
+  readonly #rewriting: Promise<void>
+  readonly #startedMs: number
   #toldIndex = 0
 
   constructor(parts: MemberParts) {
     const { identity, stored, store, replica, nowMs, random, version, dataDir, server } = parts
     this.#parts = parts
     this.#id = identity.node
+    this.#startedMs = nowMs()
     this.#peers = new PeerBook(store, stored.addresses)
     this.#acks = new WriteAcks(this.#id)
     this.#client = parts.connect(() => this.#sender())
@@ -130,9 +151,9 @@ export class Member implements Agreement {
       peerOf,
     }
     const onGone = (node: NodeId): void => this.#raft.take({ kind: 'gone', node })
-    const lastIndex = (): number => this.#raft.core.lastIndex
     const mayStore = (): boolean => this.#mayStore()
-    this.#puller = new LogPuller({ ...shared, replica, lastIndex, mayStore, nowMs, onGone, onFault })
+    this.#puller = new LogPuller({ ...shared, replica, mayStore, nowMs, onGone, onFault })
+    const canReach = (node: NodeId): boolean => this.#puller.canReach(node)
     this.#outbox = new Outbox({
       client: this.#client,
       peerOf,
@@ -151,21 +172,25 @@ export class Member implements Agreement {
     this.settled = new SettledChanges({ id: this.#id, core, replica, puller: this.#puller, peers: this.#peers })
     const copiedPercent = (): number | null => this.#adoption.percent
     this.#gate = new Gate({
+      ...parts,
       id: this.#id,
       members: () => core.members,
       isInContact,
+      canReach,
+      leaderOf: (node) => this.#peers.leaderOf(node),
+      msWithoutLeader: () => nowMs() - this.#raft.currentMs,
+      clockAheadMs: (node) => replica.wallClockMs - (this.#peers.wallClockMsOf(node, nowMs()) ?? replica.wallClockMs),
       needsFiles: () => this.#puller.cut.size > 0,
       hasLostRecords: () => this.#adoption.isRefilling,
       msBehind: (node) => this.#puller.msBehind(node),
       copiedPercent,
-      log: parts.log,
     })
     const sources = {
       voters: () => core.members.voters,
       // Two nodes may each have what the other one lacks.
       peers: () =>
         core.members.voters.filter((node) => node !== this.#id && this.#acks.isHeard(node, nowMs())).map(peerOf),
-      nodes: () => [...core.members.voters, ...core.members.learners, ...(core.members.removed ?? [])],
+      members: () => core.members,
     }
     this.#adoption = new BucketAdoption({ ...parts, ...shared, ...sources, puller: this.#puller })
     this.#comparison = new NodeComparison({
@@ -221,7 +246,10 @@ export class Member implements Agreement {
       if (node === this.#id) return parts.protocolVersion ?? PROTOCOL_VERSION
       return isInContact(node) ? this.#peers.versionOf(node) : 0
     }
-    this.#level = new ClusterLevel({ ...shared, core, replica, changes, versionOf, onFault })
+    this.#level = new ClusterLevel({ core, replica, changes, versionOf, onFault })
+    const catchUp = new CatchUp({ ...shared, core, replica, puller: this.#puller, nowMs })
+    this.#proofs = new Proofs({ ...shared, core, replica, catchUp, canReach })
+    this.#claimRelease = new ClaimRelease({ id: this.#id, core, replica, catchUp, changes, canReach, onFault })
     replica.watchLog(() => {
       this.#acks.grow(replica.sharedEnd, nowMs())
       this.#condition.changed()
@@ -229,6 +257,26 @@ export class Member implements Agreement {
     this.#look()
     void this.#waitForWitnesses()
     void this.#introduce()
+    this.#rewriting = this.#rewriteLateRows()
+  }
+
+  /** See late-writes.ts. Runs until the node closes. */
+  async #rewriteLateRows(): Promise<void> {
+    const { lateWrites } = this.#parts.replica
+    let lastFault = ''
+    while (!this.#condition.isClosed) {
+      if (!(await this.#condition.wait(() => lateWrites.isDue, WITNESS_MS))) continue
+      try {
+        await lateWrites.rewrite(() => this.#condition.isClosed)
+        lastFault = ''
+      } catch (error) {
+        const fault = (error as Error).message
+        if (fault !== lastFault && !this.#condition.isClosed) this.#logFault('keep late writes; trying again', error)
+        lastFault = fault
+        await this.#condition.wait(() => false, REWRITE_RETRY_MS)
+      }
+      this.#condition.changed()
+    }
   }
 
   /**
@@ -272,6 +320,7 @@ export class Member implements Agreement {
   async close(): Promise<void> {
     await this.#handOver(STOP_MS_MAX)
     this.#forgetting.close()
+    this.#claimRelease.close()
     const adopting = this.#adoption.close()
     const comparing = this.#comparison.close()
     const promotion = this.#promotion.close()
@@ -280,6 +329,7 @@ export class Member implements Agreement {
     const reading = this.#puller.close()
     await this.#client.close()
     await reading
+    await this.#rewriting
     await adopting
     await comparing
     this.answers.close()
@@ -291,7 +341,8 @@ export class Member implements Agreement {
     const { replica } = this.#parts
     const hasLog = (id: NodeId): boolean => (this.#acks.positionOf(id) ?? 0n) >= replica.sharedEnd
     const others = (): NodeId[] => sourcesOf(this.#members, this.#id).filter((id) => this.#isInContact(id))
-    return this.#condition.wait(() => others().every(hasLog), timeoutMs)
+    const isOver = (): boolean => others().every(hasLog) && (others().length === 0 || !replica.lateWrites.isDue)
+    return this.#condition.wait(isOver, timeoutMs)
   }
 
   get #members(): Members {
@@ -312,13 +363,19 @@ export class Member implements Agreement {
     return this.#raft.core.role === 'leader'
   }
 
-  async change(command: MetaCommand): Promise<void> {
-    if (command.kind === 'note-backup') await this.#level.require(BACKUP_VERSION, 'a note of a backup')
-    await this.#changes.make(printJson(command))
+  get readConsistency(): Consistency {
+    return this.#parts.readConsistency
   }
 
-  async catchUp(): Promise<void> {
-    await this.#puller.catchUp(sourcesOf(this.#members, this.#id).filter((node) => this.#isInContact(node)))
+  async change(command: MetaCommand, purpose = 'this change'): Promise<void> {
+    const isBounded = rowsRemovedBy(command) !== null && this.#parts.replica.level >= AGREED_TYPES_LEVEL
+    if (isBounded) this.#gate.checkClock()
+    const complete = isBounded ? { ...command, bounds: await this.#proofs.readBounds() } : command
+    await this.#changes.make(printJson(complete), purpose)
+  }
+
+  catchUp(scope: CatchUpScope, purpose: string): Promise<void> {
+    return this.#proofs.catchUp(scope, purpose)
   }
 
   async readTimeNs(): Promise<bigint | null> {
@@ -330,30 +387,28 @@ export class Member implements Agreement {
   /** See `ClusterControl`. */
   async gather(): Promise<readonly NodeId[]> {
     this.#gate.checkQuery()
-    await this.#level.require(BACKUP_VERSION, 'a backup')
-    const { voters } = this.#members
-    const others = voters.filter((node) => node !== this.#id)
-    const { isComplete, silent } = await this.#puller.catchUp(others, GATHER_MS_MAX)
-    if (silent.length >= nodesNeeded(voters)) {
-      const text = `${silent.length} of ${voters.length} nodes do not answer, and may have points that no other node has`
-      const wayOut = 'start them, or if they are lost for good, go on with this one: hyperbyte cluster forget'
-      throw new HyperbyteError('unavailable', `${text}; ${wayOut}`)
-    }
-    if (isComplete) return silent
-    const text = `node ${this.#id} still lacks points or changes that other nodes have`
-    throw new HyperbyteError('unavailable', `${text}; ask another node, or try again when /health/ready answers 200`)
+    return await this.#proofs.gather()
   }
 
   checkQuery(needs?: QueryNeeds): void {
     this.#gate.checkQuery(needs)
   }
 
-  checkCurrent(): void {
+  /** Throws why load balancers should ask other nodes. */
+  checkReady(use: 'writes' | 'queries'): void {
+    if (use === 'writes') this.#gate.checkWrite()
+    else this.#gate.checkQuery()
     this.#gate.checkCurrent()
+    if (use === 'writes') this.#gate.checkLeader()
   }
 
-  checkWrite(consistency = this.#parts.writeConsistency): void {
-    this.#gate.checkWrite(consistency)
+  /** How old the oldest change or row may be that this node lacks. Before its first leader, it counts from its start. */
+  get msStale(): number {
+    return Math.min(this.#gate.msStale, this.#parts.nowMs() - this.#startedMs)
+  }
+
+  checkWrite(asked?: AskedConsistency): Consistency {
+    return this.#gate.checkWrite(asked)
   }
 
   async learnChanges(): Promise<void> {
@@ -367,19 +422,18 @@ export class Member implements Agreement {
     return await this.#condition.wait(() => this.#raft.appliedIndex >= index, WRITE_MS_MAX)
   }
 
-  /** As `learnChanges`, and somebody is there who would tell of them. */
+  /** Resolves when this node has the cluster's databases, users and grants. */
   async learnNames(): Promise<void> {
-    this.#gate.checkQuery()
-    const { core } = this.#raft
-    const isAnswered = (): boolean => core.leader !== null || this.#gate.exclusion === 'removed'
-    if (!(await this.#condition.wait(isAnswered, WRITE_MS_MAX))) {
-      throw new HyperbyteError('unavailable', 'the cluster has no leader')
+    const isRemoved = (): boolean => this.#gate.exclusion === 'removed'
+    if (this.#members.voters.includes(this.#id) && !isRemoved() && this.#gate.fault === null) {
+      await this.catchUp('metadata', 'a check of databases and users').catch((error) => {
+        if (!isRemoved()) throw error
+      })
     }
-    this.#gate.checkQuery()
-    await this.learnChanges()
+    this.#gate.checkQuery({ needsRows: false })
   }
 
-  async confirm(sequence: bigint, consistency = this.#parts.writeConsistency): Promise<void> {
+  async confirm(sequence: bigint, consistency: Consistency): Promise<void> {
     const holders = (): number => this.#acks.countHolders(this.#members.voters, sequence)
     const needed = (): number => nodesNeeded(this.#members.voters, consistency)
     if (!(await this.#condition.wait(() => holders() >= needed(), WRITE_MS_MAX))) {
@@ -427,6 +481,7 @@ export class Member implements Agreement {
       addresses: new Map([...this.#peers.addresses, [this.#id, address]]),
       acks: this.#acks,
       refusals: this.#puller.refusals,
+      canReach: (node) => this.#puller.canReach(node),
       exclusion: this.#gate.exclusion,
       nowMs: nowMs(),
     }
@@ -451,9 +506,23 @@ export class Member implements Agreement {
     this.#condition.changed()
     this.#tellApplied()
     this.#view.noteLeader()
-    this.#puller.follow(this.#members)
+    this.#puller.follow(this.#membersAndNewcomers())
     this.#promotion.look()
     this.#level.look()
+  }
+
+  /**
+   * A node may have joined while this one was away. It votes only when enough others read its log, and without its vote there may be no
+   * leader to tell this node of it.
+   */
+  #membersAndNewcomers(): Members {
+    const members = this.#members
+    const { voters, learners, removed = [] } = members
+    const last = Math.max(this.#id, ...voters, ...learners, ...removed)
+    const newcomers = [...this.#peers.addresses.keys()].filter((node) => node > last && this.#isInContact(node))
+    return newcomers.length === 0 || voters.length === 0
+      ? members
+      : { ...members, learners: [...learners, ...newcomers] }
   }
 
   #sender(): Sender {
@@ -466,6 +535,8 @@ export class Member implements Agreement {
       appliedIndex,
       settledIndex: this.settled.indexHere(),
       clock: replica.clock,
+      wallClockMs: Math.round(replica.wallClockMs),
+      leader: this.#raft.core.leader ?? 0,
       version: this.#parts.protocolVersion ?? PROTOCOL_VERSION,
       level: Math.max(replica.level, OLDEST_VERSION),
     }

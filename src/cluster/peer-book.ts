@@ -1,4 +1,4 @@
-/** What other nodes say of themselves with each request: where they are, what they speak, and how far they have applied the Raft log. */
+/** What other nodes say of themselves with each request: where they are, what they speak, their clocks and their state of Raft. */
 
 import type { NodeId } from './raft/messages.js'
 import type { RaftStore } from './raft/raft-store.js'
@@ -7,9 +7,10 @@ import type { Peer, Sender } from './transport/requests.js'
 export class PeerBook {
   readonly #store: Pick<RaftStore, 'saveAddresses'>
   readonly #addresses: Map<NodeId, string>
-  readonly #appliedIndexes = new Map<NodeId, number>()
-  readonly #settledIndexes = new Map<NodeId, number>()
-  readonly #versions = new Map<NodeId, number>()
+  /** Of the last request of each node. */
+  readonly #senders = new Map<NodeId, Sender>()
+  /** The wall clock of each node minus this node's monotonic clock. So a jump of this node's wall clock shows at once. */
+  readonly #clockBasesMs = new Map<NodeId, number>()
   /** Some node has applied the Raft log up to here. */
   highestApplied = 0
 
@@ -30,23 +31,38 @@ export class PeerBook {
 
   /** The node has all records whose writers had not applied the Raft log up to here; 0 = it has not said so since this node started. */
   settledIndexOf(node: NodeId): number {
-    return this.#settledIndexes.get(node) ?? 0
+    return this.#senders.get(node)?.settledIndex ?? 0
   }
 
   /** The newest version of the protocol that the node speaks; 0 = it has not said so since this node started. */
   versionOf(node: NodeId): number {
-    return this.#versions.get(node) ?? 0
+    return this.#senders.get(node)?.version ?? 0
   }
 
   hasApplied(node: NodeId, index: number): boolean {
-    return (this.#appliedIndexes.get(node) ?? 0) >= index
+    return (this.#senders.get(node)?.appliedIndex ?? 0) >= index
+  }
+
+  /** The leader that the node heard last; 0 = none. */
+  leaderOf(node: NodeId): NodeId {
+    return this.#senders.get(node)?.leader ?? 0
+  }
+
+  /** What the wall clock of the node shows at `nowMs` of the monotonic clock; null = it has not said so since this node started. */
+  wallClockMsOf(node: NodeId, nowMs: number): number | null {
+    const baseMs = this.#clockBasesMs.get(node)
+    return baseMs === undefined ? null : baseMs + nowMs
+  }
+
+  /** Call it also for a node whose request is refused because of its clock. */
+  hearClock({ node, wallClockMs }: Sender, nowMs: number): void {
+    this.#clockBasesMs.set(node, wallClockMs - nowMs)
   }
 
   /** Resolves when a new address is stored: after a start, a node asks the others where it left them. */
-  async hear({ node, address, appliedIndex, settledIndex, version }: Sender): Promise<void> {
-    this.#appliedIndexes.set(node, appliedIndex)
-    this.#settledIndexes.set(node, settledIndex)
-    this.#versions.set(node, version)
+  async hear(sender: Sender): Promise<void> {
+    const { node, address, appliedIndex } = sender
+    this.#senders.set(node, sender)
     if (appliedIndex > this.highestApplied) this.highestApplied = appliedIndex
     await this.setAddress(node, address)
   }

@@ -4,14 +4,15 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { SerialQueue } from '../engine/domain/serial-queue.js'
 import { HyperbyteError, type Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { sourcesOf } from './node/pull-plan.js'
-import { nodesNeeded } from './node/write-acks.js'
+import { CONTACT_MS, nodesNeeded } from './node/write-acks.js'
 import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import { reasonOfTls } from './transport/node-tls.js'
-import { BACKUP_VERSION, type Holdings, type LogAnswer, type LogRequest, type Peer } from './transport/requests.js'
+import type { LogAnswer, LogRequest, Peer } from './transport/requests.js'
 
 const PIECE_BYTES_MAX = 8 * 2 ** 20
 /** How long a node without new records waits before it says so. */
@@ -23,7 +24,6 @@ const CUT_RETRY_MS = 1000
 const SILENCE_MS_MAX = 5000
 /** A change of databases that takes longer to arrive is waited for in the next request. */
 const SCHEMA_MS_MAX = 2000
-const CATCH_UP_MS_MAX = 3000
 const NS_PER_MS = 1_000_000n
 
 export interface PullParts {
@@ -33,8 +33,6 @@ export interface PullParts {
   /** Changes with `appliedIndex`. */
   readonly condition: Condition
   readonly appliedIndex: () => number
-  /** Of this node's Raft log. */
-  readonly lastIndex: () => number
   /** False while this node's own log must not grow. Changes with `condition`. */
   readonly mayStore: () => boolean
   readonly nowMs: () => number
@@ -43,13 +41,6 @@ export interface PullParts {
   /** Nobody listens where the node did. */
   readonly onGone: (node: NodeId) => void
   readonly onFault: (action: string, error: unknown) => void
-}
-
-export interface CatchUp {
-  /** False: it took too long. */
-  readonly isComplete: boolean
-  /** Those that did not say what they have. */
-  readonly silent: readonly NodeId[]
 }
 
 /** What an answer has left of a log. */
@@ -74,6 +65,10 @@ export class LogPuller {
   readonly #settled = new Map<NodeId, number>()
   /** This node had all that each node had written until then. */
   readonly #currentMs = new Map<NodeId, number>()
+  readonly #unansweredSinceMs = new Map<NodeId, number>()
+  readonly #fetches = new Map<NodeId, Promise<void>>()
+  /** Records of a log may come from two nodes at once, and are stored in their order. */
+  readonly #storing = new Map<NodeId, SerialQueue>()
   #isClosed = false
 
   constructor(parts: PullParts) {
@@ -130,36 +125,25 @@ export class LogPuller {
     }
   }
 
-  /** Resolves when this node has what these nodes have now: changes, their records, and those of others. Or after `msMax`. */
-  async catchUp(nodes: readonly NodeId[], msMax = CATCH_UP_MS_MAX): Promise<CatchUp> {
-    const { id, replica, condition, appliedIndex, lastIndex, peerOf } = this.#parts
-    const holdings = await Promise.all(
-      nodes.map(async (node) => {
-        const peer = peerOf(node)
-        return peer && (await this.#askHoldings(peer).catch(() => null))
-      }),
-    )
-    const known = holdings.filter((each) => each !== null)
-    const positions = known.flatMap((each) => each.positions).filter(([node]) => node !== id)
-    const index = Math.max(lastIndex(), ...known.map((each) => each.lastIndex))
-    const hasAll = (): boolean =>
-      appliedIndex() >= index && positions.every(([node, position]) => replica.positionOf(node) >= position)
-    return { isComplete: await condition.wait(hasAll, msMax), silent: nodes.filter((_, i) => holdings[i] === null) }
+  /** Whether the node answers calls. It may call this one all the same: a firewall can close one direction. */
+  canReach(node: NodeId): boolean {
+    const sinceMs = this.#unansweredSinceMs.get(node)
+    return sinceMs === undefined || this.#parts.nowMs() - sinceMs < CONTACT_MS
   }
 
-  /** A member of the version before can only say where its own log ends. */
-  async #askHoldings(peer: Peer): Promise<Holdings> {
-    const { replica, client } = this.#parts
-    if (replica.level >= BACKUP_VERSION) return await client.readHoldings(peer)
-    const request = { origin: peer.node, after: replica.positionOf(peer.node), byteCountMax: 0, waitMs: 0 }
-    const answer = await client.readLog(peer, request)
-    return { positions: answer === null ? [] : [[peer.node, answer.end]], lastIndex: 0 }
+  /** Asks `holder` at once for what it has of the log of `origin`. The loop of `origin` does that only after a long silence. */
+  fetch(origin: NodeId, holder: NodeId): void {
+    const { id, peerOf } = this.#parts
+    const peer = peerOf(holder)
+    if (origin === id || peer === null || this.#isClosed || this.#fetches.has(origin)) return
+    const end = (): void => void this.#fetches.delete(origin)
+    this.#fetches.set(origin, this.#readPiece(peer, origin).then(end, end))
   }
 
   /** The client has to be closed before: it ends requests that wait for records. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all(this.#loops.values())
+    await Promise.all([...this.#loops.values(), ...this.#fetches.values()])
   }
 
   /** A new leader may take back a change of members. So a node can leave the list and come back, with or without a removal. */
@@ -264,7 +248,9 @@ export class LogPuller {
       // First the databases that the records are for.
       if (!(await condition.wait(() => appliedIndex() >= answer.schema && mayStore(), SCHEMA_MS_MAX)))
         return rest(after)
-      const stamp = await replica.applyLog(origin, answer.records)
+      const queue = this.#storing.get(origin) ?? new SerialQueue()
+      this.#storing.set(origin, queue)
+      const stamp = await queue.run(() => replica.applyLog(origin, answer.records))
       currentMs ??= nowMs() - Number((replica.clock - stamp) / NS_PER_MS)
     }
     if (peer.node === origin && currentMs !== undefined) this.#currentMs.set(origin, currentMs)
@@ -276,8 +262,11 @@ export class LogPuller {
 
   async #ask(peer: Peer, request: LogRequest): Promise<LogAnswer | null> {
     let refusal: string | null = null
+    if (!this.#unansweredSinceMs.has(peer.node)) this.#unansweredSinceMs.set(peer.node, this.#parts.nowMs())
     try {
-      return await this.#parts.client.readLog(peer, request)
+      const answer = await this.#parts.client.readLog(peer, request)
+      this.#unansweredSinceMs.delete(peer.node)
+      return answer
     } catch (error) {
       if (error instanceof HyperbyteError || reasonOfTls(error) !== null) refusal = (error as Error).message
       throw error

@@ -10,7 +10,9 @@ import type { ClusterDifference, RepairOutcome } from '../client/cluster-documen
 import { HyperbyteError } from '../engine/domain/errors.js'
 import {
   type Agreement,
+  type AskedConsistency,
   becomeMember,
+  type CatchUpScope,
   type Consistency,
   type EngineLog,
   type EngineOptions,
@@ -23,26 +25,21 @@ import {
 import type { ClusterView } from './cluster-view.js'
 import { findCluster } from './find-cluster.js'
 import { joiningError } from './gate.js'
-import { Member } from './member.js'
+import { Member, type MemberSettings } from './member.js'
 import type { NodeId } from './raft/messages.js'
 import { type NodeIdentity, RaftStore } from './raft/raft-store.js'
 import { type ListenOptions, listenForNodes, type NodeListener } from './transport/listener.js'
 import { NodeClient } from './transport/node-client.js'
-import { OLDEST_VERSION, PROTOCOL_VERSION } from './transport/requests.js'
+import { newcomerAt, PROTOCOL_VERSION } from './transport/requests.js'
 
 const FIRST_NODE = 1
 const FORGETTING_MS = 600_000
 
-export interface ClusterOptions extends ListenOptions {
+export interface ClusterOptions extends ListenOptions, MemberSettings {
   readonly dataDir: string
   readonly version: string
   /** Nodes to ask; empty: found a new cluster. The first one may be this node itself: see `findCluster`. */
   readonly join: readonly string[]
-  /** Of writes that name none. */
-  readonly writeConsistency: Consistency
-  /** Between two comparisons of the points of all nodes; 0 = none. */
-  readonly intervalMs: number
-  readonly isSelfRepairing: boolean
   readonly log: EngineLog
   /** Monotonic. */
   readonly nowMs: () => number
@@ -129,9 +126,7 @@ export class ClusterNode implements Agreement {
   /** Why load balancers should ask others; null = they need not. */
   refusalOf(use: 'writes' | 'queries'): string | null {
     try {
-      if (use === 'writes') this.checkWrite()
-      else this.checkQuery()
-      this.#requireMember().checkCurrent()
+      this.#requireMember().checkReady(use)
       return null
     } catch (error) {
       return (error as Error).message
@@ -147,6 +142,14 @@ export class ClusterNode implements Agreement {
     }
   }
 
+  get msStale(): number {
+    return this.#member?.msStale ?? 0
+  }
+
+  get readConsistency(): Consistency {
+    return this.#options.readConsistency
+  }
+
   get node(): number {
     return this.#member?.node ?? 0
   }
@@ -155,12 +158,12 @@ export class ClusterNode implements Agreement {
     return this.#member?.isLeader ?? false
   }
 
-  change(command: MetaCommand): Promise<void> {
-    return this.#requireMember().change(command)
+  change(command: MetaCommand, purpose?: string): Promise<void> {
+    return this.#requireMember().change(command, purpose)
   }
 
-  catchUp(): Promise<void> {
-    return this.#requireMember().catchUp()
+  async catchUp(scope: CatchUpScope, purpose: string): Promise<void> {
+    await this.#requireMember().catchUp(scope, purpose)
   }
 
   async readTimeNs(): Promise<bigint | null> {
@@ -171,15 +174,15 @@ export class ClusterNode implements Agreement {
     this.#requireMember().checkQuery(needs)
   }
 
-  checkWrite(consistency?: Consistency): void {
-    this.#requireMember().checkWrite(consistency)
+  checkWrite(asked?: AskedConsistency): Consistency {
+    return this.#requireMember().checkWrite(asked)
   }
 
   learnChanges(): Promise<void> {
     return this.#requireMember().learnChanges()
   }
 
-  confirm(sequence: bigint, consistency?: Consistency): Promise<void> {
+  confirm(sequence: bigint, consistency: Consistency): Promise<void> {
     return this.#requireMember().confirm(sequence, consistency)
   }
 
@@ -214,7 +217,7 @@ export class ClusterNode implements Agreement {
     const { address } = this.#listener!
     const server = (): Promise<unknown> => this.#server()
     const stored = await store.load()
-    const { dataDir, secret } = this.#options
+    const { dataDir } = this.#options
     this.#member = new Member({
       ...this.#options,
       identity,
@@ -224,7 +227,7 @@ export class ClusterNode implements Agreement {
       address,
       server,
       forgettingMs: FORGETTING_MS,
-      connect: (sender) => new NodeClient(sender, secret),
+      connect: (sender) => new NodeClient(sender, this.#options),
       readRoom: async () => {
         const { bavail, bsize } = await statfs(dataDir)
         return bavail * bsize
@@ -233,11 +236,9 @@ export class ClusterNode implements Agreement {
   }
 
   async #join(replica: Replica): Promise<void> {
-    const { join, log, secret } = this.#options
+    const { join, log } = this.#options
     const { address } = this.#listener!
-    const versions = { version: PROTOCOL_VERSION, level: OLDEST_VERSION }
-    const sender = { cluster: '', node: 0, address, appliedIndex: 0, settledIndex: 0, clock: 0n, ...versions }
-    const client = new NodeClient(() => sender, secret)
+    const client = new NodeClient(() => newcomerAt(address), this.#options)
     this.#client = client
     this.#isNew = true
     const onWait = (reason: string): void => {

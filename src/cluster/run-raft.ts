@@ -70,6 +70,7 @@ export class RaftRunner {
   #working: Promise<void> | null = null
   #isClosed = false
   #appliedIndex: number
+  #currentMs = Number.NEGATIVE_INFINITY
   /** Of the entries that were applied since the last snapshot. */
   #appliedBytes: number
   /** Proposals of this node by their index. */
@@ -100,6 +101,16 @@ export class RaftRunner {
 
   get appliedIndex(): number {
     return this.#appliedIndex
+  }
+
+  /** The last moment at which this node heard a leader and had applied what that one had committed. Minus infinity = never. */
+  get currentMs(): number {
+    this.#noteCurrent()
+    return this.#currentMs
+  }
+
+  #noteCurrent(): void {
+    if (this.#appliedIndex >= this.core.commitIndex) this.#currentMs = this.core.ledMs
   }
 
   /** Call it when it is certain that the disk is not an older copy of this node's. Before that, it takes no part in elections. */
@@ -146,6 +157,7 @@ export class RaftRunner {
     // Whatever comes in at the same moment shares a sync.
     await null
     while (this.#inbox.length > 0 && !this.#isClosed) {
+      this.#noteCurrent()
       for (const { event, basis, told } of this.#inbox.splice(0)) {
         // Another change came first, and this one would undo it.
         if (basis !== undefined && basis !== this.core.members) told('changing-members')

@@ -7,7 +7,7 @@ import { Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { OperationError } from '../cli/failure/operation-error.js'
-import { databaseFlags } from '../cli/flags/connection-flags.js'
+import { copyConsistencyFlag, databaseFlags } from '../cli/flags/connection-flags.js'
 import { parseTimeFlag } from '../cli/flags/parse-time-flag.js'
 import { requireFlag } from '../cli/flags/require-flag.js'
 import { windowOf } from '../cli/flags/source-flags.js'
@@ -38,6 +38,7 @@ EXIT CODES
   static override flags = {
     ...targetFlags,
     ...databaseFlags,
+    ...copyConsistencyFlag,
     'all-policies': Flags.boolean({
       exclusive: ['rp'],
       summary: 'Export all retention policies, each into a directory of its own below --out.',

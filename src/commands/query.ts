@@ -5,7 +5,7 @@ import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { OperationError } from '../cli/failure/operation-error.js'
-import { databaseFlags } from '../cli/flags/connection-flags.js'
+import { databaseFlags, queryConsistencyFlag, TIMEOUT_MS_DEFAULT } from '../cli/flags/connection-flags.js'
 import { parseParams } from '../cli/flags/parse-param.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { type AnswerSink, FileSink, StdoutSink } from '../cli/query/answer-sink.js'
@@ -49,6 +49,7 @@ EXIT CODES
   static override flags = {
     ...targetFlags,
     ...databaseFlags,
+    ...queryConsistencyFlag,
     execute: Flags.string({ char: 'e', helpValue: 'TEXT', summary: 'The statements; the same as the argument.' }),
     file: Flags.string({ char: 'f', helpValue: 'FILE', summary: 'Read the statements from a file.' }),
     explain: Flags.boolean({ summary: 'Show how the server would run a SELECT, and do not run it.' }),
@@ -80,7 +81,7 @@ EXIT CODES
   }
 
   async run() {
-    const { flags, args } = await this.parse(Query)
+    const { flags, args, metadata } = await this.parse(Query)
     checkOutput(flags, this.jsonEnabled())
     const call = {
       text: (flags.explain ? 'EXPLAIN ' : '') + (await readStatements(flags, args.statements)),
@@ -92,7 +93,10 @@ EXIT CODES
     }
     const path = flags.out === '-' ? null : resolve(flags.out)
     const limit = flags['max-rows'] === undefined ? RowLimit.none() : new RowLimit(flags['max-rows'])
-    const document = await withTarget(flags, (target) =>
+    // A copy answers only when it has ended, and a client that leaves would cut it off.
+    const isDefaultTimeout = metadata.flags['timeout']?.setFromDefault === true && flags.timeout === TIMEOUT_MS_DEFAULT
+    const timeout = isDefaultTimeout && /\binto\b/i.test(call.text) ? 0 : flags.timeout
+    const document = await withTarget({ ...flags, timeout }, (target) =>
       this.#answer(target, call, { format: this.jsonEnabled() ? 'document' : flags.format, path, limit }),
     )
     if (limit.isPassed) {

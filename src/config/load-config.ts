@@ -295,7 +295,7 @@ function checkTogether(values: ConfigValues, origins: Record<ConfigKey, Origin>,
         'turn authentication on, or set --insecure (http.insecure = true) if the network itself is protected',
     )
   }
-  for (const key of ['http.shared-secret', 'cluster.secret'] as const) {
+  for (const key of ['http.shared-secret', 'cluster.secret', 'cluster.second-secret'] as const) {
     if (values[key] !== '' && Buffer.byteLength(values[key]) < 32) faults.push(`${key} is shorter than 32 bytes`)
   }
   checkCluster(values, faults)
@@ -332,6 +332,9 @@ function checkCluster(values: ConfigValues, faults: string[]): void {
     faults.push(
       `${printListenAddress(told)} is no address that other nodes can reach: name one in cluster.advertise-address`,
     )
+  }
+  if (values['cluster.stale-max'] > 0 && values['cluster.stale-max'] < 5000) {
+    faults.push('cluster.stale-max is shorter than 5s, which an election may take')
   }
   if (values['data.durability'] !== 'every_write') {
     faults.push('a cluster needs data.durability = "every_write": nodes only count what other nodes have on disk')

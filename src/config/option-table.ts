@@ -291,7 +291,7 @@ export const OPTIONS = {
     parser: duration({ min: 0, max: 7 * DAY_MS }),
     default: 30_000,
     scope: 'start',
-    text: 'Longest time a query may run. 0: no limit.',
+    text: 'Longest time a query may run. `SELECT … INTO` has no limit unless you set this. 0: no limit.',
   }),
   'coordinator.max-concurrent-queries': option<number>({
     parser: integer({ min: 0, max: 100_000 }),
@@ -339,6 +339,13 @@ export const OPTIONS = {
     isSecret: true,
     text: 'Encrypts what nodes say to each other, and keeps others out. At least 32 bytes, the same on every node. Empty: nodes run on one machine only.',
   }),
+  'cluster.second-secret': option<string>({
+    parser: text,
+    default: '',
+    scope: 'start',
+    isSecret: true,
+    text: 'Another secret that other nodes may have as theirs. Set it while you change `secret`, so that the cluster keeps running.',
+  }),
   'cluster.join': option<readonly ListenAddress[]>({
     parser: addressList,
     default: [],
@@ -351,6 +358,24 @@ export const OPTIONS = {
     default: 'quorum',
     scope: 'start',
     text: 'How many nodes have a write on disk before it is answered, when the write does not say so: this one, more than half, or all.',
+  }),
+  'cluster.write-consistency-max': option<'one' | 'quorum' | 'all'>({
+    parser: choice(['one', 'quorum', 'all']),
+    default: 'all',
+    scope: 'start',
+    text: "A write that asks for a higher consistency gets this one. With `quorum`, InfluxDB's shell can write while a node is down.",
+  }),
+  'cluster.read-consistency': option<'one' | 'quorum' | 'all'>({
+    parser: choice(['one', 'quorum', 'all']),
+    default: 'one',
+    scope: 'start',
+    text: 'What a query sees when it does not say so. one: what the node has; quorum: all writes that a quorum has confirmed; all: also the other writes of all nodes that answer.',
+  }),
+  'cluster.stale-max': option<number>({
+    parser: duration({ min: 0, max: 366 * DAY_MS }),
+    default: 0,
+    scope: 'start',
+    text: 'A node that has had no leader for longer refuses queries and writes, because its rows, users and grants may be outdated. At least 5s. 0: no limit.',
   }),
   'cluster.log-size': option<number>({
     // Less would already cut off a node that is only some moments behind.

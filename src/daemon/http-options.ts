@@ -1,9 +1,12 @@
 /** Turns the configuration into settings of the HTTP server. */
 
-import type { ConfigValues } from '../config/option-table.js'
+import type { LoadedConfig } from '../config/load-config.js'
 import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from './http/http-settings.js'
 
-export function toHttpSettings(values: ConfigValues, isDev: boolean): HttpSettings {
+export function toHttpSettings(
+  { values, origins }: Pick<LoadedConfig, 'values' | 'origins'>,
+  isDev: boolean,
+): HttpSettings {
   return {
     ...DEFAULT_HTTP_SETTINGS,
     bindHost: values['http.bind-address'].host,
@@ -24,6 +27,7 @@ export function toHttpSettings(values: ConfigValues, isDev: boolean): HttpSettin
       maxSelectBuckets: values['coordinator.max-select-buckets'],
       maxRowLimit: values['http.max-row-limit'],
       timeoutMs: values['coordinator.query-timeout'],
+      isIntoExempt: origins['coordinator.query-timeout'].kind === 'default',
     },
     warmUpMsMax: values['data.warm-up-max'],
     isAuthEnabled: values['http.auth-enabled'],

@@ -81,7 +81,9 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
   const stopListening = listenForTrouble(log, options.reloadConfig, reloads)
   try {
     const clients = new ClientRecords(log)
-    const context = { log, activity, clients, signals, reloads, configurationText, isBannerShown: format === 'pretty' }
+    const isBannerShown = format === 'pretty'
+    const http = { ...toHttpSettings({ ...config, values }, options.isDev), configurationText }
+    const context = { log, activity, clients, signals, reloads, http, isBannerShown }
     await serve(values, options, parts, context)
   } finally {
     signals.release()
@@ -99,7 +101,7 @@ interface ServeContext {
   readonly clients: ClientRecords
   readonly signals: StopSignals
   readonly reloads: Reloads
-  readonly configurationText: string
+  readonly http: HttpSettings
   readonly isBannerShown: boolean
 }
 
@@ -160,8 +162,12 @@ async function makeClusterNode(values: ConfigValues, version: string, log: Daemo
     bindAddress,
     advertiseAddress: values['cluster.advertise-address'],
     secret: values['cluster.secret'],
+    secondSecret: values['cluster.second-secret'],
     join,
     writeConsistency: values['cluster.write-consistency'],
+    writeConsistencyMax: values['cluster.write-consistency-max'],
+    readConsistency: values['cluster.read-consistency'],
+    staleMsMax: values['cluster.stale-max'],
     intervalMs: values['cluster.compare-interval'],
     isSelfRepairing: values['cluster.self-repair'],
     log,
@@ -189,10 +195,10 @@ async function serveHttp(
   values: ConfigValues,
   { version, isDev }: DaemonOptions,
   parts: DaemonParts,
-  { log, activity, clients, signals, reloads, configurationText, isBannerShown }: ServeContext,
+  { log, activity, clients, signals, reloads, http, isBannerShown }: ServeContext,
 ): Promise<void> {
   const certificate = readCertificate(values, Date.now())
-  const settings = { ...toHttpSettings(values, isDev), certificate, configurationText, cluster: cluster ?? undefined }
+  const settings = { ...http, certificate, cluster: cluster ?? undefined }
   const accessLog = openAccessLog(values, log)
   if (accessLog !== null) reloads.add(accessLog.reopen)
   const server = await parts.startHttpServer(

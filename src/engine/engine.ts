@@ -3,12 +3,13 @@
  * writes and queries. It never reads an environment variable or a clock: the options bring both.
  */
 
-import type { Agreement, Consistency } from './agreement.js'
+import type { Agreement } from './agreement.js'
 import type { BackupNotes } from './backup/backup-notes.js'
 import type { Checkpoint } from './backup/checkpoint.js'
 import type { Damage } from './damage/damage.js'
 import type { AcceptedDamage } from './damage/file-damages.js'
 import type { ScrubProgress } from './damage/file-scrub.js'
+import type { AskedConsistency } from './domain/consistency.js'
 import type { PointColumns } from './domain/point-columns.js'
 import type { Precision } from './domain/precision.js'
 import type { LinePiece } from './line-protocol/print-lines.js'
@@ -115,7 +116,7 @@ export interface WriteRequest {
   /** The points come from a backup: no limit of series applies, and no `PAST LIMIT` or `FUTURE LIMIT`. */
   readonly isRestore?: boolean
   /** Absent: that of the cluster. A single node has none. */
-  readonly consistency?: Consistency | undefined
+  readonly consistency?: AskedConsistency | undefined
 }
 
 /** A write for bulk transfers: neither side has to print or parse text. */

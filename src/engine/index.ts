@@ -1,6 +1,6 @@
 /** The public interface of the engine. All code outside of `src/engine` imports only from this file. */
 
-export { type Agreement, type Consistency, type QueryNeeds, raftDirectoryOf } from './agreement.js'
+export { type Agreement, type CatchUpScope, type QueryNeeds, raftDirectoryOf } from './agreement.js'
 export type { Checkpoint, CheckpointInfo } from './backup/checkpoint.js'
 export {
   type DirectoryContent,
@@ -23,6 +23,7 @@ export type { ScrubProgress } from './damage/file-scrub.js'
 export { type Bucket, bucketKey } from './domain/bucket.js'
 export type { Column, ColumnType, ColumnValues } from './domain/column.js'
 export { isValid, setValid, validityWordCount } from './domain/column.js'
+export type { AskedConsistency, Consistency } from './domain/consistency.js'
 export type { CounterRow, CounterValues } from './domain/counter-row.js'
 export { Ending } from './domain/ending.js'
 export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'
@@ -77,9 +78,9 @@ export type {
   Subscription,
   User,
 } from './metadata/meta-state.js'
-export { applyMetaCommand, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
+export { AGREED_TYPES_LEVEL, applyMetaCommand, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
 export { hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
-export { rowsRemovedBy } from './metadata/row-removals.js'
+export { type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
 export type { MeasurementOrigins, SeriesWriter } from './metadata/series-origins.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { EngineEvent } from './observe/engine-event.js'

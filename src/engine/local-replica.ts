@@ -4,8 +4,10 @@ import { storeRecord } from './apply-record.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { EventLoopTurns } from './domain/event-loop-turns.js'
 import type { EngineState } from './engine-state.js'
+import type { LateWrites } from './late-writes.js'
 import { LocalBuckets } from './local-buckets.js'
 import { FIRST_LEVEL, type MetaCommand, type MetaState } from './metadata/meta-state.js'
+import type { TypeClaim } from './metadata/type-claims.js'
 import type { MetadataChanges } from './metadata-changes.js'
 import type { DiskRecovery } from './recovery/disk-recovery.js'
 import { parseJson, printJson } from './registry/json-with-bigint.js'
@@ -33,6 +35,7 @@ export interface LocalReplicaParts {
   readonly disk: Pick<DiskRecovery, 'change'>
   readonly digests: RowDigests
   readonly turns: EventLoopTurns
+  readonly lateWrites: LateWrites
 }
 
 /** Some milliseconds of work. */
@@ -62,6 +65,10 @@ export class LocalReplica implements Replica {
     this.buckets = new LocalBuckets(parts)
   }
 
+  get lateWrites(): LateWrites {
+    return this.#parts.lateWrites
+  }
+
   get instanceId(): string {
     return this.#parts.state.instanceId
   }
@@ -87,7 +94,10 @@ export class LocalReplica implements Replica {
     // A full disk may have refused the last records of the sample. The log gives their sequences to later ones.
     if (this.logEnd >= this.#sample.sequence || wal.nextSequence <= this.#sample.sequence) {
       this.#settledIndex = this.#sample.index
-      this.#sample = { sequence: wal.nextSequence - 1n, index: this.appliedIndex }
+      this.#sample = {
+        sequence: wal.nextSequence - 1n,
+        index: Math.min(this.appliedIndex, this.lateWrites.settledIndex),
+      }
     }
     return this.#settledIndex
   }
@@ -97,6 +107,18 @@ export class LocalReplica implements Replica {
     return removals.filter((removal) => removal.index <= index).length
   }
 
+  fulfilledClaims(): readonly string[] {
+    const { meta, runtimes } = this.#parts.state
+    const isFulfilled = ({ database, retentionPolicy, startNs, measurement, fields }: TypeClaim): boolean => {
+      const types = runtimes
+        .get(database)
+        ?.fieldTypes.shardGroup(retentionPolicy, startNs)
+        ?.measurements.get(measurement)
+      return fields.every(([field]) => types?.has(field))
+    }
+    return (meta.typeClaims ?? []).filter(isFulfilled).map(({ id }) => id)
+  }
+
   get isEmpty(): boolean {
     const { databases, users } = this.#parts.state.meta
     return databases.size === 0 && users.size === 0 && this.logEnd === 0n
@@ -104,6 +126,10 @@ export class LocalReplica implements Replica {
 
   get clock(): bigint {
     return this.#parts.state.clock.read(this.#parts.state.options.nowNs())
+  }
+
+  get wallClockMs(): number {
+    return Number(this.#parts.state.options.nowNs() / 1000n) / 1000
   }
 
   hearClock(stamp: bigint): void {

@@ -12,6 +12,7 @@ import type { EngineState } from './engine-state.js'
 import { applyMetaCommand, type MetaCommand, type MetaState } from './metadata/meta-state.js'
 import { type RemovedRows, rememberRemoval } from './metadata/row-removals.js'
 import { keepShardDurations } from './metadata/shard-durations.js'
+import { rememberClaims } from './metadata/type-claims.js'
 import type { MetaChange } from './registry/registry.js'
 import type { RowDeletions } from './row-deletions.js'
 import { forgetDatabase, forgetSeries, forgetTypes } from './stored-facts.js'
@@ -35,8 +36,10 @@ export class MetadataChanges {
   async propose(command: MetaCommand): Promise<void> {
     const { agreement } = this.#state.options
     if (agreement !== undefined) {
-      // A new shard duration begins after the last shard group, which another node may have made.
-      if (command.kind === 'alter-retention-policy') await agreement.catchUp()
+      // A new shard duration begins after the last shard group, which another node may have made. A node that cannot get the rows
+      // goes on without them: a shorter policy makes room on its full disk.
+      const isAlter = command.kind === 'alter-retention-policy'
+      if (isAlter) await agreement.catchUp('confirmed-rows', 'this change').catch(() => {})
       return await agreement.change(this.#complete(command))
     }
     return await this.#queue.run(async () => {
@@ -50,7 +53,8 @@ export class MetadataChanges {
   carryOutAgreed(command: MetaCommand, index: number): Promise<void> {
     return this.#queue.run(async () => {
       await this.#logDrops()
-      const meta = rememberRemoval(applyMetaCommand(this.#state.meta, command), command, index)
+      const changed = applyMetaCommand(this.#state.meta, command)
+      const meta = rememberClaims(rememberRemoval(changed, command, index), command, index)
       if (command.kind === 'remove-rows') {
         // From here on, records whose writer did not know of it come in without these rows.
         this.#state.meta = meta

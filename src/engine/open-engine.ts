@@ -10,13 +10,14 @@
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { type Consistency, raftDirectoryOf } from './agreement.js'
+import { raftDirectoryOf } from './agreement.js'
 import { BackupNotes } from './backup/backup-notes.js'
 import { type Checkpoint, openCheckpoint } from './backup/checkpoint.js'
 import { DamageBook } from './damage/damage-book.js'
 import { acceptDamages } from './damage/file-damages.js'
 import { FileWatch } from './damage/file-watch.js'
 import type { DatabaseRuntime } from './database-runtime.js'
+import type { AskedConsistency } from './domain/consistency.js'
 import { HyperbyteError } from './domain/errors.js'
 import { EventLoopTurns } from './domain/event-loop-turns.js'
 import { makeDirectory } from './domain/make-directory.js'
@@ -37,6 +38,7 @@ import type {
 } from './engine.js'
 import { EngineState, type EngineStores } from './engine-state.js'
 import { QueryShapes } from './influxql/query-shapes.js'
+import { LateWrites } from './late-writes.js'
 import { isLevelError, isNoSpace, translateLevelError } from './leveldb/open-leveldb.js'
 import { Reserve } from './leveldb/reserve.js'
 import { Witness } from './leveldb/witness.js'
@@ -76,6 +78,7 @@ import { SmallWrites } from './write/small-writes.js'
 import type { WritePath } from './write/store-points.js'
 import { writeColumns } from './write/write-columns.js'
 import { writeInCluster } from './write/write-in-cluster.js'
+import { WriteProofs } from './write/write-proofs.js'
 import { writeSeriesRows } from './write/write-series-rows.js'
 
 const INSTANCE_ID_BYTES = 16
@@ -164,6 +167,8 @@ class LocalEngine implements Engine, WritePath {
   readonly #deletions: RowDeletions
   readonly #flusher: Flusher
   readonly #smallWrites = new SmallWrites(this)
+  readonly proofs: WriteProofs | null
+  readonly #lateWrites: LateWrites
   readonly #disk: DiskRecovery
   readonly #housekeeping: Housekeeping
   readonly #fileWatch: FileWatch
@@ -196,8 +201,12 @@ class LocalEngine implements Engine, WritePath {
     })
     this.#housekeeping = new Housekeeping(state, this.#flusher, this.#deletions, this.#disk)
     this.#digests = new RowDigests(state, state.options.digestRestMs ?? 0)
+    const { agreement } = state.options
+    this.proofs = agreement === undefined ? null : new WriteProofs(state, agreement)
+    this.#lateWrites = new LateWrites(state, this)
     this.replica = new LocalReplica({
       state,
+      lateWrites: this.#lateWrites,
       changes: this.#changes,
       flusher: this.#flusher,
       disk: this.#disk,
@@ -223,6 +232,7 @@ class LocalEngine implements Engine, WritePath {
       flusher: this.#flusher,
       housekeeping: this.#housekeeping,
       rows: this.#rows,
+      lateRows: this.#lateWrites.counts,
       statistics: this.#statistics,
     })
     this.backups = new BackupNotes({
@@ -243,6 +253,7 @@ class LocalEngine implements Engine, WritePath {
 
   async start(): Promise<void> {
     await this.#state.load()
+    this.#lateWrites.startIndex = this.#state.appliedIndex
     if (this.#isInCluster && !this.#state.hasStamps) await this.#beginStamps()
     await clearUnregistered(this.#state)
     await this.#changes.finishDrops()
@@ -290,7 +301,7 @@ class LocalEngine implements Engine, WritePath {
     return await this.#confirmed(async () => this.#count(await writeColumns(this, request)))
   }
 
-  #confirmed(write: () => Promise<WriteOutcome>, consistency?: Consistency): Promise<WriteOutcome> {
+  #confirmed(write: () => Promise<WriteOutcome>, consistency?: AskedConsistency): Promise<WriteOutcome> {
     const { agreement } = this.#state.options
     return agreement === undefined ? write() : writeInCluster(agreement, this.#state, write, consistency)
   }
@@ -302,16 +313,15 @@ class LocalEngine implements Engine, WritePath {
     return outcome
   }
 
-  async writeRows(target: WriteTarget, rows: readonly SeriesRows[], nowNs: bigint): Promise<number> {
-    const outcome = await this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs)))
-    if (outcome.message !== null) throw new HyperbyteError('invalid', outcome.message)
-    return outcome.writtenCount
+  async writeRows(target: WriteTarget, rows: readonly SeriesRows[], nowNs: bigint): Promise<WriteOutcome> {
+    return await this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs)))
   }
 
   query(request: QueryRequest): AsyncIterable<QueryEvent> {
     const { catalog, options, stores } = this.#state
     return runQuery(request, {
       agreement: options.agreement,
+      log: options.log,
       catalog,
       writer: this,
       queries: request.isUnlisted ? this.#unlisted.queries : this.#queries,

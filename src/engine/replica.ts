@@ -2,6 +2,7 @@
 
 import type { Bucket } from './domain/bucket.js'
 import type { TimeRange } from './domain/time-range.js'
+import type { LateWrites } from './late-writes.js'
 import type { FieldTypeEntry } from './metadata/field-types.js'
 import type { MetaCommand } from './metadata/meta-state.js'
 import type { FileEntry } from './registry/file-entry.js'
@@ -82,6 +83,7 @@ export interface ReplicaBuckets {
 
 export interface Replica {
   readonly buckets: ReplicaBuckets
+  readonly lateWrites: Pick<LateWrites, 'isDue' | 'rewrite'>
   /** Which database this is. */
   readonly instanceId: string
   /** A version of the cluster's protocol that all nodes speak. */
@@ -99,10 +101,14 @@ export interface Replica {
   settledIndex(): number
   /** How many removals this node lists up to this index, see row-removals.ts. */
   countRemovals(index: number): number
+  /** The ids of the claims whose fields all have a type in this node's rows, see type-claims.ts. */
+  fulfilledClaims(): readonly string[]
   /** True while the database has neither databases nor users, and nothing was ever written to it. */
   readonly isEmpty: boolean
   /** No record that is here has a higher stamp. */
   readonly clock: bigint
+  /** In milliseconds since 1970. */
+  readonly wallClockMs: number
   /** What is written here later gets higher stamps than `clock` of another node. */
   hearClock(clock: bigint): void
   /** Calls `listener` whenever `logEnd` has grown. There is one listener. */

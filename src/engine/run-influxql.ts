@@ -4,9 +4,10 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import type { Agreement } from './agreement.js'
+import { admitInCluster, catchUpFor, isInto, needsProof, type QueryAgreement } from './admit-query.js'
 import type { EndSignal } from './domain/ending.js'
 import { HyperbyteError } from './domain/errors.js'
+import type { EngineLog } from './engine.js'
 import type { Statement } from './influxql/ast.js'
 import { printStatement } from './influxql/print-statement.js'
 import type { QueryShapes } from './influxql/query-shapes.js'
@@ -16,7 +17,7 @@ import { Pace, reasonOfEnd, throwIfEnded } from './query/pace.js'
 import { qualifyStatement } from './query/qualify-select.js'
 import { watchForEnd } from './query/query-ending.js'
 import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from './query/result.js'
-import { runInto } from './query/run-into.js'
+import { type IntoContext, runInto, withWrittenCount } from './query/run-into.js'
 import { isWritingStatement, type MetaStatementContext, runMetaStatement } from './query/run-meta-statement.js'
 import { runSelect } from './query/run-select.js'
 import type { QueryProgress, RunningQueries, RunningQuery } from './query/running-queries.js'
@@ -24,13 +25,12 @@ import type { SelectContext } from './query/select-context.js'
 import type { StatementStatistics } from './query/statement-statistics.js'
 
 const STATEMENTS_PER_TURN = 16
-/** They need no rows. On a full disk, they make the room that a node needs to get the rows that it lacks. */
-const DROPS: ReadonlySet<Statement['kind']> = new Set(['drop-database', 'drop-retention-policy', 'drop-measurement'])
 
 /** The parts of the engine that queries use. */
 export interface QueryStage {
   /** Absent on a single node. */
-  readonly agreement?: Pick<Agreement, 'checkQuery'> | undefined
+  readonly agreement?: QueryAgreement | undefined
+  readonly log?: EngineLog
   readonly catalog: Catalog
   readonly writer: CatalogWriter
   readonly queries: RunningQueries
@@ -48,27 +48,36 @@ export interface QueryStage {
 /** Throws `invalid` with `error parsing query: …`, `unavailable` and `forbidden` before the first event; all else is events. */
 export async function* runQuery(request: QueryRequest, stage: QueryStage): AsyncGenerator<QueryEvent> {
   const statements = parse(request, stage.shapes)
-  stage.agreement?.checkQuery({ needsRows: !statements.every(({ kind }) => DROPS.has(kind)) })
-  request.authorizer?.checkStatements(statements, request.database)
-  const { database, user = '' } = request
+  const { agreement } = stage
+  const { database, user = '', limits } = request
+  if (agreement === undefined) request.authorizer?.checkStatements(statements, database)
+  else await admitInCluster(agreement, statements, request)
   const query = stage.queries.start({ statements, database, user })
   const signal = query.ending
-  const stopWatching = watchForEnd(query.ending, request.signal, request.limits.timeoutMs)
+  const watch = watchForEnd(query.ending, request.signal, limits.timeoutMs)
   if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)
   try {
+    const doubt = agreement === undefined ? null : await catchUpFor(agreement, statements, request, signal)
     for (let statementId = 0; statementId < statements.length; statementId++) {
+      const statement = statements[statementId]
       const startedMs = stage.queries.nowMs()
       const rowsBefore = query.progress.answeredRowCount
-      const error = yield* runStatement(statements[statementId], statementId, { ...request, signal }, stage, query)
+      const isExempt = limits.isIntoExempt === true && isInto(statement)
+      if (isExempt) watch.limit(0)
+      const error =
+        doubt !== null && needsProof(statement)
+          ? doubt
+          : yield* runStatement(statement, statementId, { ...request, signal }, stage, query)
+      if (isExempt) watch.limit(limits.timeoutMs)
       stage.statistics?.record({
-        printText: () => printStatement(statements[statementId]),
+        printText: () => printStatement(statement),
         database,
         elapsedMs: stage.queries.nowMs() - startedMs,
         rowCount: query.progress.answeredRowCount - rowsBefore,
         isFailed: error !== null,
       })
       if (error === null) {
-        const messages = messagesFor(statements[statementId], request, stage.catalog)
+        const messages = messagesFor(statement, request, stage.catalog)
         yield { kind: 'statement-end', statementId, messages, error }
         // A text of a megabyte can have 90,000 statements that never wait, and would block the event loop.
         if (statementId % STATEMENTS_PER_TURN === STATEMENTS_PER_TURN - 1) await setImmediate()
@@ -82,7 +91,7 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       return
     }
   } finally {
-    stopWatching()
+    watch.stop()
     query.finish()
   }
 }
@@ -104,10 +113,11 @@ async function* runStatement(
   stage: QueryStage,
   { progress, finish }: RunningQuery,
 ): AsyncGenerator<QueryEvent, HyperbyteError | null> {
+  const copy = { writtenCount: 0 }
   try {
     throwIfEnded(request.signal)
     const delivery = deliveryOf(statement)
-    const frames = framesOf(statement, request, stage, progress)
+    const frames = framesOf(statement, request, stage, { progress, copy, statementId })
     let isClosed = false
     // A client that has stopped reading may never ask for the next frame. It must not keep memory and files of an ended query.
     const close = (): void => {
@@ -129,20 +139,33 @@ async function* runStatement(
   } catch (error) {
     if (!(error instanceof HyperbyteError) || error.code === 'internal') throw error
     // Storage knows only that it was interrupted; the signal knows why.
-    return error.code === 'query-interrupted' ? reasonOfEnd(request.signal) : error
+    const cause = error.code === 'query-interrupted' ? reasonOfEnd(request.signal) : error
+    if (!isInto(statement)) return cause
+    const failure = withWrittenCount(cause, copy.writtenCount)
+    // The client may be gone.
+    if (failure !== cause && cause.code === 'query-interrupted') {
+      stage.log?.warn('SELECT INTO was interrupted', { query: printStatement(statement), error: failure.message })
+    }
+    return failure
   }
+}
+
+interface StatementRun {
+  readonly statementId: number
+  readonly progress: QueryProgress
+  readonly copy: IntoContext['copy']
 }
 
 function framesOf(
   statement: Statement,
   request: QueryRequest,
   stage: QueryStage,
-  progress: QueryProgress,
+  { progress, copy, statementId }: StatementRun,
 ): AsyncGenerator<SeriesFrame> {
   switch (statement.kind) {
     case 'select': {
       const frames = runSelect(statement, selectContext(request, stage, progress))
-      return statement.target === null ? frames : runInto(statement.target, frames, { ...stage, request })
+      return statement.target === null ? frames : runInto(statement.target, frames, { request, copy, ...stage })
     }
     case 'explain': {
       const context = selectContext(request, stage, progress)
@@ -152,7 +175,9 @@ function framesOf(
     default: {
       const { database, retentionPolicy, nowNs, authorizer } = request
       const { pace } = selectContext(request, stage, progress)
-      return runMetaStatement(statement, { ...stage, database, retentionPolicy, nowNs, authorizer, pace })
+      const isFirstAdmin = statementId === 0 && authorizer?.isBootstrap === true
+      const context = { database, retentionPolicy, nowNs, authorizer, pace, isFirstAdmin, ...stage }
+      return runMetaStatement(statement, context)
     }
   }
 }

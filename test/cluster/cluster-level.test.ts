@@ -1,6 +1,5 @@
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { ClusterLevel } from '../../src/cluster/cluster-level.js'
-import { Condition } from '../../src/cluster/condition.js'
 import {
   applyMetaCommand,
   EMPTY_META_STATE,
@@ -16,12 +15,9 @@ function openLevel() {
     [3, 3],
   ])
   const core = { role: 'leader', members: { voters: [1, 2], learners: [3] } }
-  const condition = new Condition()
-  onTestFinished(() => condition.close())
   let meta = EMPTY_META_STATE
   const level = new ClusterLevel({
     core,
-    condition,
     replica: {
       get level() {
         return meta.level ?? FIRST_LEVEL
@@ -31,7 +27,6 @@ function openLevel() {
     changes: {
       propose: async (data) => {
         meta = applyMetaCommand(meta, JSON.parse(data) as MetaCommand)
-        condition.changed()
         return { index: 1 }
       },
     },
@@ -56,17 +51,6 @@ test('the leader raises the level when all members are there with the new versio
   core.role = 'leader'
   expect(levelAfter(3, 4)).toBe(4)
   expect(meta().instance).toBe('i')
-})
-
-test('what needs a new version is refused by the names of the nodes that lack it, and waits for nothing but the leader', async () => {
-  const { versions, level } = openLevel()
-  const reason = 'a backup needs this version of hyperbyte on all nodes: node 3 has an older one, or is away'
-  versions.set(2, 4)
-  await expect(level.require(4, 'a backup')).rejects.toMatchObject({ code: 'unavailable', message: reason })
-  versions.set(3, 4)
-  const waiting = level.require(4, 'a backup')
-  level.look()
-  await waiting
 })
 
 test('a level never falls, and a database keeps the name that all nodes have for it', () => {

@@ -12,7 +12,6 @@ export function openPuller(members: Members, replica: Partial<Replica>, readLog:
     client: { readLog } as unknown as NodeClient,
     condition: new Condition(),
     appliedIndex: () => 1,
-    lastIndex: () => 1,
     mayStore: () => true,
     nowMs: () => 0,
     peerOf: (node) => ({ node, address: '' }),

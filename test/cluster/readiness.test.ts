@@ -39,7 +39,14 @@ function gateOf(parts: Partial<GateParts>): Gate {
   return new Gate({
     id: 1,
     members: () => ({ voters: [1, 2, 3], learners: [] }),
+    writeConsistency: 'quorum',
+    writeConsistencyMax: 'all',
+    staleMsMax: 0,
     isInContact: () => true,
+    canReach: () => true,
+    leaderOf: () => 0,
+    msWithoutLeader: () => 0,
+    clockAheadMs: () => 0,
     needsFiles: () => false,
     hasLostRecords: () => false,
     msBehind: () => 0,
@@ -78,4 +85,35 @@ test('load balancers do not ask a node until it has most of what the nodes in co
   expect(puller.msBehind(2)).toBe(0)
   inContact.add(3)
   expect(check).toThrow('node 3')
+})
+
+test('a write gets the consistency that it asks for, at most the cap; `any` takes what there is', () => {
+  const withNodes = (count: number, parts: Partial<GateParts> = {}) =>
+    gateOf({ isInContact: (node) => node <= count, ...parts })
+  expect([undefined, 'any', 'one', 'all'].map((asked) => withNodes(3).checkWrite(asked as 'any'))).toEqual([
+    'quorum',
+    'quorum',
+    'one',
+    'all',
+  ])
+  expect(() => withNodes(2).checkWrite('all')).toThrow(/needs 3 of 3 nodes, 2 are in contact; .*consistency quorum/)
+  expect(withNodes(2, { writeConsistencyMax: 'quorum' }).checkWrite('all')).toBe('quorum')
+  expect(() => withNodes(1).checkWrite()).toThrow(/needs 2 of 3 nodes, 1 is in contact$/)
+  expect(withNodes(1).checkWrite('any')).toBe('one')
+})
+
+test.each([
+  [[0, 90, 90], "90 s ahead of the majority's"],
+  [[0, -90, -200], "90 s behind the majority's"],
+  [[0, 90, -90], null],
+  [[0, 90, 0], null],
+  [[0, 59, 59], null],
+  [[0, 90], null],
+  [[0, 90, 90, 90], "90 s ahead of the majority's"],
+  [[0, 0, 90, 90], null],
+])('a clock that is %j s ahead of those of the voters: %s', (aheadSeconds, refusal) => {
+  const members = () => ({ voters: aheadSeconds.map((_, i) => i + 1), learners: [] })
+  const check = () => gateOf({ members, clockAheadMs: (node) => 1000 * aheadSeconds[node - 1] }).checkWrite()
+  if (refusal === null) expect(check()).toBe('quorum')
+  else expect(check).toThrow(refusal)
 })

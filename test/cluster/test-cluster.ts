@@ -14,6 +14,10 @@ import { NodeLinks } from './node-links.js'
 export interface TestClusterOptions {
   /** Has a folder for each node then, and is not removed. Absent: a temporary one. */
   readonly directory?: string
+  /** The entry of the build that the nodes start with; absent: this one. */
+  readonly bin?: string | undefined
+  /** Authentication is on, so the nodes do not show the cluster. They vote when they are ready. */
+  readonly isLocked?: boolean
   /** The nodes reach each other through `links`. */
   readonly hasLinks?: boolean
   /** Takes the function that stops the cluster, for tests that share one. Absent: it stops when the test ends. */
@@ -22,6 +26,7 @@ export interface TestClusterOptions {
 
 interface StartNodeOptions {
   readonly through?: number | null
+  readonly bin?: string | undefined
   readonly environment?: Readonly<Record<string, string>>
 }
 
@@ -63,11 +68,13 @@ export class TestCluster {
       )
     }
     await prepare(cluster.directoryOf(1))
-    await Promise.all(NODES.map((node) => cluster.startNode(node)))
+    await Promise.all(NODES.map((node) => cluster.startNode(node, { bin: options.bin })))
     for (const node of NODES) {
-      await cluster.#waitFor(node, 'all nodes vote', ({ nodes }) => {
-        return nodes.length === 3 && nodes.every(({ state, role }) => state === 'active' && role !== 'learner')
-      })
+      if (options.isLocked) await cluster.waitForReady(node)
+      else
+        await cluster.#waitFor(node, 'all nodes vote', ({ nodes }) => {
+          return nodes.length === 3 && nodes.every(({ state, role }) => state === 'active' && role !== 'learner')
+        })
     }
     return cluster
   }
@@ -99,14 +106,14 @@ export class TestCluster {
   /** `through`: whom it joins when it is new; null = it founds the cluster. */
   async startNode(
     node: number,
-    { through = node === 1 ? null : 1, environment = this.environment }: StartNodeOptions = {},
+    { through = node === 1 ? null : 1, environment = this.environment, bin }: StartNodeOptions = {},
   ): Promise<void> {
     const own = `127.0.0.1:${this.#ports[node - 1]}`
     const told = (each: number): string => `127.0.0.1:${this.#links?.portOf(each) ?? this.#ports[each - 1]}`
     const join = through === null ? [] : ['--join', told(through)]
     const all = { HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS: told(node), ...environment }
     const args = ['--data-dir', this.directoryOf(node), '--cluster', own, ...join]
-    this.#nodes.set(node, await serveBin(args, { environment: all }))
+    this.#nodes.set(node, await serveBin(args, { environment: all, bin }))
   }
 
   async stop(node: number, signal: NodeJS.Signals): Promise<void> {

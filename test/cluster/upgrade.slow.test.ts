@@ -1,4 +1,7 @@
-/** A cluster of an older version gets a new one, one node after the other, while all nodes take writes. */
+/**
+ * A cluster of an older version gets a new one, one node after the other, while all nodes take writes. `npm run test:upgrade` builds the
+ * release for it, and names it in HYPERBYTE_RELEASED_BIN. Otherwise this build speaks the release's protocol.
+ */
 
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,7 +12,10 @@ import { pollUntil } from '../support/poll-until.js'
 import { TestCluster } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
-const OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
+const RELEASED_BIN = process.env['HYPERBYTE_RELEASED_BIN']
+const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
+const OLDER = { bin: RELEASED_BIN, environment: RELEASED_BIN === undefined ? SPEAK_OLDER : {} }
+const NEWER = { environment: {} }
 
 beforeAll(requireBuild)
 
@@ -77,21 +83,18 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   onTestFinished(() => rm(folder, { recursive: true, force: true }))
   const backup = (node: number) =>
     runBin(['backup', '--repo', path.join(folder, 'repo'), '--host', cluster.urlOf(node)])
-  const upgrade = async (node: number, environment: Record<string, string> = {}): Promise<void> => {
+  const upgrade = async (node: number, version: Partial<typeof OLDER> = NEWER): Promise<void> => {
     await cluster.stop(node, 'SIGTERM')
-    await cluster.startNode(node, { environment })
+    await cluster.startNode(node, version)
     await cluster.waitForReady(node)
   }
-  const cluster = await TestCluster.start(OLDER)
+  const cluster = await TestCluster.start(OLDER.environment, undefined, OLDER)
   await cluster.ask(1, 'CREATE DATABASE db')
   const writers = writeThroughAll(cluster)
   await upgrade(2)
   await expectChangesThroughAll(cluster, 'first')
-  const refused = await backup(2)
-  expect([refused.exit, refused.stderr]).toEqual([
-    4,
-    expect.stringContaining('needs this version of hyperbyte on all nodes'),
-  ])
+  const mixed = await backup(2)
+  expect(mixed.exit, mixed.stderr).toBe(0)
   // As long as one node is left, the others can go back.
   await upgrade(2, OLDER)
   await upgrade(1)
@@ -99,15 +102,22 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   await expectChangesThroughAll(cluster, 'second')
   await upgrade(3)
   await expectChangesThroughAll(cluster, 'third')
+  await pollUntil(
+    async () => {
+      await cluster.writeSurely(3, `new f${Date.now()}=1 1`)
+      return (await runBin(['debug', 'raft', '--host', cluster.urlOf(3), '--json'])).stdout.includes('claim-types')
+    },
+    () => 'the nodes claim the types of new fields',
+  )
   const { exit, stderr } = await backup(3)
   expect(exit, stderr).toBe(0)
   const count = await writers.stop()
   for (const node of NODES) await cluster.waitForCount(node, count)
 
   await cluster.stop(1, 'SIGTERM')
-  await cluster.startNode(1, { environment: OLDER })
+  await cluster.startNode(1, OLDER)
   await pollUntil(
-    async () => cluster.logOf(1).includes('start this node with the version that they have'),
+    async () => /start this node with the version that they have|run the same version/.test(cluster.logOf(1)),
     () => `the older version is told what to do: ${cluster.logOf(1)}`,
   )
   expect(await cluster.readinessOf(1)).toBe(503)

@@ -75,11 +75,14 @@ export class TestMembers {
           if (each === node || !this.late.has(each)) await this.#tell(each, index)
         }
       },
-      catchUp: async () => {
+      // As in a cluster whose nodes write at the same moment, a new field does not make a node look at the others.
+      catchUp: async (_, purpose) => {
+        if (purpose !== 'this change' && purpose !== 'a copy') return
         for (let from = 1; from <= this.#engines.length; from++) if (from !== node) await this.bring(node, from)
       },
       checkQuery: () => {},
-      checkWrite: () => {},
+      checkWrite: () => 'quorum',
+      readConsistency: 'one',
       learnChanges: async () => {},
       confirm: async () => {},
     }

@@ -1,6 +1,7 @@
 /** Simulated nodes with their network and their judge. Random storms and scripts both play on it. */
 
 import type { StoredNode } from '../../src/cluster/raft/raft-store.js'
+import { LATE_WRITES_CUT } from '../../src/engine/late-writes.js'
 import { printJson } from '../../src/engine/registry/json-with-bigint.js'
 import { DataJudge } from './data-judge.js'
 import { DataNode, type NodeSettings } from './data-node.js'
@@ -64,7 +65,8 @@ export class DataCluster {
     const info = (text: string, fields?: Record<string, unknown>): void => this.tell(`${address}: ${text}`, fields)
     const error = (text: string, fields?: Record<string, unknown>): void => {
       info(text, fields)
-      if (!this.lost.has(node)) judge.sawError(`${address}: ${text} ${printJson(fields)}`)
+      if (text === LATE_WRITES_CUT) judge.answers.excused.add(node.id)
+      else if (!this.lost.has(node)) judge.sawError(`${address}: ${text} ${printJson(fields)}`)
     }
     const others = this.nodes.map((other) => other.address).filter((other) => other !== address)
     const log = { info, warn: info, error }

@@ -17,6 +17,9 @@ const WEIGHTS = {
   crash: [6],
   pause: [2, 7],
   cut: [6],
+  isolate: [0, 0, 12],
+  close: [0, 3],
+  delay: [0, 3],
   fill: [0, 5],
   upgrade: [0, 0, 6],
   damage: [0, 0, 4],
@@ -37,6 +40,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   readonly #victimCountMax: number
   /** Only one node gets damaged files. */
   #damaged: DataNode | null = null
+  #isOneIsolated = false
 
   /** Call it before the nodes start. */
   constructor(cluster: DataCluster, dice: Dice) {
@@ -45,6 +49,8 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
     const kinds = Object.keys(WEIGHTS) as FaultKind[]
     this.#kinds = kinds.flatMap((kind) => Array<FaultKind>(dice.pick<number>(WEIGHTS[kind])).fill(kind))
     if (!this.#kinds.includes('upgrade')) return
+    // The old version does not keep late writes, whatever the clocks say.
+    cluster.judge.answers.areClocksRight = false
     for (const node of cluster.nodes) {
       node.install(OLDEST_VERSION)
       cluster.judge.neverUpgraded.add(node.id)
@@ -60,7 +66,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
     node.crash()
     const clockAheadMs = dice.chance(0.1) ? -CLOCK_BACK_MS : dice.between(-CLOCK_MS_MAX, CLOCK_MS_MAX)
     this.#later(node, dice.between(10, 8000), () => {
-      node.clockAheadMs = clockAheadMs
+      if (!this.#cluster.judge.answers.areClocksRight) node.clockAheadMs = clockAheadMs
       node.start()
     })
   }
@@ -81,6 +87,44 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
     for (const link of cut) network.cutLinks.add(link)
     time.after(dice.between(100, 10_000), () => {
       for (const link of cut) network.cutLinks.delete(link)
+    })
+  }
+
+  /** For longer than a DELETE waits for the node. One node at a time, so that the others can go on. */
+  isolate(node: DataNode, dice: Dice): void {
+    const { alive, network, time } = this.#cluster
+    if (this.#isOneIsolated) return
+    this.#isOneIsolated = true
+    const links = alive.flatMap(({ address }) => [`${node.address} ${address}`, `${address} ${node.address}`])
+    this.#cluster.tell(`${node.address} is isolated`)
+    for (const link of links) network.cutLinks.add(link)
+    time.after(dice.between(5000, 15_000), () => {
+      this.#isOneIsolated = false
+      for (const link of links) network.cutLinks.delete(link)
+    })
+  }
+
+  /** A firewall closes the node's port, or keeps it from calling out. */
+  close(node: DataNode, dice: Dice): void {
+    const { alive, network, time } = this.#cluster
+    const isInbound = dice.chance(0.7)
+    const others = alive.filter((other) => other !== node).map(({ address }) => address)
+    const links = others.map((other) => (isInbound ? `${other} ${node.address}` : `${node.address} ${other}`))
+    this.#cluster.tell(`a firewall drops the calls ${isInbound ? 'to' : 'of'} ${node.address}`)
+    for (const link of links) network.closedLinks.add(link)
+    time.after(dice.between(100, 10_000), () => {
+      for (const link of links) network.closedLinks.delete(link)
+    })
+  }
+
+  delay(node: DataNode, dice: Dice): void {
+    const { alive, network, time } = this.#cluster
+    const delayMs = dice.between(100, 1500)
+    const links = alive.map(({ address }) => `${address} ${node.address}`)
+    this.#cluster.tell(`packets to ${node.address} take ${Math.round(delayMs)} ms`)
+    for (const link of links) network.delaysMs.set(link, delayMs)
+    time.after(dice.between(100, 10_000), () => {
+      for (const link of links) network.delaysMs.delete(link)
     })
   }
 

@@ -1,14 +1,16 @@
 /**
  * Knows what all nodes must show in the end: it sees each record that reaches a disk and each change that is applied, and computes the
- * rest with the one rule of the cluster, see test/engine/written-values.ts. It also remembers what clients were told.
+ * rest with the one rule of the cluster, see test/engine/written-values.ts. answer-judge.ts checks what clients were told.
  */
 
 import { GAVE_UP_FILES } from '../../src/cluster/adopt-buckets.js'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
+import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
 import { type MetaCommand, rowsRemovedBy } from '../../src/engine/index.js'
 import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
 import { isForOtherNodes, readRecordHead } from '../../src/engine/wal/wal-record.js'
-import { isRemoved, valuesByRule, valuesOf, type WrittenValue } from '../engine/written-values.js'
+import { valuesByRule, valuesOf, type WrittenValue } from '../engine/written-values.js'
+import { AnswerJudge, type History } from './answer-judge.js'
 import { DISK_FULL } from './model-disk.js'
 import { FILE_DAMAGED } from './model-storage.js'
 import { BrokenRule } from './raft-judge.js'
@@ -19,13 +21,10 @@ interface StoredRecord {
   readonly values: readonly WrittenValue[]
 }
 
-/** A statement or write of a client, in virtual time. */
-interface Answered {
-  readonly begunMs: number
-  readonly endedMs: number
-}
-
-export class DataJudge {
+export class DataJudge implements History {
+  readonly answers = new AnswerJudge(this)
+  readonly values: History['values'][number][] = []
+  readonly changes = new Map<number, MetaCommand>()
   /** Members that have only ever run the old version. */
   readonly neverUpgraded = new Set<NodeId>()
   /** Values of the writes that got a 503. */
@@ -33,25 +32,17 @@ export class DataJudge {
   readonly #records: StoredRecord[] = []
   /** So many of the first records may have lost values with a damaged file, unless a quorum has confirmed them. */
   #endangeredCount = 0
-  readonly #changes = new Map<number, MetaCommand>()
   readonly #refused = new Set<number>()
   /** The last one of each node. */
   readonly #stamps = new Map<NodeId, bigint>()
   #fault: string | null = null
-  /** Confirmed ones by their value: each write has another one. */
-  readonly #writes = new Map<string, Answered>()
-  /** Confirmed ones by the start of their range: each removal has another one. */
-  readonly #deletes = new Map<bigint, Answered>()
-
-  get confirmedCount(): number {
-    return this.#writes.size
-  }
 
   get stamps(): readonly bigint[] {
     return [...this.#stamps.values()]
   }
 
-  sawFault(text: string): void {
+  /** Null = nothing is wrong. */
+  sawFault(text: string | null): void {
     this.#fault ??= text
   }
 
@@ -70,40 +61,44 @@ export class DataJudge {
 
   /** Some node has begun to apply it. */
   get lastChange(): number {
-    return Math.max(0, ...this.#changes.keys())
+    return Math.max(0, ...this.changes.keys())
   }
 
-  sawStored(origin: NodeId, bytes: Uint8Array): void {
+  get hasNewLevel(): boolean {
+    return [...this.changes.values()].some((each) => each.kind === 'raise-level' && each.level === PROTOCOL_VERSION)
+  }
+
+  sawStored(origin: NodeId, bytes: Uint8Array, storedMs: number): void {
     if (!isForOtherNodes(bytes)) return
     const { sequence, timeNs } = readRecordHead(bytes)
-    const earlier = this.#stamps.get(origin) ?? 0n
-    if (timeNs! <= earlier) this.#fault ??= `record ${sequence} of node ${origin} is not above the stamps before it`
-    this.#stamps.set(origin, timeNs!)
-    this.#records.push({ origin, sequence, values: [...valuesOf(bytes)] })
+    const values = [...valuesOf(bytes)]
+    const isRepeated = (): boolean =>
+      values.every((value) => this.values.some((each) => each.value === value.value && each.stamp === timeNs))
+    if (timeNs! > (this.#stamps.get(origin) ?? 0n)) this.#stamps.set(origin, timeNs!)
+    else if (!isRepeated()) this.sawFault(`record ${sequence} of node ${origin} is not above the stamps before it`)
+    this.#records.push({ origin, sequence, values })
+    this.values.push(...values.map((value) => ({ storedMs, ...value })))
   }
 
   sawChange(command: MetaCommand, index: number): void {
-    if (command.kind === 'raise-level' && this.neverUpgraded.size > 0) {
+    if (command.kind === 'raise-level' && command.level === PROTOCOL_VERSION && this.neverUpgraded.size > 0) {
       this.sawFault(`the level rises before the upgrade of node ${[...this.neverUpgraded]}`)
     }
-    if (!this.#refused.has(index)) this.#changes.set(index, command)
+    if (!this.#refused.has(index)) this.changes.set(index, command)
   }
 
   /** Every node refuses it, so nothing has changed. */
   sawRefused(index: number): void {
     this.#refused.add(index)
-    this.#changes.delete(index)
+    this.changes.delete(index)
   }
 
-  get #removals(): readonly RowRemoval[] {
-    return [...this.#changes].flatMap(([index, command]) => {
+  /** Of the database with the rows. */
+  get removals(): readonly RowRemoval[] {
+    return [...this.changes].flatMap(([index, command]) => {
       const rows = rowsRemovedBy(command)
-      return rows === null ? [] : { ...rows, index }
+      return rows?.database === 'db' ? { ...rows, index } : []
     })
-  }
-
-  sawConfirmed(value: string, answered: Answered): void {
-    this.#writes.set(value, answered)
   }
 
   sawLastResort(): void {
@@ -112,10 +107,6 @@ export class DataJudge {
 
   sawTurnedAway(value: string): void {
     this.#turnedAway.add(value)
-  }
-
-  sawDeleted(startNs: bigint, answered: Answered): void {
-    this.#deletes.set(startNs, answered)
   }
 
   /** `hasRecord`: whether some member has it. Throws when a confirmed write is lost. */
@@ -127,31 +118,15 @@ export class DataJudge {
     const kept: WrittenValue[] = []
     for (const [i, { origin, sequence, values }] of this.#records.entries()) {
       const isKept = (each: WrittenValue): boolean =>
-        i >= this.#endangeredCount || this.#writes.has(each.value) || isShown(each)
+        i >= this.#endangeredCount || this.answers.isConfirmed(each.value) || isShown(each)
       if (hasRecord(origin, sequence)) kept.push(...values.filter(isKept))
-      else if (values.some(({ value }) => this.#writes.has(value))) {
+      else if (values.some(({ value }) => this.answers.isConfirmed(value))) {
         throw new BrokenRule(`record ${sequence} of node ${origin} was confirmed and is lost`)
       }
     }
     const refused = kept.find(({ value }) => this.#turnedAway.has(value))
     if (refused !== undefined) throw new BrokenRule(`the value ${refused.value} was refused and is stored`)
-    this.#checkOrder(kept)
-    return valuesByRule(kept, this.#removals)
-  }
-
-  /** A removal that is over removes nothing that is written later. */
-  #checkOrder(written: readonly WrittenValue[]): void {
-    const removals = this.#removals
-    // A node that learns of a removal too late writes the value again.
-    for (const value of new Map(written.map((each) => [each.value, each])).values()) {
-      const write = this.#writes.get(value.value)
-      if (write === undefined) continue
-      for (const removal of removals) {
-        const statement = this.#deletes.get(removal.range.startNs)
-        if (statement === undefined || !isRemoved(value, removal) || statement.endedMs >= write.begunMs) continue
-        const ms = Math.ceil(write.begunMs - statement.endedMs)
-        throw new BrokenRule(`the value ${value.value} was written ${ms} ms after delete ${removal.index}, and is gone`)
-      }
-    }
+    this.answers.checkRemovals(kept)
+    return valuesByRule(kept, this.removals)
   }
 }

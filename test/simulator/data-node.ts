@@ -9,11 +9,21 @@ import { findCluster } from '../../src/cluster/find-cluster.js'
 import { Member } from '../../src/cluster/member.js'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import type { NodeIdentity, StoredNode } from '../../src/cluster/raft/raft-store.js'
-import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
+import { newcomerAt, PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
+import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import { EventLoopTurns } from '../../src/engine/domain/event-loop-turns.js'
 import type { RecordMark } from '../../src/engine/domain/record-mark.js'
 import { EngineState, type EngineStores } from '../../src/engine/engine-state.js'
-import type { Agreement, Consistency, EngineLog, EngineOptions, MetaCommand, Replica } from '../../src/engine/index.js'
+import type {
+  Agreement,
+  CatchUpScope,
+  Consistency,
+  EngineLog,
+  EngineOptions,
+  MetaCommand,
+  Replica,
+} from '../../src/engine/index.js'
+import { LateWrites } from '../../src/engine/late-writes.js'
 import { MetadataChanges } from '../../src/engine/metadata-changes.js'
 import { DiskRecovery } from '../../src/engine/recovery/disk-recovery.js'
 import type { PendingRemovals } from '../../src/engine/recovery/pending-removal.js'
@@ -26,9 +36,10 @@ import { RowDigests } from '../../src/engine/upkeep/row-digests.js'
 import type { WritePath } from '../../src/engine/write/store-points.js'
 import { writeInCluster } from '../../src/engine/write/write-in-cluster.js'
 import { writePoints } from '../../src/engine/write/write-points.js'
+import type { WriteProofs } from '../../src/engine/write/write-proofs.js'
 import { testEngineOptions } from '../engine/open-test-engine.js'
 import type { DataJudge } from './data-judge.js'
-import { type DataPlant, mergeOf } from './data-plants.js'
+import { type DataPlant, mergeOf, NO_LATE_WRITES, plantInMember, proofsOf } from './data-plants.js'
 import type { Dice } from './dice.js'
 import { ModelDisk } from './model-disk.js'
 import { ModelRegistry } from './model-registry.js'
@@ -38,6 +49,7 @@ import type { StampedValue } from './newest-values.js'
 import { type Listener, type NodeNetwork, SimulatedClient } from './node-network.js'
 import { SimulatedProcess } from './processes.js'
 import { RaftDisk } from './raft-disk.js'
+import { runStatement } from './run-statement.js'
 import type { VirtualTime } from './virtual-time.js'
 import { WatchedReplica } from './watched-replica.js'
 
@@ -68,6 +80,7 @@ export interface NodeSettings {
   readonly raftLogBytesMax: number
   /** Of the wall clock; absent: 1. */
   readonly clockSpeed?: number
+  readonly staleMsMax?: number
 }
 
 interface DiskImage {
@@ -98,6 +111,7 @@ interface Running extends Listener {
   readonly flusher: Flusher
   readonly changes: MetadataChanges
   readonly path: WritePath
+  readonly lateWrites: LateWrites
 }
 
 export class DataNode {
@@ -123,7 +137,8 @@ export class DataNode {
     this.#options = options
     this.disk = new ModelDisk(syncMs)
     this.#registry = new ModelRegistry(this.disk)
-    this.#logDisk = { records: [], device: this.disk, keptCount, onStored: (bytes) => judge.sawStored(this.id, bytes) }
+    const onStored = (bytes: Uint8Array): void => judge.sawStored(this.id, bytes, options.time.nowMs)
+    this.#logDisk = { records: [], device: this.disk, keptCount, onStored }
     this.#raftDisk = new RaftDisk(raft, this.disk)
   }
 
@@ -245,7 +260,11 @@ export class DataNode {
     const turns = new EventLoopTurns()
     const disk = new DiskRecovery({ state, flusher, changes, deletions })
     const digests = new RowDigests(state, DIGEST_MS)
-    const replica = new WatchedReplica({ state, changes, flusher, disk, digests, turns }, judge, plants)
+    const path = pathOf(state, flusher, turns, (mark) => this.#planted(mark), proofsOf(state, agreement, plants))
+    const lateWrites = new LateWrites(state, path)
+    lateWrites.startIndex = state.appliedIndex
+    if (plants.has('late-writes-given-up')) Object.defineProperties(lateWrites, NO_LATE_WRITES)
+    const replica = new WatchedReplica({ state, changes, flusher, disk, digests, turns, lateWrites }, judge, plants)
     if (plants.has('handed-on-over-a-gap')) state.received.startOf = () => wal.truncatedSequence
     const identity = this.#raftDisk.stored.identity ?? (await this.#join(process))
     const member = new Member({
@@ -260,6 +279,9 @@ export class DataNode {
       dataDir: '',
       readRoom: async () => Number.POSITIVE_INFINITY,
       writeConsistency: 'quorum',
+      writeConsistencyMax: 'all',
+      readConsistency: 'one',
+      staleMsMax: this.#options.staleMsMax ?? 0,
       intervalMs: COMPARING_MS,
       isSelfRepairing: false,
       forgettingMs: FORGETTING_MS,
@@ -273,10 +295,11 @@ export class DataNode {
       const isThere = ({ id, state }: ClusterNodeDocument): boolean => id !== this.id && state !== 'away'
       member.settled.others = () => member.view.overview().nodes.flatMap((node) => (isThere(node) ? node.id : []))
     }
+    plantInMember(member, plants)
     Object.assign(agreement, {
       node: identity.node,
-      change: (command: MetaCommand) => member.change(command),
-      catchUp: () => member.catchUp(),
+      change: (command: MetaCommand, purpose?: string) => member.change(command, purpose),
+      catchUp: (scope: CatchUpScope, purpose: string) => member.catchUp(scope, purpose),
     })
     setInterval(() => {
       flusher.flushIfDue()
@@ -297,7 +320,8 @@ export class DataNode {
       storage,
       flusher,
       changes,
-      path: pathOf(state, flusher, turns, (mark) => this.#planted(mark)),
+      path,
+      lateWrites,
     }
   }
 
@@ -324,9 +348,7 @@ export class DataNode {
 
   async #join(process: SimulatedProcess): Promise<NodeIdentity> {
     const { address, network, others, log } = this.#options
-    const versions = { version: PROTOCOL_VERSION, level: PROTOCOL_VERSION }
-    const sender = { cluster: '', node: 0, address, appliedIndex: 0, settledIndex: 0, clock: 0n, ...versions }
-    const client = new SimulatedClient(network, process, () => sender, this.#options.plants)
+    const client = new SimulatedClient(network, process, () => newcomerAt(address), this.#options.plants)
     const found = await findCluster({ client, address, join: others, isClosed: () => false, log })
     if (found === null || found === 'founder') throw new Error('a new node founds no cluster')
     const identity = { cluster: found.cluster, node: found.node }
@@ -350,12 +372,17 @@ export class DataNode {
     } as const
     const write = () => writePoints(path, request)
     const { message } = await writeInCluster(member, state, write, consistency)
-    if (message !== null) throw new Error(message)
+    if (message !== null) throw new HyperbyteError('invalid', message)
     if (this.isSetBack) this.#options.judge.sawFault(`${this.address} confirms a write with an old image of its disk`)
   }
 
   async change(command: MetaCommand): Promise<void> {
     await this.#running!.changes.propose(command)
+  }
+
+  /** Throws the error of the statement. */
+  ask(text: string, consistency?: Consistency): Promise<void> {
+    return runStatement(this.#running!, text, consistency)
   }
 
   /** Null = the node takes such writes. */
@@ -394,8 +421,10 @@ function pathOf(
   flusher: Flusher,
   turns: EventLoopTurns,
   markOf: (mark: RecordMark) => RecordMark,
+  proofs: WriteProofs | null,
 ): WritePath {
   return {
+    proofs,
     database: (name) => state.database(name),
     runtime: (name) => state.runtime(name),
     maxValuesPerTag: 0,

@@ -3,7 +3,11 @@
  * program knows nothing of them.
  */
 
+import type { Member } from '../../src/cluster/member.js'
 import { groupBy } from '../../src/engine/domain/group-by.js'
+import type { EngineState } from '../../src/engine/engine-state.js'
+import type { Agreement } from '../../src/engine/index.js'
+import { WriteProofs } from '../../src/engine/write/write-proofs.js'
 import { newestValues, type StampedValue } from './newest-values.js'
 
 export const DATA_PLANTS = [
@@ -39,6 +43,16 @@ export const DATA_PLANTS = [
   'removal-known-too-early',
   /** The leader raises the level of the cluster while a member has the old version. */
   'level-raised-too-early',
+  /** A node decides from its own state that a statement has nothing to change. */
+  'changes-without-proof',
+  /** A copy reads what its node happens to have. */
+  'copies-without-proof',
+  /** A node gives a field a type by its own rows. */
+  'types-without-proof',
+  /** A node catches up before it gives a field a type, but claims nothing. Another one may do the same at that moment. */
+  'types-without-claims',
+  /** A node does not write again what it has accepted after a removal that it did not know. */
+  'late-writes-given-up',
 ] as const
 
 export type DataPlant = (typeof DATA_PLANTS)[number]
@@ -54,5 +68,23 @@ export function mergeOf(plants: ReadonlySet<DataPlant>): (values: readonly Stamp
     return [...groupBy(newest, ({ series, timeNs }) => `${series} ${timeNs}`).values()].flatMap((point) =>
       point.map((value) => ({ ...value, stamp: highestOf(point) })),
     )
+  }
+}
+
+export const NO_LATE_WRITES = { isDue: { value: false }, settledIndex: { value: Number.POSITIVE_INFINITY } }
+
+export function proofsOf(state: EngineState, agreement: Agreement, plants: ReadonlySet<DataPlant>): WriteProofs | null {
+  if (plants.has('types-without-proof')) return null
+  const proofs = new WriteProofs(state, agreement)
+  if (plants.has('types-without-claims')) Object.defineProperty(proofs, 'areTypesClaimed', { value: false })
+  return proofs
+}
+
+export function plantInMember(member: Member, plants: ReadonlySet<DataPlant>): void {
+  const catchUp = member.catchUp.bind(member)
+  member.catchUp = async (scope, purpose) => {
+    if (plants.has('changes-without-proof') && purpose === 'this change') return
+    if (plants.has('copies-without-proof') && purpose === 'a copy') return
+    await catchUp(scope, purpose)
   }
 }

@@ -18,6 +18,7 @@ import { drawWeather, type Weather } from './weather.js'
 
 const BEGIN_MS = 5000
 const STORM_MS = 20_000
+const DISPUTE_MS = 2000
 
 const ALL_ROWS = { database: 'db', retentionPolicy: '', measurement: 'm', range: ALL_TIME, condition: null }
 
@@ -64,17 +65,24 @@ class DataWorld {
     this.#weather = weather
     this.#timeCount = dice.pick([3, 10, 50])
     this.#firstNs = dice.pick([0n, 0n, HOUR_NS - 2n])
-    this.#consistencies = dice.chance(0.25) ? ['one', 'quorum', 'quorum', 'all'] : ['quorum']
+    this.#consistencies = dice.pick<readonly Consistency[]>([
+      ['quorum'],
+      ['quorum'],
+      ['one', 'quorum', 'quorum', 'all'],
+      ['one', 'quorum'],
+    ])
+    const areClocksRight = dice.chance(0.5)
     const settings = () => ({
       syncMs: Math.min(20, weather.syncMs),
       writeMs: 50,
       flushAgeMs: dice.pick([1000, 5000, 60_000]),
       keptCount: dice.pick([0, 10, 1e6]),
       raftLogBytesMax: dice.pick([1000, 1e6]),
-      clockSpeed: dice.pick([1, 1, 1, 1.3]),
+      clockSpeed: areClocksRight ? 1 : dice.pick([1, 1, 1.3]),
     })
     const voterCount = dice.pick([1, 2, 3, 3, 3, 4, 5])
     this.#cluster = new DataCluster({ dice, weather, voterCount, plants, settings, tell })
+    this.#cluster.judge.answers.areClocksRight = areClocksRight
     this.#time = this.#cluster.time
     this.#faults = new DataFaults(this.#cluster, dice)
   }
@@ -85,17 +93,19 @@ class DataWorld {
     await play(this.#time, BEGIN_MS)
     network.isCalm = false
     this.#plan(100, () => this.#write())
-    this.#plan(1500, () => this.#delete())
+    this.#plan(this.#dice.pick([1500, 6000]), () => this.#delete())
+    this.#plan(1500, () => this.#createOrDrop())
+    this.#plan(1000, () => this.#read())
     if (this.#dice.chance(0.3)) this.#plan(5000, () => this.#drop())
     if (this.#dice.chance(0.3)) this.#time.after(this.#dice.between(0, STORM_MS), () => this.#cluster.join())
     const filesMs = this.#dice.pick([200, 2000])
-    this.#plan(filesMs, () => this.#use('a flush', (node) => node.flush()))
-    this.#plan(filesMs, () => this.#use('a merge', (node) => node.merge()))
+    this.#plan(filesMs, () => this.#upkeep('a flush', (node) => node.flush()))
+    this.#plan(filesMs, () => this.#upkeep('a merge', (node) => node.merge()))
     this.#plan(2 * this.#weather.faultEveryMs, () => this.#causeFault(), new Dice(-this.#seed))
     await play(this.#time, BEGIN_MS + STORM_MS)
     this.#isQuiet = true
     const values = await settleCluster(this.#cluster)
-    return { confirmedCount: judge.confirmedCount, valueCount: values.size, stamps: judge.stamps }
+    return { confirmedCount: judge.answers.confirmedCount, valueCount: values.size, stamps: judge.stamps }
   }
 
   #causeFault(): void {
@@ -109,6 +119,11 @@ class DataWorld {
       act()
       this.#plan(everyMs, act, dice)
     })
+  }
+
+  /** Only the faults of the disk may make it fail. */
+  #upkeep(what: string, act: (node: DataNode) => Promise<void>): void {
+    this.#use(what, (node) => act(node).catch((error) => this.#cluster.judge.sawError(`${what} fails: ${error}`)))
   }
 
   // Clients.
@@ -140,8 +155,8 @@ class DataWorld {
 
   #write(): void {
     const value = String(++this.#writeCount)
-    const fields = this.#dice.pick([`a=${value}`, `b=${value}`, `a=${value},b=${value}`])
     const timeNs = this.#firstNs + BigInt(this.#dice.below(this.#timeCount))
+    const fields = this.#drawFields(value, timeNs)
     const line = `m,host=${this.#dice.below(2)} ${fields} ${timeNs}`
     const wanted = this.#dice.pick(this.#consistencies)
     const { judge } = this.#cluster
@@ -153,7 +168,39 @@ class DataWorld {
         if (error.code === 'unavailable') judge.sawTurnedAway(value)
         throw error
       })
-      if (consistency !== 'one') judge.sawConfirmed(value, { begunMs, endedMs: this.#time.nowMs })
+      const isConfirmed = consistency !== 'one'
+      judge.answers.sawWritten(value, { begunMs, endedMs: this.#time.nowMs, node: node.id, isConfirmed })
+    })
+  }
+
+  /** Clients disagree on the types of some fields. These are new every few seconds, and belong to one shard group each. */
+  #drawFields(value: string, timeNs: bigint): string {
+    // Nodes of the old version do not agree on types.
+    const isDisputed = this.#cluster.judge.hasNewLevel && this.#dice.chance(0.2)
+    if (!isDisputed) return this.#dice.pick([`a=${value}`, `b=${value}`, `a=${value},b=${value}`])
+    const field = `f${Math.floor(this.#time.nowMs / DISPUTE_MS)}_${timeNs / HOUR_NS}`
+    return `${field}=${this.#dice.pick([value, `${value}i`, `"${value}"`])}`
+  }
+
+  #createOrDrop(): void {
+    const { judge } = this.#cluster
+    const isCreate = this.#dice.chance(0.5)
+    const text = `${isCreate ? 'CREATE' : 'DROP'} DATABASE other`
+    this.#use(text, async (node) => {
+      const firstIndex = judge.lastChange
+      await node.ask(text)
+      judge.sawFault(judge.answers.checkDatabase('other', isCreate, firstIndex))
+    })
+  }
+
+  #read(): void {
+    const { judge } = this.#cluster
+    const isCopy = this.#dice.chance(0.5)
+    const what = isCopy ? 'a copy' : 'a read at quorum'
+    this.#use(what, async (node) => {
+      const begunMs = this.#time.nowMs
+      await (isCopy ? node.ask('SELECT * INTO copy FROM empty') : node.ask('SELECT * FROM empty', 'quorum'))
+      judge.sawFault(judge.answers.checkRead(`${what} on ${node.address}`, node.shown(), begunMs))
     })
   }
 
@@ -165,7 +212,7 @@ class DataWorld {
     this.#use(
       `delete ${-startNs}`,
       (node) => node.change({ kind: 'remove-rows', rows }),
-      (begunMs) => this.#cluster.judge.sawDeleted(startNs, { begunMs, endedMs: this.#time.nowMs }),
+      (begunMs) => this.#cluster.judge.answers.sawDeleted(startNs, { begunMs, endedMs: this.#time.nowMs }),
     )
   }
 

@@ -28,6 +28,7 @@ import type { Weather } from './weather.js'
 
 const SILENCE_MS_MAX = 5000
 const MESSAGES_MS_MAX = 1000
+const CONNECT_MS_MAX = 3000
 const RESEND_MS = 500
 const RESET = 'ECONNRESET'
 
@@ -38,8 +39,12 @@ export interface Listener {
 }
 
 export class NodeNetwork {
-  /** `from to` */
+  /** `from to`: no packet passes in this direction. Calls in both directions fail, each at another step. */
   readonly cutLinks = new Set<string>()
+  /** `from to`: a firewall drops these calls. Calls in the other direction work. */
+  readonly closedLinks = new Set<string>()
+  /** By `from to`. */
+  readonly delaysMs = new Map<string, number>()
   isCalm = false
   readonly #time: VirtualTime
   readonly #dice: Dice
@@ -76,6 +81,13 @@ export class NodeNetwork {
         })
       const timeOut = (): void => finish(() => refuse('UND_ERR_HEADERS_TIMEOUT'))
       asking.after(silenceMs, timeOut, () => !isOver)
+      if (this.closedLinks.has(`${sender.address} ${peer.address}`)) {
+        return asking.after(
+          CONNECT_MS_MAX,
+          () => finish(() => refuse('UND_ERR_CONNECT_TIMEOUT')),
+          () => !isOver,
+        )
+      }
       if (this.#isLost()) return answer(() => refuse(RESET))
       send(() => {
         const listener = this.#listenerAt(peer.address)
@@ -101,9 +113,13 @@ export class NodeNetwork {
     })
   }
 
+  heal(): void {
+    for (const links of [this.cutLinks, this.closedLinks, this.delaysMs]) links.clear()
+  }
+
   /** What does not come through is sent again until it does. */
   #carry(link: string, act: () => void): void {
-    this.#time.after(this.#delayMs(), () => {
+    this.#time.after(this.#delayMs() + (this.delaysMs.get(link) ?? 0), () => {
       if (this.cutLinks.has(link)) this.#time.after(RESEND_MS, () => this.#carry(link, act))
       else act()
     })
@@ -130,7 +146,7 @@ export class SimulatedClient extends NodeClient {
   readonly #plants: ReadonlySet<DataPlant>
 
   constructor(network: NodeNetwork, process: SimulatedProcess, sender: () => Sender, plants: ReadonlySet<DataPlant>) {
-    super(sender, '')
+    super(sender, { secret: '' })
     this.#plants = plants
     this.#network = network
     this.#process = process

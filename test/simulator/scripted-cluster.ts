@@ -93,6 +93,15 @@ export class ScriptedCluster extends DataCluster {
       this.network.cutLinks.add(`${node.address} ${address}`).add(`${address} ${node.address}`)
   }
 
+  /** Packets to the node take this long. */
+  delay({ address }: DataNode, delayMs: number): void {
+    for (const other of this.nodes) this.network.delaysMs.set(`${other.address} ${address}`, delayMs)
+  }
+
+  ask(node: DataNode, text: string, consistency?: Consistency): Promise<void> {
+    return this.on(node, () => node.ask(text, consistency))
+  }
+
   /** Ends all faults. Returns the values that all nodes show then, sorted. */
   async settle(): Promise<readonly string[]> {
     return [...(await settleCluster(this)).values()].sort()

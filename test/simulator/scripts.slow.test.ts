@@ -40,7 +40,7 @@ testWithPlant('a delete is remembered until the last node knows it', 'silent-nod
   const cluster = await ScriptedCluster.open({ plants, raftLogBytesMax: 1000, flushAgeMs: 1000 })
   const [leader, , away] = cluster.leaderFirst
   await cluster.write(leader, 'm,host=0 v=1 1', 'all')
-  away.pause()
+  away.crash()
   await cluster.change(leader, deleteBefore(9n))
   await cluster.wait(90)
   // The Raft log loses the delete, so the node gets the state in its place.
@@ -73,13 +73,14 @@ testWithPlant(
   async (plants) => {
     const cluster = await ScriptedCluster.open({ plants, keptCount: 0 })
     const [writer, copier, last] = cluster.leaderFirst
+    await cluster.write(writer, 'm,host=0 v=0 1', 'all')
     copier.crash()
     last.crash()
     await cluster.write(writer, 'm,host=0 v=1 1', 'one')
     await cluster.flush(writer)
     await cluster.restart(writer)
     await cluster.restart(copier)
-    await cluster.waitFor(() => copier.running!.replica.positionOf(writer.id) > 0n)
+    await cluster.waitFor(() => copier.running!.replica.positionOf(writer.id) >= writer.running!.replica.sharedEnd)
     cluster.lost.add(writer)
     return await cluster.settle()
   },
@@ -112,12 +113,13 @@ test('a record of 20 MiB reaches all nodes', async () => {
 test('a database that is made anew has none of the points that a node took alone for the old one', async () => {
   const cluster = await ScriptedCluster.open()
   const [leader, , alone] = cluster.leaderFirst
+  await cluster.write(leader, 'm,host=0 v=0 0', 'all')
   cluster.cut(alone)
+  await cluster.write(alone, 'm,host=0 v=2 1\nm,host=0 v=3 2', 'one')
+  await cluster.flush(alone)
   await cluster.change(leader, DROP)
   await cluster.change(leader, CREATE)
   await cluster.write(leader, 'm,host=0 v=1 1')
-  await cluster.write(alone, 'm,host=0 v=2 1\nm,host=0 v=3 2', 'one')
-  await cluster.flush(alone)
   expect(await cluster.settle()).toEqual(['1'])
 })
 
@@ -145,35 +147,24 @@ test('a point in the year 2100 puts off a new shard duration on all nodes', asyn
   for (const node of cluster.nodes) expect(hoursOfGroups(node)).toEqual([1, 1, 1, 24])
 })
 
-/** The last node opens a group of an hour where the others open one of a day. */
-async function alterWithoutOneNode(): Promise<ScriptedCluster> {
+test('a node that has missed a new shard duration opens no shard group with the old one', async () => {
   const cluster = await ScriptedCluster.open()
   const [leader, , alone] = cluster.leaderFirst
   cluster.cut(alone)
   await cluster.change(leader, DAILY_GROUPS)
-  await cluster.write(alone, `m,host=0 v=1 ${50n * HOUR_NS}`, 'one')
+  const line = `m,host=0 v=1 ${50n * HOUR_NS}`
+  await expect(cluster.write(alone, line, 'one')).rejects.toThrow('a new field or shard group needs 2 of 3 nodes')
   await cluster.write(leader, `m,host=0 v=2 ${49n * HOUR_NS}\nm,host=0 v=3 ${60n * HOUR_NS}`)
-  return cluster
-}
-
-test('all nodes show the same after one has opened a shard group without knowing of a new duration', async () => {
-  const cluster = await alterWithoutOneNode()
+  cluster.network.heal()
+  await cluster.write(alone, line, 'one')
   expect(await cluster.settle()).toEqual(['1', '2', '3'])
-})
-
-test('known limit: that node keeps other shard groups, and the comparison reports a difference', async () => {
-  const cluster = await alterWithoutOneNode()
-  await cluster.settle()
-  expect(cluster.nodes.map(hoursOfGroups).sort()).toEqual([[2, 1, 21], [24], [24]])
-  for (const node of cluster.nodes) await cluster.flush(node)
-  await cluster.wait(10)
-  await expect(cluster.settle()).rejects.toThrow('nodes have different points')
+  expect(cluster.nodes.map(hoursOfGroups)).toEqual([[24], [24], [24]])
 })
 
 test('a node with a damaged file repairs it from nodes that wait for its files', async () => {
   const cluster = await ScriptedCluster.open({ keptCount: 0 })
   const [damaged, ...others] = cluster.leaderFirst
-  await cluster.write(damaged, 'm,host=0 v=1 1', 'all')
+  await cluster.write(damaged, `m,host=0 v=1 1\nm,host=0 v=0 ${HOUR_NS}`, 'all')
   await cluster.flush(damaged)
   for (const node of others) node.crash()
   damaged.disk.damagedIds.add(damaged.files[0].id)

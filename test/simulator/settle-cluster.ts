@@ -5,6 +5,8 @@
 
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
+import type { FieldType } from '../../src/engine/domain/field-type.js'
+import type { WrittenValue } from '../engine/written-values.js'
 import type { DataCluster } from './data-cluster.js'
 import type { DataNode } from './data-node.js'
 import { placeOf } from './newest-values.js'
@@ -23,6 +25,7 @@ export async function settleCluster(cluster: DataCluster): Promise<ReadonlyMap<s
   const { time, judge } = cluster
   calm(cluster)
   await waitUntilWhole(cluster)
+  for (const node of cluster.alive) judge.answers.checkTypes(node.address, (value) => typeOn(node, value))
   const ends = new Map(cluster.nodes.map(({ id }) => [id, endOf(cluster, id)]))
   const shown = shownOn(cluster.alive[0])
   const expected = judge.expected(
@@ -43,10 +46,14 @@ export async function settleCluster(cluster: DataCluster): Promise<ReadonlyMap<s
 function calm(cluster: DataCluster): void {
   cluster.tell('quiet')
   cluster.network.isCalm = true
-  cluster.network.cutLinks.clear()
-  for (const node of cluster.lost) node.crash()
+  cluster.network.heal()
+  for (const node of cluster.lost) {
+    node.crash()
+    cluster.judge.answers.excused.add(node.id)
+  }
   for (const node of cluster.alive) {
     node.disk.makeRoom()
+    node.clockAheadMs = 0
     if (node.version < PROTOCOL_VERSION || node.isStopping) node.crash()
     node.install(PROTOCOL_VERSION)
     node.resume()
@@ -102,6 +109,7 @@ function lackOf(cluster: DataCluster, node: DataNode): string | null {
   if (origin !== undefined) return `lacks records of node ${origin.id}`
   if (node.hasDamage) return 'has a damaged file'
   if (replica.countRemovals(lastChange) > 0) return 'still lists removals'
+  if (replica.fulfilledClaims().length > 0) return 'still lists claims of types'
   if (strangersOf(cluster, node).length > 0) return 'counts with a lost node'
   if (replica.level < PROTOCOL_VERSION) return 'is at the level of the old version'
   if (state.isReadOnly) return 'takes its disk for full'
@@ -117,6 +125,12 @@ function positionOf({ id, running }: DataNode, origin: NodeId): bigint {
 /** The last record of the log of `origin` that some node has. */
 function endOf({ alive }: DataCluster, origin: NodeId): bigint {
   return alive.map((node) => positionOf(node, origin)).reduce((end, position) => (position > end ? position : end))
+}
+
+function typeOn({ running }: DataNode, { measurement, field, timeNs }: WrittenValue): FieldType | undefined {
+  const range = { startNs: timeNs, endNs: timeNs + 1n }
+  const [group] = running!.state.runtime('db').fieldTypes.groupsIn('autogen', measurement, range)
+  return group?.measurements.get(measurement)?.get(field)
 }
 
 function shownOn(node: DataNode): ReadonlyMap<string, string> {

@@ -20,6 +20,8 @@ export interface SpawnOptions {
   readonly stdin?: string
   readonly environment?: Readonly<Record<string, string>>
   readonly cwd?: string
+  /** The entry of another build; absent: this one. */
+  readonly bin?: string | undefined
 }
 
 export function requireBuild(): void {
@@ -27,8 +29,11 @@ export function requireBuild(): void {
   execFileSync('npm', ['run', '--silent', 'build'], { cwd: fileURLToPath(new URL('../..', import.meta.url)) })
 }
 
-export function spawnBin(args: readonly string[], { environment = {}, cwd }: SpawnOptions = {}): ChildProcess {
-  return spawn(process.execPath, [BIN, ...args], { cwd, env: { ...cleanEnvironment(), ...environment } })
+export function spawnBin(
+  args: readonly string[],
+  { environment = {}, cwd, bin = BIN }: SpawnOptions = {},
+): ChildProcess {
+  return spawn(process.execPath, [bin, ...args], { cwd, env: { ...cleanEnvironment(), ...environment } })
 }
 
 /** Runs to the end. */

@@ -100,7 +100,8 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
       hint: 'add --into DIR for a data directory, or --host URL for a running server',
     })
   }
-  return await withTarget(flags, async (target) => {
+  // A node that is behind could take a database with rows for empty.
+  return await withTarget({ ...flags, 'read-consistency': 'quorum' }, async (target) => {
     const rowOutcome = await restoreRows({
       ...parts,
       target,

@@ -6,6 +6,7 @@ import {
   type ClusterMember,
   membersOf,
 } from '../../client/cluster-documents.js'
+import { closedLinks } from '../../client/verdict/closed-links.js'
 import { formatCopied } from '../../client/verdict/cluster-reasons.js'
 import { textColumns } from '../debug/text-columns.js'
 import { formatBytes, formatSeconds } from '../progress/format-quantity.js'
@@ -18,7 +19,18 @@ export function renderCluster(cluster: ClusterDocument): string {
   const { nodes, leader, term, write_needs: needed } = cluster
   const lead = leader === null ? 'no leader' : `leader ${leader} (term ${term})`
   const count = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`
-  return `${count}, ${lead}, a write needs ${needed}\n${renderMembers(membersOf(cluster))}`
+  const notes = [...closedLinks(cluster).map(({ text }) => text), ...replacedNodes(cluster)]
+  return [`${count}, ${lead}, a write needs ${needed}`, renderMembers(membersOf(cluster)), ...notes].join('\n')
+}
+
+/** A node that starts with an empty directory at the address of a lost one is another member. */
+function replacedNodes({ nodes }: ClusterDocument): string[] {
+  return nodes.flatMap(({ id, address }) => {
+    const successor = nodes.find((other) => other.id > id && address !== null && other.address === address)
+    if (successor === undefined) return []
+    const wayOut = `if node ${id} is lost: hyperbyte cluster remove ${id} --force`
+    return `node ${successor.id} has the address of node ${id}, which still counts as a member; ${wayOut}`
+  })
 }
 
 export function renderMembers(members: readonly ClusterMember[]): string {

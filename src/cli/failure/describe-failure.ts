@@ -67,6 +67,8 @@ const EXIT_OF_ENGINE_ERROR = {
 } as const satisfies Record<ErrorCode, ExitName>
 
 /** What nodes of a cluster say when too many others are away. */
+const HINT_OF_STALE_NODE =
+  'use another node, or add --read-consistency one to read what this node has, which may lack rows'
 const NO_QUORUM = /^(?:write needs \d+ of \d+ nodes|the cluster has no leader|no leader: |too few nodes have answered)/
 
 const HINT_OF_MISSING_DATABASE =
@@ -82,11 +84,12 @@ const HINT_OF_ENGINE_ERROR: Partial<Record<ErrorCode, string>> = {
 
 function hintOfClientError({ kind, host, hint, message, status }: ClientError): string | null {
   if (hint !== null) return hint
+  if (/\ba read with consistency=/.test(message)) return HINT_OF_STALE_NODE
   if (NO_QUORUM.test(message)) return `start the nodes that hyperbyte cluster status shows as away; ${WITHOUT_MAJORITY}`
   if (message === NO_CLUSTER) return 'a cluster begins with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
-  if (message.endsWith('query-timeout limit exceeded')) return HINT_OF_TIMEOUT
+  if (message.includes('query-timeout limit exceeded')) return HINT_OF_TIMEOUT
   if (/ file system is read-only/.test(message)) return 'repair the disk of the server, or mount it again for writing'
   if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} tells what is wrong`
   if (kind === 'unreachable') return `is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`

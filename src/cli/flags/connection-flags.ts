@@ -8,12 +8,14 @@ import { Flags } from '@oclif/core'
 import { type AddressLogin, loginOf, withoutLogin } from '../../client/address-login.js'
 import { decodeSecretFile } from '../../client/decode-login.js'
 import type { ClientOptions, Credentials } from '../../client/http-client.js'
+import type { Consistency } from '../../engine/index.js'
 import { fileFailure } from '../failure/file-failure.js'
 import { OperationError } from '../failure/operation-error.js'
 import { parseDurationFlag } from './parse-duration-flag.js'
 
 const LOCAL = '127.0.0.1'
 const HOST_DEFAULT = `http://${LOCAL}:8086`
+export const TIMEOUT_MS_DEFAULT = 30_000
 const GROUP = 'CONNECTION'
 
 /** `aliases`: other names of the flag, of which help shows the first. `backfill` has `--to` beside `--source`. */
@@ -58,7 +60,7 @@ export const serverFlags = {
     summary: 'File with a bearer token [env: HYPERBYTE_TOKEN_FILE, or the token in HYPERBYTE_TOKEN].',
   }),
   timeout: Flags.custom<number>({ parse: parseDurationFlag })({
-    default: 30_000,
+    default: TIMEOUT_MS_DEFAULT,
     defaultHelp: async () => '30s',
     helpGroup: GROUP,
     helpValue: 'DURATION',
@@ -85,6 +87,19 @@ export const databaseFlags = {
   rp: Flags.string({ helpGroup: GROUP, helpValue: 'NAME', summary: "Retention policy [default: the database's]." }),
 }
 
+const readConsistencyFlag = Flags.option({
+  options: ['one', 'quorum', 'all'] as const,
+  helpGroup: GROUP,
+  summary:
+    'What a node of a cluster reads: one = what it has, quorum = all that a quorum has confirmed, all = also the rest of all nodes that answer.',
+})
+
+/** For queries of the user; without the flag, the cluster's setting applies. */
+export const queryConsistencyFlag = { 'read-consistency': readConsistencyFlag() }
+
+/** For commands that copy or compare. A node that is behind would give them too few rows. */
+export const copyConsistencyFlag = { 'read-consistency': readConsistencyFlag({ default: 'all' }) }
+
 export interface ServerFlagValues {
   readonly host?: readonly string[]
   readonly port?: number
@@ -97,6 +112,7 @@ export interface ServerFlagValues {
   readonly 'ca-file'?: string
   readonly insecure: boolean
   readonly 'unix-socket'?: string
+  readonly 'read-consistency'?: Consistency | undefined
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -125,6 +141,7 @@ export function toClientOptions(
     authorityPem: flags['ca-file'] === undefined ? null : readAuthority(flags['ca-file']),
     isCertificateChecked: !flags.insecure,
     unixSocket: flags['unix-socket'] ?? null,
+    readConsistency: flags['read-consistency'],
   }
 }
 

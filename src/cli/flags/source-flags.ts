@@ -2,6 +2,7 @@
 
 import { Flags } from '@oclif/core'
 import { HttpClient } from '../../client/http-client.js'
+import type { Consistency } from '../../engine/index.js'
 import type { TimeRange } from '../../operations/backfill/time-ranges.js'
 import { OperationError } from '../failure/operation-error.js'
 import { talk } from '../talk/talk.js'
@@ -96,6 +97,7 @@ export interface SourceFlagValues {
   readonly 'source-timeout': number
   readonly 'source-ca-file'?: string
   readonly 'source-insecure': boolean
+  readonly 'read-consistency'?: Consistency | undefined
 }
 
 const HINT_OF_DENIED = 'give --source-username and HYPERBYTE_SOURCE_PASSWORD or --source-password-file'
@@ -114,6 +116,7 @@ export async function withSource<T>(
     timeout: flags['source-timeout'],
     'ca-file': flags['source-ca-file'],
     insecure: flags['source-insecure'],
+    'read-consistency': flags['read-consistency'] ?? 'all',
   }
   const options = toClientOptions(connection, {}, () => {})
   const words = { hintOfDenied: HINT_OF_DENIED, flagPrefix: 'source-' }

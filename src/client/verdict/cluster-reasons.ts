@@ -8,6 +8,7 @@ import {
   membersOf,
 } from '../cluster-documents.js'
 import { formatSeconds } from '../format-number.js'
+import { closedLinks } from './closed-links.js'
 import type { StatusReason } from './node-reasons.js'
 import { replacementHint, WITHOUT_MAJORITY } from './ways-out.js'
 
@@ -15,7 +16,10 @@ export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
   const { nodes } = cluster
   const excluded = exclusionReasons(cluster)
   const takesPart = ({ id }: ClusterNodeDocument) => excluded.every(({ node }) => node !== id)
-  const away = nodes.filter(takesPart).filter(({ state }) => state === 'away')
+  const closed = closedLinks(cluster)
+  // These run: they only cannot call the node that answers.
+  const isCutOff = ({ id }: ClusterNodeDocument) => closed.length > 0 && cluster.views.some(({ node }) => node === id)
+  const away = nodes.filter(takesPart).filter((node) => node.state === 'away' && !isCutOff(node))
   const reasons = away.map((node): StatusReason => {
     const { id, silent_s: silent, refusal } = node
     const silence = silent === null ? '' : ` for ${formatSeconds(silent)}`
@@ -29,6 +33,10 @@ export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
   }
   // An excluded node does not talk to the others, so it takes running nodes for away.
   if (excluded.some(({ node }) => node === cluster.node)) return excluded
+  for (const { node, text } of closed) {
+    const hint = `check the firewall and the network before node ${node}, and its cluster.advertise-address`
+    reasons.push({ code: 'link_closed', severity: 'warning', node, text, hint })
+  }
   for (const { id, copied_percent: copied, state } of membersOf(cluster).filter(takesPart)) {
     if (copied !== undefined) {
       const hint = 'wait: it takes no writes and queries until it has all data'
@@ -54,7 +62,7 @@ export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
   reasons.push(...excluded)
   const differing = cluster.views.filter(({ differing_days }) => differing_days > 0)
   if (differing.length > 0) reasons.push(differenceReason(differing))
-  return [...reasons, ...quorumReasons(cluster, takesPart)]
+  return [...reasons, ...quorumReasons(cluster, takesPart, closed.length > 0)]
 }
 
 function exclusionReasons({ views, nodes }: ClusterDocument): StatusReason[] {
@@ -72,6 +80,7 @@ function exclusionReasons({ views, nodes }: ClusterDocument): StatusReason[] {
 function quorumReasons(
   { nodes, leader, write_needs }: ClusterDocument,
   takesPart: (node: ClusterNodeDocument) => boolean,
+  hasClosedLinks: boolean,
 ): StatusReason[] {
   const voters = nodes.filter(({ role }) => role !== 'learner')
   const running = voters.filter(takesPart).filter(({ state }) => state !== 'away')
@@ -80,13 +89,14 @@ function quorumReasons(
   const first = voters.some(({ state, refusal }) => state === 'away' && refusal === undefined)
     ? 'start the nodes that are away'
     : 'follow the hints for the other nodes'
-  const wayOut = hasMajority ? first : `${first}; ${WITHOUT_MAJORITY}`
+  const withNodes = hasMajority ? first : `${first}; ${WITHOUT_MAJORITY}`
+  const wayOut = hasClosedLinks ? 'open the links between the nodes' : withNodes
   if (present < write_needs) {
     const text = `writes need ${write_needs} of ${voters.length} nodes, ${present} in contact`
     return [{ code: 'no_quorum', severity: 'critical', node: 0, text, hint: wayOut }]
   }
   if (leader !== null) return []
-  const hint = hasMajority ? 'wait some seconds: the nodes elect one' : wayOut
+  const hint = hasMajority && !hasClosedLinks ? 'wait some seconds: the nodes elect one' : wayOut
   return [{ code: 'no_leader', severity: 'warning', node: 0, text: 'the cluster has no leader', hint }]
 }
 

@@ -15,6 +15,8 @@ export interface ClusterFacts {
   readonly acks: WriteAcks
   /** Why nodes refuse to talk to this one. */
   readonly refusals: ReadonlyMap<NodeId, string>
+  /** Whether the node answers calls of this one. */
+  readonly canReach: (node: NodeId) => boolean
   /** Why the node takes no part; null = it does. */
   readonly exclusion: 'removed' | 'needs-files' | null
   /** Of writes that name none. */

@@ -102,6 +102,7 @@ export class RaftCore {
   #nowMs: number
   #electionAtMs = 0
   #leaderHeardMs = Number.NEGATIVE_INFINITY
+  #ledMs = Number.NEGATIVE_INFINITY
   #heartbeatAtMs = 0
   /** Members that have answered yes to this candidate, in the pre-vote or in the election. */
   #supporters = new Set<NodeId>()
@@ -141,6 +142,11 @@ export class RaftCore {
   /** Null while no leader is known. */
   get leader(): NodeId | null {
     return this.#leader
+  }
+
+  /** When this node last heard a leader, or as the leader a majority. Minus infinity = never since it started. */
+  get ledMs(): number {
+    return this.#ledMs
   }
 
   get commitIndex(): number {
@@ -262,7 +268,9 @@ export class RaftCore {
   }
 
   #keepLeading(): void {
-    if (!this.#hearsMajority()) this.#follow(this.term, null)
+    const heardMs = this.#majorityHeardMs()
+    this.#ledMs = Math.max(this.#ledMs, heardMs)
+    if (this.#nowMs - heardMs >= 2 * ELECTION_MS_MIN) this.#follow(this.term, null)
     else if (this.#nowMs >= this.#heartbeatAtMs) {
       this.#heartbeatAtMs = this.#nowMs + HEARTBEAT_MS
       for (const progress of this.#progress.values()) progress.isWaiting = false
@@ -281,11 +289,11 @@ export class RaftCore {
     this.#electionAtMs = Math.min(this.#electionAtMs, this.#nowMs + LOSS_MS_MAX * this.#random())
   }
 
-  #hearsMajority(): boolean {
+  #majorityHeardMs(): number {
     const heard = this.#log.members.voters.map((id) =>
       id === this.id ? this.#nowMs : (this.#progress.get(id)?.lastHeardMs ?? Number.NEGATIVE_INFINITY),
     )
-    return heard.length === 0 || this.#nowMs - majorityOf(heard) < 2 * ELECTION_MS_MIN
+    return heard.length === 0 ? this.#nowMs : majorityOf(heard)
   }
 
   #hearsLeader(): boolean {
@@ -327,6 +335,7 @@ export class RaftCore {
   #lead(): void {
     this.#role = 'leader'
     this.#leader = this.id
+    this.#ledMs = this.#nowMs
     this.#progress = new Map()
     this.#followMembers()
     this.#heartbeatAtMs = this.#nowMs + HEARTBEAT_MS
@@ -430,6 +439,7 @@ export class RaftCore {
     if (this.#role === 'candidate') this.#follow(this.term, leader)
     this.#leader = leader
     this.#leaderHeardMs = this.#nowMs
+    this.#ledMs = this.#nowMs
     this.#waitForLeader()
   }
 

@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises'
 import { HyperbyteError } from '../../engine/domain/errors.js'
 import { parseJson, printJson } from '../../engine/registry/json-with-bigint.js'
 import type { Message, NodeId } from '../raft/messages.js'
-import { reasonOfTls, tlsOfListener } from './node-tls.js'
+import { reasonOfTls, type Secrets, tlsOfListener } from './node-tls.js'
 import {
   type BucketRequest,
   type DigestRequest,
@@ -31,12 +31,10 @@ export interface ListenAddress {
   readonly port: number
 }
 
-export interface ListenOptions {
+export interface ListenOptions extends Secrets {
   readonly bindAddress: ListenAddress
   /** What other nodes are told; port 0 is the port that was bound. Null: the address that was bound. */
   readonly advertiseAddress: ListenAddress | null
-  /** '' = none. */
-  readonly secret: string
   /** Logs who was refused, and why. */
   readonly refusals: RefusalLog
 }
@@ -53,11 +51,11 @@ export interface NodeListener {
 
 /** `requestsOf` throws while the node cannot answer, and returns null while it belongs to no cluster. */
 export async function listenForNodes(
-  { bindAddress, advertiseAddress, secret, refusals }: ListenOptions,
+  { bindAddress, advertiseAddress, refusals, ...secrets }: ListenOptions,
   requestsOf: () => NodeRequests | null,
 ): Promise<NodeListener> {
   const options = {
-    ...tlsOfListener(secret),
+    ...tlsOfListener(secrets),
     handshakeTimeout: IDLE_MS_MAX,
     keepAliveTimeout: IDLE_MS_MAX,
     noDelay: true,
@@ -202,19 +200,23 @@ function readHeaders({ headers }: IncomingMessage): { sender: Sender; to: NodeId
     return value
   }
   const level = Number(text('protocol'))
-  if (level !== PROTOCOL_VERSION && level !== OLDEST_VERSION) {
-    const text = `the asked node speaks versions ${OLDEST_VERSION} and ${PROTOCOL_VERSION} of the cluster's protocol, the asking one ${level}`
+  const version = Number(headers['hyperbyte-version'] ?? level)
+  if (!(level <= PROTOCOL_VERSION && version >= OLDEST_VERSION)) {
+    const text = `the asked node speaks versions ${OLDEST_VERSION} to ${PROTOCOL_VERSION} of the cluster's protocol, the asking one ${level}`
     throw new HyperbyteError('unsupported', `${text}: run the same version of hyperbyte on both`)
   }
+  const clock = BigInt(text('clock'))
   const sender = {
     cluster: text('cluster'),
     node: Number(text('node')),
     address: text('address'),
     appliedIndex: Number(text('applied')),
     settledIndex: Number(text('settled')),
-    clock: BigInt(text('clock')),
-    // Version 3 does not say it.
-    version: Number(headers['hyperbyte-version'] ?? level),
+    clock,
+    // Version 4 sends neither of the two.
+    wallClockMs: Number(headers['hyperbyte-wall-clock'] ?? clock / 1_000_000n),
+    leader: Number(headers['hyperbyte-leader'] ?? 0),
+    version,
     level,
   }
   return { sender, to: Number(text('to')) }

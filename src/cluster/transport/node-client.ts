@@ -8,7 +8,7 @@ import { type ErrorCode, HyperbyteError } from '../../engine/domain/errors.js'
 import type { BucketFiles } from '../../engine/index.js'
 import { parseJson, printJson } from '../../engine/registry/json-with-bigint.js'
 import type { Message, NodeId } from '../raft/messages.js'
-import { reasonOfTls, tlsOfClient } from './node-tls.js'
+import { reasonOfTls, type Secrets, tlsOfClient } from './node-tls.js'
 import {
   type BucketOffer,
   type BucketRequest,
@@ -52,10 +52,9 @@ export class NodeClient {
   readonly #sender: () => Sender
   readonly #agent: Agent
 
-  /** `secret`: as for the listener. */
-  constructor(sender: () => Sender, secret: string) {
+  constructor(sender: () => Sender, secrets: Secrets) {
     this.#sender = sender
-    const connect = { ...tlsOfClient(secret), maxCachedSessions: 0, timeout: CONNECT_MS_MAX }
+    const connect = { ...tlsOfClient(secrets), maxCachedSessions: 0, timeout: CONNECT_MS_MAX }
     this.#agent = new Agent({ connect, bodyTimeout: SILENCE_MS_MAX, pipelining: 1 })
   }
 
@@ -164,7 +163,8 @@ export class NodeClient {
 
   #requestOf(to: Peer, method: Method, path: string, question: Question): Dispatcher.DispatchOptions {
     const { body, silenceMs } = question
-    const { cluster, node, address: own, appliedIndex, settledIndex, clock, version, level } = this.#sender()
+    const sender = this.#sender()
+    const { cluster, node, address: own, appliedIndex, settledIndex, clock, version, level } = sender
     return {
       origin: `https://${to.address}`,
       path: `${PATH_PREFIX}${path}`,
@@ -179,6 +179,8 @@ export class NodeClient {
         'hyperbyte-applied': String(appliedIndex),
         'hyperbyte-settled': String(settledIndex),
         'hyperbyte-clock': String(clock),
+        'hyperbyte-wall-clock': String(sender.wallClockMs),
+        'hyperbyte-leader': String(sender.leader),
       },
       body: typeof body === 'string' || body === undefined ? body : JSON.stringify(body),
       headersTimeout: silenceMs,

@@ -5,11 +5,10 @@ import type { Bucket, DayDigests, ErrorCode, HeldBuckets, LogPiece } from '../..
 import type { Message, NodeId } from '../raft/messages.js'
 
 export const PATH_PREFIX = '/cluster/v1'
-/** Of what the requests and the changes in the Raft log mean. A node also speaks the version before, see cluster-level.ts. */
-export const PROTOCOL_VERSION = 4
-export const OLDEST_VERSION = PROTOCOL_VERSION - 1
-/** This version has brought `Holdings` and notes of backups. */
-export const BACKUP_VERSION = 4
+/** Of what the requests and the changes in the Raft log mean, see cluster-level.ts. */
+export const PROTOCOL_VERSION = 5
+/** That of the first release with clusters. Every later version speaks it too. */
+export const OLDEST_VERSION = 4
 
 /** A member, and where it was heard last. By now another one may listen there, so a request names whom it is for. */
 export interface Peer {
@@ -29,10 +28,20 @@ export interface Sender {
   readonly settledIndex: number
   /** Its stamp clock. */
   readonly clock: bigint
+  /** Its wall clock, in milliseconds since 1970. */
+  readonly wallClockMs: number
+  /** The leader that it hears; 0 = none, or it does not say. */
+  readonly leader: NodeId
   /** The newest version of the protocol that it speaks. */
   readonly version: number
   /** The version of this request: as far as the node knows, all members of its cluster speak it. */
   readonly level: number
+}
+
+/** A node that belongs to no cluster yet. */
+export function newcomerAt(address: string): Sender {
+  const state = { appliedIndex: 0, settledIndex: 0, clock: 0n, wallClockMs: 0, leader: 0 }
+  return { cluster: '', node: 0, address, ...state, version: PROTOCOL_VERSION, level: OLDEST_VERSION }
 }
 
 export interface LogRequest {
@@ -64,6 +73,8 @@ export interface Holdings {
   readonly positions: Positions
   /** Of the Raft log. What the nodes agreed on is there on more than half of them, before they have all applied it. */
   readonly lastIndex: number
+  /** The node has lost records of its WAL, so it may lack rows that it has confirmed. */
+  readonly isIncomplete?: true
 }
 
 export interface BucketRequest {

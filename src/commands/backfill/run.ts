@@ -3,7 +3,7 @@
 import { Flags } from '@oclif/core'
 import { runBackfillCommand } from '../../cli/backfill/run-backfill-command.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { hostFlag } from '../../cli/flags/connection-flags.js'
+import { copyConsistencyFlag, hostFlag } from '../../cli/flags/connection-flags.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
 import { paceFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
@@ -41,6 +41,7 @@ EXIT CODES
     ...scopeFlags,
     plan: Flags.string({ helpValue: 'FILE', helpGroup: 'SOURCE', summary: 'A plan saved by `backfill plan`.' }),
     ...targetFlags,
+    ...copyConsistencyFlag,
     host: hostFlag(['to']),
     'to-database': Flags.string({ helpValue: 'NAME', summary: 'Database to write [default: the same name].' }),
     'same-target': Flags.boolean({

@@ -6,7 +6,7 @@ import { openState, stateFlag } from '../../cli/backfill/state-flag.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
-import { hostFlag } from '../../cli/flags/connection-flags.js'
+import { copyConsistencyFlag, hostFlag } from '../../cli/flags/connection-flags.js'
 import { scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
@@ -32,6 +32,7 @@ EXIT CODES
   static override flags = {
     ...sourceFlags,
     ...targetFlags,
+    ...copyConsistencyFlag,
     host: hostFlag(['to']),
     ...stateFlag,
     sample: Flags.string({

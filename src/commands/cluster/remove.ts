@@ -3,6 +3,7 @@
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { refuseConflict } from '../../cli/cluster/refuse-conflict.js'
+import { confirmOnTerminal, yesFlag } from '../../cli/confirm-destruction.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
@@ -16,11 +17,11 @@ export default class ClusterRemove extends BaseCommand {
   static override summary = 'Take a node out of a cluster'
   static override description =
     `The node refuses writes, waits until the others have its records, and leaves. Its server then answers 503 until you stop it.
-A removed node cannot come back with its data. Ask any node with --host.
+A removed node cannot come back with its data. Ask any node with --host. On a terminal the command asks first.
 More than half of the nodes must run, also with --force. When too many are lost for good, use hyperbyte cluster forget.
 
 EXIT CODES
-  0 removed   4 server unreachable   5 not an admin   6 no such node, or a single node
+  0 removed   1 not confirmed   4 server unreachable   5 not an admin   6 no such node, or a single node
   7 the node is away and --force is missing, or too few others would be left   10 no leader`
   static override aliases = ['cluster:drain']
   static override examples = ['<%= config.bin %> <%= command.id %> 3', '<%= config.bin %> <%= command.id %> 3 --force']
@@ -30,19 +31,23 @@ EXIT CODES
   static override flags = {
     ...serverFlags,
     force: Flags.boolean({ summary: 'Remove a node that is away, too. Records that only it has are given up.' }),
+    ...yesFlag,
   }
 
   async run() {
     const { flags, args } = await this.parse(ClusterRemove)
     return await withClient(flags, async (client) => {
       const before = (await client.getJson('/api/v1/cluster')) as ClusterDocument
-      const silence = silenceOf(findNode(before, args.node))
+      const node = findNode(before, args.node)
+      const silence = silenceOf(node)
       if (silence !== null && !flags.force) {
         throw new OperationError(`node ${args.node} ${silence}: records that only it has would be lost`, {
           exit: 'conflict',
           hint: `start it again, or give them up: hyperbyte cluster remove ${args.node} --force`,
         })
       }
+      const loss = silence === null ? '' : ', and give up records that only it has'
+      await confirmOnTerminal(`remove node ${node.id} (${node.address ?? 'no address'}) for good${loss}`, flags.yes)
       const search = { remove: String(args.node), ...(flags.force && { force: 'true' }) }
       const answer = client.postJson('/api/v1/cluster', { search, timeoutMsMin: REMOVE_MS_MAX })
       const after = (await answer.catch(refuseConflict)) as ClusterDocument

@@ -9,7 +9,7 @@ import { tableFlags } from '../../cli/debug/table-flags.js'
 import { timeRangeFlags } from '../../cli/debug/time-range-flags.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
-import { type ServerFlagValues, serverFlags } from '../../cli/flags/connection-flags.js'
+import { copyConsistencyFlag, type ServerFlagValues, serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
 import type { ClusterDiffDocument } from '../../client/cluster-documents.js'
@@ -53,6 +53,7 @@ EXIT CODES
     timeout: serverFlags.timeout,
     'ca-file': serverFlags['ca-file'],
     insecure: serverFlags.insecure,
+    ...copyConsistencyFlag,
     nodes: Flags.string({
       helpValue: 'N,N',
       summary: 'Compare these nodes of the cluster to which the address belongs, by digests, without sending rows.',

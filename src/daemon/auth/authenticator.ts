@@ -156,6 +156,12 @@ export class Authenticator {
   }
 }
 
+/** The user with the privileges of `meta`; undefined when the login no longer holds. */
+export function currentUser({ name, passwordHash }: User, meta: MetaState): User | undefined {
+  const user = meta.users.get(name)
+  return user?.passwordHash === passwordHash ? user : undefined
+}
+
 function hashOf(user: User | undefined): string {
   return user?.passwordHash ?? DECOY_HASH
 }

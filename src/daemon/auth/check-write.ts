@@ -1,18 +1,19 @@
 /** Checks whether an identity may write to a database. Returns null, or InfluxDB's 403 text. */
 
-import type { Identity } from './authenticator.js'
+import type { MetaState } from '../../engine/index.js'
+import { currentUser, type Identity } from './authenticator.js'
 
-export function checkWrite(identity: Identity, database: string): string | null {
+export function checkWrite(identity: Identity, database: string, meta: MetaState): string | null {
   switch (identity.kind) {
     case 'unrestricted':
       return null
     case 'anonymous':
       return `user is required to write to database ${quoted(database)}`
     case 'user': {
-      const { name, isAdmin, grants } = identity.user
-      const grant = grants.get(database)
-      if (isAdmin || grant === 'WRITE' || grant === 'ALL PRIVILEGES') return null
-      return `${quoted(name)} user is not authorized to write to database ${quoted(database)}`
+      const user = currentUser(identity.user, meta)
+      const grant = user?.grants.get(database)
+      if (user?.isAdmin || grant === 'WRITE' || grant === 'ALL PRIVILEGES') return null
+      return `${quoted(identity.user.name)} user is not authorized to write to database ${quoted(database)}`
     }
   }
 }

@@ -1,10 +1,12 @@
 /**
  * Checks the privileges of a query. All statements of a request are checked before the first one runs; when one is not
- * allowed, none runs.
+ * allowed, none runs. Each check looks at the user's privileges of that moment, because a node of a cluster may have caught up.
  */
 
 import {
   HyperbyteError,
+  hasAdmin,
+  type MetaState,
   printStatement,
   type QueryAuthorizer,
   type RequiredPrivilege,
@@ -12,35 +14,43 @@ import {
   type Statement,
   type User,
 } from '../../engine/index.js'
-import type { Identity } from './authenticator.js'
+import { currentUser, type Identity } from './authenticator.js'
 
 /** null when everything is allowed. */
-export function authorizerOf(identity: Identity): QueryAuthorizer | null {
+export function authorizerOf(identity: Identity, users: { readonly meta: MetaState }): QueryAuthorizer | null {
   switch (identity.kind) {
     case 'unrestricted':
       return null
     case 'user':
-      return identity.user.isAdmin ? null : userAuthorizer(identity.user)
+      return userAuthorizer(identity.user, users)
     case 'anonymous':
-      return BOOTSTRAP
+      return bootstrapAuthorizer(users)
   }
 }
 
 /** While there is no admin, only a request that begins by creating one may run. */
-const BOOTSTRAP: QueryAuthorizer = {
-  checkStatements: ([first]) => {
-    if (first === undefined || (first.kind === 'create-user' && first.isAdmin)) return
-    throw forbidden('create admin user first or disable authentication')
-  },
-  isDatabaseVisible: () => true,
+function bootstrapAuthorizer(users: { readonly meta: MetaState }): QueryAuthorizer {
+  return {
+    checkStatements: ([first]) => {
+      if (hasAdmin(users.meta)) throw forbidden('another client has created the first admin: log in')
+      if (first === undefined || (first.kind === 'create-user' && first.isAdmin)) return
+      throw forbidden('create admin user first or disable authentication')
+    },
+    isDatabaseVisible: () => true,
+    isBootstrap: true,
+  }
 }
 
-function userAuthorizer(user: User): QueryAuthorizer {
+function userAuthorizer(loggedIn: User, users: { readonly meta: MetaState }): QueryAuthorizer {
+  let user = loggedIn
   return {
     checkStatements: (statements, database) => {
-      for (const statement of statements) checkStatement(user, statement, database)
+      const current = currentUser(loggedIn, users.meta)
+      if (current === undefined) throw forbidden(`${loggedIn.name} was dropped or has another password`)
+      user = current
+      if (!user.isAdmin) for (const statement of statements) checkStatement(user, statement, database)
     },
-    isDatabaseVisible: (database) => mayUse(user, 'READ', database) || mayUse(user, 'WRITE', database),
+    isDatabaseVisible: (database) => user.isAdmin || mayUse(user, 'READ', database) || mayUse(user, 'WRITE', database),
   }
 }
 

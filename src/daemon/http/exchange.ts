@@ -37,6 +37,8 @@ export class Exchange {
   /** The database that the request names; '' = none. */
   database: string
   storedPointCount = 0
+  /** How old the answer of a cluster's node may be; 0 = it is current. */
+  staleSeconds = 0
   /** Why the request is refused. `error` derives it from the status, unless a route has set a more exact one before. */
   refusal: Refusal | null = null
   #requestId: string | null = null
@@ -75,6 +77,7 @@ export class Exchange {
       'X-Hyperbyte-Version',
       PROGRAM_VERSION,
     ]
+    if (this.staleSeconds > 0) headers.push('X-Hyperbyte-Stale-Seconds', String(this.staleSeconds))
     const origin = this.req.headers.origin
     if (origin !== undefined && origin !== '') addCors(headers, origin)
     if (this.isLastOnConnection || this.isBodyUnread) headers.push('Connection', 'close')

@@ -11,7 +11,7 @@ import type {
   RepairOutcome,
 } from '../../client/cluster-documents.js'
 import type { ServerCertificate } from '../../config/read-certificate.js'
-import type { QueryLimits } from '../../engine/index.js'
+import type { Consistency, QueryLimits } from '../../engine/index.js'
 
 /** The node of a cluster behind this server. */
 export interface ClusterControl {
@@ -22,10 +22,14 @@ export interface ClusterControl {
     document(): Promise<ClusterDocument>
     raftLog(count: number): readonly RaftEntryDocument[]
   } | null
+  /** How old the oldest change or row may be that this node lacks. */
+  readonly msStale: number
+  /** Of queries that name none. */
+  readonly readConsistency: Consistency
   /** Why load balancers should bring them to other nodes for now; null = they need not. */
   refusalOf(use: 'writes' | 'queries'): string | null
   /**
-   * Resolves to null when this node has the databases and users that the others have told it of, otherwise to the reason. Ask before a
+   * Resolves to null when this node has the cluster's databases, users and grants, otherwise to the reason. Ask before a
    * refusal with 4xx: clients then throw their points away.
    */
   learnNames(): Promise<string | null>

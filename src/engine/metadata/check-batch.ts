@@ -38,7 +38,11 @@ export interface WritePolicy extends Pick<RetentionPolicy, 'name' | 'durationNs'
   shardGroupAt(timeNs: bigint): TimeRange
   /** How far the clock may be ahead of the true time. Retention keeps rows for so much longer. */
   readonly clockAheadNs?: bigint
+  /** In a cluster, the type that the nodes have agreed on for a field without stored values. It is not among the `newTypes`. */
+  readonly claimedType?: ClaimLookup | undefined
 }
+
+export type ClaimLookup = (startNs: bigint, measurement: string, field: string) => FieldType | undefined
 
 export function checkBatch(types: FieldTypes, policy: WritePolicy, batch: PointBatch, nowNs: bigint): CheckedBatch {
   return (
@@ -91,6 +95,7 @@ class Group {
   readonly startNs: bigint
   readonly endNs: bigint
   readonly #known: ShardGroupTypes | undefined
+  readonly #claimedType: ClaimLookup | undefined
   readonly #added = new Map<string, Map<string, FieldType>>()
   /** The request has a point that is young enough for this group. */
   isYoung = false
@@ -105,18 +110,24 @@ class Group {
 
   reason = ''
 
-  constructor(startNs: bigint, endNs: bigint, known: ShardGroupTypes | undefined) {
+  constructor({ startNs, endNs }: TimeRange, known: ShardGroupTypes | undefined, claimedType: ClaimLookup | undefined) {
     this.startNs = startNs
     this.endNs = endNs
     this.#known = known
+    this.#claimedType = claimedType
   }
 
-  get isNew(): boolean {
-    return this.#known === undefined
+  /** Whether nothing but this request has given the field a type, in a group that does not exist yet. */
+  isNewFor(measurement: string, field: string): boolean {
+    return this.#known === undefined && this.#claimedType?.(this.startNs, measurement, field) === undefined
   }
 
   typeOf(measurement: string, field: string): FieldType | undefined {
-    return this.#known?.measurements.get(measurement)?.get(field) ?? this.#added.get(measurement)?.get(field)
+    return (
+      this.#known?.measurements.get(measurement)?.get(field) ??
+      this.#added.get(measurement)?.get(field) ??
+      this.#claimedType?.(this.startNs, measurement, field)
+    )
   }
 
   add(measurement: string, field: string, type: FieldType): void {
@@ -151,10 +162,11 @@ class Groups {
   at(timeNs: bigint): Group {
     const last = this.#last
     if (last !== null && last.startNs <= timeNs && timeNs < last.endNs) return last
-    const { startNs, endNs } = this.#policy.shardGroupAt(timeNs)
+    const span = this.#policy.shardGroupAt(timeNs)
+    const { startNs } = span
     let group = this.#byStart.get(startNs)
     if (group === undefined) {
-      group = new Group(startNs, endNs, this.#types.shardGroup(this.#policy.name, startNs))
+      group = new Group(span, this.#types.shardGroup(this.#policy.name, startNs), this.#policy.claimedType)
       this.#byStart.set(startNs, group)
     }
     this.#last = group
@@ -296,7 +308,7 @@ class ColumnChecks {
     const group = this.#group
     const { measurement } = this.#batch
     group.refusedCount++
-    if (group.isNew) group.isRefused = true
+    if (group.isNewFor(measurement, field)) group.isRefused = true
     if (group.reason === '') {
       group.reason =
         `field type conflict: input field "${field}" on measurement "${measurement}" is type ${type}, ` +

@@ -123,8 +123,8 @@ export class FieldTypes {
   }
 
   /**
-   * Adds types. Of two types of a field, the first by precedence stays, so that the nodes of a cluster agree: they may have given
-   * it two types at once. A single node refuses the second one before. Returns whether anything is new.
+   * Adds types. Of two types of a field, the first by precedence stays, so that the nodes of a cluster agree: below
+   * `AGREED_TYPES_LEVEL` they may give it two types at once. Otherwise the second one is refused before. Returns whether anything is new.
    */
   record(entries: Iterable<FieldTypeEntry>): boolean {
     let isChanged = false

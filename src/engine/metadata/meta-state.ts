@@ -12,12 +12,14 @@ import type { ContinuousRun } from './continuous-run.js'
 import {
   type ForgetRemovals,
   forgetRemovals,
+  type RemovalBounds,
   type RemovedRows,
   type RowRemoval,
   rowsRemovedBy,
 } from './row-removals.js'
 import type { ShardDurations } from './shard-durations.js'
 import { forgetShardNumbers, type NumberShardGroups, numberShardGroups, type ShardNumbers } from './shard-numbers.js'
+import type { ClaimCommand, TypeClaim } from './type-claims.js'
 
 export interface RetentionPolicy extends ShardDurations {
   readonly name: string
@@ -81,6 +83,8 @@ export interface MetaState {
   readonly removals?: readonly RowRemoval[]
   /** Removals up to this index are no longer in `removals`, so no record comes in whose writer did not know of them. */
   readonly forgottenIndex?: number
+  /** Only in a cluster, see type-claims.ts. */
+  readonly typeClaims?: readonly TypeClaim[]
   /** Only in a cluster, and in what was restored from one. Absent: there are none yet. */
   readonly shardNumbers?: ShardNumbers
   /** As `shardNumbers`. Newest first. */
@@ -95,6 +99,8 @@ export interface MetaState {
 
 /** Nodes that speak only this version do not know the command `raise-level`. */
 export const FIRST_LEVEL = 3
+/** From this level on, nodes claim field types, removals have bounds, and the second of two equal changes is refused. */
+export const AGREED_TYPES_LEVEL = 5
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 
@@ -104,7 +110,10 @@ export function hasAdmin(state: MetaState): boolean {
   return false
 }
 
-export type MetaCommand =
+/** `bounds`: in a cluster, of a command that removes rows. */
+export type MetaCommand = Change & { readonly bounds?: RemovalBounds }
+
+type Change =
   | { readonly kind: 'create-database'; readonly name: string; readonly policy: RetentionPolicy }
   | { readonly kind: 'drop-database'; readonly name: string }
   | {
@@ -123,6 +132,7 @@ export type MetaCommand =
   /** Only in a cluster: a single node removes rows without a change of metadata. */
   | { readonly kind: 'remove-rows'; readonly rows: RemovedRows }
   | ForgetRemovals
+  | ClaimCommand
   | NumberShardGroups
   | { readonly kind: 'note-backup'; readonly note: BackupNote }
   /** `instance` identifies the database, unless the state has one already. */
@@ -144,7 +154,14 @@ export type MetaCommand =
   | UserCommand
 
 export type UserCommand =
-  | { readonly kind: 'create-user'; readonly name: string; readonly passwordHash: string; readonly isAdmin: boolean }
+  | {
+      readonly kind: 'create-user'
+      readonly name: string
+      readonly passwordHash: string
+      readonly isAdmin: boolean
+      /** A client without a login has sent it. That is allowed only while there is no admin. */
+      readonly isFirstAdmin?: true
+    }
   | { readonly kind: 'drop-user'; readonly name: string }
   | { readonly kind: 'set-password'; readonly name: string; readonly passwordHash: string }
   | { readonly kind: 'set-admin'; readonly name: string; readonly isAdmin: boolean }
@@ -158,6 +175,8 @@ export type UserCommand =
  * and with its error texts. When the command does not fit the state, this throws `database-not-found` or `conflict`.
  */
 export function applyMetaCommand(state: MetaState, command: MetaCommand): MetaState {
+  // All nodes must get the same state, so older ones among them rule out the check.
+  if ((state.level ?? AGREED_TYPES_LEVEL) >= AGREED_TYPES_LEVEL) checkNotOvertaken(state, command)
   const databases = new Map(state.databases)
   let users = state.users
   let shardNumbers = state.shardNumbers
@@ -181,6 +200,10 @@ export function applyMetaCommand(state: MetaState, command: MetaCommand): MetaSt
       break
     case 'forget-removals':
       return { ...state, ...forgetRemovals(state, command.index) }
+    case 'claim-types':
+    case 'release-types':
+      // They need their index, see `rememberClaims`.
+      return state
     case 'note-backup':
       return { ...state, backups: withNote(state.backups ?? [], command.note) }
     case 'raise-level': {
@@ -205,6 +228,36 @@ export function applyMetaCommand(state: MetaState, command: MetaCommand): MetaSt
       users = withUserChange(users, command)
   }
   return { ...state, databases, users, ...(shardNumbers && { shardNumbers }) }
+}
+
+/** Two clients may plan the same change at the same time. The second one gets `conflict`, and plans again. */
+function checkNotOvertaken(state: MetaState, command: MetaCommand): void {
+  if (command.kind === 'create-user' && command.isFirstAdmin && hasAdmin(state)) {
+    throw new HyperbyteError('conflict', 'another client has created the first admin: log in to create users')
+  }
+  const database = 'database' in command ? state.databases.get(command.database) : undefined
+  if (database === undefined) return
+  const { retentionPolicies, continuousQueries = [], subscriptions = [] } = database
+  const refuseTwin = (what: string, hasTwin: boolean): void => {
+    if (hasTwin) throw new HyperbyteError('conflict', `${what} already exists`)
+  }
+  if (command.kind === 'create-retention-policy') {
+    refuseTwin(
+      'retention policy',
+      retentionPolicies.some(({ name }) => name === command.policy.name),
+    )
+  } else if (command.kind === 'create-continuous-query') {
+    refuseTwin(
+      'continuous query',
+      continuousQueries.some(({ name }) => name === command.query.name),
+    )
+  } else if (command.kind === 'create-subscription') {
+    const { name, retentionPolicy } = command.subscription
+    refuseTwin(
+      'subscription',
+      subscriptions.some((each) => each.name === name && each.retentionPolicy === retentionPolicy),
+    )
+  }
 }
 
 function requireDatabase(databases: ReadonlyMap<string, Database>, name: string): Database {

@@ -2,7 +2,8 @@
  * What the nodes of a cluster have agreed to remove. A node that knows of a removal writes nothing that belongs to it. So when a
  * removal takes effect on a node, it removes all rows that are there. Records that come later may be from a node that did not
  * know of it yet; each says what its writer knew. They lose the rows that a later removal covers. When each node has all records
- * whose writers did not know of a removal, the cluster forgets it.
+ * whose writers did not know of a removal, the cluster forgets it. A node that was cut off may have written rows after the removal was
+ * over. It writes them again, see late-writes.ts.
  */
 
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
@@ -22,9 +23,19 @@ export interface RemovedRows {
   readonly isDrop: boolean
 }
 
+/** Tells the records that were written before a removal from those that came later. */
+export interface RemovalBounds {
+  /** By node: its records up to this sequence came before. */
+  readonly positions: readonly (readonly [number, bigint])[]
+  /** Further records came before when their stamp is not above this time. */
+  readonly timeNs: bigint
+}
+
 export interface RowRemoval extends RemovedRows {
   /** Place of the change among all that the cluster agreed on. */
   readonly index: number
+  /** Absent below `AGREED_TYPES_LEVEL`: all records whose writers did not know of the removal came before. */
+  readonly bounds?: RemovalBounds
 }
 
 /** The rows that the command removes; null for most commands. */
@@ -40,8 +51,20 @@ export function rowsRemovedBy(command: MetaCommand): RemovedRows | null {
 export function rememberRemoval(state: MetaState, command: MetaCommand, index: number): MetaState {
   const rows = rowsRemovedBy(command)
   if (rows === null) return state
-  const others = (state.removals ?? []).filter((earlier) => !covers(rows, earlier))
-  return { ...state, removals: [...others, { ...rows, index }] }
+  const { removals = [] } = state
+  const others = removals.filter((earlier) => !covers(rows, earlier))
+  const bounds = command.bounds && laterOf(command.bounds, removals.at(-1)?.bounds)
+  return { ...state, removals: [...others, { ...rows, index, ...(bounds && { bounds }) }] }
+}
+
+/** Two removals may begin in one order and be agreed on in the other. The second may replace the first, so it must take as much. */
+function laterOf(bounds: RemovalBounds, earlier: RemovalBounds | undefined): RemovalBounds {
+  if (earlier === undefined) return bounds
+  const positions = new Map(bounds.positions)
+  for (const [node, position] of earlier.positions) {
+    if (position > (positions.get(node) ?? 0n)) positions.set(node, position)
+  }
+  return { positions: [...positions], timeNs: earlier.timeNs > bounds.timeNs ? earlier.timeNs : bounds.timeNs }
 }
 
 /** Each node has flushed all records whose writers had not applied the changes up to `index`. */

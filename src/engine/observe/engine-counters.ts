@@ -5,6 +5,7 @@
 
 import type { CounterRow } from '../domain/counter-row.js'
 import type { EngineState } from '../engine-state.js'
+import type { LateWrites } from '../late-writes.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { Housekeeping } from '../upkeep/housekeeping.js'
 
@@ -15,6 +16,7 @@ export interface CountingParts {
   readonly housekeeping: Housekeeping
   /** Rows of all writes since the start. */
   readonly rows: { readonly writtenCount: number; readonly rejectedCount: number }
+  readonly lateRows: LateWrites['counts']
 }
 
 interface EngineCounterRow extends CounterRow {
@@ -35,6 +37,20 @@ export const ENGINE_COUNTERS = {
     metric: 'rows_rejected_total',
     text: 'Rows refused: type conflicts, retention, limits.',
     read: ({ rows }) => rows.rejectedCount,
+  },
+  lateKeptRowCount: {
+    kind: 'counter',
+    unit: 'rows',
+    metric: 'late_rows_kept_total',
+    text: 'Rows that a node of a cluster accepted without knowing of a DELETE or DROP, and has written again.',
+    read: ({ lateRows }) => lateRows.keptCount,
+  },
+  lateRemovedRowCount: {
+    kind: 'counter',
+    unit: 'rows',
+    metric: 'late_rows_removed_total',
+    text: 'Rows that a node of a cluster accepted without knowing of a DELETE or DROP, and that this has taken.',
+    read: ({ lateRows }) => lateRows.removedCount,
   },
   walBytes: {
     kind: 'gauge',

@@ -3,6 +3,7 @@
  * storage. Queries have no other way to these.
  */
 
+import type { Consistency } from '../domain/consistency.js'
 import type { EndSignal } from '../domain/ending.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
@@ -63,6 +64,11 @@ export interface WriteTarget {
   readonly retentionPolicy: string
 }
 
+export interface WrittenRows {
+  readonly writtenCount: number
+  readonly message: string | null
+}
+
 /** Rows to delete. */
 export interface RowDeletion {
   readonly database: string
@@ -79,11 +85,10 @@ export interface CatalogWriter {
   /** Removes rows from all nodes of the cluster, also those that this node does not have yet. Absent on a single node. */
   readonly removeEverywhere?: ((rows: RemovedRows) => Promise<void>) | undefined
   /**
-   * Stores rows as a write request does, and returns how many. When some rows are refused, the others are stored first;
-   * then it throws `invalid` with the text of a write request. Throws `database-not-found`,
+   * Stores rows as a write request does. `message`: the text of a write request when some rows are refused. Throws `database-not-found`,
    * `retention-policy-not-found`, `unavailable` and `no-space` as a write does.
    */
-  writeRows(target: WriteTarget, rows: readonly SeriesRows[], nowNs: bigint): Promise<number>
+  writeRows(target: WriteTarget, rows: readonly SeriesRows[], nowNs: bigint): Promise<WrittenRows>
   applyMeta(command: MetaCommand): Promise<void>
   dropMeasurement(database: string, measurement: string): Promise<void>
   /** Also removes series that have no rows left from the index. Field types stay. */
@@ -101,17 +106,21 @@ export interface QueryLimits {
   readonly maxSelectBuckets: number
   readonly maxRowLimit: number
   readonly timeoutMs: number
+  /** The time limit does not apply while a SELECT … INTO runs, which would leave half a copy. */
+  readonly isIntoExempt?: boolean
 }
 
 /** The rights of the user who sends the query. The daemon implements it with users and grants. */
 export interface QueryAuthorizer {
   /**
-   * Called once, after parsing and before the first statement runs. Throws `forbidden` when the user may not run one of
+   * Called after parsing and before the first statement runs; in a cluster again after the node has caught up. Throws `forbidden` when the user may not run one of
    * the statements; then none runs. `database` is the request's default.
    */
   checkStatements(statements: readonly Statement[], database: string): void
   /** Whether SHOW DATABASES lists the database. */
   isDatabaseVisible(database: string): boolean
+  /** The client has no login, and may run the request because it creates the first admin. */
+  readonly isBootstrap?: true
 }
 
 export interface QueryRequest {
@@ -127,6 +136,8 @@ export interface QueryRequest {
   readonly limits: QueryLimits
   /** Null when everything is allowed: authentication is off, or the server itself sends the query. */
   readonly authorizer: QueryAuthorizer | null
+  /** In a cluster. `quorum` reads all that a quorum has confirmed, `all` also the rest of all nodes that answer. Absent: the cluster's. */
+  readonly consistency?: Consistency | undefined
   /** The user's name, for the list of running queries. */
   readonly user?: string
   /** Keeps the query out of that list, and out of the statistics of statements. */

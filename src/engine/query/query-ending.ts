@@ -3,15 +3,29 @@
 import type { Ending, EndSignal } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
 
-/** Aborts `ending` with the reason of the first event. `timeoutMs` 0 = no limit. Returns a function that stops the watch. */
-export function watchForEnd(ending: Ending, client: EndSignal, timeoutMs: number): () => void {
+export interface EndWatch {
+  /** The time limit begins again, with this length; 0 = no limit. */
+  limit(timeoutMs: number): void
+  stop(): void
+}
+
+/** Aborts `ending` with the reason of the first event. `timeoutMs` 0 = no limit. */
+export function watchForEnd(ending: Ending, client: EndSignal, timeoutMs: number): EndWatch {
   const forward = (): void => ending.abort(client.reason)
   if (client.aborted) forward()
   client.addEventListener('abort', forward)
   const end = (): void => ending.abort(new HyperbyteError('query-timeout', 'query-timeout limit exceeded'))
-  const timer = timeoutMs > 0 ? setTimeout(end, timeoutMs).unref() : undefined
-  return () => {
-    client.removeEventListener('abort', forward)
+  let timer: NodeJS.Timeout | undefined
+  const limit = (ms: number): void => {
     clearTimeout(timer)
+    timer = ms > 0 ? setTimeout(end, ms).unref() : undefined
+  }
+  limit(timeoutMs)
+  return {
+    limit,
+    stop: () => {
+      client.removeEventListener('abort', forward)
+      clearTimeout(timer)
+    },
   }
 }

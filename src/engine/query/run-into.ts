@@ -20,17 +20,23 @@ export interface IntoContext {
   readonly catalog: Catalog
   readonly writer: CatalogWriter
   readonly request: QueryRequest
+  /** Counts the points as they are stored. */
+  readonly copy: { writtenCount: number }
 }
 
-/** Throws what `writeRows` throws. Points that were written before the error stay stored. */
+/** Throws what `writeRows` throws, and `invalid` for refused points. Points that were written before the error stay stored. */
 export async function* runInto(
   target: MeasurementRef,
   frames: AsyncIterable<SeriesFrame>,
   context: IntoContext,
 ): AsyncGenerator<SeriesFrame> {
   const place = placeOf(target, context)
-  const { writer, request } = context
-  let writtenCount = 0
+  const { writer, request, copy } = context
+  const write = async (rows: readonly SeriesRows[]): Promise<void> => {
+    const { writtenCount, message } = await writer.writeRows(place, rows, request.nowNs)
+    copy.writtenCount += writtenCount
+    if (message !== null) throw new HyperbyteError('invalid', message)
+  }
   let waiting: SeriesRows[] = []
   let waitingCount = 0
   for await (const frame of frames) {
@@ -38,12 +44,22 @@ export async function* runInto(
     waiting.push(...seriesOf(frame, target.name || frame.name))
     waitingCount += frame.rowCount
     if (waitingCount < BATCH_ROW_COUNT) continue
-    writtenCount += await writer.writeRows(place, waiting, request.nowNs)
+    await write(waiting)
     waiting = []
     waitingCount = 0
   }
-  if (waitingCount > 0) writtenCount += await writer.writeRows(place, waiting, request.nowNs)
-  yield countFrame(writtenCount)
+  if (waitingCount > 0) await write(waiting)
+  yield countFrame(copy.writtenCount)
+}
+
+/** Adds to the error of a copy how far the copy has come. */
+export function withWrittenCount(error: HyperbyteError, writtenCount: number): HyperbyteError {
+  // The last batch of a write that has timed out is stored, but not counted.
+  const isUncertain = error.code === 'write-timeout'
+  if (writtenCount === 0 && !isUncertain) return error
+  const points = `${isUncertain ? 'more than ' : ''}${writtenCount} ${writtenCount === 1 ? 'point' : 'points'}`
+  const text = `${error.message}; the copy is incomplete: it has written ${points}`
+  return new HyperbyteError(error.code, text, { cause: error })
 }
 
 /**

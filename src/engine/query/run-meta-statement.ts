@@ -5,7 +5,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { Statement } from '../influxql/ast.js'
-import type { MetaCommand } from '../metadata/meta-state.js'
+import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
 import type { CatalogWriter } from './catalog.js'
 import { planCreateContinuousQuery, planDropContinuousQuery } from './ddl/plan-continuous-query-change.js'
@@ -13,7 +13,7 @@ import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change
 import { type DeletionStatement, planDeletion, planRemoval, prepareDeletion } from './ddl/plan-deletion.js'
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
 import { planCreateSubscription, planDropSubscription } from './ddl/plan-subscription-change.js'
-import { planUserChange } from './ddl/plan-user-change.js'
+import { planUserChange, type UserStatement } from './ddl/plan-user-change.js'
 import type { SeriesFrame } from './result.js'
 import type { RunningQueries } from './running-queries.js'
 import type { SelfReports } from './self-report.js'
@@ -42,6 +42,8 @@ export interface MetaStatementContext extends ShowContext {
   readonly self?: { readonly reports: SelfReports; readonly indexBytes: () => number }
   /** Returns unpredictable bytes, for the salts of passwords. */
   readonly randomBytes: (byteCount: number) => Uint8Array
+  /** The statement may create an admin only if there is none. */
+  readonly isFirstAdmin?: boolean
 }
 
 /** Whether the statement changes something. With GET, such a statement gets InfluxDB's deprecation warning. */
@@ -98,9 +100,9 @@ export async function* runMetaStatement(
     case 'kill-query':
       return context.queries.kill(statement.queryId)
     case 'create-continuous-query':
-      return await applyIfAny(planCreateContinuousQuery(statement, meta, context), context)
+      return await applyPlan((meta) => planCreateContinuousQuery(statement, meta, context), context)
     case 'drop-continuous-query':
-      return await applyIfAny(planDropContinuousQuery(statement, meta), context)
+      return await applyPlan((meta) => planDropContinuousQuery(statement, meta), context)
     case 'show-stats':
       if (context.self !== undefined) yield* showStats(statement.module, context.self.reports, context.self.indexBytes)
       return
@@ -111,19 +113,19 @@ export async function* runMetaStatement(
       yield* showSubscriptions(meta)
       return
     case 'create-subscription':
-      return await applyIfAny(planCreateSubscription(statement, meta), context)
+      return await applyPlan((meta) => planCreateSubscription(statement, meta), context)
     case 'drop-subscription':
-      return await applyIfAny(planDropSubscription(statement, meta), context)
+      return await applyPlan((meta) => planDropSubscription(statement, meta), context)
     case 'create-database':
-      return await createDatabase(statement, context)
+      return await applyPlan((meta) => planCreateDatabase(statement, meta), context)
     case 'drop-database':
-      return await applyIfAny(planDropDatabase(statement, meta), context)
+      return await applyPlan((meta) => planDropDatabase(statement, meta), context)
     case 'create-retention-policy':
-      return await applyIfAny(planCreatePolicy(inDatabase(statement, context), meta), context)
+      return await applyPlan((meta) => planCreatePolicy(inDatabase(statement, context), meta), context)
     case 'alter-retention-policy':
-      return await applyIfAny(planAlterPolicy(inDatabase(statement, context), meta), context)
+      return await applyPlan((meta) => planAlterPolicy(inDatabase(statement, context), meta), context)
     case 'drop-retention-policy':
-      return await applyIfAny(planDropPolicy(inDatabase(statement, context), meta), context)
+      return await applyPlan((meta) => planDropPolicy(inDatabase(statement, context), meta), context)
     case 'create-user':
     case 'drop-user':
     case 'set-password':
@@ -131,7 +133,7 @@ export async function* runMetaStatement(
     case 'grant-admin':
     case 'revoke':
     case 'revoke-admin':
-      return await applyIfAny(await planUserChange(statement, meta, passwordsOf(context)), context)
+      return await applyPlan((meta) => planUser(statement, meta, context), context)
     case 'drop-measurement':
       return await dropMeasurement(statement.name, context)
     case 'show-shards':
@@ -150,24 +152,32 @@ export async function* runMetaStatement(
   }
 }
 
-/** Another client may create the same database at the same moment. As in InfluxDB, both statements succeed. */
-async function createDatabase(
-  statement: Extract<MetaStatement, { kind: 'create-database' }>,
-  context: MetaStatementContext,
+/**
+ * Another client may create the same thing at the same moment. Then the statement is planned once more, and gets the answer that it
+ * would have got a moment later.
+ */
+async function applyPlan(
+  plan: (meta: MetaState) => MetaCommand | null | Promise<MetaCommand | null>,
+  { catalog, writer }: MetaStatementContext,
 ): Promise<void> {
-  const { catalog } = context
-  const apply = () => applyIfAny(planCreateDatabase(statement, catalog.meta), context)
-  const wasThere = catalog.meta.databases.has(statement.name)
+  const command = await plan(catalog.meta)
+  if (command === null) return
   try {
-    await apply()
+    await writer.applyMeta(command)
   } catch (error) {
-    if (wasThere || !catalog.meta.databases.has(statement.name)) throw error
-    await apply()
+    if (!(error instanceof HyperbyteError) || error.code !== 'conflict') throw error
+    const second = await plan(catalog.meta)
+    if (second !== null) await writer.applyMeta(second)
   }
 }
 
-async function applyIfAny(command: MetaCommand | null, context: MetaStatementContext): Promise<void> {
-  if (command !== null) await context.writer.applyMeta(command)
+async function planUser(
+  statement: UserStatement,
+  meta: MetaState,
+  context: MetaStatementContext,
+): Promise<MetaCommand | null> {
+  const command = await planUserChange(statement, meta, passwordsOf(context))
+  return command?.kind === 'create-user' && context.isFirstAdmin ? { ...command, isFirstAdmin: true } : command
 }
 
 function inDatabase<S extends { readonly database: string }>(statement: S, context: MetaStatementContext): S {

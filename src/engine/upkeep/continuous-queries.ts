@@ -6,7 +6,7 @@
  */
 
 import type { Agreement } from '../agreement.js'
-import { HyperbyteError } from '../domain/errors.js'
+import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import type { EngineLog } from '../engine.js'
 import type { ContinuousRun } from '../metadata/continuous-run.js'
 import type { ContinuousQuery, MetaState } from '../metadata/meta-state.js'
@@ -16,6 +16,9 @@ import { withFailed, withoutComputed } from '../query/continuous/failed-ranges.j
 import { type DueRun, planRun } from '../query/continuous/plan-run.js'
 import type { QueryEvent } from '../query/result.js'
 import type { Registry } from '../registry/registry.js'
+
+const PASSING_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
+const RETRY_MS = 5000
 
 export interface ContinuousQueryInfo {
   readonly database: string
@@ -42,6 +45,7 @@ const ERROR_CHARACTERS_MAX = 500
 export class ContinuousQueries {
   readonly #parts: ContinuousQueriesParts
   readonly #runs = new Map<string, ContinuousRun>()
+  readonly #retryAtMs = new Map<string, number>()
   /** The last line about each query that has failed. */
   readonly #logged = new Map<string, { readonly atNs: bigint; unloggedCount: number }>()
 
@@ -80,6 +84,7 @@ export class ContinuousQueries {
   async #runIfDue(query: ContinuousQueryInfo, nowNs: bigint, signal: AbortSignal): Promise<void> {
     const { database, run: before } = query
     const startedMs = this.#parts.monotonicMs()
+    if (startedMs < (this.#retryAtMs.get(keyOf(database, query.name)) ?? 0)) return
     let due: DueRun | null = null
     try {
       const statement = parseContinuousQuery(query.text)
@@ -87,7 +92,8 @@ export class ContinuousQueries {
       if (due === null) return
       const { dueNs: lastRunNs, range } = due
       if (range === null) return await this.#remember(nextRun(query, { lastRunNs }))
-      await this.#parts.agreement?.catchUp()
+      // A run without rows would succeed also on a leader with a wrong clock, and the next one would skip intervals.
+      this.#parts.agreement?.checkWrite()
       const text = selectOver(statement.source, range, nowNs)
       const writtenCount = await this.#run(database, text, nowNs, signal)
       const last = { ...range, durationMs: this.#parts.monotonicMs() - startedMs, writtenCount, ranNs: nowNs }
@@ -97,7 +103,8 @@ export class ContinuousQueries {
         nextRun(query, { lastRunNs, last, error: null, okCount, failingSinceNs: null, failedRanges }),
       )
     } catch (error) {
-      if (signal.aborted) return
+      // The next leader runs it.
+      if (signal.aborted || this.#parts.agreement?.isLeader === false) return
       // A query that can never run has no schedule. It fails once a minute, and not at every check.
       if (due === null && before?.error && isWithin(nowNs - before.lastRunNs, MINUTE_NS)) return
       await this.#fail(query, due ?? { dueNs: nowNs, range: null }, nowNs, error)
@@ -120,22 +127,27 @@ export class ContinuousQueries {
     }
     for await (const event of this.#parts.query(request)) {
       if (event.kind === 'frame') writtenCount += Number(event.frame.columns[1].column.values[0])
-      else if (event.error !== null) throw new HyperbyteError('invalid', event.error)
+      else if (event.error !== null) throw new HyperbyteError(event.errorCode ?? 'invalid', event.error)
     }
     return writtenCount
   }
 
-  /** A failed run is not repeated: as in InfluxDB, the query runs again only when it is due next. */
+  /**
+   * As in InfluxDB, a failed run is not repeated, unless the server or the cluster could not take writes. Then the query stays due, and
+   * a later run computes its intervals.
+   */
   async #fail(query: ContinuousQueryInfo, { dueNs, range }: DueRun, nowNs: bigint, thrown: unknown): Promise<void> {
     const { run: before } = query
     const error = (thrown instanceof Error ? thrown.message : String(thrown)).slice(0, ERROR_CHARACTERS_MAX)
     const failedBefore = before?.failedRanges ?? []
+    const isRepeated = thrown instanceof HyperbyteError && PASSING_ERRORS.has(thrown.code)
+    if (isRepeated) this.#retryAtMs.set(keyOf(query.database, query.name), this.#parts.monotonicMs() + RETRY_MS)
     const run = nextRun(query, {
-      lastRunNs: dueNs,
+      lastRunNs: isRepeated ? (before?.lastRunNs ?? dueNs - 1n) : dueNs,
       error,
       failCount: (before?.failCount ?? 0) + 1,
       failingSinceNs: before?.failingSinceNs ?? nowNs,
-      failedRanges: range === null ? failedBefore : withFailed(failedBefore, { ...range, error }),
+      failedRanges: range === null || isRepeated ? failedBefore : withFailed(failedBefore, { ...range, error }),
     })
     this.#logFailure(run, nowNs)
     await this.#remember(run)
@@ -171,6 +183,7 @@ export class ContinuousQueries {
       if (databases.get(database)?.continuousQueries?.some((query) => query.name === name)) continue
       this.#runs.delete(key)
       this.#logged.delete(key)
+      this.#retryAtMs.delete(key)
       await this.#parts.store.apply([{ kind: 'remove-run', database, name }])
     }
   }

@@ -13,10 +13,20 @@ import type { RecordMark, RecordPlace } from '../domain/record-mark.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { WriteOutcome } from '../engine.js'
 import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
-import { type CheckedBatch, checkBatch, checkPlainBatch, type WritePolicy } from '../metadata/check-batch.js'
+import {
+  type CheckedBatch,
+  type ClaimLookup,
+  checkBatch,
+  checkPlainBatch,
+  type WritePolicy,
+} from '../metadata/check-batch.js'
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
 import { encodeRecord } from '../wal/wal-record.js'
+import type { WriteProofs } from './write-proofs.js'
+
+/** A new field needs two proofs, and more only when its claim is released or dropped meanwhile. */
+const PROOF_COUNT_MAX = 6
 
 export interface WritePath {
   database(name: string): Database | undefined
@@ -24,6 +34,8 @@ export interface WritePath {
   readonly maxValuesPerTag?: number
   readonly turns: EventLoopTurns
   readonly shardGroups: ShardGroups
+  /** Null on a single node. */
+  readonly proofs: WriteProofs | null
   /** Resolves when the registry has all shard groups; throws `no-space`. */
   saveShardGroups(): Promise<void>
   /** Resolves when there is room for more rows; throws `unavailable` when there is none for too long. */
@@ -47,6 +59,8 @@ export interface PointOrder {
   readonly client?: string
   /** Neither the limits of series nor the write limits of the policy apply. */
   readonly isRestore?: boolean
+  /** For rows that are written again: replaces the mark of the path. */
+  readonly mark?: () => RecordMark
 }
 
 /**
@@ -64,27 +78,44 @@ export async function storePoints(
   const runtime = path.runtime(database.name)
   return await runtime.holds.changes.during(async () => {
     const points = await makePoints(runtime)
-    return await checkAndStore(path, runtime, currentPolicy(path, runtime, name), points, order)
+    return await checkAndStore(path, runtime, name, points, order)
   })
 }
 
 async function checkAndStore(
   path: WritePath,
   runtime: DatabaseRuntime,
-  policy: RetentionPolicy,
+  policyName: string,
   points: ParsedPoints,
   order: PointOrder,
 ): Promise<WriteOutcome> {
-  const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
-  const rules = rulesOf(path, runtime, order.isRestore ? withoutWriteLimits(policy) : policy)
-  const checked = checkBatch(runtime.fieldTypes, rules, limited.batch, order.nowNs)
-  await storeChecked(path, runtime, policy, checked, order)
-  const storedCount = checked.batch.rowCount
-  return {
-    writtenCount: storedCount,
-    rejectedCount: points.faultyCount + points.droppedCount + points.batch.rowCount - storedCount,
-    message: composeWriteMessage(points, [...limited.refusals, ...checked.refusals]),
+  const { proofs } = path
+  let claimedType: ClaimLookup | undefined
+  for (let proofCount = 0; ; proofCount++) {
+    const policy = currentPolicy(path, runtime, policyName)
+    const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
+    const rules = rulesOf(path, runtime, order.isRestore ? withoutWriteLimits(policy) : policy)
+    const checked = checkBatch(runtime.fieldTypes, { claimedType, ...rules }, limited.batch, order.nowNs)
+    const storedCount = checked.batch.rowCount
+    const hasNewTypes = checked.newTypes.length > 0
+    const isInDoubt =
+      proofCount === 0 ? hasNewTypes || storedCount < points.batch.rowCount : hasNewTypes && proofs?.areTypesClaimed
+    if (proofs === null || !isInDoubt) {
+      await storeChecked(path, runtime, policy, checked, order)
+      return {
+        writtenCount: storedCount,
+        rejectedCount: points.faultyCount + points.droppedCount + points.batch.rowCount - storedCount,
+        message: composeWriteMessage(points, [...limited.refusals, ...checked.refusals]),
+      }
+    }
+    if (proofCount === PROOF_COUNT_MAX) throw typesChanging()
+    if (proofCount > 0) await proofs.claim(runtime.name, checked.newTypes)
+    claimedType = proofs.claimsOf(runtime.name, policyName, await proofs.prove(hasNewTypes))
   }
+}
+
+function typesChanging(): HyperbyteError {
+  return new HyperbyteError('unavailable', 'other clients are changing these measurements; try again')
 }
 
 function withoutWriteLimits({ futureLimitNs, pastLimitNs, ...policy }: RetentionPolicy): RetentionPolicy {
@@ -114,7 +145,7 @@ function currentPolicy(path: WritePath, runtime: DatabaseRuntime, name: string):
 }
 
 /**
- * Stores all rows, or none when a rule could refuse one of them. Call it without a pause after the parser. Resolves when the WAL has
+ * Stores all rows, or none when a rule could refuse one of them, or a proof is needed. Call it without a pause after the parser. Resolves when the WAL has
  * the rows.
  */
 export async function storeIfPlain(
@@ -126,8 +157,9 @@ export async function storeIfPlain(
   const policy = currentPolicy(path, runtime, order.retentionPolicy)
   if (runtime.limits.check(batch).batch !== batch) return false
   const checked = checkPlainBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), batch, order.nowNs)
-  if (checked !== null) await runtime.holds.changes.during(() => storeChecked(path, runtime, policy, checked, order))
-  return checked !== null
+  if (checked === null || (path.proofs !== null && checked.newTypes.length > 0)) return false
+  await runtime.holds.changes.during(() => storeChecked(path, runtime, policy, checked, order))
+  return true
 }
 
 function rulesOf({ shardGroups }: WritePath, runtime: DatabaseRuntime, policy: RetentionPolicy): WritePolicy {
@@ -142,7 +174,7 @@ async function storeChecked(
   runtime: DatabaseRuntime,
   policy: RetentionPolicy,
   checked: CheckedBatch,
-  { client = '' }: PointOrder,
+  { client = '', mark: markOf }: PointOrder,
 ): Promise<void> {
   const { shardGroups } = path
   const { batch } = checked
@@ -155,11 +187,14 @@ async function storeChecked(
     // Save the groups first: a client may have seen their numbers, and no other group may ever get them, even if this
     // write fails.
     if (shardGroups.unsaved.length > 0) {
+      const hasRemoved = path.proofs?.watchRemovals()
       await path.saveShardGroups()
       currentPolicy(path, runtime, policy.name)
+      // A drop has taken the types and claims that the check has found.
+      if (hasRemoved?.()) throw typesChanging()
     }
     const { measurements } = batch
-    const mark = path.mark()
+    const mark = markOf?.() ?? path.mark()
     const record = {
       kind: 'points',
       database: runtime.name,

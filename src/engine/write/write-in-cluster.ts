@@ -1,10 +1,12 @@
 /**
- * In a cluster, a write begins when enough nodes are there, and has ended when enough of them have its points. A node that stood still
+ * In a cluster, a write begins when enough nodes are there, and has ended when enough of them have its points. A node that stalled
  * or was cut off may not know of a DELETE that is over. What it writes then is removed with the rest. The nodes that confirm the write
  * tell it, and it writes the points again.
  */
 
-import type { Agreement, Consistency } from '../agreement.js'
+import type { Agreement } from '../agreement.js'
+import type { AskedConsistency } from '../domain/consistency.js'
+import { HyperbyteError } from '../domain/errors.js'
 import type { WriteOutcome } from '../engine.js'
 import type { EngineState } from '../engine-state.js'
 import { isRemovalBehind } from '../metadata/row-removals.js'
@@ -13,12 +15,17 @@ export async function writeInCluster(
   agreement: Agreement,
   state: EngineState,
   write: () => Promise<WriteOutcome>,
-  consistency?: Consistency,
+  asked?: AskedConsistency,
 ): Promise<WriteOutcome> {
-  agreement.checkWrite(consistency)
+  const consistency = agreement.checkWrite(asked)
   await agreement.learnChanges()
   const writeOnce = async (): Promise<WriteOutcome> => {
-    const outcome = await write()
+    const outcome = await write().catch(async (error) => {
+      if (!isTargetMissing(error)) throw error
+      // Clients discard the points after this error, and this node may have missed a CREATE.
+      await agreement.catchUp('metadata', 'a check of databases and policies')
+      return await write()
+    })
     // This record, and at most others that were synced together with it.
     if (outcome.writtenCount > 0) await agreement.confirm(state.stores.wal.sharedSequence, consistency)
     return outcome
@@ -26,5 +33,15 @@ export async function writeInCluster(
   const { appliedIndex } = state
   const outcome = await writeOnce()
   // Once is enough: by now this node knows of all removals that were over when the write began.
-  return isRemovalBehind(state.meta, appliedIndex) ? await writeOnce() : outcome
+  return isRemovalBehind(state.meta, appliedIndex) ? await writeOnce().catch(asUnconfirmed) : outcome
+}
+
+function isTargetMissing(error: unknown): boolean {
+  return error instanceof HyperbyteError && ['database-not-found', 'retention-policy-not-found'].includes(error.code)
+}
+
+/** `unavailable` says that nothing is stored, but the removal may have left points of the first attempt. */
+function asUnconfirmed(cause: unknown): never {
+  const isUnavailable = cause instanceof HyperbyteError && cause.code === 'unavailable'
+  throw isUnavailable ? new HyperbyteError('write-timeout', `timeout: ${cause.message}`, { cause }) : cause
 }

@@ -19,6 +19,8 @@ const SENDER: Sender = {
   appliedIndex: 5,
   settledIndex: 3,
   clock: 2n ** 60n,
+  wallClockMs: 1_700_000_000_000,
+  leader: 3,
   version: 4,
   level: 3,
 }
@@ -98,7 +100,7 @@ async function connect(changes: Partial<NodeRequests> = {}, secretOfListener = S
     ...changes,
   }
   const listener = await listen(() => requests, refused, secretOfListener)
-  const client = new NodeClient(() => SENDER, SECRET)
+  const client = new NodeClient(() => SENDER, { secret: SECRET })
   onTestFinished(async () => {
     await client.close()
     await listener.close()
@@ -189,7 +191,7 @@ test('a node of another cluster is refused, and both say why', async () => {
 
 /** What a node is told that asks with these headers alone. */
 async function refusalOf(address: string, path: string, versions: Readonly<Record<string, string>>): Promise<string> {
-  const agent = new Agent({ connect: tlsOfClient(SECRET) })
+  const agent = new Agent({ connect: tlsOfClient({ secret: SECRET }) })
   const own = { cluster: 'c', node: '1', address: 'a', applied: '0', settled: '0', clock: '0', to: '2' }
   const headers = Object.fromEntries(
     Object.entries({ ...own, ...versions }).map(([name, value]) => [`hyperbyte-${name}`, value]),
@@ -207,15 +209,17 @@ async function refusalOf(address: string, path: string, versions: Readonly<Recor
   return statusCode === 200 ? '' : (JSON.parse(text) as { readonly message: string }).message
 }
 
-test('a node speaks its version and the one before, and refuses others', async () => {
-  const { heard, refused, address } = await connect({ level: 3 })
-  expect(await refusalOf(address, 'leave', { protocol: '3' })).toBe('')
-  expect(await refusalOf(address, 'leave', { protocol: '4' })).toBe('')
+test('a node speaks all versions since the first release, and refuses others', async () => {
+  const { heard, refused, address } = await connect({ level: 4 })
+  // A node of the first release asks like this until it has the state of its cluster.
+  expect(await refusalOf(address, 'leave', { protocol: '3', version: '4' })).toBe('')
+  expect(await refusalOf(address, 'leave', { protocol: '4', version: '4' })).toBe('')
+  expect(await refusalOf(address, 'leave', { protocol: '5', version: '6' })).toBe('')
   heard.length = 0
-  for (const protocol of ['2', '5']) {
+  for (const protocol of ['3', '6']) {
     const reason = await refusalOf(address, 'leave', { protocol })
     expect(reason).toMatch(
-      `the asked node speaks versions 3 and 4 of the cluster's protocol, the asking one ${protocol}`,
+      `the asked node speaks versions 4 to 5 of the cluster's protocol, the asking one ${protocol}`,
     )
     expect(refused.pop()).toBe(reason)
   }
@@ -223,15 +227,43 @@ test('a node speaks its version and the one before, and refuses others', async (
 })
 
 test('a node that is too old for the level of the cluster is told what to do, also when it wants to join', async () => {
-  const { heard, refused, address } = await connect({ level: 4 })
+  const { heard, refused, address } = await connect({ level: 5 })
   for (const path of ['leave', 'join']) {
-    const reason = await refusalOf(address, path, { protocol: '3' })
+    const reason = await refusalOf(address, path, { protocol: '4' })
     expect(reason).toMatch('newer version of hyperbyte: start this node with the version that they have')
     expect(refused.pop()).toBe(reason)
   }
   expect(heard).toEqual([])
   // It knows the new version, but not yet that all others do.
-  expect(await refusalOf(address, 'leave', { protocol: '3', version: '4' })).toBe('')
+  expect(await refusalOf(address, 'leave', { protocol: '4', version: '5' })).toBe('')
+})
+
+test('nodes talk at each step of a change of the secret, and not across two steps', async () => {
+  const [old, next] = ['o'.repeat(32), 'n'.repeat(32)]
+  const steps = [
+    { secret: old },
+    { secret: old, secondSecret: next },
+    { secret: next, secondSecret: old },
+    { secret: next },
+  ]
+  const outcomes: string[] = []
+  for (const ofListener of steps) {
+    const place = { bindAddress: { host: '127.0.0.1', port: 0 }, advertiseAddress: null, refusals: { add: () => {} } }
+    const listener = await listenForNodes({ ...place, ...ofListener }, () => null)
+    const row = steps.map(async (ofClient) => {
+      const client = new NodeClient(() => SENDER, ofClient)
+      const answer = client.join(listener.address, { token: 't', address: 'a', node: null })
+      return await answer
+        .then(
+          () => '+',
+          () => '-',
+        )
+        .finally(() => client.close())
+    })
+    outcomes.push((await Promise.all(row)).join(''))
+    await listener.close()
+  }
+  expect(outcomes).toEqual(['++--', '+++-', '-+++', '--++'])
 })
 
 test('what is no node gets no answer', async () => {
@@ -248,7 +280,7 @@ test('what is no node gets no answer', async () => {
 test('a node that asks at the address for clients is told so', async () => {
   const server = createServer()
   const url = await listenOnAnyPort(server)
-  const client = new NodeClient(() => SENDER, '')
+  const client = new NodeClient(() => SENDER, { secret: '' })
   const asking = client.join(new URL(url).host, { token: 't', address: 'a', node: null })
   await expect(asking).rejects.toThrow('--join takes the address of --cluster, not that of --bind')
   await client.close()
@@ -260,7 +292,7 @@ test('a node that does not listen has got nothing', async () => {
     throw new Error('not asked')
   })
   await listener.close()
-  const client = new NodeClient(() => SENDER, SECRET)
+  const client = new NodeClient(() => SENDER, { secret: SECRET })
   const error = await client.propose({ node: 2, address: listener.address }, '', 1000).catch((failure) => failure)
   expect(isUnsent(error)).toBe(true)
   await client.close()

@@ -71,8 +71,8 @@ export class FakeEngine implements Engine {
 
   async applyMeta(): Promise<void> {}
   async dropMeasurement(): Promise<void> {}
-  async writeRows(): Promise<number> {
-    return 0
+  async writeRows(): Promise<{ writtenCount: number; message: null }> {
+    return { writtenCount: 0, message: null }
   }
   async checkpoint(): Promise<Checkpoint> {
     throw new Error('nothing to copy')

@@ -68,6 +68,8 @@ test('a node that may not know a database or user yet refuses for now, and not f
   let doubt: string | null = 'node is joining'
   const cluster = {
     view: null,
+    msStale: 0,
+    readConsistency: 'one' as const,
     refusalOf: () => null,
     learnNames: async () => doubt,
     gather: async () => [],
@@ -93,6 +95,8 @@ test('a node of a cluster is ready while it takes writes, or with ?queries while
   const node = await openTestServer({
     cluster: {
       view: null,
+      msStale: 0,
+      readConsistency: 'one' as const,
       refusalOf: (use) => refusals[use],
       learnNames: async () => null,
       gather: async () => [],

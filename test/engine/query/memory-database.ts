@@ -117,7 +117,7 @@ export class MemoryDatabase implements Catalog, CatalogWriter {
     return { shardGroupCount: 0, memoryRowCount: 0, fileCount: 0, fileRowCount: 0, rowGroupCount: 0, fileByteCount: 0 }
   }
 
-  async writeRows(): Promise<number> {
+  async writeRows(): Promise<never> {
     throw new Error('this catalog stores no rows of queries')
   }
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { EngineFaults } from '../../../src/engine/index.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 let db: TestEngine
@@ -134,4 +135,25 @@ test('what a query would miss is refused when it is created', async () => {
   await expect(create('db.nope.m', 'cpu')).rejects.toThrow('retention policy not found: db.nope')
   await expect(create('m', 'db.nope.cpu')).rejects.toThrow('retention policy not found: db.nope')
   await expect(create('m', 'cpu', 'missing')).rejects.toThrow('database not found: missing')
+})
+
+test('a run that fails because the server takes no writes is repeated, and leaves no interval out', async () => {
+  const faults = { isDiskFull: false, refusesWrite: () => faults.isDiskFull } as EngineFaults & { isDiskFull: boolean }
+  let monotonicMs = 0
+  db = await db.reopen({ faults, monotonicMs: () => monotonicMs })
+  await db.ask(CREATE)
+  faults.isDiskFull = true
+  await runAt(MINUTE)
+  expect(db.engine.continuousQueries.list()[0].run).toMatchObject({ failCount: 1, failedRanges: [] })
+  faults.isDiskFull = false
+  monotonicMs += 5000
+  await runAt(3n * MINUTE)
+  expect(await db.ask('SELECT count(mean) FROM mean_v')).toEqual(['mean_v | time=0 count=3'])
+})
+
+test('two clients that create the same query at once both succeed, and it is listed once', async () => {
+  const policy = 'CREATE RETENTION POLICY p ON db DURATION 1d REPLICATION 1'
+  await Promise.all([CREATE, CREATE, policy, policy].map((text) => db.ask(text)))
+  expect(await db.ask('SHOW CONTINUOUS QUERIES')).toHaveLength(1)
+  expect(await db.ask('SHOW RETENTION POLICIES')).toHaveLength(2)
 })

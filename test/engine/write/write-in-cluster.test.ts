@@ -26,7 +26,8 @@ test('a point stays that is written after a DELETE, although its node hears of t
     change: apply,
     catchUp: async () => {},
     checkQuery: () => {},
-    checkWrite: () => {},
+    checkWrite: () => 'quorum',
+    readConsistency: 'one',
     learnChanges: async () => {},
     confirm: async () => {
       confirmedCount++

@@ -18,6 +18,6 @@ export function serveContinuousQueries({ engine }: ServerContext, exchange: Exch
 
 export function visibleQueries(engine: Engine, identity: Identity): readonly ContinuousQueryInfo[] {
   if (identity.kind === 'anonymous') return []
-  const authorizer = authorizerOf(identity)
+  const authorizer = authorizerOf(identity, engine.catalog)
   return engine.continuousQueries.list().filter(({ database }) => authorizer?.isDatabaseVisible(database) ?? true)
 }

@@ -18,11 +18,14 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   const bucket = readBucket(exchange)
   if (bucket.kind === 'refused') return refuseUnread(exchange, bucket.status, bucket.text)
   const { database, retentionPolicy } = bucket
-  const found = context.engine.catalog.database(database)
-  const isThere = retentionPolicy === '' || found?.retentionPolicies.some(({ name }) => name === retentionPolicy)
-  if (found === undefined || isThere !== true) {
-    return refuseUnread(exchange, 404, `bucket not found: ${JSON.stringify(exchange.param('bucket'))}`)
+  const { catalog } = context.engine
+  const isMissing = (): boolean => {
+    const policies = catalog.database(database)?.retentionPolicies
+    return policies === undefined || (retentionPolicy !== '' && policies.every(({ name }) => name !== retentionPolicy))
   }
+  const doubt = isMissing() ? await context.settings.cluster?.learnNames() : null
+  if (doubt) return refuseUnread(exchange, 503, doubt)
+  if (isMissing()) return refuseUnread(exchange, 404, `bucket not found: ${JSON.stringify(exchange.param('bucket'))}`)
   const body = await readQueryBody(context, exchange)
   if (body === null) return
   const ending = new Ending()
@@ -36,12 +39,13 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
       isReadOnlyContext: false,
       nowNs: context.nowNs(),
       limits: context.settings.limits,
-      authorizer: authorizerOf(identity),
+      authorizer: authorizerOf(identity, catalog),
       user: identity.kind === 'user' ? identity.user.name : '',
       signal: ending,
     })
     for await (const event of events) {
-      if (event.kind === 'statement-end' && event.error !== null) return exchange.error(400, event.error)
+      if (event.kind !== 'statement-end' || event.error === null) continue
+      return exchange.error(event.errorCode === 'unavailable' ? 503 : 400, event.error)
     }
     exchange.json(200, '')
   } catch (error) {

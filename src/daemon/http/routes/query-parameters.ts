@@ -14,6 +14,8 @@ export interface QueryParameters {
   readonly database: string
   readonly retentionPolicy: string
   readonly epoch: string
+  /** In lower case. Only a cluster looks at it. */
+  readonly consistency: string
   readonly isPretty: boolean
   readonly isChunked: boolean
   readonly chunkSize: number
@@ -35,6 +37,7 @@ export function readQueryParameters(exchange: Exchange, body: Uint8Array): Query
     database: value('db'),
     retentionPolicy: value('rp'),
     epoch: value('epoch').trim(),
+    consistency: value('consistency').toLowerCase(),
     isPretty: exchange.param('pretty') === 'true',
     isChunked: value('chunked') === 'true',
     chunkSize: chunkSize > 0 ? chunkSize : CHUNK_SIZE_DEFAULT,

@@ -4,7 +4,7 @@
  * errors are part of an answer with status 200. When the client leaves, its query ends.
  */
 
-import { Ending, HyperbyteError, type QueryEvent, type QueryRequest } from '../../../engine/index.js'
+import { type Consistency, Ending, HyperbyteError, type QueryEvent, type QueryRequest } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
 import { refusalOfBug, refusalOfError } from '../../clients/refusal.js'
@@ -21,6 +21,18 @@ import { type QueryParameters, readQueryParameters } from './query-parameters.js
 
 const EMPTY_BODY = new Uint8Array(0)
 
+/** Undefined: that of the cluster. */
+const READ_CONSISTENCIES: ReadonlyMap<string, Consistency | undefined> = new Map([
+  ['', undefined],
+  ['any', 'one'],
+  ['one', 'one'],
+  ['quorum', 'quorum'],
+  ['all', 'all'],
+])
+
+/** Nodes hear of each other at least every 1.5 s. */
+const FRESH_MS_MAX = 3000
+
 export async function serveQuery(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const body = exchange.req.method === 'POST' ? await readQueryBody(context, exchange) : EMPTY_BODY
   if (body === null) return
@@ -28,7 +40,10 @@ export async function serveQuery(context: ServerContext, exchange: Exchange, ide
   if (parameters === null) return
   exchange.database = parameters.database
   if (parameters.text === '') return exchange.error(400, 'missing required parameter "q"')
-  const { concurrentQueryCountMax } = context.settings
+  const { concurrentQueryCountMax, cluster } = context.settings
+  if (cluster !== undefined && !READ_CONSISTENCIES.has(parameters.consistency)) {
+    return exchange.error(400, 'invalid consistency level (use one, quorum or all)')
+  }
   if (concurrentQueryCountMax > 0 && context.runningQueries.size >= concurrentQueryCountMax) {
     const text = `max-concurrent-queries limit exceeded(${context.runningQueries.size}, ${concurrentQueryCountMax})`
     return await sendEvents(context, exchange, parameters, refusedEvents(text), new Ending())
@@ -92,7 +107,8 @@ async function runQuery(
     isReadOnlyContext: exchange.req.method === 'GET',
     nowNs: context.nowNs(),
     limits: settings.limits,
-    authorizer: authorizerOf(identity),
+    authorizer: authorizerOf(identity, engine.catalog),
+    consistency: READ_CONSISTENCIES.get(parameters.consistency),
     user: identity.kind === 'user' ? identity.user.name : '',
     isUnlisted: context.isRehearsal,
     signal: ending,
@@ -156,6 +172,7 @@ async function sendEvents(
     } catch (error) {
       return refuseQuery(exchange, error)
     }
+    tellAge(context, exchange, parameters)
     const format = formatFor(exchange, first)
     const encoder = format === ARROW ? await openArrowEncoder() : encoderOf(format, parameters)
     // In two lines, because `+=` with `await` would add to an outdated count.
@@ -177,6 +194,13 @@ async function sendEvents(
 function logCutOff({ log }: ServerContext, { requestId: request }: Exchange, error: unknown): void {
   if (error instanceof HyperbyteError) log.warn('answer cut off', { error: error.message, request })
   else log.error('answer cut off', { error, request })
+}
+
+/** A node that is out of touch with its cluster says how old its answer may be. A read at quorum has caught up. */
+function tellAge({ settings: { cluster } }: ServerContext, exchange: Exchange, { consistency }: QueryParameters): void {
+  if (cluster === undefined || (READ_CONSISTENCIES.get(consistency) ?? cluster.readConsistency) !== 'one') return
+  const { msStale } = cluster
+  if (msStale > FRESH_MS_MAX) exchange.staleSeconds = Math.round(msStale / 1000)
 }
 
 /** Arrow cannot express a failed statement, so when the first event is an error, the answer is JSON. */

@@ -3,7 +3,7 @@
  * follows Telegraf: it keeps a batch on 5xx and discards it on 4xx, so only a write that can never succeed gets a 4xx.
  */
 
-import { type Consistency, HyperbyteError, type Precision, type WriteFormat } from '../../../engine/index.js'
+import { type AskedConsistency, HyperbyteError, type Precision, type WriteFormat } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { checkWrite } from '../../auth/check-write.js'
 import { refusalOfBug, refusalOfError, refusalOfWrite } from '../../clients/refusal.js'
@@ -44,10 +44,10 @@ const V2_PRECISIONS: ReadonlyMap<string, Precision> = new Map<string, Precision>
   ['s', 's'],
 ])
 
-/** Undefined: that of the cluster. Old configurations of Telegraf ask for `any`, which their owners did not choose. */
-const CONSISTENCY_LEVELS: ReadonlyMap<string, Consistency | undefined> = new Map([
+/** Undefined: that of the cluster. */
+const CONSISTENCY_LEVELS: ReadonlyMap<string, AskedConsistency | undefined> = new Map([
   ['', undefined],
-  ['any', undefined],
+  ['any', 'any'],
   ['one', 'one'],
   ['quorum', 'quorum'],
   ['all', 'all'],
@@ -114,17 +114,15 @@ export async function serveWrite(
   const { target } = outcome
   const { database } = target
   const { engine, settings } = context
-  const refusal = checkWrite(identity, database)
-  if (settings.isDatabaseCreatedOnWrite && refusal === null && engine.catalog.database(database) === undefined) {
-    await createOnWrite(engine, database)
-  }
-  if (engine.catalog.database(database) === undefined) {
-    const doubt = (await settings.cluster?.learnNames()) ?? null
+  const isMissing = (): boolean => engine.catalog.database(database) === undefined
+  let refusal = checkWrite(identity, database, engine.catalog.meta)
+  if (settings.isDatabaseCreatedOnWrite && refusal === null && isMissing()) await createOnWrite(engine, database)
+  if (settings.cluster !== undefined && (refusal !== null || isMissing())) {
+    const doubt = await settings.cluster.learnNames()
     if (doubt !== null) return refuseUnread(exchange, 503, doubt)
+    refusal = checkWrite(identity, database, engine.catalog.meta)
   }
-  if (engine.catalog.database(database) === undefined) {
-    return refuseUnread(exchange, 404, databaseNotFound(database))
-  }
+  if (isMissing()) return refuseUnread(exchange, 404, databaseNotFound(database))
   if (refusal !== null) return refuseUnread(exchange, 403, refusal)
 
   const {

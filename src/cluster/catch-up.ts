@@ -1,0 +1,148 @@
+/**
+ * Proves that this node is current. Every agreed change and every confirmed write is on a majority of the voters, and any two majorities
+ * share a node. So this node asks the voters what they have, and waits until it has as much as some majority. That takes one round trip,
+ * needs no leader, and does not wait for a node that is down.
+ */
+
+import { SharedRounds } from '../engine/domain/shared-rounds.js'
+import type { Replica } from '../engine/index.js'
+import type { Condition } from './condition.js'
+import { nodesNeeded } from './node/write-acks.js'
+import type { LogPuller } from './pull-logs.js'
+import type { Members, NodeId } from './raft/messages.js'
+import type { NodeClient } from './transport/node-client.js'
+import type { Holdings, Peer, Positions } from './transport/requests.js'
+
+/** Telegraf gives up after 5 s. */
+const ANSWER_MS_MAX = 4000
+const RETRY_MS = 100
+
+export interface CatchUpParts {
+  readonly id: NodeId
+  readonly core: { readonly members: Members; readonly lastIndex: number }
+  readonly replica: Pick<Replica, 'positionOf' | 'logEnd'>
+  readonly client: Pick<NodeClient, 'readHoldings'>
+  readonly puller: Pick<LogPuller, 'fetch'>
+  readonly condition: Condition
+  readonly appliedIndex: () => number
+  readonly peerOf: (node: NodeId) => Peer | null
+  readonly nowMs: () => number
+}
+
+export interface CatchUpGoal {
+  /** False: only the agreed changes. */
+  readonly needsRows: boolean
+  /** Voters that count besides a majority, unless they fail to answer. They may have rows that no majority has. */
+  readonly isAwaited?: (node: NodeId) => boolean
+  /** Half of the voters share a node with each majority, but not with one from before a node was removed. */
+  readonly isHalfEnough?: boolean
+  /** How long this node may take to get what the others have. Absent: as long as it waits for their answers. */
+  readonly msMax?: number
+}
+
+export interface CatchUpOutcome {
+  /** `alone`: too few voters have answered. `behind`: this node has not got in time what they have. */
+  readonly state: 'current' | 'alone' | 'behind'
+  /** Voters that have not answered. */
+  readonly silent: readonly NodeId[]
+  /** Of all answers together. */
+  readonly positions: Positions
+}
+
+interface Round {
+  readonly needsRows: boolean
+  readonly asked: Set<NodeId>
+  readonly failed: Set<NodeId>
+  readonly answers: Map<NodeId, Holdings>
+  isOver: boolean
+}
+
+export class CatchUp {
+  readonly #parts: CatchUpParts
+  /** One request to each node at a time, however many clients wait. */
+  readonly #requests = new Map<NodeId, SharedRounds<Holdings | null>>()
+
+  constructor(parts: CatchUpParts) {
+    this.#parts = parts
+  }
+
+  async run(goal: CatchUpGoal): Promise<CatchUpOutcome> {
+    const { needsRows, isAwaited = () => false, isHalfEnough = false, msMax = ANSWER_MS_MAX } = goal
+    const { id, core, condition, nowMs } = this.#parts
+    const endMs = nowMs() + msMax
+    const answers = new Map<NodeId, Holdings>([[id, { positions: [], lastIndex: core.lastIndex }]])
+    const round: Round = { needsRows, asked: new Set([id]), failed: new Set(), answers, isOver: false }
+    const hasAnswered = (node: NodeId): boolean => answers.has(node) && !(needsRows && answers.get(node)!.isIncomplete)
+    const isCovered = (node: NodeId): boolean => hasAnswered(node) && this.#covers(node, round)
+    const isSettled = (node: NodeId): boolean => {
+      if (answers.has(node)) return !hasAnswered(node) || this.#lacking(answers.get(node)!, round).length === 0
+      return round.failed.has(node)
+    }
+    const isEnough = (isSo: (node: NodeId) => boolean): boolean => {
+      // The changes that this node applies meanwhile may bring new voters.
+      const { voters } = core.members
+      for (const node of voters) if (!round.asked.has(node)) void this.#follow(node, round)
+      const count = voters.filter(isSo).length
+      return count >= nodesNeeded(voters) || (isHalfEnough && 2 * count === voters.length)
+    }
+    const isCurrent = (): boolean =>
+      isEnough(isCovered) && core.members.voters.every((node) => !isAwaited(node) || isSettled(node))
+    const isHeard = await condition.wait(() => isEnough(hasAnswered), ANSWER_MS_MAX)
+    const state = !isHeard ? 'alone' : (await condition.wait(isCurrent, endMs - nowMs())) ? 'current' : 'behind'
+    round.isOver = true
+    const silent = core.members.voters.filter((node) => !hasAnswered(node))
+    return { state, silent, positions: [...answers.values()].flatMap(({ positions }) => positions) }
+  }
+
+  /** Null when the node does not answer. The request leaves after this call. */
+  ask(node: NodeId): Promise<Holdings | null> {
+    const { client, peerOf } = this.#parts
+    const read = async (): Promise<Holdings | null> => {
+      const peer = peerOf(node)
+      return peer && (await client.readHoldings(peer).catch(() => null))
+    }
+    const requests = this.#requests.get(node) ?? new SharedRounds(read)
+    this.#requests.set(node, requests)
+    return requests.join()
+  }
+
+  /** Asks again and again: a link may come back, and a new leader may discard the last entries of the node's Raft log. */
+  async #follow(node: NodeId, round: Round): Promise<void> {
+    const { replica, puller, condition } = this.#parts
+    round.asked.add(node)
+    while (!round.isOver && !condition.isClosed) {
+      const answer = await this.ask(node)
+      const first = round.answers.get(node) ?? answer
+      if (answer === null) round.failed.add(node)
+      else round.answers.set(node, { ...first!, lastIndex: Math.min(first!.lastIndex, answer.lastIndex) })
+      condition.changed()
+      const lacking = first === null ? [] : this.#lacking(first, round)
+      const before = lacking.map((origin) => replica.positionOf(origin))
+      if (await condition.wait(() => round.isOver, RETRY_MS)) return
+      // The writer of these records may be down, or out of this node's reach.
+      for (const [i, origin] of lacking.entries()) {
+        if (origin !== node && replica.positionOf(origin) === before[i]) puller.fetch(origin, node)
+      }
+    }
+  }
+
+  #covers(node: NodeId, round: Round): boolean {
+    const { id, core, appliedIndex } = this.#parts
+    const holdings = round.answers.get(node)!
+    const lastIndex = node === id ? Math.min(holdings.lastIndex, core.lastIndex) : holdings.lastIndex
+    return appliedIndex() >= lastIndex && this.#lacking(holdings, round).length === 0
+  }
+
+  /** The nodes of whose logs this one has less. */
+  #lacking({ positions }: Holdings, { needsRows, answers }: Round): NodeId[] {
+    const { id, replica } = this.#parts
+    const hasAll = (origin: NodeId, position: bigint): boolean => {
+      if (origin === id) return replica.logEnd >= position
+      // A position also passes records that are not for other nodes. Only their writer knows where the others end.
+      const writer = answers.get(origin)
+      const end = writer?.isIncomplete ? undefined : writer?.positions.find(([node]) => node === origin)?.[1]
+      return replica.positionOf(origin) >= (end !== undefined && end < position ? end : position)
+    }
+    return needsRows ? positions.flatMap(([origin, position]) => (hasAll(origin, position) ? [] : origin)) : []
+  }
+}

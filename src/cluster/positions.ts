@@ -1,0 +1,27 @@
+/** How far a node has the logs of all nodes. */
+
+import { setImmediate } from 'node:timers/promises'
+import type { Replica } from '../engine/index.js'
+import type { Members, NodeId } from './raft/messages.js'
+import type { Positions } from './transport/requests.js'
+
+/** Of all nodes that are members, or were. */
+export async function positionsOf(replica: Replica, self: NodeId, members: Members): Promise<Positions> {
+  const { voters, learners, removed = [] } = members
+  // The positions of received records are noted by then.
+  await setImmediate()
+  const positionOf = (node: NodeId): bigint => (node === self ? replica.sharedEnd : replica.positionOf(node))
+  return [...voters, ...learners, ...removed].map((node) => [node, positionOf(node)])
+}
+
+export function covers(positions: Positions, least: Positions): boolean {
+  const known = new Map(positions)
+  return least.every(([node, position]) => (known.get(node) ?? 0n) >= position)
+}
+
+/** Keeps the highest position of each log. */
+export function highestOf(positions: Positions): Positions {
+  const highest = new Map<NodeId, bigint>()
+  for (const [origin, position] of positions) if (position > (highest.get(origin) ?? 0n)) highest.set(origin, position)
+  return [...highest]
+}

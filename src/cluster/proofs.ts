@@ -1,0 +1,80 @@
+/** What a node has to know before it acts on its own state, and the errors when it cannot. catch-up.ts finds it out. */
+
+import { HyperbyteError } from '../engine/domain/errors.js'
+import type { CatchUpScope, RemovalBounds, Replica } from '../engine/index.js'
+import type { CatchUp, CatchUpGoal, CatchUpOutcome } from './catch-up.js'
+import { noLeaderError } from './cluster-changes.js'
+import type { Condition } from './condition.js'
+import { nodesNeeded } from './node/write-acks.js'
+import { highestOf, positionsOf } from './positions.js'
+import type { Members, NodeId } from './raft/messages.js'
+
+/** A copy waits for a node that is far behind. */
+const COPY_MS_MAX = 60_000
+const NS_PER_MS = 1_000_000n
+
+export interface ProofParts {
+  readonly id: NodeId
+  readonly core: { readonly members: Members; readonly leader: NodeId | null }
+  readonly replica: Replica
+  readonly catchUp: CatchUp
+  readonly condition: Pick<Condition, 'isClosed'>
+  readonly canReach: (node: NodeId) => boolean
+}
+
+export class Proofs {
+  readonly #parts: ProofParts
+  readonly #goals: Readonly<Record<CatchUpScope, CatchUpGoal>>
+
+  constructor(parts: ProofParts) {
+    this.#parts = parts
+    this.#goals = {
+      metadata: { needsRows: false },
+      'confirmed-rows': { needsRows: true },
+      'all-rows': { needsRows: true, isAwaited: parts.canReach, msMax: COPY_MS_MAX },
+    }
+  }
+
+  /** See `Agreement.catchUp`. */
+  async catchUp(scope: CatchUpScope, purpose: string): Promise<void> {
+    await this.#prove(this.#goals[scope], purpose)
+  }
+
+  /** What has been written until now, and so belongs to a removal that begins now. */
+  async readBounds(): Promise<RemovalBounds> {
+    const { id, core, replica, canReach } = this.#parts
+    const timeNs = BigInt(Math.floor(replica.wallClockMs)) * NS_PER_MS
+    const { positions } = await this.#prove({ needsRows: false, isAwaited: canReach }, 'this change')
+    return { timeNs, positions: highestOf([...positions, ...(await positionsOf(replica, id, core.members))]) }
+  }
+
+  /** For a backup, which waits for every voter, and is also made when one of two is down. Returns those that have not answered. */
+  async gather(): Promise<readonly NodeId[]> {
+    const { id, core, catchUp } = this.#parts
+    const goal = { needsRows: true, isAwaited: () => true, isHalfEnough: true, msMax: COPY_MS_MAX }
+    const { state, silent } = await catchUp.run(goal)
+    if (state === 'current') return silent
+    if (state === 'alone') {
+      const { voters } = core.members
+      const text = `${silent.length} of ${voters.length} nodes do not answer, and may have points that no other node has`
+      const wayOut = 'start them, or if they are lost for good, go on with this one: hyperbyte cluster forget'
+      throw new HyperbyteError('unavailable', `${text}; ${wayOut}`)
+    }
+    const text = `node ${id} still lacks points or changes that other nodes have`
+    throw new HyperbyteError('unavailable', `${text}; ask another node, or try again when /health/ready answers 200`)
+  }
+
+  async #prove(goal: CatchUpGoal, purpose: string): Promise<CatchUpOutcome> {
+    const { id, core, catchUp } = this.#parts
+    const outcome = await catchUp.run(goal)
+    if (outcome.state === 'current') return outcome
+    if (this.#parts.condition.isClosed) throw new HyperbyteError('unavailable', 'this node stops')
+    if (core.leader === null) throw noLeaderError(purpose, core.members)
+    const { voters } = core.members
+    const text =
+      outcome.state === 'alone'
+        ? `${purpose} needs ${nodesNeeded(voters)} of ${voters.length} nodes, and node ${id} does not reach enough of them`
+        : `${purpose} needs a current node, and node ${id} is behind`
+    throw new HyperbyteError('unavailable', `${text}; try again, or use another node`)
+  }
+}

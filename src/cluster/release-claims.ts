@@ -1,0 +1,75 @@
+/**
+ * Lets the cluster forget claims of field types, see type-claims.ts. A claim is needless once a majority has rows with the type: the
+ * next node that wants to claim the field finds it there. The leader notes which claims its own rows fulfil, and releases them when a
+ * majority has all that it had then.
+ */
+
+import type { MetaCommand, Replica } from '../engine/index.js'
+import type { CatchUp } from './catch-up.js'
+import type { ClusterChanges } from './cluster-changes.js'
+import { nodesNeeded } from './node/write-acks.js'
+import { covers, positionsOf } from './positions.js'
+import type { Members, NodeId } from './raft/messages.js'
+import type { Positions } from './transport/requests.js'
+
+const LOOK_MS = 1000
+/** A change with so many has 200 kB. */
+const CLAIM_COUNT_MAX = 10_000
+
+export interface ClaimReleaseParts {
+  readonly id: NodeId
+  readonly core: { readonly role: string; readonly members: Members }
+  readonly replica: Replica
+  readonly catchUp: Pick<CatchUp, 'ask'>
+  readonly changes: Pick<ClusterChanges, 'propose'>
+  readonly canReach: (node: NodeId) => boolean
+  readonly onFault: (action: string, error: unknown) => void
+}
+
+export class ClaimRelease {
+  readonly #parts: ClaimReleaseParts
+  readonly #looking: NodeJS.Timeout
+  #noted: { readonly ids: readonly string[]; readonly positions: Positions } | null = null
+  #isBusy = false
+
+  constructor(parts: ClaimReleaseParts) {
+    this.#parts = parts
+    this.#looking = setInterval(() => {
+      if (this.#isBusy || parts.core.role !== 'leader') return
+      this.#isBusy = true
+      this.#look()
+        .catch((error) => parts.onFault('release claims of field types', error))
+        .finally(() => {
+          this.#isBusy = false
+        })
+    }, LOOK_MS)
+  }
+
+  close(): void {
+    clearInterval(this.#looking)
+  }
+
+  async #look(): Promise<void> {
+    const { id, core, replica, changes } = this.#parts
+    if (this.#noted !== null) {
+      if (!(await this.#isOnMajority(this.#noted.positions))) return
+      const command: MetaCommand = { kind: 'release-types', ids: this.#noted.ids }
+      await changes.propose(JSON.stringify(command))
+    }
+    const ids = replica.fulfilledClaims().slice(0, CLAIM_COUNT_MAX)
+    this.#noted = ids.length === 0 ? null : { ids, positions: await positionsOf(replica, id, core.members) }
+  }
+
+  async #isOnMajority(positions: Positions): Promise<boolean> {
+    const { id, core, catchUp, canReach } = this.#parts
+    const { voters } = core.members
+    const others = voters.filter((node) => node !== id && canReach(node))
+    const hasAll = async (node: NodeId): Promise<boolean> => {
+      const answer = await catchUp.ask(node)
+      const ofOthers = positions.filter(([origin]) => origin !== node)
+      return answer !== null && !answer.isIncomplete && covers(answer.positions, ofOthers)
+    }
+    const holderCount = (await Promise.all(others.map(hasAll))).filter(Boolean).length
+    return holderCount + Number(voters.includes(id)) >= nodesNeeded(voters)
+  }
+}
