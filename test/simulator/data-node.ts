@@ -427,7 +427,6 @@ function pathOf(
     proofs,
     database: (name) => state.database(name),
     runtime: (name) => state.runtime(name),
-    maxValuesPerTag: 0,
     turns,
     shardGroups: state.shardGroups,
     saveShardGroups: () => state.saveShardGroups(),

@@ -31,7 +31,6 @@ const PROOF_COUNT_MAX = 6
 export interface WritePath {
   database(name: string): Database | undefined
   runtime(database: string): DatabaseRuntime
-  readonly maxValuesPerTag?: number
   readonly turns: EventLoopTurns
   readonly shardGroups: ShardGroups
   /** Null on a single node. */

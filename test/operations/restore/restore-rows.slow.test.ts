@@ -275,3 +275,19 @@ test('a restore that was cut off goes on with the slices that are missing', asyn
   expect(await restore({ ifExists: 'merge', jobCount: 1 })).toMatchObject({ skippedSlices: 1, writtenRows: 3 })
   expect(await target.ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=3'])
 })
+
+test('the limits of the server do not apply to a restore', async () => {
+  await repo.source.write('a,t=1 v=1 1\na,t=2 v=1 1\nb,t=1 v=1 1')
+  await repo.create()
+  const limited = await openTestEngine({ maxSeriesPerDatabase: 1, maxMeasurementsPerDatabase: 1, maxValuesPerTag: 1 })
+  const limitedServer = await openServerFor(limited.engine)
+  const limitedClient = await openTestClient(limitedServer.server.url)
+  try {
+    expect(await restore({ target: limitedClient, ifExists: 'merge' })).toMatchObject({ writtenRows: 3 })
+    expect(await limited.ask('SHOW SERIES')).toHaveLength(3)
+  } finally {
+    await limitedClient.close()
+    await limitedServer.server.close()
+    await limited.remove()
+  }
+})

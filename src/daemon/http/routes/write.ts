@@ -133,11 +133,18 @@ export async function serveWrite(
   const body = await readBody(exchange.req, { bytesMax, silenceMsMax, budget: bodyBudget, buffers: bodyBuffers })
   if (body.kind !== 'body') return refuseBody(exchange, body)
   try {
-    await writeBody(context, exchange, { client: clientOf(exchange), ...target }, body.body)
+    const isRestore = isRestoreByAdmin(exchange, identity)
+    await writeBody(context, exchange, { client: clientOf(exchange), isRestore, ...target }, body.body)
   } finally {
     context.bodyBudget.give(body.heldBytes)
     context.bodyBuffers.giveBack(body.body)
   }
+}
+
+/** No limit of series applies to a restore. For other users the parameter has no effect. */
+function isRestoreByAdmin(exchange: Exchange, identity: Identity): boolean {
+  if (exchange.param('restore') !== 'true') return false
+  return identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
 }
 
 /** `user@address`, or the address alone without a user. */
@@ -149,7 +156,7 @@ function clientOf({ req, user }: Exchange): string {
 async function writeBody(
   context: ServerContext,
   exchange: Exchange,
-  target: WriteTarget & { readonly client: string },
+  target: WriteTarget & { readonly client: string; readonly isRestore: boolean },
   body: Uint8Array,
 ): Promise<void> {
   const { engine, metrics } = context
