@@ -91,7 +91,7 @@ interface Call {
 
 export interface DocumentOptions {
   readonly search?: Readonly<Record<string, string>>
-  /** Return the document also when the status is an error. */
+  /** Return the document also when the status is an error, except for a refused login. */
   readonly isAnyStatus?: boolean
   readonly timeoutMsMin?: number
 }
@@ -204,7 +204,8 @@ export class HttpClient implements Target {
   ): Promise<unknown> {
     const answer = await this.#call({ ...get(path), method, search: new URLSearchParams(search), timeoutMsMin })
     const text = await readText(answer)
-    if (answer.statusCode !== 200 && !isAnyStatus) throw this.#refusal(answer, text, this.#host + path)
+    const isDocument = answer.statusCode === 200 || (isAnyStatus && answer.statusCode !== 401)
+    if (!isDocument) throw this.#refusal(answer, text, this.#host + path)
     return parseDocument(text)
   }
 

@@ -1,6 +1,6 @@
 /**
- * Keys of InfluxDB 1.x configuration files that have no meaning here. A server that reads such a file warns about them
- * and starts. `*` stands for every key of a section.
+ * Keys of InfluxDB 1.x configuration files that have no meaning here. influx-keys.ts decides which of them get a warning and
+ * which stop the start. `*` stands for every key of a section.
  */
 
 export const IGNORED_KEYS: readonly string[] = [
@@ -31,15 +31,12 @@ export const IGNORED_KEYS: readonly string[] = [
   'retention.*',
   'shard-precreation.*',
   'monitor.*',
-  'subscriber.ca-certs',
   'http.enabled',
   'http.flux-enabled',
   'http.flux-log-enabled',
   'http.write-tracing',
   'http.pprof-enabled',
-  'http.pprof-auth-enabled',
   'http.debug-pprof-enabled',
-  'http.ping-auth-enabled',
   'http.prom-read-auth-enabled',
   'http.realm',
   'http.unix-socket-enabled',

@@ -1,21 +1,36 @@
 /**
  * Checks InfluxDB's environment variables. A user who sets `INFLUXDB_HTTP_AUTH_ENABLED=true` must not get a server without
  * authentication. So the server refuses variables that decide who can reach which data, until the user sets our option.
- * One warning lists all other variables.
+ * An enabled input gets a warning of its own, and one warning lists all other variables.
  */
 
+import { IGNORED_KEYS } from './ignored-keys.js'
+import { describeInput, INPUT_NAMES } from './influx-keys.js'
 import { ConfigError, type LoadedConfig } from './load-config.js'
 import { type ConfigKey, environmentName, optionRow } from './option-table.js'
+import { isOn, refusalOfInfluxKey } from './protective-settings.js'
 
-/** Variables that decide who can reach which data, and our options for them. */
-const DECISIVE: ReadonlyMap<string, ConfigKey> = new Map([
-  ['INFLUXDB_HTTP_AUTH_ENABLED', 'http.auth-enabled'],
-  ['INFLUXDB_HTTP_BIND_ADDRESS', 'http.bind-address'],
-  ['INFLUXDB_HTTP_HTTPS_ENABLED', 'http.https-enabled'],
-  ['INFLUXDB_DATA_DIR', 'data.dir'],
-])
+/** Options that turn a protection on. */
+const SWITCHES: readonly ConfigKey[] = [
+  'http.auth-enabled',
+  'http.https-enabled',
+  'http.ping-auth-enabled',
+  'http.pprof-auth-enabled',
+]
+/** Other options that decide who can reach which data. */
+const DECISIVE: readonly ConfigKey[] = [
+  'http.bind-address',
+  'http.shared-secret',
+  'http.https-certificate',
+  'http.https-private-key',
+  'tls.min-version',
+  'subscriber.ca-certs',
+  'data.dir',
+]
 /** Refused too, because the file that it names may set any of them. */
 const CONFIG_PATH = 'INFLUXDB_CONFIG_PATH'
+/** InfluxDB's container makes the first admin with it. Without an admin, any client may become the first one. */
+const ADMIN_PASSWORD = 'INFLUXDB_ADMIN_PASSWORD'
 
 export interface InfluxEnvironment {
   readonly environment: Readonly<Record<string, string | undefined>>
@@ -23,33 +38,57 @@ export interface InfluxEnvironment {
   readonly isFileNamed: boolean
 }
 
-/** Adds a warning for ignored variables. Throws `ConfigError` when a variable contradicts the configuration. */
+/** Adds warnings for ignored variables. Throws `ConfigError` when a variable contradicts the configuration. */
 export function checkInfluxEnvironment(
   config: LoadedConfig,
   { environment, isFileNamed }: InfluxEnvironment,
 ): LoadedConfig {
   const names = Object.keys(environment).filter((name) => /^INFLUXDB_[A-Z]/.test(name) && environment[name] !== '')
   const faults: string[] = []
+  const warnings = [...config.warnings]
   const ignored: string[] = []
   for (const name of names.sort()) {
-    const key = DECISIVE.get(name)
+    const raw = environment[name]!
+    const key = [...SWITCHES, ...DECISIVE].find((each) => influxName(each) === name)
+    const input = INPUT_NAMES.get(/^INFLUXDB_([A-Z]+)(_\d+)?_ENABLED$/.exec(name)?.[1].toLowerCase() ?? '')
+    const refusal = refusalOfOther(config, name, raw)
     if (name === CONFIG_PATH) {
-      if (!isFileNamed) faults.push(`${name} is a variable of InfluxDB; --config ${environment[name]} reads that file`)
-    } else if (key === undefined) ignored.push(name)
-    else if (config.origins[key].kind === 'default' && !isSame(config, key, environment[name]!)) {
+      if (!isFileNamed) faults.push(`${name} is a variable of InfluxDB; --config ${raw} reads that file`)
+    } else if (key !== undefined) {
+      if (!isContradicted(config, key, raw)) continue
       const flag = optionRow(key).flag
       const also = flag === undefined ? '' : ` or --${flag}`
       faults.push(`${name} is a variable of InfluxDB; here it is ${environmentName(key)}${also}`)
-    }
+    } else if (refusal !== null) faults.push(`${name} ${refusal}`)
+    else if (input !== undefined && isOn(raw)) warnings.push(`${name}: ${describeInput(input)}`)
+    else ignored.push(name)
   }
   if (faults.length > 0) throw new ConfigError(faults)
-  if (ignored.length === 0) return config
-  const warning = `variables of InfluxDB have no meaning here and are ignored: ${ignored.join(', ')}`
-  return { ...config, warnings: [...config.warnings, warning] }
+  if (ignored.length > 0) {
+    warnings.push(`variables of InfluxDB have no meaning here and are ignored: ${ignored.join(', ')}`)
+  }
+  return { ...config, warnings }
 }
 
-/** Whether the variable asks for the value that the configuration has anyway. */
-function isSame({ values }: LoadedConfig, key: ConfigKey, raw: string): boolean {
+/** `http.auth-enabled` → `INFLUXDB_HTTP_AUTH_ENABLED`. */
+function influxName(key: string): string {
+  return `INFLUXDB_${key.replace(/[.-]/g, '_').toUpperCase()}`
+}
+
+/** In InfluxDB a variable wins over the file. So only a flag or a variable of ours overrules it, and never to turn a protection off. */
+function isContradicted({ values, origins }: LoadedConfig, key: ConfigKey, raw: string): boolean {
+  if (SWITCHES.includes(key)) return isOn(raw) && values[key] !== true
+  const { kind } = origins[key]
+  if (kind === 'flag' || kind === 'environment' || (kind === 'file' && key === 'data.dir')) return false
   const parsed = optionRow(key).parser.parse(raw)
-  return parsed.kind !== 'fault' && JSON.stringify(parsed.value) === JSON.stringify(values[key])
+  return parsed.kind === 'fault' || JSON.stringify(parsed.value) !== JSON.stringify(values[key])
+}
+
+/** For a variable that has no option here. */
+function refusalOfOther({ values }: LoadedConfig, name: string, raw: string): string | null {
+  if (name === ADMIN_PASSWORD && values['http.auth-enabled']) {
+    return 'makes no admin here, and until there is one, any client can become it; remove the variable, and run hyperbyte user create NAME --admin after the first start'
+  }
+  const key = [...IGNORED_KEYS, 'retention.enabled'].find((each) => influxName(each) === name)
+  return key === undefined ? null : refusalOfInfluxKey(key, raw, values)
 }

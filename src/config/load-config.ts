@@ -6,6 +6,7 @@
 
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
+import { INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
 import { type ListenAddress, printListenAddress, type RawValue } from './option-parsers.js'
 import {
   CONFIG_KEYS,
@@ -17,6 +18,7 @@ import {
   type Machine,
   optionRow,
 } from './option-table.js'
+import { AUTH_SWITCH, isOn, refusalOfVariable } from './protective-settings.js'
 import { suggestName } from './suggest-name.js'
 
 export interface ConfigFile {
@@ -70,11 +72,23 @@ interface Candidate {
 interface Findings {
   readonly faults: string[]
   readonly warnings: string[]
+  /** Of the files and the chosen profile. They are judged when all values are known. */
+  readonly influxKeys: InfluxKeys[]
+}
+
+function noFindings(): Findings {
+  return { faults: [], warnings: [], influxKeys: [] }
 }
 
 export function loadConfig(sources: ConfigSources): LoadedConfig {
-  const findings: Findings = { faults: [], warnings: [] }
+  const findings = noFindings()
   const loaded = resolveOptions(sources, CONFIG_KEYS, findings) as Omit<LoadedConfig, 'warnings'>
+  checkForeignVariables(sources.environment, loaded.values, findings)
+  for (const keys of findings.influxKeys) {
+    const { faults, warnings } = judgeInfluxKeys(keys, loaded.values)
+    findings.faults.push(...faults)
+    findings.warnings.push(...warnings)
+  }
   checkTogether(loaded.values, loaded.origins, findings)
   if (findings.faults.length > 0) throw new ConfigError(findings.faults)
   return { ...loaded, warnings: findings.warnings }
@@ -87,7 +101,7 @@ export interface LoadedConnection {
 
 /** Loads only the options of commands that talk to a server. Faults in other sections do not stop such a command. */
 export function loadConnection(sources: ConfigSources): LoadedConnection {
-  const findings: Findings = { faults: [], warnings: [] }
+  const findings = noFindings()
   const loaded = resolveOptions(sources, CONNECTION_KEYS, findings)
   if (findings.faults.length > 0) throw new ConfigError(findings.faults)
   return loaded as LoadedConnection
@@ -140,9 +154,16 @@ function readFlags(flags: ReadonlyMap<ConfigKey, string>): Layer {
 function readEnvironment(
   { environment, readSecretFile }: ConfigSources,
   keys: readonly ConfigKey[],
-  { faults, warnings }: Findings,
+  { faults }: Findings,
 ): Layer {
   const layer = new Map<ConfigKey, Candidate>()
+  if (isOn(environment[AUTH_SWITCH])) {
+    layer.set('http.auth-enabled', {
+      raw: true,
+      origin: { kind: 'environment', name: AUTH_SWITCH },
+      where: AUTH_SWITCH,
+    })
+  }
   const knownNames = new Set<string>()
   for (const key of keys) {
     const name = environmentName(key)
@@ -165,14 +186,40 @@ function readEnvironment(
       faults.push(`${fileName}: cannot read ${secretPath}: ${(error as Error).message}`)
     }
   }
-  const sectionPrefix = new RegExp(`^HYPERBYTE_(${[...sectionsOf(keys)].join('|')})_`, 'i')
-  const doubled = new Set(CONFIG_KEYS.map(doubledName))
+  const sectionPrefix = sectionPrefixOf(keys)
   for (const name of Object.keys(environment)) {
     if (sectionPrefix.test(name) && !knownNames.has(name)) faults.push(unknownName(name, [...knownNames]))
-    // Other servers read this spelling too and have more options, so an unknown name is only a warning.
-    if (name.startsWith('HYPERBYTEDB__') && !doubled.has(name)) warnings.push(`${name} has no meaning here; ignored`)
   }
   return layer
+}
+
+/** Checks variables that look like ours and are in none of our sections. */
+function checkForeignVariables(
+  environment: ConfigSources['environment'],
+  values: ConfigValues,
+  { faults, warnings }: Findings,
+): void {
+  const sectionPrefix = sectionPrefixOf(CONFIG_KEYS)
+  const doubled = new Set(CONFIG_KEYS.map(doubledName))
+  for (const [name, raw = ''] of Object.entries(environment)) {
+    if (!/^HYPERBYTE(DB)?_/.test(name) || sectionPrefix.test(name) || doubled.has(name)) continue
+    if (name === AUTH_SWITCH && isOn(raw)) {
+      if (!values['http.auth-enabled'])
+        faults.push(`${name} turns authentication on, and another variable turns it off`)
+      continue
+    }
+    const refusal = refusalOfVariable(name, raw)
+    if (refusal !== null) faults.push(`${name} ${refusal}`)
+    else if (name === AUTH_SWITCH) {
+      if (values['http.auth-enabled']) warnings.push(`${name} does not turn authentication off; ignored`)
+    }
+    // Other servers read this spelling too and have more options, so an unknown name is only a warning.
+    else if (name.startsWith('HYPERBYTEDB__')) warnings.push(`${name} has no meaning here; ignored`)
+  }
+}
+
+function sectionPrefixOf(keys: readonly ConfigKey[]): RegExp {
+  return new RegExp(`^HYPERBYTE_(${[...sectionsOf(keys)].join('|')})_`, 'i')
 }
 
 /** `http.bind-address` → `HYPERBYTEDB__HTTP__BIND_ADDRESS`. */
@@ -201,7 +248,8 @@ function readFiles({ files, profile }: ConfigSources, keys: readonly ConfigKey[]
         findings.faults.push(`${file.path}: profile.${name} is not a table`)
         continue
       }
-      const layer = readTable(asked(table), { path: file.path, profile: name }, findings)
+      const ofProfile = name === profile ? findings : { ...findings, influxKeys: [] }
+      const layer = readTable(asked(table), { path: file.path, profile: name }, ofProfile)
       if (name !== profile) continue
       profileLayers.push(layer)
       isProfileFound = true
@@ -213,7 +261,7 @@ function readFiles({ files, profile }: ConfigSources, keys: readonly ConfigKey[]
 
 /** Names of the tables [profile.NAME]; none when the file is not valid TOML. */
 export function profileNames(file: ConfigFile): readonly string[] {
-  const { profile } = parseFile(file, { faults: [], warnings: [] })
+  const { profile } = parseFile(file, noFindings())
   return isTable(profile) ? Object.keys(profile) : []
 }
 
@@ -247,26 +295,28 @@ function explainQuotes(line: string): string | null {
 function readTable(
   table: Record<string, unknown>,
   { path, profile }: { readonly path: string; readonly profile: string | null },
-  { faults, warnings }: Findings,
+  { faults, influxKeys }: Findings,
 ): Layer {
   const layer = new Map<ConfigKey, Candidate>()
+  const origin: Origin = { kind: 'file', path, profile }
   const place = profile === null ? path : `${path} [profile.${profile}]`
-  const ignored: string[] = []
+  const ignored = new Map<string, unknown>()
   for (const [key, raw] of flattenTable(table)) {
     const where = `${place}: ${key}`
     if (isConfigKey(key)) {
       const single = Array.isArray(raw) && optionRow(key).parser.isList ? raw.join(',') : raw
-      if (isRawValue(single)) layer.set(key, { raw: single, origin: { kind: 'file', path, profile }, where })
+      if (isRawValue(single)) layer.set(key, { raw: single, origin, where })
       else faults.push(`${where} is not a single value`)
     } else if (isIgnoredKey(key)) {
-      ignored.push(key)
+      ignored.set(key, raw)
     } else {
       faults.push(`${place}: ${unknownName(key, [...CONFIG_KEYS, ...IGNORED_KEYS])}`)
     }
   }
-  if (ignored.length > 0) {
-    warnings.push(`${place}: keys of InfluxDB have no meaning here and are ignored: ${ignored.join(', ')}`)
+  if ([...ignored].some(([key, raw]) => isTsi1(key, raw))) {
+    for (const key of INMEM_LIMITS) layer.set(key, { raw: 0, origin, where: `${place}: ${key}` })
   }
+  influxKeys.push({ place, entries: ignored })
   return layer
 }
 
@@ -294,6 +344,9 @@ function checkTogether(values: ConfigValues, origins: Record<ConfigKey, Origin>,
       `http.bind-address ${printListenAddress(address)} can be reached from other machines while http.auth-enabled is false; ` +
         'turn authentication on, or set --insecure (http.insecure = true) if the network itself is protected',
     )
+  }
+  for (const key of ['http.ping-auth-enabled', 'http.pprof-auth-enabled'] as const) {
+    if (values[key] && !values['http.auth-enabled']) faults.push(`${key} protects nothing without http.auth-enabled`)
   }
   for (const key of ['http.shared-secret', 'cluster.secret', 'cluster.second-secret'] as const) {
     if (values[key] !== '' && Buffer.byteLength(values[key]) < 32) faults.push(`${key} is shorter than 32 bytes`)

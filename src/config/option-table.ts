@@ -94,6 +94,18 @@ export const OPTIONS = {
     scope: 'start',
     text: 'Require a user for every request, and check their rights.',
   }),
+  'http.ping-auth-enabled': option<boolean>({
+    parser: boolean,
+    default: false,
+    scope: 'start',
+    text: 'Require a user for `/ping`, `/status` and `/health` too. `/health/ready` stays open for probes. Needs auth-enabled.',
+  }),
+  'http.pprof-auth-enabled': option<boolean>({
+    parser: boolean,
+    default: false,
+    scope: 'start',
+    text: 'Require an admin for `/debug/vars` and `/debug/requests`, which otherwise every user may read. Needs auth-enabled.',
+  }),
   'http.insecure': option<boolean>({
     parser: boolean,
     default: false,
@@ -427,6 +439,12 @@ export const OPTIONS = {
     default: false,
     scope: 'start',
     text: 'Do not check the certificates of https destinations.',
+  }),
+  'subscriber.ca-certs': option<string>({
+    parser: text,
+    default: '',
+    scope: 'start',
+    text: 'PEM file with the only CAs to trust for https destinations. Empty: the default CAs.',
   }),
   'subscriber.write-concurrency': option<number>({
     parser: integer({ min: 1, max: 10_000 }),

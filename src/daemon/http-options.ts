@@ -31,6 +31,8 @@ export function toHttpSettings(
     },
     warmUpMsMax: values['data.warm-up-max'],
     isAuthEnabled: values['http.auth-enabled'],
+    isPingAuthenticated: values['http.ping-auth-enabled'],
+    isDebugForAdmins: values['http.pprof-auth-enabled'],
     isDatabaseCreatedOnWrite: isDev,
     sharedSecret: values['http.shared-secret'],
   }

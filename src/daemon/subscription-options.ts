@@ -1,6 +1,7 @@
 /** Turns the configuration into settings of the subscription service. */
 
 import type { ConfigValues } from '../config/option-table.js'
+import { readSubscriberCa } from '../config/read-subscriber-ca.js'
 import type { SubscriptionSettings } from './services/subscriptions/subscription-service.js'
 
 /** For each subscription: some 500,000 rows of ten fields. */
@@ -10,6 +11,7 @@ export function toSubscriptionSettings(values: ConfigValues): SubscriptionSettin
   return {
     timeoutMs: values['subscriber.http-timeout'],
     isCertificateChecked: !values['subscriber.insecure-skip-verify'],
+    caPem: readSubscriberCa(values),
     queuedWriteCountMax: values['subscriber.write-buffer-size'],
     queuedBytesMax: QUEUED_BYTES_MAX,
     concurrentWriteCountMax: values['subscriber.write-concurrency'],

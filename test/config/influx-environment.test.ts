@@ -4,11 +4,11 @@ import { loadConfig } from '../../src/config/load-config.js'
 
 const MACHINE = { memoryBytes: 2 ** 33, cpuCount: 2 }
 
-function check(environment: Readonly<Record<string, string>>, isFileNamed = false) {
+function check(environment: Readonly<Record<string, string>>, isFileNamed = false, text = '') {
   const sources = {
     flags: new Map(),
     environment,
-    files: [],
+    files: [{ path: 'influxdb.conf', text }],
     profile: null,
     machine: MACHINE,
     readSecretFile: () => '',
@@ -20,6 +20,15 @@ test.each([
   [{ INFLUXDB_HTTP_AUTH_ENABLED: 'true' }, 'HYPERBYTE_HTTP_AUTH_ENABLED'],
   [{ INFLUXDB_HTTP_BIND_ADDRESS: ':8086' }, 'HYPERBYTE_HTTP_BIND_ADDRESS or --bind'],
   [{ INFLUXDB_HTTP_HTTPS_ENABLED: 'true' }, 'HYPERBYTE_HTTP_HTTPS_ENABLED'],
+  [{ INFLUXDB_HTTP_PING_AUTH_ENABLED: 'True' }, 'HYPERBYTE_HTTP_PING_AUTH_ENABLED'],
+  [{ INFLUXDB_HTTP_PPROF_AUTH_ENABLED: 't' }, 'HYPERBYTE_HTTP_PPROF_AUTH_ENABLED'],
+  [{ INFLUXDB_HTTP_SHARED_SECRET: 'x' }, 'HYPERBYTE_HTTP_SHARED_SECRET'],
+  [{ INFLUXDB_HTTP_HTTPS_CERTIFICATE: '/srv/a.pem' }, 'HYPERBYTE_HTTP_HTTPS_CERTIFICATE'],
+  [{ INFLUXDB_TLS_MIN_VERSION: 'tls1.3' }, 'HYPERBYTE_TLS_MIN_VERSION'],
+  [{ INFLUXDB_SUBSCRIBER_CA_CERTS: '/srv/ca.pem' }, 'HYPERBYTE_SUBSCRIBER_CA_CERTS'],
+  [{ INFLUXDB_HTTP_ENABLED: 'false' }, 'http.bind-address'],
+  [{ INFLUXDB_RETENTION_ENABLED: 'false' }, 'DURATION INF'],
+  [{ INFLUXDB_ADMIN_PASSWORD: 'x', HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }, 'hyperbyte user create NAME --admin'],
   [{ INFLUXDB_DATA_DIR: '/srv/influx' }, 'HYPERBYTE_DATA_DIR or --data-dir'],
   [{ INFLUXDB_CONFIG_PATH: '/srv/influxdb.conf' }, '--config /srv/influxdb.conf'],
 ])('%j is refused with our name for it', (environment, name) => {
@@ -40,4 +49,20 @@ test('what is said in our words too, or is so anyway, is fine; the rest comes in
   expect(values['http.auth-enabled']).toBe(true)
   expect(warnings).toEqual([expect.stringMatching(/ignored: INFLUXDB_ADMIN_USER, INFLUXDB_DB$/)])
   expect(check({}).warnings).toEqual([])
+})
+
+test.each([
+  [{ INFLUXDB_HTTP_AUTH_ENABLED: 'true' }, 'auth-enabled = false'],
+  [{ INFLUXDB_HTTP_AUTH_ENABLED: 'true', HYPERBYTE_HTTP_AUTH_ENABLED: 'false' }, ''],
+  [{ INFLUXDB_HTTP_HTTPS_ENABLED: 'true' }, 'https-enabled = false'],
+  [{ INFLUXDB_HTTP_BIND_ADDRESS: '127.0.0.1:8086' }, 'bind-address = ":8086"\nauth-enabled = true'],
+])('%j is refused when the file or our variable gives less protection: %s', (environment, keys) => {
+  expect(() => check(environment, true, `[http]\n${keys}`)).toThrow('is a variable of InfluxDB')
+})
+
+test('an input that a variable enables gets a warning of its own', () => {
+  expect(check({ INFLUXDB_GRAPHITE_0_ENABLED: 'true', INFLUXDB_UDP_ENABLED: 'false' }).warnings).toEqual([
+    expect.stringMatching(/^INFLUXDB_GRAPHITE_0_ENABLED: the Graphite input is enabled, but /),
+    expect.stringMatching(/ignored: INFLUXDB_UDP_ENABLED$/),
+  ])
 })

@@ -170,7 +170,7 @@ test('a configuration file of InfluxDB is taken: what means nothing here is a wa
     sources({
       files: [
         file(
-          'reporting-disabled = true\n[meta]\n  dir = "/var/lib/influxdb/meta"\n[data]\n  index-version = "tsi1"\n  max-values-per-tag = 5\n' +
+          'reporting-disabled = true\n[meta]\n  dir = "/var/lib/influxdb/meta"\n[data]\n  index-version = "inmem"\n  max-values-per-tag = 5\n' +
             '[http]\n  bind-address = "127.0.0.1:9999"\n  max-body-size = 1000\n[[udp]]\n  enabled = false\n',
         ),
       ],
@@ -178,7 +178,7 @@ test('a configuration file of InfluxDB is taken: what means nothing here is a wa
   )
   expect(values['http.bind-address']).toEqual({ host: '127.0.0.1', port: 9999 })
   expect(values['data.max-values-per-tag']).toBe(5)
-  expect(warnings).toEqual([expect.stringMatching(/ignored: reporting-disabled, meta\.dir, data\.index-version, udp$/)])
+  expect(warnings).toEqual([expect.stringMatching(/ignored: reporting-disabled, meta\.dir, data\.index-version$/)])
 })
 
 test('the status filters of the access log are a TOML array, or a variable with commas', () => {

@@ -153,6 +153,7 @@ function countProfile({ clientProfiles }: ServerContext, { req, user }: Exchange
 
 function isIdentityNeeded({ settings }: ServerContext, { access }: Route): boolean {
   if (!settings.isAuthEnabled || access === 'public') return false
+  if (access === 'ping') return settings.isPingAuthenticated
   return access === 'credentials' || settings.isMonitoringAuthenticated
 }
 

@@ -81,6 +81,10 @@ export interface HttpSettings {
   readonly sharedSecret: string
   /** Credentials for /metrics, /debug and the details of /health, when authentication is on. */
   readonly isMonitoringAuthenticated: boolean
+  /** Credentials for /ping, /status and /health, when authentication is on. */
+  readonly isPingAuthenticated: boolean
+  /** Only admins may read /debug/vars and /debug/requests. */
+  readonly isDebugForAdmins: boolean
   readonly keepAliveTimeoutMs: number
   /** Time that a client has to send its header. */
   readonly headersTimeoutMs: number
@@ -115,6 +119,8 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   isDatabaseCreatedOnWrite: false,
   sharedSecret: '',
   isMonitoringAuthenticated: true,
+  isPingAuthenticated: false,
+  isDebugForAdmins: false,
   // Longer than Telegraf's flush interval (10 s) and than most proxies' own.
   keepAliveTimeoutMs: 75_000,
   headersTimeoutMs: 10_000,

@@ -1,6 +1,6 @@
 /**
  * Finds the route for a path and a method. An unknown path gets 404, a wrong method 405, both as plain text. `access`
- * says when credentials are required: never, always, or only when monitoring is protected.
+ * says when credentials are required: never, always, or only when monitoring or pings are protected.
  */
 
 import type { Identity } from '../auth/authenticator.js'
@@ -33,7 +33,7 @@ import type { ServerContext } from './server-context.js'
 
 export interface Route {
   readonly methods: readonly string[]
-  readonly access: 'public' | 'credentials' | 'monitoring'
+  readonly access: 'public' | 'credentials' | 'monitoring' | 'ping'
   /** Decides which counters count the request, and whether the write throttle applies. */
   readonly kind: 'write' | 'throttled-write' | 'query' | 'ping' | 'other'
   readonly serve: (context: ServerContext, exchange: Exchange, identity: Identity) => void | Promise<void>
@@ -44,7 +44,7 @@ const FLUX_DISABLED =
 
 const PING: Route = {
   methods: ['GET', 'HEAD'],
-  access: 'public',
+  access: 'ping',
   kind: 'ping',
   serve: (context, exchange) => {
     context.metrics.counts.pingCount++
@@ -62,6 +62,13 @@ const STATUS: Route = {
 
 function monitoring(serve: Route['serve']): Route {
   return { methods: ['GET'], access: 'monitoring', kind: 'other', serve }
+}
+
+function debugCounters(serve: Route['serve']): Route {
+  return monitoring((context, exchange, identity) => {
+    const serveAll = () => serve(context, exchange, identity)
+    return context.settings.isDebugForAdmins ? forAdmins(serveAll)(context, exchange, identity) : serveAll()
+  })
 }
 
 function status(methods: readonly string[], serve: Parameters<typeof forAdmins>[0]): Route {
@@ -121,9 +128,9 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/ping', PING],
   ['/status', STATUS],
   ['/metrics', monitoring(serveMetrics)],
-  ['/debug/vars', monitoring(serveDebugVars)],
+  ['/debug/vars', debugCounters(serveDebugVars)],
   ['/api/v1/continuous-queries', monitoring(serveContinuousQueries)],
-  ['/debug/requests', monitoring(serveDebugRequests)],
+  ['/debug/requests', debugCounters(serveDebugRequests)],
   ['/api/v1/top', status(['GET'], serveSample)],
   ['/api/v1/cluster', status(['GET', 'POST'], serveCluster)],
   ['/api/v1/backups', status(['GET', 'POST'], serveBackups)],
@@ -136,6 +143,6 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/columns', status(['GET'], serveColumns)],
   ['/api/v1/faults', status(['GET', 'POST', 'DELETE'], serveFaults)],
   ['/api/v1/compact', status(['POST'], serveCompact)],
-  ['/health', { methods: ['GET'], access: 'public', kind: 'other', serve: serveHealth }],
+  ['/health', { methods: ['GET'], access: 'ping', kind: 'other', serve: serveHealth }],
   ['/health/ready', { methods: ['GET', 'HEAD'], access: 'public', kind: 'other', serve: serveReady }],
 ])

@@ -1,9 +1,12 @@
 /** Who may do what: credentials, tokens, grants. The texts are those of a real influxd. */
 
 import { createHmac, randomBytes } from 'node:crypto'
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { readConfig } from '../../../src/config/read-config.js'
 import { Authenticator } from '../../../src/daemon/auth/authenticator.js'
+import { toHttpSettings } from '../../../src/daemon/http-options.js'
 import { hashPassword, parseQuery, SALT_BYTES, type User } from '../../../src/engine/index.js'
+import { openTestClient } from '../../client/open-test-client.js'
 import { endOf, FakeEngine } from './fake-engine.js'
 import { type Answer, openTestServer, type TestServer } from './open-test-server.js'
 
@@ -208,4 +211,40 @@ describe('grants', () => {
     target.engine.setUsers()
     expect(await seenBy({})).toBeUndefined()
   })
+})
+
+test('only an admin lifts the limits of series for a restore', async () => {
+  const { engine } = target
+  engine.setUsers(admin, { ...reader, grants: new Map([['d', 'WRITE']]) })
+  for (const [user, parameter] of [
+    ['admin', '&restore=true'],
+    ['admin', ''],
+    ['reader', '&restore=true'],
+  ]) {
+    await target.send('POST', `/write?db=d${parameter}`, { headers: basic(`${user}:pw`), body: 'm v=1' })
+  }
+  expect(engine.writes.slice(-3).map(({ isRestore }) => isRestore)).toEqual([true, false, false])
+})
+
+test('ping-auth-enabled and pprof-auth-enabled protect their routes, and readiness stays open', async () => {
+  const keys = ['http.auth-enabled', 'http.ping-auth-enabled', 'http.pprof-auth-enabled'] as const
+  const config = readConfig({ flags: new Map(keys.map((key) => [key, 'true'])), configFile: null, profile: null })
+  const guarded = await openTestServer({ ...toHttpSettings(config, false), bindPort: 0 })
+  onTestFinished(() => guarded.server.close())
+  guarded.engine.setUsers(admin, reader)
+  const statusesOf = (path: string): Promise<number[]> =>
+    Promise.all(
+      [{}, basic('reader:pw'), basic('admin:pw')].map(
+        async (headers) => (await guarded.send('GET', path, { headers })).status,
+      ),
+    )
+  expect(await statusesOf('/ping')).toEqual([401, 204, 204])
+  expect(await statusesOf('/status')).toEqual([401, 204, 204])
+  expect(await statusesOf('/health')).toEqual([401, 200, 200])
+  const stranger = await openTestClient(guarded.server.url)
+  onTestFinished(() => stranger.close())
+  await expect(stranger.getJson('/health', { isAnyStatus: true })).rejects.toMatchObject({ kind: 'denied' })
+  expect(await statusesOf('/health/ready')).toEqual([200, 200, 200])
+  expect(await statusesOf('/debug/vars')).toEqual([401, 403, 200])
+  expect(await statusesOf('/debug/requests?seconds=0')).toEqual([401, 403, 200])
 })

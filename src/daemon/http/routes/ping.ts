@@ -1,4 +1,4 @@
-/** `/ping` and `/status`: show that the server runs, and its version. Public, and never an error. */
+/** `/ping` and `/status`: show that the server runs, and its version. Public unless `http.ping-auth-enabled` is set, and never an error. */
 
 import type { Exchange } from '../exchange.js'
 import { INFLUXDB_VERSION } from '../versions.js'

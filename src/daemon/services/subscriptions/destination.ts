@@ -20,6 +20,8 @@ export interface Destination {
 export interface DestinationOptions {
   readonly timeoutMs: number
   readonly isCertificateChecked: boolean
+  /** The only CAs to trust; null or absent: the default ones. */
+  readonly caPem?: string | null
 }
 
 /** Throws for a URL that cannot be used, such as one with a port above 65535. */
@@ -33,13 +35,17 @@ function openHttp(
   { database, retentionPolicy }: DestinationTarget,
   options: DestinationOptions,
 ): Destination {
-  const { timeoutMs, isCertificateChecked } = options
+  const { timeoutMs, isCertificateChecked, caPem } = options
   // Only now, because loading it adds a tenth of a second to the start.
   const { Agent, request } = createRequire(import.meta.url)('undici') as typeof import('undici')
   const dispatcher = new Agent({
     headersTimeout: timeoutMs,
     bodyTimeout: timeoutMs,
-    connect: { timeout: Math.min(timeoutMs, 10_000), rejectUnauthorized: isCertificateChecked },
+    connect: {
+      timeout: Math.min(timeoutMs, 10_000),
+      rejectUnauthorized: isCertificateChecked,
+      ...(caPem && { ca: caPem }),
+    },
   })
   const params = new URLSearchParams({ consistency: '', db: database, precision: 'ns', rp: retentionPolicy })
   for (const [key, value] of url.searchParams) params.append(key, value)

@@ -1,8 +1,10 @@
 import { createSocket } from 'node:dgram'
 import { createServer } from 'node:http'
-import { expect, test } from 'vitest'
+import { createServer as createSecureServer } from 'node:https'
+import { expect, onTestFinished, test } from 'vitest'
 import { cutIntoDatagrams, openDestination } from '../../../../src/daemon/services/subscriptions/destination.js'
 import { listen } from '../../../support/listen.js'
+import { makeCertificate } from '../../../support/make-certificate.js'
 
 const OPTIONS = { timeoutMs: 1000, isCertificateChecked: true }
 const TARGET = { database: 'db', retentionPolicy: 'r p' }
@@ -27,6 +29,19 @@ test('an HTTP destination is asked the way influxd asks it', async () => {
   await destination.close()
   await new Promise((resolve) => server.close(resolve))
   await expect(destination.send(Buffer.from('m v=1 1\n'), NEVER)).rejects.toThrow()
+})
+
+test('an https destination needs a certificate of the named CA', async () => {
+  const [ca, otherCa] = [makeCertificate({ name: 'ca' }), makeCertificate({ name: 'other' })]
+  const server = createSecureServer(makeCertificate({ issuer: ca }), (_, res) => res.writeHead(204).end())
+  const { host } = new URL(await listen(server))
+  onTestFinished(() => void server.close())
+  const sendTrusting = async (caPem: string): Promise<void> => {
+    const destination = openDestination(`https://${host}`, TARGET, { ...OPTIONS, timeoutMs: 20_000, caPem })
+    await destination.send(Buffer.from('m v=1 1\n'), NEVER).finally(() => destination.close())
+  }
+  await sendTrusting(ca.cert)
+  await expect(sendTrusting(otherCa.cert)).rejects.toThrow('certificate')
 })
 
 test('a UDP destination gets datagrams of whole lines', async () => {

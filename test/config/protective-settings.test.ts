@@ -1,0 +1,112 @@
+import { describe, expect, test } from 'vitest'
+import { loadConfig } from '../../src/config/load-config.js'
+import { readSubscriberCa } from '../../src/config/read-subscriber-ca.js'
+import { toEngineOptions } from '../../src/daemon/engine-options.js'
+import { openTestEngine } from '../engine/open-test-engine.js'
+
+function load(environment: Record<string, string>, text = '') {
+  const machine = { memoryBytes: 2 ** 33, cpuCount: 2 }
+  const files = [{ path: 'influxdb.conf', text }]
+  return loadConfig({ flags: new Map(), environment, files, profile: null, machine, readSecretFile: () => '' })
+}
+
+describe('HYPERBYTEDB__AUTH__ENABLED', () => {
+  test.each(['true', 'True', '1'])('= %s turns authentication on, whatever the file says', (raw) => {
+    const { values, origins, warnings } = load({ HYPERBYTEDB__AUTH__ENABLED: raw }, '[http]\nauth-enabled = false')
+    expect(values['http.auth-enabled']).toBe(true)
+    expect(origins['http.auth-enabled']).toEqual({ kind: 'environment', name: 'HYPERBYTEDB__AUTH__ENABLED' })
+    expect(warnings).toEqual([])
+  })
+
+  test('= false never turns it off', () => {
+    const { values, warnings } = load({ HYPERBYTEDB__AUTH__ENABLED: 'false' }, '[http]\nauth-enabled = true')
+    expect(values['http.auth-enabled']).toBe(true)
+    expect(warnings).toEqual(['HYPERBYTEDB__AUTH__ENABLED does not turn authentication off; ignored'])
+    expect(load({ HYPERBYTEDB__AUTH__ENABLED: 'false' }).warnings).toEqual([])
+  })
+
+  test('is a fault beside a variable that turns authentication off', () => {
+    expect(() => load({ HYPERBYTEDB__AUTH__ENABLED: 'true', HYPERBYTE_HTTP_AUTH_ENABLED: 'false' })).toThrow(
+      'another variable turns it off',
+    )
+  })
+})
+
+test.each([
+  ['HYPERBYTEDB__AUTH__ENABLED', 'ture', 'HYPERBYTE_HTTP_AUTH_ENABLED'],
+  ['HYPERBYTEDB__AUTH__ADMIN_PASSWORD', 'x', 'HYPERBYTE_HTTP_AUTH_ENABLED'],
+  ['HYPERBYTEDB__SERVER__TLS_ENABLED', 'true', 'HYPERBYTE_HTTP_HTTPS_ENABLED'],
+  ['HYPERBYTEDB__SERVER__TLS_CERT_PATH', '/a.pem', 'http.https-certificate'],
+  ['HYPERBYTE_AUTH_ENABLED', 'true', 'HYPERBYTE_HTTP_AUTH_ENABLED'],
+  ['HYPERBYTEDB_HTTP_HTTPS_ENABLED', 'true', 'HYPERBYTE_HTTP_HTTPS_ENABLED'],
+])('%s=%s stops the start and names %s', (name, raw, way) => {
+  expect(() => load({ [name]: raw })).toThrow(new RegExp(`${name} asks for a protection .*${way}`))
+})
+
+test('variables that ask for no protection do not stop the start', () => {
+  const environment = {
+    HYPERBYTEDB__SERVER__TLS_ENABLED: 'false',
+    HYPERBYTEDB__PEERS__TLS_SKIP_VERIFY: 'true',
+    HYPERBYTE_PASSWORD: '1',
+    HYPERBYTE_SERVICE_PORT_HTTPS: '443',
+  }
+  expect(load(environment).warnings).toHaveLength(2)
+})
+
+test.each([
+  ['[http]\nenabled = false', 'http.enabled is false'],
+  ['[retention]\nenabled = false', 'retention.enabled is false'],
+  ['[http]\nhttps-enabled = true\n[tls]\nciphers = ["TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"]', 'tls.ciphers cannot'],
+  ['[meta]\nauth-enabled = true', 'meta.auth-enabled asks for a protection'],
+  ['[http]\nping-auth-enabled = true', 'http.ping-auth-enabled protects nothing without http.auth-enabled'],
+  ['[http]\npprof-auth-enabled = true', 'http.pprof-auth-enabled protects nothing without http.auth-enabled'],
+])('%j stops the start', (text, fault) => {
+  expect(() => load({}, text)).toThrow(fault)
+})
+
+test('the same keys with their defaults get the one warning', () => {
+  const text =
+    '[meta]\nretention-autocreate = true\nauth-enabled = false\n[retention]\nenabled = true\n' +
+    '[http]\nenabled = true\nhttps-enabled = true\n[tls]\nciphers = []'
+  expect(load({}, text).warnings).toEqual([expect.stringMatching(/ignored: meta.* http.enabled, tls.ciphers$/)])
+})
+
+test.each([
+  ['/no/such/ca.pem', 'cannot read /no/such/ca.pem'],
+  ['package.json', 'has no certificate'],
+])('%s as the CA of subscribers is a fault', (path, fault) => {
+  expect(() => readSubscriberCa(load({ HYPERBYTE_SUBSCRIBER_CA_CERTS: path }).values)).toThrow(fault)
+})
+
+test('each enabled input gets a warning of its own, and a disabled one gets none', () => {
+  const udp = '[[udp]]\nenabled = true\nbind-address = "127.0.0.1:8089"\ndatabase = "pve"\n[[udp]]\nenabled = false\n'
+  expect(load({}, `${udp}[[graphite]]\nenabled = false\n[collectd]\nenabled = true`).warnings).toEqual([
+    'influxdb.conf: the UDP input on 127.0.0.1:8089 for the database "pve" is enabled, but this server has no such input and will not hear its senders; let them write over HTTP, or relay their points with Telegraf',
+    expect.stringMatching(/^influxdb.conf: the collectd input is enabled/),
+  ])
+})
+
+describe('with index-version = "tsi1"', () => {
+  const TSI1 = '[data]\nindex-version = "tsi1"\nmax-series-per-database = 3\nmax-values-per-tag = 3'
+
+  test('both limits are off, and a warning says so', async () => {
+    const { values, warnings } = load({}, TSI1)
+    expect(warnings).toEqual([
+      'influxdb.conf: data.max-series-per-database and data.max-values-per-tag are off, as in InfluxDB with index-version = "tsi1"; remove that key to have limits',
+    ])
+    const { maxSeriesPerDatabase, maxValuesPerTag } = toEngineOptions(values, console)
+    const db = await openTestEngine({ maxSeriesPerDatabase, maxValuesPerTag })
+    try {
+      await db.write([...'abcde'].map((name) => `req,path=/${name} v=1`).join('\n'))
+      expect(await db.ask('SELECT v FROM req')).toHaveLength(5)
+    } finally {
+      await db.remove()
+    }
+  })
+
+  test('the default limits are off too, and a variable turns one on', () => {
+    const { values, warnings } = load({ HYPERBYTE_DATA_MAX_VALUES_PER_TAG: '7' }, '[data]\nindex-version = "tsi1"')
+    expect([values['data.max-series-per-database'], values['data.max-values-per-tag']]).toEqual([0, 7])
+    expect(warnings).toEqual([expect.stringContaining(': data.max-series-per-database is off')])
+  })
+})
