@@ -107,9 +107,14 @@ function optionLine(flag: FlagFacts): string[] {
   return tagged(names + value, facts.join('\n'))
 }
 
+const OPTIONS_WIDTH_MAX = 50
+
 function flagValue(flag: FlagFacts): string {
   if (flag.type === 'boolean') return ''
-  if (flag.options !== undefined) return flag.options.map(bold).join('|')
+  if (flag.options !== undefined) {
+    // `\:` lets a list that is too long for one line break after a bar.
+    return flag.options.map(bold).join(flag.options.join('|').length > OPTIONS_WIDTH_MAX ? '|\\:' : '|')
+  }
   return italic(String(flag.helpValue ?? 'VALUE'))
 }
 

@@ -126,11 +126,17 @@ export class ServerSource implements SampleSource {
   }
 }
 
-/** An older server sends no verdict. It is then made here, from the document that `debug status` judges. */
+/**
+ * An older server sends no verdict. It is then made here, from the document that `debug status` judges. Without that
+ * document, as behind a proxy that passes on only some paths, the sample stays as it is.
+ */
 async function withVerdict(client: HttpClient, sample: ServerSample): Promise<ServerSample> {
   if (sample.verdict !== null) return sample
-  const facts = (await client.getJson('/api/v1/debug/server')) as VerdictFacts
-  return { ...sample, verdict: judgeServer(facts, sample.time) }
+  const facts = (await client.getJson('/api/v1/debug/server').catch((error) => {
+    if (!isNotOurs(error)) throw error
+    return null
+  })) as VerdictFacts | null
+  return facts?.stats === undefined ? sample : { ...sample, verdict: judgeServer(facts, sample.time) }
 }
 
 /** Whether the server does not know the path. */

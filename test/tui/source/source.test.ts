@@ -44,9 +44,13 @@ describe('the document of a sample', () => {
 })
 
 describe('a server without a verdict in its sample', () => {
-  it('is judged from the document of debug status', async () => {
+  it.each([
+    [200, ['disk_full']],
+    [404, undefined],
+  ])('is judged from the document of debug status, when that has status %i', async (status, codes) => {
     const facts = { disk_free_bytes: '1', disk_total_bytes: '9', last_backup: null, backup_age_max_s: null, stats: {} }
     const server = createServer((req, res) => {
+      res.statusCode = req.url === '/api/v1/top' ? 200 : status
       res.end(JSON.stringify(req.url === '/api/v1/top' ? toSnakeNames(healthySample(0)) : facts))
     })
     const source = new ServerSource({
@@ -58,7 +62,7 @@ describe('a server without a verdict in its sample', () => {
       unixSocket: null,
     })
     const { sample } = await source.sample(60_000).finally(() => source.close().then(() => server.close()))
-    expect(sample.verdict?.reasons.map(({ code }) => code)).toEqual(['disk_full'])
+    expect(sample.verdict?.reasons.map(({ code }) => code)).toEqual(codes)
   })
 })
 
