@@ -84,10 +84,11 @@ describe.runIf(NAMES.every(isBalancerInstalled))('behind HAProxy and nginx', () 
     await startBalancers()
     const leader = await findLeader()
     const writes = { haproxy: [] as Promise<number>[], nginx: [] as Promise<number>[] }
+    const startMs = performance.now()
     for (let i = 0; i < WRITE_COUNT; i++) {
       for (const name of NAMES) writes[name].push(write(balancers[name].url))
       if (i === 5) await fail(leader)
-      await sleep(WRITE_EVERY_MS)
+      await sleep(Math.max(0, startMs + i * WRITE_EVERY_MS - performance.now()))
     }
     for (const name of NAMES) {
       const failed = (await Promise.all(writes[name])).filter((status) => status !== 204)
@@ -109,6 +110,13 @@ describe.runIf(NAMES.every(isBalancerInstalled))('behind HAProxy and nginx', () 
     const answer = await fetch(`${balancers[name].url}/query?${new URLSearchParams({ db: 'db', epoch: 'ns', q })}`)
     expect(await answer.text()).toContain('"values":[[1,1]]')
     expect(await write(balancers[name].url, '', `${`# ${'x'.repeat(997)}\n`.repeat(5000)}m v=0 0`)).toBe(204)
+  })
+
+  test('writes go on while a firewall closes the port of a node that can still call out', async ({
+    onTestFinished,
+  }) => {
+    onTestFinished(() => cluster.links.heal())
+    await expectWritesToGoOn((node) => cluster.links.cut((_, to) => to === node))
   })
 
   test('writes go on while a node is cut off', async ({ onTestFinished }) => {
