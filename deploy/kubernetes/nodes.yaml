@@ -66,6 +66,17 @@ spec:
                 secretKeyRef:
                   name: hyperbyte-cluster-secret
                   key: token
+            # The key exists only while the secret changes.
+            - name: HYPERBYTE_CLUSTER_SECOND_SECRET
+              valueFrom:
+                secretKeyRef:
+                  name: hyperbyte-cluster-secret
+                  key: second-secret
+                  optional: true
+            # A node that is cut off for longer refuses queries, because its rows and users may be outdated.
+            # An older version ignores this spelling, and would not start with HYPERBYTE_CLUSTER_STALE_MAX.
+            - name: HYPERBYTEDB__CLUSTER__STALE_MAX
+              value: 30s
             - name: HYPERBYTE_HTTP_AUTH_ENABLED
               value: "true"
           ports:

@@ -106,7 +106,8 @@ spec:
                       message: names are those of variables, such as HYPERBYTE_LOGGING_LEVEL
                     - rule: >-
                         !['DATA_DIR', 'HTTP_BIND_ADDRESS', 'HTTP_AUTH_ENABLED', 'HTTP_HTTPS_ENABLED', 'CLUSTER_BIND_ADDRESS',
-                        'CLUSTER_ADVERTISE_ADDRESS', 'CLUSTER_JOIN', 'CLUSTER_SECRET', 'CLUSTER_SECRET_FILE'].exists(name, 'HYPERBYTE_' + name in self)
+                        'CLUSTER_ADVERTISE_ADDRESS', 'CLUSTER_JOIN', 'CLUSTER_SECRET', 'CLUSTER_SECRET_FILE', 'CLUSTER_SECOND_SECRET'
+                        ].exists(name, 'HYPERBYTE_' + name in self)
                       message: the operator decides the data directory, addresses, TLS, authentication and the secret
             status:
               type: object

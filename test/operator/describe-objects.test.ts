@@ -1,8 +1,10 @@
 import type { V1EnvVar, V1StatefulSet } from '@kubernetes/client-node'
 import { expect, test } from 'vitest'
+import { loadConfig } from '../../src/config/load-config.js'
 import { describeObjects } from '../../src/operator/describe-objects.js'
 import type { HyperbyteCluster } from '../../src/operator/hyperbyte-cluster.js'
 import { faultsOf, type KubernetesObject } from '../support/check-kubernetes-object.js'
+import { containerOfPod } from '../support/container-of-pod.js'
 import { readKustomization } from '../support/read-kustomization.js'
 
 const CLUSTER: HyperbyteCluster = {
@@ -12,7 +14,7 @@ const CLUSTER: HyperbyteCluster = {
 const ARRANGEMENT = { replicas: 3, storage: CLUSTER.spec.storage, image: 'hyperbyte' }
 
 /** Where each way has its own source. */
-const OWN_SOURCE = ['HYPERBYTE_CLUSTER_JOIN', 'HYPERBYTE_CLUSTER_SECRET']
+const OWN_SOURCE = ['HYPERBYTE_CLUSTER_JOIN', 'HYPERBYTE_CLUSTER_SECRET', 'HYPERBYTE_CLUSTER_SECOND_SECRET']
 
 function withoutSources({ spec }: V1StatefulSet) {
   const { template, volumeClaimTemplates, selector, serviceName, podManagementPolicy, updateStrategy } = spec!
@@ -50,4 +52,27 @@ test('settings become variables, and their values stay text', () => {
   const cluster = { ...CLUSTER, spec: { ...CLUSTER.spec, settings: { HYPERBYTE_HTTP_SHARED_SECRET: 'a$(POD_NAME)' } } }
   const [{ env }] = describeObjects(cluster, ARRANGEMENT).pods.spec!.template.spec!.containers
   expect(env).toContainEqual({ name: 'HYPERBYTE_HTTP_SHARED_SECRET', value: 'a$$(POD_NAME)' })
+})
+
+/** The configuration that the server of the first pod reads. */
+function configOfPod(settings: Readonly<Record<string, string>>, secret: Readonly<Record<string, string>> = {}) {
+  const { spec } = describeObjects({ ...CLUSTER, spec: { ...CLUSTER.spec, settings } }, ARRANGEMENT).pods.spec!.template
+  const sources = new Map<string, Record<string, string>>([
+    ['hyperbyte-secret', { 'cluster-secret': 'a'.repeat(32), ...secret }],
+    ['hyperbyte-nodes', { join: 'hyperbyte-0.hyperbyte-nodes:9086' }],
+  ])
+  const { environment } = containerOfPod('hyperbyte-0', spec!, { serviceName: 'hyperbyte-nodes', sources, volume: '' })
+  const machine = { memoryBytes: 2 ** 31, cpuCount: 1 }
+  return loadConfig({ flags: new Map(), environment, files: [], profile: null, machine, readSecretFile: () => '' })
+    .values
+}
+
+test('a node answers for 30 s without a leader, unless the settings say otherwise', () => {
+  expect(configOfPod({})['cluster.stale-max']).toBe(30_000)
+  expect(configOfPod({ HYPERBYTE_CLUSTER_STALE_MAX: '5m' })['cluster.stale-max']).toBe(300_000)
+})
+
+test('a node has a second secret while the secret has that key', () => {
+  expect(configOfPod({})['cluster.second-secret']).toBe('')
+  expect(configOfPod({}, { 'second-secret': 'b'.repeat(32) })['cluster.second-secret']).toBe('b'.repeat(32))
 })

@@ -19,18 +19,19 @@ export function containerOfPod(
   // Kubernetes adds these for each service, and the server refuses variables that are no settings.
   if (enableServiceLinks !== false) environment['HYPERBYTE_CLUSTER_PORT'] = 'tcp://10.0.0.1:8086'
   for (const variable of container.env ?? []) {
-    environment[variable.name] = resolve(variable, podName, sources).replace(/\$\((\w+)\)/g, (text, name: string) => {
-      return environment[name] ?? text
-    })
+    const value = resolve(variable, podName, sources)
+    if (value === undefined) continue
+    environment[variable.name] = value.replace(/\$\((\w+)\)/g, (text, name: string) => environment[name] ?? text)
   }
   return { name: `${podName}.${serviceName}`, args: container.args ?? [], environment, volume }
 }
 
-function resolve({ name, value, valueFrom = {} }: V1EnvVar, podName: string, sources: PodSources): string {
+/** Undefined: the variable is optional, and its source is not there. */
+function resolve({ name, value, valueFrom = {} }: V1EnvVar, podName: string, sources: PodSources): string | undefined {
   if (value !== undefined) return value
   if (valueFrom.fieldRef?.fieldPath === 'metadata.name') return podName
   const reference = valueFrom.secretKeyRef ?? valueFrom.configMapKeyRef
   const found = sources.get(reference?.name ?? '')?.[reference?.key ?? '']
-  if (found === undefined) throw new Error(`${name} refers to something that is not there`)
+  if (found === undefined && !reference?.optional) throw new Error(`${name} refers to something that is not there`)
   return found
 }
