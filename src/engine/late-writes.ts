@@ -71,7 +71,7 @@ export class LateWrites {
 
   /** The cluster may forget the removals up to this index. */
   get settledIndex(): number {
-    return (this.#due.at(0)?.index ?? Number.POSITIVE_INFINITY) - 1
+    return (this.#due.find(({ bounds }) => bounds !== undefined)?.index ?? Number.POSITIVE_INFINITY) - 1
   }
 
   /** The applied removals that have not been compared with this node's records. */

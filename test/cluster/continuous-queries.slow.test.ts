@@ -50,7 +50,7 @@ test('a continuous query computes every window, whenever its leader stops', { ti
   isOver = true
   await writing
   const [[first]] = (await cluster.ask(1, 'SELECT v FROM sums')) as string[][]
-  const windows = `SELECT count(v) FROM m WHERE time >= '${first}' GROUP BY time(4s)`
+  const windows = `SELECT count(v) FROM m WHERE time >= '${first}' GROUP BY time(4s) fill(none)`
   const timesOf = async (text: string): Promise<unknown[]> =>
     ((await cluster.ask(1, text)) as unknown[][]).map(([time]) => time)
   const expected = await timesOf(windows)

@@ -127,7 +127,7 @@ test('an emptied node and one that was away for too long get all data from the o
 test('two nodes that each have points that logs no longer have end with all of them', async () => {
   const cluster = await TestCluster.start(SHORT_LOGS)
   await cluster.ask(1, 'CREATE DATABASE db')
-  await cluster.write(1, 'm v=1i 1')
+  await cluster.write(1, 'm v=1i,s="" 1')
   for (const node of NODES) await cluster.waitForCount(node, 1)
   /** More than the log keeps, on a node that is alone. */
   const writeAlone = async (node: number): Promise<void> => {

@@ -32,6 +32,7 @@ test('three nodes share databases and points, and one that was killed gets what 
 
   // Without a majority nothing is acknowledged, soon nothing is stored, and queries go on.
   await cluster.waitForReady(3)
+  expect(await cluster.write(3, 'other v=0 98')).toBe('204')
   await cluster.stop(1, 'SIGTERM')
   cluster.pause(2)
   expect(await cluster.write(3, 'other v=0 99')).toBe('504 {"error":"timeout: stored on 1 of 2 nodes needed"}')

@@ -105,7 +105,7 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   await pollUntil(
     async () => {
       await cluster.writeSurely(3, `new f${Date.now()}=1 1`)
-      return (await runBin(['debug', 'raft', '--host', cluster.urlOf(3), '--json'])).stdout.includes('claim-types')
+      return (await runBin(['debug', 'raft', '--host', cluster.urlOf(3), '--log', '20'])).stdout.includes('claim-types')
     },
     () => 'the nodes claim the types of new fields',
   )

@@ -272,7 +272,7 @@ async function survive(kinds: readonly [string, Fault][], count: number, repeat:
     },
     () => `the nodes differ: ${JSON.stringify(differences())}\n${NODES.map((node) => cluster.logOf(node)).join('\n')}`,
   )
-  expect(performance.now() - startedMs).toBeLessThan(EQUAL_MS_MAX)
+  expect(performance.now() - startedMs, NODES.map((node) => cluster.logOf(node)).join('\n')).toBeLessThan(EQUAL_MS_MAX)
   expect(missingIn(points[0], acknowledged), repeat).toEqual([])
   const shared = await Promise.all(NODES.map((node) => cluster.ask(node, 'SELECT v FROM shared')))
   expect(shared[0]).toHaveLength(SHARED_POINTS)

@@ -17,7 +17,7 @@ const WEIGHTS = {
   crash: [6],
   pause: [2, 7],
   cut: [6],
-  isolate: [0, 0, 12],
+  isolate: [0, 0, 6],
   close: [0, 3],
   delay: [0, 3],
   fill: [0, 5],
@@ -42,12 +42,14 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   #damaged: DataNode | null = null
   #isOneIsolated = false
 
-  /** Call it before the nodes start. */
-  constructor(cluster: DataCluster, dice: Dice) {
+  /** Call it before the nodes start. `weights` replace those that the seed picks. */
+  constructor(cluster: DataCluster, dice: Dice, weights: Partial<Record<FaultKind, number>> = {}) {
     this.#cluster = cluster
     this.#victimCountMax = Math.floor((cluster.nodes.length - 1) / 2)
     const kinds = Object.keys(WEIGHTS) as FaultKind[]
-    this.#kinds = kinds.flatMap((kind) => Array<FaultKind>(dice.pick<number>(WEIGHTS[kind])).fill(kind))
+    this.#kinds = kinds.flatMap((kind) =>
+      Array<FaultKind>(weights[kind] ?? dice.pick<number>(WEIGHTS[kind])).fill(kind),
+    )
     if (!this.#kinds.includes('upgrade')) return
     // The old version does not keep late writes, whatever the clocks say.
     cluster.judge.answers.areClocksRight = false

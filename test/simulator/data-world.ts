@@ -65,18 +65,16 @@ class DataWorld {
     this.#weather = weather
     this.#timeCount = dice.pick([3, 10, 50])
     this.#firstNs = dice.pick([0n, 0n, HOUR_NS - 2n])
-    this.#consistencies = dice.pick<readonly Consistency[]>([
-      ['quorum'],
-      ['quorum'],
-      ['one', 'quorum', 'quorum', 'all'],
-      ['one', 'quorum'],
-    ])
-    const areClocksRight = dice.chance(0.5)
+    // Some runs are about nodes that go on alone. A storm with all kinds of faults rarely leaves enough of what they write.
+    const isSplit = dice.chance(0.1)
+    const mixed = dice.chance(0.3) ? (['one', 'quorum', 'quorum', 'all'] as const) : (['quorum'] as const)
+    this.#consistencies = isSplit ? ['one', 'one', 'quorum'] : mixed
+    const areClocksRight = isSplit || dice.chance(0.4)
     const settings = () => ({
       syncMs: Math.min(20, weather.syncMs),
       writeMs: 50,
       flushAgeMs: dice.pick([1000, 5000, 60_000]),
-      keptCount: dice.pick([0, 10, 1e6]),
+      keptCount: isSplit ? 1e6 : dice.pick([0, 10, 1e6]),
       raftLogBytesMax: dice.pick([1000, 1e6]),
       clockSpeed: areClocksRight ? 1 : dice.pick([1, 1, 1.3]),
     })
@@ -84,7 +82,7 @@ class DataWorld {
     this.#cluster = new DataCluster({ dice, weather, voterCount, plants, settings, tell })
     this.#cluster.judge.answers.areClocksRight = areClocksRight
     this.#time = this.#cluster.time
-    this.#faults = new DataFaults(this.#cluster, dice)
+    this.#faults = new DataFaults(this.#cluster, dice, isSplit ? { isolate: 100, upgrade: 0 } : {})
   }
 
   async run(): Promise<DataOutcome> {

@@ -74,6 +74,8 @@ testWithPlant(
     const cluster = await ScriptedCluster.open({ plants, keptCount: 0 })
     const [writer, copier, last] = cluster.leaderFirst
     await cluster.write(writer, 'm,host=0 v=0 1', 'all')
+    await cluster.wait(3)
+    await cluster.flush(last)
     copier.crash()
     last.crash()
     await cluster.write(writer, 'm,host=0 v=1 1', 'one')
