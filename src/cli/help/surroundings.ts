@@ -71,6 +71,8 @@ export const VARIABLES: readonly Surrounding[] = [
     meaning: 'Credentials, region and address for a repository in an S3 bucket.',
     isFor: withFlag('repo'),
   },
+  { name: 'AWS_CA_BUNDLE', meaning: 'A PEM file with the CAs to trust for S3.', isFor: withFlag('repo') },
+  { name: 'HYPERBYTE_S3_TIMEOUT', meaning: 'How long S3 may be silent; 10s by default.', isFor: withFlag('repo') },
   { name: 'NO_COLOR, FORCE_COLOR', meaning: 'Turn colours off, or on also for pipes.', isFor: always },
 ]
 

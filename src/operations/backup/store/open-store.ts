@@ -1,15 +1,13 @@
 /**
  * Opens the place that `--repo` names: a directory, or `s3://bucket/prefix` with the credentials that S3's own tools
- * use.
+ * use. The AWS SDK loads only for a bucket.
  */
 
 import { existsSync } from 'node:fs'
 import { BackupError } from '../backup-error.js'
 import type { BlobStore } from './blob-store.js'
 import { DirectoryStore } from './directory-store.js'
-import { proxyDispatcher } from './proxy-dispatcher.js'
-import { type Environment, findAccount } from './s3-credentials.js'
-import { S3Store } from './s3-store.js'
+import { type Environment, readS3Settings } from './s3-settings.js'
 
 const RETRY_MS = 250
 
@@ -41,29 +39,9 @@ async function openBucket(location: string, environment: Environment, retryMs: n
     })
   }
   const [, bucket, path = ''] = match
-  const { credentials, region, endpoint } = await findAccount(location, environment)
-  const host = endpoint ?? `https://s3.${region}.${domainOf(region)}`
-  if (!/^https?:\/\/[^/]/.test(host)) {
-    throw new BackupError('usage', `${host} is not the address of an S3 server`, {
-      hint: 'AWS_ENDPOINT_URL_S3=https://minio.example.com:9000',
-    })
-  }
-  return await S3Store.open({
-    endpoint: `${host.replace(/\/+$/, '')}/${bucket}`,
-    bucket,
-    region,
-    credentials,
-    dispatcher: await proxyDispatcher(host, environment),
-    prefix: prefixOf(path),
-    location,
-    retryMs,
-  })
-}
-
-/** https://github.com/boto/botocore/blob/develop/botocore/data/partitions.json */
-function domainOf(region: string): string {
-  if (region.startsWith('cn-')) return 'amazonaws.com.cn'
-  return region.startsWith('eusc-') ? 'amazonaws.eu' : 'amazonaws.com'
+  const [{ openS3Client }, { S3Store }] = await Promise.all([import('./s3-client.js'), import('./s3-store.js')])
+  const client = await openS3Client(location, await readS3Settings(environment))
+  return new S3Store({ client, bucket, prefix: prefixOf(path), location, retryMs })
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Translates errors of S3 and of the network into errors of this program that say what to do next. */
 
 import { ClientError, type ClientErrorKind } from '../../../client/client-error.js'
+import { BackupError } from '../backup-error.js'
 
 export interface S3Place {
   readonly location: string
@@ -74,25 +75,21 @@ const CODE_OF_STATUS: ReadonlyMap<number, string> = new Map([
 /** The request was damaged or lost on its way; the server is fine. */
 const PASSING_CODES = new Set(['RequestTimeout', 'BadDigest'])
 
-/** Names that Node and undici give to connections that fail. */
-const NETWORK_NAMES = new Set(['S3NetworkError', 'SocketError', 'ConnectTimeoutError', 'BodyTimeoutError'])
+const SILENCE_CODE = /^UND_ERR_(CONNECT|HEADERS|BODY)_TIMEOUT$/
+const NETWORK_CODE = /^(ECONN|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOST|ENET|EADDR|EPROTO|ERR_SSL|HPE_|UND_ERR)/
+const CERTIFICATE_CODE = /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^UND_ERR_PRX_TLS$/
 
 export function translateError(error: unknown, { location, bucket }: S3Place): unknown {
+  if (isOurs(error)) return error
   const status = statusOf(error)
-  const { message } = error as Error
-  if (status === null) {
-    if (!isNetworkError(error)) return error
-    return new ClientError('unreachable', `cannot reach ${location}: ${reasonOf(error as Error)}`, {
-      hint: 'check the network, AWS_ENDPOINT_URL_S3 and AWS_REGION, and run the same command again; it uses what is copied already',
-      cause: error,
-    })
-  }
+  if (status === null) return connectionError(error, location) ?? error
   const code = codeOf(error)
   if (code === 'NoSuchBucket') return noSuchBucket(location, bucket, error)
-  const said = elementOf(error, 'Message')
+  const said = code === null ? null : (error as Error).message.trim()
   const known = EXPLANATIONS[code ?? CODE_OF_STATUS.get(status) ?? '']
   if (known === undefined) {
-    const text = said === null ? message : `${said} (${status} ${code})`
+    const text =
+      said === null ? `the server answers with status ${status}, and not as S3 does` : `${said} (${status} ${code})`
     return new ClientError(status === 403 ? 'denied' : 'unexpected', `${location}: ${text}`, { status, cause: error })
   }
   const region = regionOf(error)
@@ -105,13 +102,41 @@ export function translateError(error: unknown, { location, bucket }: S3Place): u
   })
 }
 
-/** Region of the bucket, when S3 tells it: by name, or in the address of the right endpoint. */
-function regionOf(error: unknown): string | null {
-  const endpoint = elementOf(error, 'Endpoint') ?? ''
-  return elementOf(error, 'Region') ?? /(?:^|\.)s3[.-]([a-z]+(?:-[a-z]+)+-\d+)\.amazonaws\./.exec(endpoint)?.[1] ?? null
+/** For a role, a single sign-on or a program that gave no keys. `source`: `the profile NAME`. */
+export function credentialsError(error: Error, { source, hint }: { source: string; hint: string }): Error {
+  if (isOurs(error)) return error
+  const message = `${source} gives no credentials: ${error.message.split('\n')[0]}`
+  if (statusOf(error) === null) {
+    const unreachable = connectionError(error, `the token service for ${source}`)
+    return unreachable ?? new BackupError('usage', message, { hint, cause: error })
+  }
+  return new ClientError(isPassing(error) ? 'unreachable' : 'denied', message, { hint, cause: error })
 }
 
-export function noSuchBucket(location: string, bucket: string, cause?: unknown): ClientError {
+/** null when the error is not one of the connection. */
+function connectionError(error: unknown, place: string): ClientError | null {
+  const failure = (reason: string, hint: string) =>
+    new ClientError('unreachable', `cannot reach ${place}: ${reason}`, { hint, cause: error })
+  const again = 'run the same command again; it uses what is copied already'
+  if (isSilence(error)) {
+    const hint = `check the network and AWS_ENDPOINT_URL_S3, or give a slow server more time with HYPERBYTE_S3_TIMEOUT=1m, and ${again}`
+    return failure('the server did not answer in time', hint)
+  }
+  if (hasCode(error, CERTIFICATE_CODE)) {
+    const hint = 'set AWS_CA_BUNDLE to the PEM file of its CA; the certificate must be valid, and name the host'
+    return failure(reasonOf(error), hint)
+  }
+  if (!hasCode(error, NETWORK_CODE)) return null
+  return failure(reasonOf(error), `check the network, AWS_ENDPOINT_URL_S3 and AWS_REGION, and ${again}`)
+}
+
+/** Region of the bucket, when S3 tells it: by name, or in the address of the right endpoint. */
+function regionOf(error: unknown): string | null {
+  const { Region, Endpoint = '' } = error as S3Failure
+  return Region ?? /(?:^|\.)s3[.-]([a-z]+(?:-[a-z]+)+-\d+)\.amazonaws\./.exec(Endpoint)?.[1] ?? null
+}
+
+function noSuchBucket(location: string, bucket: string, cause: unknown): ClientError {
   return new ClientError('missing', `${location}: there is no bucket ${bucket}`, {
     status: 404,
     hint: `make it, for instance with: aws s3 mb s3://${bucket}; or check AWS_REGION and AWS_ENDPOINT_URL_S3`,
@@ -122,62 +147,51 @@ export function noSuchBucket(location: string, bucket: string, cause?: unknown):
 /** Whether another try may succeed. */
 export function isPassing(error: unknown): boolean {
   const status = statusOf(error)
-  if (status === null) return isNetworkError(error)
+  if (isOurs(error)) return error.kind === 'unreachable'
+  if (status === null) return hasCode(error, NETWORK_CODE)
   return status >= 500 ? status !== 501 && status !== 507 : status === 429 || PASSING_CODES.has(codeOf(error) ?? '')
 }
 
-/** HTTP status of the answer. Some errors wrap the one that has it. */
+/** Whether a deadline has passed. */
+export function isSilence(error: unknown): boolean {
+  return hasCode(error, SILENCE_CODE)
+}
+
+/** HTTP status of the answer; null when there is none, or the connection broke within it. */
 export function statusOf(error: unknown): number | null {
-  for (const { status } of chainOf(error)) if (typeof status === 'number' && status > 0) return status
-  return null
+  return hasCode(error, NETWORK_CODE) ? null : ((error as S3Failure).$metadata?.httpStatusCode ?? null)
 }
 
-/** `NoSuchKey`, `AccessDenied`, …; null when the answer has no body, as all answers to HEAD. */
+/** `NoSuchKey`, `AccessDenied`, …; null when the answer has no error document, as all answers to HEAD. */
 export function codeOf(error: unknown): string | null {
-  for (const { serviceCode } of chainOf(error)) {
-    if (typeof serviceCode === 'string' && serviceCode !== 'Unknown') return serviceCode
-  }
-  return elementOf(error, 'Code')
+  return (error as S3Failure).Code ?? null
 }
 
-export function isNetworkError(error: unknown): boolean {
-  if (statusOf(error) !== null) return false
-  return chainOf(error).some(
-    (at) =>
-      NETWORK_NAMES.has(at.name) ||
-      (at instanceof TypeError && /fetch failed|terminated/.test(at.message)) ||
-      /^(ECONN|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOST|ENET|UND_ERR)/.test(String(at.code ?? '')),
-  )
+function isOurs(error: unknown): error is ClientError | BackupError {
+  return error instanceof ClientError || error instanceof BackupError
 }
 
-/** The message of the deepest cause: the outer `fetch failed` says nothing. */
-function reasonOf(error: Error): string {
-  return (
-    chainOf(error)
-      .map(({ message, code }) => message || String(code ?? ''))
-      .filter((text) => text !== '')
-      .at(-1) ?? error.name
-  )
+function hasCode(error: unknown, pattern: RegExp): boolean {
+  return chainOf(error).some(({ code }) => pattern.test(String(code ?? '')))
 }
 
-/** Text of an element in S3's error document. */
-function elementOf(error: unknown, name: string): string | null {
-  const body = chainOf(error).find(({ body }) => typeof body === 'string')?.body as string | undefined
-  const text = new RegExp(`<${name}>([^<]+)</${name}>`).exec(body ?? '')?.[1]
-  return text?.replace(/&(quot|apos|lt|gt|amp);/g, (_, entity: string) => ENTITIES[entity]).trim() ?? null
+/** The message of the deepest cause, without the lines that the SDK adds for programmers. */
+function reasonOf(error: unknown): string {
+  const { message, code } = chainOf(error).at(-1) as S3Failure
+  return message.split('\n')[0] || String(code)
 }
 
-const ENTITIES: Readonly<Record<string, string>> = { quot: '"', apos: "'", lt: '<', gt: '>', amp: '&' }
-
+/** The SDK copies the elements of S3's error document to the error. */
 interface S3Failure extends Error {
-  readonly status?: unknown
-  readonly serviceCode?: unknown
-  readonly body?: unknown
+  readonly $metadata?: { readonly httpStatusCode?: number }
+  readonly Code?: string
+  readonly Region?: string
+  readonly Endpoint?: string
   readonly code?: unknown
 }
 
 function chainOf(error: unknown): S3Failure[] {
   const chain: S3Failure[] = []
-  for (let at = error; at instanceof Error; at = at.cause) chain.push(at as S3Failure)
+  for (let at = error; at instanceof Error; at = at.cause) chain.push(at)
   return chain
 }

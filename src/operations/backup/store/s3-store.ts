@@ -4,22 +4,27 @@
  * that fail for a passing reason are tried again.
  */
 
+import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { S3mini } from 's3mini'
-import type { Dispatcher } from 'undici'
+import {
+  AbortMultipartUploadCommand,
+  type CompletedPart,
+  CompleteMultipartUploadCommand,
+  CreateMultipartUploadCommand,
+  DeleteObjectCommand,
+  GetObjectCommand,
+  HeadObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  type S3Client,
+  UploadPartCommand,
+} from '@aws-sdk/client-s3'
 import { type BlobStore, MissingBlobError, type StoredBlob } from './blob-store.js'
-import type { S3Credentials } from './s3-credentials.js'
-import { codeOf, isNetworkError, isPassing, noSuchBucket, statusOf, translateError } from './s3-error.js'
-import { signingFetch } from './signing-fetch.js'
+import { codeOf, isPassing, isSilence, statusOf, translateError } from './s3-error.js'
 
 export interface S3Options {
-  /** With the bucket in its path: `https://s3.eu-central-1.amazonaws.com/bucket`. */
-  readonly endpoint: string
+  readonly client: S3Client
   readonly bucket: string
-  readonly region: string
-  readonly credentials: S3Credentials
-  /** The proxy for the requests; null = none. */
-  readonly dispatcher: Dispatcher | null
   /** `backups/hyperbyte`, '' for the whole bucket. */
   readonly prefix: string
   /** For messages: `s3://bucket/prefix`. */
@@ -31,17 +36,23 @@ export interface S3Options {
 /** S3 takes at most 10,000 parts of at least 5 MiB. With this size a file may have 156 GiB. */
 const PART_BYTES = 16 * 2 ** 20
 const TRY_COUNT_MAX = 4
-const PAGE_COUNT = 1000
-const BINARY = 'application/octet-stream'
+/** A silent server that has never answered is probably at a wrong address, or behind a firewall. */
+const FIRST_SILENCE_COUNT_MAX = 2
+
+interface ObjectName {
+  readonly Bucket: string
+  readonly Key: string
+}
 
 export class S3Store implements BlobStore {
   readonly location: string
   readonly #bucket: string
   readonly #prefix: string
   readonly #retryMs: number
-  readonly #client: S3mini
+  readonly #client: S3Client
+  #hasAnswered = false
 
-  private constructor({ location, bucket, prefix, retryMs }: S3Options, client: S3mini) {
+  constructor({ client, location, bucket, prefix, retryMs }: S3Options) {
     this.location = location
     this.#bucket = bucket
     this.#retryMs = retryMs
@@ -49,63 +60,53 @@ export class S3Store implements BlobStore {
     this.#client = client
   }
 
-  static async open(options: S3Options): Promise<S3Store> {
-    const [{ S3mini }, fetch] = await Promise.all([import('s3mini'), signingFetch(options)])
-    const { endpoint, region } = options
-    // Without keys the client signs nothing. `signingFetch` signs instead, because the client does not support session
-    // tokens.
-    return new S3Store(options, new S3mini({ endpoint, region, accessKeyId: '', secretAccessKey: '', fetch }))
-  }
-
   async size(key: string): Promise<number | null> {
-    const path = this.#prefix + key
     try {
-      return await this.#trying(() => this.#client.getContentLength(path))
+      const { ContentLength = 0 } = await this.#trying(() => this.#client.send(new HeadObjectCommand(this.#name(key))))
+      return ContentLength
     } catch (error) {
       if (statusOf(error) === 404) return null
-      throw this.#translate(await this.#explained(path, error))
+      throw this.#translate(await this.#explained(key, error))
     }
   }
 
   /** S3 refuses a HEAD without giving a reason. The same request as GET gets the reason. */
-  async #explained(path: string, error: unknown): Promise<unknown> {
+  async #explained(key: string, error: unknown): Promise<unknown> {
     if (statusOf(error) === null) return error
     try {
-      const response = await this.#client.getObjectRaw(path, false, 0, 1)
-      await response.body?.cancel()
+      for await (const _ of await this.#get(key, 0, 1)) break
       return error
     } catch (explained) {
       return statusOf(explained) === statusOf(error) ? explained : error
     }
   }
 
-  /** Reading goes on at the same byte after a connection breaks. */
+  /** Reading goes on at the same byte after a connection breaks or stalls. */
   async *read(key: string, range?: { readonly start: number; readonly end: number }): AsyncGenerator<Uint8Array> {
-    if (range !== undefined && range.end <= range.start) return
     let start = range?.start ?? 0
-    for (let tryCount = 1; ; tryCount++) {
+    for (let tryCount = 1; range === undefined || start < range.end; tryCount++) {
       try {
-        for await (const piece of await this.#open(key, start, range?.end)) {
+        for await (const piece of await this.#get(key, start, range?.end)) {
           yield piece
           start += piece.length
           tryCount = 1
         }
         return
       } catch (error) {
-        if (error instanceof MissingBlobError) throw error
-        if (!isNetworkError(error) || tryCount === TRY_COUNT_MAX) throw this.#translate(error)
-        await sleep(this.#retryMs * 2 ** tryCount)
+        // The connection broke behind the last byte, so nothing is left to read.
+        if (statusOf(error) === 416 && start > 0) return
+        if (statusOf(error) === 404 && codeOf(error) !== 'NoSuchBucket') throw new MissingBlobError(this.location, key)
+        if (!(await this.#waitForRetry(error, tryCount))) throw this.#translate(error)
       }
     }
   }
 
   async write(key: string, pieces: AsyncIterable<Uint8Array>): Promise<void> {
-    const path = this.#prefix + key
     const parts = partsOf(pieces)
     const first = await parts.next()
     const bytes = first.done === true ? new Uint8Array(0) : first.value
-    if (bytes.length === PART_BYTES) return await this.#writeParts(path, bytes, parts)
-    await this.#sending(() => this.#client.putObject(path, bytes, BINARY))
+    if (bytes.length === PART_BYTES) return await this.#writeParts(key, bytes, parts)
+    await this.#sending(() => this.#client.send(new PutObjectCommand({ ...this.#name(key), ...bodyOf(bytes) })))
   }
 
   fileOf(): null {
@@ -115,60 +116,56 @@ export class S3Store implements BlobStore {
   async *list(prefix: string): AsyncGenerator<StoredBlob> {
     let token: string | undefined
     do {
-      const page = await this.#sending(() =>
-        this.#client.listObjectsPaged('/', this.#prefix + prefix, PAGE_COUNT, token),
-      )
-      if (page == null) throw noSuchBucket(this.location, this.#bucket)
-      for (const { Key, Size, LastModified } of page.objects ?? []) {
-        const modifiedMs = new Date(LastModified).getTime()
-        yield { key: Key.slice(this.#prefix.length), byteCount: Number(Size), modifiedMs }
+      const input = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, ContinuationToken: token }
+      const page = await this.#sending(() => this.#client.send(new ListObjectsV2Command(input)))
+      for (const { Key = '', Size = 0, LastModified } of page.Contents ?? []) {
+        yield { key: Key.slice(this.#prefix.length), byteCount: Size, modifiedMs: Number(LastModified) }
       }
-      token = page.nextContinuationToken
-    } while (token !== undefined)
+      token = page.NextContinuationToken
+    } while (token !== undefined && token !== '')
   }
 
   async remove(key: string): Promise<void> {
-    await this.#sending(() => this.#client.deleteObject(this.#prefix + key))
+    try {
+      await this.#trying(() => this.#client.send(new DeleteObjectCommand(this.#name(key))))
+    } catch (error) {
+      // Amazon answers 204 when there is no such object, some compatible servers 404.
+      if (codeOf(error) !== 'NoSuchKey') throw this.#translate(error)
+    }
   }
 
   /** S3 answers an upload only when it is durable. */
   async sync(): Promise<void> {}
 
-  async #open(
-    key: string,
-    start: number,
-    end: number | undefined,
-  ): Promise<AsyncIterable<Uint8Array> | Iterable<Uint8Array>> {
-    const path = this.#prefix + key
-    try {
-      const response = await this.#trying(() =>
-        start === 0 && end === undefined
-          ? this.#client.getObjectRaw(path)
-          : this.#client.getObjectRaw(path, false, start, end),
-      )
-      return (response.body as AsyncIterable<Uint8Array> | null) ?? []
-    } catch (error) {
-      // The connection broke behind the last byte, so nothing is left to read.
-      if (statusOf(error) === 416 && start > 0) return []
-      if (statusOf(error) === 404 && codeOf(error) !== 'NoSuchBucket') throw new MissingBlobError(this.location, key)
-      throw error
-    }
+  #name(key: string): ObjectName {
+    return { Bucket: this.#bucket, Key: this.#prefix + key }
   }
 
-  async #writeParts(path: string, first: Uint8Array, rest: AsyncGenerator<Uint8Array>): Promise<void> {
-    const uploadId = await this.#sending(() => this.#client.getMultipartUploadId(path, BINARY))
-    let byteCount = first.length
+  async #get(key: string, start: number, end: number | undefined): Promise<AsyncIterable<Uint8Array>> {
+    const Range = start === 0 && end === undefined ? undefined : `bytes=${start}-${end === undefined ? '' : end - 1}`
+    const { Body } = await this.#client.send(new GetObjectCommand({ ...this.#name(key), Range }))
+    this.#hasAnswered = true
+    return Body as AsyncIterable<Uint8Array>
+  }
+
+  async #writeParts(key: string, first: Uint8Array, rest: AsyncGenerator<Uint8Array>): Promise<void> {
+    const name = this.#name(key)
+    const { UploadId } = await this.#sending(() => this.#client.send(new CreateMultipartUploadCommand(name)))
+    const upload = { ...name, UploadId }
+    const parts: CompletedPart[] = []
+    let byteCount = 0
+    const add = async (bytes: Uint8Array): Promise<void> => {
+      const input = { ...upload, ...bodyOf(bytes), PartNumber: parts.length + 1 }
+      const { ETag } = await this.#sending(() => this.#client.send(new UploadPartCommand(input)))
+      parts.push({ ETag, PartNumber: input.PartNumber })
+      byteCount += bytes.length
+    }
     try {
-      const uploaded = [await this.#sending(() => this.#client.uploadPart(path, uploadId, first, 1))]
-      for await (const part of rest) {
-        byteCount += part.length
-        const number = uploaded.length + 1
-        uploaded.push(await this.#sending(() => this.#client.uploadPart(path, uploadId, part, number)))
-      }
-      await this.#sending(() => this.#complete(path, uploadId, uploaded))
+      await add(first)
+      for await (const part of rest) await add(part)
+      await this.#complete(key, { ...upload, MultipartUpload: { Parts: parts } }, byteCount)
     } catch (error) {
-      if (statusOf(error) === 404 && (await this.#has(path, byteCount))) return
-      await this.#client.abortMultipartUpload(path, uploadId).catch(() => undefined)
+      await this.#client.send(new AbortMultipartUploadCommand(upload)).catch(() => undefined)
       throw error
     }
   }
@@ -177,24 +174,17 @@ export class S3Store implements BlobStore {
    * S3 forgets an upload as soon as it is complete. So when its answer was lost, a second request finds no upload, but
    * the object exists. Keys of large blobs are hashes of their bytes, so comparing the size is enough.
    */
-  async #has(path: string, byteCount: number): Promise<boolean> {
-    return (await this.#sending(() => this.#client.getContentLength(path)).catch(() => null)) === byteCount
-  }
-
-  /**
-   * Joining the parts takes long, so S3 answers with status 200 before it knows whether it will succeed. The body
-   * tells.
-   */
-  async #complete(
-    path: string,
-    uploadId: string,
-    parts: Parameters<S3mini['completeMultipartUpload']>[2],
-  ): Promise<void> {
-    const { etag, ...answer } = await this.#client.completeMultipartUpload(path, uploadId, parts)
-    if (typeof etag === 'string' && etag !== '') return
-    const text = JSON.stringify(answer)
-    const status = text.includes('"NoSuchUpload"') ? 404 : 500
-    throw Object.assign(new Error(`the parts could not be put together: ${text}`), { status })
+  async #complete(key: string, input: CompleteMultipartUploadCommand['input'], byteCount: number): Promise<void> {
+    try {
+      await this.#trying(async () => {
+        // Joining the parts takes long, so S3 sends status 200 before it knows the result. Only the body tells it.
+        const { ETag } = await this.#client.send(new CompleteMultipartUploadCommand(input))
+        if (ETag !== undefined) return
+        throw Object.assign(new Error('the parts could not be put together'), { $metadata: { httpStatusCode: 500 } })
+      })
+    } catch (error) {
+      if (codeOf(error) !== 'NoSuchUpload' || (await this.size(key)) !== byteCount) throw this.#translate(error)
+    }
   }
 
   async #sending<T>(send: () => Promise<T>): Promise<T> {
@@ -208,17 +198,31 @@ export class S3Store implements BlobStore {
   async #trying<T>(send: () => Promise<T>): Promise<T> {
     for (let tryCount = 1; ; tryCount++) {
       try {
-        return await send()
+        const answer = await send()
+        this.#hasAnswered = true
+        return answer
       } catch (error) {
-        if (!isPassing(error) || tryCount === TRY_COUNT_MAX) throw error
-        await sleep(this.#retryMs * 2 ** tryCount)
+        if (!(await this.#waitForRetry(error, tryCount))) throw error
       }
     }
+  }
+
+  /** False, at once, when the request gets no further try. */
+  async #waitForRetry(error: unknown, tryCount: number): Promise<boolean> {
+    const tryCountMax = isSilence(error) && !this.#hasAnswered ? FIRST_SILENCE_COUNT_MAX : TRY_COUNT_MAX
+    if (!isPassing(error) || tryCount >= tryCountMax) return false
+    await sleep(this.#retryMs * 2 ** tryCount)
+    return true
   }
 
   #translate(error: unknown): unknown {
     return translateError(error, { location: this.location, bucket: this.#bucket })
   }
+}
+
+/** Buckets with Object Lock require a checksum, and all servers know this one. */
+function bodyOf(bytes: Uint8Array) {
+  return { Body: bytes, ContentMD5: createHash('md5').update(bytes).digest('base64') }
 }
 
 /** Cuts pieces into parts of `PART_BYTES`; only the last may be shorter. */

@@ -246,29 +246,11 @@ describe('an S3 bucket', () => {
     // Another name of this machine that is not known to be one.
     const elsewhere = { ...variables, AWS_ENDPOINT_URL_S3: fake.endpoint.replace('127.0.0.1', '0.0.0.0') }
     await (await openStore('s3://bucket', elsewhere)).write('a', piecesOf(Buffer.from('x')))
-    expect(passed).toEqual([`${elsewhere.AWS_ENDPOINT_URL_S3}/bucket/a`])
+    expect(passed).toEqual([`${elsewhere.AWS_ENDPOINT_URL_S3}/bucket/a?x-id=PutObject`])
     expect(await (await openStore('s3://bucket', variables)).size('a')).toBe(1)
     const direct = await openStore('s3://bucket', { ...elsewhere, NO_PROXY: 'example.com,0.0.0.0' })
     expect(await direct.size('a')).toBe(1)
     expect(passed).toHaveLength(1)
-    proxy.closeAllConnections()
-    proxy.close()
-  })
-
-  test.each([
-    ['eu-west-3', 's3.eu-west-3.amazonaws.com:443'],
-    ['cn-north-1', 's3.cn-north-1.amazonaws.com.cn:443'],
-  ])('of the region %s is looked for at its address', async (region, place) => {
-    const asked = new Set<string>()
-    const proxy = createServer().on('connect', (req, socket) => {
-      asked.add(req.url ?? '')
-      socket.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
-    })
-    const { AWS_ENDPOINT_URL_S3: _, ...variables } = environment()
-    const proxied = { ...variables, AWS_REGION: region, https_proxy: await listen(proxy) }
-    const store = await openStore('s3://bucket', proxied)
-    await expect(store.size('a')).rejects.toMatchObject({ kind: 'unreachable' })
-    expect([...asked]).toEqual([place])
     proxy.closeAllConnections()
     proxy.close()
   })
