@@ -21,19 +21,22 @@ import { EXPORT_FORMATS } from '../operations/transfer/export-format.js'
 const timeFlag = Flags.custom<bigint>({ parse: parseTimeFlag, helpValue: 'TIME' })
 
 export default class Export extends BaseCommand {
-  static override summary = 'Export a database to files: line protocol, CSV, JSON lines, Parquet'
+  static override summary = 'Export a database to files: line protocol, CSV, JSON lines, Parquet, Excel'
   static override description =
     `Writes one file for each measurement into --out, or with --partition day one for each measurement and day; "-" is stdout. Files of
 line protocol begin with the directives of \`influx -import\`; other programs read them as comments. \`import\` makes the same points of
-the files again, in every format. For CSV and JSON lines a file beside them (.cpu.columns.json) keeps tags and types.
+the files again, in every format but xlsx. For CSV and JSON lines a file beside them (.cpu.columns.json) keeps tags and types.
+
+For a spreadsheet use --format xlsx: times are dates in UTC, and no text is computed as a formula. A file holds 1,048,575 rows.
 
 EXIT CODES
   0 done   2 wrong flag   3 done, but line protocol cannot hold some rows   4 server unreachable   5 not allowed
-  6 no such database or measurement   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
+  6 no such database or measurement   7 the format cannot hold the data   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf --start -7d --out ./telegraf --compress gzip --partition day',
     '<%= config.bin %> <%= command.id %> -d telegraf --measurement cpu --format parquet --out ./cpu --data-dir /var/lib/hyperbyte',
     `<%= config.bin %> <%= command.id %> -d telegraf -m cpu --where "host = 'a'" --format csv --out - > cpu.csv`,
+    '<%= config.bin %> <%= command.id %> -d telegraf -m cpu --start -1d --format xlsx --out ./sheets',
   ]
   static override flags = {
     ...targetFlags,
@@ -76,6 +79,9 @@ EXIT CODES
         exit: 'usage',
         hint: 'add --out DIR',
       })
+    }
+    if (isStdout && flags.format === 'xlsx') {
+      throw new OperationError('--format xlsx cannot write to stdout', { exit: 'usage', hint: 'add --out DIR' })
     }
     if (isStdout && flags['all-policies'] && flags.format !== 'line') {
       throw new OperationError(`--all-policies cannot write ${flags.format} to stdout`, {

@@ -15,7 +15,7 @@ import { readWholeFile } from '../cli/read-input.js'
 import type { QueryCall } from '../client/http-client.js'
 import type { Target } from '../client/target.js'
 
-const FORMATS = ['table', 'vertical', 'csv', 'json', 'jsonl', 'line', 'parquet'] as const
+const FORMATS = ['table', 'vertical', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
 type Format = (typeof FORMATS)[number]
 
 export default class Query extends BaseCommand {
@@ -28,12 +28,13 @@ Other formats, for programs and files:
   jsonl    one row a line: statement, measurement, tags, time, columns
   line     line protocol; for one SELECT of stored fields with GROUP BY *
   parquet  a Parquet file; for one SELECT, and not for a terminal
+  xlsx     an Excel workbook: times are dates, and no text is computed as a formula; 1,048,575 rows a sheet
 All formats but json and parquet print rows while they arrive, so the answer may be of any size. Integers keep all digits. Times in
 line protocol are nanoseconds. A Parquet file has \`time\`, a column for each tag of GROUP BY, and one for each selected column.
 
 EXIT CODES
   0 done   1 a statement failed   2 no or wrong arguments   3 there are more rows than --max-rows, or rows that line protocol cannot hold
-  4 server unreachable   5 not allowed   6 no such database   7 a field has several types   9 another process holds the data directory   11 disk full`
+  4 server unreachable   5 not allowed   6 no such database   7 a field has several types, or a sheet is too small   9 another process holds the data directory   11 disk full`
   static override examples = [
     `<%= config.bin %> <%= command.id %> 'SHOW DATABASES'`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT mean(usage_idle) FROM cpu WHERE time > now() - 1h GROUP BY time(5m)'`,
@@ -41,6 +42,7 @@ EXIT CODES
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu' --max-rows 1000 --format jsonl | jq .columns`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu WHERE time > now() - 1d GROUP BY *' --format line --out cpu.lp`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT max(*) FROM cpu GROUP BY time(1h), host' --format parquet --out cpu.parquet`,
+    `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu WHERE time > now() - 1h' --format xlsx --out cpu.xlsx`,
     `echo 'SHOW DATABASES' | <%= config.bin %> <%= command.id %> -`,
   ]
   static override args = {
@@ -115,10 +117,7 @@ EXIT CODES
     }
     const sink = path === null ? new StdoutSink() : await FileSink.open(path)
     try {
-      const document =
-        format === 'line'
-          ? await this.#lines(target, call, { sink, limit })
-          : await printAnswer(target, call, { format, sink, limit })
+      const document = await this.#print(target, call, format, { sink, limit })
       await sink.finish()
       return document
     } finally {
@@ -126,13 +125,25 @@ EXIT CODES
     }
   }
 
-  async #lines(target: Target, call: QueryCall, output: { readonly sink: AnswerSink; readonly limit: RowLimit }) {
+  async #print(target: Target, call: QueryCall, format: Exclude<AnswerPlace['format'], 'parquet'>, output: Output) {
+    if (format === 'line') return await this.#lines(target, call, output)
+    if (format !== 'xlsx') return await printAnswer(target, call, { format, ...output })
+    const { writeWorkbook } = await import('../cli/query/write-workbook.js')
+    return await writeWorkbook(target, call, output)
+  }
+
+  async #lines(target: Target, call: QueryCall, output: Output) {
     const { writeLines } = await import('../cli/query/write-lines.js')
     const lostCount = await writeLines(target, call, output)
     if (lostCount === 0) return undefined
     this.trouble(`${lostCount} rows have a name or tag that line protocol cannot hold`)
     process.exitCode = exitCode('partial')
   }
+}
+
+interface Output {
+  readonly sink: AnswerSink
+  readonly limit: RowLimit
 }
 
 interface AnswerPlace {
@@ -156,18 +167,19 @@ function checkOutput({ format, out, epoch, explain }: OutputFlags, isJson: boole
       hint: 'use --format json --out FILE',
     })
   }
-  if (isJson || (format !== 'line' && format !== 'parquet')) return
+  if (isJson) return
+  if ((format === 'parquet' || format === 'xlsx') && out === '-' && process.stdout.isTTY) {
+    throw new OperationError(`a terminal cannot show ${format === 'xlsx' ? 'a workbook' : 'a Parquet file'}`, {
+      exit: 'usage',
+      hint: 'add --out FILE, or redirect stdout: > FILE',
+    })
+  }
+  if (format !== 'line' && format !== 'parquet') return
   if (explain) throw new OperationError(`--explain has no rows, which --format ${format} needs`, { exit: 'usage' })
   if (epoch !== 'rfc3339' && epoch !== 'ns') {
     throw new OperationError(`--format ${format} always has nanoseconds, so --epoch has no effect`, {
       exit: 'usage',
       hint: 'leave --epoch out',
-    })
-  }
-  if (format === 'parquet' && out === '-' && process.stdout.isTTY) {
-    throw new OperationError('a terminal cannot show a Parquet file', {
-      exit: 'usage',
-      hint: 'add --out FILE, or redirect stdout: > FILE',
     })
   }
 }

@@ -5,6 +5,7 @@
 
 import { maskControls } from '../../client/mask-controls.js'
 import type { AnswerSeries, AnswerValue } from '../../client/query-answer.js'
+import { isFormula } from '../../operations/transfer/spreadsheet-cells.js'
 import { renderTable } from '../output/render-table.js'
 
 export interface SeriesPiece {
@@ -42,14 +43,26 @@ function formatVertical({ series, isContinued }: SeriesPiece): string {
   return (isContinued ? '' : formatHeading(series)) + rows.join('\n\n') + '\n'
 }
 
-function formatCsv({ series, isContinued, previousColumns }: SeriesPiece): string {
-  const lines: string[] = []
-  if (!isContinued && series.columns.join() !== previousColumns) {
-    lines.push(['name', 'tags', ...series.columns].map(quoteCsv).join(','))
-  }
+function formatCsv(piece: SeriesPiece): string {
+  const { series } = piece
+  const lines = hasCsvHeading(piece) ? [['name', 'tags', ...series.columns].map(quoteCsv).join(',')] : []
   const head = [quoteCsv(series.name ?? ''), quoteCsv(formatTags(series))]
   for (const row of series.values ?? []) lines.push([...head, ...row.map(csvCell)].join(','))
   return lines.map((line) => line + '\n').join('')
+}
+
+function hasCsvHeading({ series, isContinued, previousColumns }: SeriesPiece): boolean {
+  return !isContinued && series.columns.join() !== previousColumns
+}
+
+/** Number of cells in the CSV of this piece that a spreadsheet may compute. */
+export function countFormulas(piece: SeriesPiece): number {
+  const { name, columns, values = [] } = piece.series
+  let count = [name, formatTags(piece.series)].filter(isFormula).length * values.length
+  for (const row of hasCsvHeading(piece) ? [columns, ...values] : values) {
+    for (const value of row) if (isFormula(value)) count++
+  }
+  return count
 }
 
 /** A missing value becomes an empty cell, an empty string `""`. */

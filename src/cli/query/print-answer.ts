@@ -10,9 +10,11 @@ import { mergeAnswers } from '../../client/merge-answers.js'
 import type { AnswerResult } from '../../client/query-answer.js'
 import type { Target } from '../../client/target.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
+import { formulaWarning } from '../../operations/transfer/spreadsheet-cells.js'
 import { printGoJson } from '../shell/print-go-json.js'
+import { talk } from '../talk/talk.js'
 import type { AnswerSink } from './answer-sink.js'
-import { type AnswerFormat, FORMAT_SERIES } from './format-answer.js'
+import { type AnswerFormat, countFormulas, FORMAT_SERIES, type SeriesPiece } from './format-answer.js'
 import type { RowLimit } from './row-limit.js'
 
 /** `document`: prints nothing, and returns the answer with large integers as strings. */
@@ -54,20 +56,33 @@ interface SeriesOutput extends AnswerOutput {
 }
 
 async function printSeries(target: Target, call: QueryCall, { format, sink, limit }: SeriesOutput): Promise<undefined> {
+  let isFirst = true
+  let formulaCount = 0
+  try {
+    for await (const piece of readSeries(target, call, limit)) {
+      const gap = isFirst || piece.isContinued || !IS_SPACED[format] ? '' : '\n'
+      if (!(await sink.write(gap + FORMAT_SERIES[format](piece)))) return undefined
+      if (format === 'csv') formulaCount += countFormulas(piece)
+      isFirst = false
+    }
+  } finally {
+    // Also after a failed statement, because the rows of the others are printed.
+    if (formulaCount > 0) talk.trouble(`warning: ${formulaWarning(formulaCount)}`)
+  }
+}
+
+/** Yields the series as they arrive, and prints the messages of the server. Throws at the end when a statement failed. */
+export async function* readSeries(target: Target, call: QueryCall, limit: RowLimit): AsyncGenerator<SeriesPiece> {
   let failure: ClientError | null = null
   let isContinued = false
-  let isFirst = true
   let previousColumns: string | null = null
   for await (const { results = [], error } of limit.cut(target.query(inPieces(call, limit)))) {
     if (error !== undefined) throw failureOf(error)
     for (const result of results) {
       for (const series of result.series ?? []) {
-        const gap = isFirst || isContinued || !IS_SPACED[format] ? '' : '\n'
-        const piece = { series, isContinued, previousColumns, statement: result.statement_id ?? 0 }
-        if (!(await sink.write(gap + FORMAT_SERIES[format](piece)))) return undefined
+        yield { series, isContinued, previousColumns, statement: result.statement_id ?? 0 }
         isContinued = series.partial === true
         previousColumns = series.columns.join()
-        isFirst = false
       }
       for (const { level, text } of result.messages ?? [])
         process.stderr.write(maskFor(process.stderr, `${level}: ${text}\n`))

@@ -12,12 +12,14 @@ import type { FieldType, PointColumns } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
 import type { TimeRange } from '../backfill/time-ranges.js'
 import type { ProgressSink } from '../progress.js'
-import { type ExportFormat, type ExportTable, FORMATTERS, tagColumnNames } from './export-format.js'
+import { type ExportFormat, type ExportTable, FORMATTERS, type TextFormat, tagColumnNames } from './export-format.js'
 import { fileNameOf } from './measurement-file.js'
 import { OutputFile } from './output-file.js'
 import { ParquetOutput } from './parquet-output.js'
 import { printPolicySettings } from './policy-settings.js'
+import { type CellCounts, cellWarnings, formulaWarning } from './spreadsheet-cells.js'
 import { noteColumns, writeNote } from './table/exported-columns.js'
+import { WorkbookOutput } from './workbook-output.js'
 
 export interface ExportOptions {
   readonly source: Target
@@ -41,13 +43,15 @@ export interface ExportOptions {
   readonly signal: AbortSignal
 }
 
-export interface ExportTotals {
+export interface ExportTotals extends CellCounts {
   rowCount: number
   fileCount: number
   skippedFileCount: number
   lostCount: number
   /** Rows of line protocol whose strings have line breaks. */
   brokenCount: number
+  /** Cells of CSV that a spreadsheet may compute. */
+  formulaCount: number
   /** Other policies with such measurements, which were left out because the default one was exported. */
   leftOutPolicies: readonly string[]
 }
@@ -67,7 +71,7 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
   const { signal } = options
   const counts = { rowCount: 0, fileCount: 0, skippedFileCount: 0, lostCount: 0, brokenCount: 0 }
   const { tables, leftOutPolicies } = await chooseTables(options)
-  const totals: ExportTotals = { ...counts, leftOutPolicies }
+  const totals: ExportTotals = { ...counts, formulaCount: 0, textNumberCount: 0, cutTimeCount: 0, leftOutPolicies }
   if (options.directory === null && options.format === 'csv' && tables.length > 1) {
     throw new ClientError('rejected', `CSV has one heading, and there are ${tables.length} measurements`, {
       hint: 'name one with --measurement, or a directory with --out',
@@ -86,6 +90,8 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
       `${totals.brokenCount} rows have texts with line ends, which \`influx -import\` changes; \`hyperbyte import\` does not`,
     )
   }
+  if (totals.formulaCount > 0) options.progress.warn(formulaWarning(totals.formulaCount))
+  for (const warning of cellWarnings(totals)) options.progress.warn(warning)
   return totals
 }
 
@@ -230,8 +236,7 @@ async function exportRange(
     totals.skippedFileCount++
     return
   }
-  const output =
-    options.format === 'parquet' ? await openParquet(table, path!, options) : openText(table, path, options, totals)
+  const output = await openOutput(table, path, options, totals)
   let rowCount = 0
   try {
     for await (const points of readRows(table, range, options)) {
@@ -257,6 +262,11 @@ interface Output {
   abandon(): Promise<void>
 }
 
+async function openOutput(table: TableFields, path: string | null, options: ExportOptions, totals: ExportTotals) {
+  if (options.format === 'parquet') return await openParquet(table, path!, options)
+  return options.format === 'xlsx' ? new WorkbookOutput(table, path!, totals) : openText(table, path, options, totals)
+}
+
 async function openParquet(
   { tagKeys, fields, passes }: TableFields,
   path: string,
@@ -271,7 +281,7 @@ async function openParquet(
 }
 
 function openText(table: TableFields, path: string | null, options: ExportOptions, totals: ExportTotals): Output {
-  const formatter = FORMATTERS[options.format as Exclude<ExportFormat, 'parquet'>](table)
+  const formatter = FORMATTERS[options.format as TextFormat](table)
   const file = new OutputFile(path, options.isCompressed)
   let isBegun = false
   const begin = async () => {
@@ -289,6 +299,7 @@ function openText(table: TableFields, path: string | null, options: ExportOption
     finish: async () => {
       await begin()
       await file.finish()
+      totals.formulaCount += formatter.formulaCount ?? 0
     },
     abandon: () => file.abandon(),
   }
@@ -314,7 +325,7 @@ function selectText(table: TableFields, pass: Pass, range: TimeRange, where: str
   )
 }
 
-const ENDING = { line: 'lp', csv: 'csv', jsonl: 'jsonl', parquet: 'parquet' } as const satisfies Record<
+const ENDING = { line: 'lp', csv: 'csv', jsonl: 'jsonl', parquet: 'parquet', xlsx: 'xlsx' } as const satisfies Record<
   ExportFormat,
   string
 >
@@ -330,7 +341,7 @@ function pathOf(table: ExportTable, range: TimeRange, options: ExportOptions): s
   const { isDaily, format, isCompressed } = options
   const directory = directoryOf(table, options)
   if (directory === null) return null
-  const ending = ENDING[format] + (isCompressed && format !== 'parquet' ? '.gz' : '')
+  const ending = ENDING[format] + (isCompressed && format in FORMATTERS ? '.gz' : '')
   const name = fileNameOf(table.measurement)
   if (!isDaily) return join(directory, `${name}.${ending}`)
   const day = new Date(Number(floorDay(range.startNs) / 1_000_000n)).toISOString().slice(0, 10)

@@ -5,10 +5,11 @@
 
 import { encodeLines } from '../../client/encode-line-protocol.js'
 import { isValid, type PointColumns } from '../../engine/index.js'
+import { isFormula } from './spreadsheet-cells.js'
 
-export const EXPORT_FORMATS = ['line', 'csv', 'jsonl', 'parquet'] as const
+export const EXPORT_FORMATS = ['line', 'csv', 'jsonl', 'parquet', 'xlsx'] as const
 export type ExportFormat = (typeof EXPORT_FORMATS)[number]
-export type TextFormat = Exclude<ExportFormat, 'parquet'>
+export type TextFormat = Exclude<ExportFormat, 'parquet' | 'xlsx'>
 
 export interface ExportTable {
   readonly database: string
@@ -32,6 +33,8 @@ export interface FormattedRows {
 
 export interface RowFormatter {
   readonly heading: string
+  /** Number of cells so far that a spreadsheet may compute. Only CSV has cells. */
+  readonly formulaCount?: number
   format(points: PointColumns): FormattedRows
 }
 
@@ -83,35 +86,48 @@ export function tagColumnNames(tagKeys: readonly string[], fields: readonly stri
   return names
 }
 
-/**
- * Columns: `time` in nanoseconds since 1970, tags as `tagColumnNames` names them, fields. A missing value is an empty
- * cell, an empty string is `""`.
- */
-function csvFormatter({ tagKeys, fields }: ExportTable): RowFormatter {
+export function columnNamesOf({ tagKeys, fields }: ExportTable): string[] {
   const names = tagColumnNames(tagKeys, fields)
-  const columns = ['time', ...tagKeys.map((key) => names.get(key)!), ...fields]
-  return {
-    heading: columns.map(quoteCell).join(',') + '\n',
-    format: (points) => ({ text: csvRows(points, tagKeys, fields), lostCount: 0, brokenCount: 0 }),
-  }
+  return ['time', ...tagKeys.map((key) => names.get(key)!), ...fields]
 }
 
-function csvRows(points: PointColumns, tagKeys: readonly string[], fields: readonly string[]): string {
-  const prefixes = points.series.map((tags) => {
+/** `time` is in nanoseconds since 1970. A missing value is an empty cell, an empty string is `""`. */
+function csvFormatter(table: ExportTable): RowFormatter {
+  const columns = columnNamesOf(table)
+  const formatter = {
+    heading: columns.map(quoteCell).join(',') + '\n',
+    formulaCount: columns.filter(isFormula).length,
+    format: (points: PointColumns) => {
+      const { text, formulaCount } = csvRows(points, table)
+      formatter.formulaCount += formulaCount
+      return { text, lostCount: 0, brokenCount: 0 }
+    },
+  }
+  return formatter
+}
+
+function csvRows(points: PointColumns, { tagKeys, fields }: ExportTable): { text: string; formulaCount: number } {
+  const tagCells = points.series.map((tags) => {
     const values = new Map(tags)
-    return tagKeys.map((key) => ',' + quoteCell(values.get(key) ?? '')).join('')
+    const cells = tagKeys.map((key) => values.get(key) ?? '')
+    return { text: cells.map((cell) => ',' + quoteCell(cell)).join(''), formulaCount: cells.filter(isFormula).length }
   })
   const columns = fields.map((name) => points.fields.find((field) => field.name === name))
   let text = ''
+  let formulaCount = 0
   for (let row = 0; row < points.rowCount; row++) {
-    text += points.timestamps[row] + prefixes[points.seriesOfRow?.[row] ?? 0]
+    const tags = tagCells[points.seriesOfRow?.[row] ?? 0]
+    text += points.timestamps[row] + tags.text
+    formulaCount += tags.formulaCount
     for (const column of columns) {
       text += ','
-      if (column !== undefined && isValid(column.validity, row)) text += printCell(column.type, column.values[row])
+      if (column === undefined || !isValid(column.validity, row)) continue
+      text += printCell(column.type, column.values[row])
+      if (isFormula(column.values[row])) formulaCount++
     }
     text += '\n'
   }
-  return text
+  return { text, formulaCount }
 }
 
 function printCell(type: string, value: number | bigint | string): string {

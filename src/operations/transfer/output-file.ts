@@ -1,5 +1,5 @@
 /**
- * Writes text to a file or to stdout, packed with gzip on request. The file gets its name only when it is whole and on
+ * Writes text or bytes to a file or to stdout, packed with gzip on request. The file gets its name only when it is whole and on
  * disk.
  */
 
@@ -35,10 +35,10 @@ export class OutputFile {
     this.#entry = gzip
   }
 
-  async write(text: string): Promise<void> {
-    if (text === '') return
-    this.byteCount += Buffer.byteLength(text)
-    if (!this.#entry.write(text)) await Promise.race([once(this.#entry, 'drain'), this.#failed])
+  async write(piece: string | Uint8Array): Promise<void> {
+    if (piece.length === 0) return
+    this.byteCount += Buffer.byteLength(piece)
+    if (!this.#entry.write(piece)) await Promise.race([once(this.#entry, 'drain'), this.#failed])
   }
 
   async finish(): Promise<void> {

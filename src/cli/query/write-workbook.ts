@@ -1,0 +1,44 @@
+/**
+ * `--format xlsx`: writes an answer as a workbook while it arrives. A row has the name of its series, a column for each tag
+ * of GROUP BY, and the selected columns. A new sheet begins where these columns change.
+ */
+
+import type { QueryCall } from '../../client/http-client.js'
+import type { AnswerValue } from '../../client/query-answer.js'
+import type { Target } from '../../client/target.js'
+import { type Cell, cellWarnings } from '../../operations/transfer/spreadsheet-cells.js'
+import { Workbook } from '../../operations/transfer/workbook.js'
+import { talk } from '../talk/talk.js'
+import { type AnswerOutput, readSeries } from './print-answer.js'
+
+/** Leaves out the zone, because a date in a spreadsheet has none: with `tz(…)` it shows the local time. */
+const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:Z|[+-]\d\d:\d\d)$/
+
+export async function writeWorkbook(target: Target, call: QueryCall, { sink, limit }: Omit<AnswerOutput, 'format'>) {
+  const counts = { textNumberCount: 0, cutTimeCount: 0 }
+  const workbook = new Workbook(counts, 'ask for a shorter time range, or add GROUP BY time(…) or --max-rows')
+  let sheetKey: string | null = null
+  for await (const { series } of readSeries(target, call, limit)) {
+    const { name = null, tags = {}, columns, values = [] } = series
+    const heading = ['name', ...Object.keys(tags), ...columns]
+    const key = JSON.stringify(heading)
+    if (key !== sheetKey) workbook.addSheet(heading)
+    sheetKey = key
+    const head = [name, ...Object.values(tags).map((value) => value || null)]
+    for (const row of values) {
+      workbook.addRow([...head, ...row.map((value, i) => cellOf(value, i === 0 && columns[0] === 'time'))])
+    }
+    if (!(await sink.write(workbook.take()))) return undefined
+  }
+  await sink.write(workbook.finish())
+  for (const warning of cellWarnings(counts)) talk.trouble(`warning: ${warning}`)
+}
+
+function cellOf(value: AnswerValue, isTime: boolean): Cell {
+  // JSON does not tell integers from floats. The format of floats would show a long integer as 1.7E+12.
+  if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : value
+  const time = isTime && typeof value === 'string' ? TIME.exec(value) : null
+  if (time === null) return value
+  const [, seconds, fraction = ''] = time
+  return { timeNs: BigInt(Date.parse(`${seconds}Z`)) * 1_000_000n + BigInt(fraction.padEnd(9, '0')) }
+}
