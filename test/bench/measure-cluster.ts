@@ -19,6 +19,8 @@ export type ClusterResult = {
   ingest: { aloneRowsPerSecond: number; quorumRowsPerSecond: number }
   oneMs: Spread
   quorumMs: Spread
+  plainReadMs: Spread
+  quorumReadMs: Spread
   visibleMs: Spread
   pausedSeconds: number
   catchUpSeconds: number
@@ -37,6 +39,7 @@ type Options = {
 
 const WRITES_PER_SECOND = 50
 const WRITE_SECONDS = 40
+const READ_COUNT = 2000
 const MARK_COUNT = 300
 const MARK_EVERY_MS = 100
 const POLL_MS = 5
@@ -52,6 +55,8 @@ export async function measureCluster(kind: ServerKind, load: LoadFile, options: 
   const ingest = await measureIngests(kind, load, options)
   announce('writes at quorum, and at one node')
   const latencies = await withCluster(kind, options, measureLatencies)
+  announce('reads at quorum, and of one node')
+  const reads = await withCluster(kind, options, measureReads)
   announce('until every node shows a point')
   const rowsPerSecond = ingest.quorumRowsPerSecond / 2
   const visibleMs = await withCluster(kind, options, (cluster) => measureMarks(cluster, load, rowsPerSecond))
@@ -61,7 +66,7 @@ export async function measureCluster(kind: ServerKind, load: LoadFile, options: 
   const catchUpSeconds = await withCluster(kind, options, (cluster) => measureCatchUp(cluster, load, pausedSeconds))
   announce(`the leader is killed ${options.leaderKillCount} times`)
   const elections = await withCluster(kind, options, (cluster) => measureElections(cluster, options.leaderKillCount))
-  return { ingest, ...latencies, visibleMs, pausedSeconds, catchUpSeconds, ...elections }
+  return { ingest, ...latencies, ...reads, visibleMs, pausedSeconds, catchUpSeconds, ...elections }
 }
 
 async function withCluster<T>(
@@ -123,6 +128,23 @@ async function measureLatencies({ nodes }: BenchCluster): Promise<{ oneMs: Sprea
   }
   connection.close()
   return { oneMs: spreadOf(latenciesMs.one), quorumMs: spreadOf(latenciesMs.quorum) }
+}
+
+/** Each read follows a write through another node. Every second one is at quorum, and has to show that write. */
+async function measureReads({ nodes }: BenchCluster): Promise<{ plainReadMs: Spread; quorumReadMs: Spread }> {
+  const [writer, reader] = await Promise.all([0, 1].map((i) => HttpConnection.open(nodes[i]!.port)))
+  const latenciesMs = { one: [] as number[], quorum: [] as number[] }
+  for (let i = 0; i < READ_COUNT; i++) {
+    const consistency = i % 2 === 0 ? 'one' : 'quorum'
+    await write(writer!, `fresh v=${i}i ${i}`, 'quorum')
+    const path = `${queryPath(DATABASE, 'SELECT last(v) FROM fresh')}&consistency=${consistency}`
+    const sentMs = performance.now()
+    const { body } = await reader!.send([getHead(path)])
+    latenciesMs[consistency].push(performance.now() - sentMs)
+    if (consistency === 'quorum' && !String(body).includes(`,${i}]`)) throw new Error(`a read at quorum lacks ${i}`)
+  }
+  for (const connection of [writer, reader]) connection!.close()
+  return { plainReadMs: spreadOf(latenciesMs.one), quorumReadMs: spreadOf(latenciesMs.quorum) }
 }
 
 /** The nodes take writes in turn; each mark counts until the last one shows it. */

@@ -324,6 +324,7 @@ function backupRows(backup: BackupResult | undefined): Row[] {
 function clusterRows(result: ClusterResult | undefined): Row[] {
   if (result === undefined) return []
   const { ingest, oneMs, quorumMs, visibleMs, catchUpSeconds, pausedSeconds, leaderMs, failedWriteCount } = result
+  const { plainReadMs, quorumReadMs } = result
   const share = ingest.quorumRowsPerSecond / ingest.aloneRowsPerSecond
   return [
     {
@@ -335,6 +336,7 @@ function clusterRows(result: ClusterResult | undefined): Row[] {
     },
     atMost('quorum costs a write more than one node, p50, ms', quorumMs.median - oneMs.median, 5, tenth),
     atMost('quorum costs a write more than one node, p99, ms', quorumMs.p99 - oneMs.p99, 50, tenth),
+    atMost('quorum costs a read more than one node, p50, ms', quorumReadMs.median - plainReadMs.median, 5, tenth),
     atMost('from 204 to visible on every node, half load, p99, ms', visibleMs.p99, 250),
     atMost(`catch-up after ${pausedSeconds} s at 20,000 rows/s, s`, catchUpSeconds, pausedSeconds / 4, tenth),
     atMost(`new leader after kill -9, median of ${leaderMs.count}, ms`, leaderMs.median, 2000),
