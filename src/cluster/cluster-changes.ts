@@ -18,6 +18,7 @@ const CHANGE_MS_MAX = 5000
 const APPLIED_MS_MAX = 500
 const NODE_COUNT_MAX = 7
 const RETRY_MS = 100
+const MEMBERS_CHANGING = 'the members are changing; try again'
 const TOO_FEW_ANSWERS = 'too few nodes have answered in time: this change may still come'
 
 export interface ClusterChangesParts {
@@ -32,6 +33,8 @@ export interface ClusterChangesParts {
   readonly canVote: (node: NodeId) => boolean
   /** Whether the node has said that it has applied the Raft log up to `index`. */
   readonly hasApplied: (node: NodeId, index: number) => boolean
+  /** See `Proofs.awaitSpread`. */
+  readonly awaitSpread: (voters: readonly NodeId[]) => Promise<void>
 }
 
 /** `purpose`: what cannot be done. */
@@ -47,10 +50,13 @@ export class ClusterChanges {
     this.#parts = parts
   }
 
-  /** Resolves when this node has applied the change. Throws why every node refuses it, and `unavailable` without a leader. */
-  async make(data: string, purpose: string): Promise<void> {
+  /**
+   * Resolves when this node has applied the change. Throws why every node refuses it, and `unavailable` without a leader.
+   * `isRepeatable`: the change may be made twice, so the next leader is asked when the answer of one is lost.
+   */
+  async make(data: string, purpose: string, isRepeatable = false): Promise<void> {
     const { raft, condition } = this.#parts
-    const { index, fault } = await this.#bringToLeader(data, purpose)
+    const { index, fault } = await this.#bringToLeader(data, purpose, isRepeatable)
     if (!(await condition.wait(() => raft.appliedIndex >= index, CHANGE_MS_MAX))) {
       throw new HyperbyteError(
         'unavailable',
@@ -60,7 +66,11 @@ export class ClusterChanges {
     if (fault !== undefined) throw new HyperbyteError(fault.code, fault.message)
   }
 
-  async #bringToLeader(data: string, purpose: string): Promise<ProposalAnswer & { readonly index: number }> {
+  async #bringToLeader(
+    data: string,
+    purpose: string,
+    isRepeatable: boolean,
+  ): Promise<ProposalAnswer & { readonly index: number }> {
     const { id, raft, condition, peerOf, nowMs } = this.#parts
     const endMs = nowMs() + CHANGE_MS_MAX
     while (nowMs() < endMs) {
@@ -68,11 +78,29 @@ export class ClusterChanges {
       if (condition.isClosed) throw new HyperbyteError('unavailable', 'this node stops')
       const { leader } = raft.core
       const peer = leader === null ? null : peerOf(leader)
-      const answer = leader === id ? await this.propose(data) : peer && (await this.#ask(peer, data))
+      const asking = leader === id ? this.propose(data) : peer && this.#ask(peer, data)
+      const answer = await (asking && isRepeatable ? this.#whileLeading(leader, asking, endMs) : asking)
       if (answer?.index) return { ...answer, index: answer.index }
       await condition.wait(() => false, RETRY_MS)
     }
     throw noLeaderError(purpose, raft.core.members)
+  }
+
+  /** Null when the answer is lost, or another node leads. A leader that stops may never answer. */
+  async #whileLeading(
+    leader: NodeId | null,
+    asking: Promise<ProposalAnswer | null>,
+    endMs: number,
+  ): Promise<ProposalAnswer | null> {
+    const { raft, condition, nowMs } = this.#parts
+    const answers: (ProposalAnswer | null)[] = []
+    const take = (answer: ProposalAnswer | null): void => {
+      answers.push(answer)
+      condition.changed()
+    }
+    asking.then(take, () => take(null))
+    await condition.wait(() => answers.length > 0 || (raft.core.leader ?? leader) !== leader, endMs - nowMs())
+    return answers[0] ?? null
   }
 
   /** Null when the leader has not heard of the change. */
@@ -139,14 +167,20 @@ export class ClusterChanges {
 
   /** On the leader. Without a majority of the others nobody could ever change anything again, so this throws `conflict` then. */
   async remove(node: NodeId): Promise<void> {
-    const { raft, canVote } = this.#parts
-    if (raft.core.members.removed?.includes(node)) return
-    const members = withoutNode(raft.core.members, node)
+    const { raft, canVote, awaitSpread } = this.#parts
+    const before = raft.core.members
+    if (before.removed?.includes(node)) return
+    const members = withoutNode(before, node)
     const needed = nodesNeeded(members.voters)
     const present = members.voters.filter(canVote)
     if (present.length < needed) {
       const left = `without node ${node}, ${needed} of ${members.voters.length} nodes are needed`
       throw new HyperbyteError('conflict', `${left}, and ${present.length} would be there`)
+    }
+    // What a majority has, half of the voters have after one removal. A majority of two is both.
+    if (before.removed?.length && before.voters.includes(node) && members.voters.length > 2) {
+      await awaitSpread(members.voters)
+      if (raft.core.members !== before) throw new HyperbyteError('unavailable', MEMBERS_CHANGING)
     }
     await this.#changeMembers(members)
   }
@@ -154,7 +188,7 @@ export class ClusterChanges {
   async #changeMembers(members: Members): Promise<void> {
     const outcome = await this.#inTime(this.#parts.raft.propose({ kind: 'members', members }))
     if (typeof outcome !== 'string' && outcome.kind === 'applied') return
-    throw new HyperbyteError('unavailable', 'the members are changing; try again')
+    throw new HyperbyteError('unavailable', MEMBERS_CHANGING)
   }
 
   async #inTime<T>(outcome: Promise<T>): Promise<T> {

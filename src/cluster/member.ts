@@ -167,6 +167,7 @@ export class Member implements Agreement {
       isInContact,
       canVote: (node) => node === this.#id || this.#acks.isHeard(node, nowMs()),
       hasApplied: (node, index) => this.#peers.hasApplied(node, index),
+      awaitSpread: (voters) => this.#proofs.awaitSpread(voters),
     })
     const { core } = this.#raft
     this.settled = new SettledChanges({ id: this.#id, core, replica, puller: this.#puller, peers: this.#peers })
@@ -248,7 +249,7 @@ export class Member implements Agreement {
     }
     this.#level = new ClusterLevel({ core, replica, changes, versionOf, onFault })
     const catchUp = new CatchUp({ ...shared, core, replica, puller: this.#puller, nowMs })
-    this.#proofs = new Proofs({ ...shared, core, replica, catchUp, canReach })
+    this.#proofs = new Proofs({ ...shared, core, replica, catchUp, canReach, nowMs })
     this.#claimRelease = new ClaimRelease({ id: this.#id, core, replica, catchUp, changes, canReach, onFault })
     replica.watchLog(() => {
       this.#acks.grow(replica.sharedEnd, nowMs())
@@ -371,10 +372,10 @@ export class Member implements Agreement {
     const isBounded = rowsRemovedBy(command) !== null && this.#parts.replica.level >= AGREED_TYPES_LEVEL
     if (isBounded) this.#gate.checkClock()
     const complete = isBounded ? { ...command, bounds: await this.#proofs.readBounds() } : command
-    await this.#changes.make(printJson(complete), purpose)
+    await this.#changes.make(printJson(complete), purpose, command.kind === 'claim-types')
   }
 
-  catchUp(scope: CatchUpScope, purpose: string): Promise<void> {
+  catchUp(scope: CatchUpScope, purpose: string): Promise<readonly NodeId[]> {
     return this.#proofs.catchUp(scope, purpose)
   }
 

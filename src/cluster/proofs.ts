@@ -6,11 +6,13 @@ import type { CatchUp, CatchUpGoal, CatchUpOutcome } from './catch-up.js'
 import { noLeaderError } from './cluster-changes.js'
 import type { Condition } from './condition.js'
 import { nodesNeeded } from './node/write-acks.js'
-import { highestOf, positionsOf } from './positions.js'
+import { covers, highestOf, positionsOf } from './positions.js'
 import type { Members, NodeId } from './raft/messages.js'
 
 /** A copy waits for a node that is far behind. */
 const COPY_MS_MAX = 60_000
+const SPREAD_MS_MAX = 4000
+const RETRY_MS = 100
 const NS_PER_MS = 1_000_000n
 
 export interface ProofParts {
@@ -18,7 +20,8 @@ export interface ProofParts {
   readonly core: { readonly members: Members; readonly leader: NodeId | null }
   readonly replica: Replica
   readonly catchUp: CatchUp
-  readonly condition: Pick<Condition, 'isClosed'>
+  readonly condition: Condition
+  readonly nowMs: () => number
   readonly canReach: (node: NodeId) => boolean
 }
 
@@ -36,8 +39,34 @@ export class Proofs {
   }
 
   /** See `Agreement.catchUp`. */
-  async catchUp(scope: CatchUpScope, purpose: string): Promise<void> {
-    await this.#prove(this.#goals[scope], purpose)
+  async catchUp(scope: CatchUpScope, purpose: string): Promise<readonly NodeId[]> {
+    return (await this.#prove(this.#goals[scope], purpose)).silent
+  }
+
+  /**
+   * Resolves when half of `voters` have all confirmed rows, so that each majority of them has the rows. Call it before they become the
+   * voters: two removals in a row could otherwise leave a confirmed row on one node of three.
+   */
+  async awaitSpread(voters: readonly NodeId[]): Promise<void> {
+    const { id, catchUp, condition, nowMs } = this.#parts
+    const endMs = nowMs() + SPREAD_MS_MAX
+    const { positions } = await this.#prove(this.#goals['confirmed-rows'], 'this change')
+    const holders = new Set(voters.filter((node) => node === id))
+    let isOver = false
+    const follow = async (node: NodeId): Promise<void> => {
+      while (!isOver && !condition.isClosed && !holders.has(node)) {
+        const answer = await catchUp.ask(node)
+        if (answer !== null && !answer.isIncomplete && covers(answer.positions, positions)) holders.add(node)
+        condition.changed()
+        await condition.wait(() => isOver, RETRY_MS)
+      }
+    }
+    for (const node of voters) void follow(node)
+    const isSpread = await condition.wait(() => 2 * holders.size >= voters.length, endMs - nowMs())
+    isOver = true
+    if (isSpread) return
+    const text = `only ${holders.size} of the ${voters.length} other nodes have all confirmed points yet`
+    throw new HyperbyteError('unavailable', `${text}; try again when their /health/ready answers 200`)
   }
 
   /** What has been written until now, and so belongs to a removal that begins now. */

@@ -162,8 +162,8 @@ export class ClusterNode implements Agreement {
     return this.#requireMember().change(command, purpose)
   }
 
-  async catchUp(scope: CatchUpScope, purpose: string): Promise<void> {
-    await this.#requireMember().catchUp(scope, purpose)
+  async catchUp(scope: CatchUpScope, purpose: string): Promise<readonly number[]> {
+    return await this.#requireMember().catchUp(scope, purpose)
   }
 
   async readTimeNs(): Promise<bigint | null> {

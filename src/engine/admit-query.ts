@@ -4,12 +4,13 @@
  */
 
 import type { Agreement, CatchUpScope } from './agreement.js'
-import type { Consistency } from './domain/consistency.js'
+import { type Consistency, silentNodesWarning } from './domain/consistency.js'
 import type { EndSignal } from './domain/ending.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { Statement } from './influxql/ast.js'
 import type { QueryRequest } from './query/catalog.js'
 import { reasonOfEnd } from './query/pace.js'
+import type { ResultMessage } from './query/result.js'
 import { isWritingStatement } from './query/run-meta-statement.js'
 
 export type QueryAgreement = Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'>
@@ -38,30 +39,40 @@ export async function admitInCluster(
   }
 }
 
-/**
- * Catches up as far as the statements need it. Returns why that has failed, as the error of the first statement that `needsProof`; null
- * when it has not. Throws for a read at quorum, and `forbidden` when the user has lost a privilege meanwhile.
- */
+export interface Admission {
+  /** Why the node has not caught up. It is the error of the first statement that `needsProof`. */
+  readonly doubt: HyperbyteError | null
+  /** For each SELECT. */
+  readonly warnings: readonly ResultMessage[]
+}
+
+export const ADMITTED: Admission = { doubt: null, warnings: [] }
+
+/** Catches up as far as the statements need it. Throws for a read at quorum, and `forbidden` when the user has lost a privilege meanwhile. */
 export async function catchUpFor(
   agreement: QueryAgreement,
   statements: readonly Statement[],
-  { authorizer, database, consistency = agreement.readConsistency }: QueryRequest,
+  { authorizer, database, consistency = agreement.readConsistency, onSilentNodes }: QueryRequest,
   signal: EndSignal,
-): Promise<HyperbyteError | null> {
+): Promise<Admission> {
   const isRead = statements.some((statement) => !needsProof(statement))
   const readScope = isRead ? SCOPE_OF_READ[consistency] : null
   const isCopy = statements.some(isInto)
   const scope = isCopy ? 'all-rows' : (readScope ?? (statements.some(needsProof) ? 'metadata' : null))
-  if (scope === null) return null
+  if (scope === null) return ADMITTED
   const purpose = isCopy ? 'a copy' : readScope === null ? 'this change' : `a read with consistency=${consistency}`
+  let silent: readonly number[]
   try {
-    await untilEnd(agreement.catchUp(scope, purpose), signal)
+    silent = await untilEnd(agreement.catchUp(scope, purpose), signal)
   } catch (error) {
     if (readScope !== null || !(error instanceof HyperbyteError)) throw error
-    return error
+    return { doubt: error, warnings: [] }
   }
   authorizer?.checkStatements(statements, database)
-  return null
+  if (scope !== 'all-rows' || silent.length === 0) return ADMITTED
+  onSilentNodes?.(silent)
+  const text = silentNodesWarning(silent.join(', '))
+  return { doubt: null, warnings: [{ level: 'warning', text }] }
 }
 
 /** Whether the statement changes the cluster, or finds that there is nothing to change. */
@@ -78,7 +89,7 @@ function isAllDrops(statements: readonly Statement[]): boolean {
   return statements.every(({ kind }) => DROPS.has(kind))
 }
 
-function untilEnd(work: Promise<void>, signal: EndSignal): Promise<void> {
+function untilEnd<T>(work: Promise<T>, signal: EndSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const end = (): void => reject(reasonOfEnd(signal))
     if (signal.aborted) end()

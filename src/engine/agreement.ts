@@ -26,8 +26,9 @@ export interface Agreement {
   /**
    * Resolves when this node has what the cluster had at the call. Only a plain read may be stale: call this before anything else that
    * depends on the node's own state. Throws `unavailable` with `purpose`, which says what needs the proof: `this change`.
+   * Returns the nodes that have not answered.
    */
-  catchUp(scope: CatchUpScope, purpose: string): Promise<void>
+  catchUp(scope: CatchUpScope, purpose: string): Promise<readonly number[]>
   /**
    * A time that the clocks of more than half of the nodes have passed. This node has applied their changes by then. Null when too few
    * answer. Absent: the own clock decides.

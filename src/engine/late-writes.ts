@@ -11,6 +11,7 @@ import { withoutFaults } from './domain/parsed-points.js'
 import type { PointBatch } from './domain/point-batch.js'
 import { PointDrops } from './domain/point-drops.js'
 import type { EngineState } from './engine-state.js'
+import { isNoSpace } from './leveldb/open-leveldb.js'
 import { leaveOutRemoved } from './metadata/leave-out-removed.js'
 import { MemorySeriesTable } from './metadata/memory-series-table.js'
 import { type RowRemoval, removalsAfter } from './metadata/row-removals.js'
@@ -26,6 +27,8 @@ import { storePoints, type WritePath } from './write/store-points.js'
 
 /** So many records share a sync. */
 const WRITE_COUNT_MAX = 256
+/** In one line of the log. */
+const TARGET_COUNT_MAX = 10
 const WAL_WAIT_MS = 10
 const NO_ROWS: PointBatch = { measurements: [], rowCount: 0 }
 
@@ -47,8 +50,6 @@ interface Choice {
 export class LateWrites {
   readonly #state: EngineState
   readonly #path: WritePath
-  /** The last change that the node had applied at its start. */
-  startIndex = 0
   /** Records whose writer had applied less need nothing any more. */
   #doneIndex = 0
   /** The highest stamp of those records. Stamps rise in the log, so a record without a higher one was written by this class. */
@@ -59,6 +60,12 @@ export class LateWrites {
   constructor(state: EngineState, path: WritePath) {
     this.#state = state
     this.#path = path
+  }
+
+  async load(): Promise<void> {
+    const done = await this.#state.stores.registry.lateWritesDone()
+    this.#doneIndex = done?.index ?? 0
+    this.#doneStamp = done?.stamp ?? 0n
   }
 
   get #agreement(): Agreement {
@@ -85,7 +92,8 @@ export class LateWrites {
   async rewrite(isStopped: () => boolean): Promise<void> {
     const { appliedIndex, stores } = this.#state
     const { wal } = stores
-    const first = this.#due.find(({ bounds }) => bounds !== undefined)
+    const due = this.#due.filter(({ bounds }) => bounds !== undefined)
+    const first = due.at(0)
     const lastSequence = wal.nextSequence - 1n
     const isWriting = (): boolean => wal.acknowledgedSequence < lastSequence && wal.nextSequence > lastSequence
     if (first !== undefined && (wal.sharedSequence > this.#positionIn(first) || isWriting())) {
@@ -94,20 +102,26 @@ export class LateWrites {
       if (isWriting()) return await sleep(WAL_WAIT_MS)
       const before = { ...this.counts }
       const isWhole = await this.#rewriteAfter(this.#positionIn(first), appliedIndex, isStopped)
-      this.#report(first, before, isWhole)
+      this.#report(due, before, isWhole)
     }
     this.#doneIndex = appliedIndex
+    if (first === undefined) return
+    const done = { index: appliedIndex, stamp: this.#doneStamp }
+    // Without this note, the next start repeats the work.
+    await stores.registry.apply([{ kind: 'set-late-writes', done }]).catch((error) => {
+      if (!isNoSpace(error)) throw error
+    })
   }
 
-  #report({ database, measurement, index }: RowRemoval, before: LateWrites['counts'], isWhole: boolean): void {
+  #report(removals: readonly RowRemoval[], before: LateWrites['counts'], isWhole: boolean): void {
     const { log } = this.#state.options
     const kept = this.counts.keptCount - before.keptCount
     const removed = this.counts.removedCount - before.removedCount
-    const fields = { database, measurement, kept, removed }
+    const targets = removals.map(({ database, measurement }) => (measurement ? `${database}.${measurement}` : database))
+    const fields = { removals: [...new Set(targets)].slice(0, TARGET_COUNT_MAX).join(' '), kept, removed }
     if (removed > 0) log.warn('a removal has taken points that this node accepted without knowing of it', fields)
     else if (kept > 0) log.info('kept points that this node accepted without knowing of a removal', fields)
-    // An earlier process has seen to the removals that it applied, and the WAL may have been cut since.
-    if (!isWhole && index > this.startIndex) log.error(LATE_WRITES_CUT, fields)
+    if (!isWhole) log.error(LATE_WRITES_CUT, fields)
   }
 
   #positionIn({ bounds }: RowRemoval): bigint {

@@ -253,7 +253,7 @@ class LocalEngine implements Engine, WritePath {
 
   async start(): Promise<void> {
     await this.#state.load()
-    this.#lateWrites.startIndex = this.#state.appliedIndex
+    await this.#lateWrites.load()
     if (this.#isInCluster && !this.#state.hasStamps) await this.#beginStamps()
     await clearUnregistered(this.#state)
     await this.#changes.finishDrops()

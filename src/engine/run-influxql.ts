@@ -4,7 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { admitInCluster, catchUpFor, isInto, needsProof, type QueryAgreement } from './admit-query.js'
+import { ADMITTED, admitInCluster, catchUpFor, isInto, needsProof, type QueryAgreement } from './admit-query.js'
 import type { EndSignal } from './domain/ending.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { EngineLog } from './engine.js'
@@ -57,7 +57,8 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
   const watch = watchForEnd(query.ending, request.signal, limits.timeoutMs)
   if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)
   try {
-    const doubt = agreement === undefined ? null : await catchUpFor(agreement, statements, request, signal)
+    const { doubt, warnings } =
+      agreement === undefined ? ADMITTED : await catchUpFor(agreement, statements, request, signal)
     for (let statementId = 0; statementId < statements.length; statementId++) {
       const statement = statements[statementId]
       const startedMs = stage.queries.nowMs()
@@ -77,7 +78,8 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
         isFailed: error !== null,
       })
       if (error === null) {
-        const messages = messagesFor(statement, request, stage.catalog)
+        const own = messagesFor(statement, request, stage.catalog)
+        const messages = statement.kind === 'select' ? own.concat(warnings) : own
         yield { kind: 'statement-end', statementId, messages, error }
         // A text of a megabyte can have 90,000 statements that never wait, and would block the event loop.
         if (statementId % STATEMENTS_PER_TURN === STATEMENTS_PER_TURN - 1) await setImmediate()

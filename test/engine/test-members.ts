@@ -77,8 +77,9 @@ export class TestMembers {
       },
       // As in a cluster whose nodes write at the same moment, a new field does not make a node look at the others.
       catchUp: async (_, purpose) => {
-        if (purpose !== 'this change' && purpose !== 'a copy') return
+        if (purpose !== 'this change' && purpose !== 'a copy') return []
         for (let from = 1; from <= this.#engines.length; from++) if (from !== node) await this.bring(node, from)
+        return []
       },
       checkQuery: () => {},
       checkWrite: () => 'quorum',

@@ -56,8 +56,10 @@ export class AnswerJudge {
     return [...this.#writes.values()].filter(({ isConfirmed }) => isConfirmed).length
   }
 
-  isConfirmed(value: string): boolean {
-    return this.#writes.get(value)?.isConfirmed === true
+  /** `storedMs`: when a record with the value reached a disk. A record that repeats a confirmed value later is not confirmed. */
+  isConfirmed(value: string, storedMs = 0): boolean {
+    const write = this.#writes.get(value)
+    return write?.isConfirmed === true && storedMs <= write.endedMs
   }
 
   sawWritten(value: string, write: Acknowledged): void {
@@ -86,10 +88,8 @@ export class AnswerJudge {
     const { values, removals } = this.#history
     const stamps = new Map(read.map((value) => [placeOf(value), value.stamp]))
     const missing = values.find((value) => {
-      const write = this.#writes.get(value.value)
-      if (write === undefined || !write.isConfirmed || write.endedMs >= begunMs) return false
-      // A later record may repeat a confirmed value.
-      if (value.storedMs > write.endedMs) return false
+      if (!this.isConfirmed(value.value, value.storedMs) || this.#writes.get(value.value)!.endedMs >= begunMs)
+        return false
       return (stamps.get(placeOf(value)) ?? 0n) < value.stamp && !removals.some((each) => isRemoved(value, each))
     })
     return missing === undefined ? null : `${what} lacks the value ${missing.value}, which was confirmed before it`

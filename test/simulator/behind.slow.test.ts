@@ -189,6 +189,42 @@ test.each([
   }
 })
 
+test('a restart does not report late writes again', async () => {
+  const { cluster, leader, last } = await open()
+  cluster.cut(last)
+  await cluster.write(last, 'm,host=0 v=1 1', 'one')
+  await cluster.change(leader, deleteBefore(50n))
+  cluster.network.cutLinks.clear()
+  await cluster.waitFor(() => last.running!.lateWrites.counts.removedCount === 1 && !last.running!.lateWrites.isDue)
+  await cluster.wait(0.05)
+  await cluster.restart(last)
+  expect(last.running!.state.meta.removals).toHaveLength(1)
+  await cluster.wait(3)
+  expect(last.running!.lateWrites.counts.removedCount).toBe(0)
+})
+
+test('a write with a new field succeeds when the leader ends before it has answered', async () => {
+  const { cluster, leader, other } = await open()
+  cluster.delay(leader, 100)
+  const writing = cluster.write(other, 'm,host=0 w=1 1')
+  // The claim has reached the leader by then, and the others have not confirmed it.
+  cluster.time.after(150, () => leader.crash())
+  await writing
+  expect(await cluster.settle()).toEqual(['0', '1'])
+})
+
+test('two nodes of five are not removed while only one of the rest has a confirmed value', async () => {
+  const { cluster, leader } = await open({ voterCount: 5 })
+  const [, second, third, ...lost] = cluster.leaderFirst
+  const links = [second, third].flatMap((node) => [leader, ...lost].map(({ address }) => `${node.address} ${address}`))
+  for (const link of links) cluster.network.closedLinks.add(link)
+  await cluster.wait(2)
+  await cluster.write(leader, 'm,host=0 v=1 1')
+  const remove = (node: DataNode) => cluster.on(leader, () => leader.running!.member.takeOut(node.id, true))
+  await remove(lost[0])
+  await expect(remove(lost[1])).rejects.toThrow('only 1 of the 3 other nodes have all confirmed points')
+})
+
 test('with stale-max, a node serves clients only so long without a leader, also after a restart', async () => {
   const { cluster, last } = await open({ staleMsMax: 10_000 })
   cluster.cut(last)

@@ -18,6 +18,7 @@ import { BrokenRule } from './raft-judge.js'
 interface StoredRecord {
   readonly origin: NodeId
   readonly sequence: bigint
+  readonly storedMs: number
   readonly values: readonly WrittenValue[]
 }
 
@@ -76,7 +77,7 @@ export class DataJudge implements History {
       values.every((value) => this.values.some((each) => each.value === value.value && each.stamp === timeNs))
     if (timeNs! > (this.#stamps.get(origin) ?? 0n)) this.#stamps.set(origin, timeNs!)
     else if (!isRepeated()) this.sawFault(`record ${sequence} of node ${origin} is not above the stamps before it`)
-    this.#records.push({ origin, sequence, values })
+    this.#records.push({ origin, sequence, storedMs, values })
     this.values.push(...values.map((value) => ({ storedMs, ...value })))
   }
 
@@ -116,11 +117,11 @@ export class DataJudge implements History {
   ): ReadonlyMap<string, string> {
     this.checkFaults()
     const kept: WrittenValue[] = []
-    for (const [i, { origin, sequence, values }] of this.#records.entries()) {
+    for (const [i, { origin, sequence, storedMs, values }] of this.#records.entries()) {
       const isKept = (each: WrittenValue): boolean =>
         i >= this.#endangeredCount || this.answers.isConfirmed(each.value) || isShown(each)
       if (hasRecord(origin, sequence)) kept.push(...values.filter(isKept))
-      else if (values.some(({ value }) => this.answers.isConfirmed(value))) {
+      else if (values.some(({ value }) => this.answers.isConfirmed(value, storedMs))) {
         throw new BrokenRule(`record ${sequence} of node ${origin} was confirmed and is lost`)
       }
     }

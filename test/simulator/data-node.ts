@@ -262,7 +262,7 @@ export class DataNode {
     const digests = new RowDigests(state, DIGEST_MS)
     const path = pathOf(state, flusher, turns, (mark) => this.#planted(mark), proofsOf(state, agreement, plants))
     const lateWrites = new LateWrites(state, path)
-    lateWrites.startIndex = state.appliedIndex
+    await lateWrites.load()
     if (plants.has('late-writes-given-up')) Object.defineProperties(lateWrites, NO_LATE_WRITES)
     const replica = new WatchedReplica({ state, changes, flusher, disk, digests, turns, lateWrites }, judge, plants)
     if (plants.has('handed-on-over-a-gap')) state.received.startOf = () => wal.truncatedSequence

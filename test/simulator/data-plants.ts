@@ -83,8 +83,8 @@ export function proofsOf(state: EngineState, agreement: Agreement, plants: Reado
 export function plantInMember(member: Member, plants: ReadonlySet<DataPlant>): void {
   const catchUp = member.catchUp.bind(member)
   member.catchUp = async (scope, purpose) => {
-    if (plants.has('changes-without-proof') && purpose === 'this change') return
-    if (plants.has('copies-without-proof') && purpose === 'a copy') return
-    await catchUp(scope, purpose)
+    if (plants.has('changes-without-proof') && purpose === 'this change') return []
+    if (plants.has('copies-without-proof') && purpose === 'a copy') return []
+    return await catchUp(scope, purpose)
   }
 }

@@ -198,7 +198,8 @@ class DataWorld {
     this.#use(what, async (node) => {
       const begunMs = this.#time.nowMs
       await (isCopy ? node.ask('SELECT * INTO copy FROM empty') : node.ask('SELECT * FROM empty', 'quorum'))
-      judge.sawFault(judge.answers.checkRead(`${what} on ${node.address}`, node.shown(), begunMs))
+      if (node.running !== null)
+        judge.sawFault(judge.answers.checkRead(`${what} on ${node.address}`, node.shown(), begunMs))
     })
   }
 

@@ -1,6 +1,6 @@
 /** The registry of a simulated engine: the changes of the real one on plain values. A batch is on disk as a whole or not at all. */
 
-import type { MetaChange, Registry } from '../../src/engine/registry/registry.js'
+import type { LateWritesDone, MetaChange, Registry } from '../../src/engine/registry/registry.js'
 import type { TombstoneEntry } from '../../src/engine/registry/tombstone-entry.js'
 import type { ModelDisk } from './model-disk.js'
 import type { ModelFile } from './model-storage.js'
@@ -11,6 +11,7 @@ type Reads = Pick<
   | 'metaState'
   | 'positions'
   | 'appliedIndex'
+  | 'lateWritesDone'
   | 'hasStamps'
   | 'highestStamp'
   | 'files'
@@ -39,6 +40,7 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   #meta: unknown = null
   #positions: unknown = null
   #applied = 0
+  #lateWrites: LateWritesDone | null = null
   #hasStamps = false
   #stamp = 0n
 
@@ -106,6 +108,9 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
       case 'set-applied':
         this.#applied = change.index
         return
+      case 'set-late-writes':
+        this.#lateWrites = change.done
+        return
       case 'begin-stamps':
         this.#hasStamps = true
         return
@@ -146,6 +151,10 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
 
   async appliedIndex(): Promise<number> {
     return this.#applied
+  }
+
+  async lateWritesDone(): Promise<LateWritesDone | null> {
+    return this.#lateWrites
   }
 
   async hasStamps(): Promise<boolean> {

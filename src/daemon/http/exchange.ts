@@ -39,6 +39,8 @@ export class Exchange {
   storedPointCount = 0
   /** How old the answer of a cluster's node may be; 0 = it is current. */
   staleSeconds = 0
+  /** Nodes whose rows the answer may lack. */
+  silentNodes = ''
   /** Why the request is refused. `error` derives it from the status, unless a route has set a more exact one before. */
   refusal: Refusal | null = null
   #requestId: string | null = null
@@ -78,6 +80,7 @@ export class Exchange {
       PROGRAM_VERSION,
     ]
     if (this.staleSeconds > 0) headers.push('X-Hyperbyte-Stale-Seconds', String(this.staleSeconds))
+    if (this.silentNodes !== '') headers.push('X-Hyperbyte-Silent-Nodes', this.silentNodes)
     const origin = this.req.headers.origin
     if (origin !== undefined && origin !== '') addCors(headers, origin)
     if (this.isLastOnConnection || this.isBodyUnread) headers.push('Connection', 'close')

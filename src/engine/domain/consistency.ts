@@ -3,3 +3,8 @@ export type Consistency = 'one' | 'quorum' | 'all'
 
 /** Of a write. `any`: the cluster's own consistency while enough nodes are in contact, otherwise less. */
 export type AskedConsistency = Consistency | 'any'
+
+/** For a read with `all`. `nodes`: their numbers, as a list. */
+export function silentNodesWarning(nodes: string): string {
+  return `no answer from node ${nodes}: points that are only there are missing`
+}

@@ -148,5 +148,7 @@ export interface QueryRequest {
    */
   readonly onSql?: (sql: string) => (rowCount: number) => void
   /** Aborts when the client disconnects or the server shuts down. */
+  /** Called before the first event, when some nodes of a cluster that may have more rows have not answered. */
+  readonly onSilentNodes?: (nodes: readonly number[]) => void
   readonly signal: EndSignal
 }

@@ -22,6 +22,7 @@
  *   | 'scrub-round'                    | JSON, progress of the scrub |
  *   | 'positions'                      | JSON, marks of received-positions.ts: how far the logs of other nodes are in files |
  *   | 'applied'                        | decimal, index of the last change that the cluster agreed on and `meta` has |
+ *   | 'late-writes'                    | JSON, LateWritesDone |
  *   | 'stamp'                          | decimal, no record in files has a higher stamp |
  *   | 'last-damage'                    | decimal, the highest number that a damage ever had |
  *   | 'series' 00 database 00 key      | empty |     database percent-encoded, key canonical
@@ -51,6 +52,12 @@ const READ_AHEAD = 1000
 /** Operations of a batch between two pauses. They take about 5 ms of the event loop. */
 const OPERATIONS_PER_TURN = 2048
 
+/** How far late-writes.ts has compared this node's records with the removals. */
+export interface LateWritesDone {
+  readonly index: number
+  readonly stamp: bigint
+}
+
 export type MetaChange =
   | { readonly kind: 'put-file'; readonly file: FileEntry }
   | { readonly kind: 'remove-file'; readonly id: number; readonly sha256: string }
@@ -65,6 +72,7 @@ export type MetaChange =
   | { readonly kind: 'set-meta'; readonly state: unknown }
   | { readonly kind: 'set-positions'; readonly positions: unknown }
   | { readonly kind: 'set-applied'; readonly index: number }
+  | { readonly kind: 'set-late-writes'; readonly done: LateWritesDone }
   /** All rows from now on have stamps. */
   | { readonly kind: 'begin-stamps' }
   | { readonly kind: 'set-stamp'; readonly stamp: bigint }
@@ -270,6 +278,11 @@ export class Registry {
   /** 0 = none. */
   async appliedIndex(): Promise<number> {
     return Number((await this.#text('applied')) ?? '0')
+  }
+
+  async lateWritesDone(): Promise<LateWritesDone | null> {
+    const text = await this.#text('late-writes')
+    return text === null ? null : (parseJson(text) as LateWritesDone)
   }
 
   async hasStamps(): Promise<boolean> {
@@ -535,12 +548,14 @@ function operationOf(
       return { type: 'put', key: keyBytes('positions'), value: textBytes(printJson(change.positions)) }
     case 'set-applied':
       return { type: 'put', key: keyBytes('applied'), value: textBytes(String(change.index)) }
+    case 'set-late-writes':
+      return { type: 'put', key: keyBytes('late-writes'), value: textBytes(printJson(change.done)) }
     case 'begin-stamps':
       return { type: 'put', key: keyBytes('format'), value: textBytes(FORMAT_WITH_STAMPS) }
     case 'set-stamp':
       return { type: 'put', key: keyBytes('stamp'), value: textBytes(String(change.stamp)) }
     case 'forget-cluster':
-      return { type: 'del', key: keyBytes('positions') }
+      return ['positions', 'late-writes'].map((key) => ({ type: 'del', key: keyBytes(key) }))
     case 'put-types':
       return { type: 'put', key: keyBytes(`types\0${change.key}`), value: textBytes(printJson(change.types)) }
     case 'remove-types':

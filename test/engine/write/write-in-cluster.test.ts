@@ -24,7 +24,7 @@ test('a point stays that is written after a DELETE, although its node hears of t
     node: 1,
     isLeader: false,
     change: apply,
-    catchUp: async () => {},
+    catchUp: async () => [],
     checkQuery: () => {},
     checkWrite: () => 'quorum',
     readConsistency: 'one',

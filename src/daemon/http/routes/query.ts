@@ -111,6 +111,9 @@ async function runQuery(
     consistency: READ_CONSISTENCIES.get(parameters.consistency),
     user: identity.kind === 'user' ? identity.user.name : '',
     isUnlisted: context.isRehearsal,
+    onSilentNodes: (nodes) => {
+      exchange.silentNodes = nodes.join(', ')
+    },
     signal: ending,
   }
   runningQueries.add(ending)
