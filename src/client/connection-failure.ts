@@ -62,6 +62,11 @@ export function isNotConnected(error: unknown): boolean {
   return NOT_CONNECTED.has(codeOf(error))
 }
 
+/** True when the server has the request, and has not answered in time. */
+export function isUnanswered(error: unknown): boolean {
+  return error instanceof ClientError && codeOf(error.cause) === 'UND_ERR_HEADERS_TIMEOUT'
+}
+
 /** `flagPrefix`: see `ClientOptions`. */
 export function translateFailure(error: unknown, host: string, flagPrefix = ''): ClientError {
   if (error instanceof ClientError) return error

@@ -125,7 +125,7 @@ export class Gate {
     const ms = msWithoutLeader()
     const time = Number.isFinite(ms) ? `for ${Math.round(ms / 1000)} s` : 'since its start'
     const text = `node ${id} has had no leader ${time}, and cluster.stale-max is ${staleMsMax / 1000} s`
-    throw new HyperbyteError('unavailable', text)
+    throw new HyperbyteError('unavailable', `${text}; use another node, or set it to 0 to serve what this one has`)
   }
 
   /** For load balancers: throws as long as this node is too far behind those that are there. */

@@ -12,11 +12,18 @@ import { type AnswerSink, FileSink, StdoutSink } from '../cli/query/answer-sink.
 import { printAnswer } from '../cli/query/print-answer.js'
 import { RowLimit } from '../cli/query/row-limit.js'
 import { readWholeFile } from '../cli/read-input.js'
+import { ClientError } from '../client/client-error.js'
+import { isUnanswered } from '../client/connection-failure.js'
 import type { QueryCall } from '../client/http-client.js'
 import type { Target } from '../client/target.js'
 
 const FORMATS = ['table', 'vertical', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
 type Format = (typeof FORMATS)[number]
+
+function copyCutOff(cause: unknown): ClientError {
+  const hint = 'run it again with --timeout 0; points that are written twice do no harm'
+  return new ClientError('unreachable', 'no answer within --timeout: the copy is incomplete', { cause, hint })
+}
 
 export default class Query extends BaseCommand {
   static override summary = 'Run InfluxQL statements'
@@ -97,10 +104,13 @@ EXIT CODES
     const limit = flags['max-rows'] === undefined ? RowLimit.none() : new RowLimit(flags['max-rows'])
     // A copy answers only when it has ended, and a client that leaves would cut it off.
     const isDefaultTimeout = metadata.flags['timeout']?.setFromDefault === true && flags.timeout === TIMEOUT_MS_DEFAULT
-    const timeout = isDefaultTimeout && /\binto\b/i.test(call.text) ? 0 : flags.timeout
+    const isCopy = /\binto\b/i.test(call.text)
+    const timeout = isDefaultTimeout && isCopy ? 0 : flags.timeout
     const document = await withTarget({ ...flags, timeout }, (target) =>
       this.#answer(target, call, { format: this.jsonEnabled() ? 'document' : flags.format, path, limit }),
-    )
+    ).catch((error) => {
+      throw isCopy && isUnanswered(error) ? copyCutOff(error) : error
+    })
     if (limit.isPassed) {
       this.trouble(
         `stopped after ${limit.rowCountMax} rows, but there are more: give a larger --max-rows or a shorter time range`,

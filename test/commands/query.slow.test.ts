@@ -220,6 +220,14 @@ test.each([
   expect(stdout + stderr).toContain(reason)
 })
 
+test('a copy that --timeout cuts off is called incomplete', async () => {
+  const silent = createServer(() => {})
+  const host = await listen(silent)
+  const { stderr } = await runBin(['query', '-H', host, '-d', 'd', '--timeout', '1s', 'SELECT v INTO x FROM cpu'])
+  silent.close()
+  expect(stderr).toMatch(/the copy is incomplete.*--timeout 0/s)
+})
+
 async function readParquet(file: string) {
   const instance = await DuckDBInstance.create(':memory:')
   const connection = await instance.connect()

@@ -26,7 +26,9 @@ export interface ClusterFacts {
 
 export function describeCluster(facts: ClusterFacts): Omit<ClusterDocument, 'views'> {
   const { cluster, node, core, addresses, acks, refusals, exclusion, writeConsistency, nowMs } = facts
-  const { leader, term, members } = core
+  const { term, members } = core
+  // A leader that has left still leads until the others have elected another one.
+  const leader = core.leader !== null && members.voters.includes(core.leader) ? core.leader : null
   const stateOf = (id: NodeId): ClusterNodeDocument['state'] => {
     if (id === node && exclusion !== null) return exclusion
     if (acks.isStuck(id)) return 'needs-files'

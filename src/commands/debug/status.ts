@@ -122,7 +122,9 @@ function renderStatus({ state, reasons, notices, nodes, members, scrub, last_bac
     '#SERIES',
   ]
   const why = reasons.map(({ severity, text, hint }) => `${severity === 'critical' ? '✗' : '!'} ${text}\n    → ${hint}`)
-  const word = `${state === 'healthy' ? '✓' : '!'} ${state[0].toUpperCase()}${state.slice(1)}`
+  const name = `${state[0].toUpperCase()}${state.slice(1)}`
+  const isCritical = reasons.some(({ severity }) => severity === 'critical')
+  const word = isCritical ? `✗ ${name} (critical)` : `${state === 'healthy' ? '✓' : '!'} ${name}`
   const lines = [
     word,
     ...why,

@@ -122,13 +122,16 @@ async function serveAuthenticated(context: ServerContext, exchange: Exchange, ro
   await route.serve(context, exchange, identity)
 }
 
+const UNREADABLE_HEADER = 'the Authorization header is not Basic, Bearer JWT or Token USER:PASSWORD'
+
 /** The client does not learn whether the user exists. The record of clients, which only admins see, says it. */
 function refuseLogin(
   context: ServerContext,
   exchange: Exchange,
   { kind, text }: Exclude<Authentication, Identity>,
 ): void {
-  const credentials = readCredentials(exchange.req.headers.authorization, exchange.params)
+  const { authorization } = exchange.req.headers
+  const credentials = readCredentials(authorization, exchange.params)
   if (credentials.kind === 'password') exchange.user = credentials.username
   if (kind === 'unchecked') {
     refuseUnread(exchange, 503, text)
@@ -136,7 +139,7 @@ function refuseLogin(
   }
   context.metrics.counts.authFailureCount++
   const reasons = {
-    none: 'no credentials',
+    none: authorization === undefined ? 'no credentials' : UNREADABLE_HEADER,
     bearer: text,
     password: context.engine.catalog.meta.users.has(exchange.user) ? 'wrong password' : 'unknown user',
   }

@@ -43,7 +43,7 @@ function addressOf({ socket, headers }: IncomingMessage): string {
 const ADDRESS_CHARACTERS_MAX = 45
 const IPV4_PREFIX = '::ffff:'
 
-/** Removes the prefix that IPv4 addresses have on a socket for both versions. */
-export function plainAddress(address = ''): string {
+/** Removes the prefix that IPv4 addresses have on a socket for both versions. A connection that was reset has no address. */
+export function plainAddress(address = 'unknown'): string {
   return address.startsWith(IPV4_PREFIX) ? address.slice(IPV4_PREFIX.length) : address
 }

@@ -91,7 +91,7 @@ export async function startHttpServer(
   )
   server.maxRequestsPerSocket = 0
   if (settings.connectionCountMax > 0) server.maxConnections = settings.connectionCountMax
-  server.on('drop', (peer) => recordConnection(context.clients, peer?.remoteAddress ?? '', TOO_MANY_CONNECTIONS))
+  server.on('drop', (peer) => recordConnection(context.clients, peer?.remoteAddress ?? 'unknown', TOO_MANY_CONNECTIONS))
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
     const refusal = refusalOfConnection(error)
     if (refusal !== null) recordConnection(context.clients, clientOf(socket), refusal)

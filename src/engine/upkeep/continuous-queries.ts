@@ -99,6 +99,9 @@ export class ContinuousQueries {
       const last = { ...range, durationMs: this.#parts.monotonicMs() - startedMs, writtenCount, ranNs: nowNs }
       const okCount = (before?.okCount ?? 0) + 1
       const failedRanges = withoutComputed(before?.failedRanges ?? [], range)
+      // A run without rows does not show that the cause is gone.
+      const isStillFailing = writtenCount === 0 && failedRanges.some(({ error }) => error === before?.error)
+      if (isStillFailing) return await this.#remember(nextRun(query, { lastRunNs }))
       await this.#remember(
         nextRun(query, { lastRunNs, last, error: null, okCount, failingSinceNs: null, failedRanges }),
       )

@@ -72,6 +72,11 @@ test.each([
   expect((await recorded(path, body)).map((text) => text.slice(0, start.length))).toEqual([start])
 })
 
+test('a token without a user is told apart from no credentials', async () => {
+  const [text] = await recorded('/write?db=db', 'cpu v=1', { Authorization: 'Token hunter2' })
+  expect(text).toMatch(/^login write {2}db 0: the Authorization header is not .*Token USER:PASSWORD$/)
+})
+
 test.each([
   [
     'db',

@@ -101,6 +101,16 @@ test('the intervals of failed runs stay after a success and a restart, until a r
   ])
 })
 
+test('a run without rows does not end a failure', async () => {
+  await db.ask(CREATE)
+  await db.write('mean_v mean="text" 1')
+  await runAt(MINUTE)
+  await runAt(60n * MINUTE)
+  await runAt(61n * MINUTE)
+  const error = expect.stringContaining('field type conflict')
+  expect(db.engine.continuousQueries.list()[0].run).toMatchObject({ error, lastRunNs: 61n * MINUTE, okCount: 0 })
+})
+
 test('a failing query is a line a minute with its count, and one that can never run fails once a minute', async () => {
   const lines: string[] = []
   const warn = (_: string, fields: Record<string, unknown> = {}) =>
