@@ -54,9 +54,11 @@ export class Proofs {
     const holders = new Set(voters.filter((node) => node === id))
     let isOver = false
     const follow = async (node: NodeId): Promise<void> => {
+      // A node has its own log, and others may have passed more records of it than are for them.
+      const least = positions.filter(([origin]) => origin !== node)
       while (!isOver && !condition.isClosed && !holders.has(node)) {
         const answer = await catchUp.ask(node)
-        if (answer !== null && !answer.isIncomplete && covers(answer.positions, positions)) holders.add(node)
+        if (answer !== null && !answer.isIncomplete && covers(answer.positions, least)) holders.add(node)
         condition.changed()
         await condition.wait(() => isOver, RETRY_MS)
       }

@@ -22,7 +22,7 @@ test('all nodes end with what was confirmed and not deleted, whatever is cut off
 })
 
 /** Each of them has found a fault of the program. */
-const FOUND_SEEDS = [39, 80, 250, 358, 430, 484, 604, 954, 1307, 1736, 2080, 3219, 3261, 3695, 4613, 6194, 11_305]
+const FOUND_SEEDS = [39, 80, 239, 250, 358, 430, 484, 604, 954, 1307, 1736, 2080, 3219, 3261, 3695, 4613, 6194, 11_305]
 
 test.each(FOUND_SEEDS)('seed %i stays clean', async (seed) => {
   expect(await failureOf(() => runDataWorld({ seed }))).toBeNull()
