@@ -41,6 +41,7 @@ export type { TableName } from './domain/table-name.js'
 export { ALL_TIME, type TimeRange } from './domain/time-range.js'
 export { zoneOffsetOf } from './domain/zone-offset.js'
 export { duckdbLibrary } from './duckdb/duckdb-library.js'
+export { literalPath, readParquetSql } from './duckdb/literal-path.js'
 export { quoteIdentifier, quoteString } from './duckdb/quote-sql.js'
 export { SQL_TYPE } from './duckdb/sql-type.js'
 export type {

@@ -12,6 +12,7 @@ import { ColumnAppender, PartAppender } from './column-appender.js'
 import type { CollectedColumn, ColumnCollector } from './column-collector.js'
 import { ColumnReader } from './column-reader.js'
 import { duckdbLibrary } from './duckdb-library.js'
+import { literalPath } from './literal-path.js'
 import { quoteString } from './quote-sql.js'
 import { SQL_TYPE } from './sql-type.js'
 
@@ -89,7 +90,7 @@ export class Duckdb {
         // DuckDB gives freed memory back in pieces of 128 and 512 MiB. On a small server that is more than it may use.
         `SET allocator_flush_threshold = '${Math.min(128, Math.ceil(memoryMib / 16))}MiB'`,
         `SET allocator_bulk_deallocation_flush_threshold = '${Math.min(512, Math.ceil(memoryMib / 8))}MiB'`,
-        `SET allowed_directories = [${quoteString(options.dataDir)}]`,
+        `SET allowed_directories = [${quoteString(options.dataDir)}, ${quoteString(literalPath(options.dataDir))}]`,
         'SET enable_external_access = false',
         'SET lock_configuration = true',
       ]) {

@@ -17,6 +17,7 @@ import { isStampField } from '../domain/stamp-field.js'
 import { syncPath } from '../domain/sync-path.js'
 import type { TimeSpan } from '../domain/time-range.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
+import { readParquetSql } from '../duckdb/literal-path.js'
 import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
 import type { FileColumn } from '../registry/file-entry.js'
@@ -193,7 +194,7 @@ function fieldsOf(columns: readonly FileColumn[]): readonly FileColumn[] {
 async function findRepeats(duckdb: Duckdb, file: string, { minNs, maxNs }: TimeSpan): Promise<TimeSpan | null> {
   const isInside = `"time" BETWEEN make_timestamp_ns(${minNs}) AND make_timestamp_ns(${maxNs})`
   const repeated =
-    `SELECT "time" FROM read_parquet(${quoteString(file)}) WHERE ${isInside} ` +
+    `SELECT "time" FROM ${readParquetSql([file])} WHERE ${isInside} ` +
     `GROUP BY "${SERIES_COLUMN}", "time" HAVING count(*) > 1`
   const sql = `SELECT min("time"), max("time") FROM (${repeated}) HAVING count(*) > 0`
   for await (const { rowCount, columns } of duckdb.stream(sql, [], ['time', 'time'], null)) {
@@ -205,7 +206,7 @@ async function findRepeats(duckdb: Duckdb, file: string, { minNs, maxNs }: TimeS
 
 /** Reads the new file, so that the registry gets its real content. Returns null when it has no rows. */
 async function inspect(duckdb: Duckdb, file: string): Promise<WrittenFile | null> {
-  const sql = `SELECT count(*)::${SQL_TYPE.integer}, min("time"), max("time") FROM read_parquet(${quoteString(file)})`
+  const sql = `SELECT count(*)::${SQL_TYPE.integer}, min("time"), max("time") FROM ${readParquetSql([file])}`
   for await (const { columns } of duckdb.stream(sql, [], ['integer', 'time', 'time'], null)) {
     const [count, min, max] = columns.map(({ values }) => values[0] as bigint)
     if (count === 0n) return null

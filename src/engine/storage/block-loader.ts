@@ -4,6 +4,7 @@ import type { ColumnType } from '../domain/column.js'
 import { assert } from '../domain/errors.js'
 import { type CollectedColumn, ColumnCollector, roomFor } from '../duckdb/column-collector.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
+import { literalPath } from '../duckdb/literal-path.js'
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { decodeChunk, type NumberValues, type Unpack } from '../parquet/decode-chunk.js'
 import { decodeTexts } from '../parquet/decode-texts.js'
@@ -27,7 +28,7 @@ export interface StoredColumn {
 export const SERIES: StoredColumn = { column: SERIES_COLUMN, type: 'unsigned' }
 export const TIME: StoredColumn = { column: TIME_COLUMN, type: 'time' }
 
-/** The file's path is a value of the statement. DuckDB then reads the footer once, see `joinSelection`. */
+/** The file's `literalPath` is a value of the statement. DuckDB then reads the footer once, see `joinSelection`. */
 export const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
 
 export interface BlockPlace {
@@ -125,7 +126,7 @@ export class BlockLoader {
       ? `LIMIT ${rowCount} OFFSET ${first}`
       : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
     const sql = `SELECT ${names.join(', ')} FROM ${FILE_RELATION} ${rows}`
-    await this.#access.duckdb.collect(sql, [this.#access.absolute(file)], collector)
+    await this.#access.duckdb.collect(sql, [literalPath(this.#access.absolute(file))], collector)
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
     return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
   }

@@ -11,7 +11,8 @@
 import { groupBy } from '../domain/group-by.js'
 import { isStampField, STAMP_FIELD } from '../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../domain/time-range.js'
-import { quoteString, timeLiteral } from '../duckdb/quote-sql.js'
+import { readParquetSql } from '../duckdb/literal-path.js'
+import { timeLiteral } from '../duckdb/quote-sql.js'
 import { columnsByName, compileField, type RelationField } from './compile-field.js'
 import { compileHidden, FILE_INDEX } from './compile-hidden.js'
 import { estimateDirtyRows, estimateRows } from './estimate-read.js'
@@ -117,8 +118,7 @@ function ofOwnSource(values: readonly (string | number)[]): string {
 function fromClause(sources: readonly Source[]): string {
   const [first] = sources
   if (first.kind === 'memtable') return first.staged.name
-  const paths = (sources as readonly FileSource[]).map(({ path }) => quoteString(path))
-  return `read_parquet([${paths.join(', ')}], hive_partitioning = false)`
+  return readParquetSql((sources as readonly FileSource[]).map(({ path }) => path))
 }
 
 function timePredicates(source: Source, range: TimeRange): string[] {

@@ -7,6 +7,7 @@
 import { assert } from '../domain/errors.js'
 import { firstNotBelow } from '../domain/first-not-below.js'
 import type { TimeRange } from '../domain/time-range.js'
+import { literalPath } from '../duckdb/literal-path.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../parquet/name-columns.js'
 import { type FileLayout, readLayout } from '../parquet/read-layout.js'
 import type { FileColumn, FileEntry } from '../registry/file-entry.js'
@@ -98,7 +99,7 @@ export class FileReader {
       const { duckdb, absolute } = this.#access
       const pieces: ColumnPiece[] = []
       let count = 0
-      for await (const { rowCount, columns } of duckdb.stream(sql, [absolute(file)], ['unsigned'], null)) {
+      for await (const { rowCount, columns } of duckdb.stream(sql, [literalPath(absolute(file))], ['unsigned'], null)) {
         pieces.push({ columns, from: 0, to: rowCount })
         count += rowCount
       }

@@ -1,12 +1,12 @@
 /** Checks that the rows of a file are sorted by series and time, and that only `repeats` has several of one point. Reads two whole columns. */
 
 import type { Duckdb } from '../duckdb/duckdb.js'
-import { quoteString } from '../duckdb/quote-sql.js'
+import { readParquetSql } from '../duckdb/literal-path.js'
 import type { FileEntry } from '../registry/file-entry.js'
 
 /** Returns null when they are, else a sentence about the first fault. */
 export async function findDisorder(duckdb: Duckdb, file: FileEntry, path: string): Promise<string | null> {
-  const sql = `SELECT _series, epoch_ns(time) FROM read_parquet(${quoteString(path)}, hive_partitioning = false)`
+  const sql = `SELECT _series, epoch_ns(time) FROM ${readParquetSql([path])}`
   const { repeats } = file
   const isRepeated = (at: bigint): boolean => repeats !== undefined && repeats.minNs <= at && at <= repeats.maxNs
   let row = 0

@@ -11,7 +11,8 @@ import { isStampField } from '../domain/stamp-field.js'
 import { ALL_TIME, type TimeSpan } from '../domain/time-range.js'
 import type { Tombstone } from '../domain/tombstone.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
-import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
+import { pathListSql, readParquetSql } from '../duckdb/literal-path.js'
+import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
 import type { SeriesTable } from '../metadata/series-table.js'
 import { nameColumns } from '../parquet/name-columns.js'
@@ -151,10 +152,10 @@ async function measureRows(
   sources: readonly FileSource[],
   dictionaryTable: string,
 ): Promise<Pick<ParquetRows, 'rowCountMax' | 'bytesPerRow' | 'hasManySeries'>> {
-  const paths = sources.map(({ path }) => quoteString(path)).join(', ')
+  const paths = pathListSql(sources.map(({ path }) => path))
   const sql =
     `SELECT sum(total_uncompressed_size)::${SQL_TYPE.integer}, (SELECT count(*) FROM ${dictionaryTable}) ` +
-    `FROM parquet_metadata([${paths}])`
+    `FROM parquet_metadata(${paths})`
   const rowCount = sources.reduce((sum, { file }) => sum + file.rowCount, 0)
   for await (const { columns } of duckdb.stream(sql, [], ['integer', 'integer'], null)) {
     const [byteCount, seriesCount] = columns.map(({ values }) => Number(values[0]))
@@ -184,7 +185,7 @@ function dictionaryQuery(sources: readonly FileSource[], columns: readonly FileC
       const column = file.columns.find((candidate) => candidate.kind === 'tag' && candidate.name === name)
       return `, ${column === undefined ? 'NULL::VARCHAR' : `any_value(${quoteIdentifier(column.column)})`} AS t${i}`
     })
-    return `SELECT _series${picks.join('')} FROM read_parquet(${quoteString(path)}, hive_partitioning = false) GROUP BY _series`
+    return `SELECT _series${picks.join('')} FROM ${readParquetSql([path])} GROUP BY _series`
   })
   const values = tags.map((_, i) => `, any_value(t${i}) AS t${i}`).join('')
   const names = tags.map((_, i) => `, t${i}`).join('')

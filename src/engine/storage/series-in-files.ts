@@ -5,7 +5,8 @@
 
 import { isValid } from '../domain/column.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
-import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
+import { readParquetSql } from '../duckdb/literal-path.js'
+import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import type { Tag } from '../metadata/series-table.js'
 import type { FileReader } from './file-reader.js'
 import type { FileSource } from './source-set.js'
@@ -32,7 +33,7 @@ export async function* tagsInFile(
   const tags = file.columns.filter(({ kind }) => kind === 'tag')
   const picks = tags.map(({ column }) => `, any_value(${quoteIdentifier(column)})`).join('')
   const where = ids.size > LISTED_IDS_MAX ? '' : ` WHERE _series IN (${[...ids].join(', ')})`
-  const rows = `read_parquet(${quoteString(path)}, hive_partitioning = false)`
+  const rows = readParquetSql([path])
   const types = ['unsigned' as const, ...tags.map(() => 'string' as const)]
   const sql = `SELECT _series${picks} FROM ${rows}${where} GROUP BY _series`
   for await (const { rowCount, columns } of duckdb.stream(sql, [], types, null)) {
