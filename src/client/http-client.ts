@@ -37,7 +37,7 @@ export interface ClientOptions {
   /** Of the flags for this server, for hints: `source-` makes `--source-ca-file`. Absent: none. */
   readonly flagPrefix?: string
   /** The hint when the server refuses user and password; absent: the usual hint of commands. */
-  readonly hintOfDenied?: string
+  readonly hintOfDenied?: (message: string) => string
 }
 
 export type Credentials =
@@ -425,8 +425,8 @@ export class HttpClient implements Target {
   /** Makes the error for an answer whose status is not a success. */
   #refusal({ statusCode: status }: Answer, body: string, place: string): ClientError {
     const { kind, message, hint } = translateAnswer({ status, body, place })
-    const { hintOfDenied = null } = this.#options
-    return new ClientError(kind, message, { status, host: this.#host, hint: kind === 'denied' ? hintOfDenied : hint })
+    const denied = this.#options.hintOfDenied?.(message) ?? null
+    return new ClientError(kind, message, { status, host: this.#host, hint: kind === 'denied' ? denied : hint })
   }
 
   #callHost(host: string, call: Call, pinned?: PinnedRequest): Promise<Answer> {

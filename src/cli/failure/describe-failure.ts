@@ -74,6 +74,8 @@ const NO_QUORUM = /^(?:write needs \d+ of \d+ nodes|the cluster has no leader|no
 const HINT_OF_MISSING_DATABASE =
   'hyperbyte db list lists the databases, hyperbyte db create NAME creates one (with the same --host or --data-dir)'
 
+const HINT_OF_NO_USER = 'the server has no user yet: hyperbyte user create NAME --admin, with its address as --host'
+
 const HINT_OF_TIMEOUT =
   'ask for less time at once (export: --partition day), or raise coordinator.query-timeout on the server; the time of reading counts'
 
@@ -86,6 +88,8 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (hint !== null) return hint
   if (/\ba read with consistency=/.test(message)) return HINT_OF_STALE_NODE
   if (NO_QUORUM.test(message)) return `start the nodes that hyperbyte cluster status shows as away; ${WITHOUT_MAJORITY}`
+  if (message.includes('create admin user first')) return HINT_OF_NO_USER
+  if (message.includes('requires admin privilege')) return 'this needs an admin: give the name of one with --username'
   if (message === NO_CLUSTER) return 'a cluster begins with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'

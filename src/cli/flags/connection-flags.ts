@@ -100,6 +100,9 @@ export const queryConsistencyFlag = { 'read-consistency': readConsistencyFlag() 
 /** For commands that copy or compare. A node that is behind would give them too few rows. */
 export const copyConsistencyFlag = { 'read-consistency': readConsistencyFlag({ default: 'all' }) }
 
+/** For commands that look up what the target has before they write. */
+export const lookupConsistencyFlag = { 'read-consistency': readConsistencyFlag({ default: 'quorum' }) }
+
 export interface ServerFlagValues {
   readonly host?: readonly string[]
   readonly port?: number
@@ -151,6 +154,12 @@ export function toClientOptions(
  */
 export function toBaseUrl(host: string, port: number | null, isSecure = false): string {
   const hasScheme = /^https?:\/\//.test(host)
+  if (/^(?:[/\\~]|\.\.?(?:\/|$))/.test(host)) {
+    throw new OperationError(`${withoutLogin(host)} is a path, not an address`, {
+      exit: 'usage',
+      hint: `an address is like ${HOST_DEFAULT}; --data-dir takes a directory, --unix-socket a socket`,
+    })
+  }
   let url: URL
   try {
     url = new URL(hasScheme ? host : `${isSecure ? 'https' : 'http'}://${host}`)

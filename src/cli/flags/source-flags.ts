@@ -1,10 +1,12 @@
 /** The flags that name an InfluxDB 1.x to read from, and the client for it. */
 
+import { existsSync, statSync } from 'node:fs'
 import { Flags } from '@oclif/core'
 import { HttpClient } from '../../client/http-client.js'
 import type { Consistency } from '../../engine/index.js'
 import type { TimeRange } from '../../operations/backfill/time-ranges.js'
 import { OperationError } from '../failure/operation-error.js'
+import { refuseInfluxFiles } from '../refuse-influx-files.js'
 import { talk } from '../talk/talk.js'
 import { toClientOptions } from './connection-flags.js'
 import { parseDurationFlag } from './parse-duration-flag.js'
@@ -100,13 +102,34 @@ export interface SourceFlagValues {
   readonly 'read-consistency'?: Consistency | undefined
 }
 
-const HINT_OF_DENIED = 'give --source-username and HYPERBYTE_SOURCE_PASSWORD or --source-password-file'
+function hintOfDenied(message: string): string {
+  return message.includes('requires admin privilege')
+    ? 'the source shows its shards and users only to an admin: give the name of one with --source-username'
+    : 'give --source-username and HYPERBYTE_SOURCE_PASSWORD or --source-password-file'
+}
+
+/**
+ * `influxdb/data` and `influxdb` may also be a host, with and without a path. A folder of that name wins when the address has
+ * a path, or when the folder holds InfluxDB's files.
+ */
+function refusePath(source: string): void {
+  if (/^https?:\/\//.test(source)) return
+  refuseInfluxFiles(source)
+  const [first, ...rest] = source.split('/')
+  const isFile = existsSync(source) && statSync(source).isFile()
+  if (!isFile && !(rest.length > 0 && existsSync(first || '/'))) return
+  throw new OperationError(`--source ${source} is a path, not the address of a running InfluxDB`, {
+    exit: 'usage',
+    hint: 'give --source http://HOST:8086; hyperbyte backfill load reads dumps and exports',
+  })
+}
 
 export async function withSource<T>(
   url: string,
   flags: SourceFlagValues,
   run: (source: HttpClient) => Promise<T>,
 ): Promise<T> {
+  refusePath(url)
   const connection = {
     host: [url],
     username: flags['source-username'],
@@ -119,7 +142,7 @@ export async function withSource<T>(
     'read-consistency': flags['read-consistency'] ?? 'all',
   }
   const options = toClientOptions(connection, {}, () => {})
-  const words = { hintOfDenied: HINT_OF_DENIED, flagPrefix: 'source-' }
+  const words = { hintOfDenied, flagPrefix: 'source-' }
   const client = await HttpClient.open({ ...options, ...words, trace: talk.requestTrace() })
   try {
     return await run(client)

@@ -3,6 +3,7 @@
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { OperationError } from '../failure/operation-error.js'
+import { refuseInfluxFiles } from '../refuse-influx-files.js'
 import { type FileFormat, formatOfName } from './file-format.js'
 
 /** `format`: the one that the user named; null = all that can be imported. */
@@ -26,8 +27,9 @@ function filesIn(directory: string, format: FileFormat | null): string[] {
     })
     .sort()
   if (found.length > 0) return found
+  refuseInfluxFiles(directory)
   throw new OperationError(`the directory ${directory} has no ${format ?? ''} files to import`.replace('  ', ' '), {
     exit: 'usage',
-    hint: `name the files: hyperbyte import ${join(directory, '*')}`,
+    hint: `name the files and their format: hyperbyte import ${join(directory, '*')} --format ${format ?? 'csv'}`,
   })
 }

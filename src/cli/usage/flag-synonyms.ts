@@ -10,6 +10,7 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   database: ['db'],
   dest: ['out', 'to', 'into'],
   dir: ['data-dir', 'out', 'repo', 'state'],
+  direct: ['data-dir'],
   directory: ['data-dir', 'out', 'repo', 'state'],
   delete: ['yes'],
   epoch: ['precision'],

@@ -7,6 +7,7 @@ import { hostFlag } from '../../cli/flags/connection-flags.js'
 import { importFlags } from '../../cli/import/import-flags.js'
 import { runImportLines } from '../../cli/import/import-lines-command.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
+import { refuseInfluxFiles } from '../../cli/refuse-influx-files.js'
 import { resumeCommand } from '../../cli/resume-command.js'
 
 export default class BackfillLoad extends BaseCommand {
@@ -77,6 +78,7 @@ async function prepareDump(directory: string, flags: LoadFlags, onWarning: (text
   const { carryPolicies } = await import('../../operations/backfill/carry-metadata.js')
   const dump = new StateDirectory(directory)
   if (!dump.hasPlan) {
+    refuseInfluxFiles(directory, 'missing')
     throw new OperationError(`there is no dump in ${directory}`, {
       exit: 'missing',
       hint: 'hyperbyte backfill dump --out DIR makes one',
