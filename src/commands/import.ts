@@ -3,7 +3,7 @@
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
 import { OperationError } from '../cli/failure/operation-error.js'
-import { databaseFlags, hostFlag } from '../cli/flags/connection-flags.js'
+import { databaseFlags, hostFlag, lookupConsistencyFlag } from '../cli/flags/connection-flags.js'
 import { requireFlag } from '../cli/flags/require-flag.js'
 import { FILE_FORMATS, type FileFormat, formatOfFile, isTableFormat } from '../cli/import/file-format.js'
 import { filesOf } from '../cli/import/files-of.js'
@@ -32,9 +32,13 @@ const TABLE_FLAGS = {
   'decimal-comma': 'numbers have a decimal point there',
   separator: 'commas and spaces separate the parts of a line',
   'heading-line': 'line protocol has no heading',
-  encoding: 'line protocol is always UTF-8',
+  encoding: 'line protocol is UTF-8 or UTF-16; convert other files with iconv',
   sheet: 'line protocol has no sheets',
   'dedup-column': 'of several lines of one point, the last one is kept',
+  duplicates: 'of several lines of one point, the last one is kept',
+  'skip-existing': 'a line with a timestamp may be imported twice, and is still one point',
+  missing: 'a line leaves out the fields that have no value',
+  rows: 'every line is a point',
   batch: 'lines are sent in requests of some MB',
   'schema-only': '--dry-run reads and counts without writing',
 } as const
@@ -65,6 +69,7 @@ EXIT CODES
     ...targetFlags,
     host: hostFlag([]),
     ...databaseFlags,
+    ...lookupConsistencyFlag,
     format: Flags.option({ options: FILE_FORMATS })({ summary: 'Format of the files [default: from their names].' }),
     precision: Flags.option({ options: ['ns', 'u', 'ms', 's', 'm', 'h'] as const })({
       default: 'ns' as const,
@@ -119,7 +124,7 @@ EXIT CODES
       min: 1,
       helpGroup: TABLE,
       helpValue: 'N',
-      summary: 'Line of a text file that has the names of the columns [default: found].',
+      summary: 'Line of a text file or sheet that has the names of the columns [default: found].',
     }),
     encoding: Flags.string({
       helpGroup: TABLE,
@@ -130,7 +135,30 @@ EXIT CODES
     sheet: Flags.string({
       helpGroup: TABLE,
       helpValue: 'NAME|N',
-      summary: 'Sheet of a workbook [default: the first].',
+      summary: 'Sheet of a workbook [default: the first visible one].',
+    }),
+    rows: Flags.string({
+      helpGroup: TABLE,
+      helpValue: 'PATH',
+      summary: 'List in a JSON object that has the rows, such as energy.values [default: found].',
+    }),
+    missing: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      helpGroup: TABLE,
+      helpValue: 'MARK',
+      summary: 'Cell that stands for no value, such as -999; may be repeated.',
+    }),
+    duplicates: Flags.option({ options: ['keep', 'last'] as const })({
+      helpGroup: TABLE,
+      summary:
+        'For rows of the same series and time: keep all, a nanosecond apart, or only the last [default: the last, but stop when a tenth would be lost].',
+    }),
+    'skip-existing': Flags.string({
+      helpGroup: TABLE,
+      helpValue: 'COLUMN',
+      exclusive: ['dedup-column'],
+      summary: 'Leave out rows whose value in this column, such as an ID, the target or an earlier file has already.',
     }),
     'dedup-column': Flags.string({
       helpGroup: TABLE,
@@ -165,6 +193,13 @@ EXIT CODES
     }
     const [format] = formats
     refuseFlags(isTableFormat(format) ? LINE_FLAGS : TABLE_FLAGS, flags, format)
+    if (flags.rows !== undefined && format !== 'jsonl') refuseFlags({ rows: 'only JSON has lists' }, flags, format)
+    if (flags.duplicates === 'keep' && flags['dedup-column'] !== undefined) {
+      throw new OperationError('--duplicates keep keeps every row, and --dedup-column only one', {
+        exit: 'usage',
+        hint: 'leave one of them out',
+      })
+    }
     if (format === 'line' && metadata.flags['precision']?.setFromDefault) refuseCoarseTimes(files)
     if (flags['schema-only'] && isTableFormat(format)) {
       const schema = await describeFiles(files, format, flags)

@@ -16,7 +16,11 @@ export function hintFor(answers: readonly string[], args: readonly string[]): st
 
 /** Leaves out what the answer replaces: the same flag, or the same column of `--map`. */
 function withoutFlag(args: readonly string[], answer: string): string[] {
-  const [flag, value = ''] = answer.split(' ')
+  const [flag] = answer.split(' ')
+  const value = answer
+    .slice(flag.length + 1)
+    .replace(/^'|'$/g, '')
+    .replaceAll(`'\\''`, "'")
   const column = flag === '--map' ? value.slice(0, value.indexOf('=') + 1) : ''
   const isReplaced = (name: string, given: string): boolean => name === flag && given.startsWith(column)
   const kept: string[] = []

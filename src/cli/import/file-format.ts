@@ -1,7 +1,9 @@
 /** Finds the format of a file from its name. */
 
+import { archiveOf } from '../../operations/transfer/archive-of.js'
 import { formatOfText } from '../../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../../operations/transfer/is-influx-export.js'
+import { readHead } from '../../operations/transfer/read-head.js'
 import type { TableFormat } from '../../operations/transfer/table/open-tables.js'
 import { OperationError } from '../failure/operation-error.js'
 
@@ -44,6 +46,8 @@ export function formatOfFile(path: string): FileFormat {
   const format = formatOfName(path)
   if (format !== null) return format
   if (isInfluxExport(path)) return 'influx-export'
+  const archive = archiveOf(readHead(path) ?? Buffer.alloc(0))
+  if (archive !== null) throw new OperationError(`${path} is ${archive.what}`, { exit: 'usage', hint: archive.hint })
   throw new OperationError(`the name ${path} does not show the format of the file`, {
     exit: 'usage',
     hint: endingOf(path) === 'xls' ? 'save it as .xlsx or CSV' : `add --format ${FILE_FORMATS.join('|')}`,

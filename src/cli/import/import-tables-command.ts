@@ -12,7 +12,7 @@ import type { TableTotals } from '../../operations/transfer/import-tables.js'
 import { openInput } from '../../operations/transfer/open-input.js'
 import { TableFault } from '../../operations/transfer/table/cell.js'
 import { checkEncoding, checkTimeZone } from '../../operations/transfer/table/check-names.js'
-import { isDamage } from '../../operations/transfer/table/damaged-files.js'
+import { isDamage, isUnsupported } from '../../operations/transfer/table/damaged-files.js'
 import type { ReadingWishes, TableFile, TableFormat } from '../../operations/transfer/table/open-tables.js'
 import type { TimeUnit } from '../../operations/transfer/table/read-time.js'
 import { checkReadable } from '../failure/file-failure.js'
@@ -42,6 +42,10 @@ export interface TableFlags {
   readonly encoding?: string
   readonly sheet?: string
   readonly 'dedup-column'?: string
+  readonly duplicates?: 'keep' | 'last'
+  readonly 'skip-existing'?: string
+  readonly missing?: readonly string[]
+  readonly rows?: string
   readonly batch?: number
 }
 
@@ -73,6 +77,8 @@ export async function runImportTables(
       const options = {
         files: await filesOf(call.files, call.format, tempDir, flags),
         reading: await translateFaults(async () => wishesOf(flags, tempDir)),
+        duplicates: flags.duplicates ?? ('check' as const),
+        keyColumn: flags['skip-existing'] ?? '',
         database: call.database,
         retentionPolicy: flags.rp ?? '',
         isCompressed: flags.gzip,
@@ -92,11 +98,11 @@ export async function runImportTables(
               : withTarget(flags, (target) => importTables({ ...options, target, signal }), BULK),
         ),
       )
-      const { rowCount: count, fileCount, damagedFileCount } = totals
+      const { rowCount: count, damagedFileCount } = totals
       // With --resume, the next run reads only the files that were damaged.
       if (damagedFileCount === 0) state.remove()
       const summary = summariseImport(
-        { schema: call.schema, unit: 'rows', count, fileCount, damagedFileCount, startedMs, isDryRun },
+        { ...totals, schema: call.schema, unit: 'rows', count, startedMs, isDryRun },
         rejected,
       )
       return isDryRun ? withPreview(summary, totals, call.files) : summary
@@ -132,7 +138,10 @@ function aimOf(flags: ImportLinesFlags & TableFlags, { format, database }: Impor
     rp,
   ]
   const reading = [written, timezone, isComma, separator, encoding, sheet, flags['heading-line'] ?? null]
-  return JSON.stringify([...place, format, measurement, tags, map, dedup, column, unit, ...reading])
+  // Without these flags the aim is that of earlier releases, whose saved progress stays valid.
+  const newer = [flags.duplicates, flags['skip-existing'], flags.missing, flags.rows]
+  const rest = newer.some((value) => value !== undefined) ? newer : []
+  return JSON.stringify([...place, format, measurement, tags, map, dedup, column, unit, ...reading, ...rest])
 }
 
 /** Runs `--schema-only`. */
@@ -198,6 +207,8 @@ function wishesOf(flags: TableFlags, tempDir: string): ReadingWishes {
     headingLine: flags['heading-line'] ?? null,
     encoding: flags.encoding === undefined ? '' : checkEncoding(flags.encoding),
     sheet: flags.sheet ?? '',
+    rowsPath: flags.rows ?? '',
+    missingMarks: flags.missing ?? [],
     dedupColumn: flags['dedup-column'] ?? '',
     rowsPerBatch: flags.batch ?? null,
     memoryBytesMax: MEMORY_BYTES,
@@ -229,7 +240,9 @@ async function translateFaults<T>(run: () => Promise<T>): Promise<T> {
     const { message } = cause as Error
     const hint = isDamage(cause)
       ? 'the file is damaged, cut short or no Parquet file: import another copy of it'
-      : undefined
+      : isUnsupported(cause)
+        ? 'write the file again with Snappy or Zstandard, the default encodings and no encryption'
+        : undefined
     if (hint !== undefined || /^(IO|Binder|Conversion|Parser) Error: /.test(message)) {
       throw new OperationError(`cannot read the file: ${message.split('\n')[0]}`, { exit: 'failed', hint, cause })
     }

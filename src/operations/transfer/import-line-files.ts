@@ -11,7 +11,7 @@ import { runParallel } from '../run-parallel.js'
 import type { ExportContext } from './export-sections.js'
 import { type ImportTally, importLines } from './import-lines.js'
 import type { ImportState } from './import-state.js'
-import { type Input, openInput } from './open-input.js'
+import { type Input, openUtf8Input } from './open-input.js'
 
 export interface LineFile {
   readonly path: string
@@ -50,7 +50,7 @@ export async function importLineFiles(options: ImportLineFilesOptions): Promise<
   const files = options.files.filter(({ path }) => !state.isDone(path))
   const overview = new Overview(options, files.length)
   await runParallel(files, jobCount, async ({ path, context }) => {
-    const input = openInput(path)
+    const input = openUtf8Input(path)
     const track = overview.open(input)
     const tally = await importLines({
       ...options,

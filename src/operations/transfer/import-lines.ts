@@ -63,6 +63,7 @@ export async function importLines(options: ImportLinesOptions): Promise<ImportTa
   for await (const body of cutBodies(skipBytes(options.pieces, start.byteCount), options.bodyBytes)) {
     await settle()
     signal.throwIfAborted()
+    if (byteCount === 0) refuseReturns(body)
     const parts = [...sections.split(withoutCarriageReturns(body))]
     const lines = parts.reduce((sum, part) => sum + (part.kind === 'points' ? countLines(part.body) : 0), 0)
     await options.limiter?.take(lines, signal)
@@ -76,6 +77,14 @@ export async function importLines(options: ImportLinesOptions): Promise<ImportTa
   }
   await settle()
   return { lineCount, statementCount, byteCount: byteCount - start.byteCount }
+}
+
+/** With the line ends of old Macs, a comment at the start would make the whole file a comment. */
+function refuseReturns(body: Buffer): void {
+  if (!/^#[^\r\n]*\r+[^\r\n]/.test(body.toString('latin1', 0, 4096))) return
+  throw new ClientError('rejected', 'the lines of the file end with a carriage return alone', {
+    hint: String.raw`convert them with tr '\r' '\n'`,
+  })
 }
 
 async function* cutBodies(pieces: AsyncIterable<Buffer>, bodyBytes: number): AsyncGenerator<Buffer> {

@@ -6,6 +6,7 @@
 
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import type { ImportPosition } from './import-lines.js'
+import { parseObject } from './table/json-values.js'
 
 const SCHEMA = 'hyperbyte.import.state/3'
 
@@ -93,10 +94,10 @@ export class ImportState {
 }
 
 /**
- * null when there is no state, or one of another version or aim. Importing a file again from the start changes nothing.
+ * null when there is no state, or one that is damaged or of another version or aim. Importing a file again from the start changes nothing.
  */
 function readState(path: string, aim: string): Document | null {
   if (!existsSync(path)) return null
-  const document = JSON.parse(readFileSync(path, 'utf8')) as Document
-  return document.schema === SCHEMA && document.aim === aim ? document : null
+  const document = parseObject(readFileSync(path, 'utf8')) as Document | null
+  return document?.schema === SCHEMA && document.aim === aim ? document : null
 }

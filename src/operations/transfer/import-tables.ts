@@ -2,6 +2,7 @@
 
 import { encodeLines } from '../../client/encode-line-protocol.js'
 import type { Target } from '../../client/target.js'
+import type { PointColumns } from '../../engine/index.js'
 import { ColumnWriter } from '../column-writer.js'
 import type { ProgressSink } from '../progress.js'
 import type { RateLimiter } from '../rate-limiter.js'
@@ -9,14 +10,13 @@ import { rejectRows } from '../reject-rows.js'
 import type { RejectedLines } from '../rejected-lines.js'
 import { runParallel } from '../run-parallel.js'
 import type { ImportState } from './import-state.js'
+import { planRows, type RepeatWishes } from './repeats/plan-rows.js'
+import type { RowFates } from './repeats/row-fates.js'
 import { DamagedFiles } from './table/damaged-files.js'
-import { repeatedHoursOf } from './table/local-clock.js'
 import { openTables, type ReadingWishes, type TableFile } from './table/open-tables.js'
-import { OverwrittenRows } from './table/overwritten-rows.js'
 import type { PointTable } from './table/point-table.js'
-import { refuseLosses } from './table/refuse-losses.js'
 
-export interface ImportTablesOptions {
+export interface ImportTablesOptions extends RepeatWishes {
   readonly files: readonly TableFile[]
   readonly reading: ReadingWishes
   /** null = only read and count. */
@@ -37,8 +37,12 @@ export interface ImportTablesOptions {
 }
 
 export interface TableTotals {
-  /** Rows of all files, with the refused ones. */
+  /** Rows of all files, with the refused ones, without those that are left out. */
   readonly rowCount: number
+  /** Rows that `--skip-existing` or `--dedup-column` leaves out. */
+  readonly skippedCount: number
+  /** Rows that `--duplicates keep` moves. */
+  readonly movedCount: number
   /** Without the damaged ones. */
   readonly fileCount: number
   /** Files whose rows are missing, all or some. */
@@ -53,20 +57,29 @@ const FIRST_LINES = 3
 /** Throws `TableFault` before anything is written when a file is ambiguous and a flag has to decide. */
 export async function importTables(options: ImportTablesOptions): Promise<TableTotals> {
   const { target, state, reading, signal, progress } = options
-  const files = options.files.filter(({ path }) => !state.isDone(path))
+  const left = options.files.filter(({ path }) => !state.isDone(path))
+  // Finished files still decide which rows of the others are moved or superseded.
+  const files = options.duplicates === 'keep' || reading.dedupColumn !== '' ? options.files : left
+  const place = target === null ? null : { ...options, target }
   const damaged = new DamagedFiles(files.length, progress)
-  const tables = await openTables(files, reading, target === null ? null : { ...options, target }, signal, damaged)
+  const opened = await openTables(files, reading, place, signal, damaged)
+  const tables = opened.filter(({ path }) => !state.isDone(path))
   sayRemarks(tables, progress)
+  if (options.keyColumn !== '' && place === null) {
+    progress.warn('a dry run does not look at the target, so --skip-existing leaves out only what the files repeat')
+  }
+  const fates = await planRows(opened, { ...options, place, damaged })
   const tally = new Tally(options, tables)
   await runParallel(tables, options.jobCount, async (table) => {
-    await importTable(table, tally, damaged, options)
+    await importTable(table, { file: opened.indexOf(table), fates, tally, damaged }, options)
     if (!damaged.paths.has(table.path)) state.finish(table.path)
   })
-  if (reading.dedupColumn === '') tally.warnOfOverwritten(progress)
   const damagedFileCount = damaged.paths.size
   return {
     rowCount: tally.rowCount,
-    fileCount: files.length - damagedFileCount,
+    skippedCount: tally.skippedCount,
+    movedCount: fates.movedCount,
+    fileCount: left.length - damagedFileCount,
     damagedFileCount,
     tables,
     firstLines: tally.firstLines,
@@ -84,20 +97,19 @@ function sayRemarks(tables: readonly PointTable[], progress: ProgressSink): void
   }
 }
 
-/** Adds up progress and warnings of all files. */
+/** Adds up the progress of all files. */
 class Tally {
   rowCount = 0
+  skippedCount = 0
   readonly firstLines: string[] = []
   readonly #options: ImportTablesOptions
   readonly #tables: readonly PointTable[]
   readonly #total: number | null
-  readonly #overwritten: OverwrittenRows
   #openedCount = 0
 
   constructor(options: ImportTablesOptions, tables: readonly PointTable[]) {
     this.#options = options
     this.#tables = tables
-    this.#overwritten = new OverwrittenRows(repeatedHoursOf(options.reading.time.zone))
     const counts = tables.map(({ rowCount }) => rowCount)
     this.#total = counts.includes(null) ? null : counts.reduce<number>((sum, count) => sum + count!, 0)
   }
@@ -116,43 +128,32 @@ class Tally {
       ...(fileCount > 1 ? [{ name: 'file', value: `${this.#openedCount}/${fileCount}` }] : []),
       { name: 'rejected', value: rejected.count },
     ]
-    progress.update({ phase: 'import', done: this.rowCount, total: this.#total, unit: 'rows', details })
+    progress.update({
+      phase: 'import',
+      done: this.rowCount + this.skippedCount,
+      total: this.#total,
+      unit: 'rows',
+      details,
+    })
   }
 
-  watch(points: Parameters<OverwrittenRows['add']>[0]): void {
-    this.#overwritten.add(points)
+  watch(points: PointColumns): void {
     if (this.#options.target !== null || this.firstLines.length >= FIRST_LINES) return
     this.firstLines.push(...encodeLines(points).lines.slice(0, FIRST_LINES - this.firstLines.length))
   }
-
-  warnOfOverwritten(progress: ProgressSink): void {
-    const { count, repeatedHourCount } = this.#overwritten
-    if (count === 0) return
-    const fates = this.#tables.flatMap((table) => table.measurements.flatMap((name) => table.describe(name)))
-    const labels = fates.filter(({ isLabel }) => isLabel)
-    const names = [...new Set(labels.map(({ column }) => column))].slice(0, 3)
-    const advice =
-      names.length === 0 || repeatedHourCount === count ? '' : `; --tags ${names.join(',')} may keep them apart`
-    const cause =
-      repeatedHourCount === 0
-        ? ''
-        : `; ${repeatedHourCount} of them ${repeatedHourCount === 1 ? 'is' : 'are'} in the hour that clocks show twice when summer ends: only times with an offset, such as +01:00, keep both`
-    progress.warn(
-      `${count} of ${this.rowCount} rows have the same series and time as another row, and only the last one of them is kept${cause}${advice}`,
-    )
-  }
 }
 
-/** False when the user has said what the columns mean. */
-function areColumnsGuessed({ roles, dedupColumn }: ReadingWishes): boolean {
-  const { maps, tags, timestampColumns } = roles
-  return maps.length + tags.length + timestampColumns.length === 0 && dedupColumn === ''
+interface TableRun {
+  /** Index of the table in `fates`. */
+  readonly file: number
+  readonly fates: RowFates
+  readonly tally: Tally
+  readonly damaged: DamagedFiles
 }
 
 async function importTable(
   table: PointTable,
-  tally: Tally,
-  damaged: DamagedFiles,
+  { file, fates, tally, damaged }: TableRun,
   options: ImportTablesOptions,
 ): Promise<void> {
   const { target, rejected, signal, limiter, progress } = options
@@ -174,10 +175,11 @@ async function importTable(
             ...(rowsPerBatch !== null && { rowsPerRequest: rowsPerBatch }),
             refusals: rejectRows({ ...options, target }),
           })
-    let isChecked = !areColumnsGuessed(options.reading)
-    for await (const columns of damaged.readUntilDamage(table.path, table.read(signal, refuse))) {
-      if (!isChecked) refuseLosses(columns, table, repeatedHoursOf(options.reading.time.zone))
-      isChecked = true
+    let row = 0
+    for await (const batch of damaged.readUntilDamage(table.path, table.read(signal, refuse))) {
+      const columns = fates.apply(batch, { file, row })
+      row += batch.rowCount
+      tally.skippedCount += batch.rowCount - columns.rowCount
       await limiter?.take(columns.rowCount, signal)
       tally.watch(columns)
       await writer?.add(columns)

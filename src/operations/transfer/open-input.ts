@@ -4,9 +4,11 @@ import { createReadStream, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { ClientError } from '../../client/client-error.js'
+import { archiveOf } from './archive-of.js'
+import { decodeText, encodingOfStart } from './table/text-encoding.js'
 
 export interface Input {
-  readonly pieces: AsyncIterable<Buffer>
+  readonly pieces: AsyncGenerator<Buffer>
   /** Size of the file on disk; null for stdin. */
   readonly byteCount: number | null
   /** How many of these bytes have been read. */
@@ -23,26 +25,38 @@ export function openInput(path: string): Input {
   const counted = count(source, (bytes) => {
     readCount += bytes
   })
-  return { pieces: withoutMark(unpackIfGzip(counted, path)), byteCount, readCount: () => readCount }
+  return { pieces: withoutMark(unpackIfGzip(counted, path), path), byteCount, readCount: () => readCount }
+}
+
+/** Like `openInput`, and converts UTF-16, which Windows PowerShell writes, to UTF-8. */
+export function openUtf8Input(path: string): Input {
+  const input = openInput(path)
+  return { ...input, pieces: asUtf8(input.pieces) }
+}
+
+async function* asUtf8(pieces: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
+  const first = await pieces.next()
+  if (first.done === true) return
+  const all = (async function* () {
+    yield first.value
+    yield* pieces
+  })()
+  const encoding = encodingOfStart(first.value)
+  if (encoding === 'utf-8') yield* all
+  else for await (const text of decodeText(all, encoding)) yield Buffer.from(text)
 }
 
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
 
-/** Removes the byte order mark that some editors write: it is no part of the first measurement's name. */
-async function* withoutMark(pieces: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
+/** Removes the byte order mark that some editors write: it is no part of the first measurement's name. Refuses archives. */
+async function* withoutMark(pieces: AsyncGenerator<Buffer>, path: string): AsyncGenerator<Buffer> {
   const first = await pieces.next()
   if (first.done === true) return
+  const archive = archiveOf(first.value)
+  if (archive !== null) throw new ClientError('rejected', `${path} is ${archive.what}`, { hint: archive.hint })
   const isMarked = first.value.subarray(0, 3).equals(BYTE_ORDER_MARK)
   yield isMarked ? first.value.subarray(3) : first.value
   yield* pieces
-}
-
-/**
- * Reads a packed file to its end, and throws when it is damaged. DuckDB does not notice when a packed file is cut
- * short.
- */
-export async function checkPacked(path: string): Promise<void> {
-  for await (const _ of openInput(path).pieces);
 }
 
 async function* count(source: Readable, onBytes: (byteCount: number) => void): AsyncGenerator<Buffer> {

@@ -100,6 +100,8 @@ async function importInto(database: string, files: readonly TableFile[]): Promis
   const rejected = new RejectedLines(null)
   await importTables({
     files,
+    duplicates: 'check',
+    keyColumn: '',
     reading: wishesOf({}, folder),
     target,
     database,

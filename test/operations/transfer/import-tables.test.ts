@@ -20,6 +20,8 @@ afterAll(() => rmSync(folder, { recursive: true }))
 async function count(path: string): Promise<number> {
   const { rowCount } = await importTables({
     files: [{ path, format: 'csv' }],
+    duplicates: 'check',
+    keyColumn: '',
     reading: wishesOf({}, folder),
     target: null,
     database: 'db',
@@ -43,22 +45,4 @@ test('a packed table that is cut short is not taken as whole', async () => {
   expect(await count(join(folder, 'whole.csv.gz'))).toBe(20_000)
   writeFileSync(join(folder, 'cut.csv.gz'), packed.subarray(0, packed.length >> 1))
   await expect(count(join(folder, 'cut.csv.gz'))).rejects.toThrow('unexpected end of file')
-})
-
-test('a table of which most rows would be lost is refused before it is written, with the flags that keep them', async () => {
-  const lost = join(folder, 'lost.csv')
-  writeFileSync(
-    lost,
-    'last_changed,entity_id,state\n2024-01-01,a,1.5\n2024-01-01,b,2.5\n2024-01-02,a,3.5\n2024-01-02,b,4.5\n',
-  )
-  await expect(count(lost)).rejects.toThrow(
-    '2 of the first 4 rows have the time of another row and other values, so only the last would stay. --tags entity_id',
-  )
-  writeFileSync(lost, 'day,sunrise,v\n2024-01-01,07:00,1\n2024-01-01,08:00,2\n2024-01-01,09:00,3\n')
-  await expect(count(lost)).rejects.toMatchObject({
-    answers: ['--timestamp-column day,sunrise', '--timestamp-column day'],
-  })
-  const twice = join(folder, 'twice.csv')
-  writeFileSync(twice, 'time,v\n2024-01-01,1.5\n2024-01-01,1.5\n2024-01-02,2.5\n')
-  expect(await count(twice)).toBe(3)
 })

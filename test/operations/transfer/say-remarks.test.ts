@@ -27,6 +27,8 @@ async function warningsOf(texts: readonly string[], wishes: TableWishes = {}): P
   })
   await importTables({
     files,
+    duplicates: 'check',
+    keyColumn: '',
     reading: wishesOf(wishes, folder),
     target: null,
     database: 'db',
@@ -50,14 +52,16 @@ test('one remark about several files is one line', async () => {
   ])
 })
 
-test('only plain texts are suggested as tags', async () => {
-  const rows = Array.from(
-    { length: 20 },
-    (_, row) => `${1_700_000_000 + Math.min(row, 18)},${row === 5 ? 'defekt' : row}`,
-  )
-  const warnings = await warningsOf([`time,v,host\n${rows.map((row, at) => `${row},h${at}`).join('\n')}\n`])
-  expect(warnings.at(-1)).toMatch(/^1 of 20 rows .*; --tags host may keep them apart$/)
-  expect((await warningsOf([`time,v\n${rows.join('\n')}\n`])).at(-1)).toMatch(/of them is kept$/)
+test('only plain texts that repeat are suggested as tags', async () => {
+  const warningOf = async (hostOf: (row: number) => string) => {
+    const rows = Array.from(
+      { length: 20 },
+      (_, row) => `${1_700_000_000 + Math.min(row, 18)},${row === 5 ? 'defekt' : row},${hostOf(row)}`,
+    )
+    return (await warningsOf([`time,v,host\n${rows.join('\n')}\n`])).at(-1)
+  }
+  expect(await warningOf((row) => `h${row % 2}`)).toMatch(/^1 of 20 rows .*; --tags host may keep them apart;/)
+  expect(await warningOf((row) => `h${row}`)).toMatch(/^1 of 20 rows [^;]*; --duplicates keep/)
 })
 
 test('rows in the hour that clocks show twice are told as such', async () => {

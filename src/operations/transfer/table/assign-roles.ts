@@ -3,9 +3,10 @@
  * the file says, then the tags of the target, then names and cells. Pure.
  */
 
+import { quoteForShell } from '../../../client/quote-for-shell.js'
 import type { FieldType } from '../../../engine/index.js'
 import { type Cell, type Heading, type Role, TableFault } from './cell.js'
-import { parseTime } from './read-time.js'
+import { parseTime, startOfPeriod } from './read-time.js'
 
 export interface RoleWishes {
   /** `column=tag:key`, `column=field:name`, `column=field:name:integer`, `column=time`, `column=skip`. */
@@ -77,15 +78,17 @@ function isRowNumber(names: readonly string[], index: number, rows: readonly (re
 }
 
 /**
- * Finds a column by its exact name, by its name in another case, or by the name that earlier releases gave to the
- * second of `V` and `v`: `v_1`.
+ * Finds a column by its exact name, by its name in another case, by the path of a nested value (`a.b` for `a_b`), or by
+ * the name that earlier releases gave to the second of `V` and `v`: `v_1`.
  */
-function indexOfName(names: readonly string[], wanted: string): number {
+export function indexOfName(names: readonly string[], wanted: string): number {
   const exact = names.indexOf(wanted)
   if (exact !== -1) return exact
   const lower = wanted.toLowerCase()
   const alike = names.flatMap((name, index) => (name.toLowerCase() === lower ? [index] : []))
   if (alike.length === 1) return alike[0]
+  const joined = names.indexOf(wanted.replaceAll('.', '_'))
+  if (joined !== -1) return joined
   const numbered = /^(.*)_(\d+)$/.exec(lower)
   if (numbered === null) return -1
   const others = names.flatMap((name, index) => (name.toLowerCase() === numbered[1] ? [index] : []))
@@ -131,6 +134,34 @@ function findTimes(
   }
   if (shapes.get(named) === 'clock') return [...having('date').slice(0, 1), named]
   return shapes.get(named) === 'date' ? [named, ...clocks] : [named]
+}
+
+/** Flags that name a column with times, for a user whose time column is missing or unreadable. `taken`: that column. */
+export function timeFlagsOf(
+  names: readonly string[],
+  rows: readonly (readonly Cell[])[],
+  taken: readonly string[],
+): string[] {
+  const columns = names.map((name, index) => {
+    const texts = rows.flatMap((row) => (row[index] === null ? [] : startOfPeriod(String(row[index]))))
+    const isCount = texts.length > 0 && texts.every((text) => /^\s*[12]\d{9,18}(?:\.\d+)?\s*$/.test(text))
+    const isDay = texts.every((text) => (parseTime(text)?.clockNs ?? 0n) === 0n)
+    return { name, shape: shapeOf(texts), isCount, isDay }
+  })
+  const clock = columns.find(({ shape }) => shape === 'clock')
+  const dates = columns
+    .filter(({ shape }) => shape === 'date' || shape === 'both')
+    .flatMap(({ name, isDay }) => (isDay && clock !== undefined ? [`${name},${clock.name}`, name] : [name]))
+  return [...dates, ...columns.filter(({ isCount }) => isCount).map(({ name }) => name)]
+    .filter((choice) => choice !== taken.join(','))
+    .slice(0, 3)
+    .map((choice) => `--timestamp-column ${quoteForShell(choice)}`)
+}
+
+/** The columns that flags name. */
+export function namesIn({ tags, maps, timestampColumns }: RoleWishes): string[] {
+  const times = timestampColumns.flatMap((name) => [name, ...name.split(',')])
+  return [...tags, ...maps.map((text) => parseMap(text)[0]), ...times]
 }
 
 /** 0 to 24, without minutes. */

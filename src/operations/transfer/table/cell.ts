@@ -31,6 +31,8 @@ export interface Heading {
   readonly roles: readonly (Role | null)[]
   /** Texts never mean numbers, because the file has real numbers, as JSON does. */
   readonly isTyped: boolean
+  /** Columns in which the file writes a whole number as a float: `21.0`. */
+  readonly floats?: ReadonlySet<number>
 }
 
 export interface RowBlock {
@@ -60,6 +62,10 @@ export interface TableSource {
   readonly isPointExpected: boolean
   /** Columns that have no name in the file and are named by their position. */
   readonly unnamed: readonly string[]
+  /** What the user may not expect of this file. Complete after the first reading. */
+  readonly remarks?: readonly string[]
+  /** The file is a workbook that counts its days from 1904. */
+  readonly is1904?: boolean
   /** Frees what can be read again. */
   close(): void
 }

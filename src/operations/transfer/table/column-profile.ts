@@ -14,7 +14,6 @@ export interface OddCell {
 /** After so many texts, and hardly any numbers, the rest of the column is skipped. */
 const TEXTS_ENOUGH = 10_000
 
-const MINUS = 0x2d
 const SOME_POINT = KIND.pointInteger | KIND.pointFloat
 const SOME_COMMA = KIND.commaInteger | KIND.commaFloat
 const SOME_NUMBER = SOME_POINT | SOME_COMMA
@@ -24,7 +23,7 @@ const OPEN_POINT = KIND.pointFloat | KIND.commaInteger
 const OPEN_COMMA = KIND.pointInteger | KIND.commaFloat
 
 /** Of which cells the first is kept for messages. */
-type Example = 'text' | 'point' | 'comma' | 'openPoint' | 'openComma' | 'code' | 'doubtful'
+type Example = 'text' | 'point' | 'comma' | 'openPoint' | 'openComma' | 'code' | 'doubtful' | 'mark'
 
 /** Cells that say more than their number among the texts. */
 export type Special = 'numeral' | 'quantity' | 'nested'
@@ -43,9 +42,11 @@ function specialOf(text: string, kind: number, isTyped: boolean): Special | null
 export class ColumnProfile {
   /** The separator of the files suggests a decimal point. */
   isPointExpected = true
+  /** A file writes a whole number of the column as a float: `21.0`. */
+  isWrittenAsFloat = false
   readonly #counts = new Uint32Array(KIND_COUNT)
   readonly #specials = new Map<Special, { count: number; readonly first: OddCell }>()
-  #isNegative = false
+  #least = 0
   #isSettled = false
   readonly #firsts = new Map<Example, OddCell>()
 
@@ -60,11 +61,15 @@ export class ColumnProfile {
       kind = KIND.text
     } else if (isTyped && typeof cell === 'string' && kind === KIND.boolean) kind = KIND.text
     const count = ++this.#counts[kind]
-    if (kind & KIND.pointInteger && !this.#isNegative) {
-      this.#isNegative = typeof cell === 'string' ? cell.charCodeAt(0) === MINUS : Number(cell) < 0
+    if (kind & SOME_NUMBER && (typeof cell !== 'string' || cell.includes('-'))) {
+      this.#noteNumber(typeof cell === 'string' ? Number.parseFloat(cell.replace(',', '.')) : Number(cell))
     }
     // Only the first cell of a kind is kept as an example.
     if (count === 1) this.#keepFirst(kind, { text: String(cell), line })
+  }
+
+  #noteNumber(value: number): void {
+    if (value < this.#least) this.#least = value
   }
 
   #countSpecial(special: Special, text: string, line: number): void {
@@ -79,6 +84,7 @@ export class ColumnProfile {
     }
     if (kind & KIND.code) keep('code')
     if (kind & KIND.doubtful) keep('doubtful')
+    if (kind & (KIND.none | KIND.empty)) keep('mark')
     if (kind === KIND.text) keep('text')
     else if (kind === OPEN_POINT) keep('openPoint')
     else if (kind === OPEN_COMMA) keep('openComma')
@@ -86,8 +92,9 @@ export class ColumnProfile {
     else if ((kind & SOME_NUMBER) !== 0 && (kind & SOME_POINT) === 0) keep('comma')
   }
 
-  /** Adds a column of a file whose columns have types. */
-  addType(type: FieldType): void {
+  /** Adds a column of a file whose columns have types. `least`: its least number. */
+  addType(type: FieldType, least: number): void {
+    this.#noteNumber(least)
     const { text, boolean, large, pointInteger, pointFloat, commaInteger, commaFloat } = KIND
     const integer = pointInteger | commaInteger
     const kind = { string: text, boolean, integer, unsigned: integer | large, float: pointFloat | commaFloat }[type]
@@ -113,8 +120,14 @@ export class ColumnProfile {
     return this.#counts[KIND.boolean]
   }
 
-  get isNegative(): boolean {
-    return this.#isNegative
+  /** The least number; 0 when none is negative. */
+  get least(): number {
+    return this.#least
+  }
+
+  /** The first cell that stands for no value, such as N/A. */
+  get firstMark(): OddCell | null {
+    return this.#firsts.get('mark') ?? null
   }
 
   /** Whether the column has texts, so that its numbers prove nothing about other columns. */
@@ -143,10 +156,10 @@ export class ColumnProfile {
     const numbers = this.numberCount - (texts - this.#counts[KIND.text])
     if (texts > 0 || (booleans > 0 && numbers > 0)) return 'string'
     if (booleans > 0) return 'boolean'
-    if (numbers === 0) return this.#counts[KIND.empty] > 0 ? 'string' : null
+    if (numbers === 0) return null
     if (this.#sum((kind) => (kind & float) !== 0 && (kind & integer) === 0) > 0) return 'float'
     if (this.#sum((kind) => (kind & KIND.large) !== 0) === 0) return 'integer'
-    return this.#isNegative ? 'float' : 'unsigned'
+    return this.#least < 0 ? 'float' : 'unsigned'
   }
 
   /** A cell that shows that the numbers of the column are codes, such as 08001; null when they are numbers. */

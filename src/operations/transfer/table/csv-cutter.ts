@@ -1,6 +1,7 @@
 /**
  * Cuts text, which comes in pieces, into rows of cells. Line ends may be of any kind, also mixed. A quoted cell may
- * hold separators, line ends and doubled quotes. An empty cell is null, `""` is an empty string.
+ * hold separators, line ends and doubled quotes. An empty cell is null, `""` is an empty string. `="007"` is 007: portals
+ * write it so that a spreadsheet keeps the digits.
  */
 
 import { type Cell, type RefuseLine, TableFault } from './cell.js'
@@ -9,6 +10,8 @@ export interface CsvDialect {
   readonly separator: string
   /** The blank in `a, b` belongs to the separator. */
   readonly areBlanksSkipped: boolean
+  /** The cells are as an export wrote them: `="007"` is a text of six characters. */
+  readonly isLiteral?: boolean
 }
 
 export interface CutRows {
@@ -22,6 +25,7 @@ const QUOTE = 0x22
 const LINE_FEED = 0x0a
 const RETURN = 0x0d
 const SPACE = 0x20
+const EQUALS = 0x3d
 
 /** An open quote would make the rest of the file one cell. */
 const ROW_CHARS_MAX = 32 * 2 ** 20
@@ -29,13 +33,15 @@ const ROW_CHARS_MAX = 32 * 2 ** 20
 export class CsvCutter {
   readonly #separator: number
   readonly #areBlanksSkipped: boolean
+  readonly #isLiteral: boolean
   readonly #refuse: RefuseLine
   #text = ''
   #line = 1
 
-  constructor({ separator, areBlanksSkipped }: CsvDialect, refuse: RefuseLine) {
+  constructor({ separator, areBlanksSkipped, isLiteral = false }: CsvDialect, refuse: RefuseLine) {
     this.#separator = separator.charCodeAt(0)
     this.#areBlanksSkipped = areBlanksSkipped
+    this.#isLiteral = isLiteral
     this.#refuse = refuse
   }
 
@@ -76,7 +82,7 @@ export class CsvCutter {
           return -1
         }
         const inside = text.slice(at + 1, close)
-        row.push(inside.includes('"') ? inside.replaceAll('""', '"') : inside)
+        row.push(inside.includes('"') ? this.#unquote(inside) : inside)
         at = close + 1
         while (text.charCodeAt(at) === SPACE) at++
         const next = text.charCodeAt(at)
@@ -89,7 +95,8 @@ export class CsvCutter {
           const code = text.charCodeAt(at)
           if (code === separator || code === LINE_FEED || code === RETURN) break
         }
-        row.push(at === from ? null : text.slice(from, at))
+        const cell = text.slice(from, at)
+        row.push((cell.charCodeAt(0) === EQUALS ? cell.replace(/^="([^"]*)"$/, '$1') : cell) || null)
       }
       if (at >= text.length) return isEnd ? at : -1
       const code = text.charCodeAt(at)
@@ -101,6 +108,12 @@ export class CsvCutter {
       if (at + 1 === text.length && !isEnd) return -1
       return text.charCodeAt(at + 1) === LINE_FEED ? at + 2 : at + 1
     }
+  }
+
+  /** Inside quotes only digits lose their formula, because programs also write a string `="x"` in this way. */
+  #unquote(inside: string): string {
+    const cell = inside.replaceAll('""', '"')
+    return this.#isLiteral ? cell : cell.replace(/^="([\d\s.,:/+-]+)"$/, '$1')
   }
 
   #refuseRow(text: string, start: number, at: number, isEnd: boolean, row: Cell[]): number {

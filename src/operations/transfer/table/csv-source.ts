@@ -4,7 +4,15 @@
  */
 
 import { openInput } from '../open-input.js'
-import { type Cell, type Heading, type RefuseLine, type RowBlock, rowsPerBlock, type TableSource } from './cell.js'
+import {
+  type Cell,
+  type Heading,
+  type RefuseLine,
+  type RowBlock,
+  rowsPerBlock,
+  TableFault,
+  type TableSource,
+} from './cell.js'
 import { CsvCutter, type CsvDialect } from './csv-cutter.js'
 import { findDialect } from './find-dialect.js'
 import { findHeading, headingIn, isNameOf, namesOf, widthOf } from './find-heading.js'
@@ -26,7 +34,7 @@ export interface CsvSourceOptions {
   readonly rowsPerBlockMax: number | null
 }
 
-const EXPORT_DIALECT: CsvDialect = { separator: ',', areBlanksSkipped: false }
+const EXPORT_DIALECT: CsvDialect = { separator: ',', areBlanksSkipped: false, isLiteral: true }
 
 /** Enough for titles, and for rows of many columns. */
 const SAMPLE_CHARS = 2 ** 18
@@ -71,6 +79,9 @@ export class CsvSource implements TableSource {
       this.#isAllQuoted = false
       this.unnamed = []
       return
+    }
+    if (headingLine === null && rows[0].some((cell) => /^#datatype\b/i.test(String(cell)))) {
+      throw new TableFault('its annotation #datatype must stand at the beginning of the line, in lower case')
     }
     const { index, names, unnamed } =
       headingLine === null ? findHeading(rows, isTimeName) : headingIn(rows, lines.indexOf(headingLine))

@@ -7,11 +7,12 @@ import { type Cell, TableFault } from './cell.js'
 import {
   compileTimePattern,
   type DateOrder,
-  parseTime,
+  parseStart,
   plainIsoToNs,
   readTime,
   type TimeFormat,
   type TimeUnit,
+  UTC,
 } from './read-time.js'
 
 export interface TimeWishes {
@@ -26,7 +27,34 @@ export interface TimeWishes {
 
 const NUMBER = /^\s*[-+]?\d+(?:[.,]\d*)?\s*$/
 
+export const UTC_ASSUMED =
+  'times without a zone are read as UTC; --timezone Europe/Zurich reads them as those of a place'
+
+/** Dates of digits only, by their length. Some of them are also likely times since 1970. */
+const COMPACT_DATES = (
+  [
+    [8, '%Y%m%d'],
+    [10, '%Y%m%d%H'],
+    [12, '%Y%m%d%H%M'],
+    [12, '%y%m%d%H%M%S'],
+    [14, '%Y%m%d%H%M%S'],
+    [17, '%Y%m%d%H%M%S%f'],
+  ] as const
+).map(([length, pattern]) => ({
+  pattern,
+  digits: new RegExp(`^${pattern.startsWith('%Y') ? '(?=19|20)' : ''}\\d{${length}}$`),
+  read: compileTimePattern(pattern)!,
+}))
+/** So many numbers show whether they are dates. */
+const COMPACT_SAMPLE = 1000
+
+/** `00:00-00:15` after a date is a period or a time with an offset. */
+const PERIOD_OR_OFFSET = / \d{1,2}:\d\d-(\d\d:\d\d)$/
+
 export class TimeProfile {
+  readonly #compactCounts = COMPACT_DATES.map(() => 0)
+  /** A zone has two offsets at most; more of them are the ends of periods. */
+  readonly #offsetsOrEnds = new Map<string, string>()
   #numberCount = 0
   #textCount = 0
   /** The number that is furthest from 0. */
@@ -71,13 +99,15 @@ export class TimeProfile {
     }
     const text = String(cell)
     if (typeof cell !== 'string' || NUMBER.test(text)) return this.#addNumber(text, line)
-    const written = parseTime(text)
+    const written = parseStart(text)
     const date = written?.date ?? null
     if (date === null) {
       if (text.trim() !== '') this.#other ??= { text, line }
       return false
     }
     if (written!.clockNs !== null && written!.offsetMinutes === null) this.#isLocal = true
+    const end = PERIOD_OR_OFFSET.exec(text)?.[1]
+    if (end !== undefined) this.#offsetsOrEnds.set(end, text)
     this.#textCount++
     if (date.order === 'open') {
       this.#first = Math.max(this.#first, date.parts[0])
@@ -91,7 +121,11 @@ export class TimeProfile {
 
   #addNumber(text: string, line: number): boolean {
     const value = Number(text.replace(',', '.'))
-    this.#numberCount++
+    if (++this.#numberCount <= COMPACT_SAMPLE) {
+      for (const [at, { digits, read }] of COMPACT_DATES.entries()) {
+        if (digits.test(text.trim()) && read(text.trim(), UTC) !== null) this.#compactCounts[at]++
+      }
+    }
     if (Math.abs(value) >= Math.abs(this.#extreme)) {
       this.#extreme = value
       this.#extremeText = text.trim()
@@ -105,18 +139,31 @@ export class TimeProfile {
     return true
   }
 
-  /** `name`: name of the column, for messages. Throws `TableFault` when the column is ambiguous. */
-  decide(name: string, { unit, nowMs }: TimeWishes): TimeFormat {
+  /**
+   * `name`: name of the column, for messages. `others`: flags that name another column with times. Throws `TableFault`
+   * when the column is ambiguous.
+   */
+  decide(name: string, { unit, nowMs }: TimeWishes, others: readonly string[]): TimeFormat {
     if (this.#told !== null) return this.#told
     if (this.#numberCount + this.#textCount === 0 && this.#other !== null) {
       const { text, line } = this.#other
-      const advice = 'Add --timestamp-format "%d.%m.%Y %H:%M", with the codes of strptime'
-      throw new TableFault(`${name}: what time is ${JSON.stringify(text)} in line ${line}? ${advice}`, {
-        answers: ['--timestamp-format PATTERN'],
-      })
+      const cell = `${JSON.stringify(text)} in line ${line}`
+      if (/^\s*\d+:\d\d(?::\d\d)?(?:\.\d+)?\s*$/.test(text)) {
+        throw new TableFault(`${name}: ${cell} has no date; name the column with the dates with --timestamp-column`, {
+          answers: others.length > 0 ? others : ['--timestamp-column NAME'],
+        })
+      }
+      throw new TableFault(`${name}: what time is ${cell}? ${PATTERN_ADVICE}`, { answers: [PATTERN_FLAG, ...others] })
+    }
+    if (this.#offsetsOrEnds.size > 2) {
+      const [text] = this.#offsetsOrEnds.values()
+      throw new TableFault(
+        `${name}: is ${text} a period, or a time with an offset? Add --timestamp-format with a pattern that ends in %H:%M-%H:%M or in %H:%M%z`,
+        { answers: [PATTERN_FLAG] },
+      )
     }
     if (this.#numberCount > this.#textCount) {
-      return { kind: 'number', unit: unit === 'auto' ? this.#unit(name, nowMs) : unit }
+      return { kind: 'number', unit: unit === 'auto' ? this.#unit(name, nowMs, others) : unit }
     }
     return { kind: 'text', order: this.#openText === '' ? 'ymd' : this.#order(name) }
   }
@@ -134,15 +181,28 @@ export class TimeProfile {
     )
   }
 
-  #unit(name: string, nowMs: number): Exclude<TimeUnit, 'auto'> {
+  #unit(name: string, nowMs: number, others: readonly string[]): Exclude<TimeUnit, 'auto'> {
     const unit = likelyUnit(this.#extreme, nowMs)
+    const half = Math.min(this.#numberCount, COMPACT_SAMPLE) / 2
+    const compact = COMPACT_DATES.find((_, at) => this.#compactCounts[at] > half)
+    if (compact !== undefined) {
+      const date = `--timestamp-format ${compact.pattern}`
+      throw new TableFault(
+        `${name}: is ${this.#extremeText} a date, or a count since 1970? Add ${date}, or name its unit with --timestamp-unit`,
+        { answers: [date, `--timestamp-unit ${unit ?? 's'}`] },
+      )
+    }
     if (unit !== null) {
       this.#refuseMixed(name, unit, nowMs)
       return unit
     }
-    throw new TableFault(`${name}: what is ${this.#extremeText}? ${adviceFor(this.#extreme)}`, {
-      answers: answersFor(this.#extreme),
-    })
+    const isSerial = this.#extreme > 18_000 && this.#extreme < 80_000
+    const serial = isSerial ? 'Spreadsheets keep days since 1900 like this: --timestamp-format excel. ' : ''
+    const answers = isSerial ? ['--timestamp-format excel'] : TIMED_UNITS.map((one) => `--timestamp-unit ${one}`)
+    throw new TableFault(
+      `${name}: what is ${this.#extremeText}? ${serial}Name its unit with --timestamp-unit s, ms, us or ns`,
+      { answers: [...others, ...answers] },
+    )
   }
 
   /** Refuses a column in which some rows count in a coarser unit: they would be in January 1970. */
@@ -158,6 +218,9 @@ export class TimeProfile {
     }
   }
 }
+
+const PATTERN_FLAG = '--timestamp-format PATTERN'
+const PATTERN_ADVICE = 'Add --timestamp-format "%d.%m.%Y %H:%M", with the codes of strptime'
 
 const TIMED_UNITS = ['s', 'ms', 'us', 'ns'] as const
 /** 10^8 seconds, 10^11 milliseconds and so on are in March 1973. */
@@ -184,23 +247,8 @@ function likelyUnit(value: number, nowMs: number): Exclude<TimeUnit, 'auto'> | n
   return possible.length === 1 ? possible[0] : null
 }
 
-function adviceFor(value: number): string {
-  const ask = 'Name its unit with --timestamp-unit s, ms, us or ns'
-  if (value > 18_000 && value < 80_000) {
-    return `Spreadsheets keep days since 1900 like this: --timestamp-format excel. ${ask}`
-  }
-  if (/^(?:19|20)\d\d[01]\d[0-3]\d$/.test(String(value))) return `A date is told by --timestamp-format %Y%m%d. ${ask}`
-  if (/^(?:19|20)\d{12}$/.test(String(value))) return `A date is told by --timestamp-format %Y%m%d%H%M%S. ${ask}`
-  return ask
-}
-
-function answersFor(value: number): string[] {
-  const format = /--timestamp-format (excel|%\S+)\./.exec(adviceFor(value))?.[1]
-  return format === undefined ? TIMED_UNITS.map((unit) => `--timestamp-unit ${unit}`) : [`--timestamp-format ${format}`]
-}
-
 function formatOf(format: string): TimeFormat {
-  if (format === 'excel') return { kind: 'days' }
+  if (format === 'excel') return { kind: 'days', is1904: false }
   if (format === 'dmy' || format === 'mdy' || format === 'ymd') return { kind: 'text', order: format }
   const pattern = compileTimePattern(format)
   if (pattern !== null) return { kind: 'pattern', pattern }

@@ -16,6 +16,7 @@ import {
   tableOfPath,
 } from '../../../engine/index.js'
 import type { Heading, Role } from './cell.js'
+import { isObject } from './json-values.js'
 
 /** Key of the note in the metadata of a Parquet file. */
 export const PARQUET_KEY = 'hyperbyte'
@@ -92,7 +93,7 @@ function noteOfDataFile(path: string, text: string): ExportedColumns | null {
 function parseNote(text: string): ExportedColumns | null {
   try {
     const note = JSON.parse(text) as ExportedColumns
-    return note.schema === SCHEMA ? note : null
+    return note.schema === SCHEMA && isObject(note.tags) && isObject(note.fields) ? note : null
   } catch {
     return null
   }

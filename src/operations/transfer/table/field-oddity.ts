@@ -1,5 +1,6 @@
 /** Says why a column became text although it looks like numbers, and how it becomes numbers. */
 
+import { quoteForShell } from '../../../client/quote-for-shell.js'
 import type { FieldType } from '../../../engine/index.js'
 import type { ColumnProfile, DecimalSign, OddCell } from './column-profile.js'
 import { type FieldQuestion, mapTo } from './field-question.js'
@@ -29,7 +30,10 @@ export function oddityOf(
     return `${field} is text, because its numbers are texts in the file, such as ${shown(numeral.first)}; ${mapAs('float')} makes them numbers`
   }
   if (nested !== null) {
-    return `${field} is text, because it has objects or lists in ${nested.count} of its cells, the first in line ${nested.first.line}`
+    const way = nested.first.text.startsWith('[{')
+      ? `; in JSON, --rows ${quoteForShell(field)} reads the objects of the list as rows`
+      : ''
+    return `${field} is text, because it has objects or lists in ${nested.count} of its cells, the first in line ${nested.first.line}${way}`
   }
   const { numberCount, booleanCount } = profile
   const total = texts + numberCount + booleanCount
@@ -44,6 +48,13 @@ export function oddityOf(
   return booleanCount > numberCount
     ? `${field} is text, because not all cells are true or false, such as ${shown(odd)}; ${mapAs('boolean')} leaves such cells out`
     : `${field} is text, because ${noNumbers(texts, total)}, such as ${shown(odd)}; ${mapAs('float')} leaves such cells out`
+}
+
+/** Says why a column without any value is left out; null when all its cells are empty. */
+export function emptinessOf(question: FieldQuestion, { firstMark }: ColumnProfile): string | null {
+  if (firstMark === null) return null
+  const { field } = question
+  return `${field} is left out, because it has no value, only cells such as ${JSON.stringify(firstMark.text)}; ${mapTo(question, field, 'string')} stores them as text`
 }
 
 export function noNumbers(count: number, total: number): string {

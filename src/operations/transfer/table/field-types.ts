@@ -6,15 +6,17 @@
 import type { FieldType } from '../../../engine/index.js'
 import { TableFault } from './cell.js'
 import { ColumnProfile, type DecimalSign, type OddCell } from './column-profile.js'
-import { noNumbers, oddityOf } from './field-oddity.js'
+import { emptinessOf, noNumbers, oddityOf } from './field-oddity.js'
 import { type FieldQuestion, mapTo } from './field-question.js'
+import { doubtOfMark } from './missing-marks.js'
 
 export interface FieldDecision {
-  readonly type: FieldType
+  /** null = no cell has a value, so the column decides no type and is left out. */
+  readonly type: FieldType | null
   readonly sign: DecimalSign
   /** The user or the file named the type; otherwise the cells decided it. */
   readonly isTold: boolean
-  /** Why a column became text although it looks like numbers; null when it does not. */
+  /** What the user may not expect, such as text that looks like numbers; null = nothing. */
   readonly oddity: string | null
 }
 
@@ -54,15 +56,21 @@ export class FieldSurvey {
     const { measurement, field, told } = question
     const profile = this.profileOf(measurement, field)
     const known = existing.get(field) ?? []
-    const { sign, doubt } = told === 'string' || told === 'boolean' ? POINT : this.#signOf(question, profile)
-    if (told !== null) return { type: asKnown(question, told, known), sign, isTold: true, oddity: doubt }
+    const { sign, doubt: signDoubt } = told === 'string' || told === 'boolean' ? POINT : this.#signOf(question, profile)
+    if (told !== null) return { type: asKnown(question, told, known), sign, isTold: true, oddity: signDoubt }
+    const doubt = signDoubt ?? doubtOfMark(field, profile.least)
     const number = profile.type(sign)
     const isCode = number !== null && number !== 'string' && number !== 'boolean' && profile.code(sign) !== null
     // The target knows better than the cells whether 007 is a number.
     const isText = isCode && !known.some((type) => canHold(type, number))
-    const own = isText ? 'string' : number
-    if (own === null) return { type: known[0] ?? 'string', sign, isTold: false, oddity: null }
-    const isFitting = (one: FieldType): boolean => canHold(one, own) && !(one === 'unsigned' && profile.isNegative)
+    // 21.0 makes a new field a float, and still fits into an integer field.
+    const isFloat = number === 'integer' && profile.isWrittenAsFloat && known.length === 0
+    const own = isText ? 'string' : isFloat ? 'float' : number
+    if (own === null) {
+      if (known.includes('string')) return { type: 'string', sign, isTold: false, oddity: null }
+      return { type: null, sign, isTold: false, oddity: known.length === 0 ? emptinessOf(question, profile) : null }
+    }
+    const isFitting = (one: FieldType): boolean => canHold(one, own) && !(one === 'unsigned' && profile.least < 0)
     const type = known.length === 0 || known.includes(own) ? own : known.find(isFitting)
     if (type === undefined) throw conflictOf(question, profile, { sign, own, known: known[0] })
     return { type, sign, isTold: false, oddity: type === 'string' ? oddityOf(question, profile, sign, known) : doubt }

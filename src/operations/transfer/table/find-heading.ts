@@ -3,6 +3,7 @@
  */
 
 import { type Cell, TableFault } from './cell.js'
+import { isDayHeading } from './day-rows.js'
 import { KIND, kindOf } from './read-number.js'
 import { parseTime } from './read-time.js'
 
@@ -25,6 +26,8 @@ export function findHeading(rows: readonly (readonly Cell[])[], isTimeName: (nam
     !row.some(isValue)
   const named = rows.findIndex(hasTime)
   if (named !== -1) return headingIn(rows, named)
+  const ofDays = rows.findIndex((row, at) => isDayHeading(row, rows[at + 1] ?? []))
+  if (ofDays !== -1) return headingIn(rows, ofDays)
   const firstData = rows.findIndex((row) => widthOf(row) >= usual && widthOf(row) <= width && row.some(isValue))
   const above = rows.slice(0, firstData === -1 ? 1 : firstData)
   // Rows of group names or units have fewer different texts than the heading.

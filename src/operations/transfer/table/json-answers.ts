@@ -8,12 +8,7 @@
  */
 
 import { TableFault } from './cell.js'
-
-export type JsonObject = { readonly [key: string]: unknown }
-
-export function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
+import { cellOf, isObject, type JsonObject } from './json-values.js'
 
 /** A row whose tags and time are known. */
 export class AnswerRow {
@@ -60,26 +55,43 @@ function listIn(value: unknown): readonly JsonObject[] {
 
 function readerOf(object: JsonObject): Reader | null {
   const { columns, values, datapoints, points, schema, data, fields } = object
-  if (Array.isArray(columns) && Array.isArray(values)) return influxRows
-  if (Array.isArray(datapoints) || (Array.isArray(points) && typeof object['name'] === 'string')) return datapointRows
-  if (isObject(schema) && Array.isArray(schema['fields']) && isObject(data)) return frameRows
-  const isFrame = Array.isArray(fields) && fields.length > 0 && fields.every((field) => Array.isArray(field?.values))
-  return isFrame ? frameRows : null
+  if (Array.isArray(columns) && isListOfLists(values)) return influxRows
+  if (isListOfLists(datapoints ?? (typeof object['name'] === 'string' ? points : null))) return datapointRows
+  if (isObject(schema) && areFields(schema['fields']) && isObject(data) && isListOfLists(data['values'] ?? [])) {
+    return frameRows
+  }
+  const isFrame = areFields(fields) && fields.length > 0 && fields.every(({ values }) => values !== undefined)
+  return isFrame && schema === undefined && data === undefined ? frameRows : null
+}
+
+function isListOfLists(value: unknown): boolean {
+  return Array.isArray(value) && value.every(Array.isArray)
+}
+
+function areFields(value: unknown): value is FrameField[] {
+  const isField = (one: unknown) =>
+    isObject(one) && typeof one['name'] === 'string' && Array.isArray(one['values'] ?? [])
+  return Array.isArray(value) && value.every(isField)
 }
 
 function* influxRows({ name, tags, columns, values }: JsonObject): Generator<AnswerRow> {
-  const names = columns as readonly string[]
+  const names = (columns as readonly unknown[]).map((column) => String(cellOf(column)))
   const time = names.indexOf('time')
   for (const row of values as readonly (readonly unknown[])[]) {
     const entries = names.flatMap((column, index) => (index === time ? [] : [[column, row[index]] as const]))
-    yield new AnswerRow(name as string, isObject(tags) ? tags : {}, row[time], Object.fromEntries(entries))
+    yield new AnswerRow(
+      typeof name === 'string' ? name : null,
+      isObject(tags) ? tags : {},
+      cellOf(row[time]),
+      Object.fromEntries(entries),
+    )
   }
 }
 
 function* datapointRows({ target, name, datapoints, points }: JsonObject): Generator<AnswerRow> {
   const tags = seriesTag(target ?? name)
   for (const [value, ms] of (datapoints ?? points) as readonly (readonly unknown[])[]) {
-    yield new AnswerRow(null, tags, toNs(ms, 0), { Value: value })
+    yield new AnswerRow(null, tags, toNs(cellOf(ms), 0), { Value: value })
   }
 }
 
@@ -116,7 +128,7 @@ function* frameRows(frame: JsonObject): Generator<AnswerRow> {
     if (index === time) continue
     const isNamed = field.name.toLowerCase() !== 'value' || Object.keys(field.labels ?? {}).length > 0
     const tags = isNamed ? (field.labels ?? {}) : seriesTag(field.config?.displayNameFromDS ?? name)
-    const key = JSON.stringify(Object.entries(tags).sort())
+    const key = JSON.stringify(Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1)))
     const known = series.get(key)
     if (known === undefined) series.set(key, { tags, indexes: [index] })
     else known.indexes.push(index)
@@ -124,7 +136,7 @@ function* frameRows(frame: JsonObject): Generator<AnswerRow> {
   for (const { tags, indexes } of series.values()) {
     for (const [row, ms] of (columns[time] ?? []).entries()) {
       const values = Object.fromEntries(indexes.map((index) => [fields[index].name, columns[index][row]]))
-      yield new AnswerRow(null, tags, toNs(ms, nanos[row] ?? 0), values)
+      yield new AnswerRow(null, tags, toNs(cellOf(ms), Number.isInteger(nanos[row]) ? nanos[row] : 0), values)
     }
   }
 }
@@ -132,6 +144,6 @@ function* frameRows(frame: JsonObject): Generator<AnswerRow> {
 /** Grafana writes milliseconds, and what is finer in a list of its own. */
 function toNs(ms: unknown, nanos: number): bigint | null {
   if (typeof ms === 'string') return toNs(Date.parse(ms), nanos)
-  const isNumber = typeof ms === 'bigint' || (typeof ms === 'number' && Number.isFinite(ms))
+  const isNumber = (typeof ms === 'bigint' || typeof ms === 'number') && Number.isFinite(Number(ms) * 1000)
   return isNumber ? BigInt(Math.round(Number(ms) * 1000)) * 1000n + BigInt(nanos) : null
 }

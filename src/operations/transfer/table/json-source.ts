@@ -1,21 +1,15 @@
 /**
  * Reads JSON as blocks of rows. Each object is a row. Objects may be JSON lines or elements of a list, over any number
- * of lines. The list may be inside one object, as Telegraf writes batches. The columns are the keys that the rows of a
- * block have. In JSON lines, a damaged line costs no other one.
+ * of lines. The list may be inside an object, as web services write it. In JSON lines, a damaged line costs no other one.
  */
 
-import { parseExactJson } from '../../../client/parse-exact-json.js'
+import { quoteForShell } from '../../../client/quote-for-shell.js'
 import { openInput } from '../open-input.js'
-import {
-  type Cell,
-  type RefuseLine,
-  type Role,
-  type RowBlock,
-  rowsPerBlock,
-  TableFault,
-  type TableSource,
-} from './cell.js'
-import { AnswerRow, answerRows, isObject, type JsonObject } from './json-answers.js'
+import { type RefuseLine, type RowBlock, TableFault, type TableSource } from './cell.js'
+import { type AnswerRow, answerRows } from './json-answers.js'
+import { JsonBlock } from './json-block.js'
+import { isObject, type JsonObject, parseObject } from './json-values.js'
+import { parseTime } from './read-time.js'
 import { decodeText, type EncodingName, findEncoding } from './text-encoding.js'
 
 export interface JsonSourceOptions {
@@ -24,12 +18,18 @@ export interface JsonSourceOptions {
   readonly encoding: EncodingName
   /** null = no limit from the user. */
   readonly rowsPerBlockMax: number | null
+  /** The path of the list with the rows; '' = find it. */
+  readonly rowsPath: string
+  readonly isTimeName: (name: string) => boolean
+  /** Whether a flag names the column. */
+  readonly isNamed: (name: string) => boolean
 }
 
 export class JsonSource implements TableSource {
   readonly #options: JsonSourceOptions
   readonly #encoding: EncodingName
   readonly #areLines: boolean
+  readonly #remarks = new Set<string>()
   readonly isPointExpected = true
   readonly unnamed = []
 
@@ -51,10 +51,13 @@ export class JsonSource implements TableSource {
 
   close(): void {}
 
+  get remarks(): readonly string[] {
+    return [...this.#remarks]
+  }
+
   async *read(refuse: RefuseLine): AsyncGenerator<RowBlock> {
-    const { path, rowsPerBlockMax } = this.#options
-    let objects: (JsonRow | AnswerRow)[] = []
-    let lines: number[] = []
+    const { path, rowsPerBlockMax, isNamed } = this.#options
+    const block = new JsonBlock(isNamed, rowsPerBlockMax)
     const cut = this.#areLines ? cutLines : cutObjects
     for await (const pieces of cut(decodeText(openInput(path).pieces, this.#encoding), refuse)) {
       for (const { text, line } of pieces) {
@@ -63,115 +66,57 @@ export class JsonSource implements TableSource {
           refuse(line, text, 'no JSON')
           continue
         }
-        const isNamed = NAMED_ROW.test(text)
-        for (const row of rowsOf(object)) {
-          objects.push(row instanceof AnswerRow ? row : { object: row, isNamed })
-          lines.push(line)
-          if (
-            objects.length <
-            rowsPerBlock(Object.keys(row instanceof AnswerRow ? row.values : row).length, rowsPerBlockMax)
-          )
-            continue
-          yield blockOf(objects, lines)
-          objects = []
-          lines = []
+        const hasMeasurement = NAMED_ROW.test(text)
+        for (const row of this.#rowsOf(object, line)) {
+          block.add(row, line, hasMeasurement)
+          if (block.isFull) yield block.take()!
         }
       }
     }
-    if (objects.length > 0) yield blockOf(objects, lines)
+    const last = block.take()
+    if (last !== null) yield last
   }
-}
 
-/** null when the text is no JSON. */
-function parseObject(text: string): JsonObject | null {
-  try {
-    return parseExactJson(text) as JsonObject
-  } catch {
-    return null
+  /** The rows of an answer or of a list in the object; for any other object the object itself. */
+  #rowsOf(object: JsonObject, line: number): Iterable<JsonObject | AnswerRow> {
+    const { rowsPath, isTimeName, isNamed } = this.#options
+    if (rowsPath !== '') return namedList(object, rowsPath, line)
+    const answer = answerRows(object)
+    if (answer !== null) return answer
+    const keys = Object.keys(object)
+    if (keys.some(isTimeName)) return [object]
+    const lists = listsIn(object).filter(({ rows }) => rows.length > 0)
+    if (lists.length !== 1) return [object]
+    const [{ path, rows }] = lists
+    if (keys.length === 1 && keys[0] === path) return rows
+    const hasOwnTime = Object.values(object).some((value) => typeof value === 'string' && parseTime(value) !== null)
+    if (hasOwnTime || isNamed(path) || !Object.keys(rows[0]).some(isTimeName)) return [object]
+    this.#remarks.add(`the rows are those of the list ${path}; what stands beside it is left out`)
+    return rows
   }
-}
-
-/** The rows in answers, in `{"metrics":[{…},{…}]}` and similar objects; for any other object the object itself. */
-function rowsOf(object: JsonObject): Iterable<JsonObject | AnswerRow> {
-  const answer = answerRows(object)
-  if (answer !== null) return answer
-  const values = Object.values(object)
-  const [list] = values
-  const isWrapped = values.length === 1 && Array.isArray(list) && list.length > 0 && list.every(isObject)
-  return isWrapped ? (list as JsonObject[]) : [object]
 }
 
 /** Matches a row that `hyperbyte export` wrote to stdout: the measurement comes first, then the time. */
 const NAMED_ROW = /^\{"measurement":"(?:[^"\\]|\\.)*","time":/
 
-interface JsonRow {
-  readonly object: JsonObject
-  readonly isNamed: boolean
+const DEPTH_MAX = 16
+
+/** The lists of objects in an object, also in its nested objects. */
+function listsIn(object: JsonObject, depth = 0): { readonly path: string; readonly rows: readonly JsonObject[] }[] {
+  return Object.entries(object).flatMap(([key, value]) => {
+    if (Array.isArray(value)) return value.every(isObject) ? [{ path: key, rows: value }] : []
+    if (!isObject(value) || depth === DEPTH_MAX) return []
+    return listsIn(value, depth + 1).map(({ path, rows }) => ({ path: `${key}.${path}`, rows }))
+  })
 }
 
-interface JsonColumn {
-  readonly name: string
-  readonly role: Role | null
-  readonly cells: Cell[]
-}
-
-function blockOf(objects: readonly (JsonRow | AnswerRow)[], lines: readonly number[]): RowBlock {
-  const columns = new Map<string, JsonColumn>()
-  const set = (row: number, key: string, name: string, role: Role | null, value: unknown): void => {
-    let column = columns.get(key)
-    if (column === undefined) {
-      column = { name, role, cells: new Array<Cell>(objects.length).fill(null) }
-      columns.set(key, column)
-    }
-    column.cells[row] = cellOf(value)
-  }
-  for (const [row, one] of objects.entries()) {
-    if (one instanceof AnswerRow) {
-      const unit = typeof one.time === 'bigint' ? 'ns' : 'auto'
-      set(row, 'name', 'name', { kind: 'measurement' }, one.measurement)
-      set(row, 'timestamp', 'time', { kind: 'time', unit }, one.time)
-      for (const [key, value] of Object.entries(one.tags)) set(row, `tag ${key}`, key, { kind: 'tag', key }, value)
-      for (const [name, value] of Object.entries(one.values)) set(row, `column ${name}`, name, null, value)
-      continue
-    }
-    const { object, isNamed } = one
-    if (isTelegraf(object)) {
-      set(row, 'name', 'name', { kind: 'measurement' }, object['name'])
-      set(row, 'timestamp', 'timestamp', { kind: 'time', unit: 'auto' }, object['timestamp'])
-      for (const [key, value] of Object.entries(object['tags'] as JsonObject)) {
-        set(row, `tag ${key}`, key, { kind: 'tag', key }, value)
-      }
-      for (const [name, value] of Object.entries(object['fields'] as JsonObject)) {
-        set(row, `field ${name}`, name, { kind: 'field', name, type: null }, value)
-      }
-      continue
-    }
-    for (const [key, value] of Object.entries(object)) {
-      set(row, `column ${key}`, key, isNamed && key === 'measurement' ? { kind: 'measurement' } : null, value)
-    }
-  }
-  const list = [...columns.values()]
-  return {
-    heading: { names: list.map(({ name }) => name), roles: list.map(({ role }) => role), isTyped: true },
-    rows: objects.map((_, row) => list.map(({ cells }) => cells[row])),
-    lines,
-  }
-}
-
-/** Whether the object is a metric as Telegraf's outputs write it in JSON. */
-function isTelegraf(object: JsonObject): boolean {
-  const { fields, name, tags, timestamp } = object
-  return isObject(fields) && typeof name === 'string' && isObject(tags) && timestamp !== undefined
-}
-
-/** Objects and lists become JSON texts. */
-function cellOf(value: unknown): Cell {
-  if (value === null || value === undefined) return null
-  return typeof value === 'object' ? stringify(value) : (value as Cell)
-}
-
-function stringify(value: unknown): string {
-  return JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? Number(part) : part))
+function namedList(object: JsonObject, wanted: string, line: number): readonly JsonObject[] {
+  const lists = listsIn(object)
+  const found = lists.find(({ path }) => path === wanted || path.replaceAll('.', '_') === wanted)
+  if (found !== undefined) return found.rows
+  throw new TableFault(`the object in line ${line} has no list of objects ${wanted}`, {
+    answers: lists.slice(0, 3).map(({ path }) => `--rows ${quoteForShell(path)}`),
+  })
 }
 
 const SAMPLE_CHARS = 2 ** 20

@@ -71,13 +71,19 @@ function distance(a: bigint, b: bigint): bigint {
   return a < b ? b - a : a - b
 }
 
+/** Tells whether the clocks of the zone show this local time twice. */
+export function repeatedClocksOf(zone: string): (localNs: bigint) => boolean {
+  const momentsOf = momentsIn(zone)
+  return (localNs) => {
+    const moments = momentsOf(localNs)
+    return moments !== null && moments[0] !== moments[1]
+  }
+}
+
 /** Tells whether a moment is in an hour that the clocks of the zone show twice. */
 export function repeatedHoursOf(zone: string): (ns: bigint) => boolean {
   if (zone === '' || zone === 'UTC') return () => false
   const offsetAt = zoneOffsetOf(zone)
-  const momentsOf = momentsIn(zone)
-  return (ns) => {
-    const moments = momentsOf(ns + offsetAt(ns))
-    return moments !== null && moments[0] !== moments[1]
-  }
+  const isTwice = repeatedClocksOf(zone)
+  return (ns) => isTwice(ns + offsetAt(ns))
 }

@@ -1,9 +1,16 @@
 /** Makes points of one measurement, as columns, from rows of cells and the decisions about their columns. */
 
-import { type FieldColumn, type PointColumns, setValid, type TagSet, validityWordCount } from '../../../engine/index.js'
+import {
+  type FieldColumn,
+  type FieldType,
+  type PointColumns,
+  setValid,
+  type TagSet,
+  validityWordCount,
+} from '../../../engine/index.js'
 import type { Cell } from './cell.js'
 import type { FieldDecision } from './field-types.js'
-import { KIND, kindOf, readBoolean, readFloat, readInteger } from './read-number.js'
+import { isNoValue, readBoolean, readFloat, readInteger } from './read-number.js'
 import type { RowLayout } from './row-layout.js'
 
 export interface PointRows {
@@ -15,22 +22,28 @@ export interface PointRows {
 }
 
 export interface DecidedField extends FieldDecision {
+  readonly type: FieldType
   readonly index: number
   readonly name: string
 }
 
-/** `onLost` gets the number of cells that cannot be read as the type that the user or the file named. */
-export function makePoints(
-  points: PointRows,
-  onLost: (name: string, type: string, count: number) => void,
-): PointColumns {
-  const { measurement, layout, rows, timestamps } = points
-  const fields: FieldColumn[] = []
-  for (const field of points.fields) {
-    const { column, lostCount } = readField(rows, field)
-    if (lostCount > 0) onLost(field.name, field.type, lostCount)
-    if (column !== null) fields.push(column)
+/** Counts cells that cannot be read as the type that the user or the file named. */
+export class LostCells {
+  readonly #counts = new Map<string, number>()
+
+  add({ name, type }: DecidedField, count: number): void {
+    const what = `values of ${name} cannot be read as ${type} and were left out`
+    this.#counts.set(what, (this.#counts.get(what) ?? 0) + count)
   }
+
+  get warnings(): readonly string[] {
+    return [...this.#counts].map(([what, count]) => `${count} ${what}`)
+  }
+}
+
+export function makePoints(points: PointRows, lost: LostCells): PointColumns {
+  const { measurement, layout, rows, timestamps } = points
+  const fields = points.fields.flatMap((field) => readField(rows, field, lost) ?? [])
   return { measurement, ...seriesOf(rows, layout), rowCount: rows.length, timestamps, fields }
 }
 
@@ -75,16 +88,15 @@ export function splitTags(text: string): [string, string][] {
     })
 }
 
-interface ReadField {
-  /** null when no row has a value. */
-  readonly column: FieldColumn | null
-  readonly lostCount: number
-}
-
 /** Stores the cell's value; false when the cell has no value of this type. */
 type CellReader = (cell: Cell, row: number) => boolean
 
-function readField(rows: readonly (readonly Cell[])[], field: DecidedField): ReadField {
+/** Reads one column of the rows as the field's type; null when no row has a value. */
+export function readField(
+  rows: readonly (readonly Cell[])[],
+  field: DecidedField,
+  lost: LostCells,
+): FieldColumn | null {
   const { index, name, type } = field
   const { values, read } = readerFor(field, rows.length)
   const validity = new Uint32Array(validityWordCount(rows.length))
@@ -96,10 +108,11 @@ function readField(rows: readonly (readonly Cell[])[], field: DecidedField): Rea
     if (read(cell, row)) {
       validCount++
       setValid(validity, row)
-    } else if (field.isTold && !(kindOf(cell) & (KIND.none | KIND.empty))) lostCount++
+    } else if (field.isTold && !isNoValue(cell)) lostCount++
   }
   const column = { name, type, values, validity: validCount === rows.length ? null : validity } as FieldColumn
-  return { column: validCount === 0 ? null : column, lostCount }
+  if (lostCount > 0) lost.add(field, lostCount)
+  return validCount === 0 ? null : column
 }
 
 function readerFor(

@@ -9,16 +9,19 @@ import type { FieldType } from '../../../engine/index.js'
 import { ask } from '../../ask.js'
 import { measurementOf } from '../measurement-file.js'
 import { readStart } from '../read-head.js'
-import { type RoleWishes, TIMESTAMP_NAMES } from './assign-roles.js'
+import { namesIn, type RoleWishes, TIMESTAMP_NAMES } from './assign-roles.js'
 import { type Heading, TableFault, type TableSource } from './cell.js'
 import type { DecimalSign } from './column-profile.js'
 import { CsvSource } from './csv-source.js'
 import type { DamagedFiles } from './damaged-files.js'
+import { spreadDayRows } from './day-rows.js'
 import type { TimeWishes } from './decide-time.js'
 import { explainHeading, readNote, readParquetNote, rolesIn } from './exported-columns.js'
 import { type ExistingTypes, FieldSurvey } from './field-types.js'
 import { JsonSource } from './json-source.js'
-import { ParquetTable } from './parquet-table.js'
+import { markTestOf } from './missing-marks.js'
+import { dataSetOf, partitionsOf } from './parquet/data-set.js'
+import { ParquetTable } from './parquet/parquet-table.js'
 import type { PointTable } from './point-table.js'
 import { SheetSource } from './sheet-source.js'
 import { isShellOutput, ShellSource } from './shell-source.js'
@@ -44,6 +47,10 @@ export interface ReadingWishes {
   /** null = find the heading. */
   readonly headingLine: number | null
   readonly sheet: string
+  /** The path of the list with the rows of a JSON file; '' = find it. */
+  readonly rowsPath: string
+  /** Cells that stand for no value, besides the usual words. */
+  readonly missingMarks: readonly string[]
   /** '' = keep all rows. */
   readonly dedupColumn: string
   /** null = chosen by the number of columns. */
@@ -108,60 +115,81 @@ async function naming(path: string, run: () => Promise<void>): Promise<void> {
 
 async function openTable(file: TableFile, wishes: ReadingWishes, place: TablePlace | null): Promise<PointTable> {
   const { path, format } = file
-  const { measurement: told, roles, time, dedupColumn, tempDir } = wishes
+  const { measurement: told, roles } = wishes
   const note = format === 'parquet' ? await readParquetNote(path) : readNote(path)
   if (told === '' && note?.measurement === '') {
     throw new TableFault('the file of a data directory does not say its measurement; name it with --measurement', {
       answers: ['--measurement NAME'],
     })
   }
-  const measurement = told || note?.measurement || measurementOf(path)
-  const tagKeys = place === null ? new Set<string>() : await tagKeysIn(place, measurement)
+  const isForeignParquet = format === 'parquet' && note === null
+  const dataSet = isForeignParquet ? dataSetOf(path) : null
+  const partitions = isForeignParquet ? partitionsOf(path) : new Map<string, string | null>()
+  const measurement = told || note?.measurement || dataSet || measurementOf(path)
+  const tagKeys = await tagKeysIn(place, measurement, dataSet === null ? [] : [...partitions.keys()])
   const explain = (heading: Heading): Heading => (note === null ? heading : explainHeading(heading, note))
-  const common = { path, measurement, roles, time, explain, tagKeys }
-  const text = (source: TableSource): PointTable => {
-    const isMeasurementTold = told !== ''
-    return new TextTable({ ...common, source, isMeasurementTold, isSparse: format === 'jsonl', dedupColumn, tempDir })
+  const named = new Set([...namesIn(roles), ...tagKeys].flatMap((name) => [name, name.replaceAll('.', '_')]))
+  const isNamed = (name: string): boolean => named.has(name)
+  const isMark = markTestOf(wishes.missingMarks)
+  const common = { ...wishes, path, measurement, explain, tagKeys, isNamed, isMark, isSparse: format === 'jsonl' }
+  if (format === 'parquet') {
+    const isDataFile = note?.skipped !== undefined
+    return new ParquetTable({
+      ...common,
+      partitions,
+      isDataFile,
+      rowsPerBlock: wishes.rowsPerBatch ?? ROWS_PER_BATCH_MAX,
+    })
   }
   const isExported = (names: readonly string[]): boolean => note !== null && rolesIn(note, names) !== null
-  if (format !== 'parquet') return text(await openSource(file, wishes, isExported))
-  const table = await ParquetTable.open({
-    ...wishes,
+  const source = await openSource(file, wishes, { isExported, isNamed })
+  const mayHaveDayRows = format !== 'jsonl' && note === null
+  return new TextTable({
     ...common,
-    rowsPerBlock: wishes.rowsPerBatch ?? ROWS_PER_BATCH_MAX,
+    source: mayHaveDayRows ? spreadDayRows(source, isNamed) : source,
+    isMeasurementTold: told !== '',
   })
-  return table.isTimeText ? text(table.source) : table
 }
 
 async function openSource(
   { path, format }: TableFile,
   wishes: ReadingWishes,
-  isExported: (names: readonly string[]) => boolean,
+  tests: { isExported(names: readonly string[]): boolean; isNamed(name: string): boolean },
 ): Promise<TableSource> {
-  const { encoding, separator, headingLine, sheet, roles, rowsPerBatch } = wishes
-  const known = new Set([...TIMESTAMP_NAMES, ...roles.timestampColumns].map((name) => name.toLowerCase()))
+  const known = new Set([...TIMESTAMP_NAMES, ...wishes.roles.timestampColumns].map((name) => name.toLowerCase()))
   const isTimeName = (name: string): boolean => known.has(name.toLowerCase())
-  const common = { path, rowsPerBlockMax: rowsPerBatch, isTimeName }
-  if (format === 'xlsx') return await SheetSource.open({ ...common, sheet })
-  if (format === 'csv' && isShellOutput(readStart(path))) return new ShellSource({ ...common, encoding })
-  return format === 'csv'
-    ? await CsvSource.open({ ...common, encoding, separator, headingLine, isExported })
-    : await JsonSource.open({ ...common, encoding })
+  const options = { ...wishes, ...tests, path, rowsPerBlockMax: wishes.rowsPerBatch, isTimeName }
+  if (format === 'xlsx') return await SheetSource.open(options)
+  if (format !== 'csv') return await JsonSource.open(options)
+  return isShellOutput(readStart(path)) ? new ShellSource(options) : await CsvSource.open(options)
 }
 
-async function typesIn({ target, database, retentionPolicy }: TablePlace, measurement: string): Promise<ExistingTypes> {
+/** The measurement as it stands after FROM. */
+export function sourceIn({ retentionPolicy }: TablePlace, measurement: string): string {
+  return `${retentionPolicy === '' ? '' : `${quoteName(retentionPolicy)}.`}${quoteName(measurement)}`
+}
+
+export async function typesIn(place: TablePlace, measurement: string): Promise<ExistingTypes> {
   const types = new Map<string, FieldType[]>()
-  const from = `${retentionPolicy === '' ? '' : `${quoteName(retentionPolicy)}.`}${quoteName(measurement)}`
-  for (const { values } of await ask(target, `SHOW FIELD KEYS FROM ${from}`, database)) {
+  for (const { values } of await ask(
+    place.target,
+    `SHOW FIELD KEYS FROM ${sourceIn(place, measurement)}`,
+    place.database,
+  )) {
     const name = String(values['fieldKey'])
     types.set(name, [...(types.get(name) ?? []), values['fieldType'] as FieldType])
   }
   return types
 }
 
-/** Tag keys of the measurement, without those that are also fields. */
-async function tagKeysIn(place: TablePlace, measurement: string): Promise<ReadonlySet<string>> {
+/** The tag keys of the measurement and `more`, without those that are also fields. */
+async function tagKeysIn(
+  place: TablePlace | null,
+  measurement: string,
+  more: readonly string[],
+): Promise<ReadonlySet<string>> {
+  if (place === null) return new Set(more)
   const rows = await ask(place.target, `SHOW TAG KEYS FROM ${quoteName(measurement)}`, place.database)
   const fields = await typesIn(place, measurement)
-  return new Set(rows.map(({ values }) => String(values['tagKey'])).filter((key) => !fields.has(key)))
+  return new Set([...rows.map(({ values }) => String(values['tagKey'])), ...more].filter((key) => !fields.has(key)))
 }

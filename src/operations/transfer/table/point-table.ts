@@ -1,7 +1,7 @@
 /** What an import needs to know of a table: its points in the order of the file, and warnings. */
 
-import type { FieldType, PointColumns } from '../../../engine/index.js'
-import type { RefuseLine } from './cell.js'
+import type { PointColumns } from '../../../engine/index.js'
+import type { Cell, RefuseLine } from './cell.js'
 import type { ExistingTypes, FieldSurvey } from './field-types.js'
 
 /** What the import makes of a column. */
@@ -11,10 +11,17 @@ export interface ColumnFate {
   readonly type: string
   /** `time`, `tag host`, `field v float`, `skip`, … */
   readonly role: string
-  /** null when the column is no field. */
-  readonly fieldType: FieldType | null
+  /** The name of its tag or field; '' when it is neither. */
+  readonly name: string
   /** The column has plain texts, so it may be a tag. */
   readonly isLabel: boolean
+}
+
+export interface RowBatch extends PointColumns {
+  /** The field of all these rows, when each row of the table names its field; else ''. */
+  readonly fieldName: string
+  /** Each row's cell in the column of `--dedup-column`; null without that flag. */
+  readonly ranks: readonly Cell[] | null
 }
 
 export interface PointTable {
@@ -25,7 +32,12 @@ export interface PointTable {
   survey(fields: FieldSurvey, signal: AbortSignal): Promise<void>
   /** Decides the types of fields. Call it after `survey` of all files. */
   decide(fields: FieldSurvey, existing: ReadonlyMap<string, ExistingTypes>): void
-  read(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<PointColumns>
+  /** May be called several times, and always gives the same batches. */
+  read(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<RowBatch>
+  /** Some times name no zone. Known after `survey`. */
+  readonly isLocal: boolean
+  /** The file is of a data directory: a repeated point in it was written twice, and only one value counts. */
+  readonly isDataFile: boolean
   /** What the user may not expect, known before anything is written. Complete after `decide`. */
   readonly remarks: readonly string[]
   /** Complete after `read`. */

@@ -35,14 +35,14 @@ const FLOAT = KIND.pointFloat | KIND.commaFloat
 
 /** Includes error values of spreadsheets in any language: #N/A, #NV, #DIV/0!, #WERT!. */
 const NO_VALUE =
-  /^(?:n\/?a\.?|n\.a\.|nan|null|none|nil|undefined|missing|[-–—]+|\.|\?|\\n|[-+]?inf(?:inity)?|[-+]?∞|#[\p{Lu}/0]+[!?]?)$/iu
+  /^(?:n\/?a\.?|n\.a\.|nan|null|none|nil|undefined|missing|[-–—]+(?:[.,][-–—]+)?|\.|\?|\\n|[-+]?inf(?:inity)?|[-+]?∞|#[\p{Lu}/0]+[!?]?)$/iu
 
 export function kindOf(cell: Cell): number {
   switch (typeof cell) {
     case 'string':
       return kindOfText(cell)
     case 'number':
-      return Number.isInteger(cell) && !Object.is(cell, -0) ? INTEGER : Number.isFinite(cell) ? FLOAT : KIND.none
+      return Number.isSafeInteger(cell) && !Object.is(cell, -0) ? INTEGER : Number.isFinite(cell) ? FLOAT : KIND.none
     case 'bigint':
       return kindOfInteger(cell)
     case 'boolean':
@@ -50,6 +50,11 @@ export function kindOf(cell: Cell): number {
     default:
       return KIND.none
   }
+}
+
+/** Whether the cell is empty, or a word such as N/A. */
+export function isNoValue(cell: Cell): boolean {
+  return (kindOf(cell) & (KIND.none | KIND.empty)) !== 0
 }
 
 /** A plus before so many digits belongs to a telephone number. */
@@ -136,7 +141,7 @@ function plainText(raw: string): string {
     .normalize('NFKC')
     .trim()
     .replace(/^[−‐–](?=[\d.,])/, '-')
-    .replace(/^(\(?[-+]?[\d.,]*\d[\d.,]*)(?:e[-+]?\d+)?\s?(?:%|‰|°[CF]?)$/i, '$1')
+    .replace(/^(\(?[-+]?[\d.,]*\d[\d.,]*(?:e[-+]?\d+)?)\s?(?:%|‰|°[CF]?)$/i, '$1')
   if (!/\d/.test(text)) return text
   return text
     .replace(/^\((.*\d.*)\)$/, '-$1')

@@ -13,8 +13,8 @@ export type DateOrder = 'ymd' | 'dmy' | 'mdy'
 
 export type TimeFormat =
   | { readonly kind: 'number'; readonly unit: Exclude<TimeUnit, 'auto'> }
-  /** Days since 1900, as spreadsheets keep times. */
-  | { readonly kind: 'days' }
+  /** Days since 1900 or 1904, as spreadsheets keep times. */
+  | { readonly kind: 'days'; readonly is1904: boolean }
   | { readonly kind: 'text'; readonly order: DateOrder }
   | { readonly kind: 'pattern'; readonly pattern: TimePattern }
 
@@ -45,7 +45,8 @@ export interface WrittenDate {
 const INT64_MAX = 2n ** 63n - 1n
 const NS_PER_MS = 1_000_000n
 const NS_PER_SECOND = 1_000_000_000n
-const DAY_MS = 86_400_000
+export const DAY_MS = 86_400_000
+const MS_MAX = Number(INT64_MAX / NS_PER_MS)
 
 /** Nanoseconds since 1970; null when the cell is no time, or one beyond 64 bits (before 1677, after 2262). */
 export function readTime(cell: Cell, format: TimeFormat, toUtc: LocalToUtc): bigint | null {
@@ -59,10 +60,8 @@ function instantOf(cell: string | number | bigint, format: TimeFormat, toUtc: Lo
     case 'number':
       return numberToNs(String(cell), format.unit)
     case 'days': {
-      const days = Number(String(cell).replace(',', '.'))
-      // Day 25569 is the first of 1970.
-      const ms = wholeSecond((days - 25_569) * DAY_MS)
-      return cell === '' || !Number.isFinite(days) ? null : toUtc(BigInt(ms) * NS_PER_MS)
+      const ms = serialToMs(String(cell).trim().replace(',', '.'), format.is1904)
+      return Math.abs(ms) < MS_MAX ? toUtc(BigInt(ms) * NS_PER_MS) : null
     }
     case 'pattern':
       return format.pattern(String(cell).trim(), toUtc)
@@ -71,10 +70,23 @@ function instantOf(cell: string | number | bigint, format: TimeFormat, toUtc: Lo
   }
 }
 
-/** Rounds to a near second: times that spreadsheets keep as decimal days are some milliseconds off. */
-export function wholeSecond(ms: number): number {
+/** Milliseconds since 1970 of a spreadsheet's serial number; NaN when the text is no number. */
+export function serialToMs(serial: string, is1904: boolean): number {
+  const days = Number(serial)
+  // Spreadsheets count a 29 February 1900, which did not exist.
+  const daysTo1970 = is1904 ? 24_107 : days >= 1 && days < 60 ? 25_568 : 25_569
+  return daysToMs(serial) - daysTo1970 * DAY_MS
+}
+
+/**
+ * Rounds days to milliseconds, the precision of spreadsheets. Days with few decimals are some milliseconds off: these
+ * become the whole second that they stand for.
+ */
+export function daysToMs(days: string): number {
+  const ms = days === '' ? Number.NaN : Number(days) * DAY_MS
   const second = Math.round(ms / 1000) * 1000
-  return Math.abs(ms - second) <= 5 ? second : Math.round(ms)
+  const decimalCount = /\.(\d+)$/.exec(days)?.[1].length ?? Number.POSITIVE_INFINITY
+  return Math.abs(ms - second) <= Math.min(5, DAY_MS / 2 / 10 ** decimalCount) ? second : Math.round(ms)
 }
 
 const DIGITS_OF_UNIT = { s: 9, ms: 6, us: 3, ns: 0 } as const
@@ -97,7 +109,7 @@ function numberToNs(raw: string, unit: keyof typeof FACTOR): bigint | null {
 function textToNs(text: string, order: DateOrder, toUtc: LocalToUtc): bigint | null {
   const plain = plainIsoToNs(text, toUtc)
   if (plain !== null) return plain
-  const written = parseTime(text)
+  const written = parseStart(text)
   if (written === null || written.date === null) return null
   const { date, clockNs, offsetMinutes } = written
   const [a, b, c] = date.parts
@@ -191,6 +203,20 @@ export function parseTime(raw: string): WrittenTime | null {
   if (monthFirst === null) return null
   const { clock, clock2 } = monthFirst.groups!
   return withMonth(monthFirst[3] ?? monthFirst[6], monthFirst[1], monthFirst[2], clock ?? clock2)
+}
+
+const CLOCK_PERIOD = /^\s*(\d{1,2}:\d\d)[-–]\d{1,2}:\d\d\s*$/
+const PERIOD = /^(.{4,40}?)(?: +(?:to|bis|[-–—]) +|\/(?=\d{4}-))(.{4,40})$/i
+
+/** The beginning of a period such as `00:00-00:15` or `2024-03-01 00:00 to 2024-03-01 01:00`. Other texts stay as they are. */
+export function startOfPeriod(text: string): string {
+  const [, start = '', end = ''] = PERIOD.exec(text) ?? []
+  return parseTime(start) !== null && parseTime(end) !== null ? start : text.replace(CLOCK_PERIOD, '$1')
+}
+
+/** Parses a time, or the beginning of a period. */
+export function parseStart(text: string): WrittenTime | null {
+  return parseTime(text) ?? parseTime(startOfPeriod(text))
 }
 
 /** As in POSIX: years 69 to 99 are 1969 to 1999. */
@@ -303,7 +329,10 @@ const DIRECTIVES: Readonly<Record<string, string>> = {
   '%': '%',
 }
 
-/** Compiles a pattern such as `%d.%m.%Y %H:%M`; null when it is not valid. */
+/**
+ * Compiles a pattern such as `%d.%m.%Y %H:%M`; null when it is not valid. When a directive is there twice, as in a period,
+ * the first one counts.
+ */
 export function compileTimePattern(pattern: string): TimePattern | null {
   let isKnown = /%/.test(pattern)
   const source = pattern.replace(/%(.)|[^%\s]|\s+|%$/g, (part, directive: string | undefined) => {
@@ -311,8 +340,9 @@ export function compileTimePattern(pattern: string): TimePattern | null {
     if (part[0] === '%') isKnown = false
     return /^\s/.test(part) ? String.raw`\s+` : part.replace(/[\\^$.*+?()[\]{}|/-]/g, String.raw`\$&`)
   })
-  if (!isKnown || hasTwice(source)) return null
-  const expression = new RegExp(`^${source}$`, 'i')
+  if (!isKnown) return null
+  const once = source.replace(/\(\?<[a-zA-Z]>/g, (group, at: number) => (source.indexOf(group) === at ? group : '(?:'))
+  const expression = new RegExp(`^${once}$`, 'i')
   return (text, toUtc) => {
     const parts = expression.exec(text)?.groups
     if (parts === undefined) return null
@@ -324,10 +354,4 @@ export function compileTimePattern(pattern: string): TimePattern | null {
     const localNs = BigInt(dayMs) * NS_PER_MS + clock.clockNs
     return clock.offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(clock.offsetMinutes) * 60n * NS_PER_SECOND
   }
-}
-
-/** A regular expression cannot have two groups of one name. */
-function hasTwice(source: string): boolean {
-  const names = source.match(/\?<[a-zA-Z]>/g) ?? []
-  return new Set(names).size < names.length
 }

@@ -1,8 +1,9 @@
 /** The roles of a heading's columns, arranged for reading rows: the columns of the time, of tags and of fields. */
 
+import { quoteForShell } from '../../../client/quote-for-shell.js'
 import type { FieldType } from '../../../engine/index.js'
 import { type Cell, type Heading, type Role, TableFault } from './cell.js'
-import type { TimeUnit } from './read-time.js'
+import { startOfPeriod, type TimeUnit } from './read-time.js'
 
 export interface RowLayout {
   /** The column of the time, or those of day and time of day; empty when these rows have no time. */
@@ -65,7 +66,8 @@ function refuseTwice(wanted: readonly string[], what: string, names: readonly st
   const advice = isOneName
     ? `; the second is ${twice}_1 here: --map ${twice}_1=${what}:NAME. If these are not the names of the columns, --heading-line N tells where they are`
     : ''
-  throw new TableFault(`two columns are the ${what} ${twice}${advice}`)
+  const answers = isOneName ? [`--map ${quoteForShell(`${twice}_1=${what}:${twice}_1`)}`] : []
+  throw new TableFault(`two columns are the ${what} ${twice}${advice}`, { answers })
 }
 
 /** The cell with the row's time; null when it has none. */
@@ -75,5 +77,5 @@ export function timeCell(row: readonly Cell[], times: readonly number[]): Cell {
   if (day === null || clock === null) return null
   // Spreadsheets write a day with the time 00:00, which the clock replaces.
   const date = String(day).replace(/[T ]00:00(?::00(?:\.0+)?)?$/, '')
-  return `${date} ${clock}${/^\s*\d{1,2}\s*$/.test(String(clock)) ? ':00' : ''}`
+  return `${date} ${startOfPeriod(String(clock))}${/^\s*\d{1,2}\s*$/.test(String(clock)) ? ':00' : ''}`
 }

@@ -3,16 +3,18 @@
  * or texts.
  */
 
-import { statSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { type Cell, type Heading, type RowBlock, rowsPerBlock, TableFault, type TableSource } from './cell.js'
-import { findHeading, widthOf } from './find-heading.js'
+import { findHeading, headingIn, widthOf } from './find-heading.js'
 import { knownRoles } from './known-headings.js'
-import { wholeSecond } from './read-time.js'
+import { readSheet, type Sheet, type SheetRow, sheetFlags } from './workbook/read-sheet.js'
 
 export interface SheetSourceOptions {
   readonly path: string
-  /** Name or number from 1; '' = the first. */
+  /** Name or number from 1; '' = the first visible worksheet. */
   readonly sheet: string
+  /** null = find the heading. */
+  readonly headingLine: number | null
   readonly isTimeName: (name: string) => boolean
   /** null = no limit from the user. */
   readonly rowsPerBlockMax: number | null
@@ -26,72 +28,74 @@ export class SheetSource implements TableSource {
   readonly #heading: Heading
   /** Index of the first row below the heading. */
   readonly #firstRow: number
-  #rows: Promise<readonly (readonly Cell[])[]> | null
+  #sheet: Sheet | null
   readonly isPointExpected = true
+  readonly is1904: boolean
   readonly unnamed: readonly string[]
+  readonly remarks: readonly string[]
 
-  private constructor(options: SheetSourceOptions, rows: readonly (readonly Cell[])[]) {
-    const { index, names, unnamed } = findHeading(rows.slice(0, 200), options.isTimeName)
+  private constructor(options: SheetSourceOptions, sheet: Sheet) {
+    const { headingLine, isTimeName } = options
+    const width = sheet.rows.reduce((most, { cells }) => Math.max(most, cells.length), 0)
+    const first = sheet.rows.slice(0, 200)
+    const rows = first.map((row) => cellsOf(row, width))
+    const told = first.findIndex(({ line }) => line === headingLine)
+    const { index, names, unnamed } = headingLine === null ? findHeading(rows, isTimeName) : headingIn(rows, told)
     this.#options = options
     this.#heading = { names, roles: knownRoles(names), isTyped: true }
-    this.unnamed = unnamed
     this.#firstRow = index + 1
-    this.#rows = Promise.resolve(rows)
+    this.#sheet = sheet
+    this.is1904 = sheet.is1904
+    this.unnamed = unnamed
+    this.remarks = sheet.uncomputed.map(
+      (column) =>
+        `${names[column] ?? `column${column}`} has formulas without a result, which are left out; open the workbook in a spreadsheet program, recalculate and save it`,
+    )
   }
 
   static async open(options: SheetSourceOptions): Promise<SheetSource> {
-    return new SheetSource(options, await readSheet(options))
+    return new SheetSource(options, await openSheet(options))
   }
 
   async *read(): AsyncGenerator<RowBlock> {
-    this.#rows ??= readSheet(this.#options)
-    const all = await this.#rows
+    this.#sheet ??= await openSheet(this.#options)
+    const all = this.#sheet.rows
     const width = this.#heading.names.length
-    let rows: Cell[][] = []
-    let lines: number[] = []
-    for (let at = this.#firstRow; at < all.length; at++) {
-      if (widthOf(all[at]) === 0) continue
-      rows.push(Array.from({ length: width }, (_, column) => all[at][column] ?? null))
-      lines.push(at + 1)
-      if (rows.length < rowsPerBlock(width, this.#options.rowsPerBlockMax)) continue
-      yield { heading: this.#heading, rows, lines }
-      rows = []
-      lines = []
+    const step = rowsPerBlock(width, this.#options.rowsPerBlockMax)
+    for (let at = this.#firstRow; at < all.length; at += step) {
+      const rows = all.slice(at, at + step).filter((row) => widthOf(cellsOf(row, width)) > 0)
+      if (rows.length === 0) continue
+      yield {
+        heading: this.#heading,
+        rows: rows.map((row) => cellsOf(row, width)),
+        lines: rows.map(({ line }) => line),
+      }
     }
-    if (rows.length > 0) yield { heading: this.#heading, rows, lines }
   }
 
   close(): void {
-    this.#rows = null
+    this.#sheet = null
   }
 }
 
-async function readSheet({ path, sheet }: SheetSourceOptions): Promise<readonly (readonly Cell[])[]> {
+function cellsOf({ cells }: SheetRow, width: number): Cell[] {
+  return Array.from({ length: width }, (_, column) => cells[column] ?? null)
+}
+
+async function openSheet({ path, sheet: wanted }: SheetSourceOptions): Promise<Sheet> {
   if (statSync(path).size > FILE_BYTES_MAX) {
     throw new TableFault('it is larger than 50 MiB; save the sheet as CSV and import that')
   }
-  const { default: readWorkbook } = await import('read-excel-file/node')
-  let sheets: Awaited<ReturnType<typeof readWorkbook>>
-  try {
-    sheets = await readWorkbook(path, { trim: false })
-  } catch (cause) {
-    throw new TableFault(`it is no workbook that can be read: ${(cause as Error).message}`, { cause })
+  const bytes = readFileSync(path)
+  if (bytes.toString('hex', 0, 4) === 'd0cf11e0') {
+    throw new TableFault('it has a password, or the old format .xls; save it as .xlsx without a password')
   }
-  const names = sheets.map((each) => each.sheet)
-  const found = sheet === '' ? sheets[0] : (sheets[names.indexOf(sheet)] ?? sheets[Number(sheet) - 1])
-  if (found === undefined)
-    throw new TableFault(`there is no sheet ${sheet} (there are ${names.join(', ')})`, { answers: ['--sheet 1'] })
-  const rows = found.data.map((row) => row.map(cellOf))
-  if (rows.some((row) => widthOf(row) > 1)) return rows
-  throw new TableFault(
-    `the sheet ${found.sheet} is no table; name another one with --sheet (there are ${names.join(', ')})`,
-  )
-}
-
-/** Workbooks keep a time of day as a time on 30 December 1899. */
-function cellOf(value: unknown): Cell {
-  if (!(value instanceof Date)) return value === '' ? null : (value as Cell)
-  const [day, clock] = new Date(wholeSecond(value.getTime())).toISOString().slice(0, -1).split('T')
-  if (value.getUTCFullYear() < 1900) return clock
-  return clock === '00:00:00.000' ? day : `${day}T${clock}`
+  const sheet = await readSheet(bytes, wanted).catch((cause: Error) => {
+    if (cause instanceof TableFault) throw cause
+    throw new TableFault(`it is no workbook that can be read: ${cause.message}`, { cause })
+  })
+  if (sheet.rows.some(({ cells }) => cells.length > 1)) return sheet
+  const advice =
+    sheet.others.length === 0 ? '' : `; name another one with --sheet (there are ${sheet.others.join(', ')})`
+  throw new TableFault(`the sheet ${sheet.name} is no table${advice}`, { answers: sheetFlags(sheet.others) })
 }

@@ -3,7 +3,8 @@
  * of keys. Finds columns that flags name and no row has.
  */
 
-import { assignRoles, type RoleWishes } from './assign-roles.js'
+import { quoteForShell } from '../../../client/quote-for-shell.js'
+import { assignRoles, indexOfName, namesIn, type RoleWishes, timeFlagsOf } from './assign-roles.js'
 import { type Heading, type Role, type RowBlock, TableFault } from './cell.js'
 import type { TimeUnit } from './read-time.js'
 import { layOut, type RowLayout } from './row-layout.js'
@@ -14,9 +15,7 @@ export interface TableColumnsOptions {
   readonly tagKeys: ReadonlySet<string>
   /** A column may be missing in some rows: JSON leaves out keys without a value. */
   readonly isSparse: boolean
-  /**
-   * Of several rows with one series and time, keep only the one with the greatest value in this column; '' = keep all.
-   */
+  /** The column of `--dedup-column`; '' = none. */
   readonly dedupColumn: string
 }
 
@@ -30,6 +29,9 @@ export class TableColumns {
   /** By role and name. */
   readonly #seen = new Map<string, SeenColumn>()
   readonly #missing = new Set<string>()
+  /** Columns that flags name and some row has. */
+  readonly #found = new Set<string>()
+  #first: RowBlock | null = null
   #timeNames: readonly string[]
   #layout: { readonly heading: Heading; readonly layout: RowLayout } | null = null
   /** Unit of times, when the file itself tells it. */
@@ -50,30 +52,43 @@ export class TableColumns {
 
   /** Columns that flags name and no row has. */
   get absent(): readonly string[] {
-    return [...this.#missing]
+    return [...this.#missing].filter((name) => !this.#found.has(name))
+  }
+
+  /** Flags that take the time from elsewhere: from another column, or from the rows of a nested list. */
+  get otherTimes(): readonly string[] {
+    if (this.#first === null) return []
+    const { heading, rows } = this.#first
+    const lists = heading.names.filter((_, at) => this.#options.isSparse && String(rows[0][at]).startsWith('[{'))
+    return [
+      ...lists.map((name) => `--rows ${quoteForShell(name)}`),
+      ...timeFlagsOf(heading.names, rows, this.#timeNames),
+    ]
   }
 
   /** Throws `TableFault` when a flag names a column that does not exist. */
-  layoutOf({ heading, rows }: RowBlock): RowLayout {
+  layoutOf({ heading, rows, lines }: RowBlock): RowLayout {
     if (this.#layout?.heading === heading) return this.#layout.layout
+    this.#first ??= { heading, rows: rows.slice(0, 100), lines }
     const { roles: wishes, tagKeys, isSparse, dedupColumn } = this.#options
     // The time column of the first block is used for the rest too, unless a heading names its own.
     const isSaid = heading.roles.some((role) => role?.kind === 'time')
     const asked = isSaid ? wishes : { ...wishes, timestampColumns: this.#timeNames }
     const { roles, missing } = assignRoles(heading, rows.slice(0, 100), asked, tagKeys)
-    if (missing.length > 0 && !isSparse) throw missingColumn(missing[0], heading.names)
-    if (dedupColumn !== '' && !heading.names.includes(dedupColumn) && !isSparse) {
-      throw missingColumn(dedupColumn, heading.names)
-    }
+    const lacking =
+      dedupColumn === '' || indexOfName(heading.names, dedupColumn) !== -1 ? missing : [...missing, dedupColumn]
+    if (lacking.length > 0 && !isSparse) throw missingColumn(lacking[0], heading.names)
     const layout = layOut(heading, roles)
-    for (const name of missing) if (!this.#seen.has(name)) this.#missing.add(name)
+    for (const name of lacking) this.#missing.add(name)
+    for (const name of [...namesIn(asked), dedupColumn])
+      if (indexOfName(heading.names, name) !== -1) this.#found.add(name)
     for (const [index, name] of heading.names.entries()) {
-      this.#missing.delete(name)
       if (!this.#seen.has(`${roles[index].kind} ${name}`)) {
         this.#seen.set(`${roles[index].kind} ${name}`, { column: name, role: roles[index] })
       }
     }
     if (this.#timeNames.length === 0) this.#timeNames = layout.times.map((index) => heading.names[index])
+    for (const index of layout.times) this.#found.add(heading.names[index])
     if (layout.timeUnit !== 'auto') this.timeUnit = layout.timeUnit
     this.#layout = { heading, layout }
     return layout
@@ -82,11 +97,11 @@ export class TableColumns {
   /** Runs the checks that need all rows. Throws `TableFault`. */
   check(hasRows: boolean): void {
     const names = [...this.#seen.values()].map(({ column }) => column)
-    const isTimeMissing = this.#timeNames.some((name) => this.#missing.has(name))
-    if (isTimeMissing) throw missingColumn(this.#timeNames[0], names)
+    const isTimeMissing = this.#timeNames.some((name) => this.absent.includes(name))
+    if (isTimeMissing) throw missingColumn(this.#timeNames[0], names, this.otherTimes)
     if (hasRows && this.#timeNames.length === 0) {
       throw new TableFault(`no column is the time; name it with --timestamp-column (there are ${names.join(', ')})`, {
-        answers: ['--timestamp-column NAME'],
+        answers: this.otherTimes.length > 0 ? this.otherTimes : ['--timestamp-column NAME'],
       })
     }
     const hasField = [...this.#seen.values()].some(({ role }) => role.kind === 'field' || role.kind === 'fieldValue')
@@ -94,6 +109,6 @@ export class TableColumns {
   }
 }
 
-function missingColumn(name: string, names: readonly string[]): TableFault {
-  return new TableFault(`there is no column ${name} (there are ${names.join(', ')})`)
+function missingColumn(name: string, names: readonly string[], answers: readonly string[] = []): TableFault {
+  return new TableFault(`there is no column ${name} (there are ${names.join(', ')})`, { answers })
 }

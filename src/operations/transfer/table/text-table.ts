@@ -1,22 +1,21 @@
 /**
- * A table of texts, numbers or both, from any source. It is read twice. The first reading looks at all rows, and then
- * decides how times are written and which type each field has. The second turns rows into points.
+ * A table of texts, numbers or both, from any source. The first reading looks at all rows, and then decides how
+ * times are written and which type each field has. Later readings turn rows into points.
  */
 
-import { type PointColumns, SQL_TYPE } from '../../../engine/index.js'
+import { SQL_TYPE } from '../../../engine/index.js'
+import { indexOfName } from './assign-roles.js'
 import type { Cell, Heading, RefuseLine, RowBlock, TableSource } from './cell.js'
-import { TimeProfile, type TimeWishes } from './decide-time.js'
+import { TimeProfile, type TimeWishes, UTC_ASSUMED } from './decide-time.js'
 import { FieldDecisions } from './field-decisions.js'
 import type { ExistingTypes, FieldSurvey } from './field-types.js'
 import { localToUtc } from './local-clock.js'
-import { type DecidedField, makePoints } from './make-points.js'
-import { type ColumnFate, NO_TIME, type PointTable } from './point-table.js'
+import { type DecidedField, LostCells, makePoints } from './make-points.js'
+import type { IsMark } from './missing-marks.js'
+import { type ColumnFate, NO_TIME, type PointTable, type RowBatch } from './point-table.js'
 import { readTime, type TimeFormat } from './read-time.js'
 import { type RowLayout, timeCell } from './row-layout.js'
-import { SupersededRows } from './superseded-rows.js'
 import { TableColumns, type TableColumnsOptions } from './table-columns.js'
-
-const UTC_ASSUMED = 'times without a zone are read as UTC; --timezone Europe/Zurich reads them as those of a place'
 
 export interface TextTableOptions extends TableColumnsOptions {
   readonly path: string
@@ -28,7 +27,7 @@ export interface TextTableOptions extends TableColumnsOptions {
   readonly time: TimeWishes
   /** Adds to a heading what the note of an export says about its columns. */
   readonly explain: (heading: Heading) => Heading
-  readonly tempDir: string
+  readonly isMark: IsMark | null
 }
 
 /** Rows with their times in nanoseconds. */
@@ -55,11 +54,11 @@ export class TextTable implements PointTable {
   readonly #measurements = new Set<string>()
   #timeFormat: TimeFormat | null = null
   readonly #fields = new FieldDecisions()
-  /** What was wrong → number of cells that were left out for it. */
-  readonly #lost = new Map<string, number>()
+  #lost = new LostCells()
   /** The reason for rows without a time, with the first such cell as an example. */
   #noTimeReason: string | null = null
   readonly rowCount = null
+  readonly isDataFile = false
 
   constructor(options: TextTableOptions) {
     this.#options = options
@@ -69,6 +68,10 @@ export class TextTable implements PointTable {
 
   get path(): string {
     return this.#options.path
+  }
+
+  get isLocal(): boolean {
+    return this.#times.isLocal
   }
 
   /** The first reading. Throws `TableFault` when a flag names a column that does not exist. */
@@ -86,6 +89,7 @@ export class TextTable implements PointTable {
         for (const { index, name, type } of layout.fields) {
           const profile = fields.profileOf(group.measurement, name || group.field)
           if (!source.isPointExpected) profile.isPointExpected = false
+          if (heading.floats?.has(index)) profile.isWrittenAsFloat = true
           this.#fields.note({
             measurement: group.measurement,
             field: name || group.field,
@@ -103,37 +107,25 @@ export class TextTable implements PointTable {
 
   /** Decides between the two readings. Throws `TableFault` when the cells are ambiguous. */
   decide(fields: FieldSurvey, existing: ReadonlyMap<string, ExistingTypes>): void {
-    const { time } = this.#options
+    const { time, source } = this.#options
     const unit = time.unit === 'auto' ? this.#columns.timeUnit : time.unit
-    this.#timeFormat = this.#times.decide(this.#columns.timeNames.join(' and '), { ...time, unit })
+    const format = this.#times.decide(
+      this.#columns.timeNames.join(' and '),
+      { ...time, unit },
+      this.#columns.otherTimes,
+    )
+    this.#timeFormat = format.kind === 'days' ? { ...format, is1904: source.is1904 ?? false } : format
     this.#fields.decide(fields, existing)
   }
 
-  async *read(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<PointColumns> {
-    const isSuperseded = this.#options.dedupColumn === '' ? null : await this.#findSuperseded(signal)
-    let rowCount = 0
+  async *read(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<RowBatch> {
+    this.#lost = new LostCells()
     for await (const { block, layout, times, isTimed } of this.#timedBlocks(signal, refuse)) {
-      if (isSuperseded !== null) {
-        for (const row of isTimed.keys()) if (isTimed[row] && isSuperseded(rowCount++)) isTimed[row] = false
-      }
       for (const group of this.#groupsOf(block, layout)) {
         const kept = group.rows.filter((row) => isTimed[row])
-        if (kept.length > 0) yield this.#pointsOf(block, layout, { ...group, rows: kept }, times)
+        if (kept.length > 0) yield this.#batchOf(block, layout, { ...group, rows: kept }, times)
       }
     }
-  }
-
-  async #findSuperseded(signal: AbortSignal): Promise<(row: number) => boolean> {
-    const { dedupColumn, tempDir } = this.#options
-    const found = await SupersededRows.open(tempDir)
-    for await (const { block, layout, times, isTimed } of this.#timedBlocks(signal, () => {})) {
-      const index = block.heading.names.indexOf(dedupColumn)
-      const identity = identityOf(layout)
-      for (const [row, cells] of block.rows.entries()) {
-        if (isTimed[row]) found.add(seriesKey(cells, identity), times[row], cells[index] ?? null)
-      }
-    }
-    return await found.finish()
   }
 
   async *#timedBlocks(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<TimedBlock> {
@@ -161,12 +153,13 @@ export class TextTable implements PointTable {
     }
   }
 
-  #pointsOf({ rows }: RowBlock, layout: RowLayout, group: RowGroup, times: BigInt64Array): PointColumns {
+  #batchOf({ rows, heading }: RowBlock, layout: RowLayout, group: RowGroup, times: BigInt64Array): RowBatch {
     const { measurement, field } = group
+    const { dedupColumn } = this.#options
     const isWhole = group.rows.length === rows.length
-    const fields = layout.fields.map(({ index, name, type }): DecidedField => {
-      const shown = name || field
-      return { index, name: shown, ...this.#fields.of({ measurement, field: shown, column: '', told: type }) }
+    const fields = layout.fields.flatMap(({ index, name, type: told }): DecidedField[] => {
+      const { type, ...decision } = this.#fields.of({ measurement, field: name || field, column: '', told })
+      return type === null ? [] : [{ index, name: name || field, type, ...decision }]
     })
     const points = {
       measurement,
@@ -175,30 +168,32 @@ export class TextTable implements PointTable {
       timestamps: isWhole ? times : BigInt64Array.from(group.rows, (row) => times[row]),
       fields,
     }
-    return makePoints(points, (name, type, count) => {
-      const what = `values of ${name} cannot be read as ${type} and were left out`
-      this.#lost.set(what, (this.#lost.get(what) ?? 0) + count)
-    })
+    const rank = indexOfName(heading.names, dedupColumn)
+    const ranks = dedupColumn === '' ? null : points.rows.map((row) => row[rank] ?? null)
+    return { fieldName: field, ranks, ...makePoints(points, this.#lost) }
   }
 
   get remarks(): readonly string[] {
     const { source, time } = this.#options
     const columns = this.#columns.all.map(({ column }) => column)
     const isUnnamed = (column: string): boolean => source.unnamed.includes(column)
-    const odd = columns.every(isUnnamed)
-      ? ['no row has names, so the columns are called column0, column1, …; --map column1=field:NAME names one']
-      : columns
-          .filter((column) => isUnnamed(column) && this.measurements.some((one) => this.#fields.hasValues(one, column)))
-          .map(
-            (column) =>
-              `a column has values and no name, so it is called ${column}; --map ${column}=skip leaves it out`,
-          )
+    const odd =
+      columns.length > 0 && columns.every(isUnnamed)
+        ? ['no row has names, so the columns are called column0, column1, …; --map column1=field:NAME names one']
+        : columns
+            .filter(
+              (column) => isUnnamed(column) && this.measurements.some((one) => this.#fields.hasValues(one, column)),
+            )
+            .map(
+              (column) =>
+                `a column has values and no name, so it is called ${column}; --map ${column}=skip leaves it out`,
+            )
     if (time.zone === '' && this.#times.isLocal) odd.push(UTC_ASSUMED)
-    return [...odd, ...this.#fields.oddities]
+    return [...(source.remarks ?? []), ...odd, ...this.#fields.oddities]
   }
 
   get warnings(): readonly string[] {
-    return [...this.#lost].map(([what, count]) => `${count} ${what}`)
+    return this.#lost.warnings
   }
 
   /** Columns that flags name and no row has. */
@@ -216,23 +211,24 @@ export class TextTable implements PointTable {
       if (role.kind === 'field' && source.unnamed.includes(column) && !this.#fields.hasValues(measurement, role.name))
         return []
       if (role.kind === 'tag')
-        return { column, type: 'VARCHAR', role: `tag ${role.key}`, fieldType: null, isLabel: false }
+        return { column, type: 'VARCHAR', role: `tag ${role.key}`, name: role.key, isLabel: false }
       if (role.kind !== 'field') {
         const timeType = this.#timeFormat?.kind === 'number' ? 'BIGINT' : 'TIMESTAMP'
         return {
           column,
           type: role.kind === 'time' ? timeType : 'VARCHAR',
           role: role.kind,
-          fieldType: null,
+          name: '',
           isLabel: false,
         }
       }
       const { type, oddity } = this.#fields.of({ measurement, field: role.name, column, told: role.type })
+      if (type === null) return { column, type: 'VARCHAR', role: 'skip', name: '', isLabel: false }
       return {
         column,
         type: SQL_TYPE[type],
         role: `field ${role.name} ${type}`,
-        fieldType: type,
+        name: role.name,
         isLabel: type === 'string' && oddity === null,
       }
     })
@@ -251,7 +247,17 @@ export class TextTable implements PointTable {
         known = block.heading
         heading = isMeasurementTold ? withoutMeasurement(explain(known)) : explain(known)
       }
-      yield { ...block, heading: heading! }
+      yield this.#withoutMarks({ ...block, heading: heading! })
+    }
+  }
+
+  #withoutMarks(block: RowBlock): RowBlock {
+    const { isMark } = this.#options
+    if (isMark === null) return block
+    const fields = new Set(this.#columns.layoutOf(block).fields.map(({ index }) => index))
+    return {
+      ...block,
+      rows: block.rows.map((row) => row.map((cell, at) => (fields.has(at) && isMark(cell) ? null : cell))),
     }
   }
 

@@ -25,6 +25,8 @@ test.each<[string, (bytes: Buffer) => Buffer]>([
   const read = (paths: readonly string[]) =>
     importTables({
       files: paths.map((path) => ({ path, format: 'parquet' })),
+      duplicates: 'check',
+      keyColumn: '',
       reading: wishesOf({}, db.dataDir),
       target: null,
       database: 'db',

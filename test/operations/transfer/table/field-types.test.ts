@@ -96,8 +96,8 @@ test('plain texts need no remark', async () => {
   expect((await valuesOf(['Room 1', '10.0.0.1', 'a3', '2024-01-01'])).warnings).toEqual([])
 })
 
-test('objects within JSON are text, which is said', async () => {
-  const { warnings } = await readTables({ 'm.json': '{"time":1700000000,"n":1,"a":{"b":1}}' })
+test('lists within JSON are text, which is said', async () => {
+  const { warnings } = await readTables({ 'm.json': '{"time":1700000000,"n":1,"a":[1]}' })
   expect(warnings).toEqual([expect.stringContaining('a is text, because it has objects or lists in 1 of its cells')])
 })
 
@@ -119,7 +119,7 @@ test('the type in the target wins when it can hold the cells', () => {
   expect(decide(['1.5'], ['string'])).toBe('string')
   expect(decide(['1'], ['float', 'string'])).toBe('float')
   expect(decide(['1'], ['float'], 'integer')).toBe('float')
-  expect(decide([], ['boolean'])).toBe('boolean')
+  expect(decide([], ['boolean'])).toBeNull()
 })
 
 test('otherwise the import stops, names the cells, and the flags that help', () => {

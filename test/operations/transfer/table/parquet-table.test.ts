@@ -77,19 +77,8 @@ test('whole numbers in one file and others in the next are one field', async () 
 test('rows without a time are refused, values of another type than was asked for are counted', async () => {
   const path = await write('odd.parquet', `SELECT * FROM (VALUES (1700000000, 'x'), (NULL, '1')) AS t(time, v)`)
   const { lines, refused, warnings } = await read([path], { maps: ['v=field:v:integer'] })
-  expect({ lines, refused }).toEqual({ lines: [], refused: ['0: no time, or none that can be read'] })
+  expect({ lines, refused }).toEqual({ lines: [], refused: ['2: no time, or none that can be read'] })
   expect(warnings).toEqual(['1 values of v cannot be read as integer and were left out'])
-})
-
-test('of rows of one series and time the one with the greatest value is kept, the last of equal ones', async () => {
-  const rows = `(1700000000, 'a', 1.5, 1), (1700000000, 'a', 2.5, 2), (1700000000, 'a', 3.5, 2), (1700000000, 'b', 4.5, 1)`
-  const path = await write('dedup.parquet', `SELECT * FROM (VALUES ${rows}) AS t(time, host, v, version)`)
-  const wishes = { tags: ['host'], maps: ['version=skip'], dedupColumn: 'version' }
-  expect((await read([path], wishes)).lines).toEqual([
-    'm,host=a v=3.5 1700000000000000000',
-    'm,host=b v=4.5 1700000000000000000',
-  ])
-  await expect(read([path], { dedupColumn: 'nope' })).rejects.toThrow('there is no column nope')
 })
 
 test.each([

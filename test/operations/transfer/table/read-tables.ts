@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { formatOfFile } from '../../../../src/cli/import/file-format.js'
 import { encodeLines } from '../../../../src/client/encode-line-protocol.js'
+import { isValid, type PointColumns } from '../../../../src/engine/index.js'
 import { TableFault } from '../../../../src/operations/transfer/table/cell.js'
 import { openTables, type ReadingWishes } from '../../../../src/operations/transfer/table/open-tables.js'
 
@@ -19,6 +20,8 @@ export interface TableWishes extends Partial<Omit<ReadingWishes, 'roles' | 'time
 
 export interface ReadTables {
   readonly lines: readonly string[]
+  /** The time and the values of each row, in the order of the files. */
+  readonly rows: readonly Record<string, unknown>[]
   readonly refused: readonly string[]
   readonly warnings: readonly string[]
 }
@@ -34,6 +37,8 @@ export function wishesOf(wishes: TableWishes, tempDir: string): ReadingWishes {
     separator: '',
     headingLine: null,
     sheet: '',
+    rowsPath: '',
+    missingMarks: [],
     dedupColumn: '',
     rowsPerBatch: null,
     memoryBytesMax: 2 ** 27,
@@ -69,15 +74,27 @@ export async function readPaths(paths: readonly string[], wishes: ReadingWishes)
   const files = paths.map((path) => ({ path, format: formatOfFile(path) as 'csv' }))
   const tables = await openTables(files, wishes, null, signal)
   const lines: string[] = []
+  const rows: Record<string, unknown>[] = []
   const refused: string[] = []
   const warnings: string[] = []
   for (const table of tables) {
     const refuse = (line: number, _text: string, reason: string) => refused.push(`${line}: ${reason}`)
-    for await (const points of table.read(signal, refuse)) lines.push(...encodeLines(points).lines)
+    for await (const points of table.read(signal, refuse)) {
+      lines.push(...encodeLines(points).lines)
+      rows.push(...rowsOf(points))
+    }
     warnings.push(...table.remarks, ...table.warnings)
     table.close()
   }
-  return { lines: lines.sort(), refused, warnings }
+  return { lines: lines.sort(), rows, refused, warnings }
+}
+
+function rowsOf({ rowCount, timestamps, fields }: PointColumns): Record<string, unknown>[] {
+  return Array.from({ length: rowCount }, (_, row) => {
+    const valid = fields.filter(({ validity }) => isValid(validity, row))
+    const values = valid.map(({ name, type, values }) => [name, type === 'boolean' ? values[row] === 1 : values[row]])
+    return { ns: timestamps[row], ...Object.fromEntries(values) }
+  })
 }
 
 /** Why the files are refused; null: they are not. */

@@ -64,12 +64,6 @@ test('rows with too many cells are refused, and one that the end of the file cut
   expect(refused).toEqual(['3: more cells than the heading has columns (3)', '5: the file ends within the row'])
 })
 
-test('of rows of one series and time the one with the greatest value is kept, the last of equal ones', async () => {
-  const text = 'time,host,v,version\n1700000000,a,1.5,9\n1700000000,a,2.5,10\n1700000000,a,3.5,10\n1700000000,b,4.5,\n'
-  const wishes = { tags: ['host'], maps: ['version=skip'], dedupColumn: 'version' }
-  expect((await readTables({ 'm.csv': text }, wishes)).lines).toEqual([`m,host=a v=3.5 ${NS}`, `m,host=b v=4.5 ${NS}`])
-})
-
 test('blocks are as long as was asked for, and no row is lost between them', async () => {
   const rows = Array.from({ length: 9000 }, (_, row) => `${1_700_000_000 + row},${row},"a\nb"`)
   const text = `time,v,s\n${rows.join('\n')}\n`

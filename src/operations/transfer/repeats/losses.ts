@@ -1,0 +1,135 @@
+/**
+ * Counts the rows that replace a value of another row, and finds the flags that would keep them apart. When they are
+ * many, the columns do not mean what the import took them for: a second column has the time of day, or names the device.
+ */
+
+import { quoteForShell } from '../../../client/quote-for-shell.js'
+import { isValid, type PointColumns } from '../../../engine/index.js'
+import { TableFault } from '../table/cell.js'
+import { repeatedClocksOf, repeatedHoursOf } from '../table/local-clock.js'
+import type { ReadingWishes } from '../table/open-tables.js'
+import type { PointTable } from '../table/point-table.js'
+import { parseStart } from '../table/read-time.js'
+import type { SortedRow } from './row-sorter.js'
+
+/** A few events of one second are no reason to stop; the import warns of them. */
+const LOST_SHARE = 0.1
+const LOST_MIN = 2
+
+/** A column with more different texts than this, and than half of the rows, would make a series of nearly every row. */
+const TAG_VALUES_FEW = 10
+const TAG_VALUES_MAX = 10_000
+
+/** One zone for each rule by which clocks go back. */
+const ZONES = [
+  'Europe/Berlin',
+  'Europe/London',
+  'Europe/Athens',
+  'America/New_York',
+  'Australia/Sydney',
+  'America/Santiago',
+]
+
+const KEEP = '--duplicates keep'
+const LAST = '--duplicates last'
+
+export class Losses {
+  readonly #tables: readonly PointTable[]
+  readonly #wishes: ReadingWishes
+  readonly #isRepeatedHour: (ns: bigint) => boolean
+  /** Field of strings → some of its different values. */
+  readonly #texts = new Map<string, Set<string>>()
+  /** Number of a field → the rows that change its value. */
+  readonly #changes = new Map<number, number>()
+  /** The zones whose clocks show all repeated times twice. */
+  #zones: { readonly name: string; readonly isTwice: (localNs: bigint) => boolean }[]
+  #first: SortedRow | null = null
+  #count = 0
+  #lostCount = 0
+  #repeatedHourCount = 0
+
+  constructor(tables: readonly PointTable[], wishes: ReadingWishes) {
+    this.#tables = tables
+    this.#wishes = wishes
+    this.#isRepeatedHour = repeatedHoursOf(wishes.time.zone)
+    const isZoneOpen = wishes.time.zone === '' && tables.some(({ isLocal }) => isLocal)
+    this.#zones = isZoneOpen ? ZONES.map((name) => ({ name, isTwice: repeatedClocksOf(name) })) : []
+  }
+
+  /** Call it for all rows, to learn which columns may be tags. */
+  watch({ fields, rowCount }: PointColumns): void {
+    for (const field of fields) {
+      if (field.type !== 'string') continue
+      const texts = this.#texts.get(field.name) ?? new Set()
+      this.#texts.set(field.name, texts)
+      for (let row = 0; row < rowCount && texts.size <= TAG_VALUES_MAX; row++) {
+        if (isValid(field.validity, row)) texts.add(field.values[row].slice(0, 100))
+      }
+    }
+  }
+
+  /** Notes a row that writes a field of an earlier row again. `changed`: the fields that get another value. */
+  add(row: SortedRow, changed: readonly number[]): void {
+    this.#first ??= row
+    this.#count++
+    this.#zones = this.#zones.filter(({ isTwice }) => isTwice(row.ns))
+    for (const field of changed) this.#changes.set(field, (this.#changes.get(field) ?? 0) + 1)
+    if (this.#isRepeatedHour(row.ns)) this.#repeatedHourCount++
+    else if (changed.length > 0 && !this.#tables[row.file].isDataFile) this.#lostCount++
+  }
+
+  /** Returns a warning; null when no row replaces another. Throws `TableFault` when many rows would be lost. */
+  judge(rowCount: number, fieldNames: readonly string[]): string | null {
+    if (this.#first === null) return null
+    const table = this.#tables[this.#first.file]
+    const place = `the first at ${new Date(Number(this.#first.ns / 1_000_000n)).toISOString()} in ${table.path}`
+    const ways = this.#ways(table, rowCount, fieldNames)
+    const advice = ways.map(([flag, effect]) => `${flag} ${effect}`).join('; ')
+    if (this.#lostCount >= Math.max(LOST_MIN, rowCount * LOST_SHARE)) {
+      throw new TableFault(
+        `${this.#lostCount} of ${rowCount} rows have the series and time of another row and other values, so only the last would stay (${place}). ${advice}; ${LAST} accepts the loss`,
+        { answers: [...ways.map(([flag]) => flag), LAST] },
+      )
+    }
+    const twice = this.#repeatedHourCount
+    const cause =
+      twice === 0
+        ? ''
+        : `; ${twice} of them ${twice === 1 ? 'is' : 'are'} in the hour that clocks show twice when summer ends: only times with an offset, such as +01:00, keep both`
+    return `${this.#count} of ${rowCount} rows have the same series and time as another row, and only the last one of them is kept (${place})${cause}; ${advice}`
+  }
+
+  #ways(
+    table: PointTable,
+    rowCount: number,
+    fieldNames: readonly string[],
+  ): (readonly [flag: string, effect: string])[] {
+    const fates = table.measurements.flatMap((name) => table.describe(name))
+    const times = [...new Set(fates.filter(({ role }) => role === 'time').map(({ column }) => column))]
+    const labels = [...this.#changes]
+      .sort(([, a], [, b]) => b - a)
+      .flatMap(([field, count]) => {
+        const fate = fates.find(({ name, isLabel }) => isLabel && name === fieldNames[field])
+        const texts = this.#texts.get(fieldNames[field]) ?? new Set<string>()
+        const [first = ''] = texts
+        return fate === undefined ? [] : [{ column: fate.column, count, size: texts.size, time: parseStart(first) }]
+      })
+    const isOfDays = this.#first!.ns % 86_400_000_000_000n === 0n || this.#wishes.time.zone !== ''
+    const clock = times.length === 1 && isOfDays ? labels.find(({ time }) => time?.date === null) : undefined
+    const sizeMax = Math.min(TAG_VALUES_MAX, Math.max(TAG_VALUES_FEW, rowCount / 2))
+    const tags = labels.filter(({ time, size }) => time === null && size <= sizeMax)
+    const chosen = tags.slice(0, tags[0]?.count >= this.#lostCount ? 1 : 3).map(({ column }) => column)
+    const tagList = quoteForShell([...this.#wishes.roles.tags, ...chosen].join(','))
+    const [zone] = this.#zones
+    const ways: (readonly [string, string] | false)[] = [
+      zone !== undefined && ['--timezone ZONE', `keeps them apart if clocks went back then, as in ${zone.name}`],
+      clock !== undefined && [
+        `--timestamp-column ${quoteForShell(`${times[0]},${clock.column}`)}`,
+        'adds the time of day',
+      ],
+      chosen.length > 0 && [`--tags ${tagList}`, 'may keep them apart'],
+      this.#wishes.dedupColumn === '' && [KEEP, 'keeps every row, and moves the later ones by a nanosecond'],
+    ]
+    return ways.filter((way) => way !== false)
+  }
+}

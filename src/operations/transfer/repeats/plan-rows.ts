@@ -1,0 +1,209 @@
+/**
+ * A series holds one value of a field at each time, so a row with the series and time of another row replaces it. This
+ * file looks at all files of an import together before anything is written, and decides which rows are left out or moved.
+ *
+ * The first reading finds the series that may have a time twice. Only when there are some, a second reading sorts their rows.
+ */
+
+import type { PointColumns } from '../../../engine/index.js'
+import type { ProgressSink } from '../../progress.js'
+import type { DamagedFiles } from '../table/damaged-files.js'
+import type { ReadingWishes, TablePlace } from '../table/open-tables.js'
+import type { PointTable, RowBatch } from '../table/point-table.js'
+import { type KeyName, keyNameOf, keysOf, readExisting } from './existing-keys.js'
+import { Losses } from './losses.js'
+import { RowFates } from './row-fates.js'
+import { RowSorter, type SortedRow, TARGET } from './row-sorter.js'
+import { isInDoubt, SeriesSpans } from './series-spans.js'
+import { readHashes, ValueHashes } from './value-hashes.js'
+
+export interface RepeatWishes {
+  /** `check`: stop when many rows would be lost, and warn of a few. */
+  readonly duplicates: 'check' | 'keep' | 'last'
+  /** The column of `--skip-existing`; '' = none. */
+  readonly keyColumn: string
+}
+
+export interface PlanRowsOptions extends RepeatWishes {
+  readonly reading: ReadingWishes
+  readonly place: TablePlace | null
+  readonly damaged: DamagedFiles
+  readonly progress: ProgressSink
+  readonly signal: AbortSignal
+}
+
+/** Throws `TableFault` when many rows would replace each other. */
+export async function planRows(tables: readonly PointTable[], options: PlanRowsOptions): Promise<RowFates> {
+  const { duplicates, keyColumn, reading, place, signal, progress } = options
+  const key = keyColumn === '' ? null : keyNameOf(tables, keyColumn)
+  const isRanked = reading.dedupColumn !== ''
+  if (duplicates === 'last' && key === null && !isRanked) return new RowFates([])
+  const spans = new SeriesSpans()
+  if (key === null) {
+    await readAll(tables, options, (batch) => spans.add(batch))
+    if (!spans.hasDoubt) return new RowFates([])
+  }
+  const sorter = await RowSorter.open(reading.tempDir)
+  try {
+    const hashes = new ValueHashes()
+    const losses = new Losses(tables, reading)
+    const sorting = { sorter, spans, hashes, key }
+    const rowCounts = await readAll(tables, options, (batch, file, first) => {
+      if (duplicates === 'check') losses.watch(batch)
+      addRows(sorting, batch, file, first)
+    })
+    const fates = new RowFates(rowCounts)
+    if (key !== null && place !== null) {
+      for (const measurement of new Set(tables.flatMap((table) => table.measurements))) {
+        for await (const points of readExisting(place, measurement, key, signal)) addRows(sorting, points, TARGET, 0)
+      }
+    }
+    if (key !== null) await sorter.each('known', signal, (row) => fates.leaveOut(row))
+    if (isRanked) await sorter.each('ranked', signal, supersede(fates))
+    if (duplicates === 'keep') await spreadOut(sorter, fates, signal)
+    if (duplicates !== 'check') return fates
+    await sorter.each(
+      'repeated',
+      signal,
+      watchOverwrites(fates, (row, changed) => losses.add(row, changed)),
+    )
+    const warning = losses.judge(rowCounts.reduce((sum, count) => sum + count, 0) - fates.leftOutCount, hashes.names)
+    if (warning !== null) progress.warn(warning)
+    return fates
+  } finally {
+    sorter.close()
+  }
+}
+
+/** Resolves with the number of rows of each table. `first`: the index of the batch's first row in its table. */
+async function readAll(
+  tables: readonly PointTable[],
+  { damaged, signal, progress }: PlanRowsOptions,
+  visit: (batch: RowBatch, file: number, first: number) => void,
+): Promise<number[]> {
+  const rowCounts = tables.map(() => 0)
+  let done = 0
+  for (const [file, table] of tables.entries()) {
+    try {
+      for await (const batch of damaged.readUntilDamage(
+        table.path,
+        table.read(signal, () => {}),
+      )) {
+        visit(batch, file, rowCounts[file])
+        rowCounts[file] += batch.rowCount
+        done += batch.rowCount
+        progress.update({ phase: 'check', done, total: null, unit: 'rows', details: [] })
+      }
+    } finally {
+      table.close()
+    }
+  }
+  return rowCounts
+}
+
+interface Sorting {
+  readonly sorter: RowSorter
+  readonly spans: SeriesSpans
+  readonly hashes: ValueHashes
+  /** With a key all rows are sorted, else only those in doubt. */
+  readonly key: KeyName | null
+}
+
+function addRows(
+  { sorter, spans, hashes, key }: Sorting,
+  batch: PointColumns & Partial<RowBatch>,
+  file: number,
+  first: number,
+): void {
+  const { rowCount, seriesOfRow, timestamps, fieldName = '', ranks } = batch
+  const spanOf = spans.of(batch)
+  const hashesOf = hashes.of(batch.fields)
+  const keyOf = key === null ? null : keysOf(batch, key)
+  for (let at = 0; at < rowCount; at++) {
+    const span = spanOf[seriesOfRow?.[at] ?? 0]
+    const ns = timestamps[at]
+    if (keyOf === null && !isInDoubt(span, ns)) continue
+    const row = { file, row: first + at, series: span.id, ns, fieldName, hashes: hashesOf(at) }
+    sorter.add(row, ranks?.[at] ?? null, keyOf?.(at) ?? null)
+  }
+}
+
+function isSamePoint(a: SortedRow | null, b: SortedRow): boolean {
+  return a !== null && a.series === b.series && a.ns === b.ns
+}
+
+/**
+ * `--dedup-column`: a visitor for rows with the best first. In one file the best row stays alone. The row of another file
+ * stays when it has a field that the better rows lack.
+ */
+function supersede(fates: RowFates): (row: SortedRow) => void {
+  let previous: SortedRow | null = null
+  const parts = new Set<string>()
+  const fields = new Set<number>()
+  return (row) => {
+    if (!isSamePoint(previous, row)) for (const set of [parts, fields]) set.clear()
+    previous = row
+    const part = `${row.file} ${row.fieldName}`
+    const own = [...readHashes(row.hashes).keys()]
+    if (parts.has(part) || (parts.size > 0 && own.every((field) => fields.has(field)))) fates.leaveOut(row)
+    else for (const field of own) fields.add(field)
+    parts.add(part)
+  }
+}
+
+/**
+ * A visitor that tells of each row that writes a field of an earlier row again, and which fields it changes. Rows with
+ * other fields only complete the point. Of a point in the target only the key is known, so any row replaces it.
+ */
+function watchOverwrites(
+  fates: RowFates,
+  tell: (row: SortedRow, changed: readonly number[]) => void,
+  isMoving = false,
+) {
+  let previous: SortedRow | null = null
+  let isInTarget = false
+  const point = new Map<number, number>()
+  return (row: SortedRow): void => {
+    if (fates.isLeftOut(row)) return
+    if (!isSamePoint(previous, row)) {
+      point.clear()
+      isInTarget = false
+    }
+    previous = row
+    const own = readHashes(row.hashes)
+    const again = [...own.keys()].filter((field) => isInTarget || point.has(field))
+    if (row.file === TARGET) isInTarget = true
+    else if (again.length > 0) {
+      tell(
+        row,
+        again.filter((field) => point.get(field) !== own.get(field)),
+      )
+      if (isMoving) return
+    }
+    for (const [field, hash] of own) point.set(field, hash)
+  }
+}
+
+/** `--duplicates keep`: moves each row that would replace another to the next nanosecond that its series has free. */
+async function spreadOut(sorter: RowSorter, fates: RowFates, signal: AbortSignal): Promise<void> {
+  let waiting: Pick<SortedRow, 'file' | 'row' | 'ns'>[] = []
+  let placedCount = 0
+  let series = -1
+  let freeNs = 0n
+  const placeBefore = (endNs: bigint | null): void => {
+    while (placedCount < waiting.length && (endNs === null || freeNs < endNs)) {
+      const row = waiting[placedCount++]
+      fates.move(row, Number(freeNs++ - row.ns))
+    }
+    if (placedCount === waiting.length) [waiting, placedCount] = [[], 0]
+  }
+  const watch = watchOverwrites(fates, ({ file, row, ns }) => waiting.push({ file, row, ns }), true)
+  await sorter.each('all', signal, (row) => {
+    if (fates.isLeftOut(row)) return
+    placeBefore(row.series === series ? row.ns : null)
+    series = row.series
+    freeNs = row.ns + 1n
+    watch(row)
+  })
+  placeBefore(null)
+}

@@ -1,0 +1,231 @@
+/**
+ * A Parquet file as a table of points. Its columns have types, so the survey asks only for what a type does not tell:
+ * whether a column has values, whether a float keeps their digits, and how the times are written.
+ */
+
+import { indexOfName } from '../assign-roles.js'
+import { type Cell, type Heading, type RefuseLine, type Role, TableFault } from '../cell.js'
+import { TimeProfile, type TimeWishes, UTC_ASSUMED } from '../decide-time.js'
+import { mapTo } from '../field-question.js'
+import type { ExistingTypes, FieldSurvey } from '../field-types.js'
+import { type DecidedField, LostCells } from '../make-points.js'
+import type { IsMark } from '../missing-marks.js'
+import type { ColumnFate, PointTable, RowBatch } from '../point-table.js'
+import { isNoValue } from '../read-number.js'
+import type { TimeFormat } from '../read-time.js'
+import { type RowLayout, timeCell } from '../row-layout.js'
+import { TableColumns, type TableColumnsOptions } from '../table-columns.js'
+import { readBatches } from './parquet-batches.js'
+import { listColumns, makeExact, type ParquetColumn, partitionColumn } from './parquet-columns.js'
+import { ParquetReader, type ParquetReaderOptions } from './parquet-reader.js'
+import { fieldTypeOf, isInstantType, isNumberType, roundedSql, valueSql } from './parquet-sql.js'
+
+export interface ParquetTableOptions extends ParquetReaderOptions, TableColumnsOptions {
+  readonly measurement: string
+  readonly time: TimeWishes
+  readonly explain: (heading: Heading) => Heading
+  /** Columns that the folders above the file give. The file's own columns win. */
+  readonly partitions: ReadonlyMap<string, string | null>
+  /** Whether a flag names the column. */
+  readonly isNamed: (name: string) => boolean
+  readonly isMark: IsMark | null
+  readonly isDataFile: boolean
+  readonly rowsPerBlock: number
+}
+
+/** A column with more different values than this has a real one among them. */
+const MARKS_MAX = 100
+
+export class ParquetTable implements PointTable {
+  readonly #options: ParquetTableOptions
+  readonly #reader: ParquetReader
+  #columns: readonly ParquetColumn[] = []
+  #layout!: RowLayout
+  #format: TimeFormat = { kind: 'text', order: 'ymd' }
+  #fields: readonly DecidedField[] = []
+  /** Index of a column → one of its values that a float would round. */
+  readonly #rounded = new Map<number, string>()
+  #lost = new LostCells()
+  rowCount = 0
+  isLocal = false
+  readonly remarks: string[] = []
+  readonly absent: readonly string[] = []
+
+  constructor(options: ParquetTableOptions) {
+    this.#options = options
+    this.#reader = new ParquetReader(options)
+  }
+
+  get isDataFile(): boolean {
+    return this.#options.isDataFile
+  }
+
+  get path(): string {
+    return this.#options.path
+  }
+
+  /** Throws `TableFault` when the flags do not fit, and DuckDB's error when the file is no Parquet. */
+  async survey(fields: FieldSurvey, signal: AbortSignal): Promise<void> {
+    const { path, partitions, isNamed, explain, dedupColumn } = this.#options
+    const reader = this.#reader
+    const own = await listColumns(reader, path, isNamed)
+    const added = [...partitions].filter(([key]) => !own.some(({ name }) => name.toLowerCase() === key.toLowerCase()))
+    const listed = [...own, ...added.map(([key, value]) => partitionColumn(key, value))]
+    const names = listed.map(({ name }) => name)
+    this.rowCount = Number((await this.#rows(['count(*)']))[0][0])
+    const texts = listed.map(({ name, text, isNested }) => (isNamed(name) || isNested ? 'NULL' : text))
+    const heading = explain({ names, roles: names.map(() => null), isTyped: true })
+    const roles = new TableColumns(this.#options)
+    this.#layout = roles.layoutOf({ heading, rows: await this.#rows(texts, 'LIMIT 100'), lines: [] })
+    roles.check(this.rowCount > 0)
+    const columns: ParquetColumn[] = []
+    for (const column of listed) {
+      const role: Role = roles.all.find((seen) => seen.column === column.name)!.role
+      const isUnused = role.kind === 'skip' && names[indexOfName(names, dedupColumn)] !== column.name
+      columns.push(isUnused ? column : await makeExact(reader, column, role))
+    }
+    this.#columns = columns
+    if (this.rowCount === 0) return
+    await this.#surveyTimes(roles.otherTimes, signal)
+    await this.#surveyFields(fields)
+  }
+
+  async #surveyTimes(others: readonly string[], signal: AbortSignal): Promise<void> {
+    const { time: wishes } = this.#options
+    const times = this.#layout.times.map((index) => this.#columns[index])
+    const [{ type, value }] = times
+    this.isLocal = type !== 'TIMESTAMP WITH TIME ZONE' && isInstantType(type)
+    if (times.length === 1 && isInstantType(type)) return
+    const profile = new TimeProfile(wishes.format)
+    if (times.length === 1 && isNumberType(type)) {
+      const number = fieldTypeOf(type) === 'float' ? valueSql(times[0], 'float') : value
+      for (const edge of (await this.#rows([`min(${number})`, `max(${number})`]))[0]) profile.add(edge)
+    } else {
+      const sql = `SELECT ${times.map(({ text }) => text).join(', ')} FROM ${this.#reader.relation}`
+      let line = 1
+      for await (const chunk of this.#reader.stream(sql)) {
+        signal.throwIfAborted()
+        for (const row of chunk.getRows()) profile.add(timeCell(row as Cell[], [...times.keys()]), line++)
+      }
+    }
+    this.#format = profile.decide(times.map(({ name }) => name).join(' and '), wishes, others)
+    this.isLocal = profile.isLocal
+    if (profile.isLocal && wishes.zone === '') this.remarks.push(UTC_ASSUMED)
+  }
+
+  async #surveyFields(fields: FieldSurvey): Promise<void> {
+    const { measurement, isMark } = this.#options
+    const open = this.#layout.fields.filter(({ type }) => type === null)
+    if (open.length === 0) return
+    const [facts] = await this.#rows(
+      open.flatMap(({ index }) => {
+        const column = this.#columns[index]
+        const value = valueSql(column, fieldTypeOf(column.type))
+        return [`min(${value})`, `max(${value})`, roundedSql(column)]
+      }),
+    )
+    const isEmpty = (cell: Cell): boolean => isNoValue(cell) || (isMark?.(cell) ?? false)
+    for (const [at, { index, name }] of open.entries()) {
+      const [least, most, rounded] = facts.slice(3 * at)
+      const type = fieldTypeOf(this.#columns[index].type)
+      const profile = fields.profileOf(measurement, name)
+      if (rounded !== null) this.#rounded.set(index, String(rounded))
+      if (isEmpty(least) && isEmpty(most)) {
+        const cells = (
+          await this.#rows([`DISTINCT ${valueSql(this.#columns[index], type)}`], `LIMIT ${MARKS_MAX}`)
+        ).flat()
+        if (cells.length < MARKS_MAX && cells.every(isEmpty)) {
+          for (const cell of cells) if (!isMark?.(cell)) profile.add(cell, 0, true)
+          continue
+        }
+      }
+      // Behind a mark there may be other negative numbers.
+      profile.addType(type, type === 'string' ? 0 : isMark?.(least) ? Math.sign(Number(least)) : Number(least))
+    }
+  }
+
+  decide(fields: FieldSurvey, existing: ReadonlyMap<string, ExistingTypes>): void {
+    const { measurement } = this.#options
+    const known = existing.get(measurement) ?? new Map()
+    this.#fields = this.#layout.fields.flatMap(({ index, name, type: told }) => {
+      const column = this.#columns[index]
+      const question = { measurement, field: name, column: column.name, told }
+      const { type, ...decision } = fields.decide(question, known)
+      if (decision.oddity !== null) this.remarks.push(decision.oddity)
+      if (column.isNested && told === null && type !== null) {
+        this.remarks.push(`${name} is text, because it has lists or maps; they are stored as JSON`)
+      }
+      if (type === 'float' && this.#rounded.has(index)) {
+        const [text, float] = [
+          mapTo(question, known.has(name) ? `${name}_string` : name, 'string'),
+          mapTo(question, name, 'float'),
+        ]
+        throw new TableFault(
+          `${column.name} has more digits than a float keeps, such as ${this.#rounded.get(index)}; ${text} keeps them as text, ${float} rounds them`,
+          { answers: [text, float] },
+        )
+      }
+      return type === null ? [] : [{ index, name, type, ...decision }]
+    })
+  }
+
+  async *read(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<RowBatch> {
+    if (this.rowCount === 0) return
+    const { measurement, dedupColumn, isMark, rowsPerBlock, time } = this.#options
+    const columns = this.#columns
+    const mapping = {
+      measurement,
+      columns,
+      times: this.#layout.times.map((index) => columns[index]),
+      format: this.#format,
+      zone: time.zone,
+      tags: this.#layout.tags,
+      fields: this.#fields,
+      rank:
+        dedupColumn === ''
+          ? null
+          : columns[
+              indexOfName(
+                columns.map(({ name }) => name),
+                dedupColumn,
+              )
+            ],
+      isMark,
+      rowsPerBlock,
+    }
+    this.#lost = new LostCells()
+    for await (const batch of readBatches(this.#reader, mapping, refuse, this.#lost)) {
+      signal.throwIfAborted()
+      if (batch.rowCount > 0) yield batch
+    }
+  }
+
+  get warnings(): readonly string[] {
+    return this.#lost.warnings
+  }
+
+  get measurements(): readonly string[] {
+    return [this.#options.measurement]
+  }
+
+  describe(): readonly ColumnFate[] {
+    const { times, tags } = this.#layout
+    return this.#columns.map(({ name: column, type, isNested }, at) => {
+      const tag = tags.find(({ index }) => index === at)
+      const field = this.#fields.find(({ index }) => index === at)
+      const other = times.includes(at) ? 'time' : tag === undefined ? 'skip' : `tag ${tag.key}`
+      const role = field === undefined ? other : `field ${field.name} ${field.type}`
+      return { column, type, role, name: field?.name ?? tag?.key ?? '', isLabel: field?.type === 'string' && !isNested }
+    })
+  }
+
+  close(): void {
+    this.#reader.close()
+  }
+
+  /** The values must be texts, booleans, floats or integers. */
+  async #rows(values: readonly string[], rest = ''): Promise<Cell[][]> {
+    const answer = await this.#reader.ask(`SELECT ${values.join(', ')} FROM ${this.#reader.relation} ${rest}`)
+    return answer.getRows() as Cell[][]
+  }
+}

@@ -1,0 +1,186 @@
+/** Reads the cells of one sheet of an .xlsx workbook. A formula gives the result that was saved with it. */
+
+import { quoteForShell } from '../../../../client/quote-for-shell.js'
+import { type Cell, TableFault } from '../cell.js'
+import { kindOfFormat, type NumberKind, numberCell } from './sheet-numbers.js'
+import { relationsOf, walkPart } from './workbook-parts.js'
+
+export interface Sheet {
+  readonly name: string
+  /** The names of the other visible worksheets. */
+  readonly others: readonly string[]
+  readonly is1904: boolean
+  /** Rows that have a value. Empty cells are holes. */
+  readonly rows: readonly SheetRow[]
+  /** Indexes of the columns with formulas that no program has computed. These cells are empty. */
+  readonly uncomputed: readonly number[]
+}
+
+export interface SheetRow {
+  /** From 1. */
+  readonly line: number
+  readonly cells: (Cell | undefined)[]
+}
+
+interface Book {
+  readonly sheets: { readonly name: string; readonly id: string; readonly isHidden: boolean }[]
+  is1904: boolean
+  /** The writer asks the spreadsheet program to compute all formulas. */
+  isStale: boolean
+}
+
+/** `wanted`: a name or a number from 1; '' = the first visible worksheet. Throws when the bytes are no workbook. */
+export async function readSheet(zip: Buffer, wanted: string): Promise<Sheet> {
+  const main = [...(await relationsOf(zip, '')).values()].find(({ type }) => type === 'officeDocument')
+  const bookPart = main?.part ?? 'xl/workbook.xml'
+  const book = await readBook(zip, bookPart)
+  const relations = await relationsOf(zip, bookPart)
+  const partOf = (wantedType: string) => [...relations.values()].find(({ type }) => type === wantedType)?.part
+  const worksheets = book.sheets.filter(({ id }) => relations.get(id)?.type === 'worksheet')
+  const visible = worksheets.filter(({ isHidden }) => !isHidden)
+  const named = book.sheets.find(({ name }) => name === wanted) ?? book.sheets[Number(wanted) - 1]
+  const sheet = wanted === '' ? visible[0] : named
+  if (!worksheets.includes(sheet)) {
+    const names = worksheets.map(({ name }) => name)
+    throw new TableFault(`there is no worksheet ${wanted || 'that is visible'} (there are ${names.join(', ')})`, {
+      answers: sheetFlags(names),
+    })
+  }
+  const strings = await readStrings(zip, partOf('sharedStrings'))
+  const kinds = await readKinds(zip, partOf('styles'))
+  const cells = await readCells(zip, relations.get(sheet.id)!.part, { ...book, strings, kinds })
+  const others = visible.filter((one) => one !== sheet).map(({ name }) => name)
+  return { name: sheet.name, others, is1904: book.is1904, ...cells }
+}
+
+export function sheetFlags(names: readonly string[]): string[] {
+  return names.slice(0, 3).map((name) => `--sheet ${quoteForShell(name)}`)
+}
+
+function isTrue(text: string): boolean {
+  return text === '1' || text === 'true'
+}
+
+async function readBook(zip: Buffer, part: string): Promise<Book> {
+  const book: Book = { sheets: [], is1904: false, isStale: false }
+  await walkPart(zip, part, {
+    open(name, attribute, parent) {
+      if (name === 'workbookPr' && parent === 'workbook') book.is1904 = isTrue(attribute('date1904'))
+      if (name === 'calcPr') book.isStale = isTrue(attribute('fullCalcOnLoad'))
+      if (name !== 'sheet') return
+      book.sheets.push({ name: attribute('name'), id: attribute('id'), isHidden: /hidden/i.test(attribute('state')) })
+    },
+  })
+  return book
+}
+
+/** A string may consist of several runs. `rPh` holds its pronunciation, which is no part of it. */
+function isRun(name: string, parent: string): boolean {
+  return name === 't' && parent !== 'rPh'
+}
+
+/** Characters that XML cannot hold are written as `_x000D_`. */
+function unescapeText(text: string): string {
+  return text.replace(/_x([\dA-Fa-f]{4})_/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)))
+}
+
+async function readStrings(zip: Buffer, part: string | undefined): Promise<readonly string[]> {
+  const strings: string[] = []
+  if (part === undefined) return strings
+  await walkPart(zip, part, {
+    open: (name) => name === 'si' && strings.push(''),
+    close(name, text, parent) {
+      if (isRun(name, parent)) strings[strings.length - 1] += unescapeText(text)
+    },
+  })
+  return strings
+}
+
+/** For each style, what its numbers mean. */
+async function readKinds(zip: Buffer, part: string | undefined): Promise<readonly NumberKind[]> {
+  const codes = new Map<number, string>()
+  const ids: number[] = []
+  if (part === undefined) return []
+  await walkPart(zip, part, {
+    open(name, attribute, parent) {
+      if (name === 'numFmt' && parent === 'numFmts') codes.set(Number(attribute('numFmtId')), attribute('formatCode'))
+      if (name === 'xf' && parent === 'cellXfs') ids.push(Number(attribute('numFmtId')))
+    },
+  })
+  return ids.map((id) => kindOfFormat(id, codes.get(id)))
+}
+
+interface Lookups extends Book {
+  readonly strings: readonly string[]
+  readonly kinds: readonly NumberKind[]
+}
+
+interface RawCell {
+  readonly column: number
+  readonly type: string
+  readonly style: number
+  text: string
+  isFormula: boolean
+}
+
+async function readCells(zip: Buffer, part: string, lookups: Lookups): Promise<Pick<Sheet, 'rows' | 'uncomputed'>> {
+  const rows: SheetRow[] = []
+  const uncomputed = new Set<number>()
+  /** Column → its rows whose formulas give 0; null when another formula of the column has a result. */
+  const zeros = new Map<number, SheetRow[] | null>()
+  let row: SheetRow = { line: 0, cells: [] }
+  let raw: RawCell = { column: -1, type: '', style: 0, text: '', isFormula: false }
+  let nextColumn = 0
+  const noteFormula = ({ column, text, type }: RawCell): void => {
+    if (text === '' && type !== 'str') uncomputed.add(column)
+    else if (text !== '0' || !lookups.isStale) zeros.set(column, null)
+    else if (!zeros.has(column)) zeros.set(column, [row])
+    else zeros.get(column)?.push(row)
+  }
+  await walkPart(zip, part, {
+    open(name, attribute, parent) {
+      if (name === 'row' && parent === 'sheetData') {
+        row = { line: Number(attribute('r')) || row.line + 1, cells: [] }
+        nextColumn = 0
+      } else if (name === 'c' && parent === 'row') {
+        const column = columnOf(attribute('r')) ?? nextColumn
+        raw = { column, type: attribute('t'), style: Number(attribute('s')), text: '', isFormula: false }
+        nextColumn = column + 1
+      }
+    },
+    close(name, text, parent) {
+      if (name === 'v' && raw.type !== 'inlineStr') raw.text = raw.type === 'str' ? unescapeText(text) : text.trim()
+      else if (isRun(name, parent)) raw.text += unescapeText(text)
+      else if (name === 'f') raw.isFormula = true
+      else if (name === 'row' && row.cells.length > 0) rows.push(row)
+      else if (name === 'c' && parent === 'row') {
+        if (raw.isFormula) noteFormula(raw)
+        const cell = cellOf(raw, lookups)
+        if (cell !== null && cell !== '') row.cells[raw.column] = cell
+      }
+    },
+  })
+  // Libraries that cannot compute save 0 as the result of every formula.
+  for (const [column, found] of zeros) {
+    for (const { cells } of found ?? []) cells[column] = null
+    if (found !== null) uncomputed.add(column)
+  }
+  return { rows, uncomputed: [...uncomputed] }
+}
+
+/** `AB12` → 27; null when the cell does not say its place. */
+function columnOf(place: string): number | null {
+  const letters = /^[A-Z]{1,3}/.exec(place)?.[0]
+  return letters === undefined ? null : [...letters].reduce((sum, one) => sum * 26 + one.charCodeAt(0) - 64, 0) - 1
+}
+
+function cellOf({ type, style, text }: RawCell, { strings, kinds, is1904 }: Lookups): Cell {
+  // The type `e` is an error such as #DIV/0!.
+  if (text === '' || type === 'e') return null
+  if (type === 'b') return isTrue(text)
+  if (type === '' || type === 'n') return numberCell(text, kinds[style] ?? 'number', is1904)
+  if (type === 'd') return text.replace(/^(?:1899-12-3[01])?T/, '')
+  if (type !== 's') return text
+  if (strings[Number(text)] === undefined) throw new Error(`it has no string number ${text}`)
+  return strings[Number(text)]
+}

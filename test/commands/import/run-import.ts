@@ -1,0 +1,118 @@
+/** Runs `import` in this process against a server of its own, with files as a user has them. */
+
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { type Command, Config } from '@oclif/core'
+import { afterAll, beforeAll, vi } from 'vitest'
+import { openClient } from '../../../src/cli/open-client.js'
+import { encodeLines } from '../../../src/client/encode-line-protocol.js'
+import type { HttpClient } from '../../../src/client/http-client.js'
+import Import from '../../../src/commands/import.js'
+import { ask } from '../../../src/operations/ask.js'
+import { typesIn } from '../../../src/operations/transfer/table/open-tables.js'
+import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
+import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
+import { splitShellWords } from '../../support/split-shell-words.js'
+
+export type Files = Readonly<Record<string, string | Buffer | Promise<Buffer>>>
+
+export interface Outcome {
+  readonly exit: number
+  readonly stderr: string
+  /** '' = none. */
+  readonly hint: string
+}
+
+/** A folder, which is the working directory of commands, and an empty database. */
+export interface ImportPlace {
+  readonly folder: string
+  /** `words`: what follows `hyperbyte import`, without server and database. */
+  run(words: string): Promise<Outcome>
+  /** Runs the command of a hint. */
+  follow(hint: string): Promise<Outcome>
+  /** All points of the database as sorted line protocol. */
+  points(): Promise<string[]>
+}
+
+const config = await Config.load(fileURLToPath(new URL('../../..', import.meta.url)))
+
+/** Call it at the top of a test file. */
+export function serveImports(): (files: Files) => Promise<ImportPlace> {
+  let db: TestEngine
+  let server: TestServer<TestEngine['engine']>
+  let client: HttpClient
+  let root: string
+  let placeCount = 0
+  const url = (): string => `http://127.0.0.1:${server.server.address.port}`
+  beforeAll(async () => {
+    root = mkdtempSync(join(tmpdir(), 'hyperbyte-run-import-'))
+    db = await openTestEngine()
+    server = await openServerFor(db.engine)
+    client = await openClient({ host: [url()], timeout: 60_000, insecure: false })
+  })
+  afterAll(async () => {
+    await client.close()
+    await server.server.close()
+    await db.remove()
+    rmSync(root, { recursive: true })
+  })
+  return async (files) => {
+    const database = `d${placeCount++}`
+    const folder = join(root, database)
+    await ask(client, `CREATE DATABASE ${database}`)
+    mkdirSync(folder)
+    for (const [name, content] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true })
+      writeFileSync(join(folder, name), await content)
+    }
+    return {
+      folder,
+      run: (words) => runCommand(Import, ['import'], ['-H', url(), '-d', database, ...splitShellWords(words)], folder),
+      follow: (hint) => runCommand(Import, ['import'], splitShellWords(hint.replace(/ {3}#.*/, '')).slice(2), folder),
+      points: () => pointsIn(client, database),
+    }
+  }
+}
+
+/** Throws an error that the command does not expect, such as a TypeError. */
+export async function runCommand(
+  command: Pick<Command.Class, 'run'>,
+  name: readonly string[],
+  args: readonly string[],
+  folder: string,
+): Promise<Outcome> {
+  const [argv, cwd] = [process.argv, process.cwd()]
+  let stderr = ''
+  const write = vi.spyOn(process.stderr, 'write').mockImplementation((text) => Boolean((stderr += String(text))))
+  process.argv = ['node', 'hyperbyte', ...name, ...args]
+  process.chdir(folder)
+  try {
+    await (command as typeof Import).run([...args], config).catch((error) => {
+      if (error.code !== 'EEXIT') throw error
+    })
+    return { exit: Number(process.exitCode ?? 0), stderr, hint: /^ {2}hint: (.*)$/m.exec(stderr)?.[1] ?? '' }
+  } finally {
+    write.mockRestore()
+    process.chdir(cwd)
+    process.argv = argv
+    process.exitCode = undefined
+  }
+}
+
+async function pointsIn(target: HttpClient, database: string): Promise<string[]> {
+  const lines: string[] = []
+  for (const { values } of await ask(target, 'SHOW MEASUREMENTS', database)) {
+    const name = String(values['name'])
+    const types = await typesIn({ target, database, retentionPolicy: '' }, name)
+    const call = { text: `SELECT * FROM "${name}" GROUP BY *`, database, types, signal: new AbortController().signal }
+    for await (const points of target.readColumns(call)) lines.push(...encodeLines(points).lines)
+  }
+  return lines.sort()
+}
+
+/** Nanoseconds of a time on 1 May 2025, or of a whole time, in UTC. */
+export function at(time: string, plusNs = 0): bigint {
+  return BigInt(Date.parse(`${time.includes('T') ? '' : '2025-05-01T'}${time}Z`)) * 1_000_000n + BigInt(plusNs)
+}
