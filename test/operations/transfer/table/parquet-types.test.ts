@@ -189,6 +189,12 @@ test.each<[string, () => Buffer | Promise<Buffer>]>([
   expect((await readTables(files, { maps: ['v=skip'] })).rows).toEqual([{ ns: NS, w: 1_700_000_000n }])
 })
 
+test.each([false, true])('the first and the last nanosecond arrive, as time and as field (UTC: %s)', async (isUtc) => {
+  const edges = [timestampType('NANOS', isUtc), [2n - 2n ** 63n, 2n ** 63n - 2n]] as const
+  const { rows } = await readTables({ 'm.parquet': makeParquet({ time: edges, v: edges }) })
+  expect(rows).toEqual(edges[1].map((ns) => ({ ns, v: `${clockOf(ns)}${isUtc ? '+00' : ''}` })))
+})
+
 test('a file with BSON is refused with that cause', async () => {
   const bytes = makeParquet({ time: SECOND, v: [{ type: 'BYTE_ARRAY', converted_type: 'BSON' }, [Buffer.of(5)]] })
   expect(await refusalOf({ 'm.parquet': bytes })).toContain('a column has the type BSON')

@@ -69,7 +69,7 @@ export async function listColumns(
     }
     const isNested = node.children.length > 0
     const typeName = type.alias ?? String(type)
-    const text = typeName === 'BLOB' ? `try(decode(${value}))` : `${value}${isNested ? '::JSON' : ''}::VARCHAR`
+    const text = isNested ? `${value}::JSON::VARCHAR` : textSql(value, typeName)
     return [{ name, type: typeName, value, text, ns: null, isNested, file, keys, leaves: leavesOf(node) }]
   }
   // DuckDB calls the second of `V` and `v` `v_1`, so the names come from the schema.
@@ -78,6 +78,15 @@ export async function listColumns(
     .flatMap((name, at) =>
       flatten(children[at].name, `rows.${quoteIdentifier(name)}`, empty.columnType(at), children[at], []),
     )
+}
+
+/** NULL for bytes that are not UTF-8. */
+function textSql(value: string, type: string): string {
+  if (type === 'BLOB') return `try(decode(${value}))`
+  if (type !== 'TIMESTAMP_NS') return `${value}::VARCHAR`
+  // DuckDB cannot print the first day that nanoseconds reach, so it prints the time of the next day.
+  const nextDay = `make_timestamp_ns(epoch_ns(${value}) + 86400000000000)::VARCHAR`
+  return `coalesce(try(${value}::VARCHAR), '1677-09-21' || substr(${nextDay}, 11))`
 }
 
 /** The schema is a tree, which Parquet lists depth first. */
@@ -121,7 +130,11 @@ export async function makeExact(reader: ParquetReader, column: FileColumn, role:
     if (isNested) refuse('nanoseconds inside a list, map or struct')
     const ns = reader.joinFineTimes(column)
     const zone = type === 'TIMESTAMP' ? '' : '+00'
-    return { ...column, ns, text: `coalesce(make_timestamp_ns(${ns})::VARCHAR || '${zone}', ${text})` }
+    return {
+      ...column,
+      ns,
+      text: `coalesce(${textSql(`make_timestamp_ns(${ns})`, 'TIMESTAMP_NS')} || '${zone}', ${text})`,
+    }
   }
   if (type !== 'BLOB') return column
   const [[isBinary]] = (await reader.ask(`SELECT count(${value}) > count(${text}) FROM ${reader.relation}`)).getRows()
