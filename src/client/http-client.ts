@@ -5,6 +5,7 @@
 
 import { gzipSync } from 'node:zlib'
 import type { Dispatcher } from 'undici'
+import { silentNodesWarning } from '../engine/domain/consistency.js'
 import type { Consistency, PointColumns } from '../engine/index.js'
 import { ClientError } from './client-error.js'
 import { columnsOfSeries } from './columns-of-series.js'
@@ -33,6 +34,8 @@ export interface ClientOptions {
   readonly unixSocket: string | null
   /** What queries see on a node of a cluster; other servers ignore it. Absent: the cluster's setting. */
   readonly readConsistency?: Consistency | undefined
+  /** Gets each warning once. Answers in JSON carry their own. */
+  readonly warn?: (text: string) => void
   readonly trace?: RequestTrace
   /** Of the flags for this server, for hints: `source-` makes `--source-ca-file`. Absent: none. */
   readonly flagPrefix?: string
@@ -113,6 +116,7 @@ export class HttpClient implements Target {
   readonly #dispatcher: Dispatcher
   readonly #request: typeof import('undici').request
   #hostIndex = 0
+  #silentNodes = ''
   #pin: NodePin | null = null
   #closing: Promise<void> | null = null
   /** Whether the server accepts columns; null = not known yet. */
@@ -403,6 +407,7 @@ export class HttpClient implements Target {
         const ask = (pinned?: PinnedRequest) => this.#callHost(host, call, pinned)
         const answer = await ((pin ?? this.#pin)?.send(host, ask) ?? ask())
         this.#tell(call, startedMs, { host, status: answer.statusCode, failure: '' })
+        if (call.headers['accept'] !== 'application/json') this.#warnOfSilentNodes(answer)
         return answer
       } catch (error) {
         const failure = translateFailure(error, host, this.#options.flagPrefix)
@@ -415,6 +420,13 @@ export class HttpClient implements Target {
         if (this.#pin !== null) this.stayWithNode()
       }
     }
+  }
+
+  #warnOfSilentNodes(answer: Answer): void {
+    const nodes = header(answer, 'x-hyperbyte-silent-nodes')
+    if (nodes === null || nodes === this.#silentNodes) return
+    this.#silentNodes = nodes
+    this.#options.warn?.(silentNodesWarning(nodes))
   }
 
   #tell(call: Call, startedMs: number, end: Pick<Exchanged, 'host' | 'status' | 'failure'>): void {

@@ -106,10 +106,12 @@ test('a node that is cut off refuses nothing for good, copies nothing, and stops
 test('a stale answer tells its age, and points stay that the node takes alone after a DELETE', async () => {
   cluster.links.cut((from, to) => from === 3 || to === 3)
   await change('DELETE FROM m')
+  expect(await write(1, admin, 'other v=1 1')).toBe('204')
   const age = async () => Number((await query(3, admin, 'SELECT v FROM m')).headers.get('x-hyperbyte-stale-seconds'))
   await expect.poll(age).toBeGreaterThanOrEqual(3)
   await expect.poll(() => write(3, admin, 'm v=7 7', 'consistency=any')).toBe('204')
   const copy = await query(1, admin, 'SELECT v INTO copy FROM m')
+  expect((await run(1, 'export', '-d', 'db')).stderr).toMatch('points that are only there are missing')
   const silent = copy.headers.get('x-hyperbyte-silent-nodes')
   expect(await copy.text()).toMatch(`"level":"warning","text":"no answer from node ${silent}: points that are`)
   await heal()

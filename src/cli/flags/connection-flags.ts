@@ -145,6 +145,7 @@ export function toClientOptions(
     isCertificateChecked: !flags.insecure,
     unixSocket: flags['unix-socket'] ?? null,
     readConsistency: flags['read-consistency'],
+    warn,
   }
 }
 

@@ -143,7 +143,12 @@ export async function withSource<T>(
   }
   const options = toClientOptions(connection, {}, () => {})
   const words = { hintOfDenied, flagPrefix: 'source-' }
-  const client = await HttpClient.open({ ...options, ...words, trace: talk.requestTrace() })
+  const client = await HttpClient.open({
+    ...options,
+    ...words,
+    warn: (text) => talk.trouble(`warning: ${text}`),
+    trace: talk.requestTrace(),
+  })
   try {
     return await run(client)
   } finally {
