@@ -125,6 +125,7 @@ const policy = object({
   fileCount: count,
   fileBytes: count,
   rowCount: count,
+  memoryRowCount: count,
   oldestTime: text,
   newestTime: text,
 })
@@ -137,6 +138,7 @@ const database = object({
   fileCount: count,
   fileBytes: count,
   rowCount: count,
+  memoryRowCount: count,
   oldestTime: text,
   newestTime: text,
   /** Change of `fileBytes` over the last 24 hours, or since the start when that is later; null = not known yet. */
@@ -280,6 +282,7 @@ const measurement = object({
   fileCount: count,
   fileBytes: count,
   rowCount: count,
+  memoryRowCount: count,
   oldestTime: text,
   newestTime: text,
 })

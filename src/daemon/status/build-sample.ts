@@ -193,16 +193,25 @@ export function storedOf({
   fileCount,
   byteCount,
   rowCount,
+  memoryRowCount,
   minNs,
   maxNs,
 }: {
   readonly fileCount: number
   readonly byteCount: number
   readonly rowCount: number
+  readonly memoryRowCount: number
   readonly minNs: bigint | null
   readonly maxNs: bigint | null
 }) {
-  return { fileCount, fileBytes: byteCount, rowCount, oldestTime: timeOfNs(minNs), newestTime: timeOfNs(maxNs) }
+  return {
+    fileCount,
+    fileBytes: byteCount,
+    rowCount,
+    memoryRowCount,
+    oldestTime: timeOfNs(minNs),
+    newestTime: timeOfNs(maxNs),
+  }
 }
 
 function storageOf(storage: StorageInsight): StorageSample {

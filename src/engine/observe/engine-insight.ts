@@ -15,11 +15,13 @@ import { SIZE_CLASS_BYTES } from '../storage/table-totals.js'
 import { type CountingParts, type EngineStats, readEngineCounters } from './engine-counters.js'
 import { EngineInspection, type Inspection } from './inspection.js'
 
-/** Totals over Parquet files. Times are null when there is no file. */
+/** Files and bytes are those on disk. Rows and times include the rows in memory; times are null when there is no row. */
 export interface StoredTotals {
   readonly fileCount: number
   readonly byteCount: number
   readonly rowCount: number
+  /** The part of `rowCount` that is not in files yet. */
+  readonly memoryRowCount: number
   readonly minNs: bigint | null
   readonly maxNs: bigint | null
 }
@@ -146,7 +148,7 @@ export class LocalInsight implements EngineInsight {
       const runtime = state.runtime(name)
       const policies = retentionPolicies.map((policy) => ({
         policy,
-        ...sumOf((byPolicy.get(policyKey(name, policy.name)) ?? []).map(storedIn)),
+        ...sumOf((byPolicy.get(policyKey(name, policy.name)) ?? []).map((table) => this.#storedIn(table))),
       }))
       return {
         name,
@@ -187,7 +189,7 @@ export class LocalInsight implements EngineInsight {
     for (const table of state.storage.tables()) {
       const { name } = table
       if (name.database === database && name.retentionPolicy === retentionPolicy)
-        stored.set(name.measurement, storedIn(table))
+        stored.set(name.measurement, this.#storedIn(table))
     }
     return state.catalog.measurementsOf(database, retentionPolicy).map((name) => ({
       name,
@@ -231,6 +233,12 @@ export class LocalInsight implements EngineInsight {
   }
 
   /** For each policy with a limited duration, the shard group that expires next. */
+  #storedIn(table: TableState): StoredTotals {
+    const { rowCount, spans } = this.#sources.state.storage.inMemory(table)
+    const inMemory = [{ rowCount, memoryRowCount: rowCount }, ...spans]
+    return sumOf([table.totals, ...inMemory].map((part) => ({ ...NOTHING_STORED, ...part })))
+  }
+
   #expiries(): Expiry[] {
     const { state } = this.#sources
     const byPolicy = new Map<string, Expiry>()
@@ -255,27 +263,30 @@ export class LocalInsight implements EngineInsight {
   }
 }
 
-const NOTHING_STORED: StoredTotals = { fileCount: 0, byteCount: 0, rowCount: 0, minNs: null, maxNs: null }
+const NOTHING_STORED: StoredTotals = {
+  fileCount: 0,
+  byteCount: 0,
+  rowCount: 0,
+  memoryRowCount: 0,
+  minNs: null,
+  maxNs: null,
+}
 
 function policyKey(database: string, retentionPolicy: string): string {
   return `${database}\0${retentionPolicy}`
 }
 
-function storedIn({ totals }: TableState): StoredTotals {
-  const { fileCount, byteCount, rowCount, minNs, maxNs } = totals
-  return { fileCount, byteCount, rowCount, minNs, maxNs }
-}
-
 function sumOf(parts: readonly StoredTotals[]): StoredTotals {
-  let { fileCount, byteCount, rowCount, minNs, maxNs } = NOTHING_STORED
+  let { fileCount, byteCount, rowCount, memoryRowCount, minNs, maxNs } = NOTHING_STORED
   for (const part of parts) {
     fileCount += part.fileCount
     byteCount += part.byteCount
     rowCount += part.rowCount
+    memoryRowCount += part.memoryRowCount
     if (part.minNs !== null && (minNs === null || part.minNs < minNs)) minNs = part.minNs
     if (part.maxNs !== null && (maxNs === null || part.maxNs > maxNs)) maxNs = part.maxNs
   }
-  return { fileCount, byteCount, rowCount, minNs, maxNs }
+  return { fileCount, byteCount, rowCount, memoryRowCount, minNs, maxNs }
 }
 
 function topValues(ordinals: Uint32Array, read: (ordinal: number) => string): TagInsight['values'] {

@@ -102,6 +102,10 @@ export class Generations {
     }
   }
 
+  rowCountOf(key: string): number {
+    return this.#rowsOf(key).reduce((sum, { rowCount }) => sum + rowCount, 0)
+  }
+
   spansOf(key: string): TimeSpan[] {
     return this.#rowsOf(key).flatMap(({ span }) => span ?? [])
   }

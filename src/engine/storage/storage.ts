@@ -99,6 +99,12 @@ export class Storage {
     return this.#parts.generations.rowCount
   }
 
+  /** The rows of a table that are not in files yet, and their times. */
+  inMemory({ key }: TableState): { readonly rowCount: number; readonly spans: readonly TimeSpan[] } {
+    const { generations } = this.#parts
+    return { rowCount: generations.rowCountOf(key), spans: generations.spansOf(key) }
+  }
+
   tables(): IterableIterator<TableState> {
     return this.#parts.tables.values()
   }

@@ -76,11 +76,15 @@ const STORED_COLUMNS: readonly Column[] = [
   textColumn('newest', 'NEWEST', 16, 6),
 ]
 
-type Stored = Pick<DatabaseSample, 'fileCount' | 'fileBytes' | 'rowCount' | 'oldestTime' | 'newestTime'>
+type Stored = Pick<
+  DatabaseSample,
+  'fileCount' | 'fileBytes' | 'rowCount' | 'memoryRowCount' | 'oldestTime' | 'newestTime'
+>
 
 function storedCells(stored: Stored, isKnown: boolean): Record<string, Cell> {
   const known = (value: number) => (isKnown ? value : null)
-  const density = stored.rowCount === 0 ? null : stored.fileBytes / stored.rowCount
+  const fileRowCount = stored.rowCount - stored.memoryRowCount
+  const density = fileRowCount === 0 ? null : stored.fileBytes / fileRowCount
   return {
     files: numberCell(known(stored.fileCount), formatCount),
     bytes: numberCell(known(stored.fileBytes), formatBytes),

@@ -28,11 +28,15 @@ describe('the database seen from inside', () => {
       seriesCount: 7,
       measurementCount: 1,
       fileCount: 0,
-      minNs: null,
+      rowCount: 100,
+      memoryRowCount: 100,
+      minNs: TEST_NOW_NS - 99_000_000_000n,
+      maxNs: TEST_NOW_NS,
     })
+    expect(test.engine.observe.measurements('db', 'autogen')).toMatchObject([{ name: 'cpu', rowCount: 100 }])
     await test.engine.flush()
     const [database] = test.engine.observe.databases()
-    expect(database).toMatchObject({ fileCount: 1, rowCount: 100, maxNs: TEST_NOW_NS })
+    expect(database).toMatchObject({ fileCount: 1, rowCount: 100, memoryRowCount: 0, maxNs: TEST_NOW_NS })
     expect(database.policies[0]).toMatchObject({ fileCount: 1, byteCount: database.byteCount })
     const { parquetFileCount, parquetBytes } = test.engine.observe.stats()
     expect([parquetFileCount, parquetBytes]).toEqual([1, database.byteCount])
