@@ -16,6 +16,7 @@ const paths = process.env.PATH.split(path.delimiter).filter((each) => !each.ends
 const env = {
   ...Object.fromEntries(own),
   npm_config_prefix: prefix,
+  npm_config_loglevel: 'error',
   PATH: [path.join(prefix, 'bin'), ...paths].join(path.delimiter),
   ROOT,
 }
