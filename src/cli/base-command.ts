@@ -3,6 +3,7 @@
 import { Flags } from '@oclif/core'
 import type { OperationSummary } from './operation-summary.js'
 import { RootCommand } from './root-command.js'
+import { talk } from './talk/talk.js'
 
 const GROUP = 'GLOBAL'
 
@@ -31,7 +32,7 @@ export abstract class BaseCommand extends RootCommand {
 
   /** Prints the summary, sets the exit code, and returns the document for `run` to return. */
   protected conclude({ lines, document, exitCode }: OperationSummary): Record<string, unknown> {
-    for (const line of lines) this.note(line)
+    for (const line of lines) talk[exitCode === 0 ? 'note' : 'surprise'](line)
     if (exitCode !== 0) process.exitCode = exitCode
     return document
   }

@@ -105,13 +105,12 @@ EXIT CODES
 
   async run() {
     const { flags } = await this.parse(Restore)
-    const [{ runRestoreCommand }, { describeRestored, isPartial, restoredDocument }] = await Promise.all([
-      import('../cli/backup/run-restore-command.js'),
-      import('../cli/backup/print-restored.js'),
-    ])
+    const [{ runRestoreCommand }, { describeLosses, describeRestored, isPartial, restoredDocument }] =
+      await Promise.all([import('../cli/backup/run-restore-command.js'), import('../cli/backup/print-restored.js')])
     const outcome = await runRestoreCommand(flags, this.config.version)
     if (isPartial(outcome)) process.exitCode = exitCode('partial')
     if (!flags.quiet) this.log(describeRestored(outcome, flags['dry-run']))
+    else if (!flags['dry-run']) for (const loss of describeLosses(outcome)) this.trouble(`warning: ${loss}`)
     return restoredDocument(outcome, flags['dry-run'])
   }
 }

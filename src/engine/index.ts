@@ -138,6 +138,8 @@ export type { HeldShardGroup, RetentionControl } from './upkeep/retention.js'
 export type { DayDigest, DayDigests } from './upkeep/row-digests.js'
 export {
   checkRecord,
+  decodeRecord,
+  NO_SERIES,
   placeholderRecord,
   type RecordHead,
   type RecordKind,

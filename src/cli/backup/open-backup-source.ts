@@ -12,9 +12,12 @@ import { type TargetFlagValues, withDirectory } from '../open-target.js'
 import { talk } from '../talk/talk.js'
 import { findNodes, isAsked, noSuchNode, SINGLE_NODE } from './find-node.js'
 
+type KnownBackup = Pick<BackupNote, 'id' | 'repository'>
+
 export interface BackupSource {
   openCheckpoint(): Promise<Checkpoint>
-  noteBackup(note: BackupNote): Promise<void>
+  /** Resolves with the last backups that the database knows, newest first. */
+  noteBackup(note: BackupNote): Promise<readonly KnownBackup[]>
 }
 
 export interface SourceFlagValues extends TargetFlagValues {
@@ -29,7 +32,10 @@ export async function withBackupSource<T>(
   if (dataDir !== undefined) {
     if (node !== undefined && !isAsked(node, SINGLE_NODE)) throw noSuchNode(node, `${dataDir} is that of a single node`)
     return await withDirectory(dataDir, ({ engine }) =>
-      run({ openCheckpoint: () => engine.checkpoint(), noteBackup: (note) => engine.backups.add(note) }),
+      run({
+        openCheckpoint: () => engine.checkpoint(),
+        noteBackup: (note) => engine.backups.add(note).then(() => engine.backups.list()),
+      }),
     )
   }
   const clients = await openClients(flags)
@@ -57,6 +63,9 @@ async function sourceOf(clients: readonly HttpClient[]): Promise<BackupSource> {
       }
       return await RemoteCheckpoint.open(client)
     },
-    noteBackup: async (note) => void (await client.postJson('/api/v1/backups', { search: printBackupNote(note) })),
+    noteBackup: async (note) => {
+      const answer = await client.postJson('/api/v1/backups', { search: printBackupNote(note) })
+      return (answer as { backups?: KnownBackup[] }).backups ?? []
+    },
   }
 }

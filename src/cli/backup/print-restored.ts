@@ -10,6 +10,15 @@ export function isPartial({ rowOutcome, missingFiles }: Restored): boolean {
   return rowOutcome !== null && (rowOutcome.expiredRows > 0 || rowOutcome.leftOut.length > 0)
 }
 
+/** The losses that only the result tells. The restore itself warns of the others. */
+export function describeLosses({ removedDatabases, rowOutcome }: Restored): string[] {
+  const { expiredRows = 0 } = rowOutcome ?? {}
+  return [
+    ...removedDatabases.map((name) => `removed the database ${name}, because the set does not hold it`),
+    ...(expiredRows === 0 ? [] : [`left out ${formatCount(expiredRows)} rows that are older than their policy keeps`]),
+  ]
+}
+
 export function describeRestored(restored: Restored, isDryRun: boolean): string {
   const {
     set,
@@ -26,7 +35,8 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
     rowOutcome,
   } = restored
   const log = logRecords === 0 ? '' : `, and ${formatCount(logRecords)} records of the WAL`
-  const size = `${files} files, ${formatBytes(bytes)}, ${formatCount(rows)} rows${log}`
+  const bound = restored.isRowCountExact ? '' : 'at most '
+  const size = `${bound}${formatCount(rows)} rows in ${files} files, ${formatBytes(bytes)}${log}`
   if (isDryRun) return describePlan(restored, size)
   const lines = [`restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`, `  as of ${time}`]
   if (rowOutcome !== null) lines.push(...describeRows(rowOutcome))
@@ -76,6 +86,7 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     files: outcome.files,
     bytes: String(outcome.bytes),
     rows: String(outcome.rows),
+    rows_exact: outcome.isRowCountExact,
     log_records: outcome.logRecords,
     reused_files: outcome.reusedFiles,
     replaced: outcome.replaced,

@@ -103,7 +103,7 @@ async function create(flags: CreateFlags, program: string): Promise<Created> {
             isDryRun: flags['dry-run'],
             pace,
           })
-          if (!flags['dry-run']) await leaveNote(source, outcome, flags.repo)
+          if (!flags['dry-run']) await leaveNote(source, outcome, flags.repo, pace)
           return outcome
         })
         const pruned = await prune(flags, pace, store, created.manifest)
@@ -117,8 +117,11 @@ async function create(flags: CreateFlags, program: string): Promise<Created> {
   }
 }
 
-/** The set is complete by now. When the database cannot store the note (an older server, a full disk), only warn. */
-async function leaveNote(source: BackupSource, { manifest }: CreateOutcome, repo: string): Promise<void> {
+/**
+ * The set is complete by now. When the database cannot store the note (an older server, a full disk), only warn. The earlier
+ * notes show a repository that has lost its sets, such as the mount point of a disk that is not mounted.
+ */
+async function leaveNote(source: BackupSource, { manifest, isFirstSet }: CreateOutcome, repo: string, pace: BytePace) {
   const { id, time, type, verified, selection, missing, added } = manifest
   const note = {
     id,
@@ -130,9 +133,15 @@ async function leaveNote(source: BackupSource, { manifest }: CreateOutcome, repo
     byteCount: dataBytes(manifest),
     addedByteCount: added.bytes,
   } as const
-  await source.noteBackup(note).catch((error: Error) => {
-    talk.note(`warning: the database has no note of this backup: ${error.message}`)
+  const known = await source.noteBackup(note).catch((error: Error) => {
+    pace.warn(`the database has no note of this backup: ${error.message}`)
+    return []
   })
+  const earlier = known.find((other) => other.repository === note.repository && other.id !== id)
+  if (!isFirstSet || earlier === undefined) return
+  pace.warn(
+    `${repo} was empty, though the set ${earlier.id} was made there; check that its disk is mounted, and who removed the sets`,
+  )
 }
 
 /**

@@ -127,7 +127,8 @@ async function fixDifferences(run: DiffRun, { parts }: DiffReport) {
   for (const part of parts) print(renderPart(part))
   const described = parts.map(describePart)
   if (!flags.yes) {
-    talk.note(parts.length === 0 ? 'there is nothing to copy' : 'nothing was changed; add --yes to copy')
+    if (parts.length === 0) talk.note('there is nothing to copy')
+    else talk.surprise('nothing was changed; add --yes to copy')
     return { parts: described, copied_rows: null, rejected_rows: null, remaining: null }
   }
   const progress = ProgressReporter.fromFlags(flags)

@@ -48,6 +48,12 @@ export class Talk {
     if (!this.#isQuiet && !this.#isJson) say(message)
   }
 
+  /** A note that `--quiet` must not hide, because the command did less than its caller expects. */
+  surprise(message: string): void {
+    if (this.#isQuiet) this.trouble(message)
+    else this.note(message)
+  }
+
   trouble(message: string): void {
     say(this.#isJson ? JSON.stringify({ type: 'warning', message }) : message)
   }

@@ -74,6 +74,12 @@ EXIT CODES
         this.log(
           `${verb} ${copied.length} sets, ${blobs} blobs, ${formatBytes(bytes)}; ${present.length} sets existed already`,
         )
+      } else if (present.length === 0 && copied.length > 1) {
+        progress.warn(
+          `${flags.to} had none of the ${copied.length} sets; unless it is new, check that its disk is mounted`,
+        )
+      } else if (present.length + copied.length + damaged.length === 0) {
+        progress.warn(`${flags.repo} has no sets, so nothing was copied`)
       }
       for (const { id, reason } of damaged) this.log(`BAD  ${id}  ${reason}`)
       return {

@@ -78,6 +78,10 @@ EXIT CODES
     }
     if (!flags.quiet) this.log(describe(outcome, flags.yes))
     const { kept, removed, partial, removedBlobs, removedBytes } = outcome
+    const setCount = removed.length + partial.length
+    if (flags.quiet && !flags.yes && setCount + removedBlobs > 0) {
+      progress.warn(`nothing was removed; add --yes to remove ${setCount} sets and ${formatBytes(removedBytes)}`)
+    }
     return {
       schema: 'hyperbyte.backup.prune/1',
       repo: flags.repo,

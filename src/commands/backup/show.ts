@@ -22,7 +22,7 @@ const COLUMNS: readonly TableColumn[] = [
 export default class BackupShow extends BaseCommand {
   static override summary = 'Show the content of a backup set'
   static override description =
-    `Shows when and how the set was made, and the files, rows and bytes of each measurement. Rows that are only in the WAL are not counted.
+    `Shows when and how the set was made, and the files, rows and bytes of each measurement. Rows include those in the WAL. An overwritten, repaired or deleted point counts for each time that it is stored; \`restore\` counts the points that remain.
 
 EXIT CODES
   0 done   6 no such repository or set   7 a set of a newer format   8 the set's manifest is damaged`
@@ -43,7 +43,9 @@ EXIT CODES
       import('../../operations/backup/store/open-store.js'),
     ])
     const repository = await Repository.open(await openStore(flags.repo, process.env))
-    const { manifest, tables, check, isPinned } = await showSet(repository, flags.set)
+    const { manifest, tables, check, isPinned } = await showSet(repository, flags.set, (text) =>
+      this.trouble(`warning: ${text}`),
+    )
     this.log([...headOf({ manifest, check, isPinned, tables }), renderTables(tables)].join('\n'))
     return {
       schema: 'hyperbyte.backup.show/2',
@@ -95,7 +97,7 @@ function describeSelection({ databases, excluded, retentionPolicies, start, end 
 }
 
 function renderTables(tables: readonly TableContent[]): string {
-  if (tables.length === 0) return 'no files: all rows are in the WAL'
+  if (tables.length === 0) return 'no rows'
   return renderTable(COLUMNS, tables.map(toRow), { isHeaderShown: true }).trimEnd()
 }
 

@@ -72,6 +72,7 @@ EXIT CODES
       progress.finish({ faults: faults.length })
       if (faults.length > 0) process.exitCode = exitCode('mismatch')
       if (!flags.quiet || faults.length > 0) this.log(describe(outcome))
+      else if (outcome.sets.length === 0) progress.warn(`${flags.repo} has no sets, so nothing was checked`)
       return {
         schema: 'hyperbyte.backup.verify/1',
         repo: flags.repo,

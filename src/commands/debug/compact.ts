@@ -15,6 +15,7 @@ import { type ListOptions, listFlags } from '../../cli/output/list-table.js'
 import { formatBytes, formatSeconds } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
+import { talk } from '../../cli/talk/talk.js'
 import type {
   DebugBucket,
   DebugDoneMerge,
@@ -86,7 +87,7 @@ EXIT CODES
       if (flags.jobs > jobsMax) this.note(`${source.name} allows only ${jobsMax} merges at a time`)
       const job = flags.yes ? await this.#mergeAll(source, params, merges, flags) : null
       if (!flags.yes && flags.wait) await this.#waitForRunning(source, params, flags)
-      if (!flags.yes && !flags.wait && merges.length > 0) this.note('nothing was changed; add --yes to merge')
+      if (!flags.yes && !flags.wait && merges.length > 0) talk.surprise('nothing was changed; add --yes to merge')
       return { schema: 'hyperbyte.debug.compact/1', merges, running, jobs_max: jobsMax, buckets, job }
     })
   }

@@ -54,6 +54,8 @@ export interface CreateOptions {
 
 export interface CreateOutcome {
   readonly manifest: Manifest
+  /** The repository had no complete set before. */
+  readonly isFirstSet: boolean
   /** Files that the repository did not have, and their bytes. */
   readonly newFiles: number
   readonly newFileBytes: number
@@ -173,7 +175,7 @@ class Creation {
     await this.#confirm()
     await repository.finishSet(manifest)
     await this.#forgetUnfinished()
-    return this.#outcome(manifest, added, logBytes, registryBytes)
+    return { ...this.#outcome(manifest, added, logBytes, registryBytes), isFirstSet: ids.length === 0 }
   }
 
   /** What a backup would copy. WAL and registry count with their size before packing. */
@@ -201,7 +203,8 @@ class Creation {
       files,
       added: { files: missing.length, bytes: bytes + logBytes + registryBytes },
     })
-    return this.#outcome(manifest, { count: missing.length, bytes }, logBytes, registryBytes)
+    const isFirstSet = this.#repository === null || (await this.#repository.completeSets()).length === 0
+    return { ...this.#outcome(manifest, { count: missing.length, bytes }, logBytes, registryBytes), isFirstSet }
   }
 
   #manifestOf(info: CheckpointInfo, found: FoundInBackup): Manifest {
@@ -217,7 +220,7 @@ class Creation {
     added: { count: number; bytes: number },
     newLogBytes: number,
     newRegistryBytes: number,
-  ): CreateOutcome {
+  ): Omit<CreateOutcome, 'isFirstSet'> {
     const elapsedMs = performance.now() - this.#startedMs
     return { manifest, newFiles: added.count, newFileBytes: added.bytes, newLogBytes, newRegistryBytes, elapsedMs }
   }

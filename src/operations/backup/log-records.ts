@@ -3,7 +3,15 @@
  * the place of records that are not selected, and counts the records.
  */
 
-import { checkRecord, placeholderRecord, readRecordHead, splitRecords } from '../../engine/index.js'
+import {
+  checkRecord,
+  decodeRecord,
+  NO_SERIES,
+  placeholderRecord,
+  readRecordHead,
+  splitRecords,
+  type TableName,
+} from '../../engine/index.js'
 import { BackupError } from './backup-error.js'
 import type { ManifestLog, Selection } from './repository/manifest.js'
 import { isRecordIn } from './selection.js'
@@ -68,6 +76,16 @@ export class LogReader {
     this.#lastNs = timeNs ?? this.#lastNs
     const isIn = isRecordIn(this.#selection, database, retentionPolicy)
     return isIn ? record : placeholderRecord(sequence, timeNs ?? 0n)
+  }
+}
+
+/** The rows that these records write, by record and measurement. */
+export async function* writtenRows(records: AsyncIterable<Uint8Array>): AsyncGenerator<TableName & { rows: number }> {
+  for await (const bytes of records) {
+    const record = decodeRecord(bytes, () => NO_SERIES)
+    if (record.kind !== 'points') continue
+    const { database, retentionPolicy, measurements } = record
+    for (const { measurement, rowCount: rows } of measurements) yield { database, retentionPolicy, measurement, rows }
   }
 }
 

@@ -1,15 +1,18 @@
 /** Describes one set: its manifest, and its content by measurement. */
 
 import { BackupError } from './backup-error.js'
+import { LogReader, wholeRecords, writtenRows } from './log-records.js'
 import { readOrigins } from './made-order.js'
 import type { Manifest } from './repository/manifest.js'
 import type { Repository, SetCheck, SetEntry } from './repository/repository.js'
+import { readSegments } from './repository/segments.js'
 
 export interface TableContent {
   readonly database: string
   readonly retentionPolicy: string
   readonly measurement: string
   readonly files: number
+  /** In files and in the WAL. A point counts once for each time that it is stored. */
   readonly rows: number
   readonly bytes: number
 }
@@ -23,10 +26,11 @@ export interface ShownSet {
 }
 
 /** `id` may be `latest`. */
-export async function showSet(repository: Repository, id: string): Promise<ShownSet> {
+export async function showSet(repository: Repository, id: string, warn: (text: string) => void): Promise<ShownSet> {
   const entry = await findSet(repository, id)
   const manifest = await repository.manifest(entry.id)
-  return { manifest, tables: tablesOf(manifest), check: await repository.check(entry.id), isPinned: entry.isPinned }
+  const tables = await tablesOf(repository, manifest, warn)
+  return { manifest, tables, check: await repository.check(entry.id), isPinned: entry.isPinned }
 }
 
 /** Finds a complete set; `latest` is the one that was made last. Throws `missing`. */
@@ -42,19 +46,22 @@ export async function findSet(repository: Repository, id: string): Promise<SetEn
   })
 }
 
-function tablesOf({ files }: Manifest): TableContent[] {
+async function tablesOf(repository: Repository, { files, log }: Manifest, warn: (text: string) => void) {
   const tables = new Map<string, TableContent>()
-  for (const { database, retentionPolicy, measurement, rows, size } of files) {
+  const add = ({ database, retentionPolicy, measurement, files, rows, bytes }: TableContent): void => {
     const key = JSON.stringify([database, retentionPolicy, measurement])
-    const known = tables.get(key)
-    tables.set(key, {
-      database,
-      retentionPolicy,
-      measurement,
-      files: (known?.files ?? 0) + 1,
-      rows: (known?.rows ?? 0) + rows,
-      bytes: (known?.bytes ?? 0) + size,
-    })
+    const known = tables.get(key) ?? { files: 0, rows: 0, bytes: 0 }
+    const sums = { files: known.files + files, rows: known.rows + rows, bytes: known.bytes + bytes }
+    tables.set(key, { database, retentionPolicy, measurement, ...sums })
+  }
+  for (const file of files) add({ ...file, files: 1, bytes: file.size })
+  const bounds = { flushedSequence: BigInt(log.flushedSequence), lastSequence: BigInt(log.lastSequence) }
+  try {
+    const records = new LogReader(bounds, null).read(wholeRecords(readSegments(repository, log)))
+    for await (const written of writtenRows(records)) add({ ...written, files: 0, bytes: 0 })
+  } catch (error) {
+    // A damaged set is the one that an operator wants to look at.
+    warn(`the rows in the WAL are not all counted: ${(error as Error).message}`)
   }
   return [...tables].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, table]) => table)
 }

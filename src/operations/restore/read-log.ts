@@ -23,6 +23,11 @@ export interface LogEnd {
 export interface LogPlan {
   readonly laterDatabases: readonly StoredDatabase[]
   readonly end: LogEnd
+  /**
+   * True when the sets lack records between the end of this log and the chosen moment: no set has them, or no set of the
+   * same node and history was made at that moment or later.
+   */
+  readonly hasGap: boolean
 }
 
 /** Which records follow those of the set. */
@@ -32,12 +37,8 @@ export interface LogGoal {
 }
 
 export class RestoredLog {
-  readonly end: LogEnd
-  /**
-   * True when the sets lack records between the end of this log and the chosen moment: no set has them, or only sets of other
-   * nodes and other histories were made later.
-   */
-  hasGap = false
+  readonly #end: LogEnd
+  #hasGap: boolean
   readonly #repository: Repository
   readonly #manifest: Manifest
   readonly #later: readonly Manifest[]
@@ -49,7 +50,8 @@ export class RestoredLog {
     this.#later = later
     this.#goal = goal
     const { log, restores = [] } = manifest
-    this.end = { sequence: BigInt(log.flushedSequence), timeNs: null, history: restores }
+    this.#hasGap = goal !== null && ![manifest, ...later].some(({ time }) => parseTimeNs(time) >= goal.atNs)
+    this.#end = { sequence: BigInt(log.flushedSequence), timeNs: null, history: restores }
   }
 
   /** `goal`: null = only the records of the set. */
@@ -62,9 +64,7 @@ export class RestoredLog {
       if (next.instance === manifest.instance && next.selection === null) later.push(next)
     }
     const own = later.filter((next) => isFrom(goal.history, next.restores ?? []) && isLogContinued(manifest, next))
-    const log = new RestoredLog(repository, manifest, own, goal)
-    log.hasGap = own.length < later.length && !own.some(({ time }) => parseTimeNs(time) >= goal.atNs)
-    return log
+    return new RestoredLog(repository, manifest, own, goal)
   }
 
   /** Reads the log to its end, and finds the databases and policies that its records need and the set does not have. */
@@ -72,7 +72,8 @@ export class RestoredLog {
     const { log: whole, restores = [] } = this.#manifest
     if (this.#later.length === 0) {
       const timeNs = whole.lastTime === null ? null : BigInt(whole.lastTime)
-      return { laterDatabases: [], end: { sequence: BigInt(whole.lastSequence), timeNs, history: restores } }
+      const end = { sequence: BigInt(whole.lastSequence), timeNs, history: restores }
+      return { laterDatabases: [], end, hasGap: this.#hasGap }
     }
     const own = await this.#databasesOf(this.#manifest)
     /** Database → policy that is needed → the set that knows it. */
@@ -93,7 +94,7 @@ export class RestoredLog {
         if (retentionPolicies.length > 0) laterDatabases.push({ name, retentionPolicies, defaultRetentionPolicy })
       }
     }
-    return { laterDatabases, end: log.end }
+    return { laterDatabases, end: log.#end, hasGap: log.#hasGap }
   }
 
   /**
@@ -109,9 +110,8 @@ export class RestoredLog {
   }
 
   async #recordBytes(selection: Selection | null): Promise<number> {
-    const log = new RestoredLog(this.#repository, this.#manifest, this.#later, this.#goal)
     let byteCount = 0
-    for await (const { length } of log.records(selection)) byteCount += length
+    for await (const { length } of this.records(selection)) byteCount += length
     return byteCount
   }
 
@@ -124,15 +124,15 @@ export class RestoredLog {
   }
 
   /**
-   * Yields one record at a time; `end` tells how far it went. A record of a database that is not selected becomes a
-   * placeholder.
+   * Yields one record at a time. A record of a database that is not selected becomes a placeholder.
    */
   async *records(selection: Selection | null): AsyncGenerator<Uint8Array> {
-    for await (const { record } of this.#read(selection)) yield record
+    const log = new RestoredLog(this.#repository, this.#manifest, this.#later, this.#goal)
+    for await (const { record } of log.#read(selection)) yield record
   }
 
   async *#read(selection: Selection | null): AsyncGenerator<{ manifest: Manifest; record: Uint8Array }> {
-    const { end } = this
+    const end = this.#end
     for (const manifest of [this.#manifest, ...this.#later]) {
       const { log, restores = [] } = manifest
       const flushedSequence = BigInt(log.flushedSequence)
@@ -141,7 +141,7 @@ export class RestoredLog {
       if (lastShared !== null && (lastShared <= end.sequence || lastShared <= flushedSequence)) continue
       // The later set has these records only as rows in its files: its log begins behind them.
       if (flushedSequence > end.sequence) {
-        this.hasGap = true
+        this.#hasGap = true
         return
       }
       for await (const record of this.#recordsOf(manifest, selection)) {
@@ -149,7 +149,7 @@ export class RestoredLog {
         if (lastShared !== null && sequence > lastShared) break
         // The number was used again: the directory was put back without a restore, or by a version that did not note it.
         if (sequence === end.sequence && end.timeNs !== null && timeNs !== end.timeNs) {
-          this.hasGap = true
+          this.#hasGap = true
           return
         }
         if (sequence <= end.sequence) continue

@@ -17,6 +17,7 @@ import {
   type Engine,
   HyperbyteError,
   inspectDataDirectory,
+  inspectWal,
   makeDirectory,
   makePrivateDirectory,
   openRestored,
@@ -36,6 +37,7 @@ import {
 import { BackupError } from '../backup/backup-error.js'
 import type { BytePace } from '../backup/byte-pace.js'
 import type { History } from '../backup/history.js'
+import { writtenRows } from '../backup/log-records.js'
 import type { Manifest, ManifestFile, Selection } from '../backup/repository/manifest.js'
 import { Repository } from '../backup/repository/repository.js'
 import { withLock } from '../backup/repository/repository-lock.js'
@@ -45,6 +47,7 @@ import { formatTimeNs, parseTimeNs } from '../backup/set-id.js'
 import type { BlobStore } from '../backup/store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { chooseSet, type SetChoice } from './choose-set.js'
+import { countRows, type RowCount } from './count-rows.js'
 import { type LogEnd, RestoredLog } from './read-log.js'
 
 export type IfExists = 'fail' | 'merge' | 'replace'
@@ -74,13 +77,12 @@ export interface RestoreDirectoryOptions {
   readonly withEngine: <T>(dataDir: string, run: (engine: Engine) => Promise<T>) => Promise<T>
 }
 
-export interface RestoreOutcome {
+export interface RestoreOutcome extends RowCount {
   readonly set: string
   /** RFC 3339: the moment that the restored data is from. */
   readonly time: string
   readonly files: number
   readonly bytes: number
-  readonly rows: number
   readonly logRecords: number
   /** Files that an earlier, unfinished restore had copied. */
   readonly reusedFiles: number
@@ -142,6 +144,8 @@ class DirectoryRestore {
   #reusedFiles = 0
   #removedDatabases: readonly string[] = []
   #missingFiles: readonly ManifestFile[] = []
+  /** Null while the restored database has not been opened. */
+  #rowCount: RowCount | null = null
 
   constructor(options: RestoreDirectoryOptions, repository: Repository) {
     this.#options = options
@@ -169,23 +173,21 @@ class DirectoryRestore {
     const wholeStage = resumed?.isWhole === true ? resumed : null
     const goal = atNs === null ? null : { atNs: BigInt(atNs), history }
     const log = await RestoredLog.open(this.#repository, manifest, goal)
-    const { laterDatabases, end } = await log.plan()
+    const { laterDatabases, end, hasGap } = await log.plan()
     const files = await this.#presentFiles(manifest, this.#checkParts(manifest, laterDatabases))
     await this.#checkPolicies(manifest, laterDatabases)
     const replacedAs = wholeStage === null ? await this.#checkTarget(manifest, laterDatabases) : wholeStage.replacedAs
     const isReplacing = replacedAs !== null
     if (wholeStage === null) await this.#checkRoom(files, log)
-    if (isDryRun) {
-      await readToEnd(log.records(selection))
-      this.#tellGap(log)
-      return this.#outcome(manifest, files, log, isReplacing)
-    }
-    if (resumed === null) await rm(this.#stage, { recursive: true, force: true })
+    if (resumed === null && !isDryRun) await rm(this.#stage, { recursive: true, force: true })
     const emptyStage = { ...request, history, isWhole: false, replacedAs, isOldAside: replacedAs === null }
     const parts = { manifest, files, log, end, laterDatabases }
-    await this.#moveIn(wholeStage ?? (await this.#fillStage(parts, emptyStage)))
-    this.#tellGap(log)
-    return this.#outcome(manifest, files, log, isReplacing)
+    const stage = isDryRun ? null : (wholeStage ?? (await this.#fillStage(parts, emptyStage)))
+    const rowCount = this.#rowCount ?? (await this.#storedRows(files, log))
+    if (stage !== null) await this.#moveIn(stage)
+    const outcome = { ...this.#outcome(manifest, files, end, isReplacing), ...rowCount }
+    if (goal !== null && hasGap) this.#tellGap(goal.atNs, outcome.time)
+    return outcome
   }
 
   async #fillStage(parts: StageParts, state: StageState): Promise<StageState> {
@@ -320,8 +322,16 @@ class DirectoryRestore {
     const expected = files.length
     await withEngine(this.#stage, async (engine) => {
       const { parquetFileCount } = engine.observe.stats()
-      if (parquetFileCount >= expected) return
-      throw new BackupError('damaged', `the restored database has ${parquetFileCount} files instead of ${expected}`)
+      if (parquetFileCount < expected) {
+        throw new BackupError('damaged', `the restored database has ${parquetFileCount} files instead of ${expected}`)
+      }
+      const missingIds = this.#missingFiles.map(({ id }) => id)
+      // The restore is worth more than the number.
+      this.#rowCount = await countRows(engine, missingIds, pace.signal).catch((error: Error) => {
+        pace.signal.throwIfAborted()
+        pace.warn(`the restored rows could not be counted: ${error.message}`)
+        return null
+      })
     })
     if (isRenamed) {
       const registrySelection = toRegistrySelection(selection, renames)
@@ -371,9 +381,18 @@ class DirectoryRestore {
     return files.filter((file) => isFileIn(selection, file))
   }
 
-  #tellGap({ hasGap }: RestoredLog): void {
-    if (hasGap)
-      this.#options.pace.warn('the backups lack the WAL up to that time: the restored data is from an earlier moment')
+  #tellGap(askedNs: bigint, reached: string): void {
+    this.#options.pace.warn(
+      `the restored data is from an earlier moment, ${reached}: no backup has the WAL from then up to ${formatTimeNs(askedNs)}. ` +
+        'To reach any moment, back up more often than the server flushes (data.flush-age-max)',
+    )
+  }
+
+  /** The rows in the files and in the WAL, without opening the database. */
+  async #storedRows(files: readonly ManifestFile[], log: RestoredLog): Promise<RowCount> {
+    let rows = this.#restored(files).reduce((sum, file) => sum + file.rows, 0)
+    for await (const written of writtenRows(log.records(this.#options.selection))) rows += written.rows
+    return { rows, isRowCountExact: rows === 0 }
   }
 
   /** Throws `missing` when a policy that the flags name is in none of the selected databases. */
@@ -433,7 +452,14 @@ class DirectoryRestore {
     }
     const hint = 'restore into another directory, or replace this one with --if-exists replace'
     if (content === 'damaged') throw new BackupError('conflict', `${this.#into} holds a damaged database`, { hint })
-    const lines = content.map(({ database, rowCount }) => `${database} ${rowCount} rows`)
+    const inWal = new Set<string>()
+    await inspectWal(this.#into, ({ kind, database, isFlushed }) => {
+      if (kind === 'points' && !isFlushed) inWal.add(database)
+    })
+    const lines = content.map(
+      ({ database, rowCount }) =>
+        `${database} ${rowCount} rows${inWal.has(database) ? ' in files and more in the WAL' : ''}`,
+    )
     throw new BackupError('conflict', `${this.#into} holds a database: ${lines.join(', ') || 'empty'}`, { hint })
   }
 
@@ -468,20 +494,19 @@ class DirectoryRestore {
   #outcome(
     manifest: Manifest,
     chosen: readonly ManifestFile[],
-    log: RestoredLog,
+    end: LogEnd,
     isReplacing: boolean,
-  ): RestoreOutcome {
+  ): Omit<RestoreOutcome, keyof RowCount> {
     const { choice } = this.#options
     const files = this.#restored(chosen)
-    const reachedNs = log.end.timeNs
+    const reachedNs = end.timeNs
     const isLater = choice.kind === 'at' && reachedNs !== null && reachedNs > parseTimeNs(manifest.time)
     return {
       set: manifest.id,
       time: isLater ? formatTimeNs(reachedNs) : manifest.time,
       files: files.length,
       bytes: files.reduce((sum, { size }) => sum + size, 0),
-      rows: files.reduce((sum, { rows }) => sum + rows, 0),
-      logRecords: Number(log.end.sequence - BigInt(manifest.log.flushedSequence)),
+      logRecords: Number(end.sequence - BigInt(manifest.log.flushedSequence)),
       reusedFiles: this.#reusedFiles,
       replaced: isReplacing,
       removedDatabases: this.#removedDatabases,
@@ -535,10 +560,6 @@ async function writeSynced(file: string, pieces: AsyncIterable<Uint8Array>): Pro
   } finally {
     await handle.close()
   }
-}
-
-async function readToEnd(pieces: AsyncIterable<unknown>): Promise<void> {
-  for await (const _ of pieces);
 }
 
 async function moveIfThere(from: string, to: string): Promise<void> {

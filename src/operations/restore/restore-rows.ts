@@ -58,6 +58,7 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
 }
 
 const OUTCOME = 'outcome'
+const BEGUN = 'begun'
 const NOTHING_WRITTEN = { writtenRows: 0, expiredRows: 0, skippedSlices: 0, leftOut: [] }
 
 export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreRowsOutcome> {
@@ -87,12 +88,13 @@ export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreR
   await writeFile(path.join(stage, OUTCOME), JSON.stringify(outcome), { flush: true })
   const written = await writeRows(options, stage, staged.into)
   await rm(stage, { recursive: true, force: true })
-  // A stage of an earlier version has no such list.
-  const { missingFiles = [] } = outcome
+  // A stage of an earlier version has neither.
+  const { missingFiles = [], isRowCountExact = false } = outcome
   return {
     ...outcome,
     ...written,
     missingFiles,
+    isRowCountExact,
     removedDatabases: [],
     existing: '',
     elapsedMs: performance.now() - startedMs,
@@ -138,6 +140,8 @@ async function writeRows(options: RestoreRowsOptions, stage: string, dataDir: st
     return await options.withEngine(dataDir, (engine) => new RowRestore(options, engine, stage).run())
   } catch (error) {
     options.pace.warn(`the set stays in ${stage}: run the same restore again to go on, or remove the folder`)
+    const copy = (await readBegun(stage))?.copy ?? null
+    if (copy !== null) options.pace.warn(`the replaced databases are backed up as the set ${copy}`)
     throw error
   }
 }
@@ -165,6 +169,14 @@ interface Begun {
   readonly replaced: readonly string[]
 }
 
+async function readBegun(stage: string): Promise<Begun | null> {
+  try {
+    return JSON.parse(await readFile(path.join(stage, BEGUN), 'utf8')) as Begun
+  } catch {
+    return null
+  }
+}
+
 type Written = Omit<RestoreRowsOutcome, 'existing' | Exclude<keyof RestoreOutcome, 'replaced'>>
 
 /** The note about a finished slice, one line of `STAGE/written`. */
@@ -180,7 +192,7 @@ class RowRestore {
   readonly #staged: StagedRows
   readonly #target: TargetDatabases
   readonly #journal: string
-  readonly #begun: string
+  readonly #stage: string
 
   constructor(options: RestoreRowsOptions, engine: Engine, stage: string) {
     this.#options = options
@@ -189,7 +201,7 @@ class RowRestore {
     this.#staged = new StagedRows(engine, { rowsPerScan: ROWS_PER_SCAN, selection, now, signal: pace.signal })
     this.#target = new TargetDatabases(options.target)
     this.#journal = path.join(stage, 'written')
-    this.#begun = path.join(stage, 'begun')
+    this.#stage = stage
   }
 
   async run(): Promise<Written> {
@@ -219,7 +231,7 @@ class RowRestore {
   /** Drops databases that the restore replaces, after a copy of them. Throws `conflict` when `ifExists` is `fail`. */
   async #makeRoom(databases: readonly Database[], isAnyDone: boolean): Promise<Begun> {
     const { target, ifExists, safeguard } = this.#options
-    const begun = await this.#readBegun()
+    const begun = await readBegun(this.#stage)
     // No slice is finished, so the earlier restore may have been cut off between two drops: drop again.
     if (begun !== null && !isAnyDone) await this.#target.drop(begun.replaced)
     if (begun !== null) return begun
@@ -227,17 +239,9 @@ class RowRestore {
     if (ifExists === 'fail') await refuseExisting(target, existing)
     const copy = existing.length > 0 && ifExists === 'replace' ? await safeguard(existing) : null
     const made = { copy, replaced: copy === null ? [] : existing }
-    await writeFile(this.#begun, JSON.stringify(made), { flush: true })
+    await writeFile(path.join(this.#stage, BEGUN), JSON.stringify(made), { flush: true })
     await this.#target.drop(made.replaced)
     return made
-  }
-
-  async #readBegun(): Promise<Begun | null> {
-    try {
-      return JSON.parse(await readFile(this.#begun, 'utf8')) as Begun
-    } catch {
-      return null
-    }
   }
 
   async #readJournal(): Promise<Map<string, WrittenSlice>> {

@@ -31,6 +31,8 @@ export interface Slice extends TableName {
   readonly maxNs: bigint
   /** Rows in files; a point that is in several files counts several times. */
   readonly rowCount: number
+  /** False: each row in the files is a point of its own, and none is deleted. */
+  readonly mayRepeat: boolean
 }
 
 export interface StagedRowsOptions {
@@ -64,14 +66,18 @@ export class StagedRows {
     this.#options = options
   }
 
-  async slices(): Promise<Slice[]> {
+  /** `missingIds`: files that the registry lists and the directory lacks. */
+  async slices(missingIds: readonly number[] = []): Promise<Slice[]> {
     const checkpoint = await this.#engine.checkpoint()
     const slices = new Map<string, Slice>()
+    const files = this.#engine.observe.inspection.files()
+    const withDeletes = new Set(files.filter(({ hiddenCount }) => hiddenCount > 0).map(({ file }) => file.id))
     try {
       for await (const entry of decodeRegistry(checkpoint.registry())) {
         const file = fileEntryOf(entry)
-        if (file === null) continue
-        const slice = this.#sliceOf(file)
+        if (file === null || missingIds.includes(file.id)) continue
+        const mayRepeat = file.late !== null || file.repeats !== undefined || withDeletes.has(file.id)
+        const slice = { ...this.#sliceOf(file), mayRepeat }
         const known = slices.get(keyOf(slice))
         slices.set(keyOf(slice), known === undefined ? slice : join(known, slice))
       }
@@ -198,7 +204,7 @@ export class StagedRows {
   }
 
   /** A shard group keeps its bounds when the policy's shard duration changes, so they come from the group. */
-  #sliceOf({ table, bucketStartNs, minNs, maxNs, rowCount }: FileEntry): Slice {
+  #sliceOf({ table, bucketStartNs, minNs, maxNs, rowCount }: FileEntry): Omit<Slice, 'mayRepeat'> {
     const groups = this.#engine.catalog.shardGroups(table.database, table.retentionPolicy)
     const group = groups.find(({ startNs }) => startNs === bucketStartNs)
     assert(group !== undefined, 'a file belongs to a shard group')
@@ -228,7 +234,7 @@ export class StagedRows {
 
 function join(a: Slice, b: Slice): Slice {
   const [minNs, maxNs] = [earliest(a.minNs, b.minNs), latest(a.maxNs, b.maxNs)]
-  return { ...a, minNs, maxNs, rowCount: a.rowCount + b.rowCount }
+  return { ...a, minNs, maxNs, rowCount: a.rowCount + b.rowCount, mayRepeat: a.mayRepeat || b.mayRepeat }
 }
 
 /** Cuts a range into parts of equal length. */
