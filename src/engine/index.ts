@@ -129,7 +129,7 @@ export { databaseNamesOf, fileEntryOf, type RegistryEntry } from './registry/reg
 export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
 export { type RegistrySelection, selectEntries } from './registry/select-entries.js'
 export type { BucketFiles, BucketSource, HeldBuckets, LogPiece, Replica } from './replica.js'
-export { DIGEST_VERSION } from './storage/digest-rows.js'
+export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 export type { ShardGroupFacts } from './upkeep/housekeeping.js'
 export type { RunningMerge } from './upkeep/merge-runner.js'

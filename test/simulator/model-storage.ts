@@ -14,16 +14,16 @@ import { isStampField, isValid } from '../../src/engine/index.js'
 import { decodeSeriesKey } from '../../src/engine/metadata/series-key.js'
 import type { FileEntry } from '../../src/engine/registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../../src/engine/registry/tombstone-entry.js'
-import { adoptFiles } from '../../src/engine/storage/adopt-files.js'
+import type { Storage } from '../../src/engine/storage/storage.js'
+import type { StorageParts } from '../../src/engine/storage/storage-parts.js'
+import { TableState } from '../../src/engine/storage/table-state.js'
+import { adoptFiles } from '../../src/engine/storage/write/adopt-files.js'
 import {
   type MergeChange,
   mergeChange,
   plannedMerges,
   shardGroupsOf,
-} from '../../src/engine/storage/merge-shard-group.js'
-import type { Storage } from '../../src/engine/storage/storage.js'
-import type { StorageParts } from '../../src/engine/storage/storage-parts.js'
-import { TableState } from '../../src/engine/storage/table-state.js'
+} from '../../src/engine/storage/write/merge-shard-group.js'
 import type { ModelDisk } from './model-disk.js'
 import { newestValues, placeOf, type StampedValue } from './newest-values.js'
 

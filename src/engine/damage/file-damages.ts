@@ -5,7 +5,7 @@
 
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { FileFault, FileFaults } from '../storage/stored-files.js'
+import type { FileFault, FileFaults } from '../storage/files/stored-files.js'
 import { type Damage, isFileDamage } from './damage.js'
 import type { DamageBook } from './damage-book.js'
 import { setAside } from './set-aside.js'

@@ -10,7 +10,7 @@ import { ALL_TIME, type TimeRange, type TimeSpan } from '../domain/time-range.js
 import type { Tombstone } from '../domain/tombstone.js'
 import type { HiddenRows, MemtableField, MemtableTable } from '../memtable/memtable-table.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { StagedTable } from './staged-table.js'
+import type { StagedTable } from './sql/staged-table.js'
 import { clipSpan, unionSpans } from './time-span.js'
 
 export interface FileSource {

@@ -7,11 +7,11 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import type { SeriesTable } from '../metadata/series-table.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { FileReader } from './file-reader.js'
-import type { FilesWriter } from './files-writer.js'
+import type { FileReader } from './blocks/file-reader.js'
+import type { FileFaults, StoredFiles } from './files/stored-files.js'
 import type { Generations } from './generations.js'
-import type { FileFaults, StoredFiles } from './stored-files.js'
 import type { TableState } from './table-state.js'
+import type { FilesWriter } from './write/files-writer.js'
 
 export interface StorageOptions {
   readonly dataDir: string

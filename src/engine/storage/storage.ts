@@ -15,14 +15,22 @@ import type { Memtable } from '../memtable/memtable.js'
 import type { Tag } from '../metadata/series-table.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
-import { type Adoption, adoptFiles } from './adopt-files.js'
-import { ColumnCache, type WarmPart } from './column-cache.js'
-import { type BucketCopy, copyBucket } from './copy-bucket.js'
-import type { FileChange, FileRemoval } from './file-change.js'
-import { type CachedPiece, FileReader } from './file-reader.js'
-import { FilesWriter } from './files-writer.js'
-import { type FlushResult, flushMemtable, type RowsOfTable } from './flush-memtable.js'
+import { ColumnCache, type WarmPart } from './blocks/column-cache.js'
+import { type CachedPiece, FileReader } from './blocks/file-reader.js'
+import { OpenFiles } from './files/open-files.js'
+import { makeReadAtOnce } from './files/read-bytes.js'
+import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
+import { makePauses } from './pacer.js'
+import { seriesInSource, tagsInFile } from './sql/series-in-files.js'
+import type { StorageOptions, StorageParts } from './storage-parts.js'
+import { TableReader } from './table-reader.js'
+import { TableState } from './table-state.js'
+import { type Adoption, adoptFiles } from './write/adopt-files.js'
+import { type BucketCopy, copyBucket } from './write/copy-bucket.js'
+import type { FileChange, FileRemoval } from './write/file-change.js'
+import { FilesWriter } from './write/files-writer.js'
+import { type FlushResult, flushMemtable, type RowsOfTable } from './write/flush-memtable.js'
 import {
   type IsShardGroupAtRest,
   limitsOf,
@@ -32,15 +40,7 @@ import {
   type ShardGroupFiles,
   type ShardGroupMerge,
   shardGroupsOf,
-} from './merge-shard-group.js'
-import { OpenFiles } from './open-files.js'
-import { makePauses } from './pacer.js'
-import { makeReadAtOnce } from './read-bytes.js'
-import { seriesInSource, tagsInFile } from './series-in-files.js'
-import type { StorageOptions, StorageParts } from './storage-parts.js'
-import { type FileHold, StoredFiles } from './stored-files.js'
-import { TableReader } from './table-reader.js'
-import { TableState } from './table-state.js'
+} from './write/merge-shard-group.js'
 
 /**
  * The rows that a delete hides: those of these series (null = all) in this range, in every table for which `isMeant` is

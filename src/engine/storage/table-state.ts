@@ -9,8 +9,8 @@ import { subsumes } from '../domain/tombstone.js'
 import { NewestTimes } from '../memtable/newest-times.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
-import { moveTombstones } from './move-tombstones.js'
 import { type TableTotals, totalsOf } from './table-totals.js'
+import { moveTombstones } from './write/move-tombstones.js'
 
 const NO_TOMBSTONES: readonly TombstoneEntry[] = []
 

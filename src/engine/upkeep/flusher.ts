@@ -14,7 +14,7 @@ import type { EngineState } from '../engine-state.js'
 import { REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
-import { type FlushResult, joinFlushes, type RowsOfTable } from '../storage/flush-memtable.js'
+import { type FlushResult, joinFlushes, type RowsOfTable } from '../storage/write/flush-memtable.js'
 import { rememberMeasurements, storeManySeries } from '../stored-facts.js'
 
 /** A write waits this long for memory before it is refused. Telegraf gives up after 5 s. */

@@ -6,7 +6,7 @@
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { IsShardGroupAtRest } from '../storage/merge-shard-group.js'
+import type { IsShardGroupAtRest } from '../storage/write/merge-shard-group.js'
 import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-merge.js'
 
 /** A failed merge is tried again after this time. */

@@ -2,7 +2,7 @@
 
 import type { TableName } from '../domain/table-name.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { ShardGroupMerge } from '../storage/merge-shard-group.js'
+import type { ShardGroupMerge } from '../storage/write/merge-shard-group.js'
 
 export interface PlannedMerge {
   readonly table: TableName

@@ -7,7 +7,7 @@
 import { StoppableWaits } from '../domain/stoppable-waits.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { WarmPart } from '../storage/column-cache.js'
+import type { WarmPart } from '../storage/blocks/column-cache.js'
 
 /** Smaller files take no longer to read than DuckDB takes to open them. */
 const FILE_ROWS_MIN = 16_384

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { FileReader } from '../../../src/engine/storage/file-reader.js'
+import { FileReader } from '../../../src/engine/storage/blocks/file-reader.js'
 import { openTestEngine } from '../open-test-engine.js'
 
 const HOSTS = Array.from({ length: 100 }, (_, i) => 100 + i)

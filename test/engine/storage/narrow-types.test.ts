@@ -1,7 +1,7 @@
 /** Integers leave a file with as few bytes as the file's values need, and none changes on the way. */
 
 import { afterEach, expect, test } from 'vitest'
-import { narrowTypeOf } from '../../../src/engine/storage/compact-column.js'
+import { narrowTypeOf } from '../../../src/engine/storage/blocks/compact-column.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 let db: TestEngine | null = null

@@ -1,5 +1,5 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import { BlockLoader } from '../../../src/engine/storage/block-loader.js'
+import { BlockLoader } from '../../../src/engine/storage/blocks/block-loader.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 const ROWS = 20_000

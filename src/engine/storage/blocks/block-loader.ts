@@ -1,0 +1,171 @@
+/** Reads columns of a row group of a file: most are decoded here. DuckDB reads long texts, and files that it did not write. */
+
+import type { ColumnType } from '../../domain/column.js'
+import { assert } from '../../domain/errors.js'
+import { type CollectedColumn, ColumnCollector, roomFor } from '../../duckdb/column-collector.js'
+import type { Duckdb } from '../../duckdb/duckdb.js'
+import { literalPath } from '../../duckdb/literal-path.js'
+import { quoteIdentifier } from '../../duckdb/quote-sql.js'
+import { decodeChunk, type NumberValues, type Unpack } from '../../parquet/decode-chunk.js'
+import { decodeTexts } from '../../parquet/decode-texts.js'
+import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import { openZstd } from '../../parquet/open-zstd.js'
+import type { FileLayout } from '../../parquet/read-layout.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { OpenFiles } from '../files/open-files.js'
+import { type ReadAtOnce, readByPool } from '../files/read-bytes.js'
+import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
+import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
+import { type ChunkRead, decodeChunks } from './decode-chunks.js'
+import { type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
+
+export interface StoredColumn {
+  /** Its name in the file. */
+  readonly column: string
+  readonly type: ColumnType
+}
+
+export const SERIES: StoredColumn = { column: SERIES_COLUMN, type: 'unsigned' }
+export const TIME: StoredColumn = { column: TIME_COLUMN, type: 'time' }
+
+/** The file's `literalPath` is a value of the statement. DuckDB then reads the footer once, see `joinSelection`. */
+export const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
+
+export interface BlockPlace {
+  readonly file: FileEntry
+  readonly layout: FileLayout
+  /** Number of the row group. */
+  readonly block: number
+}
+
+type Piece = CompactColumn | SeriesRuns | BlockTimes
+
+interface ColumnRead {
+  readonly column: StoredColumn
+  /** Among the wanted columns. */
+  readonly index: number
+  /** Integers go to the narrowest array that holds them. */
+  readonly narrow: NarrowType | undefined
+  /** Null when DuckDB has to read it. */
+  readonly chunk: ChunkRead<Piece> | null
+}
+
+/** The ways to the bytes of files. */
+export interface FileAccess {
+  readonly duckdb: Duckdb
+  readonly openFiles: OpenFiles
+  readonly readAtOnce: ReadAtOnce
+  readonly absolute: (file: FileEntry) => string
+  readonly pause: () => Promise<void>
+}
+
+export class BlockLoader {
+  readonly #access: FileAccess
+  #unpack: Unpack | null = null
+
+  constructor(access: FileAccess) {
+    this.#access = access
+  }
+
+  /** Of the series, returns where each one begins, and of the times runs of equal steps. */
+  async load(place: BlockPlace, wanted: readonly StoredColumn[]): Promise<Piece[]> {
+    const rowCount = rowCountOf(place)
+    const reads = wanted.map((column, index) => planRead(column, index, place, rowCount))
+    const others = reads.filter(({ chunk }) => chunk === null)
+    const ours = reads.filter(({ chunk }) => chunk !== null).sort((a, b) => a.chunk!.offset - b.chunk!.offset)
+    const pieces: Piece[] = []
+    for (const some of [ours, others]) {
+      if (some.length === 0) continue
+      const loaded = await (some === ours ? this.#decode(place.file, some) : this.#collect(place, rowCount, some))
+      for (let i = 0; i < some.length; i++) pieces[some[i].index] = loaded[i]
+    }
+    return pieces
+  }
+
+  /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, or for DuckDB. */
+  loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
+    const { openFiles, readAtOnce, absolute } = this.#access
+    const path = absolute(place.file)
+    const handle = openFiles.opened(path)
+    const { chunk } = planRead(column, 0, place, rowCountOf(place))
+    if (handle === null || chunk === null || this.#unpack === null) return undefined
+    try {
+      const bytes = readAtOnce(handle, chunk.offset, chunk.byteCount)
+      return bytes === null ? undefined : chunk.decode(bytes, this.#unpack)
+    } catch (error) {
+      // The next reader looks at the disk again.
+      openFiles.forget(path)
+      throw error
+    }
+  }
+
+  async #decode(file: FileEntry, reads: readonly ColumnRead[]): Promise<Piece[]> {
+    const { openFiles, absolute, pause } = this.#access
+    this.#unpack ??= await openZstd()
+    const chunks = reads.map(({ chunk }) => chunk!)
+    return await openFiles.use(absolute(file), (handle) =>
+      decodeChunks((offset, byteCount) => readByPool(handle, offset, byteCount), chunks, pause),
+    )
+  }
+
+  async #collect(
+    { file, layout, block }: BlockPlace,
+    rowCount: number,
+    reads: readonly ColumnRead[],
+  ): Promise<Piece[]> {
+    const first = layout.groupStarts[block]
+    const names = reads.map(({ column, narrow }) => {
+      const name = quoteIdentifier(column.column)
+      return narrow === undefined ? name : `${name}::${narrow.sqlType}`
+    })
+    const empty = () => reads.map(({ column, narrow }) => roomForRead(column, narrow, rowCount))
+    const collector = new ColumnCollector(empty, rowCount)
+    // A column of this name hides DuckDB's number of the row.
+    const isNumberHidden = [...layout.columns.keys()].some((name) => name.toLowerCase() === 'file_row_number')
+    const rows = isNumberHidden
+      ? `LIMIT ${rowCount} OFFSET ${first}`
+      : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
+    const sql = `SELECT ${names.join(', ')} FROM ${FILE_RELATION} ${rows}`
+    await this.#access.duckdb.collect(sql, [literalPath(this.#access.absolute(file))], collector)
+    assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
+    return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
+  }
+}
+
+function rowCountOf({ layout, block }: BlockPlace): number {
+  return layout.groupStarts[block + 1] - layout.groupStarts[block]
+}
+
+function planRead(column: StoredColumn, index: number, { layout, block }: BlockPlace, rowCount: number): ColumnRead {
+  const { isDecoded, offsets, byteCounts, bounds } = layout.columns.get(column.column)!
+  const isBounded = column.type === 'integer' && bounds !== null
+  const narrow = isBounded ? narrowTypeOf(bounds.min[block], bounds.max[block]) : undefined
+  if (!isDecoded) return { column, index, narrow, chunk: null }
+  const decode = (bytes: Uint8Array, unpack: Unpack): Piece => {
+    if (column.type === 'string') return compactColumn(decodeTexts(bytes, unpack, rowCount))
+    const runsIn = column === SERIES ? seriesRunsIn : column === TIME ? blockTimesIn : undefined
+    const room = runsIn === undefined ? roomForRead(column, narrow, rowCount) : scratchFor(column, rowCount)
+    const decoded = { values: room.values as NumberValues, validity: null }
+    return decodeChunk<Piece>(bytes, unpack, decoded, runsIn) ?? pieceOf(column, { type: column.type, ...decoded })
+  }
+  return { column, index, narrow, chunk: { offset: offsets[block], byteCount: byteCounts[block], decode } }
+}
+
+function roomForRead({ type }: StoredColumn, narrow: NarrowType | undefined, rowCount: number): CollectedColumn {
+  if (narrow === undefined) return roomFor(type, rowCount)
+  return { type, values: new narrow.Values(rowCount), validity: null }
+}
+
+function pieceOf(column: StoredColumn, collected: CollectedColumn): Piece {
+  if (column === SERIES) return seriesRunsOf(collected.values as BigUint64Array)
+  return column === TIME ? blockTimesOf(collected.values as BigInt64Array) : compactColumn(collected)
+}
+
+let scratch = new ArrayBuffer(0)
+
+/** For the series ids and the times of rows, of which only runs are kept. */
+function scratchFor({ type }: StoredColumn, rowCount: number): CollectedColumn {
+  if (scratch.byteLength < rowCount * 8) scratch = new ArrayBuffer(rowCount * 8)
+  const Values = type === 'time' ? BigInt64Array : BigUint64Array
+  return { type, values: new Values(scratch, 0, rowCount), validity: null }
+}

@@ -1,0 +1,106 @@
+/**
+ * The times of a row group. Most points are measured at a fixed interval. Then the cache keeps a few runs of equal steps, and not
+ * eight bytes for each row.
+ */
+
+import { firstNotBelow } from '../../domain/first-not-below.js'
+import type { Page } from '../../parquet/decode-chunk.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
+import type { TimeOf } from './visible-runs.js'
+
+export interface BlockTimes {
+  readonly byteCount: number
+  /** The first time of each run, or the time of each row when `runs` is null. */
+  readonly values: BigInt64Array
+  readonly runs: {
+    /** The first row of each run. */
+    readonly starts: Uint32Array
+    readonly steps: BigInt64Array
+  } | null
+}
+
+const RUN_BYTES = 20
+/** Shorter runs would take longer to search, and save little memory. */
+const ROWS_PER_RUN_MIN = 8
+
+/** Does not keep `times`. */
+export function blockTimesOf(times: BigInt64Array): BlockTimes {
+  const free = placeValues(times, 0, times.length, KERNEL_START)
+  const runs = takeRuns(times.length, free, (...places) => kernel.findSteps(KERNEL_START, times.length, ...places))
+  return runs ?? { byteCount: times.byteLength, values: times.slice(), runs: null }
+}
+
+/** Returns null when the page has to be decoded. */
+export function blockTimesIn({ at, encoding, rowCount, free }: Page): BlockTimes | null {
+  return takeRuns(rowCount, free, (...places) => kernel.findPageSteps(at, encoding, rowCount, ...places))
+}
+
+function takeRuns(
+  rowCount: number,
+  firstsAt: number,
+  find: (firstsAt: number, stepsAt: number, startsAt: number, countMax: number) => number,
+): BlockTimes | null {
+  const countMax = Math.ceil(rowCount / ROWS_PER_RUN_MIN)
+  const stepsAt = placeAfter(firstsAt, countMax * 8)
+  const startsAt = placeAfter(stepsAt, countMax * 8)
+  placeAfter(startsAt, countMax * 4)
+  const count = find(firstsAt, stepsAt, startsAt, countMax)
+  if (count < 0) return null
+  const { buffer } = kernel.memory
+  return {
+    byteCount: count * RUN_BYTES,
+    values: new BigInt64Array(buffer, firstsAt, count).slice(),
+    runs: {
+      starts: new Uint32Array(buffer, startsAt, count).slice(),
+      steps: new BigInt64Array(buffer, stepsAt, count).slice(),
+    },
+  }
+}
+
+export function timeReader({ values, runs }: BlockTimes): TimeOf {
+  if (runs === null) return (row) => values[row]
+  const { starts, steps } = runs
+  return (row) => {
+    const run = runOf(starts, row)
+    // The step between the earliest and the latest time has 65 bits. The kernel leaves out the highest bit, too.
+    return BigInt.asIntN(64, values[run] + BigInt(row - starts[run]) * steps[run])
+  }
+}
+
+/** Returns the first of the rows `[from, to)` that is not before `timeNs`, or `to`. Their times are ascending. */
+export function firstRowFrom(times: BlockTimes, from: number, to: number, timeNs: bigint): number {
+  const { runs } = times
+  const timeOf = timeReader(times)
+  const run = runs === null ? 0 : runOf(runs.starts, from)
+  const isOneRun = runs !== null && (run + 1 === runs.starts.length || to <= runs.starts[run + 1])
+  if (!isOneRun || from === to) return firstNotBelow(timeOf, from, to, timeNs)
+  const aheadNs = timeNs - timeOf(from)
+  if (aheadNs <= 0n) return from
+  const stepNs = BigInt.asUintN(64, runs.steps[run])
+  return stepNs === 0n ? to : Math.min(to, from + Number((aheadNs - 1n) / stepNs) + 1)
+}
+
+/** Returns the times of the rows `[from, to)`. */
+export function timesOf(times: BlockTimes, from: number, to: number): BigInt64Array {
+  if (times.runs === null) return times.values.slice(from, to)
+  placeTimes(times, from, to, KERNEL_START)
+  return new BigInt64Array(kernelBytes().buffer, KERNEL_START, to - from).slice()
+}
+
+/** Writes the times of the rows `[from, to)` into the kernel's memory, and returns the next free place. */
+export function placeTimes({ values, runs }: BlockTimes, from: number, to: number, at: number): number {
+  if (runs === null) return placeValues(values, from, to, at)
+  const { starts, steps } = runs
+  const free = placeAfter(at, (to - from) * 8)
+  for (let row = from, run = runOf(starts, from); row < to; run++) {
+    const end = run + 1 < starts.length ? Math.min(to, starts[run + 1]) : to
+    kernel.fillSteps(at + (row - from) * 8, end - row, values[run] + BigInt(row - starts[run]) * steps[run], steps[run])
+    row = end
+  }
+  return free
+}
+
+/** Returns the last run that does not start after the row. */
+function runOf(starts: Uint32Array, row: number): number {
+  return firstNotBelow((run) => starts[run], 0, starts.length, row + 1) - 1
+}

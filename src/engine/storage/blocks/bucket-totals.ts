@@ -1,0 +1,106 @@
+/**
+ * Aggregates the slices of a group in the kernel. The series are not merged by time, integers stay as narrow as the cache has them,
+ * and no value becomes an object. The kernel's memory has the totals first, and behind them the rows that are being added.
+ */
+
+import { type Column, validityWordCount } from '../../domain/column.js'
+import type { Steps } from '../../domain/steps.js'
+import { KERNEL_START, kernel, kernelBytes, place, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
+import { reducedType } from '../../query/operators/reduce.js'
+import type { AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
+import { placeTimes } from './block-times.js'
+import { sliceValidity } from './compact-column.js'
+import { columnOf, type RowSlice } from './row-slice.js'
+
+/** In the order of the kernel's numbers. */
+export const FOLDED_FUNCTIONS: readonly PushableFunction[] = ['count', 'sum', 'mean', 'min', 'max', 'first', 'last']
+
+const TOTAL_BYTES = 24
+const ROWS_AT_ONCE = 8192
+/** About a millisecond. */
+const VALUES_PER_STEP = 500_000
+/** Handing a column to the kernel takes as long as adding so many values. */
+const VALUES_PER_COLUMN = 200
+
+/** Every row lies in one of them. */
+export interface Buckets {
+  readonly baseNs: bigint
+  readonly intervalNs: bigint
+  readonly count: number
+}
+
+/** The calls are of `FOLDED_FUNCTIONS`, and their fields are floats or integers. */
+export function* foldSlices(
+  group: number,
+  slices: readonly RowSlice[],
+  request: AggregateRequest,
+  buckets: Buckets,
+): Steps<GroupAggregates> {
+  const free = placeAfter(KERNEL_START, request.calls.length * buckets.count * TOTAL_BYTES)
+  kernelBytes().fill(0, KERNEL_START, free)
+  let valueCount = 0
+  for (const { times, columns, from: start, to: end } of slices) {
+    for (let from = start; from < end; from += ROWS_AT_ONCE) {
+      const to = Math.min(end, from + ROWS_AT_ONCE)
+      addRows({ times, columns, from, to }, request, buckets, free)
+      valueCount += (to - from + VALUES_PER_COLUMN) * (request.calls.length + 1)
+      if (valueCount < VALUES_PER_STEP) continue
+      valueCount = 0
+      // Others use the kernel meanwhile.
+      const totals = kernelBytes().slice(KERNEL_START, free)
+      yield null
+      place(totals, KERNEL_START)
+    }
+  }
+  return takeResults(group, request, buckets, free)
+}
+
+function totalsOf(call: number, { count }: Buckets): number {
+  return KERNEL_START + call * count * TOTAL_BYTES
+}
+
+function addRows(slice: RowSlice, { calls, fields }: AggregateRequest, buckets: Buckets, timesAt: number): void {
+  const rowCount = slice.to - slice.from
+  const runsAt = placeTimes(slice.times, slice.from, slice.to, timesAt)
+  const valuesAt = placeAfter(runsAt, rowCount * 8)
+  kernel.findBuckets(timesAt, rowCount, buckets.baseNs, buckets.intervalNs, runsAt)
+  for (let i = 0; i < calls.length; i++) {
+    const { field, function: name } = calls[i]
+    const stored = slice.columns[field]
+    if (stored === null) continue
+    const column = stored.type === fields[field].type ? stored : columnOf(slice, field, fields[field])
+    const from = column === stored ? slice.from : 0
+    const values = column.values as Float64Array
+    const presenceAt = placeValues(values, from, from + rowCount, valuesAt)
+    const presence = sliceValidity(column.validity, from, from + rowCount)
+    if (presence !== null) placeValues(presence, 0, presence.length, presenceAt)
+    const size = column.type === 'float' ? 0 : values.BYTES_PER_ELEMENT
+    const kind = FOLDED_FUNCTIONS.indexOf(name)
+    kernel.foldRows(kind, valuesAt, size, presence === null ? 0 : presenceAt, totalsOf(i, buckets))
+  }
+}
+
+/** All columns share one buffer, because making a buffer takes longer than filling a short one. */
+function takeResults(group: number, { calls, fields }: AggregateRequest, buckets: Buckets, numbersAt: number) {
+  const { count, baseNs, intervalNs } = buckets
+  const startsAt = placeAfter(numbersAt, count * 4)
+  const presenceAt = placeAfter(startsAt, (calls.length + 1) * count * 8)
+  placeAfter(presenceAt, validityWordCount(count) * 4)
+  const rowCount = kernel.listBuckets(KERNEL_START, calls.length, count, baseNs, intervalNs, numbersAt, startsAt)
+  const columnBytes = rowCount * 8
+  const memory = kernelBytes().buffer
+  const validities = calls.map(({ field, function: name }, i) => {
+    const kind = FOLDED_FUNCTIONS.indexOf(name)
+    const hasFloats = fields[field].type === 'float'
+    const target = startsAt + (i + 1) * columnBytes
+    const found = kernel.finishTotals(kind, hasFloats, totalsOf(i, buckets), numbersAt, rowCount, target, presenceAt)
+    return found === rowCount ? null : new Uint32Array(memory, presenceAt, validityWordCount(rowCount)).slice()
+  })
+  const results = memory.slice(startsAt, startsAt + (calls.length + 1) * columnBytes)
+  const values = calls.map(({ field, function: name }, i) => {
+    const type = reducedType(name, fields[field].type)
+    const Values = type === 'float' ? Float64Array : BigInt64Array
+    return { type, values: new Values(results, (i + 1) * columnBytes, rowCount), validity: validities[i] } as Column
+  })
+  return { group, rowCount, buckets: new BigInt64Array(results, 0, rowCount), values, times: calls.map(() => null) }
+}

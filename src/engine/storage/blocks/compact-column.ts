@@ -1,0 +1,92 @@
+/**
+ * Decoded columns as the cache keeps them, with integers in the narrowest array that fits them all. Metrics are mostly
+ * small numbers, so a block of percentages takes an eighth of its int64 size.
+ */
+
+import { type Column, validityWordCount } from '../../domain/column.js'
+import { halvesOf, INLINE_VALUES_MAX } from '../../domain/halves-of.js'
+import { copyBits } from '../../duckdb/column-appender.js'
+import type { CollectedColumn } from '../../duckdb/column-collector.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
+
+export interface CompactColumn extends CollectedColumn {
+  readonly byteCount: number
+}
+
+/** SQL types of integers that need less than 8 bytes. */
+const NARROW_TYPES = [
+  { sqlType: 'TINYINT', bits: 8, Values: Int8Array },
+  { sqlType: 'SMALLINT', bits: 16, Values: Int16Array },
+  { sqlType: 'INTEGER', bits: 32, Values: Int32Array },
+] as const
+
+export type NarrowType = (typeof NARROW_TYPES)[number]
+
+/** Returns the narrowest type for integers from `min` to `max`, or undefined when they need 8 bytes. */
+export function narrowTypeOf(min: bigint, max: bigint): NarrowType | undefined {
+  return NARROW_TYPES.find(({ bits }) => BigInt.asIntN(bits, min) === min && BigInt.asIntN(bits, max) === max)
+}
+
+/** A string's header and its slot in the array. This is a guess, because equal strings can share memory. */
+const STRING_BYTES = 32
+
+export function compactColumn(column: CollectedColumn): CompactColumn {
+  const { type, validity } = column
+  const isWide = type === 'integer' && column.values instanceof BigInt64Array
+  const values = isWide ? narrowest(column.values as BigInt64Array) : column.values
+  const valueBytes = Array.isArray(values)
+    ? values.reduce((sum, text) => sum + STRING_BYTES + text.length, 0)
+    : values.byteLength
+  return { type, values, validity, byteCount: valueBytes + (validity?.byteLength ?? 0) }
+}
+
+/** Returns rows `[from, to)` as a separate column. */
+export function expandColumn(column: CollectedColumn, from: number, to: number): Column {
+  const { type, values } = column
+  const validity = sliceValidity(column.validity, from, to)
+  if (type === 'integer' && !(values instanceof BigInt64Array)) {
+    return { type, values: widen(values as Int32Array, from, to), validity }
+  }
+  return { type, values: values.slice(from, to), validity } as Column
+}
+
+function narrowest(values: BigInt64Array): BigInt64Array | Int8Array | Int16Array | Int32Array {
+  const halves = halvesOf(values)
+  let min = 0
+  let max = 0
+  for (let i = 0; i < values.length; i++) {
+    const low = halves[2 * i]
+    if (halves[2 * i + 1] !== low >> 31) return values
+    if (low < min) min = low
+    else if (low > max) max = low
+  }
+  const narrow =
+    min >= -0x80 && max <= 0x7f
+      ? new Int8Array(values.length)
+      : min >= -0x8000 && max <= 0x7fff
+        ? new Int16Array(values.length)
+        : new Int32Array(values.length)
+  for (let i = 0; i < values.length; i++) narrow[i] = halves[2 * i]
+  return narrow
+}
+
+function widen(values: Int8Array | Int16Array | Int32Array, from: number, to: number): BigInt64Array {
+  const count = to - from
+  if (count <= INLINE_VALUES_MAX) {
+    const wide = new BigInt64Array(count)
+    for (let i = 0; i < count; i++) wide[i] = BigInt(values[from + i])
+    return wide
+  }
+  const target = placeValues(values, from, to, KERNEL_START)
+  placeAfter(target, count * 8)
+  kernel.widen(KERNEL_START, values.BYTES_PER_ELEMENT, count, target)
+  return new BigInt64Array(kernelBytes().buffer, target, count).slice()
+}
+
+/** Returns the bits of the rows `[from, to)`. */
+export function sliceValidity(validity: Uint32Array | null, from: number, to: number): Uint32Array | null {
+  if (validity === null) return null
+  const slice = new Uint32Array(validityWordCount(to - from))
+  copyBits(validity, from, slice, to - from)
+  return slice
+}

@@ -1,0 +1,205 @@
+/**
+ * Reads a few series of Parquet files. A file is sorted by (`_series`, `time`), and its footer tells the first and the last series of
+ * each row group. So a query reads only the row groups with its series, which are the blocks of this file. The cache keeps what was
+ * decoded, and most queries need no SQL.
+ */
+
+import { assert } from '../../domain/errors.js'
+import { firstNotBelow } from '../../domain/first-not-below.js'
+import type { TimeRange } from '../../domain/time-range.js'
+import { literalPath } from '../../duckdb/literal-path.js'
+import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import { type FileLayout, readLayout } from '../../parquet/read-layout.js'
+import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
+import { type ColumnPiece, concatColumns } from '../concat-columns.js'
+import {
+  BlockLoader,
+  type BlockPlace,
+  FILE_RELATION,
+  type FileAccess,
+  SERIES,
+  type StoredColumn,
+  TIME,
+} from './block-loader.js'
+import type { BlockTimes } from './block-times.js'
+import type { ColumnCache, WarmPart } from './column-cache.js'
+import type { CompactColumn } from './compact-column.js'
+import type { SeriesRuns } from './series-runs.js'
+
+/** A scan may decode so much however small the cache is. */
+const SCAN_BYTES_MIN = 16 * 2 ** 20
+/** Few dashboards look at more fields of a wide measurement. */
+const WARM_FIELDS_MAX = 32
+
+/** A row group: which series it has, and the columns that were asked for. */
+export interface Block {
+  readonly series: SeriesRuns
+  readonly times: BlockTimes
+  readonly columns: readonly (CompactColumn | null)[]
+}
+
+interface SeriesIds {
+  readonly byteCount: number
+  /** Ascending. */
+  readonly ids: BigUint64Array
+}
+
+export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout
+
+/** Returns the row groups that may have rows of a series in the range, the earliest first. */
+export function blocksOf({ columns, groupStarts }: FileLayout, seriesId: bigint, range: TimeRange): number[] {
+  const series = columns.get(SERIES_COLUMN)?.bounds ?? null
+  const times = columns.get(TIME_COLUMN)?.bounds ?? null
+  const groupCount = groupStarts.length - 1
+  const found: number[] = []
+  const first =
+    series === null ? 0 : firstNotBelow((block) => BigInt.asUintN(64, series.max[block]), 0, groupCount, seriesId)
+  for (let block = first; block < groupCount; block++) {
+    if (series !== null && BigInt.asUintN(64, series.min[block]) > seriesId) break
+    if (times !== null && (times.max[block] < range.startNs || times.min[block] >= range.endNs)) continue
+    found.push(block)
+  }
+  return found
+}
+
+/** All blocks of a file but the last one have about so many rows. */
+export function blockRowsOf({ groupStarts }: FileLayout): number {
+  return groupStarts[1]
+}
+
+export class FileReader {
+  readonly #cache: ColumnCache<CachedPiece>
+  readonly #access: FileAccess
+  readonly #loader: BlockLoader
+
+  constructor(cache: ColumnCache<CachedPiece>, access: FileAccess) {
+    this.#cache = cache
+    this.#access = access
+    this.#loader = new BlockLoader(access)
+  }
+
+  /** A scan that decodes more bytes than this would push everything else out of the cache. */
+  get scanByteCountMax(): number {
+    return Math.max(SCAN_BYTES_MIN, this.#cache.byteCountMax / 2)
+  }
+
+  layout(file: FileEntry): Promise<FileLayout> {
+    return this.#cached(layoutKeyOf(file), async () => {
+      const { openFiles, absolute } = this.#access
+      const layout = await openFiles.use(absolute(file), (handle) => readLayout(handle, file.byteCount))
+      assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
+      return layout
+    })
+  }
+
+  /** All series of a file. */
+  seriesIds(file: FileEntry): Promise<SeriesIds> {
+    return this.#cached(`${file.id}/series`, async () => {
+      const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${FILE_RELATION} ORDER BY 1`
+      const { duckdb, absolute } = this.#access
+      const pieces: ColumnPiece[] = []
+      let count = 0
+      for await (const { rowCount, columns } of duckdb.stream(sql, [literalPath(absolute(file))], ['unsigned'], null)) {
+        pieces.push({ columns, from: 0, to: rowCount })
+        count += rowCount
+      }
+      const ids = concatColumns(pieces, 0, count).values as BigUint64Array
+      return { byteCount: ids.byteLength, ids }
+    })
+  }
+
+  /**
+   * Decodes a part of a file into the warm half of the cache. Returns false when newer files leave no room for all of it. Calls `pause`
+   * before each column of a block; what it throws ends the work.
+   */
+  async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
+    const numbers = file.columns.filter(({ kind, type }) => kind === 'field' && type !== 'string')
+    const columns = [SERIES, TIME, ...(part === 'fields' ? numbers.slice(0, WARM_FIELDS_MAX) : [])]
+    const layout = await this.layout(file)
+    if (!this.#cache.warm(part, file, layoutKeyOf(file), layout)) return false
+    for (let block = 0; block < layout.groupStarts.length - 1; block++) {
+      const place = { file, layout, block }
+      for (const column of columns) {
+        await pause()
+        const key = keyOf(place, column)
+        const piece =
+          this.#cache.get(key) ??
+          this.#loader.loadAtOnce(place, column) ??
+          (await this.#loader.load(place, [column]))[0]
+        if (!this.#cache.warm(part, file, key, piece)) return false
+      }
+    }
+    return true
+  }
+
+  /** Returns columns of a block, and null for null. */
+  async block(
+    file: FileEntry,
+    layout: FileLayout,
+    block: number,
+    fields: readonly (FileColumn | null)[],
+  ): Promise<Block> {
+    const place = { file, layout, block }
+    const asked = [SERIES, TIME, ...fields]
+    const found: (CachedPiece | null)[] = []
+    for (const column of asked) {
+      let piece = column && this.#cache.get(keyOf(place, column))
+      if (column !== null && piece === undefined) {
+        piece = this.#loader.loadAtOnce(place, column)
+        if (piece === undefined)
+          return blockOf(found.concat(await this.#loadTogether(place, asked.slice(found.length))))
+        this.#cache.put(keyOf(place, column), piece)
+        await this.#access.pause()
+      }
+      found.push(piece ?? null)
+    }
+    return blockOf(found)
+  }
+
+  #loadTogether(place: BlockPlace, asked: readonly (StoredColumn | null)[]): Promise<(CachedPiece | null)[]> {
+    // A query may read a field as two types.
+    const missing = [...new Set(asked)].filter(
+      (each): each is StoredColumn => each !== null && this.#cache.peek(keyOf(place, each)) === undefined,
+    )
+    const loaded = this.#loader.load(place, missing)
+    for (let i = 0; i < missing.length; i++) {
+      const piece = loaded.then((all) => all[i])
+      void this.#cache.load(keyOf(place, missing[i]), piece)
+    }
+    return Promise.all(asked.map((each) => each && this.#cache.peek(keyOf(place, each))!))
+  }
+
+  /** As `block`, but the fields do not go into the cache. */
+  async blockOnce(
+    file: FileEntry,
+    layout: FileLayout,
+    block: number,
+    fields: readonly (FileColumn | null)[],
+  ): Promise<Block> {
+    const { series, times } = await this.block(file, layout, block, [])
+    const stored = [...new Set(fields)].filter((field) => field !== null)
+    const loaded = (await this.#loader.load({ file, layout, block }, stored)) as CompactColumn[]
+    const byField = new Map(stored.map((field, i) => [field, loaded[i]]))
+    return { series, times, columns: fields.map((field) => field && byField.get(field)!) }
+  }
+
+  #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {
+    return Promise.resolve(this.#cache.peek(key) ?? this.#cache.load(key, load())) as Promise<T>
+  }
+}
+
+function layoutKeyOf({ id }: FileEntry): string {
+  return `${id}/layout`
+}
+
+function keyOf({ file, block }: BlockPlace, { column }: StoredColumn): string {
+  return `${file.id}/${block}/${column}`
+}
+
+function blockOf(pieces: readonly (CachedPiece | null)[]): Block {
+  return {
+    series: pieces[0] as SeriesRuns,
+    times: pieces[1] as BlockTimes,
+    columns: pieces.slice(2) as Block['columns'],
+  }
+}

@@ -1,0 +1,37 @@
+/** Copies the rows of a slice that pass a filter. Of the other rows, only the fields of the filter are read. */
+
+import type { Column } from '../../domain/column.js'
+import { mapColumnsInSteps, type Steps } from '../../domain/steps.js'
+import { takeTimes, takeValues } from '../../domain/take-values.js'
+import type { Expr } from '../../influxql/ast.js'
+import type { VarRef } from '../../influxql/walk-expr.js'
+import { compileRowCondition } from '../../query/operators/row-condition.js'
+import { referredField, type ScanField } from '../../query/scan.js'
+import { findPassing } from '../filter-rows.js'
+import { columnOf, type RowSlice, segmentOf } from './row-slice.js'
+import type { SeriesSegment } from './series-segment.js'
+
+/** Returns null when no row passes. */
+export function* filterSlice(slice: RowSlice, filter: Expr, fields: readonly ScanField[]): Steps<SeriesSegment | null> {
+  const read: Column[] = []
+  const lookUp = (reference: VarRef): Column | null => {
+    const index = referredField(fields, reference)
+    return index < 0 ? null : (read[index] ??= columnOf(slice, index, fields[index]))
+  }
+  const kept = yield* findPassing(slice.to - slice.from, compileRowCondition(filter, lookUp, 'missing'))
+  if (kept.length === 0) return null
+  const first = kept[0]
+  const hull = segmentOf({ ...slice, from: slice.from + first, to: slice.from + kept.at(-1)! + 1 }, fields)
+  if (kept.length === hull.times.length) return hull
+  return yield* takeRows(
+    hull,
+    kept.map((row) => row - first),
+  )
+}
+
+export function* takeRows({ times, columns }: SeriesSegment, kept: readonly number[]): Steps<SeriesSegment> {
+  return {
+    times: takeTimes(times, kept),
+    columns: yield* mapColumnsInSteps(columns, kept.length, (column) => takeValues(column, kept)),
+  }
+}

@@ -1,0 +1,16 @@
+import type { ScanField } from '../../query/scan.js'
+
+/** Returns for each field what a source stores under its name, or null. Returns null when it stores one of them in two types. */
+export function findFields<T extends { readonly name: string }>(
+  stored: readonly T[],
+  fields: readonly ScanField[],
+): (T | null)[] | null {
+  const found = new Map<string, T | null>()
+  for (const { name } of fields) found.set(name, null)
+  for (const each of stored) {
+    const known = found.get(each.name)
+    if (known === null) found.set(each.name, each)
+    else if (known !== undefined) return null
+  }
+  return fields.map(({ name }) => found.get(name) ?? null)
+}

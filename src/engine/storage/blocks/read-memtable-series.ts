@@ -1,0 +1,204 @@
+/**
+ * Reads the rows of one series in a memtable part into a segment. It follows the links of the series, beginning with
+ * the newest row.
+ */
+
+import { castColumn } from '../../domain/cast-column.js'
+import { type Column, isValid, setValid } from '../../domain/column.js'
+import { emptyColumn, missingColumn } from '../../domain/empty-column.js'
+import { halvesOf, INLINE_VALUES_MAX } from '../../domain/halves-of.js'
+import { indexByName } from '../../domain/index-by-name.js'
+import { mapColumnsInSteps, type Steps } from '../../domain/steps.js'
+import { ALL_TIME, isInside, type TimeRange } from '../../domain/time-range.js'
+import { hidesSeries } from '../../domain/tombstone.js'
+import type { HiddenRows, MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
+import type { ScanField } from '../../query/scan.js'
+import type { MemtableSource } from '../source-set.js'
+import type { SeriesSegment } from './series-segment.js'
+
+export interface MemtableRead {
+  readonly segment: SeriesSegment
+  /** Whether rows older than the segment's first row were left out. */
+  readonly isCut: boolean
+}
+
+const WALKED_PER_STEP = 16_384
+
+/**
+ * Returns at least the `newestCountMax` newest rows of the range. Rows with the same time stay together. Each field is
+ * in at most one column. Returns null when there are no rows.
+ */
+export function* readMemtableSeries(
+  { rows, rowCount, hidden }: MemtableSource,
+  series: number,
+  seriesId: bigint,
+  range: TimeRange,
+  fields: readonly ScanField[],
+  newestCountMax: number,
+): Steps<MemtableRead | null> {
+  const hiding = hidden.filter(({ tombstone }) => hidesSeries(tombstone, seriesId))
+  const walk = new SeriesWalk(rows, series, { rowCount, range, hiding, newestCountMax })
+  while (!walk.goOn()) yield null
+  if (walk.found.length === 0) return null
+  const found = walk.found.reverse()
+  if (!rows.isOrdered) sortByTime(rows, found)
+  const parts = splitByChunk(rows, found)
+  const times = readColumn(parts, 'time', ({ timestamps }) => ({ type: 'time', values: timestamps, validity: null }))
+  const indexOf = indexByName(rows.fields)
+  const columns = yield* mapColumnsInSteps(fields, found.length, (field) => {
+    const index = indexOf(field.name)
+    return index < 0
+      ? missingColumn(field.type, found.length)
+      : castColumn(
+          readColumn(parts, rows.fields[index].type, (chunk) => chunk.columns[index]),
+          field.type,
+        )
+  })
+  return { segment: { times: times.values as BigInt64Array, columns }, isCut: walk.isCut }
+}
+
+interface WantedRows {
+  readonly rowCount: number
+  readonly range: TimeRange
+  readonly hiding: readonly HiddenRows[]
+  readonly newestCountMax: number
+}
+
+class SeriesWalk {
+  /** The one that came last is the first. */
+  readonly found: number[] = []
+  isCut = false
+  readonly #rows: MemtableTable
+  readonly #wanted: WantedRows
+  #next: number
+  /** Of the rows that were found. When there are enough of them, earlier ones are left out. */
+  #earliestNs: bigint = ALL_TIME.endNs
+
+  constructor(rows: MemtableTable, series: number, wanted: WantedRows) {
+    this.#rows = rows
+    this.#wanted = wanted
+    this.#next = rows.newestRowOf(series)
+  }
+
+  /** Follows some thousand links. Returns true at the end. */
+  goOn(): boolean {
+    const rows = this.#rows
+    const { found } = this
+    const { rowCount, range, hiding, newestCountMax } = this.#wanted
+    for (let step = 0; this.#next >= 0; step++) {
+      if (step === WALKED_PER_STEP) return false
+      const row = this.#next
+      const { timestamps, previous, firstRow } = rows.chunkOf(row)
+      const timeNs = timestamps[row - firstRow]
+      if (timeNs < range.startNs && rows.isOrdered) break
+      this.#next = previous[row - firstRow]
+      if (row >= rowCount || !isInside(range, timeNs) || (hiding.length > 0 && isHidden(hiding, row, timeNs))) continue
+      if (found.length >= newestCountMax && timeNs < this.#earliestNs) {
+        this.isCut = true
+        if (rows.isOrdered) break
+        continue
+      }
+      if (timeNs < this.#earliestNs) this.#earliestNs = timeNs
+      found.push(row)
+    }
+    return true
+  }
+}
+
+function timeOf(rows: MemtableTable, row: number): bigint {
+  const { timestamps, firstRow } = rows.chunkOf(row)
+  return timestamps[row - firstRow]
+}
+
+/** `hiding` has the deletes that hide rows of this series. */
+function isHidden(hiding: readonly HiddenRows[], row: number, timeNs: bigint): boolean {
+  for (const { tombstone, rowCount } of hiding) if (row < rowCount && isInside(tombstone.range, timeNs)) return true
+  return false
+}
+
+/** Whether the memtable part has a row in the range that no delete has hidden. */
+export function hasVisibleRowIn(rows: MemtableTable, range: TimeRange, idOf: (series: number) => bigint): boolean {
+  const { hidden } = rows
+  for (const { series, timestamps, rowCount, firstRow } of rows.chunks) {
+    for (let i = 0; i < rowCount; i++) {
+      if (!isInside(range, timestamps[i])) continue
+      const hiding =
+        hidden.length === 0 ? hidden : hidden.filter(({ tombstone }) => hidesSeries(tombstone, idOf(series[i])))
+      if (!isHidden(hiding, firstRow + i, timestamps[i])) return true
+    }
+  }
+  return false
+}
+
+/** Whether the memtable part has a row of the series that no delete has hidden. */
+export function hasVisibleRow(rows: MemtableTable, series: number, seriesId: bigint): boolean {
+  let row = rows.newestRowOf(series)
+  if (row < 0) return false
+  const hiding = rows.hidden.filter(({ tombstone }) => hidesSeries(tombstone, seriesId))
+  while (row >= 0) {
+    const chunk = rows.chunkOf(row)
+    if (!isHidden(hiding, row, chunk.timestamps[row - chunk.firstRow])) return true
+    row = chunk.previous[row - chunk.firstRow]
+  }
+  return false
+}
+
+/** Sorts by time, then by arrival. */
+function sortByTime(rows: MemtableTable, found: number[]): void {
+  const order = found.map((row) => ({ row, timeNs: timeOf(rows, row) }))
+  order.sort((a, b) => (a.timeNs < b.timeNs ? -1 : a.timeNs > b.timeNs ? 1 : a.row - b.row))
+  for (let k = 0; k < order.length; k++) found[k] = order[k].row
+}
+
+/** The found rows that one chunk has: where each is in the chunk, and where it goes in the segment. */
+interface ChunkRows {
+  readonly chunk: MemtableChunk
+  readonly sources: number[]
+  readonly targets: number[]
+}
+
+function splitByChunk(rows: MemtableTable, found: readonly number[]): ChunkRows[] {
+  const parts: ChunkRows[] = []
+  let part: ChunkRows | undefined
+  for (let k = 0; k < found.length; k++) {
+    const chunk = rows.chunkOf(found[k])
+    if (part?.chunk !== chunk) part = partOf(parts, chunk)
+    part.sources.push(found[k] - chunk.firstRow)
+    part.targets.push(k)
+  }
+  return parts
+}
+
+function partOf(parts: ChunkRows[], chunk: MemtableChunk): ChunkRows {
+  for (const part of parts) if (part.chunk === chunk) return part
+  return parts[parts.push({ chunk, sources: [], targets: [] }) - 1]
+}
+
+function readColumn(
+  parts: readonly ChunkRows[],
+  type: Column['type'],
+  columnOf: (chunk: MemtableChunk) => Column | undefined,
+): Column {
+  const rowCount = parts.reduce((sum, { targets }) => sum + targets.length, 0)
+  const isDense = parts.every(({ chunk }) => columnOf(chunk)?.validity === null)
+  const out = isDense ? emptyColumn(type, rowCount) : missingColumn(type, rowCount)
+  const isByValue = type === 'string' || type === 'boolean' || rowCount <= INLINE_VALUES_MAX
+  const halves = isByValue ? null : halvesOf(out.values as Float64Array)
+  for (const { chunk, sources, targets } of parts) {
+    const column = columnOf(chunk)
+    if (column === undefined) continue
+    if (halves !== null) moveHalves(halvesOf(column.values as Float64Array), sources, halves, targets)
+    else for (let k = 0; k < sources.length; k++) out.values[targets[k]] = column.values[sources[k]]
+    if (out.validity === null) continue
+    for (let k = 0; k < sources.length; k++)
+      if (isValid(column.validity, sources[k])) setValid(out.validity, targets[k])
+  }
+  return out
+}
+
+function moveHalves(from: Int32Array, sources: readonly number[], to: Int32Array, targets: readonly number[]): void {
+  for (let k = 0; k < sources.length; k++) {
+    to[2 * targets[k]] = from[2 * sources[k]]
+    to[2 * targets[k] + 1] = from[2 * sources[k] + 1]
+  }
+}

@@ -1,0 +1,35 @@
+/** Neighbouring rows of one series, ascending in time, left where they are: mostly in a block of the cache. */
+
+import { castColumn } from '../../domain/cast-column.js'
+import type { Column } from '../../domain/column.js'
+import { missingColumn } from '../../domain/empty-column.js'
+import type { CollectedColumn } from '../../duckdb/column-collector.js'
+import type { ScanField } from '../../query/scan.js'
+import { type BlockTimes, timesOf } from './block-times.js'
+import { expandColumn } from './compact-column.js'
+import type { SeriesSegment } from './series-segment.js'
+import type { RowRun } from './visible-runs.js'
+
+export interface RowSlice extends RowRun {
+  readonly times: BlockTimes
+  /** One for each field of the request, with the type that it is stored in; null = the source does not have the field. */
+  readonly columns: readonly (CollectedColumn | null)[]
+}
+
+export function sliceOf({ times, columns }: SeriesSegment): RowSlice {
+  return { times: { byteCount: times.byteLength, values: times, runs: null }, columns, from: 0, to: times.length }
+}
+
+/** Copies the rows. */
+export function segmentOf(slice: RowSlice, fields: readonly ScanField[]): SeriesSegment {
+  return {
+    times: timesOf(slice.times, slice.from, slice.to),
+    columns: fields.map((field, i) => columnOf(slice, i, field)),
+  }
+}
+
+/** Copies the values of one field, in the type that is asked for. */
+export function columnOf({ columns, from, to }: RowSlice, index: number, { type }: ScanField): Column {
+  const column = columns[index]
+  return column === null ? missingColumn(type, to - from) : castColumn(expandColumn(column, from, to), type)
+}

@@ -1,0 +1,55 @@
+/**
+ * Finds the rows of a series in a block that must be read. The result is runs of neighbouring rows, without those that
+ * deletes have hidden.
+ */
+
+import { firstNotBelow } from '../../domain/first-not-below.js'
+import type { TimeRange } from '../../domain/time-range.js'
+
+/** Rows `[from, to)`, never empty. */
+export interface RowRun {
+  readonly from: number
+  readonly to: number
+}
+
+/** Returns the time of a row. */
+export type TimeOf = (row: number) => bigint
+
+/** Removes the rows whose time is in one of the ranges. Times must be ascending within `rows`. */
+export function cutHidden(rows: RowRun, timeOf: TimeOf, hidden: readonly TimeRange[]): RowRun[] {
+  let runs = rows.to > rows.from ? [rows] : []
+  for (const { startNs, endNs } of hidden) {
+    runs = runs.flatMap(({ from, to }) => {
+      const hiddenFrom = firstNotBelow(timeOf, from, to, startNs)
+      const hiddenTo = firstNotBelow(timeOf, hiddenFrom, to, endNs)
+      if (hiddenFrom === hiddenTo) return [{ from, to }]
+      return [
+        { from, to: hiddenFrom },
+        { from: hiddenTo, to },
+      ].filter((run) => run.to > run.from)
+    })
+  }
+  return runs
+}
+
+/**
+ * Returns at most the first `rowCountMax` rows of the runs, or the last ones with `isFromEnd`. `isCut` tells whether
+ * there were more.
+ */
+export function cutRuns(
+  runs: readonly RowRun[],
+  rowCountMax: number,
+  isFromEnd: boolean,
+): { runs: readonly RowRun[]; isCut: boolean } {
+  const rowCount = runs.reduce((sum, { from, to }) => sum + to - from, 0)
+  if (rowCount <= rowCountMax) return { runs, isCut: false }
+  const kept: RowRun[] = []
+  let room = rowCountMax
+  for (const { from, to } of isFromEnd ? [...runs].reverse() : runs) {
+    if (room === 0) break
+    const count = Math.min(room, to - from)
+    kept.push(isFromEnd ? { from: to - count, to } : { from, to: from + count })
+    room -= count
+  }
+  return { runs: isFromEnd ? kept.reverse() : kept, isCut: true }
+}

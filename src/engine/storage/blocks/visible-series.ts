@@ -1,0 +1,64 @@
+/**
+ * Finds the series of a file that are still visible after deletes, and whether there are any. The list of the file's
+ * series is enough for this, without reading rows. Only series of which some times are hidden need a read.
+ */
+
+import { ALL_TIME } from '../../domain/time-range.js'
+import { coversSpan, hidesSeries, touchesSpan } from '../../domain/tombstone.js'
+import type { Duckdb } from '../../duckdb/duckdb.js'
+import type { FileSource } from '../source-set.js'
+import { compileRelation } from '../sql/compile-relation.js'
+import type { FileReader } from './file-reader.js'
+import { searchIds } from './series-runs.js'
+
+/** A search in the list takes as long as about this many steps through it. */
+const SEARCH_STEPS = 16
+
+/**
+ * Adds those of `candidates` that have visible rows in the file to `found`. Skips series that are in `found` already.
+ */
+export async function findVisibleSeries(
+  reader: FileReader,
+  duckdb: Duckdb,
+  source: FileSource,
+  candidates: ReadonlySet<bigint>,
+  found: Set<bigint>,
+): Promise<void> {
+  const { file } = source
+  const hidden = source.hidden.filter((tombstone) => touchesSpan(tombstone, file))
+  const whole = hidden.filter((tombstone) => coversSpan(tombstone, file))
+  const unsure: bigint[] = []
+  for (const id of membersAmong((await reader.seriesIds(file)).ids, candidates)) {
+    if (found.has(id) || whole.some((tombstone) => hidesSeries(tombstone, id))) continue
+    if (hidden.some((tombstone) => hidesSeries(tombstone, id))) unsure.push(id)
+    else found.add(id)
+  }
+  if (unsure.length === 0) return
+  const set = { sources: [source], dirtySpans: [] }
+  const sql = `SELECT DISTINCT _series FROM (${compileRelation(set, [], ALL_TIME, `_series IN (${unsure.join(', ')})`)})`
+  for await (const { rowCount, columns } of duckdb.stream(sql, [], ['unsigned'], null)) {
+    for (let row = 0; row < rowCount; row++) found.add((columns[0].values as BigUint64Array)[row])
+  }
+}
+
+/** Whether the file has a row that is not hidden. */
+export async function hasVisibleRows(reader: FileReader, duckdb: Duckdb, source: FileSource): Promise<boolean> {
+  const { file } = source
+  const hidden = source.hidden.filter((tombstone) => touchesSpan(tombstone, file))
+  if (hidden.length === 0) return true
+  if (hidden.every(({ seriesIds }) => seriesIds !== null)) {
+    const { ids } = await reader.seriesIds(file)
+    if (ids.some((id) => !hidden.some((tombstone) => hidesSeries(tombstone, id)))) return true
+  }
+  const set = { sources: [source], dirtySpans: [] }
+  const sql = `SELECT _series FROM (${compileRelation(set, [], ALL_TIME, '')}) LIMIT 1`
+  for await (const { rowCount } of duckdb.stream(sql, [], ['unsigned'], null)) if (rowCount > 0) return true
+  return false
+}
+
+function membersAmong(ids: BigUint64Array, candidates: ReadonlySet<bigint>): bigint[] {
+  if (candidates.size * SEARCH_STEPS < ids.length) return [...candidates].filter((id) => searchIds(ids, id) >= 0)
+  const members: bigint[] = []
+  for (let i = 0; i < ids.length; i++) if (candidates.has(ids[i])) members.push(ids[i])
+  return members
+}

@@ -1,0 +1,390 @@
+/**
+ * Aggregates with DuckDB, which returns one row for each group and bucket. Accepts only calls that DuckDB computes
+ * exactly as the query stage's operators do. A scan answers all others.
+ */
+
+import type { Column, ColumnType } from '../../domain/column.js'
+import type { EndSignal } from '../../domain/ending.js'
+import type { FieldType } from '../../domain/field-type.js'
+import { isNumeric } from '../../domain/field-type.js'
+import { floorToInterval } from '../../domain/time-range.js'
+import type { ColumnChunk, Duckdb, SqlValue } from '../../duckdb/duckdb.js'
+import type { SeriesTable } from '../../metadata/series-table.js'
+import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction, ScanGroup } from '../../query/scan.js'
+import { type ColumnPiece, concatColumns } from '../concat-columns.js'
+import type { GroupSurvey } from '../plan/survey-groups.js'
+import { clipToSources, type SourceSet } from '../source-set.js'
+import { compileFilter } from './compile-filter.js'
+import { compileRelation } from './compile-relation.js'
+import type { SqlScanContext } from './scan-by-sql.js'
+import { joinSelection, seriesPredicate, withSelection } from './series-selection.js'
+
+/** How SQL tells the groups apart. */
+type Grouping =
+  /** One group with all series of the table, which needs no key. */
+  | { readonly kind: 'single' }
+  /** Each group is one series, and the series is the key. */
+  | { readonly kind: 'series' }
+  /** A table maps series to groups. */
+  | { readonly kind: 'selection'; readonly table: string }
+
+/** Whether DuckDB computes this request as the operators would. */
+export function isPushable(request: AggregateRequest, { filter }: GroupSurvey): boolean {
+  if (filter === undefined || !request.calls.every((call) => isCallPushable(call, request))) return false
+  return filter === null || compileFilter(filter, request.fields) !== null
+}
+
+/** For a percentile, DuckDB lists the values of all groups, and cannot spill them. A million rows need between 64 and 128 MiB. */
+const PERCENTILE_ROW_BYTES = 128
+
+/** Whether DuckDB has the memory for a request over so many rows. The operators hold only one group at a time. */
+export function fitsMemory({ calls }: AggregateRequest, rowCount: number, { memoryBytesMax }: Duckdb): boolean {
+  const listed = new Set(calls.filter((call) => call.function === 'percentile').map(({ field }) => field))
+  return listed.size * rowCount * PERCENTILE_ROW_BYTES <= memoryBytesMax
+}
+
+function isCallPushable(call: AggregateCall, request: AggregateRequest): boolean {
+  const { type } = request.fields[call.field]
+  switch (call.function) {
+    case 'count':
+    case 'count-distinct':
+    case 'first':
+    case 'last':
+      return true
+    case 'sum':
+    case 'mean':
+    case 'spread':
+    case 'stddev':
+    case 'median':
+      return isNumeric(type)
+    case 'min':
+    case 'max':
+      return type !== 'string'
+    case 'percentile':
+      // Among equal values the order of the rows decides which time is shown.
+      return isNumeric(type) && !(request.needsTimes && request.isDescending)
+    case 'mode':
+      // Among equally frequent numbers or texts the order of the rows decides.
+      return type === 'boolean'
+  }
+}
+
+/** `allSeriesCount` is the number of series in the measurement. A request for all of them needs no selection. */
+export function aggregateBySql(
+  context: SqlScanContext,
+  set: SourceSet,
+  request: AggregateRequest,
+  survey: GroupSurvey,
+  allSeriesCount: number,
+  signal: EndSignal,
+): AsyncGenerator<GroupAggregates> {
+  const aggregate = (grouping: Grouping): AsyncGenerator<GroupAggregates> => {
+    const { sql, values, types, baseNs } = compileAggregate(context, set, request, survey, grouping)
+    const chunks = context.duckdb.stream(sql, values, types, signal)
+    const read = { request, baseNs, pause: context.pause }
+    return grouping.kind === 'series' ? groupsBySeries(chunks, read, context) : groupsInOrder(chunks, read)
+  }
+  const { groups } = request
+  const { seriesCount: count } = survey
+  const isNarrowed = count < allSeriesCount && seriesPredicate(groups, survey, context.seriesTable) === ''
+  if (!isNarrowed && groups.length === 1) return aggregate({ kind: 'single' })
+  if (!isNarrowed && groups.length === count) return aggregate({ kind: 'series' })
+  return withSelection(context, groups, (table) => aggregate({ kind: 'selection', table }))
+}
+
+interface CompiledAggregate {
+  readonly sql: string
+  readonly values: readonly SqlValue[]
+  readonly types: readonly ColumnType[]
+  /** The start of bucket 0. */
+  readonly baseNs: bigint
+}
+
+function compileAggregate(
+  context: SqlScanContext,
+  set: SourceSet,
+  request: AggregateRequest,
+  survey: GroupSurvey,
+  grouping: Grouping,
+): CompiledAggregate {
+  const { fields, calls, window, range } = request
+  const relation = compileRelation(set, fields, range, seriesPredicate(request.groups, survey, context.seriesTable))
+  const { filter } = survey
+  const compiled = filter === null || filter === undefined ? null : compileFilter(filter, fields)
+  const stored = clipToSources(set.sources, range) ?? range
+  const baseNs =
+    window === null
+      ? range.startNs
+      : floorToInterval(stored.startNs - window.offsetNs, window.intervalNs) + window.offsetNs
+  const keys = {
+    single: { column: '0::UBIGINT', type: 'unsigned' },
+    series: { column: 'r._series', type: 'unsigned' },
+    selection: { column: 's.grp::UBIGINT', type: 'unsigned' },
+  } as const
+  const bucket = window === null ? '0::BIGINT' : `(epoch_ns(r."time") - (${baseNs})::BIGINT) // ${window.intervalNs}`
+  const columns = calls.flatMap((call) => callColumns(call, fields[call.field].type, request.needsTimes))
+  const from = grouping.kind === 'selection' ? joinSelection(relation) : `(${relation}) AS r`
+  const where = compiled === null ? '' : ` WHERE ${compiled.sql}`
+  const sql =
+    `SELECT ${keys[grouping.kind].column} AS k, ${bucket} AS b, ${columns.map(({ sql }) => sql).join(', ')} ` +
+    `FROM ${from}${where} GROUP BY k, b HAVING ${hasAnyValue(calls)} ORDER BY k, b`
+  return {
+    sql,
+    values: [...(grouping.kind === 'selection' ? [grouping.table] : []), ...(compiled?.values ?? [])],
+    types: ['unsigned', 'integer', ...columns.map(({ type }) => type)],
+    baseNs,
+  }
+}
+
+/** Leaves out buckets in which no call has a value. */
+function hasAnyValue(calls: readonly AggregateCall[]): string {
+  return [...new Set(calls.map(({ field }) => `count(r.f${field}) > 0`))].join(' OR ')
+}
+
+interface TypedColumn {
+  readonly sql: string
+  readonly type: ColumnType
+}
+
+/** Returns the column of the value. For selectors, also returns the column of the time if times are needed. */
+function callColumns(call: AggregateCall, type: FieldType, needsTimes: boolean): TypedColumn[] {
+  const field = `r.f${call.field}`
+  switch (call.function) {
+    case 'count':
+      return [{ sql: `nullif(count(${field}), 0)::BIGINT`, type: 'integer' }]
+    case 'count-distinct':
+      return [{ sql: `nullif(count(DISTINCT ${field}), 0)::BIGINT`, type: 'integer' }]
+    case 'sum':
+      return [type === 'float' ? { sql: `sum(${field})`, type } : { sql: wrappedSum(field, type), type }]
+    case 'mean':
+      return [{ sql: type === 'float' ? `avg(${field})` : `${sumAsFloat(field)} / count(${field})`, type: 'float' }]
+    case 'spread':
+      return [{ sql: `max(${field}) - min(${field})`, type }]
+    case 'stddev':
+      return [{ sql: `CASE WHEN count(${field}) = 1 THEN 'NaN'::DOUBLE ELSE stddev_samp(${field}) END`, type: 'float' }]
+    case 'median':
+      return [{ sql: medianOf(field, type), type: 'float' }]
+    case 'mode':
+      return [{ sql: booleanModeOf(field), type }]
+    case 'percentile':
+      return percentileColumns(field, type, call.argument, needsTimes)
+    default:
+      return selectorColumns(call.function, field, type, needsTimes)
+  }
+}
+
+/**
+ * The mean of the two middle values, as the operators compute it. Each of the two is the lower one in its direction.
+ */
+function medianOf(field: string, type: FieldType): string {
+  const low = `percentile_disc(0.5) WITHIN GROUP (ORDER BY ${field})`
+  const high = `percentile_disc(0.5) WITHIN GROUP (ORDER BY ${field} DESC)`
+  if (type === 'float') return `${low} + (${high} - ${low}) / 2`
+  return `${low}::DOUBLE + ${asFloat(`(${high}::HUGEINT - ${low}::HUGEINT)`)} / 2`
+}
+
+function booleanModeOf(field: string): string {
+  return `CASE WHEN count(${field}) > 0 THEN count(*) FILTER (WHERE ${field}) * 2 >= count(${field}) END`
+}
+
+/** Takes the nearest rank. There is no value when the rank is out of range. */
+function percentileColumns(field: string, type: FieldType, percent: number, needsTimes: boolean): TypedColumn[] {
+  const rank = `floor(count(${field})::DOUBLE * ${doubleLiteral(percent)} / 100::DOUBLE + 0.5::DOUBLE)`
+  const at = (list: string): string =>
+    `CASE WHEN ${rank} BETWEEN 1 AND count(${field}) THEN list_extract(list_sort(${list}), ${rank}::BIGINT) END`
+  if (!needsTimes) return [{ sql: at(`list(${field}) FILTER (WHERE ${field} IS NOT NULL)`), type }]
+  const point = at(`list({'v': ${field}, 't': r."time"}) FILTER (WHERE ${field} IS NOT NULL)`)
+  return [
+    { sql: `(${point}).v`, type },
+    { sql: `(${point}).t`, type: 'time' },
+  ]
+}
+
+/** Written as text, so that no digit is lost. */
+function doubleLiteral(value: number): string {
+  return `'${value}'::DOUBLE`
+}
+
+/**
+ * Chooses the row of a selector, as the greatest or least pair. Among equal smallest or largest values, the earliest
+ * row wins. Among equal times, the greater value wins, but false for the first of booleans. Strings occur only in
+ * groups of one series, where no two times are equal.
+ */
+function selectorColumns(
+  name: 'min' | 'max' | 'first' | 'last',
+  field: string,
+  type: FieldType,
+  needsTimes: boolean,
+): TypedColumn[] {
+  if ((name === 'min' || name === 'max') && !needsTimes) return [{ sql: `${name}(${field})`, type }]
+  const time = 'r."time"'
+  const reversed = `-epoch_ns(${time})`
+  const pairs = {
+    min: { choose: 'min', pair: `{'v': ${field}, 't': ${time}}`, isReversed: false },
+    max: { choose: 'max', pair: `{'v': ${field}, 't': ${reversed}}`, isReversed: true },
+    last: { choose: 'max', pair: `{'t': ${time}, 'v': ${field}}`, isReversed: false },
+    first:
+      type === 'boolean'
+        ? { choose: 'min', pair: `{'t': ${time}, 'v': ${field}}`, isReversed: false }
+        : { choose: 'max', pair: `{'t': ${reversed}, 'v': ${field}}`, isReversed: true },
+  } as const
+  const { choose, pair, isReversed } = pairs[name]
+  const chosen = `(${choose}(${pair}) FILTER (WHERE ${field} IS NOT NULL))`
+  const value: TypedColumn = { sql: `${chosen}.v`, type }
+  if (!needsTimes) return [value]
+  return [value, { sql: isReversed ? `make_timestamp_ns(-(${chosen}.t))` : `${chosen}.t`, type: 'time' }]
+}
+
+function sumAsFloat(field: string): string {
+  return asFloat(`sum(${field})`)
+}
+
+/**
+ * Returns the float nearest to a whole number. DuckDB's own cast rounds large numbers twice. Parsing their text rounds
+ * once.
+ */
+function asFloat(whole: string): string {
+  return (
+    `(CASE WHEN ${whole} BETWEEN ${INTEGER_MIN} AND ${INTEGER_MAX} THEN ${whole}::BIGINT::DOUBLE ` +
+    `ELSE ${whole}::VARCHAR::DOUBLE END)`
+  )
+}
+
+const INTEGER_MIN = '-9223372036854775808'
+const INTEGER_MAX = '9223372036854775807'
+
+/** Wraps a sum to 64 bits, as Go does. DuckDB's sums have 128 bits. */
+function wrappedSum(field: string, type: FieldType): string {
+  const sum = `sum(${field})`
+  const modulus = '18446744073709551616'
+  const positive = `((${sum} % ${modulus}) + ${modulus}) % ${modulus}`
+  if (type === 'unsigned') return `(${positive})::UBIGINT`
+  return (
+    `(CASE WHEN ${sum} BETWEEN ${INTEGER_MIN} AND ${INTEGER_MAX} THEN ${sum} ` +
+    `WHEN ${positive} > ${INTEGER_MAX} THEN ${positive} - ${modulus} ELSE ${positive} END)::BIGINT`
+  )
+}
+
+interface ReadOptions {
+  readonly request: AggregateRequest
+  readonly baseNs: bigint
+  readonly pause: () => Promise<void>
+}
+
+/** The rows come group by group. */
+async function* groupsInOrder(chunks: AsyncGenerator<ColumnChunk>, read: ReadOptions): AsyncGenerator<GroupAggregates> {
+  let group = -1
+  let pieces: ColumnPiece[] = []
+  for await (const { rowCount, columns } of chunks) {
+    const keys = columns[0].values as BigUint64Array
+    for (let from = 0; from < rowCount; ) {
+      const to = endOfRun(keys, from, rowCount)
+      const next = Number(keys[from])
+      if (next !== group && pieces.length > 0) {
+        yield await makeAggregates(group, pieces, read)
+        pieces = []
+      }
+      group = next
+      pieces.push({ columns, from, to })
+      from = to
+    }
+    await read.pause()
+  }
+  if (pieces.length > 0) yield await makeAggregates(group, pieces, read)
+}
+
+function endOfRun(keys: BigUint64Array, from: number, end: number): number {
+  const key = keys[from]
+  if (keys[end - 1] === key) return end
+  let to = from + 1
+  while (keys[to] === key) to++
+  return to
+}
+
+/** The memory of a short run of rows, besides its values. */
+const PIECE_BYTES = 100
+
+/**
+ * Returns groups in ascending order. SQL orders them by the id of their series, so all of them are kept until the last
+ * one has come.
+ */
+async function* groupsBySeries(
+  chunks: AsyncGenerator<ColumnChunk>,
+  read: ReadOptions,
+  { seriesTable, memory }: SqlScanContext,
+): AsyncGenerator<GroupAggregates> {
+  const { groups } = read.request
+  const groupOf = await groupsBySeriesOrdinal(groups, seriesTable, read.pause)
+  const held = memory.open()
+  try {
+    // Not a Map: with a million entries, it blocks the event loop each time it grows.
+    const pieces: (ColumnPiece[] | undefined)[] = new Array(groups.length)
+    for await (const { rowCount, columns } of chunks) {
+      held.take(rowCount * (columns.length * 8 + PIECE_BYTES))
+      const keys = columns[0].values as BigUint64Array
+      for (let from = 0; from < rowCount; ) {
+        const to = endOfRun(keys, from, rowCount)
+        const group = groupOf[seriesTable.findId(keys[from])] - 1
+        if (group >= 0) {
+          const known = pieces[group]
+          if (known === undefined) pieces[group] = [{ columns, from, to }]
+          else known.push({ columns, from, to })
+        }
+        from = to
+      }
+      await read.pause()
+    }
+    for (let group = 0; group < groups.length; group++) {
+      const found = pieces[group]
+      if (found !== undefined) yield await makeAggregates(group, found, read)
+    }
+  } finally {
+    held.release()
+  }
+}
+
+const GROUPS_PER_PAUSE = 8192
+
+/**
+ * Returns the number of each series' group, plus 1; 0 = no group. Series that are created later have no group either.
+ */
+async function groupsBySeriesOrdinal(
+  groups: readonly ScanGroup[],
+  seriesTable: SeriesTable,
+  pause: () => Promise<void>,
+): Promise<Uint32Array> {
+  const groupOf = new Uint32Array(seriesTable.capacity)
+  for (let group = 0; group < groups.length; group++) {
+    groupOf[groups[group].parts[0].series[0]] = group + 1
+    if (group % GROUPS_PER_PAUSE === GROUPS_PER_PAUSE - 1) await pause()
+  }
+  return groupOf
+}
+
+const HAS_TIME: ReadonlySet<PushableFunction> = new Set(['min', 'max', 'first', 'last', 'percentile'])
+
+const BUCKETS_PER_PAUSE = 16_384
+
+async function makeAggregates(
+  group: number,
+  pieces: readonly ColumnPiece[],
+  { request, baseNs, pause }: ReadOptions,
+): Promise<GroupAggregates> {
+  const rowCount = pieces.reduce((sum, { from, to }) => sum + to - from, 0)
+  // Replaces the numbers of buckets by their start times.
+  const buckets = concatColumns(pieces, 1, rowCount).values as BigInt64Array
+  const interval = request.window?.intervalNs ?? 0n
+  for (let i = 0; i < rowCount; i++) {
+    buckets[i] = baseNs + buckets[i] * interval
+    if (i % BUCKETS_PER_PAUSE === BUCKETS_PER_PAUSE - 1) await pause()
+  }
+  const values: Column[] = []
+  const times: (BigInt64Array | null)[] = []
+  let at = 2
+  for (const call of request.calls) {
+    values.push(concatColumns(pieces, at++, rowCount))
+    const hasTime = request.needsTimes && HAS_TIME.has(call.function)
+    times.push(hasTime ? (concatColumns(pieces, at++, rowCount).values as BigInt64Array) : null)
+  }
+  return { group, rowCount, buckets, values, times }
+}

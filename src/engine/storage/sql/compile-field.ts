@@ -1,0 +1,76 @@
+/** Compiles SQL that reads a field of one source as the type that a request asks for. */
+
+import { type FieldType, isNumeric } from '../../domain/field-type.js'
+import { quoteIdentifier } from '../../duckdb/quote-sql.js'
+import { SQL_TYPE } from '../../duckdb/sql-type.js'
+import type { Source } from '../source-set.js'
+
+export interface RelationField {
+  readonly name: string
+  readonly type: FieldType
+}
+
+/** `isExact`: values of other types are null. Otherwise numbers are converted. */
+export function compileField(
+  stored: ReadonlyMap<string, readonly TypedSql[]>,
+  field: RelationField,
+  isExact: boolean,
+): string {
+  const expressions = (stored.get(field.name) ?? [])
+    .filter(({ type }) => !isExact || type === field.type)
+    .map(({ sql, type }) => castExpression(sql, type, field.type))
+    .filter((sql) => sql !== null)
+  if (expressions.length === 0) return `NULL::${SQL_TYPE[field.type]}`
+  return expressions.length === 1 ? expressions[0] : `coalesce(${expressions.join(', ')})`
+}
+
+interface TypedSql {
+  readonly sql: string
+  readonly type: FieldType
+}
+
+/** Returns the fields of a source. A memtable part may span several shards, in which a field has different types. */
+export function columnsByName(source: Source): ReadonlyMap<string, readonly TypedSql[]> {
+  const columns = new Map<string, TypedSql[]>()
+  const add = (name: string, column: TypedSql): void => {
+    const known = columns.get(name)
+    if (known === undefined) columns.set(name, [column])
+    else known.push(column)
+  }
+  if (source.kind === 'memtable') {
+    for (const [i, { name, type }] of source.fields.entries()) add(name, { sql: `c${i}`, type })
+    return columns
+  }
+  for (const { kind, name, column, type } of source.file.columns) {
+    if (kind === 'field') add(name, { sql: quoteIdentifier(column), type })
+  }
+  return columns
+}
+
+const INTEGER_MIN = '(-9223372036854775808)::BIGINT'
+
+/**
+ * Returns SQL that reads a column of type `from` as type `to`, as castColumn does. Returns null when its values count
+ * as missing.
+ */
+function castExpression(sql: string, from: FieldType, to: FieldType): string | null {
+  if (from === to) return sql
+  if (!isNumeric(from) || !isNumeric(to)) return null
+  if (to === 'float') return `CAST(${sql} AS ${SQL_TYPE[to]})`
+  if (from !== 'float') return wrapped(sql, to)
+  // Go truncates where DuckDB rounds, and makes the smallest integer of values that do not fit.
+  const integer = `coalesce(try_cast(trunc(${sql}) AS BIGINT), ${INTEGER_MIN})`
+  if (to === 'integer') return `CASE WHEN ${sql} IS NULL THEN NULL ELSE ${integer} END`
+  const large = `coalesce(try_cast(trunc(${sql}) AS UBIGINT), 0)`
+  return `CASE WHEN ${sql} IS NULL THEN NULL WHEN ${sql} < ${HALF_RANGE} THEN ${wrapped(integer, to)} ELSE ${large} END`
+}
+
+const HALF_RANGE = '9223372036854775808'
+
+/** Reads the same 64 bits with or without a sign. */
+function wrapped(sql: string, to: FieldType): string {
+  const whole = `(${sql})::HUGEINT`
+  return to === 'unsigned'
+    ? `((${whole} + 18446744073709551616) % 18446744073709551616)::UBIGINT`
+    : `((${whole} + ${HALF_RANGE}) % 18446744073709551616 - ${HALF_RANGE})::BIGINT`
+}

@@ -1,0 +1,164 @@
+/**
+ * Compiles sources to SQL for one relation `(_series, time, f0, f1, …)` with each point once. Flushes, merges, scans
+ * and aggregates build on it. If a source has a field with another type, numbers are converted and other values are
+ * null. Points that may be duplicates (`dirtySpans`) are reduced to the last value of each field, by source and
+ * arrival, or by stamp. Before that, rows that a delete has hidden are left out of their source.
+ *
+ * Each branch of a UNION takes about 2 MiB, which DuckDB cannot spill. So one SELECT reads many files, and finds what differs
+ * between them by the place of the file in its list.
+ */
+
+import { groupBy } from '../../domain/group-by.js'
+import { isStampField, STAMP_FIELD } from '../../domain/stamp-field.js'
+import type { TimeRange, TimeSpan } from '../../domain/time-range.js'
+import { readParquetSql } from '../../duckdb/literal-path.js'
+import { timeLiteral } from '../../duckdb/quote-sql.js'
+import { estimateDirtyRows, estimateRows } from '../plan/estimate-read.js'
+import { type FileSource, repeatingSpans, type Source, type SourceSet, spanOf } from '../source-set.js'
+import { columnsByName, compileField, type RelationField } from './compile-field.js'
+import { compileHidden, FILE_INDEX } from './compile-hidden.js'
+import { compileNewestValues } from './newest-values.js'
+
+/**
+ * A few late points can make days dirty, and reducing takes hundreds of bytes a row. So from this share of the rows on, only the points
+ * are reduced that a late or repeated row has. Below it, looking up every row would take longer than it saves.
+ */
+const DIRTY_SHARE_MAX = 0.02
+
+/** The distance between the ranks of two sources. The rows of a source have their ranks in between, by arrival. */
+const ROWS_PER_SOURCE = '4294967296'
+
+interface PlacedSource {
+  readonly source: Source
+  /** In the set. */
+  readonly index: number
+}
+
+/** One memtable part, or files that one SELECT reads. */
+interface Branch {
+  readonly members: readonly PlacedSource[]
+  /** The fields, each behind a comma. */
+  readonly columns: string
+}
+
+/**
+ * `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources. With the stamp among the `fields`, a point keeps a
+ * row for each stamp, see newest-values.ts, and values are not converted.
+ */
+export function compileRelation(
+  set: SourceSet,
+  fields: readonly RelationField[],
+  range: TimeRange,
+  seriesPredicate: string,
+): string {
+  const select = ({ members, columns }: Branch, conditions: readonly string[], extra = ''): string => {
+    const sources = members.map(({ source }) => source)
+    const predicates = [
+      ...new Set(sources.flatMap((source) => timePredicates(source, range))),
+      ...compileHidden(sources),
+      ...(seriesPredicate === '' ? [] : [seriesPredicate]),
+      ...conditions,
+    ]
+    const where = predicates.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`
+    return `SELECT _series, "time"${columns}${extra} FROM ${fromClause(sources)}${where}`
+  }
+  const placed = set.sources.map((source, index) => ({ source, index }))
+  const branches = makeBranches(placed, fields)
+  const rowsWhere = (conditions: readonly string[]): string =>
+    unite(branches.map((branch) => select(branch, conditions)))
+  if (set.dirtySpans.length === 0) return rowsWhere([])
+
+  const isDirty = insideSpans(set.dirtySpans)
+  const dirty = unite(branches.map((branch) => select(branch, [isDirty], `, ${rankOf(branch)} AS rank`)))
+  if (estimateDirtyRows(set) < DIRTY_SHARE_MAX * estimateRows(set.sources, range)) {
+    return unite([rowsWhere([`NOT ${isDirty}`]), compileNewest(dirty, fields)])
+  }
+  const spans = placed.map(({ index }) => repeatingSpans(set.sources, index))
+  const repeating = placed.filter(({ index }) => spans[index].length > 0)
+  const suspects = makeBranches(repeating, []).map((branch) =>
+    select(branch, [isDirty, insideOwnSpans(branch.members.map(({ index }) => spans[index]))]),
+  )
+  const join = (rows: string, kind: string): string => `FROM (${rows}) ${kind} JOIN suspects USING (_series, "time")`
+  const points = unite([join(rowsWhere([]), 'ANTI'), compileNewest(join(dirty, 'SEMI'), fields)])
+  return `WITH suspects AS MATERIALIZED (${unite(suspects)}) ${points}`
+}
+
+function unite(selects: readonly string[]): string {
+  return selects.join(' UNION ALL ')
+}
+
+/** `rows` have a `rank`. */
+function compileNewest(rows: string, fields: readonly RelationField[]): string {
+  if (fields.some(isStampField)) return compileNewestValues(rows, fields)
+  const newest = fields.map((_, i) => `, arg_max(f${i}, rank) AS f${i}`).join('')
+  return `SELECT _series, "time"${newest} FROM (${rows}) GROUP BY _series, "time"`
+}
+
+/** Files share a branch when they store the fields and the stamp alike. Those with hidden rows stay among themselves. */
+function makeBranches(placed: readonly PlacedSource[], fields: readonly RelationField[]): Branch[] {
+  const isExact = fields.some(isStampField)
+  const groups = groupBy(placed, ({ source, index }) => {
+    if (source.kind === 'memtable' || source.file.columns.some(({ column }) => column.toLowerCase() === FILE_INDEX)) {
+      return `${index}`
+    }
+    const stored = columnsByName(source)
+    return JSON.stringify([source.hidden.length > 0, [STAMP_FIELD, ...fields].map(({ name }) => stored.get(name))])
+  })
+  return Array.from(groups.values(), (members) => {
+    const stored = columnsByName(members[0].source)
+    return { members, columns: fields.map((field, i) => `, ${compileField(stored, field, isExact)} AS f${i}`).join('') }
+  })
+}
+
+/** Returns SQL for the value that belongs to the source of a row. */
+function ofOwnSource(values: readonly (string | number)[]): string {
+  return values.length === 1 ? `${values[0]}` : `[${values.join(', ')}][${FILE_INDEX}::BIGINT + 1]`
+}
+
+function fromClause(sources: readonly Source[]): string {
+  const [first] = sources
+  if (first.kind === 'memtable') return first.staged.name
+  return readParquetSql((sources as readonly FileSource[]).map(({ path }) => path))
+}
+
+function timePredicates(source: Source, range: TimeRange): string[] {
+  const span = spanOf(source)
+  const predicates: string[] = []
+  if (range.startNs > span.minNs) predicates.push(`"time" >= ${timeLiteral(range.startNs)}`)
+  if (range.endNs <= span.maxNs) predicates.push(`"time" < ${timeLiteral(range.endNs)}`)
+  if (source.kind === 'memtable') predicates.push(`rowid < ${source.rowCount}`)
+  return predicates
+}
+
+function insideSpans(spans: readonly TimeSpan[]): string {
+  return `(${spans.map((span) => insideOwnSpan([span])).join(' OR ')})`
+}
+
+/** Each source of a branch has one span or more. */
+function insideOwnSpans(spansBySource: readonly (readonly TimeSpan[])[]): string {
+  const count = spansBySource.reduce((max, { length }) => Math.max(max, length), 0)
+  const nth = (n: number): string => insideOwnSpan(spansBySource.map((spans) => spans[n] ?? spans[0]))
+  return `(${Array.from({ length: count }, (_, n) => nth(n)).join(' OR ')})`
+}
+
+/** Each source of a branch has one span. */
+function insideOwnSpan(spans: readonly TimeSpan[]): string {
+  const min = ofOwnSource(spans.map(({ minNs }) => timeLiteral(minNs)))
+  const max = ofOwnSource(spans.map(({ maxNs }) => timeLiteral(maxNs)))
+  return `("time" BETWEEN ${min} AND ${max})`
+}
+
+function rankOf({ members }: Branch): string {
+  const [{ source }] = members
+  const index = ofOwnSource(members.map((member) => member.index))
+  const stamp = stampOf(source)
+  // Rows from before the cluster have no stamp. All stamps are above the number of sources.
+  const rank = stamp === null ? `(${index})::BIGINT` : `coalesce(${stamp}, ${index})::HUGEINT`
+  // Two files may have the same row, with the same stamp.
+  return `${rank} * ${ROWS_PER_SOURCE} + ${source.kind === 'memtable' ? 'rowid' : index}`
+}
+
+/** The column of the stamp; null = there is none. */
+function stampOf(source: Source): string | null {
+  return columnsByName(source).get(STAMP_FIELD.name)?.[0].sql ?? null
+}

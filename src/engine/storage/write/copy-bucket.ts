@@ -1,0 +1,119 @@
+/**
+ * Brings files of another node into the data directory. They get numbers of this node and are not part of the table yet. A file
+ * that is here already is linked, not copied.
+ */
+
+import { createHash } from 'node:crypto'
+import { link, open } from 'node:fs/promises'
+import type { Bucket } from '../../domain/bucket.js'
+import { HyperbyteError } from '../../domain/errors.js'
+import { tableKey } from '../../domain/table-name.js'
+import type { NewFiles } from '../../parquet/new-files.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { StorageParts } from '../storage-parts.js'
+import type { NewFile } from './files-writer.js'
+
+const COPIES_AT_A_TIME = 4
+/** The network brings pieces of 16 KiB, and each write is a trip to another thread. */
+const WRITE_BYTES_MIN = 2 ** 20
+
+export interface BucketCopy {
+  readonly bucket: Bucket
+  /** As the other node lists them, oldest first. */
+  readonly files: readonly FileEntry[]
+  /** The bytes of one of these files. */
+  readonly read: (file: FileEntry) => AsyncIterable<Uint8Array>
+  /** Resolves when the registry knows that the copies are no loss if a crash leaves them behind. */
+  readonly announce: (copies: readonly FileEntry[]) => Promise<void>
+}
+
+/** Returns the entries of the copies. Throws `corrupt` for a file with other bytes than the other node wrote, and leaves none behind then. */
+export async function copyBucket(
+  { files: stored, filesWriter, tables, options }: StorageParts,
+  { bucket, files, read, announce }: BucketCopy,
+): Promise<readonly FileEntry[]> {
+  const ofTable = tables.get(tableKey(bucket.table))?.files ?? []
+  const own = ofTable.filter(
+    (file) => file.bucketStartNs === bucket.bucketStartNs && !options.fileFaults.isFaulty(file),
+  )
+  const unpin = stored.pin(own)
+  try {
+    return await filesWriter.write({ merged: [] }, async ({ newFiles, nextFile, pause }) => {
+      const places = files.map(() => nextFile(bucket.table, bucket.bucketStartNs))
+      const copies = files.map((file, i) => ({ ...file, id: places[i].id, path: places[i].path }))
+      await announce(copies)
+      const waiting = files.map((file, i) => ({ file, place: places[i] }))
+      const copyNext = async (): Promise<void> => {
+        for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+          const { file, place } = next
+          await pause()
+          const same = own.find(({ sha256 }) => sha256 === file.sha256)
+          if (same !== undefined && (await placeLink(newFiles, stored.absolute(same), place))) continue
+          await placeCopy(newFiles, read(file), place, file)
+        }
+      }
+      const copying = Array.from({ length: COPIES_AT_A_TIME }, () =>
+        copyNext().catch((error) => {
+          waiting.length = 0
+          throw error
+        }),
+      )
+      const ends = await Promise.allSettled(copying)
+      const failed = ends.find((end) => end.status === 'rejected')
+      if (failed !== undefined) throw failed.reason
+      return copies
+    })
+  } finally {
+    unpin()
+  }
+}
+
+/** Returns false when the file system has no links. */
+async function placeLink(newFiles: NewFiles, file: string, place: NewFile): Promise<boolean> {
+  let isLinked = false
+  await newFiles.place(place.absolute, async (temporary) => {
+    isLinked = await link(file, temporary).then(
+      () => true,
+      () => false,
+    )
+    return isLinked
+  })
+  return isLinked
+}
+
+async function placeCopy(
+  newFiles: NewFiles,
+  pieces: AsyncIterable<Uint8Array>,
+  { absolute }: NewFile,
+  { path, sha256 }: FileEntry,
+): Promise<void> {
+  await newFiles.place(absolute, async (temporary) => {
+    const hash = createHash('sha256')
+    const handle = await open(temporary, 'w')
+    try {
+      for await (const piece of joinSmall(pieces)) {
+        hash.update(piece)
+        await handle.writeFile(piece)
+      }
+      await handle.sync()
+    } finally {
+      await handle.close()
+    }
+    if (hash.digest('hex') !== sha256) throw new HyperbyteError('corrupt', `the copy of ${path} is damaged`)
+    return true
+  })
+}
+
+async function* joinSmall(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let waiting: Uint8Array[] = []
+  let byteCount = 0
+  for await (const piece of pieces) {
+    waiting.push(piece)
+    byteCount += piece.length
+    if (byteCount < WRITE_BYTES_MIN) continue
+    yield waiting.length === 1 ? piece : Buffer.concat(waiting)
+    waiting = []
+    byteCount = 0
+  }
+  yield Buffer.concat(waiting)
+}

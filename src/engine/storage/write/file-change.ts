@@ -1,0 +1,40 @@
+/**
+ * Changes of the set of files, which always include the registry. The files of a flush or a merge are prepared, then
+ * recorded, then made visible. The files of a drop or a delete are hidden at once, then recorded, then removed.
+ */
+
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { MetaChange } from '../../registry/registry.js'
+import type { TombstoneChange } from '../../registry/tombstone-entry.js'
+
+/**
+ * A change of the set of files. The registry must record it before `finish` makes it visible. From `begin` to `finish`,
+ * no delete may hide rows. The caller ensures this by taking turns.
+ */
+export interface FileChange {
+  readonly added: readonly FileEntry[]
+  readonly removed: readonly FileEntry[]
+  /**
+   * Returns the changes of tombstones, for the registry. Null when the change is no longer valid and must not be
+   * recorded.
+   */
+  begin(): readonly TombstoneChange[] | null
+  /**
+   * Returns what takes the change back in the registry. This is needed because a disk that fails during a sync may have
+   * written everything. Call it before anything else changes. Returns nothing for a change that is recorded again until
+   * it succeeds.
+   */
+  undo(): readonly MetaChange[]
+  /**
+   * Makes the change visible to queries. Call it after the registry has recorded the change. Returns added files that
+   * are no longer needed, because their table was dropped meanwhile. The registry must forget them.
+   */
+  finish(): readonly FileEntry[]
+}
+
+/** Files that are hidden from queries. They stay on disk until `finish`. */
+export interface FileRemoval {
+  readonly removed: readonly FileEntry[]
+  readonly tombstones: readonly TombstoneChange[]
+  finish(): void
+}

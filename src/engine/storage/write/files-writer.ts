@@ -1,0 +1,119 @@
+/**
+ * Writes the files of flushes and merges. Each file gets a number that no file had before. A separate DuckDB does the
+ * work.
+ */
+
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { HyperbyteError } from '../../domain/errors.js'
+import type { TableName } from '../../domain/table-name.js'
+import { type Duckdb, isOutOfMemory } from '../../duckdb/duckdb.js'
+import type { FileOrigin } from '../../parquet/column-metadata.js'
+import { filePath } from '../../parquet/file-path.js'
+import { NewFiles } from '../../parquet/new-files.js'
+
+export interface FilesWriterOptions {
+  readonly dataDir: string
+  /** Writes files, with its own memory. */
+  readonly writer: Duckdb
+  readonly spare: Duckdb
+  readonly firstFileId: number
+  /** Returns a name for a table inside DuckDB. */
+  readonly nextTableName: () => string
+  readonly pause: () => Promise<void>
+  /** Whether another memtable waits for its flush. */
+  readonly isFlushBehind: () => boolean
+}
+
+/** The names of a file that will be written. */
+export interface NewFile {
+  readonly id: number
+  /** The path as in the registry. */
+  readonly path: string
+  readonly absolute: string
+}
+
+export interface WriteContext
+  extends Pick<FilesWriterOptions, 'dataDir' | 'nextTableName' | 'pause' | 'isFlushBehind'> {
+  readonly newFiles: NewFiles
+  /** Where the rows of the new files come from. */
+  readonly origin: FileOrigin
+  readonly nextFile: (table: TableName, bucketStartNs: bigint) => NewFile
+  /** Calls `work`. If DuckDB has too little memory for it, calls it once more with another DuckDB. */
+  readonly withDuckdb: <T>(work: (duckdb: Duckdb) => Promise<T>) => Promise<T>
+}
+
+export class FilesWriter {
+  readonly #options: FilesWriterOptions
+  #nextFileId: number
+  #isStopped = false
+
+  constructor(options: FilesWriterOptions) {
+    this.#options = options
+    this.#nextFileId = options.firstFileId
+  }
+
+  /**
+   * When this resolves, the files that `work` makes are complete and on disk. When it rejects, none of them is left.
+   */
+  async write<T>(origin: FileOrigin, work: (context: WriteContext) => Promise<T>): Promise<T> {
+    const { dataDir, nextTableName, isFlushBehind } = this.#options
+    const pause = async (): Promise<void> => {
+      this.#checkOpen()
+      await this.#options.pause()
+    }
+    const newFiles = new NewFiles()
+    const named: string[] = []
+    const nextFile = (table: TableName, bucketStartNs: bigint): NewFile => {
+      const id = this.#nextFileId++
+      const relative = filePath(table, bucketStartNs, id)
+      const absolute = path.join(dataDir, relative)
+      named.push(absolute)
+      return { id, path: relative, absolute }
+    }
+    try {
+      const withDuckdb = <R>(use: (duckdb: Duckdb) => Promise<R>): Promise<R> => this.#withDuckdb(use, named)
+      const result = await work({
+        dataDir,
+        nextTableName,
+        pause,
+        isFlushBehind,
+        newFiles,
+        origin,
+        nextFile,
+        withDuckdb,
+      })
+      await newFiles.settle()
+      return result
+    } catch (error) {
+      await newFiles.discard()
+      throw error
+    }
+  }
+
+  /** Cancels running writes, and refuses new ones. Repeat it until they have ended, because DuckDB can miss a call. */
+  stop(): void {
+    this.#isStopped = true
+    this.#options.writer.interrupt()
+    this.#options.spare.interrupt()
+  }
+
+  #checkOpen(): void {
+    if (this.#isStopped) throw new HyperbyteError('unavailable', 'the database is closing')
+  }
+
+  /** Rows with long strings can need more memory than the writer has. The spare one has more. `named` grows with each new file. */
+  async #withDuckdb<T>(work: (duckdb: Duckdb) => Promise<T>, named: readonly string[]): Promise<T> {
+    const { writer, spare } = this.#options
+    this.#checkOpen()
+    const earlierCount = named.length
+    try {
+      return await work(writer)
+    } catch (error) {
+      if (!isOutOfMemory(error)) throw error
+      // The second try writes them again. A start would take these for files that the registry has lost.
+      for (const file of named.slice(earlierCount)) await rm(file, { force: true })
+      return await work(spare)
+    }
+  }
+}

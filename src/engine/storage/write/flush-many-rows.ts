@@ -1,0 +1,102 @@
+/**
+ * Writes a table of a frozen memtable to Parquet files with DuckDB, one file for each shard group. DuckDB gets the rows in a
+ * temporary table, sorts them and adds their tags. This is cheaper than `write-few-rows.ts` from some thousand values on.
+ */
+
+import { isStampField } from '../../domain/stamp-field.js'
+import type { TimeRange } from '../../domain/time-range.js'
+import { VECTOR_ROWS } from '../../duckdb/column-appender.js'
+import type { Duckdb } from '../../duckdb/duckdb.js'
+import { timeLiteral } from '../../duckdb/quote-sql.js'
+import type { SeriesTable } from '../../metadata/series-table.js'
+import { nameColumns } from '../../parquet/name-columns.js'
+import { tagKeysOf } from '../../parquet/tag-columns.js'
+import { hasManySeries, writeParquetFile } from '../../parquet/write-parquet-file.js'
+import { sortBySeriesId, writeSeriesDictionary } from '../../parquet/write-series-dictionary.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import { selectSources } from '../source-set.js'
+import { compileHiddenRows } from '../sql/compile-hidden.js'
+import { compileRelation } from '../sql/compile-relation.js'
+import { StagedTable } from '../sql/staged-table.js'
+import type { WriteContext } from './files-writer.js'
+import { type FlushTask, newFileEntry } from './flush-task.js'
+
+/** `shardGroups` have rows. A shard group whose rows are all hidden gets no file. */
+export async function flushManyRows(
+  context: WriteContext,
+  duckdb: Duckdb,
+  task: FlushTask,
+  shardGroups: readonly TimeRange[],
+): Promise<FileEntry[]> {
+  const { rows, seriesTable } = task
+  const staged = new StagedTable(context.nextTableName(), duckdb, rows, seriesTable, context.pause)
+  const arrived = rows.series()
+  const isManySeries = hasManySeries(rows.rowCount, arrived.length)
+  const series = isManySeries ? arrived : sortBySeriesId(arrived, seriesTable)
+  const columns = nameColumns(await allTagKeys(series, seriesTable, context.pause), rows.fields)
+  const tagKeys = columns.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
+  const dictionaryTable = context.nextTableName()
+  const bytesPerRow = rows.byteCount / rows.rowCount
+  const files: FileEntry[] = []
+  await writeSeriesDictionary(duckdb, dictionaryTable, series, tagKeys, seriesTable, context.pause)
+  try {
+    await staged.stage(rows.rowCount)
+    for (const shardGroup of shardGroups) {
+      const hasStamps = rows.fields.some(isStampField)
+      const relation = (hasStamps ? stampedRelation : shardGroupRelation)(task, staged, shardGroup)
+      const repeatsIn = hasStamps ? rows.duplicates : null
+      const place = context.nextFile(task.table, shardGroup.startNs)
+      const notes = { table: task.table, origin: context.origin }
+      const shape = { rowCountMax: rows.rowCount, hasManySeries: isManySeries, bytesPerRow }
+      const content = {
+        relation,
+        dictionaryTable,
+        columns,
+        notes,
+        repeatsIn,
+        isHurried: context.isFlushBehind(),
+        ...shape,
+      }
+      const written = await writeParquetFile(duckdb, context.newFiles, content, place.absolute)
+      if (written !== null) files.push(newFileEntry(task, shardGroup, place, columns, written))
+    }
+    return files
+  } finally {
+    await duckdb.dropTable(dictionaryTable)
+    await staged.drop()
+  }
+}
+
+/** The rows of the shard group, in a cluster: a point has one for each stamp. */
+function stampedRelation({ rows, hidden }: FlushTask, staged: StagedTable, shardGroup: TimeRange): string {
+  const { rowCount, fields } = rows
+  const set = selectSources([{ kind: 'memtable', rows, staged, rowCount, fields, hidden }], shardGroup)
+  return compileRelation(set, fields, shardGroup, '')
+}
+
+/** The rows of the shard group, each point once. */
+function shardGroupRelation(task: FlushTask, { name }: StagedTable, shardGroup: TimeRange): string {
+  const { rows, hidden } = task
+  const predicates = rows.span === null ? [] : compileHiddenRows(hidden, rows.span)
+  const { startNs, endNs } = shardGroup
+  if (rows.span !== null && rows.span.minNs < startNs) predicates.push(`"time" >= ${timeLiteral(startNs)}`)
+  if (rows.span !== null && rows.span.maxNs >= endNs) predicates.push(`"time" < ${timeLiteral(endNs)}`)
+  const where = predicates.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`
+  const hasDuplicates = rows.duplicates !== null
+  const fields = rows.fields.map((_, i) => (hasDuplicates ? `, arg_max(c${i}, rowid) AS f${i}` : `, c${i} AS f${i}`))
+  const groupBy = hasDuplicates ? ' GROUP BY _series, "time"' : ''
+  return `SELECT _series, "time"${fields.join('')} FROM ${name}${where}${groupBy}`
+}
+
+async function allTagKeys(
+  series: readonly number[],
+  seriesTable: SeriesTable,
+  pause: () => Promise<void>,
+): Promise<string[]> {
+  const keys = new Set<string>()
+  for (let from = 0; from < series.length; from += VECTOR_ROWS) {
+    for (const key of tagKeysOf(series.slice(from, from + VECTOR_ROWS), seriesTable)) keys.add(key)
+    await pause()
+  }
+  return [...keys].sort()
+}

@@ -1,0 +1,147 @@
+/**
+ * Writes a frozen memtable to files, one table after the other. Queries read the memtable until the files replace it. Rows
+ * that a delete hides during the flush are hidden in the files too. A table that is dropped during the flush leaves no file.
+ */
+
+import { groupBy } from '../../domain/group-by.js'
+import { tableKey } from '../../domain/table-name.js'
+import { touchesSpan } from '../../domain/tombstone.js'
+import type { Memtable } from '../../memtable/memtable.js'
+import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
+import type { StorageParts } from '../storage-parts.js'
+import type { TableState } from '../table-state.js'
+import type { FileChange } from './file-change.js'
+import { flushTable } from './flush-table.js'
+import type { FlushTask } from './flush-task.js'
+
+/** The files of a frozen memtable. `tables` are the keys of its tables, `flushedSequence` the last WAL record in them. */
+export interface FlushResult extends FileChange {
+  readonly tables: readonly string[]
+  readonly flushedSequence: bigint
+}
+
+/** Rows of one table, within a span of time. */
+export type RowsOfTable = Pick<FileEntry, 'table' | 'minNs' | 'maxNs'>
+
+/** Joins the flushes of memtables that follow each other: the registry records all of them or none. */
+export function joinFlushes(flushes: readonly FlushResult[]): FlushResult {
+  const added = flushes.flatMap((flush) => flush.added)
+  return {
+    tables: flushes.flatMap(({ tables }) => tables),
+    flushedSequence: flushes[flushes.length - 1].flushedSequence,
+    added,
+    removed: [],
+    begin: () => flushes.flatMap((flush) => flush.begin() ?? []),
+    undo: () => added.map(({ id, sha256 }) => ({ kind: 'remove-file', id, sha256 })),
+    finish: () => flushes.flatMap((flush) => flush.finish()),
+  }
+}
+
+/**
+ * `memtable` must be the oldest frozen one, but for those whose files are `unregistered`. When the registry refuses the change, the caller can record it again later:
+ * everything newer has a later place in the WAL.
+ */
+export async function flushMemtable(
+  parts: StorageParts,
+  memtable: Memtable,
+  isLeftOut: (rows: RowsOfTable) => boolean = () => false,
+  unregistered: readonly FileEntry[] = [],
+): Promise<FlushResult> {
+  const { tables, files, filesWriter } = parts
+  /** By table key: the rows that were hidden when the flush began to write the table. */
+  const left = new Map<string, readonly HiddenRows[]>()
+  const records = [String(memtable.firstSequence), String(memtable.lastSequence)] as const
+  const added = await filesWriter.write({ records }, async (context) => {
+    const written: FileEntry[] = []
+    for (const [key, rows] of [...memtable.tables]) {
+      const table = tables.get(key)
+      if (table === undefined || !memtable.tables.has(key)) continue
+      if (rows.span !== null && isLeftOut({ ...rows.span, table: table.name })) continue
+      left.set(key, rows.hidden)
+      written.push(...(await flushTable(context, flushTaskOf(parts, memtable, table, rows, unregistered))))
+    }
+    return written
+  })
+  // The table was dropped during the flush.
+  const alive = added.filter((file) => memtable.tables.has(tableKey(file.table)))
+  await files.remove(added.filter((file) => !memtable.tables.has(tableKey(file.table))))
+  return {
+    tables: [...memtable.tables.keys()],
+    flushedSequence: memtable.lastSequence,
+    added: alive,
+    removed: [],
+    begin: () => lateTombstones(parts, memtable, alive, left).map(putTombstone),
+    undo: () => [],
+    finish: () => finishFlush(parts, memtable, alive, lateTombstones(parts, memtable, alive, left)),
+  }
+}
+
+function flushTaskOf(
+  { options }: StorageParts,
+  { firstSequence, lastSequence }: Memtable,
+  { name, key, files }: TableState,
+  rows: MemtableTable,
+  unregistered: readonly FileEntry[],
+): FlushTask {
+  return {
+    table: name,
+    rows,
+    hidden: rows.hidden,
+    seriesTable: options.seriesTableOf(name.database),
+    shardGroups: options.shardGroupsOf(name.database, name.retentionPolicy),
+    minSequence: firstSequence,
+    maxSequence: lastSequence,
+    olderFiles: [...files, ...unregistered.filter((file) => tableKey(file.table) === key)],
+  }
+}
+
+function finishFlush(
+  { tables, generations, files }: StorageParts,
+  memtable: Memtable,
+  added: readonly FileEntry[],
+  late: readonly TombstoneEntry[],
+): readonly FileEntry[] {
+  const lost: FileEntry[] = []
+  for (const [key, ofTable] of groupBy(added, (file) => tableKey(file.table))) {
+    // A dropped table took its rows out of the memtable.
+    if (!memtable.tables.has(key)) {
+      lost.push(...ofTable)
+      continue
+    }
+    tables.get(key)?.replaceFiles([], ofTable)
+    files.trust(ofTable)
+  }
+  for (const [key, ofTable] of groupBy(late, ({ table }) => tableKey(table))) {
+    tables.get(key)?.putTombstones(ofTable)
+  }
+  generations.forgetOldest(memtable)
+  files.retire(lost)
+  return lost
+}
+
+/** Deletes after the flush began to write the table: their rows are in the files, and have to be hidden there. */
+function lateTombstones(
+  { tables }: StorageParts,
+  memtable: Memtable,
+  added: readonly FileEntry[],
+  left: ReadonlyMap<string, readonly HiddenRows[]>,
+): TombstoneEntry[] {
+  const late: TombstoneEntry[] = []
+  for (const [key, files] of groupBy(added, (file) => tableKey(file.table))) {
+    const hidden = memtable.tables.get(key)?.hidden ?? []
+    const leftOut = left.get(key) ?? []
+    for (const { tombstone } of hidden.filter((rows) => !leftOut.includes(rows))) {
+      const ids = files.filter((file) => touchesSpan(tombstone, file)).map(({ id }) => id)
+      if (ids.length === 0) continue
+      const known = tables.get(key)?.tombstones.find(({ id }) => id === tombstone.id)
+      late.push({ ...tombstone, fileIds: new Set([...(known?.fileIds ?? []), ...ids]) })
+    }
+  }
+  return late
+}
+
+function putTombstone(tombstone: TombstoneEntry): TombstoneChange {
+  return { kind: 'put-tombstone', tombstone }
+}

@@ -1,0 +1,76 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { type Column, isValid, setValid } from '../../../../src/engine/domain/column.js'
+import { finish } from '../../../../src/engine/domain/steps.js'
+import { ALL_TIME } from '../../../../src/engine/domain/time-range.js'
+import { kernelBytes } from '../../../../src/engine/parquet/kernel/kernel.js'
+import type { AggregateRequest, GroupAggregates } from '../../../../src/engine/query/scan.js'
+import { blockTimesOf } from '../../../../src/engine/storage/blocks/block-times.js'
+import { FOLDED_FUNCTIONS, foldSlices } from '../../../../src/engine/storage/blocks/bucket-totals.js'
+import { compactColumn } from '../../../../src/engine/storage/blocks/compact-column.js'
+import type { RowSlice } from '../../../../src/engine/storage/blocks/row-slice.js'
+
+const REQUEST: AggregateRequest = {
+  table: { database: 'db', retentionPolicy: 'autogen', measurement: 'm' },
+  groups: [],
+  fields: [{ name: 'v', type: 'integer' }],
+  outputFieldCount: 1,
+  range: ALL_TIME,
+  isDescending: false,
+  rowLimitPerGroup: 0,
+  calls: FOLDED_FUNCTIONS.map((name) => ({ function: name, field: 0, argument: 0 })),
+  needsTimes: false,
+  window: null,
+}
+
+/** The time of a value is its place less 20. The first value belongs to another series. */
+function sliceOf(values: readonly (bigint | null)[]): RowSlice {
+  const validity = new Uint32Array(Math.ceil(values.length / 32))
+  for (const [row, value] of values.entries()) if (value !== null) setValid(validity, row)
+  const column: Column = {
+    type: 'integer',
+    values: BigInt64Array.from(values, (value) => value ?? 0n),
+    validity: values.includes(null) ? validity : null,
+  }
+  const times = blockTimesOf(BigInt64Array.from(values, (_, row) => BigInt(row - 20)))
+  return { times, columns: [compactColumn(column)], from: 1, to: values.length }
+}
+
+function rowsOf({ buckets, values }: GroupAggregates): unknown[][] {
+  return Array.from(buckets, (startNs, row) => [
+    startNs,
+    ...values.map((column) => (isValid(column.validity, row) ? column.values[row] : null)),
+  ])
+}
+
+test('integers of every size give the exact count, sum, mean, least, greatest, first and last', () => {
+  const series = fc.constantFrom(7n, 15n, 31n, 63n).chain((bits) => {
+    const value = fc.bigInt(-(2n ** bits), 2n ** bits - 1n)
+    return fc.array(fc.option(value), { minLength: 2, maxLength: 70, size: 'max' })
+  })
+  const check = (all: (bigint | null)[][]): void => {
+    const points = all
+      .flatMap((values) => values.flatMap((value, row) => (value === null || row === 0 ? [] : [{ value, row }])))
+      .sort((a, b) => (a.value < b.value ? 1 : -1))
+    const expected = [0, 1, 2, 3, 4, 5, 6].flatMap((bucket) => {
+      const inside = points.filter(({ row }) => Math.floor(row / 10) === bucket)
+      if (inside.length === 0) return []
+      const sum = inside.reduce((total, { value }) => total + value, 0n)
+      const [first, last] = [1, -1].map((sign) => inside.toSorted((a, b) => sign * (a.row - b.row))[0].value)
+      const totals = [BigInt(inside.length), BigInt.asIntN(64, sum), Number(sum) / inside.length]
+      return [[BigInt(bucket * 10 - 20), ...totals, inside.at(-1)!.value, inside[0].value, first, last]]
+    })
+    const buckets = { baseNs: -20n, intervalNs: 10n, count: 7 }
+    expect(rowsOf(finish(foldSlices(0, all.map(sliceOf), REQUEST, buckets)))).toEqual(expected)
+  }
+  fc.assert(fc.property(fc.array(series, { maxLength: 5 }), check), { seed: 1, numRuns: 200 })
+})
+
+test('the totals stay right when others use the kernel between two steps', () => {
+  const slice = sliceOf(Array.from({ length: 10_001 }, (_, row) => BigInt(row)))
+  const steps = foldSlices(0, new Array(20).fill(slice), REQUEST, { baseNs: -20n, intervalNs: 20_000n, count: 1 })
+  let step = steps.next()
+  expect(step.done).toBe(false)
+  for (; step.done !== true; step = steps.next()) kernelBytes().fill(7, 8, 100_000)
+  expect(rowsOf(step.value)).toEqual([[-20n, 200_000n, 1_000_100_000n, 5000.5, 1n, 10_000n, 1n, 10_000n]])
+})

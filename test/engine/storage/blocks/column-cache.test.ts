@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest'
+import { ColumnCache } from '../../../../src/engine/storage/blocks/column-cache.js'
+import { ENTRY_BYTES } from '../../../../src/engine/storage/blocks/newest-entries.js'
+
+test('the oldest entry that was not used goes first, and the cache keeps its limit', () => {
+  const cache = new ColumnCache(30)
+  const keys = () => [...'abcdef'].filter((key) => cache.get(key) !== undefined).join('')
+  for (const key of 'abcc') cache.put(key, { byteCount: 10 })
+  cache.get('a')
+  cache.put('d', { byteCount: 10 })
+  cache.put('e', { byteCount: 31 })
+  expect([keys(), cache.byteCount]).toEqual(['acd', 30])
+  cache.put('f', { byteCount: 25 })
+  expect([keys(), cache.byteCount]).toEqual(['f', 25])
+})
+
+const ENTRY = { byteCount: 1000 - ENTRY_BYTES }
+
+/** Has room for one entry of the index, and for seven of fields. */
+function openWarmCache() {
+  const cache = new ColumnCache(16_000)
+  const fileOf = (id: number) => ({ id, maxNs: BigInt(id) })
+  const keysOf = (id: number, count: number) => Array.from({ length: count }, (_, i) => `${id}/${i}`)
+  return {
+    cache,
+    fileOf,
+    /** Returns how many entries found room. */
+    warm: (id: number, count: number) =>
+      keysOf(id, count).filter((key) => cache.warm('fields', fileOf(id), key, ENTRY)).length,
+    countOf: (id: number) => keysOf(id, 20).filter((key) => cache.get(key) !== undefined).length,
+  }
+}
+
+test('a newer file takes the warm room of the oldest one, in whatever order they come', () => {
+  const { warm, countOf } = openWarmCache()
+  expect([warm(3, 3), warm(1, 3), warm(2, 3)]).toEqual([3, 3, 3])
+  expect([1, 2, 3].map(countOf)).toEqual([1, 3, 3])
+  expect([warm(4, 2), warm(1, 3)]).toEqual([2, 0])
+  expect([1, 2, 3, 4].map(countOf)).toEqual([0, 2, 3, 2])
+  expect(warm(5, 9)).toBe(7)
+})
+
+test('fields do not push out the index of an older file', () => {
+  const { cache, fileOf, warm } = openWarmCache()
+  cache.warm('index', fileOf(1), '1/layout', ENTRY)
+  warm(2, 9)
+  expect([cache.get('1/layout'), cache.byteCount]).toEqual([ENTRY, 8000])
+})
+
+test('a new file gets room in a cache that queries have filled, and no query pushes it out', () => {
+  const { cache, warm, countOf } = openWarmCache()
+  const ask = (id: number) => {
+    for (let i = 0; i < 20; i++) cache.put(`${id}/${i}`, { byteCount: 1000 })
+  }
+  ask(1)
+  expect([countOf(1), warm(3, 7), countOf(1)]).toEqual([16, 7, 9])
+  ask(2)
+  expect([countOf(3), cache.byteCount]).toEqual([7, 16_000])
+})
+
+test('an entry counts once when a query and the warm-up both load it, and not at all when its file is gone', () => {
+  const { cache, fileOf, warm, countOf } = openWarmCache()
+  cache.put('1/0', ENTRY)
+  warm(1, 2)
+  warm(1, 2)
+  cache.put('1/1', ENTRY)
+  cache.put('1/2', ENTRY)
+  cache.put('11/0', ENTRY)
+  expect(cache.byteCount).toBe(2000 + 2 * ENTRY.byteCount)
+  cache.forget(fileOf(1))
+  expect([countOf(1), cache.byteCount, warm(0, 9)]).toEqual([0, ENTRY.byteCount, 7])
+})
