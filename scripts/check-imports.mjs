@@ -17,7 +17,7 @@ const RANK = {
   engine: 5,
 }
 
-const ENGINE_ROOMS = ['write', 'upkeep', 'observe', 'backup', 'recovery', 'damage']
+const ENGINE_ROOMS = ['write', 'upkeep', 'observe', 'backup', 'recovery', 'damage', 'replica']
 
 /** Which stages a stage may import, besides itself and `domain`. */
 const ENGINE_EDGES = {

@@ -8,8 +8,8 @@
 
 import { resolve } from 'node:path'
 import { Flags } from '@oclif/core'
-import { maskFor } from '../client/mask-controls.js'
 import type { Target } from '../client/target.js'
+import { maskFor } from '../client/text/mask-controls.js'
 import type { DirectoryTarget } from '../daemon/directory-target.js'
 import type { EngineLog, EngineOptions } from '../engine/index.js'
 import { checkDataDirectory } from './check-data-directory.js'

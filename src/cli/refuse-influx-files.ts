@@ -2,7 +2,7 @@
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { quoteForShell } from '../client/quote-for-shell.js'
+import { quoteForShell } from '../client/text/quote-for-shell.js'
 import type { ExitName } from './failure/exit-codes.js'
 import { OperationError } from './failure/operation-error.js'
 

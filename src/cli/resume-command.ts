@@ -4,7 +4,7 @@
  */
 
 import { loginOf, withoutPassword } from '../client/address-login.js'
-import { quoteForShell } from '../client/quote-for-shell.js'
+import { quoteForShell } from '../client/text/quote-for-shell.js'
 import { withoutCredentials } from './talk/hide-secrets.js'
 
 export interface ResumeChanges {

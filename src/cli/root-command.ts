@@ -4,7 +4,7 @@
  */
 
 import { Command, type Interfaces, ux } from '@oclif/core'
-import { escapeControls, maskFor } from '../client/mask-controls.js'
+import { escapeControls, maskFor } from '../client/text/mask-controls.js'
 import { describeFailure, type Failure } from './failure/describe-failure.js'
 import { exitCode } from './failure/exit-codes.js'
 import { isReaderGone } from './failure/stdout-failure.js'

@@ -1,7 +1,7 @@
 /** Runs one statement and returns its whole answer. Also throws errors that are inside the answer. */
 
 import { ClientError } from './client-error.js'
-import { mergeAnswers } from './merge-answers.js'
+import { mergeAnswers } from './codec/merge-answers.js'
 import type { AnswerSeries, AnswerValue } from './query-answer.js'
 import type { Target } from './target.js'
 import { kindOfStatementError } from './translate-answer.js'

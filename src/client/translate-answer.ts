@@ -4,7 +4,7 @@
  */
 
 import { ClientError, type ClientErrorKind } from './client-error.js'
-import { NO_CLUSTER } from './cluster-documents.js'
+import { NO_CLUSTER } from './documents/cluster-documents.js'
 
 export interface FailedAnswer {
   readonly status: number

@@ -6,7 +6,7 @@
 
 import { bucketKey } from '../engine/domain/bucket.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
-import { SerialQueue } from '../engine/domain/serial-queue.js'
+import { SerialQueue } from '../engine/domain/work/serial-queue.js'
 import type { Bucket, BucketFiles, BucketSource, EngineLog, Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'

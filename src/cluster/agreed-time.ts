@@ -3,7 +3,7 @@
  * nothing. The node first applies the changes that these voters know, because a policy may have become longer while it was away.
  */
 
-import type { ClusterNodeView } from '../client/cluster-documents.js'
+import type { ClusterNodeView } from '../client/documents/cluster-documents.js'
 import type { Condition } from './condition.js'
 import { majorityOf } from './raft/majority.js'
 import type { NodeId } from './raft/messages.js'

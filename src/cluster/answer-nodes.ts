@@ -1,6 +1,6 @@
 /** Answers what other members ask of this node. */
 
-import type { ClusterNodeView, RepairOutcome } from '../client/cluster-documents.js'
+import type { ClusterNodeView, RepairOutcome } from '../client/documents/cluster-documents.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
 import type { Replica } from '../engine/index.js'
 import type { ClusterChanges } from './cluster-changes.js'

@@ -6,7 +6,7 @@ import type {
   ClusterDocument,
   ClusterNodeView,
   RaftEntryDocument,
-} from '../client/cluster-documents.js'
+} from '../client/documents/cluster-documents.js'
 import type { Replica } from '../engine/index.js'
 import { type ClusterFacts, describeCluster, describeReaders } from './node/describe-cluster.js'
 import { describeEntry } from './node/describe-entries.js'

@@ -3,10 +3,10 @@
  * the unknown ones. Where more than half of the members have the same and this node has something else, it takes their files.
  */
 
-import type { ClusterDifference, RepairOutcome } from '../client/cluster-documents.js'
+import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import { bucketKey } from '../engine/domain/bucket.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
-import { SerialQueue } from '../engine/domain/serial-queue.js'
+import { SerialQueue } from '../engine/domain/work/serial-queue.js'
 import { DIGEST_VERSION, type EngineLog, type Replica } from '../engine/index.js'
 import type { BucketAdoption } from './adopt-buckets.js'
 import type { Condition } from './condition.js'

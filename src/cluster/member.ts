@@ -3,7 +3,7 @@
  * answers what other members ask.
  */
 
-import type { ClusterDifference, RepairOutcome } from '../client/cluster-documents.js'
+import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
 import {
   AGREED_TYPES_LEVEL,

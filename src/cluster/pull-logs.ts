@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { SerialQueue } from '../engine/domain/serial-queue.js'
+import { SerialQueue } from '../engine/domain/work/serial-queue.js'
 import { HyperbyteError, type Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { sourcesOf } from './node/pull-plan.js'

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
-import type { ClusterDifference, RepairOutcome } from '../client/cluster-documents.js'
+import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
 import {
   type Agreement,

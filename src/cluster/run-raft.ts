@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../engine/domain/errors.js'
-import { SerialQueue } from '../engine/domain/serial-queue.js'
+import { SerialQueue } from '../engine/domain/work/serial-queue.js'
 import type { Entry, Members, Message, NodeId, Proposal, Snapshot } from './raft/messages.js'
 import {
   type ProposalPlace,

@@ -12,11 +12,11 @@ import { runImportLines } from '../cli/import/import-lines-command.js'
 import { describeFiles, runImportTables } from '../cli/import/import-tables-command.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { resumeCommand } from '../cli/resume-command.js'
-import { quoteName } from '../client/quote-influxql.js'
+import { quoteName } from '../client/text/quote-influxql.js'
 import { ask } from '../operations/ask.js'
 import { coarseUnitOf } from '../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
-import { TIME_UNITS } from '../operations/transfer/table/read-time.js'
+import { TIME_UNITS } from '../operations/transfer/table/values/read-time.js'
 
 const TABLE = 'CSV, JSON, PARQUET, XLSX'
 

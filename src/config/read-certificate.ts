@@ -6,7 +6,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
-import { describeEnd, RENEWAL_HINT } from '../client/certificate-end.js'
+import { describeEnd, RENEWAL_HINT } from '../client/documents/certificate-end.js'
 import { ConfigError, type LoadedConfig } from './load-config.js'
 import type { ConfigValues } from './option-table.js'
 

@@ -5,9 +5,9 @@
 
 import { gunzipSync } from 'node:zlib'
 import { ClientError } from '../client/client-error.js'
-import { columnsOfFrame } from '../client/columns-of-frame.js'
+import { columnsOfFrame } from '../client/codec/columns-of-frame.js'
+import { parseAnswers } from '../client/codec/parse-answers.js'
 import type { QueryCall, WriteCall } from '../client/http-client.js'
-import { parseAnswers } from '../client/parse-answers.js'
 import type { QueryAnswer } from '../client/query-answer.js'
 import type { ColumnWriteCall, ReadCall, Target } from '../client/target.js'
 import { kindOfStatementError, translateAnswer } from '../client/translate-answer.js'

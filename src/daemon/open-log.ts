@@ -5,7 +5,7 @@
 
 import { Chalk } from 'chalk'
 import { pino } from 'pino'
-import { escapeControls } from '../client/mask-controls.js'
+import { escapeControls } from '../client/text/mask-controls.js'
 import type { EngineLog } from '../engine/index.js'
 import { formatLogLine, type LogRecord } from './format-log-line.js'
 

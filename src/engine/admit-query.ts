@@ -3,15 +3,15 @@
  * depends on its own state: a change, a copy, a read at quorum, and a refusal for lack of privileges.
  */
 
-import type { Agreement, CatchUpScope } from './agreement.js'
 import { type Consistency, silentNodesWarning } from './domain/consistency.js'
-import type { EndSignal } from './domain/ending.js'
 import { HyperbyteError } from './domain/errors.js'
+import type { EndSignal } from './domain/work/ending.js'
 import type { Statement } from './influxql/ast.js'
 import type { QueryRequest } from './query/catalog.js'
 import { reasonOfEnd } from './query/pace.js'
 import type { ResultMessage } from './query/result.js'
 import { isWritingStatement } from './query/run-meta-statement.js'
+import type { Agreement, CatchUpScope } from './replica/agreement.js'
 
 export type QueryAgreement = Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'>
 

@@ -1,12 +1,12 @@
 /** What a database has in memory besides its rows: its series, their limits, and the types of its fields. */
 
 import { FieldTypes } from './metadata/field-types.js'
-import { LimitWarnings } from './metadata/limit-warnings.js'
-import type { MemorySeriesTable } from './metadata/memory-series-table.js'
-import type { SeriesHolds } from './metadata/series-holds.js'
-import { type Limits, SeriesLimits } from './metadata/series-limits.js'
-import { SeriesOrigins } from './metadata/series-origins.js'
-import { TagSeriesIndex } from './metadata/tag-series-index.js'
+import { LimitWarnings } from './metadata/series/limit-warnings.js'
+import type { MemorySeriesTable } from './metadata/series/memory-series-table.js'
+import type { SeriesHolds } from './metadata/series/series-holds.js'
+import { type Limits, SeriesLimits } from './metadata/series/series-limits.js'
+import { SeriesOrigins } from './metadata/series/series-origins.js'
+import { TagSeriesIndex } from './metadata/tag-index/tag-series-index.js'
 
 export class DatabaseRuntime {
   readonly name: string

@@ -3,22 +3,22 @@
  * writes and queries. It never reads an environment variable or a clock: the options bring both.
  */
 
-import type { Agreement } from './agreement.js'
 import type { BackupNotes } from './backup/backup-notes.js'
 import type { Checkpoint } from './backup/checkpoint.js'
 import type { Damage } from './damage/damage.js'
 import type { AcceptedDamage } from './damage/file-damages.js'
 import type { ScrubProgress } from './damage/file-scrub.js'
 import type { AskedConsistency } from './domain/consistency.js'
-import type { PointColumns } from './domain/point-columns.js'
-import type { Precision } from './domain/precision.js'
+import type { PointColumns } from './domain/points/point-columns.js'
+import type { Precision } from './domain/points/precision.js'
 import type { LinePiece } from './line-protocol/print-lines.js'
 import type { EngineEvent } from './observe/engine-event.js'
 import type { EngineInsight } from './observe/engine-insight.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import type { QueryInfo } from './query/running-queries.js'
-import type { Replica } from './replica.js'
+import type { Agreement } from './replica/agreement.js'
+import type { Replica } from './replica/replica.js'
 import type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
 import type { RetentionControl } from './upkeep/retention.js'
@@ -64,7 +64,7 @@ export interface EngineOptions {
   readonly scrubIntervalMs?: number
   /** Threads for flushes and merges, each with memory of its own. Absent: one, as a server needs the other cores for writes. */
   readonly writerThreads?: number
-  /** The limits of a database, see metadata/series-limits.ts. 0 or absent: none. */
+  /** The limits of a database, see metadata/series/series-limits.ts. 0 or absent: none. */
   readonly maxSeriesPerDatabase: number
   readonly maxMeasurementsPerDatabase?: number
   readonly maxValuesPerTag: number

@@ -3,7 +3,7 @@
  * library takes 0.1 s, a third of the whole time of a command that only talks to a server.
  */
 
-import type { ColumnType } from './domain/column.js'
+import type { ColumnType } from './domain/columns/column.js'
 import type { ColumnCollector } from './duckdb/column-collector.js'
 import type { Engine, EngineOptions } from './engine.js'
 

@@ -6,8 +6,8 @@
  */
 
 import type { DatabaseRuntime } from './database-runtime.js'
-import { SerialQueue } from './domain/serial-queue.js'
 import { ALL_TIME } from './domain/time-range.js'
+import { SerialQueue } from './domain/work/serial-queue.js'
 import type { EngineState } from './engine-state.js'
 import { applyMetaCommand, type MetaCommand, type MetaState } from './metadata/meta-state.js'
 import { type RemovedRows, rememberRemoval } from './metadata/row-removals.js'

@@ -6,7 +6,7 @@
 import { applyRecord } from './apply-record.js'
 import type { EngineState } from './engine-state.js'
 import { isNoSpace } from './leveldb/open-leveldb.js'
-import type { SeriesTable } from './metadata/series-table.js'
+import type { SeriesTable } from './metadata/series/series-table.js'
 import type { MetadataChanges } from './metadata-changes.js'
 import type { PendingRemovals } from './recovery/pending-removal.js'
 import type { RowDeletions } from './row-deletions.js'

@@ -5,10 +5,10 @@
  */
 
 import type { DatabaseRuntime } from './database-runtime.js'
-import { keepNumbers } from './domain/keep-numbers.js'
-import { eachInSteps, finishWith } from './domain/steps.js'
+import { keepNumbers } from './domain/collections/keep-numbers.js'
 import type { TableName } from './domain/table-name.js'
 import { ALL_TIME, type TimeRange } from './domain/time-range.js'
+import { eachInSteps, finishWith } from './domain/work/steps.js'
 import type { EngineState } from './engine-state.js'
 import { isWithin } from './metadata/field-types.js'
 import { seriesMeant } from './metadata/leave-out-removed.js'

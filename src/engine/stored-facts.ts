@@ -4,8 +4,8 @@
  */
 
 import type { DatabaseRuntime } from './database-runtime.js'
-import { groupBy } from './domain/group-by.js'
-import { keepNumbers } from './domain/keep-numbers.js'
+import { groupBy } from './domain/collections/group-by.js'
+import { keepNumbers } from './domain/collections/keep-numbers.js'
 import type { FieldTypeEntry } from './metadata/field-types.js'
 import type { MetaChange } from './registry/registry.js'
 

@@ -3,7 +3,7 @@
  * request again as lines, in ever smaller halves. Writing the accepted rows again changes nothing.
  */
 
-import { encodeLines } from '../client/encode-line-protocol.js'
+import { encodeLines } from '../client/codec/encode-line-protocol.js'
 import { findRejected } from '../client/find-rejected.js'
 import type { ColumnWriterOptions, RefusalHandler } from './column-writer.js'
 import type { RejectedLines } from './rejected-lines.js'

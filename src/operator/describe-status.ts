@@ -3,7 +3,7 @@
  * as the resource asks, and every node has everything.
  */
 
-import { membersOf } from '../client/cluster-documents.js'
+import { membersOf } from '../client/documents/cluster-documents.js'
 import { selectorOf } from './describe-objects.js'
 import type { ClusterStatus, Condition } from './hyperbyte-cluster.js'
 import {

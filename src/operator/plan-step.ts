@@ -6,7 +6,7 @@
  */
 
 import type { V1PersistentVolumeClaim, V1Pod, V1StatefulSet } from '@kubernetes/client-node'
-import { type ClusterDocument, type ClusterMember, membersOf } from '../client/cluster-documents.js'
+import { type ClusterDocument, type ClusterMember, membersOf } from '../client/documents/cluster-documents.js'
 import { VOLUME } from './describe-objects.js'
 import type { HyperbyteCluster } from './hyperbyte-cluster.js'
 

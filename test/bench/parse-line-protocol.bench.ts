@@ -4,7 +4,7 @@
  */
 
 import { parseLineProtocol } from '../../src/engine/line-protocol/line-protocol-parser.js'
-import { MemorySeriesTable } from '../../src/engine/metadata/memory-series-table.js'
+import { MemorySeriesTable } from '../../src/engine/metadata/series/memory-series-table.js'
 
 const BATCH_ROWS = 5000
 /** 100 ms or more: the optimising compiler is done by then. */

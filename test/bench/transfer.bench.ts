@@ -5,11 +5,11 @@
 
 import { encode } from '@msgpack/msgpack'
 import { bench, describe } from 'vitest'
-import { columnsOfSeries } from '../../src/client/columns-of-series.js'
-import { encodeColumnarMsgpack } from '../../src/client/encode-columnar-msgpack.js'
-import { encodeLines } from '../../src/client/encode-line-protocol.js'
-import { MsgpackColumnReader } from '../../src/client/msgpack-column-reader.js'
-import { parseExactJson } from '../../src/client/parse-exact-json.js'
+import { columnsOfSeries } from '../../src/client/codec/columns-of-series.js'
+import { encodeColumnarMsgpack } from '../../src/client/codec/encode-columnar-msgpack.js'
+import { encodeLines } from '../../src/client/codec/encode-line-protocol.js'
+import { MsgpackColumnReader } from '../../src/client/codec/msgpack-column-reader.js'
+import { parseExactJson } from '../../src/client/codec/parse-exact-json.js'
 import type { QueryAnswer } from '../../src/client/query-answer.js'
 import type { PointColumns } from '../../src/engine/index.js'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { encodeColumnarMsgpack } from '../../src/client/encode-columnar-msgpack.js'
-import { encodeLines } from '../../src/client/encode-line-protocol.js'
+import { encodeColumnarMsgpack } from '../../src/client/codec/encode-columnar-msgpack.js'
+import { encodeLines } from '../../src/client/codec/encode-line-protocol.js'
 import type { PointColumns } from '../../src/engine/index.js'
 import { openTestEngine, TEST_NOW_NS } from '../engine/open-test-engine.js'
 import { MIXED } from './point-columns.js'

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import type { ClusterDocument } from '../../src/client/cluster-documents.js'
+import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
 import { TestCluster } from './test-cluster.js'

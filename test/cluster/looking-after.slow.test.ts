@@ -1,7 +1,7 @@
 /** What an operator does to a cluster: look at it, take nodes out, replace one, and go back to a single node. */
 
 import { beforeAll, expect, test } from 'vitest'
-import type { ClusterDocument } from '../../src/client/cluster-documents.js'
+import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 import { TestCluster } from './test-cluster.js'

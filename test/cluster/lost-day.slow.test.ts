@@ -3,7 +3,7 @@
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
-import type { ClusterDocument } from '../../src/client/cluster-documents.js'
+import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'

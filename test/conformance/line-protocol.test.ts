@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import type { Precision } from '../../src/engine/domain/precision.js'
+import type { Precision } from '../../src/engine/domain/points/precision.js'
 import { parseLineProtocol } from '../../src/engine/line-protocol/line-protocol-parser.js'
-import { MemorySeriesTable } from '../../src/engine/metadata/memory-series-table.js'
+import { MemorySeriesTable } from '../../src/engine/metadata/series/memory-series-table.js'
 import { parseCases, type Step } from './harness/parse-cases.js'
 import { parseRecording } from './harness/recording.js'
 

@@ -5,7 +5,7 @@
 
 import { createServer, type Server } from 'node:http'
 import type { V1Pod } from '@kubernetes/client-node'
-import type { ClusterDocument } from '../../src/client/cluster-documents.js'
+import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { viewOf } from '../support/cluster-document.js'
 import { listen } from '../support/listen.js'
 import type { Machines } from './control-plane.js'

@@ -1,6 +1,6 @@
 import type { V1PersistentVolumeClaim, V1Pod, V1StatefulSet } from '@kubernetes/client-node'
 import { expect, test } from 'vitest'
-import type { ClusterDocument } from '../../src/client/cluster-documents.js'
+import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import {
   isSmaller,
   type Observed,

@@ -1,8 +1,8 @@
 /** Simulated nodes with their network and their judge. Random storms and scripts both play on it. */
 
 import type { StoredNode } from '../../src/cluster/raft/raft-store.js'
-import { LATE_WRITES_CUT } from '../../src/engine/late-writes.js'
 import { printJson } from '../../src/engine/registry/json-with-bigint.js'
+import { LATE_WRITES_CUT } from '../../src/engine/replica/late-writes.js'
 import { DataJudge } from './data-judge.js'
 import { DataNode, type NodeSettings } from './data-node.js'
 import type { DataPlant } from './data-plants.js'

@@ -4,15 +4,15 @@
  */
 
 import { tmpdir } from 'node:os'
-import type { ClusterNodeDocument } from '../../src/client/cluster-documents.js'
+import type { ClusterNodeDocument } from '../../src/client/documents/cluster-documents.js'
 import { findCluster } from '../../src/cluster/find-cluster.js'
 import { Member } from '../../src/cluster/member.js'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import type { NodeIdentity, StoredNode } from '../../src/cluster/raft/raft-store.js'
 import { newcomerAt, PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
-import { EventLoopTurns } from '../../src/engine/domain/event-loop-turns.js'
 import type { RecordMark } from '../../src/engine/domain/record-mark.js'
+import { EventLoopTurns } from '../../src/engine/domain/work/event-loop-turns.js'
 import { EngineState, type EngineStores } from '../../src/engine/engine-state.js'
 import type {
   Agreement,
@@ -23,12 +23,12 @@ import type {
   MetaCommand,
   Replica,
 } from '../../src/engine/index.js'
-import { LateWrites } from '../../src/engine/late-writes.js'
 import { MetadataChanges } from '../../src/engine/metadata-changes.js'
 import { DiskRecovery } from '../../src/engine/recovery/disk-recovery.js'
 import type { PendingRemovals } from '../../src/engine/recovery/pending-removal.js'
 import type { FileEntry } from '../../src/engine/registry/file-entry.js'
 import { replayLog } from '../../src/engine/replay-wal.js'
+import { LateWrites } from '../../src/engine/replica/late-writes.js'
 import { RowDeletions } from '../../src/engine/row-deletions.js'
 import type { Storage } from '../../src/engine/storage/storage.js'
 import { Flusher } from '../../src/engine/upkeep/flusher.js'

@@ -4,7 +4,7 @@
  */
 
 import type { Member } from '../../src/cluster/member.js'
-import { groupBy } from '../../src/engine/domain/group-by.js'
+import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import type { EngineState } from '../../src/engine/engine-state.js'
 import type { Agreement } from '../../src/engine/index.js'
 import { WriteProofs } from '../../src/engine/write/write-proofs.js'

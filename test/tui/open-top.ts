@@ -1,6 +1,6 @@
 /** A dashboard without a terminal: a state that has seen some samples, keys into it, frames out of it. */
 
-import type { ServerSample } from '../../src/client/server-sample.js'
+import type { ServerSample } from '../../src/client/documents/server-sample.js'
 import { buildFrame } from '../../src/tui/frame/build-frame.js'
 import type { Effect } from '../../src/tui/model/effect.js'
 import { keyOf } from '../../src/tui/model/key.js'

@@ -1,7 +1,7 @@
 /** Finds the nodes that `--from-node` means among the servers of `--host`, or behind them when they are load balancers. */
 
 import { ClientError } from '../../client/client-error.js'
-import type { ClusterDocument } from '../../client/cluster-documents.js'
+import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
 import type { HttpClient } from '../../client/http-client.js'
 import { BackupError } from '../../operations/backup/backup-error.js'
 

@@ -3,8 +3,8 @@
  * about the backup.
  */
 
-import { printBackupNote } from '../../client/backup-note.js'
 import { ClientError } from '../../client/client-error.js'
+import { printBackupNote } from '../../client/documents/backup-note.js'
 import type { HttpClient } from '../../client/http-client.js'
 import type { BackupNote, Checkpoint } from '../../engine/index.js'
 import { openClients } from '../open-client.js'

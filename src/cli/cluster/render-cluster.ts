@@ -5,7 +5,7 @@ import {
   type ClusterDocument,
   type ClusterMember,
   membersOf,
-} from '../../client/cluster-documents.js'
+} from '../../client/documents/cluster-documents.js'
 import { closedLinks } from '../../client/verdict/closed-links.js'
 import { formatCopied } from '../../client/verdict/cluster-reasons.js'
 import { textColumns } from '../debug/text-columns.js'

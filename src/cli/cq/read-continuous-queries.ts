@@ -1,8 +1,8 @@
 /** Reads the continuous queries and their runs from a server or a data directory. */
 
-import { type ContinuousQueryState, readContinuousQuery } from '../../client/continuous-query-state.js'
+import { type ContinuousQueryState, readContinuousQuery } from '../../client/documents/continuous-query-state.js'
+import { listOf, object, toSnakeNames } from '../../client/documents/read-shape.js'
 import { HttpClient } from '../../client/http-client.js'
-import { listOf, object, toSnakeNames } from '../../client/read-shape.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'

@@ -1,7 +1,7 @@
 /** Prints continuous queries as a table, and below it the failures of each. */
 
-import type { ContinuousQueryState } from '../../client/continuous-query-state.js'
-import { UNKNOWN } from '../../client/format-number.js'
+import type { ContinuousQueryState } from '../../client/documents/continuous-query-state.js'
+import { UNKNOWN } from '../../client/text/format-number.js'
 import { type ListColumn, type ListOptions, renderList, terminalWidth } from '../output/list-table.js'
 
 const COLUMNS: readonly ListColumn<ContinuousQueryState>[] = [

@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { DebugDamage } from '../../client/debug-documents.js'
-import { quoteForShell } from '../../client/quote-for-shell.js'
+import type { DebugDamage } from '../../client/documents/debug-documents.js'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
 
 export interface CopyPlaces {
   /** Directory or address of the last backup; null when there is none. */

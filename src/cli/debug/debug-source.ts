@@ -1,11 +1,16 @@
 /**
  * `debug` commands ask a running server over HTTP, or open the data directory of a stopped one. Both answer with the
- * same documents (src/client/debug-documents.ts).
+ * same documents (src/client/documents/debug-documents.ts).
  */
 
-import { type DebugDocuments, type DebugName, type DebugParams, isChange } from '../../client/debug-documents.js'
+import { parseExactJson } from '../../client/codec/parse-exact-json.js'
+import {
+  type DebugDocuments,
+  type DebugName,
+  type DebugParams,
+  isChange,
+} from '../../client/documents/debug-documents.js'
 import { HttpClient } from '../../client/http-client.js'
-import { parseExactJson } from '../../client/parse-exact-json.js'
 import type { Target } from '../../client/target.js'
 import type { DocumentContext } from '../../daemon/debug/document-context.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'

@@ -1,6 +1,6 @@
 /** Explains why the files of one measurement and shard group are merged or not. Pure. */
 
-import type { DebugBucket } from '../../client/debug-documents.js'
+import type { DebugBucket } from '../../client/documents/debug-documents.js'
 import { formatBytes, formatSeconds } from '../progress/format-quantity.js'
 
 export function explainBucket(bucket: DebugBucket): string {

@@ -5,7 +5,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClientError } from '../../client/client-error.js'
-import type { DebugDoneMerge, DebugMergeJob, DebugParams, DebugRunningMerge } from '../../client/debug-documents.js'
+import type {
+  DebugDoneMerge,
+  DebugMergeJob,
+  DebugParams,
+  DebugRunningMerge,
+} from '../../client/documents/debug-documents.js'
 import type { ProgressSink } from '../../operations/progress.js'
 import type { DebugSource } from './debug-source.js'
 

@@ -1,7 +1,7 @@
 /** The numbers of a server as `debug metrics` names them, and what each of them means. */
 
-import type { DebugServer } from '../../client/debug-documents.js'
-import { toSnakeNames } from '../../client/read-shape.js'
+import type { DebugServer } from '../../client/documents/debug-documents.js'
+import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { REQUEST_COUNTERS } from '../../daemon/metrics/request-counters.js'
 import { type CounterRow, ENGINE_COUNTERS } from '../../engine/index.js'
 

@@ -1,7 +1,7 @@
 /** `--node ID` chooses one node of a cluster. A single node has the number 0. */
 
 import { Flags } from '@oclif/core'
-import type { ClusterDocument, ClusterNodeDocument } from '../../client/cluster-documents.js'
+import type { ClusterDocument, ClusterNodeDocument } from '../../client/documents/cluster-documents.js'
 import { OperationError } from '../failure/operation-error.js'
 
 interface NodeFlag {

@@ -1,6 +1,6 @@
 /** Prints the differences of `debug diff`, and the parts that `--fix` copies. Pure. */
 
-import type { DebugFile } from '../../client/debug-documents.js'
+import type { DebugFile } from '../../client/documents/debug-documents.js'
 import type { FileDifference } from '../../operations/diff/diff-files.js'
 import type { Difference, DifferingPart } from '../../operations/diff/diff-targets.js'
 

@@ -1,6 +1,6 @@
 /** Lists records of the WAL. Asks a running server, or reads the files of a stopped one, even when they are damaged. */
 
-import type { DebugLog, DebugLogRecord } from '../../client/debug-documents.js'
+import type { DebugLog, DebugLogRecord } from '../../client/documents/debug-documents.js'
 import { checkDataDirectory } from '../check-data-directory.js'
 import type { TargetFlagValues } from '../open-target.js'
 import { withDebugSource } from './debug-source.js'

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { withoutLogin } from '../../client/address-login.js'
 import { ClientError } from '../../client/client-error.js'
-import type { DebugFile } from '../../client/debug-documents.js'
+import type { DebugFile } from '../../client/documents/debug-documents.js'
 import type { Target } from '../../client/target.js'
 import { copyDifferences } from '../../operations/diff/copy-differences.js'
 import { type DiffLevel, type DiffReport, diffTargets } from '../../operations/diff/diff-targets.js'

@@ -3,8 +3,8 @@
  * the server that answers, `members` what it knows about each node of its cluster.
  */
 
-import { type ClusterMember, membersOf } from '../../client/cluster-documents.js'
-import type { DebugBackup, DebugScrub, DebugServer } from '../../client/debug-documents.js'
+import { type ClusterMember, membersOf } from '../../client/documents/cluster-documents.js'
+import type { DebugBackup, DebugScrub, DebugServer } from '../../client/documents/debug-documents.js'
 import { judgeServer, type Verdict } from '../../client/verdict/judge-server.js'
 import type { StatusExpectations } from '../../client/verdict/own-reasons.js'
 import type { CheckOutcome } from './check-format.js'

@@ -1,6 +1,6 @@
 /** Finds the fields that have different types in different shard groups, and the times of each type. Pure. */
 
-import type { DebugFieldType, DebugTable } from '../../client/debug-documents.js'
+import type { DebugFieldType, DebugTable } from '../../client/documents/debug-documents.js'
 
 export interface TypeConflict extends DebugTable {
   readonly field: string

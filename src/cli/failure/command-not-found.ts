@@ -2,7 +2,7 @@
 
 import type { Hook } from '@oclif/core'
 import { withoutPassword } from '../../client/address-login.js'
-import { maskFor } from '../../client/mask-controls.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 import { suggestName } from '../../config/suggest-name.js'
 
 const UNKNOWN_COMMAND = 127

@@ -6,7 +6,7 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClientError, type ClientErrorKind } from '../../client/client-error.js'
-import { NO_CLUSTER } from '../../client/cluster-documents.js'
+import { NO_CLUSTER } from '../../client/documents/cluster-documents.js'
 import { WITHOUT_MAJORITY } from '../../client/verdict/ways-out.js'
 import type { ErrorCode, HyperbyteError } from '../../engine/index.js'
 import { BackupError, type BackupErrorKind } from '../../operations/backup/backup-error.js'

@@ -1,8 +1,8 @@
 /** The flags of `user grant` and `user revoke`, and the statement that they run. */
 
 import { Flags } from '@oclif/core'
-import { quoteName } from '../../client/quote-influxql.js'
 import { runStatement } from '../../client/run-statement.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import { OperationError } from '../failure/operation-error.js'
 import { type TargetFlagValues, withTarget } from '../open-target.js'
 

@@ -4,7 +4,7 @@
  */
 
 import { type Command, CommandHelp, Help, type Interfaces } from '@oclif/core'
-import { maskFor } from '../../client/mask-controls.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 import { suggestName } from '../../config/suggest-name.js'
 import { exitCode } from '../failure/exit-codes.js'
 import { splitDescription } from './exit-code-section.js'

@@ -1,6 +1,6 @@
 /** Prints quantities and durations for people: `12.4 GiB`, `650k rows`, `1h04m`. Pure. */
 
-import { formatBytes, formatCount, formatSeconds } from '../../client/format-number.js'
+import { formatBytes, formatCount, formatSeconds } from '../../client/text/format-number.js'
 import type { ProgressUnit } from '../../operations/progress.js'
 
 export { formatBytes, formatCount, formatSeconds }

@@ -10,7 +10,7 @@
  */
 
 import { Flags } from '@oclif/core'
-import { maskFor } from '../../client/mask-controls.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 import type { Progress, ProgressSink } from '../../operations/progress.js'
 import { RateWindow } from './rate-window.js'
 import { type Pace, renderBar, renderLine, renderStatus } from './render-progress.js'

@@ -6,7 +6,7 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { maskControls } from '../../client/mask-controls.js'
+import { maskControls } from '../../client/text/mask-controls.js'
 import { fileFailure } from '../failure/file-failure.js'
 
 export interface AnswerSink {

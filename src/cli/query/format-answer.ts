@@ -3,8 +3,8 @@
  * piece before belongs to the same series, so its heading is not repeated. Pure.
  */
 
-import { maskControls } from '../../client/mask-controls.js'
 import type { AnswerSeries, AnswerValue } from '../../client/query-answer.js'
+import { maskControls } from '../../client/text/mask-controls.js'
 import { isFormula } from '../../operations/transfer/spreadsheet-cells.js'
 import { renderTable } from '../output/render-table.js'
 

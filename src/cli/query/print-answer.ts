@@ -4,11 +4,11 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import { mergeAnswers } from '../../client/codec/merge-answers.js'
 import type { QueryCall } from '../../client/http-client.js'
-import { maskFor } from '../../client/mask-controls.js'
-import { mergeAnswers } from '../../client/merge-answers.js'
 import type { AnswerResult } from '../../client/query-answer.js'
 import type { Target } from '../../client/target.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { formulaWarning } from '../../operations/transfer/spreadsheet-cells.js'
 import { printGoJson } from '../shell/print-go-json.js'

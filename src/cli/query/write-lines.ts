@@ -3,7 +3,7 @@
  * stored. When the type of a value, or whether a column is a tag, is unclear, the command stops and does not guess.
  */
 
-import { encodeLines } from '../../client/encode-line-protocol.js'
+import { encodeLines } from '../../client/codec/encode-line-protocol.js'
 import type { QueryCall } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import type { FieldType, PointColumns } from '../../engine/index.js'

@@ -1,8 +1,8 @@
 /** Runs a session of the shell on the terminal of this process, or with the inputs of a script. */
 
 import { HttpClient } from '../../client/http-client.js'
-import { maskFor } from '../../client/mask-controls.js'
 import type { Target } from '../../client/target.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 import { OperationError } from '../failure/operation-error.js'
 import { toBaseUrl, toClientOptions } from '../flags/connection-flags.js'
 import type { TargetFlagValues } from '../open-target.js'

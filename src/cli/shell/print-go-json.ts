@@ -1,6 +1,6 @@
 /** Prints JSON as Go does: escapes `<`, `>` and `&`, and keeps all digits of long integers. */
 
-import type { ExactJson } from '../../client/parse-exact-json.js'
+import type { ExactJson } from '../../client/codec/parse-exact-json.js'
 
 /** The values in documents of answers. Keys with the value undefined are left out. */
 type Printable = ExactJson | undefined | readonly Printable[] | { readonly [key: string]: Printable }

@@ -5,7 +5,7 @@
 
 import { createInterface, type Interface } from 'node:readline'
 import type { ReadStream, WriteStream } from 'node:tty'
-import { maskControls } from '../../client/mask-controls.js'
+import { maskControls } from '../../client/text/mask-controls.js'
 import { describeFailure } from '../failure/describe-failure.js'
 import { type AskNames, completeLine } from './complete-line.js'
 import { type HistoryFile, isSecret } from './history-file.js'

@@ -1,8 +1,8 @@
 /** Fetches names for completion from the server when they are needed. Keeps them for 30 s, and waits at most 300 ms. */
 
-import { quoteName } from '../../client/quote-influxql.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import type { AskNames } from './complete-line.js'
 import type { NameSource } from './completion-request.js'
 

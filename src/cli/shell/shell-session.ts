@@ -4,12 +4,12 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import { parseExactJson } from '../../client/codec/parse-exact-json.js'
 import type { QueryCall } from '../../client/http-client.js'
-import { parseExactJson } from '../../client/parse-exact-json.js'
 import type { AnswerResult, QueryAnswer } from '../../client/query-answer.js'
-import { quoteName } from '../../client/quote-influxql.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { OperationError } from '../failure/operation-error.js'
 import { openPrinter } from './format-results.js'

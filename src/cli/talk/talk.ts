@@ -5,8 +5,8 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { maskFor } from '../../client/mask-controls.js'
 import type { Exchanged, RequestTrace } from '../../client/request-trace.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 import { LogFile } from './log-file.js'
 
 export interface TalkOptions {

@@ -6,8 +6,8 @@ import {
   type ClusterNodeDocument,
   type ClusterNodeView,
   membersOf,
-} from '../cluster-documents.js'
-import { formatSeconds } from '../format-number.js'
+} from '../documents/cluster-documents.js'
+import { formatSeconds } from '../text/format-number.js'
 import { closedLinks } from './closed-links.js'
 import type { StatusReason } from './node-reasons.js'
 import { replacementHint, WITHOUT_MAJORITY } from './ways-out.js'

@@ -1,6 +1,6 @@
 /** A continuous query that fails is a warning. One that works again, and has left intervals empty, is a notice. Pure. */
 
-import type { ContinuousQueryState } from '../continuous-query-state.js'
+import type { ContinuousQueryState } from '../documents/continuous-query-state.js'
 import type { StatusNotice, StatusReason } from './node-reasons.js'
 
 /** After this time only `hyperbyte cq list` shows a failed interval. */

@@ -3,9 +3,9 @@
  * it has a reason. Notices are worth a look, but the server is healthy with them. Pure.
  */
 
-import { readContinuousQuery } from '../continuous-query-state.js'
-import type { VerdictFacts } from '../debug-documents.js'
-import { readNodeSample, readRefusalSample } from '../server-sample.js'
+import { readContinuousQuery } from '../documents/continuous-query-state.js'
+import type { VerdictFacts } from '../documents/debug-documents.js'
+import { readNodeSample, readRefusalSample } from '../documents/server-sample.js'
 import { clusterReasons } from './cluster-reasons.js'
 import { continuousQueryNotices, continuousQueryReasons } from './continuous-query-findings.js'
 import { reasonsOfOthers, type StatusNotice, type StatusReason } from './node-reasons.js'

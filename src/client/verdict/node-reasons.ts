@@ -3,9 +3,9 @@
  * reports these troubles on any node of a cluster.
  */
 
-import { type ClusterDocument, type ClusterNodeView, membersOf } from '../cluster-documents.js'
-import { formatSeconds } from '../format-number.js'
-import { forecastOf, readNodeSample } from '../server-sample.js'
+import { type ClusterDocument, type ClusterNodeView, membersOf } from '../documents/cluster-documents.js'
+import { forecastOf, readNodeSample } from '../documents/server-sample.js'
+import { formatSeconds } from '../text/format-number.js'
 
 export interface StatusReason {
   readonly code: string

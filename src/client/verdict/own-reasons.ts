@@ -1,9 +1,9 @@
 /** Finds the troubles of the server that answers: its disk, data, clock, certificate and backups. Pure. */
 
-import { describeEnd, RENEWAL_HINT } from '../certificate-end.js'
-import type { VerdictFacts } from '../debug-documents.js'
-import { formatSeconds } from '../format-number.js'
-import { quoteForShell } from '../quote-for-shell.js'
+import { describeEnd, RENEWAL_HINT } from '../documents/certificate-end.js'
+import type { VerdictFacts } from '../documents/debug-documents.js'
+import { formatSeconds } from '../text/format-number.js'
+import { quoteForShell } from '../text/quote-for-shell.js'
 import { diskTroubles, MEMBER_DAMAGE_HINT, type StatusReason } from './node-reasons.js'
 
 /** The clocks of two machines may differ by so much. */

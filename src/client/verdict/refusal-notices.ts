@@ -1,8 +1,8 @@
 /** Turns the refusals of the last 15 minutes into notices: for each cause, the clients that are refused most often. Pure. */
 
-import { formatSeconds } from '../format-number.js'
-import { describeClient, hintOfCause } from '../refusal-causes.js'
-import type { RefusalSample } from '../server-sample.js'
+import { describeClient, hintOfCause } from '../documents/refusal-causes.js'
+import type { RefusalSample } from '../documents/server-sample.js'
+import { formatSeconds } from '../text/format-number.js'
 import type { StatusNotice } from './node-reasons.js'
 
 export const RECENT_REFUSAL_SECONDS = 15 * 60

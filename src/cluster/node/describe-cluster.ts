@@ -1,6 +1,6 @@
 /** Makes the document of `/api/v1/cluster` from what one node knows. */
 
-import type { ClusterDocument, ClusterNodeDocument, ClusterReader } from '../../client/cluster-documents.js'
+import type { ClusterDocument, ClusterNodeDocument, ClusterReader } from '../../client/documents/cluster-documents.js'
 import type { Consistency } from '../../engine/index.js'
 import type { NodeId } from '../raft/messages.js'
 import type { RaftCore } from '../raft/raft-core.js'

@@ -1,6 +1,6 @@
 /** Says in short what entries of the Raft log change, without passwords. */
 
-import type { RaftEntryDocument } from '../../client/cluster-documents.js'
+import type { RaftEntryDocument } from '../../client/documents/cluster-documents.js'
 import type { MetaCommand } from '../../engine/index.js'
 import { parseJson } from '../../engine/registry/json-with-bigint.js'
 import type { Entry, Members } from '../raft/messages.js'

@@ -3,7 +3,7 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { Agent, type Dispatcher } from 'undici'
-import type { ClusterNodeView, RepairOutcome } from '../../client/cluster-documents.js'
+import type { ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
 import { type ErrorCode, HyperbyteError } from '../../engine/domain/errors.js'
 import type { BucketFiles } from '../../engine/index.js'
 import { parseJson, printJson } from '../../engine/registry/json-with-bigint.js'

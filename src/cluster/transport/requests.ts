@@ -1,6 +1,6 @@
 /** What nodes ask of each other. Both ends of the transport know these types. */
 
-import type { ClusterNodeView, RepairOutcome } from '../../client/cluster-documents.js'
+import type { ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
 import type { Bucket, DayDigests, ErrorCode, HeldBuckets, LogPiece } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 

@@ -8,7 +8,7 @@ import { OperationError } from '../../cli/failure/operation-error.js'
 import { serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
 import { formatSeconds } from '../../cli/progress/format-quantity.js'
-import type { ClusterDocument, ClusterNodeDocument } from '../../client/cluster-documents.js'
+import type { ClusterDocument, ClusterNodeDocument } from '../../client/documents/cluster-documents.js'
 
 /** The node that leaves waits for the others at most half of this. */
 const REMOVE_MS_MAX = 60_000

@@ -7,7 +7,7 @@ import { describeDifference } from '../../cli/cluster/render-cluster.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
-import type { RepairOutcome } from '../../client/cluster-documents.js'
+import type { RepairOutcome } from '../../client/documents/cluster-documents.js'
 
 /** All points are read. */
 const REPAIR_MS_MAX = 3_600_000

@@ -4,7 +4,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { renderCluster } from '../../cli/cluster/render-cluster.js'
 import { serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
-import type { ClusterDocument } from '../../client/cluster-documents.js'
+import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
 
 export default class ClusterStatus extends BaseCommand {
   static override summary = 'Show the nodes of a cluster'

@@ -6,7 +6,7 @@ import { readContinuousQueries } from '../../cli/cq/read-continuous-queries.js'
 import { renderContinuousQueries } from '../../cli/cq/render-continuous-queries.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { listFlags } from '../../cli/output/list-table.js'
-import { toSnakeNames } from '../../client/read-shape.js'
+import { toSnakeNames } from '../../client/documents/read-shape.js'
 
 export default class CqList extends BaseCommand {
   static override summary = 'List continuous queries with their last runs'

@@ -4,8 +4,8 @@ import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
-import { quoteName } from '../../client/quote-influxql.js'
 import { runStatement } from '../../client/run-statement.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 
 export default class DbCreate extends BaseCommand {
   static override summary = 'Create a database'

@@ -5,9 +5,9 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { confirmDestruction, yesFlag } from '../../cli/confirm-destruction.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
-import { quoteName } from '../../client/quote-influxql.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 
 export default class DbDrop extends BaseCommand {
   static override summary = 'Drop a database and all its data'

@@ -9,7 +9,7 @@ import { exitCode } from '../../cli/failure/exit-codes.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { type ListOptions, listShapeFlags, listShapeOf } from '../../cli/output/list-table.js'
 import { formatSeconds } from '../../cli/progress/format-quantity.js'
-import type { DebugCardinality as Cardinality, DebugDocuments } from '../../client/debug-documents.js'
+import type { DebugCardinality as Cardinality, DebugDocuments } from '../../client/documents/debug-documents.js'
 
 const SORTS = {
   series: (a, b) => b.series - a.series,

@@ -23,7 +23,7 @@ import type {
   DebugMergeJob,
   DebugParams,
   DebugTable,
-} from '../../client/debug-documents.js'
+} from '../../client/documents/debug-documents.js'
 
 const REASON = {
   level: 'enough files of one level',

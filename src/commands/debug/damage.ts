@@ -10,7 +10,7 @@ import { textColumns } from '../../cli/debug/text-columns.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { type ListOptions, listFlags } from '../../cli/output/list-table.js'
-import type { DebugAcceptedDamage, DebugDamage } from '../../client/debug-documents.js'
+import type { DebugAcceptedDamage, DebugDamage } from '../../client/documents/debug-documents.js'
 
 /** The ids are part of the URL of a request, whose length is limited. */
 const ACCEPTED_AT_A_TIME_MAX = 500

@@ -12,7 +12,7 @@ import { OperationError } from '../../cli/failure/operation-error.js'
 import { copyConsistencyFlag, type ServerFlagValues, serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
-import type { ClusterDiffDocument } from '../../client/cluster-documents.js'
+import type { ClusterDiffDocument } from '../../client/documents/cluster-documents.js'
 
 /** All points are read. */
 const DIGEST_MS_MAX = 3_600_000

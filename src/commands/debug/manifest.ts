@@ -7,7 +7,7 @@ import { textColumns } from '../../cli/debug/text-columns.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { type ListOptions, listFlags } from '../../cli/output/list-table.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
-import type { DebugFile } from '../../client/debug-documents.js'
+import type { DebugFile } from '../../client/documents/debug-documents.js'
 
 export default class DebugManifest extends BaseCommand {
   static override summary = 'List the live files with rows, sizes, times and hashes'

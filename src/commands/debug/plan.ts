@@ -7,7 +7,7 @@ import { OperationError } from '../../cli/failure/operation-error.js'
 import { databaseFlags } from '../../cli/flags/connection-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
-import type { DebugAnalysis, DebugRead, DebugPlan as Plan } from '../../client/debug-documents.js'
+import type { DebugAnalysis, DebugRead, DebugPlan as Plan } from '../../client/documents/debug-documents.js'
 
 export default class DebugPlan extends BaseCommand {
   static override summary = 'Show how a statement would run: tree, reads, files, and with --analyze SQL and times'

@@ -7,7 +7,7 @@ import { COMPARISON_EXITS, chosenNodes, nodeFlag, requireNode } from '../../cli/
 import { textColumns } from '../../cli/debug/text-columns.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { targetFlags } from '../../cli/open-target.js'
-import type { ClusterDocument, RaftEntryDocument } from '../../client/cluster-documents.js'
+import type { ClusterDocument, RaftEntryDocument } from '../../client/documents/cluster-documents.js'
 
 /** Indexes in the Raft log. What comes before the snapshot is only there as the state that it has made. */
 const HEADING = ['NODE', '#LAST', '#COMMITTED', '#APPLIED', '#SNAPSHOT']

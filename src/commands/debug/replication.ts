@@ -9,7 +9,7 @@ import { textColumns } from '../../cli/debug/text-columns.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
 import { targetFlags } from '../../cli/open-target.js'
-import type { ClusterDocument, ClusterNodeDocument } from '../../client/cluster-documents.js'
+import type { ClusterDocument, ClusterNodeDocument } from '../../client/documents/cluster-documents.js'
 
 export default class DebugReplication extends BaseCommand {
   static override summary = 'Show how far replicas are behind each other'

@@ -7,7 +7,7 @@ import { withDebugSource } from '../../cli/debug/debug-source.js'
 import { textColumns } from '../../cli/debug/text-columns.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { type ListOptions, listFlags } from '../../cli/output/list-table.js'
-import type { DebugShardGroup } from '../../client/debug-documents.js'
+import type { DebugShardGroup } from '../../client/documents/debug-documents.js'
 
 export default class ShowRetention extends BaseCommand {
   static override summary = 'List expired shard groups that are kept because the clock jumped'

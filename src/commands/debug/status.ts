@@ -13,7 +13,7 @@ import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes, formatSeconds } from '../../cli/progress/format-quantity.js'
 import { ClientError } from '../../client/client-error.js'
-import { maskFor } from '../../client/mask-controls.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 import { describeBackupAge } from '../../client/verdict/own-reasons.js'
 
 /** `--watch 0s` would be a busy loop. */

@@ -6,8 +6,8 @@ import { withDebugSource } from '../../cli/debug/debug-source.js'
 import { textColumns } from '../../cli/debug/text-columns.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
-import { membersOf } from '../../client/cluster-documents.js'
-import type { DebugServer } from '../../client/debug-documents.js'
+import { membersOf } from '../../client/documents/cluster-documents.js'
+import type { DebugServer } from '../../client/documents/debug-documents.js'
 
 export default class DebugTopology extends BaseCommand {
   static override summary = 'Show the nodes with their roles and databases'

@@ -11,7 +11,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
-import type { DebugFile } from '../../client/debug-documents.js'
+import type { DebugFile } from '../../client/documents/debug-documents.js'
 import { RateLimiter } from '../../operations/rate-limiter.js'
 
 export default class DebugVerify extends BaseCommand {

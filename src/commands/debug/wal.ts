@@ -10,7 +10,7 @@ import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { type ListOptions, listShapeFlags } from '../../cli/output/list-table.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
-import type { DebugLog } from '../../client/debug-documents.js'
+import type { DebugLog } from '../../client/documents/debug-documents.js'
 import type { RepairOutcome } from '../../engine/index.js'
 
 export default class DebugWal extends BaseCommand {

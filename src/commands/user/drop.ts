@@ -4,8 +4,8 @@ import { Args } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { confirmDestruction, yesFlag } from '../../cli/confirm-destruction.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
-import { quoteName } from '../../client/quote-influxql.js'
 import { runStatement } from '../../client/run-statement.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 
 export default class UserDrop extends BaseCommand {
   static override summary = 'Remove a user'

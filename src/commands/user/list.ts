@@ -4,9 +4,9 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { listFlags } from '../../cli/output/list-table.js'
 import { printTable } from '../../cli/output/print-table.js'
-import { quoteName } from '../../client/quote-influxql.js'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 
 const COLUMNS = [
   { name: 'USER', align: 'left' },

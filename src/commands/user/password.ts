@@ -4,8 +4,8 @@ import { Args } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { newPasswordFlags, readNewPassword } from '../../cli/read-new-password.js'
-import { quoteName, quoteText } from '../../client/quote-influxql.js'
 import { runStatement } from '../../client/run-statement.js'
+import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
 
 export default class UserPassword extends BaseCommand {
   static override summary = "Change a user's password"

@@ -4,7 +4,7 @@
  * bounded, and its texts are harmless (harmless-text.ts).
  */
 
-import type { RefusalCause } from '../../client/refusal-causes.js'
+import type { RefusalCause } from '../../client/documents/refusal-causes.js'
 import type { EngineLog } from '../../engine/index.js'
 import type { Client, Refusal, Use } from './refusal.js'
 import { RefusalLog } from './refusal-log.js'

@@ -3,7 +3,7 @@
  * The results are copies. A substring would keep the whole request in memory.
  */
 
-import { maskControls } from '../../client/mask-controls.js'
+import { maskControls } from '../../client/text/mask-controls.js'
 
 export const NAME_CHARACTERS_MAX = 100
 const REASON_CHARACTERS_MAX = 300

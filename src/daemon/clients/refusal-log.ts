@@ -4,7 +4,7 @@
  * most often, and names a few others.
  */
 
-import { describeClient, type RefusalCause } from '../../client/refusal-causes.js'
+import { describeClient, type RefusalCause } from '../../client/documents/refusal-causes.js'
 import type { EngineLog } from '../../engine/index.js'
 import { OnceAMinute } from '../once-a-minute.js'
 import { harmlessName } from './harmless-text.js'

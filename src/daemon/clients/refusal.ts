@@ -1,6 +1,6 @@
 /** A request that the server has refused, whole or in part, and the cause of each error of the engine. */
 
-import type { RefusalCause } from '../../client/refusal-causes.js'
+import type { RefusalCause } from '../../client/documents/refusal-causes.js'
 import type { ErrorCode, HyperbyteError, WriteOutcome } from '../../engine/index.js'
 
 /** `other`: any other request, or a connection that never sent one. */

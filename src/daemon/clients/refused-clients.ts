@@ -4,7 +4,7 @@
  * until a named one has had no refusal for 15 minutes and gives up its place.
  */
 
-import type { RefusalCause } from '../../client/refusal-causes.js'
+import type { RefusalCause } from '../../client/documents/refusal-causes.js'
 import { harmlessReason } from './harmless-text.js'
 import type { Client, Refusal, Use } from './refusal.js'
 import { harmlessClient, keyOf } from './served-clients.js'

@@ -1,7 +1,7 @@
 /** The sources of debug documents, and readers of their parameters, which are texts from a URL. */
 
-import type { RaftEntryDocument } from '../../client/cluster-documents.js'
-import type { DebugParams } from '../../client/debug-documents.js'
+import type { RaftEntryDocument } from '../../client/documents/cluster-documents.js'
+import type { DebugParams } from '../../client/documents/debug-documents.js'
 import { type Engine, HyperbyteError, type TableName } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
 import type { DiskFacts } from '../status/process-facts.js'

@@ -1,6 +1,6 @@
 /** Counts series by measurement, tag and value, and tells which clients created them. */
 
-import type { DebugCardinality, DebugDocuments, DebugParams } from '../../client/debug-documents.js'
+import type { DebugCardinality, DebugDocuments, DebugParams } from '../../client/documents/debug-documents.js'
 import type { Engine } from '../../engine/index.js'
 import { type DocumentContext, numberParam } from './document-context.js'
 

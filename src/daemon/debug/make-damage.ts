@@ -1,6 +1,6 @@
 /** Describes lost and unreadable data: as documents, and in a sentence. */
 
-import type { DebugDamage, DebugDocuments, DebugParams, DebugScrub } from '../../client/debug-documents.js'
+import type { DebugDamage, DebugDocuments, DebugParams, DebugScrub } from '../../client/documents/debug-documents.js'
 import {
   type Damage,
   type Engine,

@@ -1,5 +1,5 @@
 /**
- * Makes the documents of src/client/debug-documents.ts from an open engine. The server's route uses it, and commands
+ * Makes the documents of src/client/documents/debug-documents.ts from an open engine. The server's route uses it, and commands
  * that open a data directory. Parameters are texts from a URL.
  */
 
@@ -11,7 +11,7 @@ import type {
   DebugName,
   DebugParams,
   DebugShardGroup,
-} from '../../client/debug-documents.js'
+} from '../../client/documents/debug-documents.js'
 import {
   checkRecord,
   type FileFacts,

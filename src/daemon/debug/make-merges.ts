@@ -11,7 +11,7 @@ import type {
   DebugMergeJob,
   DebugParams,
   DebugRunningMerge,
-} from '../../client/debug-documents.js'
+} from '../../client/documents/debug-documents.js'
 import {
   type DoneMerge,
   type FileEntry,

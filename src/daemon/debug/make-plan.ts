@@ -1,7 +1,7 @@
 /** Describes how a statement would read the data. With `analyze` it also runs the statement and measures it. */
 
-import type { DebugAnalysis, DebugDocuments, DebugParams, DebugSql } from '../../client/debug-documents.js'
-import { toSnakeNames } from '../../client/read-shape.js'
+import type { DebugAnalysis, DebugDocuments, DebugParams, DebugSql } from '../../client/documents/debug-documents.js'
+import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { formatTime, HyperbyteError } from '../../engine/index.js'
 import type { DocumentContext } from './document-context.js'
 import { toFile, toTable } from './table-documents.js'

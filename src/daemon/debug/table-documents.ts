@@ -1,6 +1,6 @@
 /** Describes tables and files of the engine for documents. */
 
-import type { DebugFile, DebugTable } from '../../client/debug-documents.js'
+import type { DebugFile, DebugTable } from '../../client/documents/debug-documents.js'
 import { type FileEntry, formatTime, type TableName } from '../../engine/index.js'
 
 export function toTable({ database, retentionPolicy, measurement }: TableName): DebugTable {

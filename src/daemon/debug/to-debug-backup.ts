@@ -1,6 +1,6 @@
 /** Describes the note of a backup for documents. */
 
-import type { DebugBackup } from '../../client/debug-documents.js'
+import type { DebugBackup } from '../../client/documents/debug-documents.js'
 import { type BackupNote, formatTime } from '../../engine/index.js'
 
 /** The newest note of a backup of everything, else the newest of a part. `notes`: newest first. */

@@ -9,7 +9,7 @@ import type {
   ClusterNodeView,
   RaftEntryDocument,
   RepairOutcome,
-} from '../../client/cluster-documents.js'
+} from '../../client/documents/cluster-documents.js'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { Consistency, QueryLimits } from '../../engine/index.js'
 

@@ -3,7 +3,7 @@
  * that may pass has a 5xx.
  */
 
-import type { RefusalCause } from '../../client/refusal-causes.js'
+import type { RefusalCause } from '../../client/documents/refusal-causes.js'
 import type { ErrorCode } from '../../engine/index.js'
 
 export const STATUS_OF_ERROR = {

@@ -4,7 +4,7 @@
  */
 
 import { Counter, Gauge, Registry } from 'prom-client'
-import { REFUSAL_CAUSES, type RefusalCause } from '../../client/refusal-causes.js'
+import { REFUSAL_CAUSES, type RefusalCause } from '../../client/documents/refusal-causes.js'
 import type { ContinuousQueryInfo } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import type { RefusedClient } from '../clients/refused-clients.js'

@@ -1,6 +1,6 @@
 /** Renders the tables of docs/metrics.md; a test compares them with the file. */
 
-import { toSnakeNames } from '../../client/read-shape.js'
+import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { type CounterRow, ENGINE_COUNTERS } from '../../engine/index.js'
 import { CLUSTER_METRICS } from './cluster-metrics.js'
 import { LABELLED_METRICS } from './labelled-metrics.js'

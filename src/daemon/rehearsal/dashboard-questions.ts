@@ -1,6 +1,6 @@
 /** Makes up the questions that a dashboard would ask about the largest measurement. */
 
-import { quoteName, quoteText } from '../../client/quote-influxql.js'
+import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
 import { ALL_TIME, type Engine, type TableName } from '../../engine/index.js'
 
 /** With less data, no question takes long. */

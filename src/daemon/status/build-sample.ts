@@ -1,7 +1,7 @@
 /** Builds the document of `GET /api/v1/top` from facts about engine, requests, process and activity. Pure. */
 
 import { hostname } from 'node:os'
-import { describeEnd, RENEWAL_HINT } from '../../client/certificate-end.js'
+import { describeEnd, RENEWAL_HINT } from '../../client/documents/certificate-end.js'
 import {
   type DatabaseSample,
   type HistogramSample,
@@ -9,7 +9,7 @@ import {
   SAMPLE_SCHEMA,
   type ServerSample,
   type StorageSample,
-} from '../../client/server-sample.js'
+} from '../../client/documents/server-sample.js'
 import { thisMachine } from '../../config/this-machine.js'
 import {
   type BackupNote,

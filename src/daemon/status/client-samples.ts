@@ -1,6 +1,6 @@
 /** Turns the record of clients into the entries of documents. */
 
-import type { ClientSample, RefusalSample } from '../../client/server-sample.js'
+import type { ClientSample, RefusalSample } from '../../client/documents/server-sample.js'
 import type { ClientRecords } from '../clients/client-records.js'
 
 const CLIENT_COUNT_MAX = 200

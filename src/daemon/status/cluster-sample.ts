@@ -1,7 +1,17 @@
 /** Adds to the sample of one server what the nodes of its cluster say of themselves and of each other. Pure. */
 
-import { CLOCK_MS_MAX, type ClusterDocument, type ClusterMember, membersOf } from '../../client/cluster-documents.js'
-import { type NodeSample, type RaftSample, readNodeSample, type ServerSample } from '../../client/server-sample.js'
+import {
+  CLOCK_MS_MAX,
+  type ClusterDocument,
+  type ClusterMember,
+  membersOf,
+} from '../../client/documents/cluster-documents.js'
+import {
+  type NodeSample,
+  type RaftSample,
+  readNodeSample,
+  type ServerSample,
+} from '../../client/documents/server-sample.js'
 
 /** From this lag on, balancers ask other nodes. */
 const LAG_SECONDS_MAX = 10

@@ -1,6 +1,6 @@
 /** Turns what the engine knows of continuous queries into the entries of documents. */
 
-import type { ContinuousQueryState } from '../../client/continuous-query-state.js'
+import type { ContinuousQueryState } from '../../client/documents/continuous-query-state.js'
 import { type ContinuousQueryInfo, formatTime } from '../../engine/index.js'
 
 export function continuousQueryStateOf({ database, name, text, run }: ContinuousQueryInfo): ContinuousQueryState {

@@ -3,7 +3,7 @@
  * forecasts only after six hours, because the first minutes say nothing about the following days.
  */
 
-import { FORECAST_SPAN_SECONDS_MIN } from '../../client/server-sample.js'
+import { FORECAST_SPAN_SECONDS_MIN } from '../../client/documents/server-sample.js'
 
 export interface GrowthReading {
   readonly atMs: number

@@ -1,9 +1,9 @@
 /** Answers dashboards. A sample is built at most once a second; in between, all clients get the same text. */
 
 import type { Histogram } from 'prom-client'
-import type { ClusterDocument } from '../../client/cluster-documents.js'
-import { toSnakeNames } from '../../client/read-shape.js'
-import type { HistogramSample, ServerSample } from '../../client/server-sample.js'
+import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
+import { toSnakeNames } from '../../client/documents/read-shape.js'
+import type { HistogramSample, ServerSample } from '../../client/documents/server-sample.js'
 import { judgeServer } from '../../client/verdict/judge-server.js'
 import type { Engine } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'

@@ -1,9 +1,9 @@
 /** Collects the facts that the verdict needs, for the document of `debug status` and for the dashboard's sample. */
 
 import { resolve } from 'node:path'
-import type { ClusterDocument } from '../../client/cluster-documents.js'
-import type { VerdictFacts } from '../../client/debug-documents.js'
-import { toSnakeNames } from '../../client/read-shape.js'
+import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
+import type { VerdictFacts } from '../../client/documents/debug-documents.js'
+import { toSnakeNames } from '../../client/documents/read-shape.js'
 import type { BackupNote, Engine } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import { describeDamages } from '../debug/make-damage.js'

@@ -6,9 +6,9 @@
 
 import { readdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { makeDirectory } from '../domain/disk/make-directory.js'
+import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { makeDirectory } from '../domain/make-directory.js'
-import { syncPath } from '../domain/sync-path.js'
 import { Registry, type RegistryEntry } from '../registry/registry.js'
 import { Wal } from '../wal/wal.js'
 

@@ -4,7 +4,7 @@
  * the order of their numbers. A restart continues the round.
  */
 
-import { StoppableWaits } from '../domain/stoppable-waits.js'
+import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { Registry } from '../registry/registry.js'
 

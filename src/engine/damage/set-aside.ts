@@ -6,8 +6,8 @@
 import { existsSync } from 'node:fs'
 import { copyFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { makeDirectory } from '../domain/make-directory.js'
-import { syncPath } from '../domain/sync-path.js'
+import { makeDirectory } from '../domain/disk/make-directory.js'
+import { syncPath } from '../domain/disk/sync-path.js'
 import { tableOfPath } from '../parquet/file-path.js'
 import type { FoundDamage } from './damage.js'
 

@@ -3,7 +3,7 @@
  * queries do not see it. Rows of a single node have no stamps: there, the later record wins.
  */
 
-import type { MeasurementBatch } from './point-batch.js'
+import type { MeasurementBatch } from './points/point-batch.js'
 
 export const STAMP_FIELD = { name: '', type: 'integer' } as const
 

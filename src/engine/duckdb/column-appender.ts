@@ -7,7 +7,7 @@
  */
 
 import type { DuckDBAppender, DuckDBDataChunk, DuckDBType } from '@duckdb/node-api'
-import { type Column, type ColumnType, validityWordCount } from '../domain/column.js'
+import { type Column, type ColumnType, validityWordCount } from '../domain/columns/column.js'
 import { duckdbBindings, duckdbLibrary } from './duckdb-library.js'
 
 const { BIGINT, BOOLEAN, DOUBLE, DuckDBDataChunk: DataChunk, TIMESTAMP_NS, UBIGINT, VARCHAR } = duckdbLibrary()

@@ -4,9 +4,9 @@
  */
 
 import type { DuckDBDataChunk } from '@duckdb/node-api'
-import { type Column, type ColumnType, validityWordCount } from '../domain/column.js'
-import { emptyColumn } from '../domain/empty-column.js'
-import { orBits, setBits } from '../domain/validity-bits.js'
+import { type Column, type ColumnType, validityWordCount } from '../domain/columns/column.js'
+import { emptyColumn } from '../domain/columns/empty-column.js'
+import { orBits, setBits } from '../domain/columns/validity-bits.js'
 import { type CollectedValues, ColumnReader } from './column-reader.js'
 
 export interface CollectedColumn {

@@ -7,7 +7,7 @@
  */
 
 import type { DuckDBDataChunk } from '@duckdb/node-api'
-import { type Column, type ColumnType, type ColumnValues, validityWordCount } from '../domain/column.js'
+import { type Column, type ColumnType, type ColumnValues, validityWordCount } from '../domain/columns/column.js'
 import type { ColumnChunk } from './duckdb.js'
 import { duckdbBindings } from './duckdb-library.js'
 

@@ -5,9 +5,9 @@
  */
 
 import type { DuckDBConnection, DuckDBDataChunk, DuckDBInstance, DuckDBPreparedStatement } from '@duckdb/node-api'
-import type { Column, ColumnType } from '../domain/column.js'
-import type { EndSignal } from '../domain/ending.js'
+import type { Column, ColumnType } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
+import type { EndSignal } from '../domain/work/ending.js'
 import { ColumnAppender, PartAppender } from './column-appender.js'
 import type { CollectedColumn, ColumnCollector } from './column-collector.js'
 import { ColumnReader } from './column-reader.js'

@@ -1,6 +1,6 @@
 /** DuckDB's names for our types. */
 
-import type { ColumnType } from '../domain/column.js'
+import type { ColumnType } from '../domain/columns/column.js'
 
 /** The type of a column in CREATE TABLE and CAST. */
 export const SQL_TYPE = {

@@ -4,8 +4,8 @@ import { existsSync, readdirSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { Level } from 'level'
+import { makeDirectory } from '../domain/disk/make-directory.js'
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
-import { makeDirectory } from '../domain/make-directory.js'
 import { unusedFiles } from './read-leveldb.js'
 
 /** In Node, `Level` is classic-level. The types of `Level` have only the methods that also exist in browsers. */

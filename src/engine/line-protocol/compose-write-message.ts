@@ -4,7 +4,7 @@
  * old for the policy, then lines that could not be parsed.
  */
 
-import type { ParsedPoints } from '../domain/parsed-points.js'
+import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { Refusal } from '../metadata/refusal.js'
 
 /** null when everything is stored. */

@@ -6,12 +6,12 @@
  * points make a series exist for queries and limits. upkeep/series-sweep.ts frees the others.
  */
 
-import type { ParsedPoints, PointParser } from '../domain/parsed-points.js'
-import type { PointBatch } from '../domain/point-batch.js'
-import { PointBatchBuilder } from '../domain/point-batch-builder.js'
-import { PointDrops } from '../domain/point-drops.js'
-import { NANOSECONDS_PER, type Precision } from '../domain/precision.js'
-import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
+import type { ParsedPoints, PointParser } from '../domain/points/parsed-points.js'
+import type { PointBatch } from '../domain/points/point-batch.js'
+import { PointBatchBuilder } from '../domain/points/point-batch-builder.js'
+import { PointDrops } from '../domain/points/point-drops.js'
+import { NANOSECONDS_PER, type Precision } from '../domain/points/precision.js'
+import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { HASH, NEWLINE, skipBlanks } from './bytes.js'
 import { decodeBytes } from './decode-bytes.js'
 import { LineContext, parseKnownLine } from './parse-known-line.js'

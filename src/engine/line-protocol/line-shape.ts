@@ -3,8 +3,8 @@
  * line. When a client always sends the same fields in the same order, the parser finds them without a lookup.
  */
 
-import { haveSameBytes } from '../domain/have-same-bytes.js'
-import type { ColumnBuilder, MeasurementBuilder } from '../domain/point-batch-builder.js'
+import { haveSameBytes } from '../domain/collections/have-same-bytes.js'
+import type { ColumnBuilder, MeasurementBuilder } from '../domain/points/point-batch-builder.js'
 import { BACKSLASH, COMMA, EQUALS, NEWLINE, QUOTE, SPACE } from './bytes.js'
 
 const SEED = 0x2545f491

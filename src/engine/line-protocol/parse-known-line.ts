@@ -7,11 +7,11 @@
  * Every scan here stops at a newline, so a newline must follow somewhere in the body.
  */
 
-import { splitInteger } from '../domain/halves-of.js'
-import { haveSameBytes } from '../domain/have-same-bytes.js'
-import type { ColumnBuilder } from '../domain/point-batch-builder.js'
+import { haveSameBytes } from '../domain/collections/have-same-bytes.js'
+import { splitInteger } from '../domain/columns/halves-of.js'
+import type { ColumnBuilder } from '../domain/points/point-batch-builder.js'
 import { floorToInterval } from '../domain/time-range.js'
-import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
+import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { BodyStrings } from './body-strings.js'
 import { BACKSLASH, COMMA, LOWER_I, LOWER_U, MINUS, NEWLINE, NINE, QUOTE, SPACE, ZERO } from './bytes.js'
 import { isSpelled, type LineShape, type ShapeField, startsWith } from './line-shape.js'

@@ -3,12 +3,12 @@
  * key and the fields are spelled, so that the fast parser can read the next line like this one.
  */
 
-import { splitInteger } from '../domain/halves-of.js'
-import type { ColumnBuilder, MeasurementBuilder, PointBatchBuilder } from '../domain/point-batch-builder.js'
-import type { PointDrops } from '../domain/point-drops.js'
+import { splitInteger } from '../domain/columns/halves-of.js'
+import type { ColumnBuilder, MeasurementBuilder, PointBatchBuilder } from '../domain/points/point-batch-builder.js'
+import type { PointDrops } from '../domain/points/point-drops.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
-import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series-key.js'
-import type { Tag } from '../metadata/series-table.js'
+import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
+import type { Tag } from '../metadata/series/series-table.js'
 import { BACKSLASH, COMMA } from './bytes.js'
 import { decodeBytes, isValidUtf8 } from './decode-bytes.js'
 import { LineShape } from './line-shape.js'

@@ -3,8 +3,8 @@
  * in escaped form already. The lines come in pieces, so that a large batch never becomes one large text.
  */
 
-import { isValid } from '../domain/column.js'
-import type { FieldColumn, MeasurementBatch } from '../domain/point-batch.js'
+import { isValid } from '../domain/columns/column.js'
+import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
 
 export interface LinePiece {
   /** Whole lines, each with its line feed. */

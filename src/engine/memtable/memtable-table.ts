@@ -10,12 +10,12 @@
  * repeat a point of earlier memtables. Both are exact while rows arrive nearly in order of time, and otherwise too wide.
  */
 
-import { type Column, type ColumnValues, validityWordCount } from '../domain/column.js'
+import { type Column, type ColumnValues, validityWordCount } from '../domain/columns/column.js'
+import { orBits, setBits } from '../domain/columns/validity-bits.js'
 import type { FieldType } from '../domain/field-type.js'
-import type { FieldColumn, MeasurementBatch } from '../domain/point-batch.js'
+import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
 import { ALL_TIME, type TimeSpan } from '../domain/time-range.js'
 import { subsumes, type Tombstone } from '../domain/tombstone.js'
-import { orBits, setBits } from '../domain/validity-bits.js'
 import type { NewestTimes } from './newest-times.js'
 import { PAGE_ENTRY_MASK, PagedInt32 } from './paged-int32.js'
 

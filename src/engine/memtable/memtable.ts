@@ -3,7 +3,7 @@
  * memtable only answers queries until the registry has its Parquet files.
  */
 
-import type { MeasurementBatch } from '../domain/point-batch.js'
+import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { MemtableTable } from './memtable-table.js'
 import type { NewestTimes } from './newest-times.js'
 

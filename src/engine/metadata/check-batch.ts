@@ -12,11 +12,11 @@
  *   group.
  */
 
-import { isValid } from '../domain/column.js'
+import { isValid } from '../domain/columns/column.js'
+import { timeBoundsOf } from '../domain/columns/time-bounds.js'
 import type { FieldType } from '../domain/field-type.js'
-import type { MeasurementBatch, PointBatch } from '../domain/point-batch.js'
-import { selectRows } from '../domain/select-rows.js'
-import { timeBoundsOf } from '../domain/time-bounds.js'
+import type { MeasurementBatch, PointBatch } from '../domain/points/point-batch.js'
+import { selectRows } from '../domain/points/select-rows.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import type { FieldTypeEntry, FieldTypes, ShardGroupTypes } from './field-types.js'
 import type { RetentionPolicy } from './meta-state.js'

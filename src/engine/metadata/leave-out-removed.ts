@@ -1,15 +1,15 @@
 /** Leaves rows out of a batch that came in after their removal, see row-removals.ts. */
 
-import type { MeasurementBatch, PointBatch } from '../domain/point-batch.js'
-import { selectRows } from '../domain/select-rows.js'
-import { finish, type Steps } from '../domain/steps.js'
-import { timeBoundsOf } from '../domain/time-bounds.js'
+import { timeBoundsOf } from '../domain/columns/time-bounds.js'
+import type { MeasurementBatch, PointBatch } from '../domain/points/point-batch.js'
+import { selectRows } from '../domain/points/select-rows.js'
 import { isInside } from '../domain/time-range.js'
+import { finish, type Steps } from '../domain/work/steps.js'
 import { parseExpr } from '../influxql/parse-query.js'
 import type { RowRemoval } from './row-removals.js'
-import type { SeriesIndex } from './series-index.js'
-import type { SeriesTable } from './series-table.js'
-import { TagSeriesIndex } from './tag-series-index.js'
+import type { SeriesTable } from './series/series-table.js'
+import type { SeriesIndex } from './tag-index/series-index.js'
+import { TagSeriesIndex } from './tag-index/tag-series-index.js'
 
 export function leaveOutRemoved(
   batch: PointBatch,

@@ -5,7 +5,7 @@
  * Here each group has exactly one shard: SHOW SHARDS prints the group's number as the number of the shard.
  */
 
-import { firstNotBelow } from '../domain/first-not-below.js'
+import { firstNotBelow } from '../domain/collections/first-not-below.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { type ShardDurations, shardGroupAt } from './shard-durations.js'
 

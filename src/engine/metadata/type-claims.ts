@@ -4,8 +4,8 @@
  * type holds; otherwise that of the claim. The cluster releases a claim when a majority has rows with the field, so the list stays short.
  */
 
+import { groupBy } from '../domain/collections/group-by.js'
 import type { FieldType } from '../domain/field-type.js'
-import { groupBy } from '../domain/group-by.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { type FieldTypeEntry, isWithin } from './field-types.js'
 import type { MetaCommand, MetaState } from './meta-state.js'

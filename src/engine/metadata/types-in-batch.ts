@@ -3,9 +3,9 @@
  * have known other types, so nothing is refused: of several types, each node takes the same (`FieldTypes.record`).
  */
 
-import type { MeasurementBatch, PointBatch } from '../domain/point-batch.js'
-import { selectRows } from '../domain/select-rows.js'
-import { timeBoundsOf } from '../domain/time-bounds.js'
+import { timeBoundsOf } from '../domain/columns/time-bounds.js'
+import type { MeasurementBatch, PointBatch } from '../domain/points/point-batch.js'
+import { selectRows } from '../domain/points/select-rows.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { FieldTypeEntry } from './field-types.js'
 

@@ -5,7 +5,7 @@
  */
 
 import type { FieldType } from '../domain/field-type.js'
-import type { ColumnBuilder } from '../domain/point-batch-builder.js'
+import type { ColumnBuilder } from '../domain/points/point-batch-builder.js'
 import { type FieldValue, readValueOf, setValue } from './field-values.js'
 import { MessagePackFault, MessagePackReader } from './message-pack-reader.js'
 

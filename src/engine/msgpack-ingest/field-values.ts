@@ -1,7 +1,7 @@
 /** Reads field values, for both forms of MessagePack bodies: points and columns. */
 
 import type { FieldType } from '../domain/field-type.js'
-import type { ColumnBuilder } from '../domain/point-batch-builder.js'
+import type { ColumnBuilder } from '../domain/points/point-batch-builder.js'
 import { MessagePackFault, type MessagePackReader } from './message-pack-reader.js'
 
 /** Type names in the explicit form `{Integer: 5}`. */

@@ -4,12 +4,12 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/parsed-points.js'
-import { type MeasurementBuilder, type NewField, PointBatchBuilder } from '../domain/point-batch-builder.js'
-import { PointDrops } from '../domain/point-drops.js'
-import { NANOSECONDS_PER } from '../domain/precision.js'
+import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
+import { type MeasurementBuilder, type NewField, PointBatchBuilder } from '../domain/points/point-batch-builder.js'
+import { PointDrops } from '../domain/points/point-drops.js'
+import { NANOSECONDS_PER } from '../domain/points/precision.js'
 import { floorToInterval } from '../domain/time-range.js'
-import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
+import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { ColumnCursor } from './column-cursor.js'
 import { readTypeTag, setValue, type TypedValue } from './field-values.js'
 import type { MessagePackOptions } from './message-pack-point-parser.js'

@@ -4,10 +4,10 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import type { PointDrops } from '../domain/point-drops.js'
-import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
-import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series-key.js'
-import type { Tag } from '../metadata/series-table.js'
+import type { PointDrops } from '../domain/points/point-drops.js'
+import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
+import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
+import type { Tag } from '../metadata/series/series-table.js'
 import { MessagePackFault, type MessagePackReader } from './message-pack-reader.js'
 
 /** Position of one encoded value. */

@@ -1,6 +1,6 @@
 /** Reads the times of a block's rows from an array of timestamps, or from binary with 8 little-endian bytes for each. */
 
-import { timeBoundsOf } from '../domain/time-bounds.js'
+import { timeBoundsOf } from '../domain/columns/time-bounds.js'
 import { MessagePackFault, MessagePackReader } from './message-pack-reader.js'
 import { checkTimestamp, readTimestampNs } from './read-timestamp.js'
 

@@ -5,7 +5,7 @@
 
 import type { CounterRow } from '../domain/counter-row.js'
 import type { EngineState } from '../engine-state.js'
-import type { LateWrites } from '../late-writes.js'
+import type { LateWrites } from '../replica/late-writes.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { Housekeeping } from '../upkeep/housekeeping.js'
 

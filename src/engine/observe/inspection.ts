@@ -7,7 +7,7 @@
 import type { FieldType } from '../domain/field-type.js'
 import type { EngineState } from '../engine-state.js'
 import type { Statement } from '../influxql/ast.js'
-import type { MeasurementOrigins } from '../metadata/series-origins.js'
+import type { MeasurementOrigins } from '../metadata/series/series-origins.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { Housekeeping, ShardGroupFacts } from '../upkeep/housekeeping.js'
 import type { RunningMerge } from '../upkeep/merge-runner.js'

@@ -1,8 +1,8 @@
 /** Plans statements without running them: the parsed statement, the reads of each table, and the files for each read. */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { finish } from '../domain/steps.js'
 import type { TimeRange } from '../domain/time-range.js'
+import { finish } from '../domain/work/steps.js'
 import type { EngineState } from '../engine-state.js'
 import type { SelectStatement, Statement } from '../influxql/ast.js'
 import { parseQuery } from '../influxql/parse-query.js'

@@ -3,8 +3,8 @@
  * statement and hand over the result. It reads what `writeParquetFile` writes. `readLayout` tells which chunks those are.
  */
 
-import { validityWordCount } from '../domain/column.js'
-import { orBits, setBits } from '../domain/validity-bits.js'
+import { validityWordCount } from '../domain/columns/column.js'
+import { orBits, setBits } from '../domain/columns/validity-bits.js'
 import { KERNEL_START, kernel, place, placeAfter } from './kernel/kernel.js'
 
 /** Times and integers, floats, booleans. Integers may be in the narrowest array that holds them. */

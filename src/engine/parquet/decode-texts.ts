@@ -3,7 +3,7 @@
  * the chunk's dictionary, or its length. Then the bytes of all texts follow each other at the end of the page.
  */
 
-import { isValid } from '../domain/column.js'
+import { isValid } from '../domain/columns/column.js'
 import { decodePage, type Unpack, unpackPage } from './decode-chunk.js'
 import { KERNEL_START, place, placeValues } from './kernel/kernel.js'
 

@@ -5,7 +5,7 @@
 
 import type { SchemaElement } from 'hyparquet'
 import { ByteWriter, type ColumnSource, parquetWrite } from 'hyparquet-writer'
-import { type Column, isValid } from '../domain/column.js'
+import { type Column, isValid } from '../domain/columns/column.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { FileColumn } from '../registry/file-entry.js'
 import { columnMetadata, type FileNotes, METADATA_KEY } from './column-metadata.js'

@@ -5,8 +5,8 @@
 
 import { open, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { makeDirectory } from '../domain/make-directory.js'
-import { syncPath } from '../domain/sync-path.js'
+import { makeDirectory } from '../domain/disk/make-directory.js'
+import { syncPath } from '../domain/disk/sync-path.js'
 
 /**
  * A disk syncs several files in the time of one. Not more at once, so that WAL and queries still get threads of Node's

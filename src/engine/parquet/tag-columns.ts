@@ -1,7 +1,7 @@
 /** Tags of series as columns: one for each tag key, with the value of each series. A series without the tag has no value. */
 
-import { type Column, setValid, validityWordCount } from '../domain/column.js'
-import type { SeriesTable } from '../metadata/series-table.js'
+import { type Column, setValid, validityWordCount } from '../domain/columns/column.js'
+import type { SeriesTable } from '../metadata/series/series-table.js'
 
 /** The tag keys of these series, sorted. */
 export function tagKeysOf(series: Iterable<number>, seriesTable: SeriesTable): string[] {

@@ -12,9 +12,9 @@
 
 import { createHash } from 'node:crypto'
 import { open, stat } from 'node:fs/promises'
+import { syncPath } from '../domain/disk/sync-path.js'
 import { assert } from '../domain/errors.js'
 import { isStampField } from '../domain/stamp-field.js'
-import { syncPath } from '../domain/sync-path.js'
 import type { TimeSpan } from '../domain/time-range.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { readParquetSql } from '../duckdb/literal-path.js'

@@ -3,10 +3,10 @@
  * of the series ids), `_series`, and the tag values `t0`, `t1`, … (null when the series does not have the tag).
  */
 
-import type { Column } from '../domain/column.js'
+import type { Column } from '../domain/columns/column.js'
 import { VECTOR_ROWS } from '../duckdb/column-appender.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
-import type { SeriesTable } from '../metadata/series-table.js'
+import type { SeriesTable } from '../metadata/series/series-table.js'
 import { tagValueColumns } from './tag-columns.js'
 
 /** Sorts ordinals by series id, which is the order of series in a file. */

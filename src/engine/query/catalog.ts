@@ -4,16 +4,16 @@
  */
 
 import type { Consistency } from '../domain/consistency.js'
-import type { EndSignal } from '../domain/ending.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
+import type { EndSignal } from '../domain/work/ending.js'
 import type { Statement } from '../influxql/ast.js'
 import type { BindValues } from '../influxql/bind-value.js'
 import type { Database, MetaCommand, MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
-import type { SeriesIndex } from '../metadata/series-index.js'
-import type { SeriesTable, Tag } from '../metadata/series-table.js'
+import type { SeriesTable, Tag } from '../metadata/series/series-table.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
+import type { SeriesIndex } from '../metadata/tag-index/series-index.js'
 import type { ResultColumn } from './result.js'
 import type { Scanner, TableName } from './scan.js'
 

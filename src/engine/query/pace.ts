@@ -1,15 +1,15 @@
 /**
  * Keeps a query from blocking the event loop, which also serves writes: after some milliseconds of work the query
  * pauses. Each pause also checks whether the query was ended. Every operator runs here, in steps; see
- * `domain/steps.ts`.
+ * `domain/work/steps.ts`.
  */
 
 import { setImmediate } from 'node:timers/promises'
-import type { EndSignal } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { EventLoopTurns } from '../domain/event-loop-turns.js'
-import type { MemoryBudget } from '../domain/memory-budget.js'
-import type { Pieces, Steps } from '../domain/steps.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
+import type { MemoryBudget } from '../domain/work/memory-budget.js'
+import type { Pieces, Steps } from '../domain/work/steps.js'
 import type { QueryProgress } from './running-queries.js'
 
 /** The work between two pauses. A step cannot be interrupted, so it may take twice as long. */

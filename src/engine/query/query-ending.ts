@@ -1,7 +1,7 @@
 /** Ends a query early when the client leaves or the time is up. KILL QUERY ends it in the same way. */
 
-import type { Ending, EndSignal } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
+import type { Ending, EndSignal } from '../domain/work/ending.js'
 
 export interface EndWatch {
   /** The time limit begins again, with this length; 0 = no limit. */

@@ -6,7 +6,7 @@
  * same name and tags. Encoders decide how to cut frames into chunks.
  */
 
-import type { Column } from '../domain/column.js'
+import type { Column } from '../domain/columns/column.js'
 import type { ErrorCode } from '../domain/errors.js'
 
 export interface SeriesFrame {

@@ -4,9 +4,9 @@
  * is made, so a large copy needs little memory.
  */
 
-import { type Column, isValid } from '../domain/column.js'
+import { type Column, isValid } from '../domain/columns/column.js'
+import { takeTimes } from '../domain/columns/take-values.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { takeTimes } from '../domain/take-values.js'
 import type { MeasurementRef } from '../influxql/ast.js'
 import type { Catalog, CatalogWriter, QueryRequest, SeriesRows, WriteTarget } from './catalog.js'
 import { gatherColumn } from './operators/column-slice.js'

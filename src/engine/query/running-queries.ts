@@ -3,13 +3,13 @@
  * runs, so reading them does not slow it down.
  */
 
-import { Ending } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { EventLoopTurns } from '../domain/event-loop-turns.js'
-import { MemoryBudget } from '../domain/memory-budget.js'
+import { Ending } from '../domain/work/ending.js'
+import { EventLoopTurns } from '../domain/work/event-loop-turns.js'
+import { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Statement } from '../influxql/ast.js'
 import { printStatement } from '../influxql/print-statement.js'
-import { Holds } from '../metadata/series-holds.js'
+import { Holds } from '../metadata/series/series-holds.js'
 import type { QueryResources } from './pace.js'
 
 const BURST_GAP_MS = 100

@@ -6,11 +6,11 @@
  * A scan reads one measurement of one retention policy. Rows are never objects.
  */
 
-import type { Column } from '../domain/column.js'
-import type { EndSignal } from '../domain/ending.js'
+import type { Column } from '../domain/columns/column.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
+import type { EndSignal } from '../domain/work/ending.js'
 import type { Expr } from '../influxql/ast.js'
 import type { VarRef } from '../influxql/walk-expr.js'
 

@@ -7,7 +7,7 @@
 
 import { applyRecord } from '../apply-record.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { SerialQueue } from '../domain/serial-queue.js'
+import { SerialQueue } from '../domain/work/serial-queue.js'
 import type { EngineState } from '../engine-state.js'
 import { type DiskRefusal, REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import { isNoSpace, translateLevelError } from '../leveldb/open-leveldb.js'

@@ -5,7 +5,7 @@
  */
 
 import path from 'node:path'
-import { bytesText } from '../domain/bytes-text.js'
+import { bytesText } from '../domain/collections/bytes-text.js'
 import { checkUnlocked, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
 import { type LevelFault, readLevelDb, type StoredEntry } from '../leveldb/read-leveldb.js'
 import { lookAtWitness } from '../leveldb/witness.js'

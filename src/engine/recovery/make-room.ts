@@ -6,7 +6,7 @@
 
 import { readdir, rm, stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
-import { bytesText } from '../domain/bytes-text.js'
+import { bytesText } from '../domain/collections/bytes-text.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { SPILL_FOLDERS } from '../duckdb/spill-folders.js'
 import { REFUSAL_TEXTS, refusalOf } from '../leveldb/disk-refusal.js'

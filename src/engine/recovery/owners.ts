@@ -6,8 +6,8 @@
 import { accessSync, constants, lstatSync, readFileSync, statSync } from 'node:fs'
 import { lchown, lstat, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { entriesIn } from '../domain/disk/files-below.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { entriesIn } from '../domain/files-below.js'
 
 /** Other names in the directory are not ours, such as `lost+found`. */
 const OUR_NAME = /^(meta|wal|data|damaged|tmp|raft|removal|reserve)\b/

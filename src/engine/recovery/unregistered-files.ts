@@ -11,7 +11,7 @@
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { filesBelow } from '../domain/files-below.js'
+import { filesBelow } from '../domain/disk/files-below.js'
 import { type FileOrigin, METADATA_KEY, shortHash } from '../parquet/column-metadata.js'
 import { isDataFile } from '../parquet/file-path.js'
 import { sha256OfFile } from '../parquet/write-parquet-file.js'

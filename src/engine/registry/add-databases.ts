@@ -3,7 +3,7 @@
  * registry needs them.
  */
 
-import { bytesText } from '../domain/bytes-text.js'
+import { bytesText } from '../domain/collections/bytes-text.js'
 import { parseJson, printJson } from './json-with-bigint.js'
 import type { RegistryEntry } from './registry.js'
 

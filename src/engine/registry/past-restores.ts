@@ -1,6 +1,6 @@
 /** Reads and writes the list of restores in the stored metadata. There, all nodes of a cluster have the same. */
 
-import { bytesText } from '../domain/bytes-text.js'
+import { bytesText } from '../domain/collections/bytes-text.js'
 import type { PastRestore } from '../domain/past-restore.js'
 import { parseJson, printJson } from './json-with-bigint.js'
 import type { RegistryEntry } from './registry.js'

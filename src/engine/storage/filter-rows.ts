@@ -1,8 +1,8 @@
 /** Returns the rows of a group that pass the remaining filter of their series. */
 
-import type { Column } from '../domain/column.js'
-import { mapColumnsInSteps, type Steps } from '../domain/steps.js'
-import { takeTimes, takeValues } from '../domain/take-values.js'
+import type { Column } from '../domain/columns/column.js'
+import { takeTimes, takeValues } from '../domain/columns/take-values.js'
+import { mapColumnsInSteps, type Steps } from '../domain/work/steps.js'
 import type { Expr } from '../influxql/ast.js'
 import type { VarRef } from '../influxql/walk-expr.js'
 import { compileRowCondition } from '../query/operators/row-condition.js'

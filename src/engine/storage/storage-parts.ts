@@ -2,10 +2,10 @@
  * The parts of the storage. The files in this folder work on them together. Nothing outside of this folder sees them.
  */
 
-import type { MemoryBudget } from '../domain/memory-budget.js'
 import type { TimeRange } from '../domain/time-range.js'
+import type { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
-import type { SeriesTable } from '../metadata/series-table.js'
+import type { SeriesTable } from '../metadata/series/series-table.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileReader } from './blocks/file-reader.js'
 import type { FileFaults, StoredFiles } from './files/stored-files.js'

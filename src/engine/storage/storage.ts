@@ -5,14 +5,14 @@
  */
 
 import type { CompactionLimits } from '../compaction/plan-compaction.js'
+import { groupBy } from '../domain/collections/group-by.js'
 import { assert } from '../domain/errors.js'
-import { groupBy } from '../domain/group-by.js'
-import type { MeasurementBatch } from '../domain/point-batch.js'
+import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
 import type { TimeSpan } from '../domain/time-range.js'
 import { coversSpan, type Tombstone, touchesSpan } from '../domain/tombstone.js'
 import type { Memtable } from '../memtable/memtable.js'
-import type { Tag } from '../metadata/series-table.js'
+import type { Tag } from '../metadata/series/series-table.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
 import { ColumnCache, type WarmPart } from './blocks/column-cache.js'

@@ -3,10 +3,10 @@
  * uses is pinned until it ends.
  */
 
-import type { EndSignal } from '../domain/ending.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
+import type { EndSignal } from '../domain/work/ending.js'
 import { rowGroupRowsOf } from '../parquet/write-parquet-file.js'
 import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, Scanner, ScanRequest } from '../query/scan.js'

@@ -5,7 +5,6 @@
  * to look for due queries.
  */
 
-import type { Agreement } from '../agreement.js'
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import type { EngineLog } from '../engine.js'
 import type { ContinuousRun } from '../metadata/continuous-run.js'
@@ -16,6 +15,7 @@ import { withFailed, withoutComputed } from '../query/continuous/failed-ranges.j
 import { type DueRun, planRun } from '../query/continuous/plan-run.js'
 import type { QueryEvent } from '../query/result.js'
 import type { Registry } from '../registry/registry.js'
+import type { Agreement } from '../replica/agreement.js'
 
 const PASSING_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
 const RETRY_MS = 5000

@@ -5,9 +5,9 @@
 
 import { forgetReplaced } from '../damage/keep-replaced.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
-import { StoppableWaits } from '../domain/stoppable-waits.js'
 import type { TableName } from '../domain/table-name.js'
 import { floorToInterval, type TimeRange } from '../domain/time-range.js'
+import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { TableState } from '../storage/table-state.js'

@@ -15,10 +15,10 @@
  */
 
 import type { DatabaseRuntime } from '../database-runtime.js'
-import { SerialQueue } from '../domain/serial-queue.js'
-import { finishWith, type Steps } from '../domain/steps.js'
+import { SerialQueue } from '../domain/work/serial-queue.js'
+import { finishWith, type Steps } from '../domain/work/steps.js'
 import type { EngineState } from '../engine-state.js'
-import type { UnusedKind } from '../metadata/memory-series-table.js'
+import type { UnusedKind } from '../metadata/series/memory-series-table.js'
 import type { Flusher } from './flusher.js'
 
 const KINDS: readonly UnusedKind[] = ['refused', 'dropped']

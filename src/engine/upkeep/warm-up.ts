@@ -4,7 +4,7 @@
  * and rests longer between them while people ask.
  */
 
-import { StoppableWaits } from '../domain/stoppable-waits.js'
+import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'

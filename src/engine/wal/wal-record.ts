@@ -23,11 +23,11 @@
  */
 
 import { crc32 } from 'node:zlib'
-import { validityWordCount } from '../domain/column.js'
+import { validityWordCount } from '../domain/columns/column.js'
+import { halvesOf } from '../domain/columns/halves-of.js'
 import { assert, HyperbyteError } from '../domain/errors.js'
 import type { FieldType } from '../domain/field-type.js'
-import { halvesOf } from '../domain/halves-of.js'
-import type { FieldColumn, MeasurementBatch } from '../domain/point-batch.js'
+import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { ByteReader } from './byte-reader.js'
 import { ByteWriter } from './byte-writer.js'

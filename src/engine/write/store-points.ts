@@ -6,11 +6,11 @@
 
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { EventLoopTurns } from '../domain/event-loop-turns.js'
-import type { ParsedPoints } from '../domain/parsed-points.js'
-import type { PointBatch } from '../domain/point-batch.js'
+import type { ParsedPoints } from '../domain/points/parsed-points.js'
+import type { PointBatch } from '../domain/points/point-batch.js'
 import type { RecordMark, RecordPlace } from '../domain/record-mark.js'
 import type { TimeRange } from '../domain/time-range.js'
+import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import type { WriteOutcome } from '../engine.js'
 import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
 import {

@@ -1,7 +1,7 @@
 /** A write for bulk transfers: the rows come as columns, and go the same way as those of any write. */
 
 import type { ColumnWriteRequest, WriteOutcome } from '../engine.js'
-import { internColumns } from '../metadata/intern-columns.js'
+import { internColumns } from '../metadata/series/intern-columns.js'
 import { storePoints, type WritePath } from './store-points.js'
 import { findDatabase } from './write-points.js'
 

@@ -4,12 +4,12 @@
  * tell it, and it writes the points again.
  */
 
-import type { Agreement } from '../agreement.js'
 import type { AskedConsistency } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { WriteOutcome } from '../engine.js'
 import type { EngineState } from '../engine-state.js'
 import { isRemovalBehind } from '../metadata/row-removals.js'
+import type { Agreement } from '../replica/agreement.js'
 
 export async function writeInCluster(
   agreement: Agreement,

@@ -5,8 +5,8 @@
 
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { EventLoopTurns } from '../domain/event-loop-turns.js'
-import type { ParsedPoints, PointParser } from '../domain/parsed-points.js'
+import type { ParsedPoints, PointParser } from '../domain/points/parsed-points.js'
+import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import type { WriteFormat, WriteOutcome, WriteRequest } from '../engine.js'
 import { LineProtocolParser } from '../line-protocol/line-protocol-parser.js'
 import type { Database } from '../metadata/meta-state.js'

@@ -3,15 +3,15 @@
  * write. Columns are copied into columns, without line protocol in between.
  */
 
-import { isValid } from '../domain/column.js'
+import { isValid } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { FieldType } from '../domain/field-type.js'
-import { type ParsedPoints, withoutFaults } from '../domain/parsed-points.js'
-import { type ColumnBuilder, type NewField, PointBatchBuilder } from '../domain/point-batch-builder.js'
-import { PointDrops } from '../domain/point-drops.js'
+import { type ParsedPoints, withoutFaults } from '../domain/points/parsed-points.js'
+import { type ColumnBuilder, type NewField, PointBatchBuilder } from '../domain/points/point-batch-builder.js'
+import { PointDrops } from '../domain/points/point-drops.js'
 import type { WriteOutcome } from '../engine.js'
-import type { MemorySeriesTable } from '../metadata/memory-series-table.js'
-import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series-key.js'
+import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
+import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import type { SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
 import { storePoints, type WritePath } from './store-points.js'

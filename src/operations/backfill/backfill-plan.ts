@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import { toCamelNames, toSnakeNames } from '../../client/read-shape.js'
+import { toCamelNames, toSnakeNames } from '../../client/documents/read-shape.js'
 import type { FieldType } from '../../engine/index.js'
 
 const PLAN_SCHEMA = 'hyperbyte.backfill.plan/2'

@@ -5,8 +5,8 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import { quoteName, quoteText } from '../../client/quote-influxql.js'
 import type { Target } from '../../client/target.js'
+import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
 import { HyperbyteError } from '../../engine/index.js'
 import { ask } from '../ask.js'
 import type { BackfillPlan, PlannedPolicy, PlannedUser } from './backfill-plan.js'

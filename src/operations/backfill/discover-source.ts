@@ -5,8 +5,8 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { AnswerValue } from '../../client/query-answer.js'
-import { quoteName } from '../../client/quote-influxql.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import type { FieldType } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
 import {

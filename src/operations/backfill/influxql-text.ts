@@ -1,6 +1,6 @@
 /** Builds the statements of a backfill, with quoted names. Pure. */
 
-import { quoteName } from '../../client/quote-influxql.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import type { TimeRange } from './time-ranges.js'
 
 const TIME_NS_MIN = -9_223_372_036_854_775_806n

@@ -1,6 +1,6 @@
 /** Writes slices to a server or a data directory. */
 
-import { encodeLines } from '../../client/encode-line-protocol.js'
+import { encodeLines } from '../../client/codec/encode-line-protocol.js'
 import type { Target } from '../../client/target.js'
 import type { PointColumns } from '../../engine/index.js'
 import { ColumnWriter } from '../column-writer.js'

@@ -4,7 +4,7 @@
  * files alone do not mean different data. Where rows differ too, the files tell where to look. Pure.
  */
 
-import type { DebugFile, DebugTable } from '../../client/debug-documents.js'
+import type { DebugFile, DebugTable } from '../../client/documents/debug-documents.js'
 import { parseTime } from '../backfill/discover-source.js'
 import type { TimeRange } from '../backfill/time-ranges.js'
 import { endOfDay } from './day-hashes.js'

@@ -5,9 +5,9 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import type { DebugFile } from '../../client/debug-documents.js'
-import { quoteName } from '../../client/quote-influxql.js'
+import type { DebugFile } from '../../client/documents/debug-documents.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import type { FieldType, PointColumns } from '../../engine/index.js'
 import type { AnswerRow } from '../ask.js'
 import type { TimeRange } from '../backfill/time-ranges.js'

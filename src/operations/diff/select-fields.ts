@@ -4,7 +4,7 @@
  * first reads the first type of each field, the second reads the second type of those that have one, and so on.
  */
 
-import { quoteName } from '../../client/quote-influxql.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import type { FieldType } from '../../engine/index.js'
 
 export type FieldTypesByName = ReadonlyMap<string, readonly FieldType[]>

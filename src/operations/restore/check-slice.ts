@@ -3,8 +3,8 @@
  * both sides count, and no row travels. The thorough check reads the rows of both sides and compares hashes of them.
  */
 
-import { quoteName } from '../../client/quote-influxql.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import type { FieldColumn, PointColumns } from '../../engine/index.js'
 import { ask } from '../ask.js'
 import { compareDigests, SliceDigest } from '../backfill/digest.js'

@@ -3,7 +3,7 @@
  * group, where every field has one type.
  */
 
-import { quoteName } from '../../client/quote-influxql.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import {
   assert,
   type Column,

@@ -1,8 +1,8 @@
 /** The databases of the target that a restore writes into: lists, creates and drops them. */
 
 import { ClientError } from '../../client/client-error.js'
-import { quoteName, quoteText } from '../../client/quote-influxql.js'
 import type { Target } from '../../client/target.js'
+import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
 import { type Database, HyperbyteError, type Subscription } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
 

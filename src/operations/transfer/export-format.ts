@@ -3,7 +3,7 @@
  * because a CSV file has one heading, and a file of line protocol begins with the database of its points.
  */
 
-import { encodeLines } from '../../client/encode-line-protocol.js'
+import { encodeLines } from '../../client/codec/encode-line-protocol.js'
 import { isValid, type PointColumns } from '../../engine/index.js'
 import { isFormula } from './spreadsheet-cells.js'
 

@@ -5,10 +5,10 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import { LineSplitter } from '../../client/codec/split-lines.js'
 import { findRejected, isRefusal, type RejectedLine } from '../../client/find-rejected.js'
-import { quoteName } from '../../client/quote-influxql.js'
-import { LineSplitter } from '../../client/split-lines.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import type { RejectedLines } from '../rejected-lines.js'
 import { retryBusy } from '../retry-busy.js'

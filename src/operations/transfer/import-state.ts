@@ -6,7 +6,7 @@
 
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import type { ImportPosition } from './import-lines.js'
-import { parseObject } from './table/json-values.js'
+import { parseObject } from './table/sources/json-values.js'
 
 const SCHEMA = 'hyperbyte.import.state/3'
 

@@ -4,8 +4,8 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import { quoteName } from '../../client/quote-influxql.js'
 import type { Target } from '../../client/target.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
 import { ask } from '../ask.js'
 import { defaultPolicyOf, toDuration, USUAL_POLICY } from '../backfill/carry-metadata.js'
 import type { ExportContext } from './export-sections.js'

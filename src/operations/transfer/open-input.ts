@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { ClientError } from '../../client/client-error.js'
 import { archiveOf } from './archive-of.js'
-import { decodeText, encodingOfStart } from './table/text-encoding.js'
+import { decodeText, encodingOfStart } from './table/sources/text-encoding.js'
 
 export interface Input {
   readonly pieces: AsyncGenerator<Buffer>

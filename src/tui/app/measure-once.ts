@@ -1,7 +1,7 @@
 /** Makes states of the dashboard without a screen. The first needs two samples one refresh apart, each later one a sample more. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { toSnakeNames } from '../../client/read-shape.js'
+import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { step } from '../model/step.js'
 import type { TopState } from '../model/top-state.js'
 import type { Recorder } from '../source/recording.js'

@@ -4,7 +4,7 @@
  */
 
 import { constants } from 'node:os'
-import type { ServerSample } from '../../client/server-sample.js'
+import type { ServerSample } from '../../client/documents/server-sample.js'
 import type { TopState } from '../model/top-state.js'
 import type { Recorder } from '../source/recording.js'
 import type { SampleSource } from '../source/sample-source.js'

@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { ClientError } from '../../client/client-error.js'
-import type { ServerSample } from '../../client/server-sample.js'
+import type { ServerSample } from '../../client/documents/server-sample.js'
 import { buildFrame } from '../frame/build-frame.js'
 import { isStale } from '../frame/head-lines.js'
 import type { Effect } from '../model/effect.js'

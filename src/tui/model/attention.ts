@@ -3,7 +3,7 @@
  * the server's verdict alone, as in `debug status`. Everything that only the dashboard sees is a notice.
  */
 
-import { forecastOf, type NodeSample, type ServerSample } from '../../client/server-sample.js'
+import { forecastOf, type NodeSample, type ServerSample } from '../../client/documents/server-sample.js'
 import type { StatusNotice } from '../../client/verdict/node-reasons.js'
 import { formatAbout, formatBytes, formatLatency, formatRate, formatShare, formatSpan } from '../text/units.js'
 import type { Rates } from './rates.js'

@@ -1,6 +1,6 @@
 /** Joins the accepted and the refused requests of all nodes: one entry for each user, address and database. Pure. */
 
-import type { ClientSample, RefusalSample, ServerSample } from '../../client/server-sample.js'
+import type { ClientSample, RefusalSample, ServerSample } from '../../client/documents/server-sample.js'
 
 export interface ClientTotals extends ClientSample {
   readonly id: string

@@ -3,7 +3,7 @@
  * went back, because then the process has restarted.
  */
 
-import type { HistogramSample, NodeSample, ServerSample } from '../../client/server-sample.js'
+import type { HistogramSample, NodeSample, ServerSample } from '../../client/documents/server-sample.js'
 import { type ClientRates, clientRates } from './client-rows.js'
 
 export interface NodeRates {

@@ -3,7 +3,7 @@
  * out. Pure: clock, network and terminal are outside.
  */
 
-import type { ServerSample } from '../../client/server-sample.js'
+import type { ServerSample } from '../../client/documents/server-sample.js'
 import { linkId } from '../views/replication.js'
 import { NOTICE_MS, only, type Step } from './effect.js'
 import { recordValues, type Values } from './history.js'

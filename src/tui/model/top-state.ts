@@ -3,7 +3,7 @@
  * state.
  */
 
-import type { ColumnList, MeasurementList, ServerSample } from '../../client/server-sample.js'
+import type { ColumnList, MeasurementList, ServerSample } from '../../client/documents/server-sample.js'
 import type { ChartStyle } from '../text/sparkline.js'
 import type { AttentionItem, Health } from './attention.js'
 import { EMPTY_HISTORY, type History, type WindowMs } from './history.js'

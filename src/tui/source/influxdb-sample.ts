@@ -3,9 +3,9 @@
  * stay empty. Views without any data say so.
  */
 
+import { readServerSample, SAMPLE_SCHEMA, type ServerSample } from '../../client/documents/server-sample.js'
 import type { HttpClient } from '../../client/http-client.js'
 import { runStatement } from '../../client/run-statement.js'
-import { readServerSample, SAMPLE_SCHEMA, type ServerSample } from '../../client/server-sample.js'
 
 type Numbers = Readonly<Record<string, unknown>>
 

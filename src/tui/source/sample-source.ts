@@ -1,6 +1,6 @@
 /** The source of samples: a server or a recording. */
 
-import type { ServerSample } from '../../client/server-sample.js'
+import type { ServerSample } from '../../client/documents/server-sample.js'
 import type { DetailAnswer, DetailRequest, ServerAction } from '../model/top-state.js'
 
 export interface HeardSample {

@@ -4,10 +4,15 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import type { VerdictFacts } from '../../client/debug-documents.js'
+import type { VerdictFacts } from '../../client/documents/debug-documents.js'
+import {
+  readColumnList,
+  readMeasurementList,
+  readServerSample,
+  type ServerSample,
+} from '../../client/documents/server-sample.js'
 import { type ClientOptions, HttpClient } from '../../client/http-client.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
-import { readColumnList, readMeasurementList, readServerSample, type ServerSample } from '../../client/server-sample.js'
 import { judgeServer } from '../../client/verdict/judge-server.js'
 import type { DetailAnswer, DetailRequest, ServerAction } from '../model/top-state.js'
 import { sampleInfluxdb } from './influxdb-sample.js'

@@ -1,6 +1,6 @@
 /** Prints numbers for people: short, of similar width, and `–` for unknown values. */
 
-import { formatBytes, formatCount, UNKNOWN } from '../../client/format-number.js'
+import { formatBytes, formatCount, UNKNOWN } from '../../client/text/format-number.js'
 
 export { formatBytes, formatCount, UNKNOWN }
 

@@ -1,6 +1,6 @@
 /** View 0: who writes and queries, who is refused and why. Refused clients come first. Enter shows every cause of a client. */
 
-import { describeClient, hintOfCause } from '../../client/refusal-causes.js'
+import { describeClient, hintOfCause } from '../../client/documents/refusal-causes.js'
 import { RECENT_REFUSAL_SECONDS } from '../../client/verdict/refusal-notices.js'
 import { type ClientTotals, totalsByClient } from '../model/client-rows.js'
 import {

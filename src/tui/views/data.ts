@@ -1,6 +1,6 @@
 /** View 5: databases → policies → measurements → fields and tags → the most frequent values of a tag. */
 
-import type { DatabaseSample, MeasurementSample, PolicySample } from '../../client/server-sample.js'
+import type { DatabaseSample, MeasurementSample, PolicySample } from '../../client/documents/server-sample.js'
 import {
   type Cell,
   type Column,

@@ -1,6 +1,6 @@
 /** View 8: backups, restores, backfills and compactions with their progress, speed, remaining time and errors. */
 
-import type { JobSample } from '../../client/server-sample.js'
+import type { JobSample } from '../../client/documents/server-sample.js'
 import {
   flexibleColumn,
   numberCell,

@@ -1,6 +1,6 @@
 /** View 9: the events of the server, newest first. Enter shows the whole event. */
 
-import type { EventSample } from '../../client/server-sample.js'
+import type { EventSample } from '../../client/documents/server-sample.js'
 import { flexibleColumn, type Row, shownCell, type Table, textCell, textColumn, textTable } from '../model/table.js'
 import { crumbOf, type TopState } from '../model/top-state.js'
 import { markOf } from '../text/state-mark.js'

@@ -1,6 +1,6 @@
 /** View 2: the nodes. Enter shows all facts about a node. */
 
-import { forecastOf, type HistogramSample, type NodeSample } from '../../client/server-sample.js'
+import { forecastOf, type HistogramSample, type NodeSample } from '../../client/documents/server-sample.js'
 import { NO_RATES, quantileOf } from '../model/rates.js'
 import { type Table, textTable } from '../model/table.js'
 import { crumbOf, type TopState } from '../model/top-state.js'

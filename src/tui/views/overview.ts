@@ -1,6 +1,6 @@
 /** View 1: six charts, the nodes, the problems that need attention, and the last events. */
 
-import { forecastOf, type NodeSample, type ServerSample } from '../../client/server-sample.js'
+import { forecastOf, type NodeSample, type ServerSample } from '../../client/documents/server-sample.js'
 import { valuesOf } from '../model/history.js'
 import { NO_RATES } from '../model/rates.js'
 import {

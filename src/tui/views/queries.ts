@@ -1,6 +1,6 @@
 /** View 6: running queries, and all statements since the start, where those that differ only in values count together. */
 
-import type { RunningQuerySample, StatementSample } from '../../client/server-sample.js'
+import type { RunningQuerySample, StatementSample } from '../../client/documents/server-sample.js'
 import {
   flexibleColumn,
   numberCell,

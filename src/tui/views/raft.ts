@@ -1,6 +1,6 @@
 /** View 4: the leader, and the position of each member in the Raft log. */
 
-import type { RaftSample } from '../../client/server-sample.js'
+import type { RaftSample } from '../../client/documents/server-sample.js'
 import { flexibleColumn, numberCell, numberColumn, type Table, textCell, textColumn } from '../model/table.js'
 import { isSingleNode, type TopState } from '../model/top-state.js'
 import { type Line, lineOf, span } from '../text/line.js'

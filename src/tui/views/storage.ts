@@ -1,7 +1,7 @@
 /** View 7: WAL, memory, files by size, waiting merges, the next expiries, and the time until the disk is full. */
 
-import type { MergeGroupSample, StorageSample } from '../../client/server-sample.js'
-import { forecastOf } from '../../client/server-sample.js'
+import type { MergeGroupSample, StorageSample } from '../../client/documents/server-sample.js'
+import { forecastOf } from '../../client/documents/server-sample.js'
 import { NO_RATES } from '../model/rates.js'
 import {
   flexibleColumn,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { explainBucket, printLevels } from '../../../src/cli/debug/explain-bucket.js'
-import type { DebugBucket } from '../../../src/client/debug-documents.js'
+import type { DebugBucket } from '../../../src/client/documents/debug-documents.js'
 
 const BUCKET: DebugBucket = {
   database: 'd',

@@ -7,7 +7,7 @@ import type {
   DebugMergeJob,
   DebugParams,
   DebugRunningMerge,
-} from '../../../src/client/debug-documents.js'
+} from '../../../src/client/documents/debug-documents.js'
 import { NO_PROGRESS } from '../../../src/operations/progress.js'
 
 const MERGE = { measurement: 'cpu', files: ['a', 'b'], bytes: 10 } as unknown as DebugDoneMerge

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { RowLimit } from '../../../src/cli/query/row-limit.js'
-import { mergeAnswers } from '../../../src/client/merge-answers.js'
+import { mergeAnswers } from '../../../src/client/codec/merge-answers.js'
 import type { QueryAnswer } from '../../../src/client/query-answer.js'
 
 const PIECES: readonly QueryAnswer[] = [

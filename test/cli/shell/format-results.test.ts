@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { openPrinter, type ShellFormat } from '../../../src/cli/shell/format-results.js'
-import { parseExactJson } from '../../../src/client/parse-exact-json.js'
+import { parseExactJson } from '../../../src/client/codec/parse-exact-json.js'
 import type { AnswerResult } from '../../../src/client/query-answer.js'
 
 /** Answers of a real server, and what the real `influx` shell 1.6.7 prints for them. */

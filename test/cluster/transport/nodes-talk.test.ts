@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import { Agent } from 'undici'
 import { expect, onTestFinished, test } from 'vitest'
-import type { ClusterNodeView } from '../../../src/client/cluster-documents.js'
+import type { ClusterNodeView } from '../../../src/client/documents/cluster-documents.js'
 import type { Message } from '../../../src/cluster/raft/messages.js'
 import { listenForNodes } from '../../../src/cluster/transport/listener.js'
 import { isUnsent, NodeClient } from '../../../src/cluster/transport/node-client.js'

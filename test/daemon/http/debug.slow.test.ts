@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { DebugDocuments, DebugMergeJob } from '../../../src/client/debug-documents.js'
+import type { DebugDocuments, DebugMergeJob } from '../../../src/client/documents/debug-documents.js'
 import type { Engine } from '../../../src/engine/index.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 import { openServerFor, type TestServer } from './open-test-server.js'

@@ -22,7 +22,7 @@ import type {
   WriteRequest,
 } from '../../../src/engine/index.js'
 import { EMPTY_META_STATE, type Inspection, SelfReports } from '../../../src/engine/index.js'
-import type { SeriesIndex } from '../../../src/engine/metadata/series-index.js'
+import type { SeriesIndex } from '../../../src/engine/metadata/tag-index/series-index.js'
 import { EMPTY_STATS } from '../../engine/empty-stats.js'
 
 const STATS: EngineStats = { ...EMPTY_STATS, writtenRowCount: 1 }

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { readServerSample } from '../../../src/client/server-sample.js'
+import { readServerSample } from '../../../src/client/documents/server-sample.js'
 import { hashPassword, SALT_BYTES } from '../../../src/engine/index.js'
 import { openTestServer, type TestServer } from './open-test-server.js'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readServerSample } from '../../../src/client/server-sample.js'
+import { readServerSample } from '../../../src/client/documents/server-sample.js'
 import { withCluster } from '../../../src/daemon/status/cluster-sample.js'
 import { listAttention } from '../../../src/tui/model/attention.js'
 import { CLUSTER } from '../../support/cluster-document.js'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { PointBatch } from '../../../src/engine/domain/point-batch.js'
+import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
-import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 
 function parse(body: string | Uint8Array, table = new MemorySeriesTable()) {
   const bytes = typeof body === 'string' ? Buffer.from(body) : body

@@ -5,15 +5,15 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { isValid } from '../../../src/engine/domain/column.js'
-import type { PointBatch } from '../../../src/engine/domain/point-batch.js'
-import type { Precision } from '../../../src/engine/domain/precision.js'
+import { isValid } from '../../../src/engine/domain/columns/column.js'
+import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
+import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { shardGroupOf } from '../../../src/engine/domain/shard-group.js'
 import { composeWriteMessage } from '../../../src/engine/line-protocol/compose-write-message.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { checkBatch } from '../../../src/engine/metadata/check-batch.js'
 import { FieldTypes } from '../../../src/engine/metadata/field-types.js'
-import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 
 type Recorded = string | number | boolean | null
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { isValid } from '../../../src/engine/domain/column.js'
-import type { PointBatch } from '../../../src/engine/domain/point-batch.js'
-import type { Precision } from '../../../src/engine/domain/precision.js'
+import { isValid } from '../../../src/engine/domain/columns/column.js'
+import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
+import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { LineProtocolParser, parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
-import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 
 const NOW_NS = 1_600_000_000_123_456_789n
 

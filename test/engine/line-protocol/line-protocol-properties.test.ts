@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { isValid } from '../../../src/engine/domain/column.js'
+import { isValid } from '../../../src/engine/domain/columns/column.js'
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
-import type { PointBatch } from '../../../src/engine/domain/point-batch.js'
+import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
 import { LineProtocolParser, parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
-import { DEFAULT_SPELLING_LIMITS, MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import { DEFAULT_SPELLING_LIMITS, MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import { fc } from '../../support/fixed-random.js'
 
 interface Field {

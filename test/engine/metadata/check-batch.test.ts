@@ -5,7 +5,7 @@ import { composeWriteMessage } from '../../../src/engine/line-protocol/compose-w
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { checkBatch, type WritePolicy } from '../../../src/engine/metadata/check-batch.js'
 import { FieldTypes } from '../../../src/engine/metadata/field-types.js'
-import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 
 const HOUR_NS = 3_600_000_000_000n
 const FOR_EVER = policyOf('autogen', 0n, 168n * HOUR_NS)

@@ -1,10 +1,9 @@
 /** A catalog for tests: metadata, series and field types as the engine would hold them; of rows only when they are. */
 
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
-import { finish } from '../../../src/engine/domain/steps.js'
 import { floorToInterval, isInside, type TimeRange } from '../../../src/engine/domain/time-range.js'
+import { finish } from '../../../src/engine/domain/work/steps.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
-import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
 import {
   applyMetaCommand,
   type Database,
@@ -12,8 +11,9 @@ import {
   type MetaCommand,
   type MetaState,
 } from '../../../src/engine/metadata/meta-state.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import type { ShardGroup } from '../../../src/engine/metadata/shard-groups.js'
-import { TagSeriesIndex } from '../../../src/engine/metadata/tag-series-index.js'
+import { TagSeriesIndex } from '../../../src/engine/metadata/tag-index/tag-series-index.js'
 import type { Catalog, CatalogWriter, RowDeletion } from '../../../src/engine/query/catalog.js'
 import type { GroupRows, Scanner, ScanRequest, TableName } from '../../../src/engine/query/scan.js'
 

@@ -3,22 +3,22 @@
  * kept as objects; the catalog and the series index over them are the real ones.
  */
 
-import { isValid } from '../../../src/engine/domain/column.js'
+import { isValid } from '../../../src/engine/domain/columns/column.js'
 import { HyperbyteError } from '../../../src/engine/domain/errors.js'
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
-import type { Precision } from '../../../src/engine/domain/precision.js'
-import { finish } from '../../../src/engine/domain/steps.js'
+import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { floorToInterval, intersects, isInside, type TimeRange } from '../../../src/engine/domain/time-range.js'
+import { finish } from '../../../src/engine/domain/work/steps.js'
 import { LineProtocolParser } from '../../../src/engine/line-protocol/line-protocol-parser.js'
-import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
 import {
   applyMetaCommand,
   EMPTY_META_STATE,
   type MetaCommand,
   type MetaState,
 } from '../../../src/engine/metadata/meta-state.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import type { ShardGroup } from '../../../src/engine/metadata/shard-groups.js'
-import { TagSeriesIndex } from '../../../src/engine/metadata/tag-series-index.js'
+import { TagSeriesIndex } from '../../../src/engine/metadata/tag-index/tag-series-index.js'
 import type { Catalog, CatalogWriter, RowDeletion } from '../../../src/engine/query/catalog.js'
 import type { Scanner, TableName } from '../../../src/engine/query/scan.js'
 import { MemoryScanner } from './memory-scanner.js'

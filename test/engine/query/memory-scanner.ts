@@ -3,10 +3,10 @@
  * null, so everything goes through the operators.
  */
 
-import { toInteger } from '../../../src/engine/domain/cast-column.js'
-import { type Column, setValid, validityWordCount } from '../../../src/engine/domain/column.js'
+import { toInteger } from '../../../src/engine/domain/columns/cast-column.js'
+import { type Column, setValid, validityWordCount } from '../../../src/engine/domain/columns/column.js'
+import { emptyColumn } from '../../../src/engine/domain/columns/empty-column.js'
 import { compileRegex } from '../../../src/engine/domain/compile-regex.js'
-import { emptyColumn } from '../../../src/engine/domain/empty-column.js'
 import { isNumeric } from '../../../src/engine/domain/field-type.js'
 import { isInside } from '../../../src/engine/domain/time-range.js'
 import type { Expr } from '../../../src/engine/influxql/ast.js'

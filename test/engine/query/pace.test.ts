@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { EventLoopTurns } from '../../../src/engine/domain/event-loop-turns.js'
-import { MemoryBudget } from '../../../src/engine/domain/memory-budget.js'
-import { mapInSteps } from '../../../src/engine/domain/steps.js'
+import { EventLoopTurns } from '../../../src/engine/domain/work/event-loop-turns.js'
+import { MemoryBudget } from '../../../src/engine/domain/work/memory-budget.js'
+import { mapInSteps } from '../../../src/engine/domain/work/steps.js'
 import { Pace } from '../../../src/engine/query/pace.js'
 
 /** Looking at the clock takes as long as a step. */

@@ -3,8 +3,8 @@
  * points, apart from the operators in src. What it answers must be what the operators make of the rows.
  */
 
-import { type Column, isValid, setValid, validityWordCount } from '../../../src/engine/domain/column.js'
-import { emptyColumn } from '../../../src/engine/domain/empty-column.js'
+import { type Column, isValid, setValid, validityWordCount } from '../../../src/engine/domain/columns/column.js'
+import { emptyColumn } from '../../../src/engine/domain/columns/empty-column.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../../../src/engine/domain/time-range.js'
 import type {
   AggregateCall,

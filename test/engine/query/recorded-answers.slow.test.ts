@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import type { Precision } from '../../../src/engine/domain/precision.js'
+import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import type { Scanner } from '../../../src/engine/query/scan.js'
 import type { Answer } from '../../conformance/harness/answer.js'
 import { compareAnswers } from '../../conformance/harness/compare-answers.js'

@@ -1,7 +1,7 @@
 /** A pace for tests that run a part of a query by themselves. */
 
-import { EventLoopTurns } from '../../../src/engine/domain/event-loop-turns.js'
-import { MemoryBudget } from '../../../src/engine/domain/memory-budget.js'
+import { EventLoopTurns } from '../../../src/engine/domain/work/event-loop-turns.js'
+import { MemoryBudget } from '../../../src/engine/domain/work/memory-budget.js'
 import { Pace } from '../../../src/engine/query/pace.js'
 
 export function testPace(): Pace {

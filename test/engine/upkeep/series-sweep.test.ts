@@ -3,7 +3,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { EngineOptions, StoredPoints } from '../../../src/engine/index.js'
-import type { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import type { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 import { Storage } from '../../../src/engine/storage/storage.js'
 import { TableReader } from '../../../src/engine/storage/table-reader.js'

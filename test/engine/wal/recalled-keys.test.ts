@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import { RecalledKeys } from '../../../src/engine/wal/recalled-keys.js'
 import { Random } from '../../conformance/harness/random.js'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { FieldColumn, MeasurementBatch } from '../../../src/engine/domain/point-batch.js'
-import { MemorySeriesTable } from '../../../src/engine/metadata/memory-series-table.js'
+import type { FieldColumn, MeasurementBatch } from '../../../src/engine/domain/points/point-batch.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import {
   checkRecord,
   decodeRecord,

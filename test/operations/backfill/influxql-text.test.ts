@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { quoteName, quoteText } from '../../../src/client/quote-influxql.js'
+import { quoteName, quoteText } from '../../../src/client/text/quote-influxql.js'
 import { toDuration } from '../../../src/operations/backfill/carry-metadata.js'
 import { parseTime } from '../../../src/operations/backfill/discover-source.js'
 import { selectCountsText, selectRowsText } from '../../../src/operations/backfill/influxql-text.js'

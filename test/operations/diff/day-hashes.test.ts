@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { columnsOfSeries } from '../../../src/client/columns-of-series.js'
+import { columnsOfSeries } from '../../../src/client/codec/columns-of-series.js'
 import type { AnswerSeries } from '../../../src/client/query-answer.js'
 import { DayHashes, dayOf } from '../../../src/operations/diff/day-hashes.js'
 

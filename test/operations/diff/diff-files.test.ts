@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { DebugFile } from '../../../src/client/debug-documents.js'
+import type { DebugFile } from '../../../src/client/documents/debug-documents.js'
 import { type DifferingDay, diffFiles } from '../../../src/operations/diff/diff-files.js'
 
 const DAY = 86_400_000_000_000n

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { encodeLines } from '../../../src/client/encode-line-protocol.js'
+import { encodeLines } from '../../../src/client/codec/encode-line-protocol.js'
 import { StagedRows } from '../../../src/operations/restore/staged-rows.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
 

@@ -1,9 +1,9 @@
 /** The dashboard and `debug status` have one verdict. */
 
 import { expect, test } from 'vitest'
-import type { VerdictFacts } from '../../../src/client/debug-documents.js'
-import { toSnakeNames } from '../../../src/client/read-shape.js'
-import type { ServerSample } from '../../../src/client/server-sample.js'
+import type { VerdictFacts } from '../../../src/client/documents/debug-documents.js'
+import { toSnakeNames } from '../../../src/client/documents/read-shape.js'
+import type { ServerSample } from '../../../src/client/documents/server-sample.js'
 import { judgeServer } from '../../../src/client/verdict/judge-server.js'
 import { healthOf, listAttention } from '../../../src/tui/model/attention.js'
 import { EMPTY_STATS } from '../../engine/empty-stats.js'

@@ -3,7 +3,7 @@
  * The server keeps these notes through restarts.
  */
 
-import { readBackupNote } from '../../../client/backup-note.js'
+import { readBackupNote } from '../../../client/documents/backup-note.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import { toDebugBackup } from '../../debug/to-debug-backup.js'
 import type { Exchange } from '../exchange.js'

@@ -4,7 +4,7 @@
  * that one, and corrects them; with `&from=1` that one is right. `GET ?diff=1,3` only lists where these nodes differ.
  */
 
-import { NO_CLUSTER } from '../../../client/cluster-documents.js'
+import { NO_CLUSTER } from '../../../client/documents/cluster-documents.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
 import type { ClusterControl } from '../http-settings.js'

@@ -1,5 +1,5 @@
 /**
- * `/api/v1/debug/NAME`: documents for debugging the server, see src/client/debug-documents.ts. Only admins may read
+ * `/api/v1/debug/NAME`: documents for debugging the server, see src/client/documents/debug-documents.ts. Only admins may read
  * them: they contain paths, the names of all databases and the texts of queries.
  *
  *   GET  /api/v1/debug/{server,manifest,merges,buckets,compaction,cardinality,types,log,messages,configuration,verify,damage,raft,retention,plan}
@@ -8,7 +8,7 @@
  *   POST /api/v1/debug/accept-clock says that the clock is right: drops what `retention` lists
  */
 
-import { isChange } from '../../../client/debug-documents.js'
+import { isChange } from '../../../client/documents/debug-documents.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { isDebugName, makeDocument, printDocument } from '../../debug/make-document.js'

@@ -3,7 +3,7 @@
  * changes something is a POST.
  */
 
-import { toSnakeNames } from '../../../client/read-shape.js'
+import { toSnakeNames } from '../../../client/documents/read-shape.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { statementOf, storedOf } from '../../status/build-sample.js'
 import type { Exchange } from '../exchange.js'

@@ -6,7 +6,7 @@ import type { Expr, SelectStatement, Statement } from '../../influxql/ast.js'
 import { parseQuery } from '../../influxql/parse-query.js'
 import { printSelect } from '../../influxql/print-statement.js'
 import { splitTime } from '../../influxql/split-time.js'
-import { groupWindow } from '../group-window.js'
+import { groupWindow } from '../plan/group-window.js'
 import type { RunSchedule } from './plan-run.js'
 
 export type ContinuousStatement = Extract<Statement, { kind: 'create-continuous-query' }>

@@ -7,7 +7,7 @@ import { HyperbyteError } from '../../domain/errors.js'
 import type { MeasurementRef, SelectStatement, Statement } from '../../influxql/ast.js'
 import { printStatement } from '../../influxql/print-statement.js'
 import type { MetaCommand, MetaState } from '../../metadata/meta-state.js'
-import { type QualifyDefaults, qualifyContinuous } from '../qualify-select.js'
+import { type QualifyDefaults, qualifyContinuous } from '../plan/qualify-select.js'
 
 type CreateContinuousQuery = Extract<Statement, { kind: 'create-continuous-query' }>
 type DropContinuousQuery = Extract<Statement, { kind: 'drop-continuous-query' }>

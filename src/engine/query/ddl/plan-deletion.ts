@@ -5,17 +5,17 @@
  * still lose theirs.
  */
 
-import { compareBytewise } from '../../domain/compare-bytewise.js'
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { compileRegex } from '../../domain/compile-regex.js'
 import { HyperbyteError } from '../../domain/errors.js'
-import type { Steps } from '../../domain/steps.js'
 import { ALL_TIME, type TimeRange } from '../../domain/time-range.js'
+import type { Steps } from '../../domain/work/steps.js'
 import type { Expr, Source, Statement } from '../../influxql/ast.js'
 import { printExpr } from '../../influxql/print-expr.js'
 import { hasTimeComparison, splitTime, type TimeBounds } from '../../influxql/split-time.js'
 import type { Database } from '../../metadata/meta-state.js'
 import type { RemovedRows } from '../../metadata/row-removals.js'
-import type { IsField } from '../../metadata/series-index.js'
+import type { IsField } from '../../metadata/tag-index/series-index.js'
 import type { Catalog, RowDeletion } from '../catalog.js'
 import { requirePolicy } from '../show/require-database.js'
 import { fieldsInDatabase } from '../show/shown-tables.js'

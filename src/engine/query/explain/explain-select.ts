@@ -7,7 +7,7 @@
 import type { SelectStatement } from '../../influxql/ast.js'
 import { formatGoDuration } from '../../influxql/duration.js'
 import { printSelect } from '../../influxql/print-statement.js'
-import { qualifySelect } from '../qualify-select.js'
+import { qualifySelect } from '../plan/qualify-select.js'
 import type { SeriesFrame } from '../result.js'
 import { planSelect, runPlan } from '../run-select.js'
 import type { QueryProgress } from '../running-queries.js'

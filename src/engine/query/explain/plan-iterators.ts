@@ -3,15 +3,15 @@
  * there is one for each table.
  */
 
-import { compareBytewise } from '../../domain/compare-bytewise.js'
-import type { Steps } from '../../domain/steps.js'
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import type { TimeRange } from '../../domain/time-range.js'
+import type { Steps } from '../../domain/work/steps.js'
 import { printDecimal, quoteIdent } from '../../influxql/print-expr.js'
 import type { TableFacts } from '../catalog.js'
+import type { PlanCall, PlanRef, SelectPlan } from '../plan/select-plan.js'
+import { planTableScan, type TableScan } from '../plan/table-scan.js'
 import type { TableName } from '../scan.js'
 import type { PlanContext } from '../select-context.js'
-import type { PlanCall, PlanRef, SelectPlan } from '../select-plan.js'
-import { planTableScan, type TableScan } from '../table-scan.js'
 
 export interface PlannedIterator {
   /** `mean(v::float)`, or null for a select without functions. */

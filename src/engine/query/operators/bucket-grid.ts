@@ -6,8 +6,8 @@
  * descending order, it ends at the last one.
  */
 
-import { PIECE_ROWS, type Steps } from '../../domain/steps.js'
 import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { Series } from './rows.js'
 import { bucketStart, type Window, type ZoneOffset, zoneShift } from './window.js'
 

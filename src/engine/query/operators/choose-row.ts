@@ -4,8 +4,8 @@
  * booleans.
  */
 
-import { type Column, isValid } from '../../domain/column.js'
-import { compareBytewise } from '../../domain/compare-bytewise.js'
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
+import { type Column, isValid } from '../../domain/columns/column.js'
 import { maxRowFloat, minRowFloat } from './accumulate.js'
 import type { Rows } from './rows.js'
 import type { Value } from './series-builder.js'

@@ -3,8 +3,8 @@
  * only gathering copies the chosen rows.
  */
 
-import { type Column, isValid, setValid, validityWordCount } from '../../domain/column.js'
-import { emptyColumn, missingColumn } from '../../domain/empty-column.js'
+import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { emptyColumn, missingColumn } from '../../domain/columns/empty-column.js'
 
 /**
  * Returns the rows `[start, end)`. The values are a view. The bitmap is a view too when `start` is at the beginning of

@@ -4,7 +4,7 @@
  * series.
  */
 
-import { type Column, isValid, setValid } from '../../domain/column.js'
+import { type Column, isValid, setValid } from '../../domain/columns/column.js'
 import type { FillMode } from '../../influxql/ast.js'
 import { castNumber } from './fill.js'
 import type { Value } from './series-builder.js'

@@ -4,10 +4,10 @@
  * by frame. Where other functions fill with null, count fills with 0, as in influxd 1.6.7.
  */
 
-import { toInteger } from '../../domain/cast-column.js'
-import { type Column, isValid, setValid, validityWordCount } from '../../domain/column.js'
-import { emptyColumn } from '../../domain/empty-column.js'
-import type { Pieces } from '../../domain/steps.js'
+import { toInteger } from '../../domain/columns/cast-column.js'
+import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { emptyColumn } from '../../domain/columns/empty-column.js'
+import type { Pieces } from '../../domain/work/steps.js'
 import type { FillMode } from '../../influxql/ast.js'
 import type { BucketGrid } from './bucket-grid.js'
 import { gatherColumn } from './column-slice.js'

@@ -3,9 +3,9 @@
  * in the order of the query. Usually the pieces have the same times, and then they are used without copying.
  */
 
-import { type Column, type ColumnType, isValid, setValid } from '../../domain/column.js'
-import { missingColumn } from '../../domain/empty-column.js'
-import type { Pieces, Steps } from '../../domain/steps.js'
+import { type Column, type ColumnType, isValid, setValid } from '../../domain/columns/column.js'
+import { missingColumn } from '../../domain/columns/empty-column.js'
+import type { Pieces, Steps } from '../../domain/work/steps.js'
 import type { FillMode } from '../../influxql/ast.js'
 import { gatherColumn } from './column-slice.js'
 import { fillAbsent } from './fill.js'

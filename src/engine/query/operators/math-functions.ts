@@ -3,8 +3,8 @@
  * answer.
  */
 
-import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/column.js'
-import { emptyColumn, missingColumn } from '../../domain/empty-column.js'
+import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { emptyColumn, missingColumn } from '../../domain/columns/empty-column.js'
 
 export type MathFunction = keyof typeof FLOAT_FUNCTIONS
 

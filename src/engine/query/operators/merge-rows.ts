@@ -1,9 +1,9 @@
 /** Merges the rows of several inputs into one sequence, and returns it in pieces. */
 
-import { type Column, isValid, setValid, validityWordCount } from '../../domain/column.js'
-import { emptyColumn } from '../../domain/empty-column.js'
-import { countUp, sortInSteps } from '../../domain/sort-in-steps.js'
-import { type Pieces, pieceRows, type Steps } from '../../domain/steps.js'
+import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { emptyColumn } from '../../domain/columns/empty-column.js'
+import { countUp, sortInSteps } from '../../domain/work/sort-in-steps.js'
+import { type Pieces, pieceRows, type Steps } from '../../domain/work/steps.js'
 import type { Rows } from './rows.js'
 
 /** Sorts by time. Rows with equal times keep the order of the inputs. */

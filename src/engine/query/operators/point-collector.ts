@@ -1,7 +1,7 @@
 /** Collects the points of one field of a group as a series, for functions that read every point. */
 
-import { type ColumnType, isValid } from '../../domain/column.js'
-import { PIECE_ROWS, type Steps } from '../../domain/steps.js'
+import { type ColumnType, isValid } from '../../domain/columns/column.js'
+import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { RowBuckets } from './bucket-rows.js'
 import type { Rows, Series } from './rows.js'
 import { SeriesBuilder } from './series-builder.js'

@@ -7,8 +7,8 @@
  * NaN, which is null in the answer. Integer sums wrap. percentile takes the nearest rank.
  */
 
-import type { ColumnType } from '../../domain/column.js'
-import type { Steps } from '../../domain/steps.js'
+import type { ColumnType } from '../../domain/columns/column.js'
+import type { Steps } from '../../domain/work/steps.js'
 import type { RowBuckets } from './bucket-rows.js'
 import type { BucketReducer, ReduceFunction, ReduceSpec } from './reducers/bucket-reducer.js'
 import { PercentileReducer, RankedReducer, SampleReducer } from './reducers/collecting-reducers.js'

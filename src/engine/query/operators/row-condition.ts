@@ -7,10 +7,10 @@
  * rows of a subquery, this includes missing columns. Source: answers of influxd 1.6.7.
  */
 
-import { toInteger } from '../../domain/cast-column.js'
-import { type Column, isValid } from '../../domain/column.js'
+import { toInteger } from '../../domain/columns/cast-column.js'
+import { type Column, isValid } from '../../domain/columns/column.js'
+import { halvesOf } from '../../domain/columns/halves-of.js'
 import { compileRegex } from '../../domain/compile-regex.js'
-import { halvesOf } from '../../domain/halves-of.js'
 import type { BinaryOperator, Expr } from '../../influxql/ast.js'
 import { operandsOf } from '../../influxql/logic-chain.js'
 import type { Call, VarRef } from '../../influxql/walk-expr.js'

@@ -4,8 +4,8 @@
  * the standard deviation of one value. Operators never change the arrays they get.
  */
 
-import type { Column } from '../../domain/column.js'
-import type { Pieces } from '../../domain/steps.js'
+import type { Column } from '../../domain/columns/column.js'
+import type { Pieces } from '../../domain/work/steps.js'
 import { sliceColumn } from './column-slice.js'
 
 export interface Rows {

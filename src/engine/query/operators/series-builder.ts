@@ -1,7 +1,7 @@
 /** Builds a series point by point: times, values of one type, and the auxiliary values of each point. */
 
-import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/column.js'
-import { emptyColumn } from '../../domain/empty-column.js'
+import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { emptyColumn } from '../../domain/columns/empty-column.js'
 import { sliceColumn } from './column-slice.js'
 import type { Rows, Series } from './rows.js'
 

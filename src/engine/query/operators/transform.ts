@@ -4,10 +4,10 @@
  * point needs.
  */
 
-import { type ColumnType, isValid } from '../../domain/column.js'
-import type { MemoryShare } from '../../domain/memory-budget.js'
-import { PIECE_ROWS, type Pieces } from '../../domain/steps.js'
+import { type ColumnType, isValid } from '../../domain/columns/column.js'
 import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import { PIECE_ROWS, type Pieces } from '../../domain/work/steps.js'
 import type { Series } from './rows.js'
 import { SeriesBuilder } from './series-builder.js'
 import { type IndicatorFunction, type IndicatorSpec, makeIndicator } from './technical-analysis/make-indicator.js'

@@ -4,10 +4,10 @@
 
 import { type CompiledRegex, compileRegex } from '../../domain/compile-regex.js'
 import { HyperbyteError } from '../../domain/errors.js'
-import type { Steps } from '../../domain/steps.js'
+import type { Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import { combineBalanced, operandsOf } from '../../influxql/logic-chain.js'
-import type { SeriesIndex } from '../../metadata/series-index.js'
+import type { SeriesIndex } from '../../metadata/tag-index/series-index.js'
 import { isSystemName } from './name-condition.js'
 
 type Names = ReadonlySet<string>

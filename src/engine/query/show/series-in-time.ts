@@ -4,9 +4,9 @@
  * whose points are up to one shard duration older or newer.
  */
 
-import { keepNumbers } from '../../domain/keep-numbers.js'
-import { eachInSteps, type Steps } from '../../domain/steps.js'
+import { keepNumbers } from '../../domain/collections/keep-numbers.js'
 import { ALL_TIME, intersects, type TimeRange } from '../../domain/time-range.js'
+import { eachInSteps, type Steps } from '../../domain/work/steps.js'
 import type { TimeBounds } from '../../influxql/split-time.js'
 import type { Database } from '../../metadata/meta-state.js'
 import type { Catalog } from '../catalog.js'

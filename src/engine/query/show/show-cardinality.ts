@@ -5,12 +5,12 @@
  * once.
  */
 
-import { compareBytewise } from '../../domain/compare-bytewise.js'
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { HyperbyteError } from '../../domain/errors.js'
-import { eachInSteps, type Steps } from '../../domain/steps.js'
+import { eachInSteps, type Steps } from '../../domain/work/steps.js'
 import type { CardinalityClauses, Statement } from '../../influxql/ast.js'
 import { hasTimeComparison, splitTime } from '../../influxql/split-time.js'
-import type { Tag } from '../../metadata/series-table.js'
+import type { Tag } from '../../metadata/series/series-table.js'
 import type { Catalog } from '../catalog.js'
 import type { SeriesFrame } from '../result.js'
 

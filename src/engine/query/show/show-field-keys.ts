@@ -3,7 +3,7 @@
  * rows. Limits apply to each measurement.
  */
 
-import { compareBytewise } from '../../domain/compare-bytewise.js'
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import type { FieldType } from '../../domain/field-type.js'
 import { ALL_TIME } from '../../domain/time-range.js'
 import type { Statement } from '../../influxql/ast.js'

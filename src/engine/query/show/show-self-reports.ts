@@ -3,7 +3,7 @@
  * an unknown one, the answer is empty. The module `indexes` is shown only with `FOR 'indexes'`.
  */
 
-import { compareBytewise } from '../../domain/compare-bytewise.js'
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import type { ResultColumn, SeriesFrame } from '../result.js'
 import type { SelfReports } from '../self-report.js'
 import { booleanColumn, integerColumn, listFrame, textColumn } from '../text-frame.js'

@@ -4,9 +4,9 @@
  * condition on a field matches nothing. Long answers are returned in pieces.
  */
 
-import { compareBytewise } from '../../domain/compare-bytewise.js'
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { HyperbyteError } from '../../domain/errors.js'
-import { sortListInSteps } from '../../domain/sort-in-steps.js'
+import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import type { Expr, Statement } from '../../influxql/ast.js'
 import { hasTimeComparison, splitTime } from '../../influxql/split-time.js'
 import { walkExpr } from '../../influxql/walk-expr.js'

@@ -5,7 +5,7 @@
 
 import type { Statement } from '../../influxql/ast.js'
 import { splitTime } from '../../influxql/split-time.js'
-import type { IsField } from '../../metadata/series-index.js'
+import type { IsField } from '../../metadata/tag-index/series-index.js'
 import type { SeriesFrame } from '../result.js'
 import { listFrame, textColumn } from '../text-frame.js'
 import { chooseMeasurements, chooseTagKeys } from './choose-names.js'

@@ -3,12 +3,12 @@
  * by key, then by value. Limits apply to each measurement.
  */
 
-import { compareBytewise, sortBytewise } from '../../domain/compare-bytewise.js'
-import { sortListInSteps } from '../../domain/sort-in-steps.js'
-import { eachInSteps, PIECE_ROWS, type Steps } from '../../domain/steps.js'
+import { compareBytewise, sortBytewise } from '../../domain/collections/compare-bytewise.js'
+import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
+import { eachInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { Expr, Statement } from '../../influxql/ast.js'
 import { splitTime } from '../../influxql/split-time.js'
-import type { IsField, SeriesIndex } from '../../metadata/series-index.js'
+import type { IsField, SeriesIndex } from '../../metadata/tag-index/series-index.js'
 import type { SeriesFrame } from '../result.js'
 import { listFrame, textColumn } from '../text-frame.js'
 import { chooseMeasurements, chooseTagKeys } from './choose-names.js'

@@ -3,12 +3,12 @@
  * KEYS and cardinalities. TAG KEYS, TAG VALUES and MEASUREMENTS use the whole database instead.
  */
 
-import { compareBytewise } from '../../domain/compare-bytewise.js'
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { compileRegex } from '../../domain/compile-regex.js'
 import { ALL_TIME } from '../../domain/time-range.js'
 import type { MeasurementRef, ShowClauses } from '../../influxql/ast.js'
 import type { Database } from '../../metadata/meta-state.js'
-import type { IsField } from '../../metadata/series-index.js'
+import type { IsField } from '../../metadata/tag-index/series-index.js'
 import type { Catalog } from '../catalog.js'
 import type { TableName } from '../scan.js'
 import { requireDatabase, requirePolicy } from './require-database.js'

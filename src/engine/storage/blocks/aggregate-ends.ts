@@ -3,7 +3,7 @@
  * many rows there are.
  */
 
-import { emptyValues } from '../../domain/empty-column.js'
+import { emptyValues } from '../../domain/columns/empty-column.js'
 import { betterOf, type Candidate } from '../../query/operators/choose-row.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, GroupRows, ScanRequest } from '../../query/scan.js'
 import type { GroupSurvey } from '../plan/survey-groups.js'

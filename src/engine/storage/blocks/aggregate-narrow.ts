@@ -3,8 +3,8 @@
  * here, so this takes many more rows than a narrow scan.
  */
 
-import { finishWith } from '../../domain/steps.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
+import { finishWith } from '../../domain/work/steps.js'
 import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import { estimateDirtyRows, estimateRead, estimateRows, shareOf } from '../plan/estimate-read.js'
 import type { GroupSurvey } from '../plan/survey-groups.js'

@@ -1,6 +1,6 @@
 /** Reads columns of a row group of a file: most are decoded here. DuckDB reads long texts, and files that it did not write. */
 
-import type { ColumnType } from '../../domain/column.js'
+import type { ColumnType } from '../../domain/columns/column.js'
 import { assert } from '../../domain/errors.js'
 import { type CollectedColumn, ColumnCollector, roomFor } from '../../duckdb/column-collector.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'

@@ -3,7 +3,7 @@
  * eight bytes for each row.
  */
 
-import { firstNotBelow } from '../../domain/first-not-below.js'
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import type { Page } from '../../parquet/decode-chunk.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
 import type { TimeOf } from './visible-runs.js'

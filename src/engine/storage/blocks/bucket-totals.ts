@@ -3,8 +3,8 @@
  * and no value becomes an object. The kernel's memory has the totals first, and behind them the rows that are being added.
  */
 
-import { type Column, validityWordCount } from '../../domain/column.js'
-import type { Steps } from '../../domain/steps.js'
+import { type Column, validityWordCount } from '../../domain/columns/column.js'
+import type { Steps } from '../../domain/work/steps.js'
 import { KERNEL_START, kernel, kernelBytes, place, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
 import { reducedType } from '../../query/operators/reduce.js'
 import type { AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'

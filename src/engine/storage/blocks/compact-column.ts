@@ -3,8 +3,8 @@
  * small numbers, so a block of percentages takes an eighth of its int64 size.
  */
 
-import { type Column, validityWordCount } from '../../domain/column.js'
-import { halvesOf, INLINE_VALUES_MAX } from '../../domain/halves-of.js'
+import { type Column, validityWordCount } from '../../domain/columns/column.js'
+import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
 import { copyBits } from '../../duckdb/column-appender.js'
 import type { CollectedColumn } from '../../duckdb/column-collector.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'

@@ -4,8 +4,8 @@
  * decoded, and most queries need no SQL.
  */
 
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { assert } from '../../domain/errors.js'
-import { firstNotBelow } from '../../domain/first-not-below.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { literalPath } from '../../duckdb/literal-path.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'

@@ -3,8 +3,8 @@
  * read in the order of their times, until enough rows are certain.
  */
 
-import { type Column, isValid } from '../../domain/column.js'
-import { firstNotBelow } from '../../domain/first-not-below.js'
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
+import { type Column, isValid } from '../../domain/columns/column.js'
 import type { ScanRequest } from '../../query/scan.js'
 import { type Source, type SourceSet, spanOf } from '../source-set.js'
 import { gather, type SeriesSegment } from './series-segment.js'

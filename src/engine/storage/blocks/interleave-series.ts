@@ -3,9 +3,9 @@
  * and comparing the times of each two rows would take most of a small query's time.
  */
 
-import { type Column, isValid, setValid, validityWordCount } from '../../domain/column.js'
-import { emptyValues } from '../../domain/empty-column.js'
-import { halvesOf } from '../../domain/halves-of.js'
+import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { emptyValues } from '../../domain/columns/empty-column.js'
+import { halvesOf } from '../../domain/columns/halves-of.js'
 
 export function haveSameTimes(times: readonly BigInt64Array[]): boolean {
   const [first, ...others] = times.map((each) => Buffer.from(each.buffer, each.byteOffset, each.byteLength))

@@ -3,7 +3,7 @@
  * descending order is the exact reverse.
  */
 
-import { mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../domain/steps.js'
+import { mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { GroupRows, ScanRequest } from '../../query/scan.js'
 import { haveSameTimes, interleaveColumns } from './interleave-series.js'
 import { gather, type SeriesSegment } from './series-segment.js'

@@ -3,14 +3,14 @@
  * the newest row.
  */
 
-import { castColumn } from '../../domain/cast-column.js'
-import { type Column, isValid, setValid } from '../../domain/column.js'
-import { emptyColumn, missingColumn } from '../../domain/empty-column.js'
-import { halvesOf, INLINE_VALUES_MAX } from '../../domain/halves-of.js'
-import { indexByName } from '../../domain/index-by-name.js'
-import { mapColumnsInSteps, type Steps } from '../../domain/steps.js'
+import { indexByName } from '../../domain/collections/index-by-name.js'
+import { castColumn } from '../../domain/columns/cast-column.js'
+import { type Column, isValid, setValid } from '../../domain/columns/column.js'
+import { emptyColumn, missingColumn } from '../../domain/columns/empty-column.js'
+import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
 import { ALL_TIME, isInside, type TimeRange } from '../../domain/time-range.js'
 import { hidesSeries } from '../../domain/tombstone.js'
+import { mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
 import type { HiddenRows, MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
 import type { ScanField } from '../../query/scan.js'
 import type { MemtableSource } from '../source-set.js'

@@ -1,8 +1,8 @@
 /** Neighbouring rows of one series, ascending in time, left where they are: mostly in a block of the cache. */
 
-import { castColumn } from '../../domain/cast-column.js'
-import type { Column } from '../../domain/column.js'
-import { missingColumn } from '../../domain/empty-column.js'
+import { castColumn } from '../../domain/columns/cast-column.js'
+import type { Column } from '../../domain/columns/column.js'
+import { missingColumn } from '../../domain/columns/empty-column.js'
 import type { CollectedColumn } from '../../duckdb/column-collector.js'
 import type { ScanField } from '../../query/scan.js'
 import { type BlockTimes, timesOf } from './block-times.js'

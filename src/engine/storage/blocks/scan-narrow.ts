@@ -6,7 +6,7 @@
  * only the ends of the series are touched.
  */
 
-import { finishWith, type Steps } from '../../domain/steps.js'
+import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import { decidingFieldCount, type GroupRows, type ScanRequest } from '../../query/scan.js'
 import { estimateFirstRows, estimateRead, estimateRows, shareOf } from '../plan/estimate-read.js'

@@ -3,7 +3,7 @@
  * first field is searched, series by series. DuckDB would sort all rows and return them, which takes about a microsecond each.
  */
 
-import { type Column, isValid } from '../../domain/column.js'
+import { type Column, isValid } from '../../domain/columns/column.js'
 import { type Candidate, IS_BETTER } from '../../query/operators/choose-row.js'
 import type { GroupRows, Peak, ScanField, ScanRequest } from '../../query/scan.js'
 import { estimateRead, estimateRows, shareOf } from '../plan/estimate-read.js'

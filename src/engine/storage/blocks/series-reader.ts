@@ -1,10 +1,10 @@
 /** Reads single series without SQL: from cached blocks of the files, and by the links of the memtables. */
 
 import { STAMP_FIELD } from '../../domain/stamp-field.js'
-import { finishWith, type Steps } from '../../domain/steps.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { hiddenRanges } from '../../domain/tombstone.js'
-import type { SeriesTable } from '../../metadata/series-table.js'
+import { finishWith, type Steps } from '../../domain/work/steps.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { FileLayout } from '../../parquet/read-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'

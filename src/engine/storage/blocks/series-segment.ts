@@ -3,10 +3,10 @@
  * equal times, the newer source wins, separately for each field.
  */
 
-import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/column.js'
-import { emptyValues } from '../../domain/empty-column.js'
-import { mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../domain/steps.js'
-import { takeTimes } from '../../domain/take-values.js'
+import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { emptyValues } from '../../domain/columns/empty-column.js'
+import { takeTimes } from '../../domain/columns/take-values.js'
+import { mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { concatColumns } from '../concat-columns.js'
 
 export interface SeriesSegment {

@@ -3,9 +3,9 @@
  * last. Rows from before the cluster have no stamp and come first, in the order of their sources.
  */
 
-import { isValid } from '../../domain/column.js'
-import { mapColumnsInSteps, type Steps } from '../../domain/steps.js'
-import { takeTimes } from '../../domain/take-values.js'
+import { isValid } from '../../domain/columns/column.js'
+import { takeTimes } from '../../domain/columns/take-values.js'
+import { mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
 import { gather, joinSegments, type SeriesSegment } from './series-segment.js'
 
 /** The last column of `segments`, the oldest source first, has the stamps. The result is without it. */

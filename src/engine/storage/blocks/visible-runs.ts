@@ -3,7 +3,7 @@
  * deletes have hidden.
  */
 
-import { firstNotBelow } from '../../domain/first-not-below.js'
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import type { TimeRange } from '../../domain/time-range.js'
 
 /** Rows `[from, to)`, never empty. */

@@ -1,7 +1,7 @@
 /** Guesses from the footers of files what a read without SQL would cost. */
 
 import type { TimeRange } from '../../domain/time-range.js'
-import type { SeriesTable } from '../../metadata/series-table.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { FileLayout } from '../../parquet/read-layout.js'
 import type { ScanRequest } from '../../query/scan.js'

@@ -3,13 +3,13 @@
  * exactly as the query stage's operators do. A scan answers all others.
  */
 
-import type { Column, ColumnType } from '../../domain/column.js'
-import type { EndSignal } from '../../domain/ending.js'
+import type { Column, ColumnType } from '../../domain/columns/column.js'
 import type { FieldType } from '../../domain/field-type.js'
 import { isNumeric } from '../../domain/field-type.js'
 import { floorToInterval } from '../../domain/time-range.js'
+import type { EndSignal } from '../../domain/work/ending.js'
 import type { ColumnChunk, Duckdb, SqlValue } from '../../duckdb/duckdb.js'
-import type { SeriesTable } from '../../metadata/series-table.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction, ScanGroup } from '../../query/scan.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
 import type { GroupSurvey } from '../plan/survey-groups.js'

@@ -3,7 +3,7 @@
  * 2 MiB that it cannot spill. So deletes of few series share one, and only the rows of these series are compared with each delete.
  */
 
-import { groupBy } from '../../domain/group-by.js'
+import { groupBy } from '../../domain/collections/group-by.js'
 import type { TimeSpan } from '../../domain/time-range.js'
 import { type Tombstone, touchesSpan } from '../../domain/tombstone.js'
 import { timeLiteral } from '../../duckdb/quote-sql.js'

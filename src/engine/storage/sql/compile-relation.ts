@@ -8,7 +8,7 @@
  * between them by the place of the file in its list.
  */
 
-import { groupBy } from '../../domain/group-by.js'
+import { groupBy } from '../../domain/collections/group-by.js'
 import { isStampField, STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../../domain/time-range.js'
 import { readParquetSql } from '../../duckdb/literal-path.js'

@@ -3,11 +3,11 @@
  * Filters that SQL cannot express exactly are applied here.
  */
 
-import type { Column } from '../../domain/column.js'
-import type { EndSignal } from '../../domain/ending.js'
-import type { MemoryBudget } from '../../domain/memory-budget.js'
-import { finish } from '../../domain/steps.js'
+import type { Column } from '../../domain/columns/column.js'
 import type { TimeRange } from '../../domain/time-range.js'
+import type { EndSignal } from '../../domain/work/ending.js'
+import type { MemoryBudget } from '../../domain/work/memory-budget.js'
+import { finish } from '../../domain/work/steps.js'
 import type { ColumnChunk, SqlValue } from '../../duckdb/duckdb.js'
 import { decidingFieldCount, type GroupRows, type ScanGroup, type ScanRequest } from '../../query/scan.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'

@@ -4,8 +4,8 @@
  * has to wait for them.
  */
 
-import type { EndSignal } from '../../domain/ending.js'
 import type { TimeRange } from '../../domain/time-range.js'
+import type { EndSignal } from '../../domain/work/ending.js'
 import { type GroupRows, type ScanGroup, type ScanRequest, seriesCountOf } from '../../query/scan.js'
 import { estimateRows } from '../plan/estimate-read.js'
 import { type GroupSurvey, surveyGroups } from '../plan/survey-groups.js'

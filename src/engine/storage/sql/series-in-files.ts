@@ -3,11 +3,11 @@
  * files' own columns.
  */
 
-import { isValid } from '../../domain/column.js'
+import { isValid } from '../../domain/columns/column.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import { readParquetSql } from '../../duckdb/literal-path.js'
 import { quoteIdentifier } from '../../duckdb/quote-sql.js'
-import type { Tag } from '../../metadata/series-table.js'
+import type { Tag } from '../../metadata/series/series-table.js'
 import type { FileReader } from '../blocks/file-reader.js'
 import { findVisibleSeries } from '../blocks/visible-series.js'
 import type { FileSource } from '../source-set.js'

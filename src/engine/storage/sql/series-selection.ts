@@ -3,10 +3,10 @@
  * or a table `(_series, ord, grp)` for a join.
  */
 
-import type { Column } from '../../domain/column.js'
+import type { Column } from '../../domain/columns/column.js'
 import { VECTOR_ROWS } from '../../duckdb/column-appender.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
-import type { SeriesTable } from '../../metadata/series-table.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { ScanGroup } from '../../query/scan.js'
 import type { GroupSurvey } from '../plan/survey-groups.js'
 

@@ -3,13 +3,13 @@
  * of arrival, which is also the `rowid`. Rows are appended only when a query or a flush needs them, and only new ones.
  */
 
-import type { Column } from '../../domain/column.js'
+import type { Column } from '../../domain/columns/column.js'
 import type { FieldType } from '../../domain/field-type.js'
 import { type ColumnSlice, VECTOR_ROWS } from '../../duckdb/column-appender.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import { SQL_TYPE } from '../../duckdb/sql-type.js'
 import type { MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
-import type { SeriesTable } from '../../metadata/series-table.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 
 export class StagedTable {
   /** The table's name in DuckDB. */

@@ -3,11 +3,11 @@
  * Otherwise it would decode the tags of all these series, and send them and their rows to DuckDB only to leave them out.
  */
 
-import type { FieldColumn } from '../../domain/point-batch.js'
-import { selectRows } from '../../domain/select-rows.js'
-import { PIECE_ROWS, type Steps } from '../../domain/steps.js'
+import type { FieldColumn } from '../../domain/points/point-batch.js'
+import { selectRows } from '../../domain/points/select-rows.js'
 import { isInside } from '../../domain/time-range.js'
 import { hidesSeries } from '../../domain/tombstone.js'
+import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { MemtableTable } from '../../memtable/memtable-table.js'
 import { NewestTimes } from '../../memtable/newest-times.js'
 import type { FlushTask } from './flush-task.js'

@@ -3,7 +3,7 @@
  * that a delete hides during the flush are hidden in the files too. A table that is dropped during the flush leaves no file.
  */
 
-import { groupBy } from '../../domain/group-by.js'
+import { groupBy } from '../../domain/collections/group-by.js'
 import { tableKey } from '../../domain/table-name.js'
 import { touchesSpan } from '../../domain/tombstone.js'
 import type { Memtable } from '../../memtable/memtable.js'

@@ -5,7 +5,7 @@
  */
 
 import { isStampField } from '../../domain/stamp-field.js'
-import { finishWith } from '../../domain/steps.js'
+import { finishWith } from '../../domain/work/steps.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { copyVisibleRows } from './copy-visible-rows.js'
 import type { WriteContext } from './files-writer.js'

@@ -3,7 +3,7 @@
 import type { TableName } from '../../domain/table-name.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
-import type { SeriesTable } from '../../metadata/series-table.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { WrittenFile } from '../../parquet/write-parquet-file.js'
 import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 import { clipSpan, spansOverlap } from '../time-span.js'

@@ -11,7 +11,7 @@ import {
   planCompaction,
   weighHidden,
 } from '../../compaction/plan-compaction.js'
-import { groupBy } from '../../domain/group-by.js'
+import { groupBy } from '../../domain/collections/group-by.js'
 import { shortHash } from '../../parquet/column-metadata.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'

@@ -3,12 +3,12 @@
  * deletes have hidden are left out.
  */
 
-import { type Column, isValid } from '../../domain/column.js'
-import { missingColumn } from '../../domain/empty-column.js'
+import { type Column, isValid } from '../../domain/columns/column.js'
+import { missingColumn } from '../../domain/columns/empty-column.js'
 import { isInside } from '../../domain/time-range.js'
 import { hidesSeries } from '../../domain/tombstone.js'
 import type { HiddenRows, MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
-import type { SeriesTable } from '../../metadata/series-table.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { gather } from '../blocks/series-segment.js'
 import { type FileRows, toFileRows } from './write-few-rows.js'
 

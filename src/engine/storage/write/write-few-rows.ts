@@ -4,13 +4,13 @@
  */
 
 import { createHash } from 'node:crypto'
-import type { Column } from '../../domain/column.js'
+import type { Column } from '../../domain/columns/column.js'
+import { takeValues } from '../../domain/columns/take-values.js'
 import { isStampField } from '../../domain/stamp-field.js'
 import type { TableName } from '../../domain/table-name.js'
-import { takeValues } from '../../domain/take-values.js'
 import type { TimeSpan } from '../../domain/time-range.js'
 import type { MemtableField } from '../../memtable/memtable-table.js'
-import type { SeriesTable } from '../../metadata/series-table.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { encodeParquet, type SortedRows } from '../../parquet/encode-parquet.js'
 import { nameColumns } from '../../parquet/name-columns.js'
 import { tagKeysOf, tagValueColumns } from '../../parquet/tag-columns.js'

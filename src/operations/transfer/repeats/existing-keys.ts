@@ -1,6 +1,6 @@
 /** `--skip-existing COLUMN`: the values of that column, in the files and in the target. */
 
-import { quoteName } from '../../../client/quote-influxql.js'
+import { quoteName } from '../../../client/text/quote-influxql.js'
 import { isValid, type PointColumns } from '../../../engine/index.js'
 import { indexOfName } from '../table/assign-roles.js'
 import { TableFault } from '../table/cell.js'

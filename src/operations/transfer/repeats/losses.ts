@@ -3,13 +3,13 @@
  * many, the columns do not mean what the import took them for: a second column has the time of day, or names the device.
  */
 
-import { quoteForShell } from '../../../client/quote-for-shell.js'
+import { quoteForShell } from '../../../client/text/quote-for-shell.js'
 import { isValid, type PointColumns } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
-import { repeatedClocksOf, repeatedHoursOf } from '../table/local-clock.js'
 import type { ReadingWishes } from '../table/open-tables.js'
 import type { PointTable } from '../table/point-table.js'
-import { parseStart } from '../table/read-time.js'
+import { repeatedClocksOf, repeatedHoursOf } from '../table/values/local-clock.js'
+import { parseStart } from '../table/values/read-time.js'
 import type { SortedRow } from './row-sorter.js'
 
 /** A few events of one second are no reason to stop; the import warns of them. */

@@ -3,7 +3,7 @@
 import type { DuckDBAppender, DuckDBBlobValue, DuckDBConnection, DuckDBInstance } from '@duckdb/node-api'
 import { duckdbLibrary, quoteString } from '../../../engine/index.js'
 import type { Cell } from '../table/cell.js'
-import { isNoValue, KIND, kindOf, readFloat } from '../table/read-number.js'
+import { isNoValue, KIND, kindOf, readFloat } from '../table/values/read-number.js'
 
 /** The `file` of the points that the target has already. */
 export const TARGET = -1

@@ -3,10 +3,10 @@
  * the file says, then the tags of the target, then names and cells. Pure.
  */
 
-import { quoteForShell } from '../../../client/quote-for-shell.js'
+import { quoteForShell } from '../../../client/text/quote-for-shell.js'
 import type { FieldType } from '../../../engine/index.js'
 import { type Cell, type Heading, type Role, TableFault } from './cell.js'
-import { parseTime, startOfPeriod } from './read-time.js'
+import { parseTime, startOfPeriod } from './values/read-time.js'
 
 export interface RoleWishes {
   /** `column=tag:key`, `column=field:name`, `column=field:name:integer`, `column=time`, `column=skip`. */

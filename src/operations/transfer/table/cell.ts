@@ -4,7 +4,7 @@
  */
 
 import type { FieldType } from '../../../engine/index.js'
-import type { TimeUnit } from './read-time.js'
+import type { TimeUnit } from './values/read-time.js'
 
 /** null = an empty cell. Times of spreadsheets are ISO texts. */
 export type Cell = string | number | bigint | boolean | null

@@ -16,7 +16,7 @@ import {
   tableOfPath,
 } from '../../../engine/index.js'
 import type { Heading, Role } from './cell.js'
-import { isObject } from './json-values.js'
+import { isObject } from './sources/json-values.js'
 
 /** Key of the note in the metadata of a Parquet file. */
 export const PARQUET_KEY = 'hyperbyte'

@@ -9,9 +9,9 @@ import {
   validityWordCount,
 } from '../../../engine/index.js'
 import type { Cell } from './cell.js'
-import type { FieldDecision } from './field-types.js'
-import { isNoValue, readBoolean, readFloat, readInteger } from './read-number.js'
+import type { FieldDecision } from './fields/field-types.js'
 import type { RowLayout } from './row-layout.js'
+import { isNoValue, readBoolean, readFloat, readInteger } from './values/read-number.js'
 
 export interface PointRows {
   readonly measurement: string

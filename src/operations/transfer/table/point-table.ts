@@ -2,7 +2,7 @@
 
 import type { PointColumns } from '../../../engine/index.js'
 import type { Cell, RefuseLine } from './cell.js'
-import type { ExistingTypes, FieldSurvey } from './field-types.js'
+import type { ExistingTypes, FieldSurvey } from './fields/field-types.js'
 
 /** What the import makes of a column. */
 export interface ColumnFate {

@@ -1,9 +1,9 @@
 /** The roles of a heading's columns, arranged for reading rows: the columns of the time, of tags and of fields. */
 
-import { quoteForShell } from '../../../client/quote-for-shell.js'
+import { quoteForShell } from '../../../client/text/quote-for-shell.js'
 import type { FieldType } from '../../../engine/index.js'
 import { type Cell, type Heading, type Role, TableFault } from './cell.js'
-import { startOfPeriod, type TimeUnit } from './read-time.js'
+import { startOfPeriod, type TimeUnit } from './values/read-time.js'
 
 export interface RowLayout {
   /** The column of the time, or those of day and time of day; empty when these rows have no time. */

@@ -3,11 +3,11 @@
  * of keys. Finds columns that flags name and no row has.
  */
 
-import { quoteForShell } from '../../../client/quote-for-shell.js'
+import { quoteForShell } from '../../../client/text/quote-for-shell.js'
 import { assignRoles, indexOfName, namesIn, type RoleWishes, timeFlagsOf } from './assign-roles.js'
 import { type Heading, type Role, type RowBlock, TableFault } from './cell.js'
-import type { TimeUnit } from './read-time.js'
 import { layOut, type RowLayout } from './row-layout.js'
+import type { TimeUnit } from './values/read-time.js'
 
 export interface TableColumnsOptions {
   readonly roles: RoleWishes

@@ -6,16 +6,16 @@
 import { SQL_TYPE } from '../../../engine/index.js'
 import { indexOfName } from './assign-roles.js'
 import type { Cell, Heading, RefuseLine, RowBlock, TableSource } from './cell.js'
-import { TimeProfile, type TimeWishes, UTC_ASSUMED } from './decide-time.js'
-import { FieldDecisions } from './field-decisions.js'
-import type { ExistingTypes, FieldSurvey } from './field-types.js'
-import { localToUtc } from './local-clock.js'
+import { FieldDecisions } from './fields/field-decisions.js'
+import type { ExistingTypes, FieldSurvey } from './fields/field-types.js'
 import { type DecidedField, LostCells, makePoints } from './make-points.js'
-import type { IsMark } from './missing-marks.js'
 import { type ColumnFate, NO_TIME, type PointTable, type RowBatch } from './point-table.js'
-import { readTime, type TimeFormat } from './read-time.js'
 import { type RowLayout, timeCell } from './row-layout.js'
 import { TableColumns, type TableColumnsOptions } from './table-columns.js'
+import { TimeProfile, type TimeWishes, UTC_ASSUMED } from './values/decide-time.js'
+import { localToUtc } from './values/local-clock.js'
+import type { IsMark } from './values/missing-marks.js'
+import { readTime, type TimeFormat } from './values/read-time.js'
 
 export interface TextTableOptions extends TableColumnsOptions {
   readonly path: string

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { finish } from '../../../../src/engine/domain/steps.js'
+import { finish } from '../../../../src/engine/domain/work/steps.js'
 import { zoneOffsetOf } from '../../../../src/engine/domain/zone-offset.js'
 import { gridOf } from '../../../../src/engine/query/operators/bucket-grid.js'
 import type { Series } from '../../../../src/engine/query/operators/rows.js'

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { DuckDBInstance } from '@duckdb/node-api'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { isValid } from '../../../../src/engine/domain/column.js'
+import { isValid } from '../../../../src/engine/domain/columns/column.js'
 import {
   decodeChunk,
   type NumberColumn,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { Column } from '../../../../src/engine/domain/column.js'
-import { isValid } from '../../../../src/engine/domain/column.js'
-import { finish } from '../../../../src/engine/domain/steps.js'
+import type { Column } from '../../../../src/engine/domain/columns/column.js'
+import { isValid } from '../../../../src/engine/domain/columns/column.js'
+import { finish } from '../../../../src/engine/domain/work/steps.js'
 import type { ScanRequest } from '../../../../src/engine/query/scan.js'
 import { type GroupSegment, mergeGroups } from '../../../../src/engine/storage/blocks/merge-groups.js'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { finish } from '../../../../src/engine/domain/steps.js'
+import { finish } from '../../../../src/engine/domain/work/steps.js'
 import { orderSlices } from '../../../../src/engine/storage/blocks/order-slices.js'
 import { type RowSlice, segmentOf, sliceOf } from '../../../../src/engine/storage/blocks/row-slice.js'
 import { joinSegments, mergeSegments } from '../../../../src/engine/storage/blocks/series-segment.js'

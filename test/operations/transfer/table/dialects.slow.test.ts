@@ -5,7 +5,7 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { encodeLines } from '../../../../src/client/encode-line-protocol.js'
+import { encodeLines } from '../../../../src/client/codec/encode-line-protocol.js'
 import type { PointColumns } from '../../../../src/engine/index.js'
 import { readTables, refusalOf } from './read-tables.js'
 

@@ -4,10 +4,10 @@
  * ends are left out.
  */
 
-import { isValid } from '../../../domain/column.js'
+import { isValid } from '../../../domain/columns/column.js'
 import { HyperbyteError } from '../../../domain/errors.js'
-import type { MemoryShare } from '../../../domain/memory-budget.js'
-import { PIECE_ROWS, type Pieces } from '../../../domain/steps.js'
+import type { MemoryShare } from '../../../domain/work/memory-budget.js'
+import { PIECE_ROWS, type Pieces } from '../../../domain/work/steps.js'
 import { type Series, seriesPieces } from '../rows.js'
 import { SeriesBuilder } from '../series-builder.js'
 import type { ForecastSpec } from '../transform.js'

@@ -4,7 +4,7 @@
  * least squared error. Starts, steps and roundings are InfluxDB's, so that the results are the same.
  */
 
-import type { Steps } from '../../../domain/steps.js'
+import type { Steps } from '../../../domain/work/steps.js'
 import { minimise } from './nelder-mead.js'
 import { SmoothingModel } from './smoothing-model.js'
 

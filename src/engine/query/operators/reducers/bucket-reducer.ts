@@ -1,7 +1,7 @@
 /** The common part of all reducers: the call to compute, and the steps for one bucket. */
 
-import type { ColumnType } from '../../../domain/column.js'
-import type { Steps } from '../../../domain/steps.js'
+import type { ColumnType } from '../../../domain/columns/column.js'
+import type { Steps } from '../../../domain/work/steps.js'
 import type { SelectorName } from '../choose-row.js'
 import type { Rows } from '../rows.js'
 import type { SeriesBuilder, Value } from '../series-builder.js'

@@ -1,8 +1,8 @@
 /** Percentile, top, bottom and sample. They keep all values of the bucket, and the rows of these values. */
 
-import { isValid } from '../../../domain/column.js'
-import { countUp, sortInSteps } from '../../../domain/sort-in-steps.js'
-import { PIECE_ROWS, type Steps } from '../../../domain/steps.js'
+import { isValid } from '../../../domain/columns/column.js'
+import { countUp, sortInSteps } from '../../../domain/work/sort-in-steps.js'
+import { PIECE_ROWS, type Steps } from '../../../domain/work/steps.js'
 import { type Candidate, IS_BETTER, type IsBetter } from '../choose-row.js'
 import type { Rows } from '../rows.js'
 import type { SeriesBuilder, Value } from '../series-builder.js'

@@ -1,9 +1,9 @@
 /** Standard deviation and median. They keep all numbers of the bucket in typed arrays. */
 
-import { type Column, isValid } from '../../../domain/column.js'
+import { type Column, isValid } from '../../../domain/columns/column.js'
 import { assert } from '../../../domain/errors.js'
-import { sortInSteps } from '../../../domain/sort-in-steps.js'
-import type { Steps } from '../../../domain/steps.js'
+import { sortInSteps } from '../../../domain/work/sort-in-steps.js'
+import type { Steps } from '../../../domain/work/steps.js'
 import { standardDeviation } from '../accumulate.js'
 import type { Rows } from '../rows.js'
 import type { SeriesBuilder } from '../series-builder.js'

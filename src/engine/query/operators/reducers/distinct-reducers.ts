@@ -1,8 +1,8 @@
 /** distinct and count(distinct): the distinct values of the bucket. */
 
-import { isValid } from '../../../domain/column.js'
-import { countUp, sortInSteps } from '../../../domain/sort-in-steps.js'
-import { PIECE_ROWS, type Steps } from '../../../domain/steps.js'
+import { isValid } from '../../../domain/columns/column.js'
+import { countUp, sortInSteps } from '../../../domain/work/sort-in-steps.js'
+import { PIECE_ROWS, type Steps } from '../../../domain/work/steps.js'
 import type { Rows } from '../rows.js'
 import type { SeriesBuilder, Value } from '../series-builder.js'
 import { type BucketReducer, compare, type ReduceSpec } from './bucket-reducer.js'

@@ -1,7 +1,7 @@
 /** mode: the most frequent value. Ties are decided as in influxd. */
 
-import { isValid } from '../../../domain/column.js'
-import { PIECE_ROWS, type Steps } from '../../../domain/steps.js'
+import { isValid } from '../../../domain/columns/column.js'
+import { PIECE_ROWS, type Steps } from '../../../domain/work/steps.js'
 import type { Rows } from '../rows.js'
 import type { SeriesBuilder, Value } from '../series-builder.js'
 import type { BucketReducer, ReduceSpec } from './bucket-reducer.js'

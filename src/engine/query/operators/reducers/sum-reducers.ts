@@ -1,6 +1,6 @@
 /** Count, sum, mean and spread. They keep a few numbers per bucket. */
 
-import { isValid } from '../../../domain/column.js'
+import { isValid } from '../../../domain/columns/column.js'
 import { assert } from '../../../domain/errors.js'
 import { countValid, sumFloat, sumInteger } from '../accumulate.js'
 import type { Rows } from '../rows.js'

@@ -4,7 +4,7 @@
  */
 
 import { type FieldType, SQL_TYPE } from '../../../../engine/index.js'
-import type { TimeFormat } from '../read-time.js'
+import type { TimeFormat } from '../values/read-time.js'
 import type { ParquetColumn } from './parquet-columns.js'
 
 /** The field type for a DuckDB type. Decimals become floats; times, lists and other types become strings. */

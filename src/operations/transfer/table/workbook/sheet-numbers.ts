@@ -4,7 +4,7 @@
  */
 
 import type { Cell } from '../cell.js'
-import { DAY_MS, daysToMs, serialToMs } from '../read-time.js'
+import { DAY_MS, daysToMs, serialToMs } from '../values/read-time.js'
 
 export type NumberKind = 'number' | 'date' | 'clock' | 'duration'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { MemoryBudget } from '../../../../../src/engine/domain/memory-budget.js'
+import { MemoryBudget } from '../../../../../src/engine/domain/work/memory-budget.js'
 import { forecastPoints } from '../../../../../src/engine/query/operators/forecast/forecast-points.js'
 import { type Series, seriesPieces } from '../../../../../src/engine/query/operators/rows.js'
 import { SeriesBuilder } from '../../../../../src/engine/query/operators/series-builder.js'

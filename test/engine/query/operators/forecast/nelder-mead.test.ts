@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { finish } from '../../../../../src/engine/domain/steps.js'
+import { finish } from '../../../../../src/engine/domain/work/steps.js'
 import { minimise, type Objective } from '../../../../../src/engine/query/operators/forecast/nelder-mead.js'
 
 function search(objective: Objective, start: readonly number[]) {

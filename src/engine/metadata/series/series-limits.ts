@@ -1,0 +1,164 @@
+/**
+ * Enforces the limits of one database: series, measurements, and values per tag. They count the series that exist, which are
+ * those of the index. Points of a new series that would exceed a limit are refused. Points of existing series always pass,
+ * also above a limit, and take one test per row.
+ *
+ * A write reserves its new series and measurements until the index has them, so concurrent writes cannot exceed these two limits.
+ * They can exceed the limit of values per tag by the values of the writes in flight.
+ */
+
+import type { MeasurementBatch, PointBatch } from '../../domain/points/point-batch.js'
+import { selectRows } from '../../domain/points/select-rows.js'
+import type { Refusal } from '../refusal.js'
+import type { SeriesIndex } from '../tag-index/series-index.js'
+import type { SeriesTable } from './series-table.js'
+
+/** 0 = no limit. */
+export interface Limits {
+  readonly seriesCountMax: number
+  readonly measurementCountMax: number
+  readonly valuesPerTagMax: number
+}
+
+export interface LimitCheck {
+  /** The same object when no row was refused. */
+  readonly batch: PointBatch
+  readonly refusals: readonly Refusal[]
+}
+
+/** What the accepted series of one batch add. */
+interface Added {
+  seriesCount: number
+  readonly measurements: Set<string>
+  /** By measurement and tag key. */
+  readonly values: Map<string, Set<string>>
+}
+
+export class SeriesLimits {
+  readonly #table: SeriesTable
+  readonly #index: SeriesIndex
+  readonly #limits: Limits
+  readonly #reservedSeries = new Set<number>()
+  readonly #reservedMeasurements = new Set<string>()
+
+  constructor(table: SeriesTable, index: SeriesIndex, limits: Limits) {
+    this.#table = table
+    this.#index = index
+    this.#limits = limits
+  }
+
+  check(batch: PointBatch): LimitCheck {
+    const seen = new Set<number>()
+    const refused = new Set<number>()
+    const added: Added = { seriesCount: 0, measurements: new Set(), values: new Map() }
+    let reason: string | null = null
+    for (const part of batch.measurements) {
+      const series = this.#newSeriesOf(part)
+      if (series.length === 0) continue
+      const hasCrowdedTag = this.#hasCrowdedTag(part.measurement, batch.rowCount)
+      for (const ordinal of series) {
+        if (seen.has(ordinal)) continue
+        seen.add(ordinal)
+        const excess = this.#admit(part.measurement, ordinal, hasCrowdedTag, added)
+        if (excess === null) continue
+        refused.add(ordinal)
+        reason ??= excess
+      }
+    }
+    if (reason === null) return { batch, refusals: [] }
+    const measurements = batch.measurements
+      .map((part) => selectRows(part, rowsOutside(part, refused)))
+      .filter((part) => part.rowCount > 0)
+    const rowCount = measurements.reduce((sum, part) => sum + part.rowCount, 0)
+    return {
+      batch: { measurements, rowCount },
+      refusals: [{ kind: 'series', rowCount: batch.rowCount - rowCount, reason }],
+    }
+  }
+
+  /**
+   * Counts the batch's new series and measurements from now on. Call the returned function when the write has failed, or without
+   * a pause after the index has got them.
+   */
+  reserve({ measurements }: PointBatch): () => void {
+    const series = measurements.flatMap((part) => this.#newSeriesOf(part))
+    if (series.length === 0) return () => {}
+    const names = measurements.map(({ measurement }) => measurement).filter((name) => this.#isNewMeasurement(name))
+    for (const ordinal of series) this.#reservedSeries.add(ordinal)
+    for (const name of names) this.#reservedMeasurements.add(name)
+    return () => {
+      for (const ordinal of series) this.#reservedSeries.delete(ordinal)
+      for (const name of names) this.#reservedMeasurements.delete(name)
+    }
+  }
+
+  /** One entry for each row whose series is not in the index. */
+  #newSeriesOf({ series, rowCount }: MeasurementBatch): number[] {
+    const index = this.#index
+    const found: number[] = []
+    for (let row = 0; row < rowCount; row++) if (!index.has(series[row])) found.push(series[row])
+    return found
+  }
+
+  #isNewMeasurement(name: string): boolean {
+    return this.#index.seriesCount(name) === 0
+  }
+
+  /** Whether a tag would exceed the limit with so many new values. This reads no tags, so it is fast. */
+  #hasCrowdedTag(measurement: string, newCount: number): boolean {
+    const index = this.#index
+    const max = this.#limits.valuesPerTagMax
+    if (max === 0) return false
+    const isCrowded = (key: string): boolean => index.tagValueCount(measurement, key) + newCount > max
+    return newCount > max || index.tagKeys(measurement).some(isCrowded)
+  }
+
+  /** Returns why the new series is refused, in InfluxDB's words. Otherwise counts it in `added` and returns null. */
+  #admit(measurement: string, ordinal: number, hasCrowdedTag: boolean, added: Added): string | null {
+    if (this.#reservedSeries.has(ordinal)) return null
+    const index = this.#index
+    const { seriesCountMax, measurementCountMax } = this.#limits
+    if (isFull(index.count + this.#reservedSeries.size + added.seriesCount, seriesCountMax)) {
+      return `max-series-per-database limit exceeded: (${seriesCountMax})`
+    }
+    const reserved = this.#reservedMeasurements
+    const isNew =
+      this.#isNewMeasurement(measurement) && !reserved.has(measurement) && !added.measurements.has(measurement)
+    if (isNew && isFull(index.measurementCount + reserved.size + added.measurements.size, measurementCountMax)) {
+      return `max-measurements-per-database limit exceeded: (${measurementCountMax}): measurement="${measurement}"`
+    }
+    const excess = hasCrowdedTag ? this.#admitValues(measurement, ordinal, added) : null
+    if (excess !== null) return excess
+    added.seriesCount++
+    if (isNew) added.measurements.add(measurement)
+    return null
+  }
+
+  #admitValues(measurement: string, ordinal: number, added: Added): string | null {
+    const index = this.#index
+    const max = this.#limits.valuesPerTagMax
+    const fresh = this.#table.tagsOf(ordinal).filter(([key, value]) => !index.hasTagValue(measurement, key, value))
+    for (const [key, value] of fresh) {
+      const values = addedValues(added, measurement, key)
+      if (values.has(value) || index.tagValueCount(measurement, key) + values.size < max) continue
+      return `max-values-per-tag limit exceeded (${max}/${max}): measurement="${measurement}" tag="${key}" value="${value}"`
+    }
+    for (const [key, value] of fresh) addedValues(added, measurement, key).add(value)
+    return null
+  }
+}
+
+function isFull(count: number, countMax: number): boolean {
+  return countMax > 0 && count >= countMax
+}
+
+function addedValues(added: Added, measurement: string, key: string): Set<string> {
+  const id = JSON.stringify([measurement, key])
+  let values = added.values.get(id)
+  if (values === undefined) added.values.set(id, (values = new Set()))
+  return values
+}
+
+function rowsOutside(part: MeasurementBatch, refused: ReadonlySet<number>): Uint32Array {
+  return Uint32Array.from({ length: part.rowCount }, (_, row) => row).filter((row) => !refused.has(part.series[row]))
+}

@@ -1,0 +1,140 @@
+/**
+ * The series of one measurement. Their local numbers start at 0, in order of arrival. The index has two directions: from
+ * a series to its tags (segments), and from a segment to its series. `add` reads the bytes of the canonical key once.
+ * Series are sorted by key only when a caller needs the order.
+ */
+
+import { sortBytewise } from '../../domain/collections/compare-bytewise.js'
+import { Uint32List } from '../../domain/collections/uint32-list.js'
+import type { Steps } from '../../domain/work/steps.js'
+import { measurementEnd } from '../series/series-key.js'
+import type { Tag } from '../series/series-table.js'
+import { PostingLists } from './posting-lists.js'
+import { SeriesOrder } from './series-order.js'
+import { TagPostings } from './tag-postings.js'
+import { HASH_START, hashByte, TagSegments } from './tag-segments.js'
+
+const BACKSLASH = 0x5c
+const COMMA = 0x2c
+
+/** So many of the newest series tell which tag grows. */
+const NEWEST_COUNT = 1000
+
+export class MeasurementSeries {
+  readonly name: string
+  readonly #ordinals = new Uint32List()
+  /** Segment numbers of series 0, then of series 1, and so on. `#tagEnds` has the end of each series. */
+  readonly #tags = new Uint32List(8)
+  readonly #tagEnds = new Uint32List()
+  readonly #segments = new TagSegments()
+  readonly #postings = new PostingLists()
+  readonly #byKey = new Map<string, TagPostings>()
+  /** By segment number. */
+  readonly #keys: TagPostings[] = []
+  readonly #order = new SeriesOrder(this)
+  #tagKeys: readonly string[] | null = null
+
+  constructor(name: string) {
+    this.name = name
+  }
+
+  get count(): number {
+    return this.#ordinals.length
+  }
+
+  /** `key` is the canonical series key; returns the local number. */
+  add(ordinal: number, key: Uint8Array): number {
+    const local = this.#ordinals.length
+    this.#ordinals.push(ordinal)
+    let start = measurementEnd(key) + 1
+    while (start < key.length) {
+      let hash = HASH_START
+      let end = start
+      for (; end < key.length; end++) {
+        const byte = key[end]
+        if (byte === COMMA && key[end - 1] !== BACKSLASH) break
+        hash = hashByte(hash, byte)
+      }
+      this.#addTag(local, this.#segments.intern(key, start, end, hash))
+      start = end + 1
+    }
+    this.#tagEnds.push(this.#tags.length)
+    return local
+  }
+
+  /** By local number. */
+  ordinals(): Uint32Array {
+    return this.#ordinals.view()
+  }
+
+  /** Sorted by key, bytewise. */
+  tagsOfLocal(local: number): readonly Tag[] {
+    const tags: Tag[] = []
+    for (let i = this.#tagStart(local); i < this.#tagEnds.at(local); i++) {
+      const number = this.#tags.at(i)
+      tags.push([this.#keys[number].key, this.#segments.valueOf(number)])
+    }
+    return tags
+  }
+
+  /** '' when the series does not have the tag. */
+  tagValueOfLocal(local: number, postings: TagPostings): string {
+    for (let i = this.#tagStart(local); i < this.#tagEnds.at(local); i++) {
+      const number = this.#tags.at(i)
+      if (this.#keys[number] === postings) return this.#segments.valueOf(number)
+    }
+    return ''
+  }
+
+  /** Sorted bytewise. */
+  tagKeys(): readonly string[] {
+    this.#tagKeys ??= sortBytewise([...this.#byKey.keys()])
+    return this.#tagKeys
+  }
+
+  postingsOf(key: string): TagPostings | undefined {
+    return this.#byKey.get(key)
+  }
+
+  /**
+   * The tag key that has got the most new values with the newest series: at most `NEWEST_COUNT`, and at most half of all. Null
+   * when there are no tags.
+   */
+  fastestTag(): string | null {
+    const firstNew = Math.max(this.count >>> 1, this.count - NEWEST_COUNT)
+    const gains = new Map([...this.#byKey.values()].map((postings) => [postings, 0]))
+    // Segments are numbered in the order of their first series.
+    for (let number = this.#keys.length - 1; number >= 0 && this.#postings.members(number)[0] >= firstNew; number--) {
+      gains.set(this.#keys[number], gains.get(this.#keys[number])! + 1)
+    }
+    const ranked = [...gains].sort(([a, gainOfA], [b, gainOfB]) => gainOfB - gainOfA || b.valueCount - a.valueCount)
+    return ranked[0]?.[0].key ?? null
+  }
+
+  /** Converts local numbers (ascending, distinct) to ordinals, sorted by series key. */
+  inOrder(locals: Uint32Array): Steps<Uint32Array> {
+    return this.#order.sort(locals)
+  }
+
+  #tagStart(local: number): number {
+    return local === 0 ? 0 : this.#tagEnds.at(local - 1)
+  }
+
+  #addTag(local: number, number: number): void {
+    if (number === this.#keys.length) this.#addSegment(number)
+    this.#postings.add(number, local)
+    this.#tags.push(number)
+  }
+
+  #addSegment(number: number): void {
+    const key = this.#segments.keyOf(number)
+    let postings = this.#byKey.get(key)
+    if (postings === undefined) {
+      postings = new TagPostings(key, this.#segments, this.#postings)
+      this.#byKey.set(key, postings)
+      this.#tagKeys = null
+    }
+    postings.addSegment(number)
+    this.#keys.push(postings)
+  }
+}

@@ -1,0 +1,122 @@
+/** For one tag key of a measurement: the series of each value, as sets. */
+
+import { Uint32List } from '../../domain/collections/uint32-list.js'
+import type { CompiledRegex } from '../../domain/compile-regex.js'
+import { finish, type Steps } from '../../domain/work/steps.js'
+import { encodeTag } from '../series/series-key.js'
+import type { PostingLists } from './posting-lists.js'
+import { listMarked, marksOf } from './series-marks.js'
+import { ALL_SERIES, complementOf, NO_SERIES, type SeriesSet, setOf } from './series-set.js'
+import type { TagSegments } from './tag-segments.js'
+import { ValueOrder } from './value-order.js'
+import { ValueTests } from './value-tests.js'
+
+const VALUES_PER_STEP = 32_768
+
+export class TagPostings {
+  readonly key: string
+  readonly #segments: TagSegments
+  readonly #postings: PostingLists
+  /** Segment numbers of this key, one for each value. */
+  readonly #numbers = new Uint32List()
+  readonly #order: ValueOrder
+  readonly #tests = new ValueTests()
+
+  constructor(key: string, segments: TagSegments, postings: PostingLists) {
+    this.key = key
+    this.#segments = segments
+    this.#postings = postings
+    this.#order = new ValueOrder(this.#numbers, (number) => segments.valueOf(number))
+  }
+
+  /** Adds a new segment of this key. */
+  addSegment(number: number): void {
+    this.#numbers.push(number)
+  }
+
+  get valueCount(): number {
+    return this.#numbers.length
+  }
+
+  /** Sorted bytewise; the same array until a value is added. */
+  values(): Steps<readonly string[]> {
+    return this.#order.values()
+  }
+
+  /** Sorts the values in steps, so that methods that need their order are fast afterwards. */
+  sortValues(): Steps<void> {
+    return this.#order.update()
+  }
+
+  /** Tests all values in steps, so that `membersMatching` is fast afterwards. */
+  testValues(regex: CompiledRegex): Steps<Uint8Array> {
+    return this.#tests.run(regex, this.valueCount, (i) => this.#segments.valueOf(this.#numbers.at(i)))
+  }
+
+  has(value: string): boolean {
+    return this.#find(value) >= 0
+  }
+
+  /** Empty for an unknown value. */
+  membersOf(value: string): Uint32Array {
+    const number = this.#find(value)
+    return number < 0 ? NO_SERIES.members : this.#postings.members(number)
+  }
+
+  /** Series that have the key. `count`: all series of the measurement. */
+  members(count: number): SeriesSet {
+    let memberCount = 0
+    for (let i = 0; i < this.#numbers.length; i++) memberCount += this.#postings.memberCount(this.#numbers.at(i))
+    if (memberCount === count) return ALL_SERIES
+    const marks = marksOf(NO_SERIES, count)
+    for (let i = 0; i < this.#numbers.length; i++) this.#postings.mark(marks, this.#numbers.at(i))
+    return setOf(listMarked(marks))
+  }
+
+  /** Series without the key. */
+  others(count: number): SeriesSet {
+    return complementOf(this.members(count))
+  }
+
+  /** Series whose value matches the regex, or does not match it. `count`: all series of the measurement. */
+  membersMatching(regex: CompiledRegex, isMatch: boolean, count: number): SeriesSet {
+    const matches = finish(this.testValues(regex))
+    const outcome = isMatch ? 1 : 0
+    const marks = marksOf(NO_SERIES, count)
+    for (let i = 0; i < this.#numbers.length; i++) {
+      if (matches[i] === outcome) this.#postings.mark(marks, this.#numbers.at(i))
+    }
+    return setOf(listMarked(marks))
+  }
+
+  /** Whether a marked series has the key. */
+  hasMarked(marks: Uint32Array): boolean {
+    for (let i = 0; i < this.#numbers.length; i++) {
+      if (this.#postings.hasMarked(marks, this.#numbers.at(i))) return true
+    }
+    return false
+  }
+
+  /** The values that occur among the marked series, sorted bytewise. */
+  *valuesAmong(marks: Uint32Array): Steps<readonly string[]> {
+    yield* this.#order.update()
+    const numbers = this.#order.segments()
+    const values: string[] = []
+    for (let i = 0; i < numbers.length; i++) {
+      if (i % VALUES_PER_STEP === VALUES_PER_STEP - 1) yield null
+      if (this.#postings.hasMarked(marks, numbers[i])) values.push(this.#segments.valueOf(numbers[i]))
+    }
+    return values
+  }
+
+  /** Writes `1 + rank of its value` to the entry of each series that has the key. Other entries do not change. */
+  writeRanks(entries: Uint32Array): void {
+    const numbers = this.#order.segments()
+    for (let rank = 0; rank < numbers.length; rank++) this.#postings.writeTo(entries, numbers[rank], rank + 1)
+  }
+
+  #find(value: string): number {
+    const segment = encodeTag(this.key, value)
+    return segment === null ? -1 : this.#segments.find(segment)
+  }
+}

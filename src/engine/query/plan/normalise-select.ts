@@ -1,0 +1,206 @@
+/**
+ * Turns a parsed SELECT into a SelectPlan: resolves sources, time range, wildcards, types and column names as InfluxDB
+ * 1.8 does. Reads only the schema, through the catalog. The work grows with the statement and the fields of its tables,
+ * never with the number of series.
+ */
+
+import { HyperbyteError } from '../../domain/errors.js'
+import type { FieldType } from '../../domain/field-type.js'
+import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import type { Steps } from '../../domain/work/steps.js'
+import { localToUtcOf } from '../../domain/zone-offset.js'
+import type { Expr, MeasurementRef, SelectStatement, Source, SubQuery } from '../../influxql/ast.js'
+import { splitTime } from '../../influxql/split-time.js'
+import { varRefsOf } from '../../influxql/walk-expr.js'
+import type { Catalog, QueryRequest } from '../catalog.js'
+import { bucketStart, type Window } from '../operators/window.js'
+import { type ColumnKinds, type SourceColumns, subqueryColumns, tableColumns } from './column-kinds.js'
+import { groupWindow } from './group-window.js'
+import { lookingBack } from './looking-back.js'
+import { planColumns, recallColumns } from './plan-columns.js'
+import { resolveSources } from './resolve-sources.js'
+import type { SelectPlan } from './select-plan.js'
+
+/** What a subquery inherits from the outer select. */
+export interface OuterSelect extends Pick<SelectPlan, 'range' | 'window' | 'isDescending'> {
+  /** The range of the outermost select. It decides which type counts for a field that changed its type. */
+  readonly typeRange: TimeRange
+}
+
+/** Throws `invalid` and the not-found errors with InfluxDB's texts. */
+export function* normaliseSelect(
+  statement: SelectStatement,
+  catalog: Catalog,
+  request: QueryRequest,
+  outer: OuterSelect | null = null,
+): Steps<SelectPlan> {
+  const { nowNs, limits } = request
+  const isDescending = directionOf(statement, outer)
+  const ownWindow = groupWindow(statement.dimensions, nowNs, statement.timeZone)
+  const window = ownWindow ?? outer?.window ?? null
+  const { condition, range: ownRange } = timeOf(statement, ownWindow, nowNs)
+  const range = outer === null ? ownRange : intersection(ownRange, outer.range)
+  const typeRange = outer?.typeRange ?? range
+  const tables = resolveSources(statement.sources.filter(isMeasurement), catalog, request)
+  const subqueries: SelectPlan[] = []
+  for (const source of statement.sources.filter(isSubquery)) {
+    subqueries.push(
+      yield* normaliseSelect(source.statement, catalog, request, { range, window, isDescending, typeRange }),
+    )
+  }
+  const sources: SourceColumns[] = []
+  for (const ofName of tables) for (const table of ofName) sources.push(tableColumns(catalog, table, typeRange))
+  for (const subquery of subqueries) sources.push(subqueryColumns(subquery))
+  const { kinds, dimensions, fill, compiled, timeName } =
+    recallColumns(statement, sources) ??
+    (yield* planColumns(statement, sources, window?.intervalNs ?? null, outer !== null))
+  const isWithoutArguments = compiled.isWithoutArguments && compiled.fault === null
+  // Without fill, there are never more buckets than rows.
+  const bucketCountMax = fill.kind === 'none' ? 0 : limits.maxSelectBuckets
+  if (window !== null) checkBucketCount(window, range, bucketCountMax)
+  const { refs, calls, auxiliary, isLoneSelector, columns, fault } = compiled
+  const isUnbounded = range.startNs <= TIMESTAMP_NS_MIN
+  const ownScanRange =
+    isUnbounded && window !== null && calls.length > 0 && bucketCountMax > 0
+      ? lastBuckets(window, range.endNs, bucketCountMax)
+      : scanRangeOf({ range: ownRange, window, calls, isDescending, subqueries })
+  const scanRange = outer === null ? ownScanRange : intersection(ownScanRange, outer.range)
+  const grouped = subqueries.map((subquery) => within(groupedBy(subquery, dimensions, dimensions), scanRange))
+  return {
+    refs,
+    calls,
+    auxiliary,
+    isLoneSelector,
+    columns,
+    fault,
+    isSubquery: outer !== null,
+    tables: isWithoutArguments ? [] : isDescending ? [...tables].reverse() : tables,
+    subqueries: isWithoutArguments ? [] : grouped,
+    timeName,
+    condition,
+    conditionFields: fieldsOf(condition, kinds),
+    range,
+    scanRange,
+    ownRange,
+    ownScanRange,
+    dimensions,
+    ownDimensions: dimensions,
+    rootDimensions: dimensions,
+    window,
+    fill,
+    isDescending,
+    limit: statement.limit,
+    offset: statement.offset,
+    rowsPerShardMax: calls.length === 0 && statement.limit === 0 && statement.offset > 0 ? statement.offset + 1 : 0,
+    seriesLimit: statement.seriesLimit,
+    seriesOffset: statement.seriesOffset,
+    timeZone: statement.timeZone,
+  }
+}
+
+function isMeasurement(source: Source): source is MeasurementRef {
+  return source.kind === 'measurement'
+}
+
+function isSubquery(source: Source): source is SubQuery {
+  return source.kind === 'subquery'
+}
+
+/** A subquery has the time order of the outer select. */
+function directionOf({ sortFields }: SelectStatement, outer: OuterSelect | null): boolean {
+  const isDescending = sortFields.some((field) => !field.isAscending)
+  if (outer === null) return isDescending
+  if (sortFields.length > 0 && isDescending !== outer.isDescending) {
+    const text = 'subqueries must be ordered in the same direction as the query itself'
+    throw new HyperbyteError('invalid', text)
+  }
+  return outer.isDescending
+}
+
+/** GROUP BY time without an upper bound ends now. */
+function timeOf(
+  statement: SelectStatement,
+  ownWindow: Window | null,
+  nowNs: bigint,
+): { readonly condition: Expr | null; readonly range: TimeRange } {
+  const localToUtc = statement.timeZone === null ? null : localToUtcOf(statement.timeZone)
+  const { condition, bounds } = splitTime(statement.condition, { nowNs, localToUtc })
+  const latestNs = ownWindow === null ? TIMESTAMP_NS_MAX : nowNs
+  return {
+    condition,
+    range: { startNs: bounds.startNs ?? TIMESTAMP_NS_MIN, endNs: bounds.endNs ?? latestNs + 1n },
+  }
+}
+
+function intersection(a: TimeRange, b: TimeRange): TimeRange {
+  return {
+    startNs: a.startNs > b.startNs ? a.startNs : b.startNs,
+    endNs: a.endNs < b.endNs ? a.endNs : b.endNs,
+  }
+}
+
+/** A subquery also groups by the GROUP BY tags of all outer selects. */
+function groupedBy(plan: SelectPlan, dimensions: readonly string[], rootDimensions: readonly string[]): SelectPlan {
+  const all = [...new Set([...plan.dimensions, ...dimensions])]
+  const subqueries = plan.subqueries.map((inner) => groupedBy(inner, all, rootDimensions))
+  return { ...plan, dimensions: all, rootDimensions, subqueries }
+}
+
+/**
+ * Narrows a subquery to the range that the outer select reads. That range includes the buckets which the outer select
+ * looks back, but none for the subquery's own look-back.
+ */
+function within(plan: SelectPlan, outer: TimeRange): SelectPlan {
+  const scanRange = intersection(plan.ownScanRange, outer)
+  return {
+    ...plan,
+    range: intersection(plan.ownRange, outer),
+    scanRange,
+    subqueries: plan.subqueries.map((inner) => within(inner, scanRange)),
+  }
+}
+
+/**
+ * The last buckets that max-select-buckets allows. Used when neither the select nor an outer one has a lower time
+ * bound.
+ */
+function lastBuckets(window: Window, endNs: bigint, bucketCountMax: number): TimeRange {
+  const lastNs = bucketStart(window, endNs - 2n)
+  return { startNs: lastNs - window.intervalNs * BigInt(bucketCountMax - 1), endNs }
+}
+
+/** The plan's range, with as many buckets before it as the calls look back. */
+function scanRangeOf(plan: Pick<SelectPlan, 'range' | 'window' | 'calls' | 'isDescending' | 'subqueries'>): TimeRange {
+  const { range, window, calls } = plan
+  if (window === null || calls.length === 0) return range
+  return lookingBack(plan, Math.max(sumsSubquery(plan) ? 1 : 0, ...calls.map(({ lookBack }) => lookBack)))
+}
+
+/**
+ * A cumulative sum starts with the first bucket. But its subquery may look back, and for that it needs the bucket
+ * before (influxd 1.6.7).
+ */
+function sumsSubquery({ calls, subqueries }: Pick<SelectPlan, 'calls' | 'subqueries'>): boolean {
+  return (
+    subqueries.length > 0 &&
+    calls.some(({ transforms }) => transforms.some(({ function: name }) => name === 'cumulative_sum'))
+  )
+}
+
+function fieldsOf(condition: Expr | null, kinds: ColumnKinds): ReadonlyMap<string, FieldType> {
+  const types = new Map<string, FieldType>()
+  for (const { name } of condition === null ? [] : varRefsOf(condition)) {
+    const type = kinds.fieldType(name)
+    if (type !== undefined) types.set(name, type)
+  }
+  return types
+}
+
+function checkBucketCount(window: Window, range: TimeRange, bucketCountMax: number): void {
+  if (bucketCountMax === 0 || range.startNs <= TIMESTAMP_NS_MIN) return
+  const first = bucketStart(window, range.startNs)
+  const last = bucketStart(window, range.endNs - 2n)
+  const count = (last - first + window.intervalNs) / window.intervalNs
+  if (count <= BigInt(bucketCountMax)) return
+  throw new HyperbyteError('limit-exceeded', `max-select-buckets limit exceeded: (${count}/${bucketCountMax})`)
+}

@@ -1,0 +1,83 @@
+/**
+ * Plans the columns of a SELECT: all that follows from its fields, its GROUP BY and the schema, whatever the condition is. Statements of
+ * one shape share the result as long as their table has the same fields and tags.
+ */
+
+import type { Steps } from '../../domain/work/steps.js'
+import type { FillMode, SelectField, SelectStatement } from '../../influxql/ast.js'
+import { isTimeField } from '../../influxql/check-select.js'
+import { hasCall } from '../../influxql/walk-expr.js'
+import { ColumnKinds, type SourceColumns } from './column-kinds.js'
+import { type CompiledFields, compileFields } from './compile-fields.js'
+import { expandWildcards } from './expand-wildcards.js'
+
+export interface PlannedColumns {
+  readonly kinds: ColumnKinds
+  readonly dimensions: readonly string[]
+  readonly fill: FillMode
+  readonly compiled: CompiledFields
+  readonly timeName: string
+}
+
+interface Kept {
+  /** The catalog never changes these two. It makes new ones for a new schema. */
+  readonly fieldTypes: SourceColumns['fieldTypes']
+  readonly tagKeys: readonly string[]
+  readonly planned: PlannedColumns
+}
+
+/** Wider tables and answers would take too much memory for each shape. */
+const KEPT_FIELDS_MAX = 512
+const KEPT_COLUMNS_MAX = 64
+
+const FILL_NULL: FillMode = { kind: 'null' }
+const FILL_NONE: FillMode = { kind: 'none' }
+
+const keptByShape = new WeakMap<object, Kept>()
+
+/** Returns what `planColumns` would return, or null. */
+export function recallColumns({ shape }: SelectStatement, sources: readonly SourceColumns[]): PlannedColumns | null {
+  const kept = shape && keptByShape.get(shape)
+  if (!kept || sources.length !== 1) return null
+  return kept.fieldTypes === sources[0].fieldTypes && kept.tagKeys === sources[0].tagKeys() ? kept.planned : null
+}
+
+/** `intervalNs` is the length of a GROUP BY time bucket. Throws `invalid` with InfluxDB's texts. */
+export function* planColumns(
+  statement: SelectStatement,
+  sources: readonly SourceColumns[],
+  intervalNs: bigint | null,
+  isSubquery: boolean,
+): Steps<PlannedColumns> {
+  const { shape } = statement
+  const isKept = shape !== undefined && sources.length === 1 && sources[0].fieldTypes.size <= KEPT_FIELDS_MAX
+  // Before the first step, because a write may add a tag meanwhile.
+  const tagKeys = isKept ? sources[0].tagKeys() : []
+  const kinds = new ColumnKinds(sources)
+  const { fields, dimensions } = yield* expandWildcards(withoutTime(statement.fields), statement.dimensions, kinds)
+  const fill = fillOf(statement, fields, isSubquery)
+  const compiled = yield* compileFields(fields, kinds, { fill, intervalNs, isSubquery })
+  const planned = { kinds, dimensions, fill, compiled, timeName: timeNameOf(statement.fields) }
+  if (isKept && fields.length <= KEPT_COLUMNS_MAX)
+    keptByShape.set(shape, { fieldTypes: sources[0].fieldTypes, tagKeys, planned })
+  return planned
+}
+
+/**
+ * An outer select and INTO ignore null buckets, so these are not made for them. Counts of 0 in such buckets disappear
+ * too (influxd 1.6.7).
+ */
+function fillOf(statement: SelectStatement, fields: readonly SelectField[], isSubquery: boolean): FillMode {
+  const fill = statement.fill ?? FILL_NULL
+  const isAggregate = fields.some(({ expr }) => expr.kind === 'distinct' || hasCall(expr))
+  const isPassedOn = isSubquery || statement.target !== null
+  return isPassedOn && fill.kind === 'null' && isAggregate ? FILL_NONE : fill
+}
+
+function withoutTime(fields: readonly SelectField[]): readonly SelectField[] {
+  return fields.filter((field) => !isTimeField(field))
+}
+
+function timeNameOf(fields: readonly SelectField[]): string {
+  return fields.filter(isTimeField).at(-1)?.alias || 'time'
+}

@@ -1,0 +1,65 @@
+/**
+ * For OFFSET without LIMIT, influxd 1.6.7 reads at most OFFSET + 1 rows of each group from each shard. This file cuts
+ * the rows in the same way; see also `limit-runs.ts`. The rows of a group come in time order, piece by piece, and so do
+ * its shards.
+ */
+
+import { takeTimes } from '../../domain/columns/take-values.js'
+import { shardGroupStart } from '../../domain/shard-group.js'
+import { PIECE_ROWS } from '../../domain/work/steps.js'
+import { gatherColumn } from '../operators/column-slice.js'
+import type { Rows } from '../operators/rows.js'
+import type { Pace } from '../pace.js'
+import type { GroupPiece } from './group-pieces.js'
+
+export interface ShardCut {
+  /** For one group in one shard. */
+  readonly rowCountMax: number
+  readonly shardDurationNs: bigint
+}
+
+export async function* cutShards(
+  pieces: AsyncIterable<GroupPiece>,
+  cut: ShardCut,
+  pace: Pace,
+): AsyncGenerator<GroupPiece> {
+  let position = START
+  // The last piece with rows must end its group, although pieces without rows may follow it.
+  let held: GroupPiece | null = null
+  for await (const piece of pieces) {
+    const kept: number[] = []
+    for (let row = 0; row < piece.rows.rowCount; row++) {
+      position = nextPosition(position, shardGroupStart(piece.rows.times[row], cut.shardDurationNs))
+      if (position.rowCount <= cut.rowCountMax) kept.push(row)
+      if (row % PIECE_ROWS === PIECE_ROWS - 1 && pace.isPauseDue) await pace.pause()
+    }
+    if (kept.length > 0 || held === null) {
+      if (held !== null) yield held
+      held = { ...piece, rows: gatherRows(piece.rows, Int32Array.from(kept)) }
+    }
+    if (!piece.isLast) continue
+    yield { ...held, isLast: true }
+    held = null
+    position = START
+  }
+}
+
+interface Position {
+  readonly shardStartNs: bigint | null
+  /** Rows of the group in this shard so far. */
+  readonly rowCount: number
+}
+
+const START: Position = { shardStartNs: null, rowCount: 0 }
+
+function nextPosition({ shardStartNs, rowCount }: Position, rowShardNs: bigint): Position {
+  return { shardStartNs: rowShardNs, rowCount: rowShardNs === shardStartNs ? rowCount + 1 : 1 }
+}
+
+function gatherRows({ times, columns }: Rows, kept: Int32Array): Rows {
+  return {
+    rowCount: kept.length,
+    times: takeTimes(times, kept),
+    columns: columns.map((column) => gatherColumn(column, kept)),
+  }
+}

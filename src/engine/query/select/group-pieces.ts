@@ -1,0 +1,116 @@
+/**
+ * Returns the rows of a measurement group by group, in the order of the answer. They come from one table, or from
+ * several with the same name. When storage returns a group in several pieces, so does this.
+ */
+
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
+import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
+import type { Pieces, Steps } from '../../domain/work/steps.js'
+import type { Rows } from '../operators/rows.js'
+import type { Pace } from '../pace.js'
+import { compareValues, limitOrder } from '../plan/group-series.js'
+import type { PlanRef, SelectPlan } from '../plan/select-plan.js'
+import { rowsOf, type TableScan } from '../plan/table-scan.js'
+import type { GroupRows } from '../scan.js'
+import type { SelectContext } from '../select-context.js'
+
+export interface GroupPiece {
+  /** The measurement. */
+  readonly name: string
+  /** Values of the GROUP BY tags, in bytewise order of the keys. */
+  readonly values: readonly string[]
+  readonly rows: Rows
+  /** The next piece, if any, belongs to another group. */
+  readonly isLast: boolean
+}
+
+export async function* tablePieces(
+  refs: readonly PlanRef[],
+  scan: TableScan,
+  context: SelectContext,
+): AsyncGenerator<GroupPiece> {
+  let held: GroupRows | null = null
+  for await (const scanned of context.catalog.scanner.scan(scan.request, context.pace.signal)) {
+    // The two more columns are times and series.
+    context.pace.countPoints(scanned.rowCount, scanned.columns.length + 2)
+    if (held !== null) yield await context.pace.run(pieceOf(refs, scan, held, held.group !== scanned.group))
+    held = scanned
+  }
+  if (held !== null) yield await context.pace.run(pieceOf(refs, scan, held, true))
+}
+
+function* pieceOf(refs: readonly PlanRef[], scan: TableScan, scanned: GroupRows, isLast: boolean): Steps<GroupPiece> {
+  const rows = yield* rowsOf(scan, refs, scanned)
+  return { name: scan.request.table.measurement, values: scan.groups[scanned.group].values, rows, isLast }
+}
+
+interface CollectedGroup {
+  readonly name: string
+  readonly values: readonly string[]
+  readonly rows: Rows[]
+}
+
+/**
+ * Merges the pieces of several sources, group by group in the order of the answer. Keeps all rows in memory, because
+ * sources are read one after the other and each can have rows of any group.
+ */
+export async function* collectedPieces(
+  plan: SelectPlan,
+  sources: readonly AsyncIterable<GroupPiece>[],
+  merge: (rows: readonly Rows[]) => Pieces<Rows>,
+  pace: Pace,
+): AsyncGenerator<GroupPiece> {
+  const memory = pace.memory.open()
+  try {
+    const groups = new Map<string, CollectedGroup>()
+    for (const source of sources) {
+      for await (const { name, values, rows } of source) {
+        memory.take((rows.rowCount + GROUP_ROWS) * (rows.columns.length + 1) * 8)
+        const id = [name, ...values].join('\0')
+        const known = groups.get(id)
+        if (known === undefined) groups.set(id, { name, values, rows: [rows] })
+        else known.rows.push(rows)
+        if (pace.isPauseDue) await pace.pause()
+      }
+    }
+    const direction = plan.isDescending ? -1 : 1
+    const ordered = await pace.run(sortListInSteps([...groups.values()], (a, b) => direction * compareGroups(a, b)))
+    for (const { name, values, rows } of cutGroups(ordered, plan)) {
+      let waiting: Rows | null = null
+      for await (const merged of pace.pieces(merge(rows))) {
+        if (waiting !== null) yield { name, values, rows: waiting, isLast: false }
+        waiting = merged
+      }
+      if (waiting !== null) yield { name, values, rows: waiting, isLast: true }
+    }
+  } finally {
+    memory.release()
+  }
+}
+
+/** The memory that a piece takes besides its rows, in rows. */
+const GROUP_ROWS = 16
+
+function compareGroups(a: CollectedGroup, b: CollectedGroup): number {
+  return compareBytewise(a.name, b.name) || compareValues(a.values, b.values)
+}
+
+/**
+ * Applies SLIMIT and SOFFSET to the groups of each measurement. Without subqueries, the plan of each table's scan has
+ * applied them already.
+ */
+function cutGroups(groups: readonly CollectedGroup[], plan: SelectPlan): readonly CollectedGroup[] {
+  const { subqueries, dimensions, seriesLimit, seriesOffset } = plan
+  if (subqueries.length === 0 || (seriesLimit === 0 && seriesOffset === 0)) return groups
+  const keys = [...dimensions].sort(compareBytewise)
+  const labelled = groups.map((group) => ({ group, order: limitOrder(keys, group.values) }))
+  labelled.sort((a, b) => compareBytewise(a.order, b.order))
+  const counts = new Map<string, number>()
+  const chosen = new Set<CollectedGroup>()
+  for (const { group } of labelled) {
+    const position = counts.get(group.name) ?? 0
+    counts.set(group.name, position + 1)
+    if (position >= seriesOffset && position < seriesOffset + seriesLimit) chosen.add(group)
+  }
+  return groups.filter((group) => chosen.has(group))
+}

@@ -1,0 +1,163 @@
+/**
+ * Lets storage compute a plan's calls when it can compute all of them: the plan has one table, functions that storage
+ * has, no auxiliary values, and no buckets in local time. The results are the same as those of the operators.
+ */
+
+import { type Column, isValid } from '../../domain/columns/column.js'
+import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
+import { TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
+import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import type { Series } from '../operators/rows.js'
+import type { CallInput, SelectPlan } from '../plan/select-plan.js'
+import type { TableScan } from '../plan/table-scan.js'
+import {
+  type AggregateCall,
+  type AggregateRequest,
+  type GroupAggregates,
+  PUSHABLE_FUNCTIONS,
+  type PushableFunction,
+} from '../scan.js'
+import type { SelectContext } from '../select-context.js'
+import { aggregateTime, type GroupCalls, keepsTime } from './group-calls.js'
+
+const PUSHABLE: ReadonlySet<string> = new Set(PUSHABLE_FUNCTIONS)
+
+/** Returns null when the operators must compute the calls. */
+export async function pushedAggregates(
+  plan: SelectPlan,
+  scans: readonly TableScan[],
+  context: SelectContext,
+): Promise<AsyncIterable<GroupCalls> | null> {
+  if (scans.length !== 1 || !isPushable(plan, scans[0], context)) return null
+  const [scan] = scans
+  const request = aggregateRequest(plan, scan)
+  const groups = await context.catalog.scanner.aggregate(request, context.pace.signal)
+  return groups === null ? null : groupCalls(plan, scan, groups, context)
+}
+
+/**
+ * With max-select-point, rows must pass through the query stage, because they are counted there. All calls must read
+ * the same range.
+ */
+function isPushable(plan: SelectPlan, scan: TableScan, context: SelectContext): boolean {
+  return (
+    context.request.limits.maxSelectPoint === 0 &&
+    plan.auxiliary.length === 0 &&
+    (plan.window === null || plan.window.zoneOffset === null) &&
+    plan.calls.every(({ input }) => isPushableInput(input) && isScannedAsIs(plan, scan, input.ref)) &&
+    new Set(plan.calls.map(({ lookBack }) => lookBack)).size === 1
+  )
+}
+
+function isPushableInput(input: CallInput): boolean {
+  return input.kind === 'reduce' && PUSHABLE.has(input.function)
+}
+
+function isScannedAsIs(plan: SelectPlan, scan: TableScan, index: number): boolean {
+  const ref = plan.refs[index]
+  const position = scan.scanColumns[index]
+  return position < 0 || (ref.kind === 'field' && scan.request.fields[position].type === ref.type)
+}
+
+function aggregateRequest(plan: SelectPlan, scan: TableScan): AggregateRequest {
+  const { window } = plan
+  return {
+    calls: pushedCalls(plan, scan),
+    needsTimes: keepsTime(plan),
+    window: window === null ? null : { intervalNs: window.intervalNs, offsetNs: window.offsetNs },
+    ...scan.request,
+  }
+}
+
+/**
+ * The calls on fields that this table has. The standard deviation of a single value is a point with the value null. Its
+ * count distinguishes it from a bucket without points.
+ */
+function pushedCalls(plan: SelectPlan, scan: TableScan): readonly AggregateCall[] {
+  const calls: AggregateCall[] = []
+  for (const { input } of plan.calls) {
+    const field = scan.scanColumns[input.ref]
+    if (input.kind === 'points' || field < 0) continue
+    calls.push({ function: input.function as PushableFunction, field, argument: input.argument })
+    if (isStddev(input)) calls.push({ function: 'count', field, argument: 0 })
+  }
+  return calls
+}
+
+async function* groupCalls(
+  plan: SelectPlan,
+  scan: TableScan,
+  groups: AsyncIterable<GroupAggregates>,
+  context: SelectContext,
+): AsyncGenerator<GroupCalls> {
+  for await (const aggregates of groups) {
+    context.pace.countPoints(aggregates.rowCount, aggregates.values.length + 1)
+    yield {
+      name: scan.request.table.measurement,
+      values: scan.groups[aggregates.group].values,
+      series: await context.pace.run(seriesOf(plan, scan, aggregates)),
+    }
+  }
+}
+
+function* seriesOf(plan: SelectPlan, scan: TableScan, aggregates: GroupAggregates): Steps<readonly Series[]> {
+  const { rowCount, values, times } = aggregates
+  const buckets = plan.window === null ? bucketOfAll(plan, rowCount) : bucketTimes(aggregates)
+  const series: Series[] = []
+  let position = 0
+  for (const call of plan.calls) {
+    if (scan.scanColumns[call.input.ref] < 0) {
+      series.push(EMPTY)
+      continue
+    }
+    const column = values[position]
+    const pointTimes = keepsTime(plan) ? (times[position] ?? buckets) : buckets
+    position++
+    const presence = isStddev(call.input) ? values[position++] : column
+    series.push(yield* presentPoints(column, pointTimes, presence, rowCount, plan.isDescending))
+    yield null
+  }
+  return series
+}
+
+function isStddev(input: CallInput): boolean {
+  return input.kind === 'reduce' && input.function === 'stddev'
+}
+
+const EMPTY: Series = {
+  count: 0,
+  times: new BigInt64Array(0),
+  column: { type: 'float', values: new Float64Array(0), validity: null },
+  auxiliary: [],
+}
+
+function bucketOfAll(plan: SelectPlan, rowCount: number): BigInt64Array {
+  return new BigInt64Array(rowCount).fill(aggregateTime(plan.range.startNs))
+}
+
+/** As in the operators, a bucket that would start at the smallest timestamp has the time 0. */
+function bucketTimes({ buckets, rowCount }: GroupAggregates): BigInt64Array {
+  const times = buckets.subarray(0, rowCount)
+  return rowCount > 0 && times[0] <= TIMESTAMP_NS_MIN ? times.with(0, aggregateTime(times[0])) : times
+}
+
+/** The points of one call in the order of the query. Storage returns buckets in ascending order. */
+function* presentPoints(
+  column: Column,
+  times: BigInt64Array,
+  presence: Column,
+  rowCount: number,
+  isDescending: boolean,
+): Steps<Series> {
+  if (presence.validity === null && !isDescending) return { count: rowCount, times, column, auxiliary: [] }
+  const rows = new Int32Array(rowCount)
+  let count = 0
+  for (let row = 0; row < rowCount; row++) {
+    if (isValid(presence.validity, row)) rows[count++] = row
+    if (row % PIECE_ROWS === PIECE_ROWS - 1) yield null
+  }
+  const order = isDescending ? rows.subarray(0, count).reverse() : rows.subarray(0, count)
+  const taken = takeTimes(times, order)
+  yield null
+  return { count, times: taken, column: takeValues(column, order), auxiliary: [] }
+}

@@ -1,0 +1,93 @@
+/**
+ * Runs a SELECT with functions. For each group, every call makes a series of points. Storage computes them when it can,
+ * else the operators do it from rows, with the same results. Then each call is filled and limited as in InfluxDB, and
+ * the calls are joined side by side into frames.
+ */
+
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import { mapInSteps, PIECE_ROWS, type Pieces, pieceRows, type Steps } from '../../domain/work/steps.js'
+import { defaultMissing } from '../operators/default-missing.js'
+import { makeGridLayer } from '../operators/fill.js'
+import { joinPoints } from '../operators/join-points.js'
+import { rowPieces, type Series } from '../operators/rows.js'
+import type { Pace } from '../pace.js'
+import type { SelectPlan } from '../plan/select-plan.js'
+import type { SeriesFrame } from '../result.js'
+import type { SelectContext } from '../select-context.js'
+import { callPoints } from './call-points.js'
+import { type CallRunner, makeCallRunner, viewsOf } from './call-runner.js'
+import type { GroupCalls } from './group-calls.js'
+import type { GroupPiece } from './group-pieces.js'
+import { type FrameRows, type FrameSeries, frameSeries, framesOf } from './series-frames.js'
+
+export async function* aggregateFrames(
+  plan: SelectPlan,
+  groups: AsyncIterable<GroupCalls>,
+  pace: Pace,
+): AsyncGenerator<SeriesFrame> {
+  const memory = pace.memory.open()
+  try {
+    for await (const { name, values, series } of groups) {
+      for (const frame of groupFrames(plan, frameSeries(plan, name, values), series, memory)) {
+        if (frame !== null) yield frame
+        if (pace.isPauseDue) await pace.pause()
+      }
+      memory.release()
+    }
+  } finally {
+    memory.release()
+  }
+}
+
+export async function* reducedGroups(
+  plan: SelectPlan,
+  pieces: AsyncIterable<GroupPiece>,
+  { pace }: SelectContext,
+): AsyncGenerator<GroupCalls> {
+  const memory = pace.memory.open()
+  try {
+    let runners = await pace.run(makeRunners())
+    for await (const { name, values, rows, isLast } of pieces) {
+      for (const part of rowPieces(rows, PIECE_ROWS)) {
+        const views = viewsOf(plan, part)
+        for (const runner of runners) await pace.run(runner.push(views))
+        memory.hold(runners.reduce((sum, { byteCount }) => sum + byteCount, 0))
+      }
+      if (!isLast) continue
+      const series: Series[] = []
+      for (const runner of runners) series.push(await pace.run(runner.finish()))
+      yield { name, values, series }
+      memory.release()
+      runners = await pace.run(makeRunners())
+    }
+  } finally {
+    memory.release()
+  }
+
+  function makeRunners(): Steps<CallRunner[]> {
+    return mapInSteps(plan.calls, (call) => makeCallRunner(plan, call))
+  }
+}
+
+function* groupFrames(
+  plan: SelectPlan,
+  frames: FrameSeries,
+  series: readonly Series[],
+  memory: MemoryShare,
+): Pieces<SeriesFrame> {
+  const rowCountMax = pieceRows(plan.calls.length + plan.columns.length)
+  const context = { layOnGrid: makeGridLayer(), rowCountMax, memory }
+  const inputs = plan.calls.map((call, i) => ({ type: call.type, points: callPoints(plan, call, series[i], context) }))
+  // A frame says whether another one follows, so the last rows wait for the next ones.
+  let waiting: FrameRows | null = null
+  for (const joined of joinPoints(inputs, plan.isDescending, plan.fill)) {
+    if (joined === null) {
+      yield null
+      continue
+    }
+    if (waiting !== null) yield* framesOf(plan, frames, waiting, false)
+    const auxiliary = defaultMissing(joined.auxiliary, joined.rowCount, plan.fill, frames.carried)
+    waiting = { rowCount: joined.rowCount, times: joined.times, columns: [...joined.columns, ...auxiliary] }
+  }
+  if (waiting !== null) yield* framesOf(plan, frames, waiting, true)
+}

@@ -1,0 +1,79 @@
+/**
+ * Turns rows of a series into frames. Expressions become the columns of the answer. Many rows are cut into several
+ * frames, so that the next frame is made while one is sent.
+ */
+
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
+import type { Column } from '../../domain/columns/column.js'
+import { pieceRows } from '../../domain/work/steps.js'
+import { sliceColumn } from '../operators/column-slice.js'
+import type { CarriedValues } from '../operators/default-missing.js'
+import { evaluate, withoutNaN } from '../operators/evaluate.js'
+import type { PlanColumn, SelectPlan } from '../plan/select-plan.js'
+import type { ResultColumn, SeriesFrame } from '../result.js'
+
+/** A series of the answer for which frames are being made. */
+export interface FrameSeries {
+  readonly name: string
+  readonly tags: SeriesFrame['tags']
+  readonly carried: CarriedValues
+}
+
+/** `values` are those of the GROUP BY tags, in bytewise order of their keys. */
+export function frameSeries(plan: SelectPlan, name: string, values: readonly string[]): FrameSeries {
+  const keys = [...plan.dimensions].sort(compareBytewise)
+  return { name, tags: keys.length === 0 ? null : keys.map((key, i) => [key, values[i]] as const), carried: [] }
+}
+
+export interface FrameRows {
+  readonly rowCount: number
+  readonly times: BigInt64Array
+  /** The columns that the plan's expressions refer to. */
+  readonly columns: readonly Column[]
+}
+
+/** `isLast` means that these are the last rows of the series. */
+export function* framesOf(
+  plan: SelectPlan,
+  series: FrameSeries,
+  rows: FrameRows,
+  isLast: boolean,
+): Generator<SeriesFrame> {
+  const rowCountMax = pieceRows(plan.columns.length)
+  for (let start = 0; start < rows.rowCount; start += rowCountMax) {
+    const end = Math.min(start + rowCountMax, rows.rowCount)
+    const isWhole = start === 0 && end === rows.rowCount
+    yield frameOf(plan, series, isWhole ? rows : sliceRows(rows, start, end), !isLast || end < rows.rowCount)
+  }
+}
+
+function frameOf(plan: SelectPlan, series: FrameSeries, rows: FrameRows, isPartial: boolean): SeriesFrame {
+  const { rowCount } = rows
+  const frame = {
+    name: series.name,
+    tags: series.tags,
+    columns: [timeColumn(plan, rows), ...plan.columns.map(resultColumn)],
+    rowCount,
+    isPartial,
+  }
+  return plan.timeZone === null ? frame : { timeZone: plan.timeZone, ...frame }
+
+  function resultColumn({ name, expr, isRankedTag }: PlanColumn): ResultColumn {
+    const value = evaluate(expr, rows.columns, rowCount)
+    const column = plan.isSubquery ? value : withoutNaN(value, rowCount)
+    return isRankedTag ? { name, column, isTag: true } : { name, column }
+  }
+}
+
+function timeColumn(plan: SelectPlan, { times, rowCount }: FrameRows): ResultColumn {
+  const values = times.length === rowCount ? times : times.subarray(0, rowCount)
+  return { name: plan.timeName, column: { type: 'time', values, validity: null } }
+}
+
+export function sliceRows(rows: FrameRows, start: number, end: number): FrameRows {
+  return {
+    rowCount: end - start,
+    times: rows.times.subarray(start, end),
+    columns: rows.columns.map((column) => sliceColumn(column, start, end)),
+  }
+}

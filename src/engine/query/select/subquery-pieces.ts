@@ -1,0 +1,97 @@
+/**
+ * Turns the answer of a subquery into rows of the outer select. The subquery's columns and tags become the columns that
+ * the outer select refers to. The outer condition is applied, and each piece gets the values of its outer group.
+ */
+
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
+import { castColumn } from '../../domain/columns/cast-column.js'
+import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { missingColumn } from '../../domain/columns/empty-column.js'
+import { takeTimes } from '../../domain/columns/take-values.js'
+import { constantStrings, gatherColumn } from '../operators/column-slice.js'
+import { filterRows } from '../operators/filter-rows.js'
+import type { Rows } from '../operators/rows.js'
+import type { PlanRef, SelectPlan } from '../plan/select-plan.js'
+import { settleCasts } from '../plan/settle-casts.js'
+import type { SeriesFrame } from '../result.js'
+import type { GroupPiece } from './group-pieces.js'
+
+export async function* subqueryPieces(
+  outer: SelectPlan,
+  inner: SelectPlan,
+  frames: AsyncIterable<SeriesFrame>,
+): AsyncGenerator<GroupPiece> {
+  const keys = [...outer.dimensions].sort(compareBytewise)
+  for await (const frame of frames) {
+    const rows = rowsOfFrame(outer, inner, frame)
+    if (rows.rowCount === 0) continue
+    yield { name: frame.name, values: keys.map((key) => tagOf(frame, key) ?? ''), rows, isLast: !frame.isPartial }
+  }
+}
+
+function rowsOfFrame(outer: SelectPlan, inner: SelectPlan, frame: SeriesFrame): Rows {
+  const readers = new Set(outer.calls.map(({ input }) => input.ref))
+  const [time] = frame.columns
+  const rows: Rows = {
+    rowCount: frame.rowCount,
+    times: time.column.values as BigInt64Array,
+    columns: outer.refs.map((ref, i) => columnOfRef(ref, inner, frame, readers.has(i))),
+  }
+  if (outer.condition === null) return rows
+  const condition = settleCasts(outer.condition, outer.conditionFields, (name) => hasColumn(inner, name))
+  const passing = filterRows(condition, frame.rowCount, ({ name }) => columnOfCondition(name, inner, frame))
+  if (passing.length === frame.rowCount) return rows
+  return {
+    rowCount: passing.length,
+    times: takeTimes(rows.times, passing),
+    columns: rows.columns.map((column) => gatherColumn(column, passing)),
+  }
+}
+
+function columnOfRef(ref: PlanRef, inner: SelectPlan, frame: SeriesFrame, isOfFunction: boolean): Column {
+  const { rowCount } = frame
+  const column = hasColumn(inner, ref.name) ? columnOfName(ref.name, inner, frame) : null
+  const type = ref.kind === 'field' ? ref.type : 'string'
+  if (column === null) return missingColumn(type, rowCount)
+  return isOfFunction ? castColumn(column, type, rowCount) : castNumbers(column, type, rowCount)
+}
+
+/** A tag by which only outer selects group is no column. */
+function hasColumn({ columns, ownDimensions }: SelectPlan, name: string): boolean {
+  return ownDimensions.includes(name) || columns.some(({ plainName }) => plainName === name)
+}
+
+/** A condition reads a column with its static type: integers divided by 2 lose their fraction. */
+function columnOfCondition(name: string, inner: SelectPlan, frame: SeriesFrame): Column {
+  const column = columnOfName(name, inner, frame) ?? constantStrings('', frame.rowCount)
+  const isInteger = inner.columns.find(({ plainName }) => plainName === name)?.staticType === 'integer'
+  return isInteger && column.type === 'float' ? castNumbers(column, 'integer', frame.rowCount) : column
+}
+
+/**
+ * Casts a column. NaN, as of `sqrt(-1)`, becomes a missing value. Functions use `castColumn` instead, which makes the
+ * same integer of NaN as Go (influxd 1.6.7).
+ */
+function castNumbers(column: Column, type: ColumnType, rowCount: number): Column {
+  const cast = castColumn(column, type, rowCount)
+  if (column.type !== 'float' || type === 'float') return cast
+  const validity = new Uint32Array(validityWordCount(rowCount))
+  for (let row = 0; row < rowCount; row++) {
+    if (isValid(column.validity, row) && !Number.isNaN(column.values[row])) setValid(validity, row)
+  }
+  return { ...cast, validity } as Column
+}
+
+/**
+ * Returns a column of the subquery, else a tag of the series. A tag that the series does not have is the empty string.
+ */
+function columnOfName(name: string, inner: SelectPlan, frame: SeriesFrame): Column | null {
+  const index = inner.columns.findIndex(({ plainName }) => plainName === name)
+  if (index >= 0) return frame.columns[index + 1].column
+  const value = tagOf(frame, name)
+  return value === null ? null : constantStrings(value, frame.rowCount)
+}
+
+function tagOf({ tags }: SeriesFrame, key: string): string | null {
+  return tags?.find(([tagKey]) => tagKey === key)?.[1] ?? null
+}

@@ -1,0 +1,326 @@
+/** The engine's side of the cluster, see replica.ts. */
+
+import { storeRecord } from '../apply-record.js'
+import { HyperbyteError } from '../domain/errors.js'
+import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
+import type { EngineState } from '../engine-state.js'
+import { FIRST_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
+import type { TypeClaim } from '../metadata/type-claims.js'
+import type { MetadataChanges } from '../metadata-changes.js'
+import type { DiskRecovery } from '../recovery/disk-recovery.js'
+import { parseJson, printJson } from '../registry/json-with-bigint.js'
+import { keysInTurn } from '../replay-wal.js'
+import { removalBy } from '../row-deletions.js'
+import type { Flusher } from '../upkeep/flusher.js'
+import type { RowDigests } from '../upkeep/row-digests.js'
+import {
+  checkRecord,
+  decodeRecord,
+  encodeReceived,
+  isForOtherNodes,
+  readAgreedIndex,
+  readReceived,
+  readRecordHead,
+  type SeriesKeys,
+  splitRecords,
+} from '../wal/wal-record.js'
+import type { LateWrites } from './late-writes.js'
+import { LocalBuckets } from './local-buckets.js'
+import type { LogPiece, Replica, ReplicaBuckets } from './replica.js'
+
+export interface LocalReplicaParts {
+  readonly state: EngineState
+  readonly changes: MetadataChanges
+  readonly flusher: Flusher
+  readonly disk: Pick<DiskRecovery, 'change'>
+  readonly digests: RowDigests
+  readonly turns: EventLoopTurns
+  readonly lateWrites: LateWrites
+}
+
+/** Some milliseconds of work. */
+const TURN_BYTES = 2 ** 17
+
+export class LocalReplica implements Replica {
+  readonly buckets: ReplicaBuckets
+  readonly #parts: LocalReplicaParts
+  /**
+   * Where to go on in this node's log for the records of another one: those behind `position` of its log come behind
+   * `sequence`.
+   */
+  readonly #marks = new Map<number, { readonly position: bigint; readonly sequence: bigint }>()
+
+  /** Whoever wrote a record behind `sequence` had applied the changes up to `index`. */
+  #sample = { sequence: 0n, index: 0 }
+  #settledIndex = 0
+
+  /** Resolves when all received records are in memory that came until now. The log takes them one after the other. */
+  #stored: Promise<void> = Promise.resolve()
+
+  readonly #keysOf: (database: string) => SeriesKeys
+
+  constructor(parts: LocalReplicaParts) {
+    this.#parts = parts
+    this.#keysOf = keysInTurn(parts.state)
+    this.buckets = new LocalBuckets(parts)
+  }
+
+  get lateWrites(): LateWrites {
+    return this.#parts.lateWrites
+  }
+
+  get instanceId(): string {
+    return this.#parts.state.instanceId
+  }
+
+  get level(): number {
+    return this.#parts.state.meta.level ?? FIRST_LEVEL
+  }
+
+  get logEnd(): bigint {
+    return this.#parts.state.stores.wal.acknowledgedSequence
+  }
+
+  get sharedEnd(): bigint {
+    return this.#parts.state.stores.wal.sharedSequence
+  }
+
+  get appliedIndex(): number {
+    return this.#parts.state.appliedIndex
+  }
+
+  settledIndex(): number {
+    const { wal } = this.#parts.state.stores
+    // A full disk may have refused the last records of the sample. The log gives their sequences to later ones.
+    if (this.logEnd >= this.#sample.sequence || wal.nextSequence <= this.#sample.sequence) {
+      this.#settledIndex = this.#sample.index
+      this.#sample = {
+        sequence: wal.nextSequence - 1n,
+        index: Math.min(this.appliedIndex, this.lateWrites.settledIndex),
+      }
+    }
+    return this.#settledIndex
+  }
+
+  countRemovals(index: number): number {
+    const { removals = [] } = this.#parts.state.meta
+    return removals.filter((removal) => removal.index <= index).length
+  }
+
+  fulfilledClaims(): readonly string[] {
+    const { meta, runtimes } = this.#parts.state
+    const isFulfilled = ({ database, retentionPolicy, startNs, measurement, fields }: TypeClaim): boolean => {
+      const types = runtimes
+        .get(database)
+        ?.fieldTypes.shardGroup(retentionPolicy, startNs)
+        ?.measurements.get(measurement)
+      return fields.every(([field]) => types?.has(field))
+    }
+    return (meta.typeClaims ?? []).filter(isFulfilled).map(({ id }) => id)
+  }
+
+  get isEmpty(): boolean {
+    const { databases, users } = this.#parts.state.meta
+    return databases.size === 0 && users.size === 0 && this.logEnd === 0n
+  }
+
+  get clock(): bigint {
+    return this.#parts.state.clock.read(this.#parts.state.options.nowNs())
+  }
+
+  get wallClockMs(): number {
+    return Number(this.#parts.state.options.nowNs() / 1000n) / 1000
+  }
+
+  hearClock(stamp: bigint): void {
+    this.#parts.state.clock.hear(stamp)
+  }
+
+  watchLog(listener: () => void): void {
+    this.#parts.state.stores.wal.onWritten = listener
+  }
+
+  giveRoom(): Promise<boolean> {
+    return this.#parts.state.stores.reserve.giveUp('all')
+  }
+
+  get keptLogByteCount(): number {
+    return this.#parts.state.stores.wal.keptByteCount
+  }
+
+  async readLog(after: bigint, byteCountMax: number): Promise<LogPiece | null> {
+    // Idle nodes ask once a second, and each look into LevelDB takes 2 ms.
+    if (after >= this.logEnd) return { records: Buffer.alloc(0), through: after }
+    return await this.#read(after, byteCountMax, (record) => (isForOtherNodes(record) ? record : null))
+  }
+
+  async readReceivedLog(origin: number, after: bigint, byteCountMax: number): Promise<LogPiece | null> {
+    const [end, logEnd] = [this.positionOf(origin), this.logEnd]
+    if (after >= end) return { records: Buffer.alloc(0), through: after }
+    const mark = this.#marks.get(origin)
+    const flushed = this.#parts.state.received.startOf(BigInt(origin), after)
+    if (flushed === null) return null
+    const start = mark !== undefined && mark.position <= after && mark.sequence > flushed ? mark.sequence : flushed
+    let position = after
+    const piece = await this.#read(start, byteCountMax, (bytes) => {
+      const received = readReceived(bytes)
+      if (received?.origin !== BigInt(origin)) return null
+      const { sequence } = readRecordHead(received.record)
+      if (sequence <= after) return null
+      position = sequence
+      return received.record
+    })
+    if (piece === null) return null
+    if (piece.through >= logEnd && position < end) position = end
+    this.#marks.set(origin, { position, sequence: piece.through })
+    return { records: piece.records, through: position }
+  }
+
+  /**
+   * `pick` returns what to take of a record, or null. Returns null when the record behind `after` is no longer there, or must no
+   * longer be given out.
+   */
+  async #read(
+    after: bigint,
+    byteCountMax: number,
+    pick: (record: Uint8Array) => Uint8Array | null,
+  ): Promise<LogPiece | null> {
+    const { wal } = this.#parts.state.stores
+    const recent = wal.recentRecords(after)
+    const snapshot = recent === null ? wal.snapshot() : null
+    const picked: Uint8Array[] = []
+    let byteCount = 0
+    let through = after
+    try {
+      for await (const group of recent ?? snapshot!.records(after)) {
+        for (const record of splitRecords(group)) {
+          const sequence = checkRecord(record)
+          if (sequence === null) {
+            throw new HyperbyteError('corrupt', `the record behind ${through} of the WAL is damaged`)
+          }
+          if (sequence <= after) continue
+          // Records were cut or lost. The reader gets those before the gap first.
+          if (sequence !== through + 1n) return through === after ? null : { records: Buffer.concat(picked), through }
+          through = sequence
+          const part = pick(record)
+          if (part === null) continue
+          if (this.#isTooOld(part)) return null
+          picked.push(part)
+          byteCount += part.length
+        }
+        if (byteCount >= byteCountMax) break
+      }
+      const isMissing = through === after && snapshot !== null && after < snapshot.lastSequence
+      return isMissing ? null : { records: Buffer.concat(picked), through }
+    } finally {
+      await snapshot?.close()
+    }
+  }
+
+  /** Its writer did not know of removals that the nodes have forgotten: the rows would come back. */
+  #isTooOld(record: Uint8Array): boolean {
+    return readAgreedIndex(record) < (this.#parts.state.meta.forgottenIndex ?? 0)
+  }
+
+  positionOf(origin: number): bigint {
+    return this.#parts.state.received.of(BigInt(origin))
+  }
+
+  passLog(origin: number, position: bigint): void {
+    this.#parts.state.received.note(BigInt(origin), position, this.logEnd, false)
+  }
+
+  async applyLog(origin: number, records: Uint8Array): Promise<bigint> {
+    const { state, flusher } = this.#parts
+    await flusher.waitForRoom()
+    const isNew = (record: Uint8Array): boolean => {
+      const sequence = checkRecord(record)
+      if (sequence === null) throw new HyperbyteError('corrupt', `node ${origin} sent a damaged record`)
+      return sequence > this.positionOf(origin)
+    }
+    const received = [...splitRecords(records)]
+    const fresh = received.filter(isNew)
+    await this.#storeAll(BigInt(origin), fresh)
+    await state.saveShardGroups()
+    flusher.flushIfDue()
+    const last = received.at(-1)
+    return (last && readRecordHead(last).timeNs) ?? 0n
+  }
+
+  /** Clients have their turns in between. Records of one turn share a sync, and while the disk works, the next ones are decoded. */
+  async #storeAll(origin: bigint, records: readonly Uint8Array[]): Promise<void> {
+    const storing: Promise<void>[] = []
+    const faults: unknown[] = []
+    let byteCount = 0
+    try {
+      for (const record of records) {
+        byteCount += record.length
+        if (byteCount > TURN_BYTES) {
+          await this.#parts.turns.next()
+          byteCount = record.length
+        }
+        if (faults.length > 0) break
+        storing.push(this.#store(origin, record).catch((fault) => void faults.push(fault)))
+      }
+    } catch (fault) {
+      faults.push(fault)
+    }
+    await Promise.all(storing)
+    if (faults.length > 0) throw faults[0]
+  }
+
+  /**
+   * Throws at once when it refuses the record. No later one may come in then: nobody would bring this one again.
+   * Rows of a database or policy that this node does not have are only in its log.
+   */
+  #store(origin: bigint, bytes: Uint8Array): Promise<void> {
+    const { state } = this.#parts
+    if (this.#isTooOld(bytes)) {
+      throw new HyperbyteError('unavailable', `node ${origin} sent a record from before a removal that it forgets`)
+    }
+    const { sequence: position, database, timeNs } = readRecordHead(bytes)
+    state.clock.hear(timeNs ?? 0n)
+    const runtime = state.runtimes.get(database)
+    const record = runtime === undefined ? null : decodeRecord(bytes, this.#keysOf)
+    // Rows go into the memtable in the order of the log, so nothing is waited for once the log has them.
+    const storing = state.stores.wal.append(encodeReceived(origin, bytes)).then((sequence) => {
+      state.received.note(origin, position, sequence)
+      if (runtime === undefined || record?.kind !== 'points') return
+      storeRecord(state, runtime, record, { sequence, timeNs: timeNs ?? 0n })
+    })
+    this.#stored = storing.catch(() => {})
+    // The record has ordinals of series until its rows are in the memtable.
+    void this.#stored.then(state.holds.changes.take())
+    return storing
+  }
+
+  async applyChange(command: MetaCommand, index: number): Promise<void> {
+    if (index <= this.appliedIndex) return
+    const { disk, changes } = this.#parts
+    if (command.kind === 'forget-removals') await this.#settle(command.index)
+    await disk.change(() => changes.carryOutAgreed(command, index), removalBy(command))
+  }
+
+  /** Before removals are forgotten, the rows that they have left go into files: a replay could not leave out the others any more. */
+  async #settle(index: number): Promise<void> {
+    const { state, flusher } = this.#parts
+    const { forgottenIndex = 0 } = state.meta
+    if (index <= forgottenIndex) return
+    // First, so that no older record comes in meanwhile.
+    state.meta = { ...state.meta, forgottenIndex: index }
+    // Those that came before still lose what was removed.
+    await this.#stored
+    await flusher.flushLog()
+  }
+
+  readState(): string {
+    return printJson(this.#parts.state.meta)
+  }
+
+  async takeState(state: string, index: number): Promise<void> {
+    if (index <= this.appliedIndex) return
+    const meta = parseJson(state) as MetaState
+    await this.#settle(meta.forgottenIndex ?? 0)
+    await this.#parts.disk.change(() => this.#parts.changes.takeOver(meta, index), null)
+  }
+}

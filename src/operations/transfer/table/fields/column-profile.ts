@@ -1,0 +1,197 @@
+/** Counts the kinds of cells in one column over all rows of all files, and derives the type of the field. */
+
+import type { FieldType } from '../../../../engine/index.js'
+import type { Cell } from '../cell.js'
+import { KIND, KIND_COUNT, kindOf } from '../values/read-number.js'
+
+export type DecimalSign = 'point' | 'comma'
+
+export interface OddCell {
+  readonly text: string
+  readonly line: number
+}
+
+/** After so many texts, and hardly any numbers, the rest of the column is skipped. */
+const TEXTS_ENOUGH = 10_000
+
+const SOME_POINT = KIND.pointInteger | KIND.pointFloat
+const SOME_COMMA = KIND.commaInteger | KIND.commaFloat
+const SOME_NUMBER = SOME_POINT | SOME_COMMA
+
+/** Numbers whose value depends on the decimal sign. */
+const OPEN_POINT = KIND.pointFloat | KIND.commaInteger
+const OPEN_COMMA = KIND.pointInteger | KIND.commaFloat
+
+/** Of which cells the first is kept for messages. */
+type Example = 'text' | 'point' | 'comma' | 'openPoint' | 'openComma' | 'code' | 'doubtful' | 'mark'
+
+/** Cells that say more than their number among the texts. */
+export type Special = 'numeral' | 'quantity' | 'nested'
+
+/** A number with a currency or a unit, which is not read as a number: `$1.50`, `850 ms`. */
+const QUANTITY =
+  /^(?:[-+]?(?:\p{Sc}|[A-Z]{3}\s)\s?[-+]?\d[\d.,'’\s]*|[-+]?\d[\d.,'’\s]*(?:\p{Sc}|[\p{L}µ°][\p{L}\d°/²³]{0,5}))$/u
+const NESTED = /^(?:\{.*\}|\[.*\])$/s
+
+function specialOf(text: string, kind: number, isTyped: boolean): Special | null {
+  if (kind & SOME_NUMBER) return kind & KIND.code ? null : 'numeral'
+  if (isTyped && NESTED.test(text)) return 'nested'
+  return QUANTITY.test(text) ? 'quantity' : null
+}
+
+export class ColumnProfile {
+  /** The separator of the files suggests a decimal point. */
+  isPointExpected = true
+  /** A file writes a whole number of the column as a float: `21.0`. */
+  isWrittenAsFloat = false
+  readonly #counts = new Uint32Array(KIND_COUNT)
+  readonly #specials = new Map<Special, { count: number; readonly first: OddCell }>()
+  #least = 0
+  #isSettled = false
+  readonly #firsts = new Map<Example, OddCell>()
+
+  /** `isTyped`: the file, such as JSON, has real numbers, so a text is none. */
+  add(cell: Cell, line: number, isTyped: boolean): void {
+    if (cell === null || this.#isSettled) return
+    let kind = kindOf(cell)
+    const isText = typeof cell === 'string' && (kind === KIND.text || (isTyped && (kind & SOME_NUMBER) !== 0))
+    if (isText) {
+      const special = specialOf(cell, kind, isTyped)
+      if (special !== null) this.#countSpecial(special, cell, line)
+      kind = KIND.text
+    } else if (isTyped && typeof cell === 'string' && kind === KIND.boolean) kind = KIND.text
+    const count = ++this.#counts[kind]
+    if (kind & SOME_NUMBER && (typeof cell !== 'string' || cell.includes('-'))) {
+      this.#noteNumber(typeof cell === 'string' ? Number.parseFloat(cell.replace(',', '.')) : Number(cell))
+    }
+    // Only the first cell of a kind is kept as an example.
+    if (count === 1) this.#keepFirst(kind, { text: String(cell), line })
+  }
+
+  #noteNumber(value: number): void {
+    if (value < this.#least) this.#least = value
+  }
+
+  #countSpecial(special: Special, text: string, line: number): void {
+    const known = this.#specials.get(special)
+    if (known === undefined) this.#specials.set(special, { count: 1, first: { text, line } })
+    else known.count++
+  }
+
+  #keepFirst(kind: number, cell: OddCell): void {
+    const keep = (name: Example): void => {
+      if (!this.#firsts.has(name)) this.#firsts.set(name, cell)
+    }
+    if (kind & KIND.code) keep('code')
+    if (kind & KIND.doubtful) keep('doubtful')
+    if (kind & (KIND.none | KIND.empty)) keep('mark')
+    if (kind === KIND.text) keep('text')
+    else if (kind === OPEN_POINT) keep('openPoint')
+    else if (kind === OPEN_COMMA) keep('openComma')
+    else if ((kind & SOME_NUMBER) !== 0 && (kind & SOME_COMMA) === 0) keep('point')
+    else if ((kind & SOME_NUMBER) !== 0 && (kind & SOME_POINT) === 0) keep('comma')
+  }
+
+  /** Adds a column of a file whose columns have types. `least`: its least number. */
+  addType(type: FieldType, least: number): void {
+    this.#noteNumber(least)
+    const { text, boolean, large, pointInteger, pointFloat, commaInteger, commaFloat } = KIND
+    const integer = pointInteger | commaInteger
+    const kind = { string: text, boolean, integer, unsigned: integer | large, float: pointFloat | commaFloat }[type]
+    this.#counts[kind]++
+  }
+
+  /** Call it after each block: it ends the counting for a column of texts. */
+  settle(): void {
+    const texts = this.#counts[KIND.text]
+    this.#isSettled = texts > TEXTS_ENOUGH && this.numberCount < texts / 10
+  }
+
+  /** The texts of this kind; null when there are none. */
+  special(kind: Special): { readonly count: number; readonly first: OddCell } | null {
+    return this.#specials.get(kind) ?? null
+  }
+
+  get numberCount(): number {
+    return this.#sum((kind) => (kind & SOME_NUMBER) !== 0)
+  }
+
+  get booleanCount(): number {
+    return this.#counts[KIND.boolean]
+  }
+
+  /** The least number; 0 when none is negative. */
+  get least(): number {
+    return this.#least
+  }
+
+  /** The first cell that stands for no value, such as N/A. */
+  get firstMark(): OddCell | null {
+    return this.#firsts.get('mark') ?? null
+  }
+
+  /** Whether the column has texts, so that its numbers prove nothing about other columns. */
+  get hasTexts(): boolean {
+    return this.#counts[KIND.text] > 0
+  }
+
+  /** The decimal sign that the numbers prove; null when both are possible, or neither fits all numbers. */
+  get provenSign(): DecimalSign | null {
+    const [isPoint, isComma] = [this.#firsts.has('point'), this.#firsts.has('comma')]
+    return isPoint === isComma ? null : isPoint ? 'point' : 'comma'
+  }
+
+  /** An example such as 1.234 or 1,234, when no other number in the column proves the decimal sign. */
+  openNumber(sign: DecimalSign): OddCell | null {
+    if (this.#firsts.has('point') || this.#firsts.has('comma')) return null
+    return this.#firsts.get(sign === 'point' ? 'openPoint' : 'openComma') ?? null
+  }
+
+  /** null when no cell has a value. */
+  type(sign: DecimalSign): FieldType | null {
+    const [integer, float] =
+      sign === 'point' ? [KIND.pointInteger, KIND.pointFloat] : [KIND.commaInteger, KIND.commaFloat]
+    const texts = this.textCount(sign)
+    const booleans = this.#counts[KIND.boolean]
+    const numbers = this.numberCount - (texts - this.#counts[KIND.text])
+    if (texts > 0 || (booleans > 0 && numbers > 0)) return 'string'
+    if (booleans > 0) return 'boolean'
+    if (numbers === 0) return null
+    if (this.#sum((kind) => (kind & float) !== 0 && (kind & integer) === 0) > 0) return 'float'
+    if (this.#sum((kind) => (kind & KIND.large) !== 0) === 0) return 'integer'
+    return this.#least < 0 ? 'float' : 'unsigned'
+  }
+
+  /** A cell that shows that the numbers of the column are codes, such as 08001; null when they are numbers. */
+  code(sign: DecimalSign): OddCell | null {
+    const [integer, float] =
+      sign === 'point' ? [KIND.pointInteger, KIND.pointFloat] : [KIND.commaInteger, KIND.commaFloat]
+    const code = this.#firsts.get('code')
+    if (code !== undefined) return code
+    const isFloat = (kind: number): boolean => (kind & float) !== 0 && (kind & (integer | KIND.doubtful)) === 0
+    return this.#sum(isFloat) > 0 ? null : (this.#firsts.get('doubtful') ?? null)
+  }
+
+  /** Number of cells that are no numbers with this decimal sign. */
+  textCount(sign: DecimalSign): number {
+    const some = sign === 'point' ? SOME_POINT : SOME_COMMA
+    return this.#counts[KIND.text] + this.#sum((kind) => (kind & SOME_NUMBER) !== 0 && (kind & some) === 0)
+  }
+
+  /** The first cell that is no number with this decimal sign. */
+  firstText(sign: DecimalSign): OddCell | null {
+    return this.#firsts.get('text') ?? this.#firsts.get(sign === 'point' ? 'comma' : 'point') ?? null
+  }
+
+  /** The first number with decimals. */
+  firstFloat(sign: DecimalSign): OddCell | null {
+    return this.#firsts.get(sign) ?? this.#firsts.get(sign === 'point' ? 'openPoint' : 'openComma') ?? null
+  }
+
+  #sum(isCounted: (kind: number) => boolean): number {
+    let sum = 0
+    for (let kind = 0; kind < KIND_COUNT; kind++)
+      if (this.#counts[kind] > 0 && isCounted(kind)) sum += this.#counts[kind]
+    return sum
+  }
+}

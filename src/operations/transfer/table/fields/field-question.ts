@@ -1,0 +1,17 @@
+/** A field whose type is to be decided, and the flag that decides it. */
+
+import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import type { FieldType } from '../../../../engine/index.js'
+
+export interface FieldQuestion {
+  readonly measurement: string
+  readonly field: string
+  /** Column of the field, for advice; '' when each row names its field. */
+  readonly column: string
+  /** The type that the user or the file named; null = the cells decide. */
+  readonly told: FieldType | null
+}
+
+export function mapTo({ column, field }: FieldQuestion, name: string, type: FieldType): string {
+  return `--map ${quoteForShell(`${column || field}=field:${name}:${type}`)}`
+}

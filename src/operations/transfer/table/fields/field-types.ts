@@ -1,0 +1,174 @@
+/**
+ * Decides the types of the fields, by measurement, over all files of an import. A field that the target has keeps its
+ * type; when that cannot hold the cells, the import stops before it writes.
+ */
+
+import type { FieldType } from '../../../../engine/index.js'
+import { TableFault } from '../cell.js'
+import { doubtOfMark } from '../values/missing-marks.js'
+import { ColumnProfile, type DecimalSign, type OddCell } from './column-profile.js'
+import { emptinessOf, noNumbers, oddityOf } from './field-oddity.js'
+import { type FieldQuestion, mapTo } from './field-question.js'
+
+export interface FieldDecision {
+  /** null = no cell has a value, so the column decides no type and is left out. */
+  readonly type: FieldType | null
+  readonly sign: DecimalSign
+  /** The user or the file named the type; otherwise the cells decided it. */
+  readonly isTold: boolean
+  /** What the user may not expect, such as text that looks like numbers; null = nothing. */
+  readonly oddity: string | null
+}
+
+/** Types of the fields in the target. A field has several when its shards differ. */
+export type ExistingTypes = ReadonlyMap<string, readonly FieldType[]>
+
+export class FieldSurvey {
+  readonly #measurements = new Map<string, Map<string, ColumnProfile>>()
+  /** The decimal sign that the user named; null = the cells decide. */
+  readonly #askedSign: DecimalSign | null
+
+  constructor(askedSign: DecimalSign | null) {
+    this.#askedSign = askedSign
+  }
+
+  get measurements(): readonly string[] {
+    return [...this.#measurements.keys()]
+  }
+
+  profileOf(measurement: string, field: string): ColumnProfile {
+    let fields = this.#measurements.get(measurement)
+    if (fields === undefined) this.#measurements.set(measurement, (fields = new Map()))
+    let profile = fields.get(field)
+    if (profile === undefined) fields.set(field, (profile = new ColumnProfile()))
+    return profile
+  }
+
+  settle(): void {
+    for (const fields of this.#measurements.values()) for (const profile of fields.values()) profile.settle()
+  }
+
+  /**
+   * Throws `TableFault` when it is not clear whether 1.234 is more than a thousand, and when the target has another
+   * type for the field.
+   */
+  decide(question: FieldQuestion, existing: ExistingTypes): FieldDecision {
+    const { measurement, field, told } = question
+    const profile = this.profileOf(measurement, field)
+    const known = existing.get(field) ?? []
+    const { sign, doubt: signDoubt } = told === 'string' || told === 'boolean' ? POINT : this.#signOf(question, profile)
+    if (told !== null) return { type: asKnown(question, told, known), sign, isTold: true, oddity: signDoubt }
+    const doubt = signDoubt ?? doubtOfMark(field, profile.least)
+    const number = profile.type(sign)
+    const isCode = number !== null && number !== 'string' && number !== 'boolean' && profile.code(sign) !== null
+    // The target knows better than the cells whether 007 is a number.
+    const isText = isCode && !known.some((type) => canHold(type, number))
+    // 21.0 makes a new field a float, and still fits into an integer field.
+    const isFloat = number === 'integer' && profile.isWrittenAsFloat && known.length === 0
+    const own = isText ? 'string' : isFloat ? 'float' : number
+    if (own === null) {
+      if (known.includes('string')) return { type: 'string', sign, isTold: false, oddity: null }
+      return { type: null, sign, isTold: false, oddity: known.length === 0 ? emptinessOf(question, profile) : null }
+    }
+    const isFitting = (one: FieldType): boolean => canHold(one, own) && !(one === 'unsigned' && profile.least < 0)
+    const type = known.length === 0 || known.includes(own) ? own : known.find(isFitting)
+    if (type === undefined) throw conflictOf(question, profile, { sign, own, known: known[0] })
+    return { type, sign, isTold: false, oddity: type === 'string' ? oddityOf(question, profile, sign, known) : doubt }
+  }
+
+  #signOf({ field, told }: FieldQuestion, profile: ColumnProfile): SignDecision {
+    // The sign does not matter for a column of texts, unless the user wants the numbers among them.
+    const isNeeded = told !== null || !profile.hasTexts
+    // Loggers write some columns with a point and others with a comma, so a column that proves its sign keeps it.
+    const sign = (isNeeded ? profile.provenSign : null) ?? this.#askedSign
+    if (sign !== null) return { sign, doubt: null }
+    const others = this.#provenByOthers()
+    const { isPointExpected } = profile
+    const [point, comma] = isNeeded ? [profile.openNumber('point'), profile.openNumber('comma')] : [null, null]
+    const open = comma ?? point
+    if (open === null) return { sign: isPointExpected ? 'point' : (others ?? 'point'), doubt: null }
+    const isPoint = isPointExpected && comma === null
+    if (isPoint && others !== 'comma') return POINT
+    if (!isPoint && others !== null) return { sign: others, doubt: doubtOf(field, open, others) }
+    throw new TableFault(
+      `${field}: is ${open.text} in line ${open.line} more than a thousand? Add --decimal-comma or --no-decimal-comma`,
+      { answers: ['--decimal-comma', '--no-decimal-comma'] },
+    )
+  }
+
+  /** All columns of a file use one decimal sign, so another column may prove it. */
+  #provenByOthers(): DecimalSign | null {
+    const signs = new Set<DecimalSign>()
+    for (const fields of this.#measurements.values()) {
+      for (const { provenSign, hasTexts } of fields.values())
+        if (provenSign !== null && !hasTexts) signs.add(provenSign)
+    }
+    return signs.size === 1 ? [...signs][0] : null
+  }
+}
+
+interface SignDecision {
+  readonly sign: DecimalSign
+  /** Says that a number is more than a thousand only because of other columns; null = nothing to say. */
+  readonly doubt: string | null
+}
+
+const POINT: SignDecision = { sign: 'point', doubt: null }
+
+function doubtOf(field: string, { text, line }: OddCell, sign: DecimalSign): string | null {
+  const [group, flag] = sign === 'comma' ? ['.', '--no-decimal-comma'] : [',', '--decimal-comma']
+  if (!text.includes(group)) return null
+  const value = text.replaceAll(group, '')
+  return `${field}: ${text} in line ${line} is read as ${value}, because other columns have a decimal ${sign}; ${flag} reads it the other way`
+}
+
+/** Whether a field of the type `known` can take values of the type `own` without a loss. */
+function canHold(known: FieldType, own: FieldType): boolean {
+  if (known === own || known === 'string') return true
+  if (known === 'float') return own === 'integer' || own === 'unsigned'
+  return known === 'integer' || known === 'unsigned' ? own === 'integer' : false
+}
+
+/** The type for a field whose type is told; the target's when that can hold the values. */
+function asKnown(question: FieldQuestion, told: FieldType, known: readonly FieldType[]): FieldType {
+  if (known.length === 0 || known.includes(told)) return told
+  const wider = known.find((type) => type !== 'string' && canHold(type, told))
+  if (wider !== undefined) return wider
+  const { measurement, field } = question
+  const other = mapTo(question, `${field}_${told}`, told)
+  throw new TableFault(
+    `${field} is ${nameOf(known[0])} in the target, so it cannot be ${nameOf(told)}; ${other} stores it beside the old values, and DROP MEASUREMENT "${measurement}" removes those`,
+    { answers: [other] },
+  )
+}
+
+interface Conflict {
+  readonly sign: DecimalSign
+  readonly own: FieldType
+  readonly known: FieldType
+}
+
+function conflictOf(question: FieldQuestion, profile: ColumnProfile, { sign, own, known }: Conflict): TableFault {
+  const { field } = question
+  const keep = mapTo(question, field, known)
+  const other = mapTo(question, `${field}_${own}`, own)
+  const odd = own === 'string' ? profile.firstText(sign) : own === 'float' ? profile.firstFloat(sign) : null
+  const example = odd === null ? '' : `, such as ${JSON.stringify(odd.text)} in line ${odd.line}`
+  const texts = profile.textCount(sign)
+  const isText = own === 'string' && odd !== null && known !== 'boolean'
+  const what = isText ? noNumbers(texts, texts + profile.numberCount) : `it has values of the type ${own}`
+  const ways = [
+    { flag: keep, effect: 'leaves out what does not fit' },
+    { flag: other, effect: 'stores all in another field' },
+  ]
+  // To leave out texts among numbers is what most want, to leave out numbers is not.
+  if (own !== 'string') ways.reverse()
+  const advice = ways.map(({ flag, effect }) => `${flag} ${effect}`).join(', ')
+  return new TableFault(`${field} is ${nameOf(known)} in the target, but ${what}${example}; ${advice}`, {
+    answers: ways.map(({ flag }) => flag),
+  })
+}
+
+function nameOf(type: FieldType): string {
+  return type === 'integer' || type === 'unsigned' ? `an ${type}` : `a ${type}`
+}

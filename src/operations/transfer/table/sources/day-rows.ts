@@ -1,0 +1,93 @@
+/**
+ * Reads tables in which a row is a day and a column a time of that day, as the portals of meters write them. Each cell
+ * becomes a row of its own:
+ *
+ *   Day;00:00-12:00;12:00-00:00          Day;value
+ *   2024-03-13;0,5;1,5              →    2024-03-13 00:00;0,5
+ *                                        2024-03-13 12:00;1,5
+ */
+
+import type { Cell, Heading, RowBlock, TableSource } from '../cell.js'
+import { isNoValue, KIND, kindOf } from '../values/read-number.js'
+import { parseTime, startOfPeriod } from '../values/read-time.js'
+
+interface DayPart {
+  readonly index: number
+  readonly clock: string
+}
+
+/** `below`: the next row. */
+export function isDayHeading(row: readonly Cell[], below: readonly Cell[]): boolean {
+  const parts = partsOf(row)
+  return parts.length > 0 && !row.some(isDay) && below.some(isDay) && parts.some(({ index }) => isNumber(below[index]))
+}
+
+/** The columns whose names are times of day; none unless there are several, in rising order. */
+function partsOf(names: readonly Cell[]): DayPart[] {
+  const parts = names.flatMap((name, index) => {
+    const clock = startOfPeriod(String(name))
+    const written = parseTime(clock)
+    return written?.date === null ? [{ index, clock, ns: written.clockNs! }] : []
+  })
+  if (parts.length < 2) return []
+  // Columns that are named after their end have midnight last.
+  const last = parts[parts.length - 1]
+  if (last.ns === 0n) Object.assign(last, { clock: '24:00', ns: 86_400_000_000_000n })
+  return parts.every(({ ns }, at) => at === 0 || ns > parts[at - 1].ns) ? parts : []
+}
+
+function isDay(cell: Cell): boolean {
+  const written = typeof cell === 'string' ? parseTime(cell) : null
+  return written !== null && written.date !== null && (written.clockNs ?? 0n) === 0n
+}
+
+function isNumber(cell: Cell = null): boolean {
+  return !isNoValue(cell) && kindOf(cell) !== KIND.text
+}
+
+/** Other tables pass unchanged. `isNamed`: whether a flag or a tag of the target names the column. */
+export function spreadDayRows(source: TableSource, isNamed: (name: string) => boolean): TableSource {
+  const remarks = new Set<string>()
+  return {
+    isPointExpected: source.isPointExpected,
+    is1904: source.is1904 ?? false,
+    unnamed: source.unnamed,
+    get remarks() {
+      return [...(source.remarks ?? []), ...remarks]
+    },
+    close: () => source.close(),
+    async *read(refuse) {
+      let known: Heading | null = null
+      let spread: ((block: RowBlock) => RowBlock) | null = null
+      for await (const block of source.read(refuse)) {
+        if (block.heading !== known) spread = spreaderOf(block, isNamed)
+        known = block.heading
+        if (spread !== null)
+          remarks.add('its columns are times of day, so each of their cells is a point with the field value')
+        yield spread?.(block) ?? block
+      }
+    },
+  }
+}
+
+/** null when the rows are no days, or flags say what the columns are. */
+function spreaderOf({ heading, rows: first }: RowBlock, isNamed: (name: string) => boolean) {
+  const { names, isTyped } = heading
+  const parts = partsOf(names)
+  if (parts.length === 0 || parts.some(({ index }) => isNamed(names[index]))) return null
+  const others = [...names.keys()].filter((at) => !parts.some(({ index }) => index === at))
+  const day = others.find((at) => first.some((row) => isDay(row[at])))
+  if (day === undefined || heading.roles.some((role) => role !== null)) return null
+  const own = [...others.map((at) => names[at]), 'value']
+  const spread = { names: own, roles: own.map(() => null), isTyped }
+  const cellOf = (row: readonly Cell[], at: number, part: DayPart): Cell => {
+    if (at === day) return `${String(row[at] ?? '').replace(/[T ]00:00(?::00(?:\.0+)?)?$/, '')} ${part.clock}`
+    // A number such as the total of the day counts once.
+    return part === parts[0] || isNamed(names[at]) || !isNumber(row[at]) ? row[at] : null
+  }
+  return ({ rows, lines }: RowBlock): RowBlock => ({
+    heading: spread,
+    rows: rows.flatMap((row) => parts.map((part) => [...others.map((at) => cellOf(row, at, part)), row[part.index]])),
+    lines: lines.flatMap((line) => parts.map(() => line)),
+  })
+}

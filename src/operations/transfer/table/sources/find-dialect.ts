@@ -1,0 +1,88 @@
+/** Finds the sign that separates cells, from the beginning of a text file. Pure. */
+
+import { type Cell, TableFault } from '../cell.js'
+import { CsvCutter, type CsvDialect } from './csv-cutter.js'
+import { isValue, usualWidth, widthOf } from './find-heading.js'
+
+const SEPARATORS = [',', ';', '\t', '|'] as const
+/** Only when no other sign separates cells: dates and texts have blanks too. */
+const BLANK = ' '
+
+/** Spreadsheets read the separator from such a first line. */
+const SEPARATOR_LINE = /^"?sep=(.)"?\r?\n?$/i
+
+export interface FoundDialect extends CsvDialect {
+  /** The first rows, without a `sep=` line. */
+  readonly rows: readonly (readonly Cell[])[]
+  readonly lines: readonly number[]
+  /** Line of the first row, behind a `sep=` line. */
+  readonly firstLine: number
+}
+
+/** `separator`: '' = detect it. Throws when no sign separates cells. */
+export function findDialect(start: string, isWhole: boolean, separator: string): FoundDialect {
+  const firstEnd = start.search(/\r|\n/)
+  const told = SEPARATOR_LINE.exec(start.slice(0, firstEnd === -1 ? start.length : firstEnd))?.[1] ?? ''
+  const firstLine = told === '' ? 1 : 2
+  const isAsked = separator !== '' || told !== ''
+  const candidates = isAsked ? [separator || told] : SEPARATORS
+  const best = candidates
+    .map((candidate) => tryDialect(start, isWhole, candidate, firstLine))
+    .reduce((best, one) => (one.score > best.score ? one : best))
+  const found = best.score > 0 || isAsked ? best : tryDialect(start, isWhole, BLANK, firstLine)
+  if (found.rows.length === 0) throw new TableFault('it has no rows')
+  if (found.score <= 0 && !isAsked) {
+    throw new TableFault(
+      'nothing separates its cells: no comma, semicolon, tab, | or blank; name the sign with --separator',
+      {
+        answers: ['--separator SIGN'],
+      },
+    )
+  }
+  return { ...found, firstLine }
+}
+
+const SAMPLE_ROWS = 200
+
+function cutSample(start: string, isWhole: boolean, dialect: CsvDialect, firstLine: number) {
+  const { rows, lines } = new CsvCutter(dialect, () => {}).push(start, isWhole)
+  const kept = [...rows.keys()].flatMap((index) => (lines[index] >= firstLine ? [index] : [])).slice(0, SAMPLE_ROWS)
+  return { rows: kept.map((index) => rows[index]), lines: kept.map((index) => lines[index]) }
+}
+
+interface TriedDialect extends Omit<FoundDialect, 'firstLine'> {
+  /** The right sign gives most rows the same number of cells, and makes many cells numbers or times. */
+  readonly score: number
+}
+
+function tryDialect(start: string, isWhole: boolean, separator: string, firstLine: number): TriedDialect {
+  try {
+    const plain = { separator, areBlanksSkipped: separator === BLANK }
+    const sample = cutSample(start, isWhole, plain, firstLine)
+    if (!areBlanksAfter(sample.rows)) return { ...plain, ...sample, score: scoreOf(sample.rows) }
+    const skipping = { separator, areBlanksSkipped: true }
+    const skipped = cutSample(start, isWhole, skipping, firstLine)
+    return { ...skipping, ...skipped, score: scoreOf(skipped.rows) }
+  } catch (error) {
+    if (!(error instanceof TableFault)) throw error
+    // A quote stays open with this sign; another sign may be right.
+    return { separator, areBlanksSkipped: false, rows: [['']], lines: [firstLine], score: -1 }
+  }
+}
+
+function scoreOf(rows: readonly (readonly Cell[])[]): number {
+  const filled = rows.filter((row) => row.some((cell) => cell !== null && cell !== ''))
+  const width = usualWidth(filled)
+  if (width < 2) return 0
+  const alike = filled.filter((row) => row.length === width)
+  const cells = alike.flat().filter((cell) => cell !== null)
+  return alike.length / filled.length + cells.filter(isValue).length / Math.max(1, cells.length)
+}
+
+/**
+ * Whether separators are followed by a blank, as in `time, temp, ok`. Looks at the first row with more than one cell.
+ */
+function areBlanksAfter(rows: readonly (readonly Cell[])[]): boolean {
+  const wide = rows.find((row) => widthOf(row) > 1)
+  return wide?.slice(1, widthOf(wide)).every((cell) => typeof cell === 'string' && /^ \S/.test(cell)) ?? false
+}

@@ -1,0 +1,149 @@
+/**
+ * Recognises answers that somebody saved as JSON, and makes rows of them:
+ *
+ *   {"results":[{"series":[{"name","tags","columns","values"}]}]}     `/query` of InfluxDB
+ *   {"schema":{"fields":[…]},"data":{"values":[[…]]}}                 a data frame of Grafana, as its panels show it
+ *   {"results":{"A":{"frames":[…]}}}                                  `/api/ds/query` of Grafana
+ *   {"target":"…","datapoints":[[value, ms]]}                         panels of older versions of Grafana
+ */
+
+import { TableFault } from '../cell.js'
+import { cellOf, isObject, type JsonObject } from './json-values.js'
+
+/** A row whose tags and time are known. */
+export class AnswerRow {
+  /** null when the answer does not name it. */
+  readonly measurement: string | null
+  readonly tags: JsonObject
+  /** In nanoseconds when it is a bigint; otherwise as InfluxDB writes it. */
+  readonly time: unknown
+  readonly values: JsonObject
+
+  constructor(measurement: string | null, tags: JsonObject, time: unknown, values: JsonObject) {
+    this.measurement = measurement
+    this.tags = tags
+    this.time = time
+    this.values = values
+  }
+}
+
+type Reader = (object: JsonObject) => Iterable<AnswerRow>
+
+/** null when the object is no such answer. Throws `TableFault` when it says that a query failed. */
+export function answerRows(object: JsonObject): Iterable<AnswerRow> | null {
+  const { error } = object
+  if (typeof error === 'string' && ('statement_id' in object || Object.keys(object).length === 1)) {
+    throw new TableFault(`it is the answer of a query that failed: ${error}`)
+  }
+  const read = readerOf(object)
+  if (read !== null) return read(object)
+  const parts = ['results', 'series', 'frames'].flatMap((key) => listIn(object[key]))
+  const found = parts.map((part) => answerRows(part))
+  if (!found.some((rows) => rows !== null) && !parts.some((part) => 'statement_id' in part)) return null
+  return concat(found)
+}
+
+function* concat(parts: readonly (Iterable<AnswerRow> | null)[]): Generator<AnswerRow> {
+  for (const rows of parts) if (rows !== null) yield* rows
+}
+
+/** The objects in a list, or those that an object has by name. */
+function listIn(value: unknown): readonly JsonObject[] {
+  const list = Array.isArray(value) ? value : isObject(value) ? Object.values(value) : []
+  return list.filter(isObject)
+}
+
+function readerOf(object: JsonObject): Reader | null {
+  const { columns, values, datapoints, points, schema, data, fields } = object
+  if (Array.isArray(columns) && isListOfLists(values)) return influxRows
+  if (isListOfLists(datapoints ?? (typeof object['name'] === 'string' ? points : null))) return datapointRows
+  if (isObject(schema) && areFields(schema['fields']) && isObject(data) && isListOfLists(data['values'] ?? [])) {
+    return frameRows
+  }
+  const isFrame = areFields(fields) && fields.length > 0 && fields.every(({ values }) => values !== undefined)
+  return isFrame && schema === undefined && data === undefined ? frameRows : null
+}
+
+function isListOfLists(value: unknown): boolean {
+  return Array.isArray(value) && value.every(Array.isArray)
+}
+
+function areFields(value: unknown): value is FrameField[] {
+  const isField = (one: unknown) =>
+    isObject(one) && typeof one['name'] === 'string' && Array.isArray(one['values'] ?? [])
+  return Array.isArray(value) && value.every(isField)
+}
+
+function* influxRows({ name, tags, columns, values }: JsonObject): Generator<AnswerRow> {
+  const names = (columns as readonly unknown[]).map((column) => String(cellOf(column)))
+  const time = names.indexOf('time')
+  for (const row of values as readonly (readonly unknown[])[]) {
+    const entries = names.flatMap((column, index) => (index === time ? [] : [[column, row[index]] as const]))
+    yield new AnswerRow(
+      typeof name === 'string' ? name : null,
+      isObject(tags) ? tags : {},
+      cellOf(row[time]),
+      Object.fromEntries(entries),
+    )
+  }
+}
+
+function* datapointRows({ target, name, datapoints, points }: JsonObject): Generator<AnswerRow> {
+  const tags = seriesTag(target ?? name)
+  for (const [value, ms] of (datapoints ?? points) as readonly (readonly unknown[])[]) {
+    yield new AnswerRow(null, tags, toNs(cellOf(ms), 0), { Value: value })
+  }
+}
+
+/** The tag that Grafana's CSV has for the name of a series. */
+function seriesTag(name: unknown): JsonObject {
+  return typeof name === 'string' && name !== '' ? { Series: name } : {}
+}
+
+interface FrameField {
+  readonly name: string
+  readonly type?: string
+  readonly labels?: JsonObject | null
+  readonly config?: { readonly displayNameFromDS?: string } | null
+  readonly values?: readonly unknown[]
+}
+
+/** Fields with the same labels are values of one series. */
+function* frameRows(frame: JsonObject): Generator<AnswerRow> {
+  const { fields, name } = (isObject(frame['schema']) ? frame['schema'] : frame) as {
+    readonly fields: readonly FrameField[]
+    readonly name?: string
+  }
+  const data = (frame['data'] ?? {}) as { readonly values?: readonly (readonly unknown[])[]; readonly nanos?: unknown }
+  const columns = fields.map(({ values }, index) => data.values?.[index] ?? values ?? [])
+  const time = fields.findIndex(({ type }) => type === 'time')
+  if (time === -1 && fields.length > 0) {
+    throw new TableFault(
+      `a data frame has no field with times (there are ${fields.map((field) => field.name).join(', ')})`,
+    )
+  }
+  const nanos = (Array.isArray(data.nanos) ? (data.nanos[time] ?? []) : []) as readonly number[]
+  const series = new Map<string, { readonly tags: JsonObject; readonly indexes: number[] }>()
+  for (const [index, field] of fields.entries()) {
+    if (index === time) continue
+    const isNamed = field.name.toLowerCase() !== 'value' || Object.keys(field.labels ?? {}).length > 0
+    const tags = isNamed ? (field.labels ?? {}) : seriesTag(field.config?.displayNameFromDS ?? name)
+    const key = JSON.stringify(Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1)))
+    const known = series.get(key)
+    if (known === undefined) series.set(key, { tags, indexes: [index] })
+    else known.indexes.push(index)
+  }
+  for (const { tags, indexes } of series.values()) {
+    for (const [row, ms] of (columns[time] ?? []).entries()) {
+      const values = Object.fromEntries(indexes.map((index) => [fields[index].name, columns[index][row]]))
+      yield new AnswerRow(null, tags, toNs(cellOf(ms), Number.isInteger(nanos[row]) ? nanos[row] : 0), values)
+    }
+  }
+}
+
+/** Grafana writes milliseconds, and what is finer in a list of its own. */
+function toNs(ms: unknown, nanos: number): bigint | null {
+  if (typeof ms === 'string') return toNs(Date.parse(ms), nanos)
+  const isNumber = (typeof ms === 'bigint' || typeof ms === 'number') && Number.isFinite(Number(ms) * 1000)
+  return isNumber ? BigInt(Math.round(Number(ms) * 1000)) * 1000n + BigInt(nanos) : null
+}

@@ -1,0 +1,101 @@
+/**
+ * Reads a sheet of an .xlsx workbook as blocks of rows. Depending on their format, cells are numbers, booleans, times
+ * or texts.
+ */
+
+import { readFileSync, statSync } from 'node:fs'
+import { type Cell, type Heading, type RowBlock, rowsPerBlock, TableFault, type TableSource } from '../cell.js'
+import { readSheet, type Sheet, type SheetRow, sheetFlags } from '../workbook/read-sheet.js'
+import { findHeading, headingIn, widthOf } from './find-heading.js'
+import { knownRoles } from './known-headings.js'
+
+export interface SheetSourceOptions {
+  readonly path: string
+  /** Name or number from 1; '' = the first visible worksheet. */
+  readonly sheet: string
+  /** null = find the heading. */
+  readonly headingLine: number | null
+  readonly isTimeName: (name: string) => boolean
+  /** null = no limit from the user. */
+  readonly rowsPerBlockMax: number | null
+}
+
+/** The whole sheet is held in memory, which takes about 20 times the size of its file. */
+const FILE_BYTES_MAX = 50 * 2 ** 20
+
+export class SheetSource implements TableSource {
+  readonly #options: SheetSourceOptions
+  readonly #heading: Heading
+  /** Index of the first row below the heading. */
+  readonly #firstRow: number
+  #sheet: Sheet | null
+  readonly isPointExpected = true
+  readonly is1904: boolean
+  readonly unnamed: readonly string[]
+  readonly remarks: readonly string[]
+
+  private constructor(options: SheetSourceOptions, sheet: Sheet) {
+    const { headingLine, isTimeName } = options
+    const width = sheet.rows.reduce((most, { cells }) => Math.max(most, cells.length), 0)
+    const first = sheet.rows.slice(0, 200)
+    const rows = first.map((row) => cellsOf(row, width))
+    const told = first.findIndex(({ line }) => line === headingLine)
+    const { index, names, unnamed } = headingLine === null ? findHeading(rows, isTimeName) : headingIn(rows, told)
+    this.#options = options
+    this.#heading = { names, roles: knownRoles(names), isTyped: true }
+    this.#firstRow = index + 1
+    this.#sheet = sheet
+    this.is1904 = sheet.is1904
+    this.unnamed = unnamed
+    this.remarks = sheet.uncomputed.map(
+      (column) =>
+        `${names[column] ?? `column${column}`} has formulas without a result, which are left out; open the workbook in a spreadsheet program, recalculate and save it`,
+    )
+  }
+
+  static async open(options: SheetSourceOptions): Promise<SheetSource> {
+    return new SheetSource(options, await openSheet(options))
+  }
+
+  async *read(): AsyncGenerator<RowBlock> {
+    this.#sheet ??= await openSheet(this.#options)
+    const all = this.#sheet.rows
+    const width = this.#heading.names.length
+    const step = rowsPerBlock(width, this.#options.rowsPerBlockMax)
+    for (let at = this.#firstRow; at < all.length; at += step) {
+      const rows = all.slice(at, at + step).filter((row) => widthOf(cellsOf(row, width)) > 0)
+      if (rows.length === 0) continue
+      yield {
+        heading: this.#heading,
+        rows: rows.map((row) => cellsOf(row, width)),
+        lines: rows.map(({ line }) => line),
+      }
+    }
+  }
+
+  close(): void {
+    this.#sheet = null
+  }
+}
+
+function cellsOf({ cells }: SheetRow, width: number): Cell[] {
+  return Array.from({ length: width }, (_, column) => cells[column] ?? null)
+}
+
+async function openSheet({ path, sheet: wanted }: SheetSourceOptions): Promise<Sheet> {
+  if (statSync(path).size > FILE_BYTES_MAX) {
+    throw new TableFault('it is larger than 50 MiB; save the sheet as CSV and import that')
+  }
+  const bytes = readFileSync(path)
+  if (bytes.toString('hex', 0, 4) === 'd0cf11e0') {
+    throw new TableFault('it has a password, or the old format .xls; save it as .xlsx without a password')
+  }
+  const sheet = await readSheet(bytes, wanted).catch((cause: Error) => {
+    if (cause instanceof TableFault) throw cause
+    throw new TableFault(`it is no workbook that can be read: ${cause.message}`, { cause })
+  })
+  if (sheet.rows.some(({ cells }) => cells.length > 1)) return sheet
+  const advice =
+    sheet.others.length === 0 ? '' : `; name another one with --sheet (there are ${sheet.others.join(', ')})`
+  throw new TableFault(`the sheet ${sheet.name} is no table${advice}`, { answers: sheetFlags(sheet.others) })
+}

@@ -1,0 +1,261 @@
+/**
+ * Decides how the times of a column are written: the unit of numbers, the order of day and month. When the column is
+ * ambiguous, the error names the flag that decides.
+ */
+
+import { type Cell, TableFault } from '../cell.js'
+import {
+  compileTimePattern,
+  type DateOrder,
+  parseStart,
+  plainIsoToNs,
+  readTime,
+  type TimeFormat,
+  type TimeUnit,
+  UTC,
+} from './read-time.js'
+
+export interface TimeWishes {
+  readonly unit: TimeUnit
+  /** `dmy`, `mdy`, `ymd`, `excel` or a pattern of `strptime`; '' = the column decides. */
+  readonly format: string
+  /** Time zone of times that name none; '' = UTC. */
+  readonly zone: string
+  /** The present; times long after it are unlikely. */
+  readonly nowMs: number
+}
+
+const NUMBER = /^\s*[-+]?\d+(?:[.,]\d*)?\s*$/
+
+export const UTC_ASSUMED =
+  'times without a zone are read as UTC; --timezone Europe/Zurich reads them as those of a place'
+
+/** Dates of digits only, by their length. Some of them are also likely times since 1970. */
+const COMPACT_DATES = (
+  [
+    [8, '%Y%m%d'],
+    [10, '%Y%m%d%H'],
+    [12, '%Y%m%d%H%M'],
+    [12, '%y%m%d%H%M%S'],
+    [14, '%Y%m%d%H%M%S'],
+    [17, '%Y%m%d%H%M%S%f'],
+  ] as const
+).map(([length, pattern]) => ({
+  pattern,
+  digits: new RegExp(`^${pattern.startsWith('%Y') ? '(?=19|20)' : ''}\\d{${length}}$`),
+  read: compileTimePattern(pattern)!,
+}))
+/** So many numbers show whether they are dates. */
+const COMPACT_SAMPLE = 1000
+
+/** `00:00-00:15` after a date is a period or a time with an offset. */
+const PERIOD_OR_OFFSET = / \d{1,2}:\d\d-(\d\d:\d\d)$/
+
+export class TimeProfile {
+  readonly #compactCounts = COMPACT_DATES.map(() => 0)
+  /** A zone has two offsets at most; more of them are the ends of periods. */
+  readonly #offsetsOrEnds = new Map<string, string>()
+  #numberCount = 0
+  #textCount = 0
+  /** The number that is furthest from 0. */
+  #extreme = 0
+  #extremeText = ''
+  /** Greatest first and second part of dates such as 01/02/2024. */
+  #first = 0
+  #second = 0
+  #openText = ''
+  #sign = ''
+  #isYearShort = false
+  /** The numbers that look like times in this unit, when the column is of another one. */
+  readonly #likely = TIMED_UNITS.map(() => ({ count: 0, least: Number.POSITIVE_INFINITY, lines: [] as number[] }))
+  /** Whether a time names no zone. */
+  #isLocal = false
+  /** The first cell that is no time. */
+  #other: { readonly text: string; readonly line: number } | null = null
+
+  /** The format that the user named; null = the cells decide. */
+  readonly #told: TimeFormat | null
+
+  constructor(format: string) {
+    this.#told = format === '' ? null : formatOf(format)
+  }
+
+  get isLocal(): boolean {
+    return this.#isLocal
+  }
+
+  readonly #noteLocal = (localNs: bigint): bigint => {
+    this.#isLocal = true
+    return localNs
+  }
+
+  /** False when the cell is no time in any format. `line`: 0 = not known. */
+  add(cell: Cell, line = 0): boolean {
+    if (cell === null || typeof cell === 'boolean') return false
+    if (this.#told !== null) return readTime(cell, this.#told, this.#noteLocal) !== null
+    if (typeof cell === 'string' && plainIsoToNs(cell, this.#noteLocal) !== null) {
+      this.#textCount++
+      return true
+    }
+    const text = String(cell)
+    if (typeof cell !== 'string' || NUMBER.test(text)) return this.#addNumber(text, line)
+    const written = parseStart(text)
+    const date = written?.date ?? null
+    if (date === null) {
+      if (text.trim() !== '') this.#other ??= { text, line }
+      return false
+    }
+    if (written!.clockNs !== null && written!.offsetMinutes === null) this.#isLocal = true
+    const end = PERIOD_OR_OFFSET.exec(text)?.[1]
+    if (end !== undefined) this.#offsetsOrEnds.set(end, text)
+    this.#textCount++
+    if (date.order === 'open') {
+      this.#first = Math.max(this.#first, date.parts[0])
+      this.#second = Math.max(this.#second, date.parts[1])
+      this.#openText ||= text
+      this.#sign = date.sign
+      this.#isYearShort ||= date.isYearShort
+    }
+    return true
+  }
+
+  #addNumber(text: string, line: number): boolean {
+    const value = Number(text.replace(',', '.'))
+    if (++this.#numberCount <= COMPACT_SAMPLE) {
+      for (const [at, { digits, read }] of COMPACT_DATES.entries()) {
+        if (digits.test(text.trim()) && read(text.trim(), UTC) !== null) this.#compactCounts[at]++
+      }
+    }
+    if (Math.abs(value) >= Math.abs(this.#extreme)) {
+      this.#extreme = value
+      this.#extremeText = text.trim()
+    }
+    const likely = this.#likely[Math.floor((Math.log10(value) - EARLIEST_DIGITS) / 3)]
+    if (likely !== undefined) {
+      likely.count++
+      likely.least = Math.min(likely.least, value)
+      if (likely.lines.length < 3 && line > 0) likely.lines.push(line)
+    }
+    return true
+  }
+
+  /**
+   * `name`: name of the column, for messages. `others`: flags that name another column with times. Throws `TableFault`
+   * when the column is ambiguous.
+   */
+  decide(name: string, { unit, nowMs }: TimeWishes, others: readonly string[]): TimeFormat {
+    if (this.#told !== null) return this.#told
+    if (this.#numberCount + this.#textCount === 0 && this.#other !== null) {
+      const { text, line } = this.#other
+      const cell = `${JSON.stringify(text)} in line ${line}`
+      if (/^\s*\d+:\d\d(?::\d\d)?(?:\.\d+)?\s*$/.test(text)) {
+        throw new TableFault(`${name}: ${cell} has no date; name the column with the dates with --timestamp-column`, {
+          answers: others.length > 0 ? others : ['--timestamp-column NAME'],
+        })
+      }
+      throw new TableFault(`${name}: what time is ${cell}? ${PATTERN_ADVICE}`, { answers: [PATTERN_FLAG, ...others] })
+    }
+    if (this.#offsetsOrEnds.size > 2) {
+      const [text] = this.#offsetsOrEnds.values()
+      throw new TableFault(
+        `${name}: is ${text} a period, or a time with an offset? Add --timestamp-format with a pattern that ends in %H:%M-%H:%M or in %H:%M%z`,
+        { answers: [PATTERN_FLAG] },
+      )
+    }
+    if (this.#numberCount > this.#textCount) {
+      return { kind: 'number', unit: unit === 'auto' ? this.#unit(name, nowMs, others) : unit }
+    }
+    return { kind: 'text', order: this.#openText === '' ? 'ymd' : this.#order(name) }
+  }
+
+  #order(name: string): DateOrder {
+    const isDayFirst = this.#first > 12
+    const isMonthFirst = this.#second > 12
+    // 24-02-13 is ambiguous. In dates with points the day always comes first.
+    const isYearPossible = this.#isYearShort && this.#sign === '-'
+    if (isDayFirst !== isMonthFirst && !isYearPossible) return isDayFirst ? 'dmy' : 'mdy'
+    if (this.#sign === '.' && !isMonthFirst) return 'dmy'
+    throw new TableFault(
+      `${name}: which is the day and which the month in ${this.#openText}? Add --timestamp-format dmy or mdy${isYearPossible ? ' or ymd' : ''}`,
+      { answers: ['dmy', 'mdy', ...(isYearPossible ? ['ymd'] : [])].map((order) => `--timestamp-format ${order}`) },
+    )
+  }
+
+  #unit(name: string, nowMs: number, others: readonly string[]): Exclude<TimeUnit, 'auto'> {
+    const unit = likelyUnit(this.#extreme, nowMs)
+    const half = Math.min(this.#numberCount, COMPACT_SAMPLE) / 2
+    const compact = COMPACT_DATES.find((_, at) => this.#compactCounts[at] > half)
+    if (compact !== undefined) {
+      const date = `--timestamp-format ${compact.pattern}`
+      throw new TableFault(
+        `${name}: is ${this.#extremeText} a date, or a count since 1970? Add ${date}, or name its unit with --timestamp-unit`,
+        { answers: [date, `--timestamp-unit ${unit ?? 's'}`] },
+      )
+    }
+    if (unit !== null) {
+      this.#refuseMixed(name, unit, nowMs)
+      return unit
+    }
+    const isSerial = this.#extreme > 18_000 && this.#extreme < 80_000
+    const serial = isSerial ? 'Spreadsheets keep days since 1900 like this: --timestamp-format excel. ' : ''
+    const answers = isSerial ? ['--timestamp-format excel'] : TIMED_UNITS.map((one) => `--timestamp-unit ${one}`)
+    throw new TableFault(
+      `${name}: what is ${this.#extremeText}? ${serial}Name its unit with --timestamp-unit s, ms, us or ns`,
+      { answers: [...others, ...answers] },
+    )
+  }
+
+  /** Refuses a column in which some rows count in a coarser unit: they would be in January 1970. */
+  #refuseMixed(name: string, unit: Exclude<TimeUnit, 'auto'>, nowMs: number): void {
+    for (const other of TIMED_UNITS.slice(0, TIMED_UNITS.indexOf(unit))) {
+      const { count, least, lines } = this.#likely[TIMED_UNITS.indexOf(other)]
+      if (count === 0 || likelyUnit(least, nowMs) !== other) continue
+      const more = count > lines.length && lines.length > 0 ? ` and ${count - lines.length} more` : ''
+      const place = lines.length === 0 ? '' : ` in line ${lines.join(', ')}${more}`
+      throw new TableFault(
+        `${name}: most numbers are times in ${unit}, but ${least}${place} is one in ${other}; write all in one unit, or import the rows apart`,
+      )
+    }
+  }
+}
+
+const PATTERN_FLAG = '--timestamp-format PATTERN'
+const PATTERN_ADVICE = 'Add --timestamp-format "%d.%m.%Y %H:%M", with the codes of strptime'
+
+const TIMED_UNITS = ['s', 'ms', 'us', 'ns'] as const
+/** 10^8 seconds, 10^11 milliseconds and so on are in March 1973. */
+const EARLIEST_DIGITS = 8
+
+const MS_PER_UNIT = { s: 1000, ms: 1, us: 1e-3, ns: 1e-6 } as const
+/** 3 March 1973. A later number, read in the next finer unit, is still in January 1970. */
+const EARLIEST_MS = 1e11
+const YEAR_MS = 365.25 * 86_400_000
+/** The range of nanoseconds in 64 bits. */
+const REACH_MS = 9.22e12
+
+/**
+ * The unit in which the time is between 1973 and ten years from now, or before 1967. null when no unit fits, so that
+ * the user has to name it.
+ */
+function likelyUnit(value: number, nowMs: number): Exclude<TimeUnit, 'auto'> | null {
+  const units = TIMED_UNITS
+  const isLikely = (ms: number): boolean =>
+    (ms >= EARLIEST_MS && ms <= nowMs + 10 * YEAR_MS) || (ms <= -EARLIEST_MS && ms >= -REACH_MS)
+  const likely = units.find((unit) => isLikely(value * MS_PER_UNIT[unit]))
+  if (likely !== undefined) return likely
+  const possible = units.filter((unit) => Math.abs(value) * MS_PER_UNIT[unit] <= REACH_MS)
+  return possible.length === 1 ? possible[0] : null
+}
+
+function formatOf(format: string): TimeFormat {
+  if (format === 'excel') return { kind: 'days', is1904: false }
+  if (format === 'dmy' || format === 'mdy' || format === 'ymd') return { kind: 'text', order: format }
+  const pattern = compileTimePattern(format)
+  if (pattern !== null) return { kind: 'pattern', pattern }
+  throw new TableFault(
+    `--timestamp-format ${format} is not dmy, mdy, ymd, excel or a pattern such as "%d.%m.%Y %H:%M"`,
+    {
+      answers: ['--timestamp-format dmy', '--timestamp-format mdy'],
+    },
+  )
+}

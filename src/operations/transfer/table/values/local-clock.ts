@@ -1,0 +1,89 @@
+/** Converts local times of a zone to UTC. When clocks are set back, they show an hour twice. */
+
+import { zoneOffsetOf } from '../../../../engine/index.js'
+import { type LocalToUtc, UTC } from './read-time.js'
+
+const DAY_NS = 86_400_000_000_000n
+const HOUR_NS = 3_600_000_000_000n
+
+/** The two moments at which clocks show a time; equal on nearly all days. null for a time that the zone skips. */
+type Moments = (localNs: bigint) => readonly [first: bigint, second: bigint] | null
+
+function momentsIn(zone: string): Moments {
+  const offsetAt = zoneOffsetOf(zone)
+  return (localNs) => {
+    // Clocks change months apart, so a day before and after has both offsets.
+    const before = localNs - offsetAt(localNs - DAY_NS)
+    const after = localNs - offsetAt(localNs + DAY_NS)
+    if (before === after) return [before, before]
+    const isBefore = before + offsetAt(before) === localNs
+    const isAfter = after + offsetAt(after) === localNs
+    return isBefore ? [before, isAfter ? after : before] : isAfter ? [after, after] : null
+  }
+}
+
+/** The rows of one series in an hour that clocks show twice. */
+interface SeenHour {
+  readonly firstNs: bigint
+  previousNs: bigint
+  count: number
+}
+
+/**
+ * In the hour that occurs twice, the order of a series' rows tells which of the two is meant: where the clock goes back,
+ * the second hour begins. A row that repeats the first time of the hour also begins it, as with one row an hour; a later
+ * row with the time of the row before is the same point twice. The function remembers these rows, so each reading of a
+ * file needs its own.
+ */
+export function localToUtc(zone: string, seriesOfRow: () => string): LocalToUtc {
+  if (zone === '' || zone === 'UTC') return UTC
+  const momentsOf = momentsIn(zone)
+  const hours = new Map<string, SeenHour>()
+  let last: { readonly localNs: bigint; readonly isTwice: boolean } | null = null
+  /** null until two rows have different times, not both in such an hour. */
+  let isNewestFirst: boolean | null = null
+  return (localNs) => {
+    const moments = momentsOf(localNs)
+    if (moments === null) return null
+    const isTwice = moments[0] !== moments[1]
+    if (isNewestFirst === null) {
+      if (last !== null && localNs !== last.localNs && !(isTwice && last.isTwice))
+        isNewestFirst = localNs < last.localNs
+      last = { localNs, isTwice }
+    }
+    if (!isTwice) return moments[0]
+    const [near, far] = isNewestFirst ? [moments[1], moments[0]] : moments
+    const series = seriesOfRow()
+    const seen = hours.get(series)
+    if (seen === undefined || distance(seen.firstNs, localNs) > HOUR_NS) {
+      hours.set(series, { firstNs: localNs, previousNs: near, count: 1 })
+      return near
+    }
+    const isBack = isNewestFirst ? near > seen.previousNs : near < seen.previousNs
+    const isRepeated = seen.count === 1 && near === seen.previousNs
+    seen.previousNs = isBack || isRepeated ? far : near
+    seen.count++
+    return seen.previousNs
+  }
+}
+
+function distance(a: bigint, b: bigint): bigint {
+  return a < b ? b - a : a - b
+}
+
+/** Tells whether the clocks of the zone show this local time twice. */
+export function repeatedClocksOf(zone: string): (localNs: bigint) => boolean {
+  const momentsOf = momentsIn(zone)
+  return (localNs) => {
+    const moments = momentsOf(localNs)
+    return moments !== null && moments[0] !== moments[1]
+  }
+}
+
+/** Tells whether a moment is in an hour that the clocks of the zone show twice. */
+export function repeatedHoursOf(zone: string): (ns: bigint) => boolean {
+  if (zone === '' || zone === 'UTC') return () => false
+  const offsetAt = zoneOffsetOf(zone)
+  const isTwice = repeatedClocksOf(zone)
+  return (ns) => isTwice(ns + offsetAt(ns))
+}
