@@ -11,7 +11,11 @@ export default defineConfig({
     include: ['**/*.test.ts', '**/*.test.tsx'],
     exclude: isSlowIncluded ? [] : ['**/*.slow.test.ts'],
     setupFiles: ['test/support/explain-timeout.ts'],
+    globalSetup: ['test/support/temporary-folder.ts'],
+    experimental: { fsModuleCache: true },
     pool: 'forks',
+    // A larger young generation saves a tenth of the CPU time.
+    execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=32'],
     // Fast tests share two processes, one module cache each: 12 s instead of 33 s. Slow ones get a process of their own.
     isolate: isSlowIncluded,
     maxWorkers: 2,

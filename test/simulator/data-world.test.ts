@@ -4,6 +4,6 @@ import { runDataWorld } from './data-world.js'
 /** The slow test has more seeds, and planted faults. */
 test('nodes that fail and come back show what was confirmed', async () => {
   let confirmedCount = 0
-  for (let seed = 1; seed <= 12; seed++) confirmedCount += (await runDataWorld({ seed })).confirmedCount
-  expect(confirmedCount).toBeGreaterThan(500)
+  for (let seed = 1; seed <= 3; seed++) confirmedCount += (await runDataWorld({ seed })).confirmedCount
+  expect(confirmedCount).toBeGreaterThan(125)
 })
