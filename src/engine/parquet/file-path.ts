@@ -38,6 +38,7 @@ export function encodeName(name: string): string {
 export function tableOfPath(file: string): TableName | null {
   const parts = file.split(/[\\/]/).slice(-5)
   if (parts.length < 5 || !/^\d\d_[0-9a-f]{8}(~\d+)?\.parquet$/.test(parts[4])) return null
+  if (!/^\d{4}-\d\d-\d\d$/.test(parts[3])) return null
   const names = parts.slice(0, 3).map(decodeName)
   const [database, retentionPolicy, measurement] = names
   return names.includes(null) ? null : ({ database, retentionPolicy, measurement } as TableName)

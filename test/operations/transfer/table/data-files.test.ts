@@ -1,7 +1,7 @@
 /** Data files of the released version (commit 3293569) do not name their measurement. Their path does. */
 
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -31,7 +31,8 @@ test('a data file of the released version has its measurement, tags and types', 
 })
 
 test('when its path does not say the measurement either, a flag has to', async () => {
-  const moved = path.join(folder, '00_00000001.parquet')
+  const moved = path.join(folder, 'home/me/old/files/00_00000001.parquet')
+  mkdirSync(path.dirname(moved), { recursive: true })
   copyFileSync(files[0], moved)
   await expect(readPaths([moved], wishesOf({}, folder))).rejects.toThrow('name it with --measurement')
   const { lines } = await readPaths([moved], wishesOf({ measurement: 'old' }, folder))
