@@ -31,7 +31,7 @@ const TABLE_FLAGS = {
   timezone: 'the times are numbers that count from 1970, in UTC',
   'decimal-comma': 'numbers have a decimal point there',
   separator: 'commas and spaces separate the parts of a line',
-  'heading-line': 'line protocol has no heading',
+  'header-line': 'line protocol has no header',
   encoding: 'line protocol is UTF-8 or UTF-16; convert other files with iconv',
   sheet: 'line protocol has no sheets',
   'dedup-column': 'of several lines of one point, the last one is kept',
@@ -117,14 +117,15 @@ EXIT CODES
     }),
     separator: Flags.string({
       helpGroup: TABLE,
-      helpValue: 'SIGN',
+      helpValue: 'CHAR',
       summary: 'Character between the cells of a text file; "tab" for a tab [default: found from the file].',
     }),
-    'heading-line': Flags.integer({
+    'header-line': Flags.integer({
+      aliases: ['heading-line'],
       min: 1,
       helpGroup: TABLE,
       helpValue: 'N',
-      summary: 'Line of a text file or sheet that has the names of the columns [default: found].',
+      summary: 'Line with the column names, in a text file or sheet [default: detected].',
     }),
     encoding: Flags.string({
       helpGroup: TABLE,

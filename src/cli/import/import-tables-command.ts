@@ -38,7 +38,7 @@ export interface TableFlags {
   readonly timezone?: string
   readonly 'decimal-comma'?: boolean
   readonly separator?: string
-  readonly 'heading-line'?: number
+  readonly 'header-line'?: number
   readonly encoding?: string
   readonly sheet?: string
   readonly 'dedup-column'?: string
@@ -137,7 +137,7 @@ function aimOf(flags: ImportLinesFlags & TableFlags, { format, database }: Impor
     database,
     rp,
   ]
-  const reading = [written, timezone, isComma, separator, encoding, sheet, flags['heading-line'] ?? null]
+  const reading = [written, timezone, isComma, separator, encoding, sheet, flags['header-line'] ?? null]
   // Without these flags the aim is that of earlier releases, whose saved progress stays valid.
   const newer = [flags.duplicates, flags['skip-existing'], flags.missing, flags.rows]
   const rest = newer.some((value) => value !== undefined) ? newer : []
@@ -204,7 +204,7 @@ function wishesOf(flags: TableFlags, tempDir: string): ReadingWishes {
     },
     decimalSign: isComma === undefined ? null : isComma ? 'comma' : 'point',
     separator: flags.separator === 'tab' ? '\t' : (flags.separator ?? ''),
-    headingLine: flags['heading-line'] ?? null,
+    headingLine: flags['header-line'] ?? null,
     encoding: flags.encoding === undefined ? '' : checkEncoding(flags.encoding),
     sheet: flags.sheet ?? '',
     rowsPath: flags.rows ?? '',

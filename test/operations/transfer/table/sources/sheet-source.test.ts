@@ -208,7 +208,7 @@ test('a sheet that is cut short is refused', async () => {
   expect(await refusalOf({ 'm.xlsx': book })).toContain('no workbook that can be read')
 })
 
-test('--heading-line counts the lines of a sheet', async () => {
+test('--header-line counts the lines of a sheet', async () => {
   const rows = [['time', 'plant'], [], ['when', 'v'], [day('10:00:00'), 1]]
   expect((await read(rows, {}, { headingLine: 3 })).lines).toEqual([`m v=1i ${NS}`])
 })
