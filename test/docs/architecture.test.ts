@@ -7,7 +7,7 @@ import { renderManual } from '../../src/config/render-config.js'
 import { renderMetricsManual } from '../../src/daemon/metrics/render-metrics.js'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const PAGES = ['README.md', ...listPages('docs')]
+const PAGES = ['README.md', 'CHANGELOG.md', ...listPages('docs')]
 
 function listPages(folder: string): string[] {
   return readdirSync(path.join(ROOT, folder), { recursive: true })
@@ -19,6 +19,11 @@ function read(page: string): string {
   return readFileSync(path.join(ROOT, page), 'utf8')
 }
 
+function anchorsOf(page: string): string[] {
+  const headings = [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => heading.toLowerCase())
+  return headings.map((heading) => heading.replace(/[^\w -]/g, '').replaceAll(' ', '-'))
+}
+
 describe.each(PAGES)('%s', (page) => {
   test('names only files that exist', () => {
     const named = [...read(page).matchAll(/`((?:src|bin|scripts|test|docs)\/[\w./-]+)`/g)].map(([, name]) => name)
@@ -28,6 +33,15 @@ describe.each(PAGES)('%s', (page) => {
   test('links only to files that exist', () => {
     const links = [...read(page).matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, link]) => link)
     expect(links.filter((link) => !existsSync(path.join(ROOT, path.dirname(page), link)))).toEqual([])
+  })
+
+  test('links only to headings that exist', () => {
+    const links = [...read(page).matchAll(/\]\((?!https?:)([^)#]*)#([^)]+)\)/g)]
+    const broken = links.filter(([, file, anchor]) => {
+      const target = file === '' ? page : path.join(path.dirname(page), file)
+      return !anchorsOf(target).includes(anchor)
+    })
+    expect(broken.map(([link]) => link)).toEqual([])
   })
 })
 

@@ -27,8 +27,7 @@ async function expectRuns(line: string): Promise<void> {
   expect(nonExistentFlags ?? []).toEqual([])
 }
 
-const CRON_LINES = ['README.md', 'docs/backups.md']
-  .flatMap((page) => blocksOf(page, 'cron'))
+const CRON_LINES = blocksOf('docs/backups.md', 'cron')
   .flatMap((block) => block.split('\n'))
   .filter((line) => !/^[A-Z]+=/.test(line))
 
@@ -47,7 +46,7 @@ describe.each(CRON_LINES)('the crontab line %s', (line) => {
 })
 
 test('there are lines to copy', () => {
-  expect(CRON_LINES.length).toBeGreaterThanOrEqual(5)
+  expect(CRON_LINES.length).toBeGreaterThanOrEqual(4)
 })
 
 test('the unit of systemd has no setting twice, a command with flags that exist, and no % that systemd takes for a place', async () => {

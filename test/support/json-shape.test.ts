@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import { faultsOf, parseShape } from './json-shape.js'
 
 const SHAPE = parseShape([
-  'name            text',
-  'sets[].id       text',
-  'sets[].parent   text | null',
+  'name            string',
+  'sets[].id       string',
+  'sets[].parent   string | null',
   'labels          object',
-  'labels.*        text',
+  'labels.*        string',
   'check           object | null',
-  'check.time      text',
-  'note?           text',
+  'check.time      string',
+  'note?           string',
   'raw             anything',
 ])
 
@@ -37,7 +37,7 @@ test.each([
   [{ sets: [{ id: null, parent: null }] }, ['sets[].id is null']],
   [{ labels: { why: 1 } }, ['labels.* is number']],
   [{ check: {} }, ['check.time is missing']],
-  [{ check: 'x' }, ['check is text']],
+  [{ check: 'x' }, ['check is string']],
 ])('%j is told', (change, faults) => {
   expect(faults).toContain(faultsOf({ ...GOOD, ...change }, SHAPE)[0])
 })

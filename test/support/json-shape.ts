@@ -1,20 +1,20 @@
 /**
  * Which keys and types a document has, as lines that people can read and a test can compare:
  *
- *   databases[].name        text
+ *   databases[].name        string
  *   databases[].policies[].default   boolean
- *   labels.*                text            (a map: any key)
- *   error?                  text | null     (may be absent)
+ *   labels.*                string          (a map: any key)
+ *   error?                  string | null   (may be absent)
  */
 
-export type JsonType = 'text' | 'number' | 'boolean' | 'null' | 'object' | 'list' | 'anything'
+export type JsonType = 'string' | 'number' | 'boolean' | 'null' | 'object' | 'array' | 'anything'
 
 export interface KeyShape {
   readonly types: ReadonlySet<JsonType>
   readonly isOptional: boolean
 }
 
-/** By path. Objects and lists stand in it only where they may be something else too, or empty. */
+/** By path. Objects and arrays are listed only where they may be empty, or have another type. */
 export type DocumentShape = ReadonlyMap<string, KeyShape>
 
 export function parseShape(lines: readonly string[]): DocumentShape {
@@ -38,7 +38,7 @@ export function faultsOf(value: unknown, shape: DocumentShape, path = ''): strin
   if (
     declared === undefined &&
     (type !== 'object' || children.size === 0) &&
-    !(type === 'list' && hasItems(shape, path))
+    !(type === 'array' && hasItems(shape, path))
   ) {
     return [`${path} is not documented: ${type}`]
   }
@@ -72,9 +72,9 @@ export function learnShape(value: unknown, known: Map<string, Set<JsonType>>, pa
 
 function typeOf(value: unknown): JsonType {
   if (value === null) return 'null'
-  if (Array.isArray(value)) return 'list'
+  if (Array.isArray(value)) return 'array'
   const type = typeof value
-  if (type === 'string') return 'text'
+  if (type === 'string') return 'string'
   return type as 'number' | 'boolean' | 'object'
 }
 
