@@ -1,7 +1,6 @@
 /**
- * Copies files of other nodes when this one lacks rows that no log has any more: it is new, was away for too long, or has damaged
- * files or a damaged WAL. The engine stays open, and has the rows of a table in a shard group as soon as they are here. Whatever
- * fails is tried again, also with another node.
+ * Copies data files from peers when the missing rows are no longer in any WAL: this node is new, was down for too long, or has a
+ * damaged file or WAL. The engine stays open, and serves each bucket as soon as it arrives. A failed copy is retried with the next peer.
  */
 
 import { bucketKey } from '../engine/domain/bucket.js'
@@ -17,14 +16,14 @@ import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { BucketOffer, Peer, Positions } from './transport/requests.js'
 
-/** Another node may have what the asked one has cut. */
+/** How long the node waits for a third node to supply records that their origin has truncated. */
 const LOG_MS_MAX = 3000
 const RETRY_MS = 5000
 const LOOK_MS = 1000
 const BUCKETS_AT_A_TIME = 4
-/** A node that applies changes slower than that is asked again. */
+/** How long the copy waits for this node to reach the peer's applied index before it retries. */
 const SCHEMA_MS_MAX = 60_000
-/** Left for writes, flushes and merges. */
+/** A copy leaves this much free space for writes, flushes and merges. */
 const ROOM_BYTES_MIN = 64 * 2 ** 20
 
 export const GAVE_UP_FILES =
@@ -32,17 +31,17 @@ export const GAVE_UP_FILES =
 
 export interface AdoptionParts {
   readonly id: NodeId
-  /** Free bytes of the disk. */
+  /** Returns the free disk space in bytes. */
   readonly readRoom: () => Promise<number>
   readonly replica: Replica
   readonly client: NodeClient
   readonly condition: Condition
   readonly puller: LogPuller
   readonly appliedIndex: () => number
-  /** Other voters that this node hears of; null for one whose address is not known. */
+  /** Returns the other voters in contact; null stands for a voter with an unknown address. */
   readonly peers: () => readonly (Peer | null)[]
   readonly voters: () => readonly NodeId[]
-  /** Also those that were removed. */
+  /** The result includes removed nodes. */
   readonly members: () => Members
   readonly log: EngineLog
 }
@@ -50,10 +49,10 @@ export interface AdoptionParts {
 export class BucketAdoption {
   readonly #parts: AdoptionParts
   readonly #running: Promise<void>
-  /** Another node holds files for one copy at a time. */
+  /** A peer pins files for only one copy at a time. */
   readonly #copies = new SerialQueue()
   #progress: { readonly byteCount: number; copied: number } | null = null
-  /** For lost records, and for damaged files. */
+  /** `#refill` recovers lost WAL records, and `#repair` damaged files. */
   readonly #refill: Gathering
   readonly #repair: Gathering
   #isClosed = false
@@ -66,14 +65,14 @@ export class BucketAdoption {
     this.#running = this.#run()
   }
 
-  /** Null while this node does not copy everything. */
+  /** The progress of a full copy; null while none runs. */
   get percent(): number | null {
     if (this.#progress === null) return null
     const { byteCount, copied } = this.#progress
     return byteCount === 0 ? 100 : Math.floor((100 * copied) / byteCount)
   }
 
-  /** Whether this node lacks rows of lost records that other nodes may have. */
+  /** Whether this node has lost WAL records that a peer may have. */
   get isRefilling(): boolean {
     const { id, replica, voters } = this.#parts
     return replica.buckets.hasLostRecords && voters().some((node) => node !== id)
@@ -85,7 +84,7 @@ export class BucketAdoption {
     await this.#running
   }
 
-  /** Takes what `peer` has in these buckets, although no file here is damaged. */
+  /** Replaces these buckets with the peer's, although no local file is damaged. */
   correct(buckets: readonly Bucket[], peer: Peer): Promise<void> {
     return this.#copies.run(() => this.#copy(buckets, peer, true))
   }
@@ -102,7 +101,7 @@ export class BucketAdoption {
       try {
         const peer = this.#choosePeer(attempt)
         if (needsAll) await this.#copies.run(() => this.#copy(null, peer, false))
-        // The node that has what this one lacks may itself wait for files of this one, which gives none while one is damaged.
+        // This node offers no files while one is damaged, and its source may be waiting for them. So it repairs those too.
         const left = this.isRefilling ? [] : replica.buckets.damaged()
         this.#repair.seek(left.map(bucketKey).join())
         if (left.length > 0) await this.#copies.run(() => this.#copy(left, peer, false))
@@ -118,7 +117,7 @@ export class BucketAdoption {
     }
   }
 
-  /** Whether logs do not help any more. */
+  /** Whether replication is stuck at a truncated WAL. */
   async #isStuck(): Promise<boolean> {
     const { puller, condition, replica } = this.#parts
     const positions = new Map([...puller.cut].map((node) => [node, replica.positionOf(node)]))
@@ -134,7 +133,7 @@ export class BucketAdoption {
     return candidates[attempt % candidates.length]
   }
 
-  /** `wanted`: null = all, for a node that lacks records. */
+  /** `wanted` is null for a full copy. */
   async #copy(wanted: readonly Bucket[] | null, peer: Peer, isCorrection: boolean): Promise<void> {
     const { id, replica, client, condition, appliedIndex, members, log } = this.#parts
     const { logEnd } = replica
@@ -148,7 +147,7 @@ export class BucketAdoption {
       if (isPartial && (isCorrection || !isStuck(offer, least) || !this.#repair.needs(peer.node))) {
         throw new HyperbyteError('unavailable', `node ${peer.node} does not have all records yet that this node has`)
       }
-      // Deletes that the other node knows, and this one does not yet, would also hide what was written after them.
+      // A delete that this node applied after the copy would also hide the copied rows that were written after it.
       if (!(await condition.wait(() => appliedIndex() >= offer.appliedIndex, SCHEMA_MS_MAX))) {
         throw new HyperbyteError('unavailable', `this node does not get the changes that node ${peer.node} has made`)
       }
@@ -175,7 +174,7 @@ export class BucketAdoption {
     }
   }
 
-  /** One node is enough when it has all that this one ever had. */
+  /** One source is enough if it has every record that this node ever had. */
   async #noteRefill(source: NodeId, isCovered: boolean): Promise<void> {
     const { replica, log } = this.#parts
     if (!isCovered && !this.#refill.isLast(source)) return this.#refill.add(source)
@@ -220,7 +219,7 @@ export class BucketAdoption {
   }
 }
 
-/** Whether only files can bring the other node what it lacks. This node gives none while one is damaged, so waiting would never end. */
+/** Whether the peer can catch up only by copying files. This node offers none while one is damaged, so waiting would deadlock. */
 function isStuck({ positions, cut = [] }: BucketOffer, least: Positions): boolean {
   return covers(
     positions,

@@ -1,6 +1,6 @@
 /**
- * The time by which a node lets rows expire: the clocks of more than half of the voters have passed it. So one wrong clock drops
- * nothing. The node first applies the changes that these voters know, because a policy may have become longer while it was away.
+ * Computes the time for retention: the latest time that a majority of the voters' clocks has passed. So one wrong clock drops no data.
+ * The node first applies those voters' Raft entries, because a policy may have been extended while it was down.
  */
 
 import type { ClusterNodeView } from '../client/documents/cluster-documents.js'
@@ -13,13 +13,13 @@ const NS_PER_MS = 1_000_000n
 
 export interface AgreedTimeParts {
   readonly voters: readonly NodeId[]
-  /** Of this node and of the others that have answered. */
+  /** The views of this node and of the peers that responded. */
   readonly views: readonly Pick<ClusterNodeView, 'node' | 'clock_ms' | 'raft'>[]
   readonly condition: Condition
   readonly appliedIndex: () => number
 }
 
-/** Null when too few voters have answered, or their changes do not arrive. */
+/** Returns null if too few voters responded, or their entries are not applied in time. */
 export async function agreedTimeNs({
   voters,
   views,

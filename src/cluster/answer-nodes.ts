@@ -1,4 +1,4 @@
-/** Answers what other members ask of this node. */
+/** Handles the requests of other members. */
 
 import type { ClusterNodeView, RepairOutcome } from '../client/documents/cluster-documents.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
@@ -39,7 +39,7 @@ import type {
 const LOG_WAIT_MS_MAX = 1500
 const PIECE_BYTES_MAX = 8 * 2 ** 20
 
-/** Messages that are questions. */
+/** These Raft messages expect a response. */
 const ANSWERED: ReadonlySet<Message['kind']> = new Set(['pre-vote', 'vote', 'append'])
 
 export interface AnswerParts {
@@ -82,7 +82,7 @@ export class NodeAnswers implements NodeRequests {
     const { identity, raft, gate, peers, condition, onFault } = this.#parts
     const { members } = raft.core
     if (sender.cluster !== identity.cluster) {
-      // It has founded a cluster where it was to join one.
+      // A one-node cluster that gets this request was bootstrapped by mistake, on a wiped disk.
       if (sourcesOf(members, identity.node).length === 0) {
         gate.exclude(`nodes of another cluster know node ${to} at this address: its directory was emptied`)
       }
@@ -112,7 +112,7 @@ export class NodeAnswers implements NodeRequests {
         `${text}: ${wayOut}, or remove it with --force and start it with an empty directory`,
       )
     }
-    // A clock that is far ahead stamps nothing, and must not push this node's stamps ahead either.
+    // A node whose clock is far ahead accepts no writes, and must not advance this node's stamp clock either.
     if (wallClockMs - replica.wallClockMs <= OFFSET_MS_MAX) replica.hearClock(clock)
   }
 
@@ -138,7 +138,7 @@ export class NodeAnswers implements NodeRequests {
       gate.exclude(`node ${reader} has more of its log than node ${origin} itself: its directory is an old copy`)
       throw new HyperbyteError('conflict', `the log of node ${origin} ends at ${replica.logEnd}`)
     }
-    // A reader that is behind would count as a witness, and would take this log for complete.
+    // A lagging reader would count as a witness, and would mistake this WAL for complete.
     if (gate.fault !== null) throw new HyperbyteError('conflict', `node ${origin} takes no part any more`)
     acks.hear(reader, after, replica.sharedEnd, nowMs())
     condition.changed()

@@ -1,7 +1,7 @@
 /**
- * Proves that this node is current. Every agreed change and every confirmed write is on a majority of the voters, and any two majorities
- * share a node. So this node asks the voters what they have, and waits until it has as much as some majority. That takes one round trip,
- * needs no leader, and does not wait for a node that is down.
+ * Brings this node up to date. Every committed entry and every quorum write is on a majority of the voters, and any two majorities
+ * overlap. So this node asks the voters for their positions, and waits until it has reached those of some majority. That takes one round
+ * trip, needs no leader, and does not wait for a node that is down.
  */
 
 import { SharedRounds } from '../engine/domain/work/shared-rounds.js'
@@ -13,7 +13,7 @@ import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { Holdings, Peer, Positions } from './transport/requests.js'
 
-/** Telegraf gives up after 5 s. */
+/** Telegraf times out after 5 s. */
 const ANSWER_MS_MAX = 4000
 const RETRY_MS = 100
 
@@ -30,22 +30,22 @@ export interface CatchUpParts {
 }
 
 export interface CatchUpGoal {
-  /** False: only the agreed changes. */
+  /** If false, the node catches up only on the Raft log. */
   readonly needsRows: boolean
-  /** Voters that count besides a majority, unless they fail to answer. They may have rows that no majority has. */
+  /** Selects voters to wait for in addition to a majority, if they respond. They may have rows that no majority has. */
   readonly isAwaited?: (node: NodeId) => boolean
-  /** Half of the voters share a node with each majority, but not with one from before a node was removed. */
+  /** Half of the voters overlap every current majority, but not a majority from before a node was removed. */
   readonly isHalfEnough?: boolean
-  /** How long this node may take to get what the others have. Absent: as long as it waits for their answers. */
+  /** The timeout for catching up. It defaults to the timeout for responses. */
   readonly msMax?: number
 }
 
 export interface CatchUpOutcome {
-  /** `alone`: too few voters have answered. `behind`: this node has not got in time what they have. */
+  /** `alone`: too few voters responded. `behind`: this node did not reach their positions in time. */
   readonly state: 'current' | 'alone' | 'behind'
-  /** Voters that have not answered. */
+  /** The voters that did not respond. */
   readonly silent: readonly NodeId[]
-  /** Of all answers together. */
+  /** The positions from all responses. */
   readonly positions: Positions
 }
 
@@ -59,7 +59,7 @@ interface Round {
 
 export class CatchUp {
   readonly #parts: CatchUpParts
-  /** One request to each node at a time, however many clients wait. */
+  /** Concurrent callers share one request per peer. */
   readonly #requests = new Map<NodeId, SharedRounds<Holdings | null>>()
 
   constructor(parts: CatchUpParts) {
@@ -79,7 +79,7 @@ export class CatchUp {
       return round.failed.has(node)
     }
     const isEnough = (isSo: (node: NodeId) => boolean): boolean => {
-      // The changes that this node applies meanwhile may bring new voters.
+      // Entries that this node applies meanwhile may add voters.
       const { voters } = core.members
       for (const node of voters) if (!round.asked.has(node)) void this.#follow(node, round)
       const count = voters.filter(isSo).length
@@ -94,7 +94,7 @@ export class CatchUp {
     return { state, silent, positions: [...answers.values()].flatMap(({ positions }) => positions) }
   }
 
-  /** Null when the node does not answer. The request leaves after this call. */
+  /** Returns null if the node does not respond. The request is sent after this call, so its response is never stale. */
   ask(node: NodeId): Promise<Holdings | null> {
     const { client, peerOf } = this.#parts
     const read = async (): Promise<Holdings | null> => {
@@ -106,7 +106,7 @@ export class CatchUp {
     return requests.join()
   }
 
-  /** Asks again and again: a link may come back, and a new leader may discard the last entries of the node's Raft log. */
+  /** Polls the node: a link may recover, and a new leader may truncate the node's Raft log. */
   async #follow(node: NodeId, round: Round): Promise<void> {
     const { replica, puller, condition } = this.#parts
     round.asked.add(node)
@@ -119,7 +119,7 @@ export class CatchUp {
       const lacking = first === null ? [] : this.#lacking(first, round)
       const before = lacking.map((origin) => replica.positionOf(origin))
       if (await condition.wait(() => round.isOver, RETRY_MS)) return
-      // The writer of these records may be down, or out of this node's reach.
+      // The origin of these records may be down or unreachable.
       for (const [i, origin] of lacking.entries()) {
         if (origin !== node && replica.positionOf(origin) === before[i]) puller.fetch(origin, node)
       }
@@ -133,12 +133,12 @@ export class CatchUp {
     return appliedIndex() >= lastIndex && this.#lacking(holdings, round).length === 0
   }
 
-  /** The nodes of whose logs this one has less. */
+  /** Returns the origins whose WAL this node has not replicated far enough. */
   #lacking({ positions }: Holdings, { needsRows, answers }: Round): NodeId[] {
     const { id, replica } = this.#parts
     const hasAll = (origin: NodeId, position: bigint): boolean => {
       if (origin === id) return replica.logEnd >= position
-      // A position also passes records that are not for other nodes. Only their writer knows where the others end.
+      // A position may count records that are not replicated. Only the origin knows where its replicated records end.
       const writer = answers.get(origin)
       const end = writer?.isIncomplete ? undefined : writer?.positions.find(([node]) => node === origin)?.[1]
       return replica.positionOf(origin) >= (end !== undefined && end < position ? end : position)

@@ -1,4 +1,4 @@
-/** Makes changes that all nodes agree on: of databases and users, which any node may bring to the leader, and of members. */
+/** Proposes Raft entries: metadata changes, which any node forwards to the leader, and membership changes. */
 
 import { HyperbyteError } from '../engine/domain/errors.js'
 import { type MetaCommand, rowsRemovedBy } from '../engine/index.js'
@@ -12,9 +12,9 @@ import type { RaftRunner } from './run-raft.js'
 import { isUnsent, type NodeClient } from './transport/node-client.js'
 import type { Peer, ProposalAnswer } from './transport/requests.js'
 
-/** How long a statement waits for the cluster to agree. */
+/** How long a statement waits for its entry to commit. */
 const CHANGE_MS_MAX = 5000
-/** The leader answers when all nodes have applied a change, but does not wait longer for the last. */
+/** The leader waits at most this long for all nodes to apply an entry before it responds. */
 const APPLIED_MS_MAX = 500
 const NODE_COUNT_MAX = 7
 const RETRY_MS = 100
@@ -29,15 +29,15 @@ export interface ClusterChangesParts {
   readonly peerOf: (node: NodeId) => Peer | null
   readonly nowMs: () => number
   readonly isInContact: (node: NodeId) => boolean
-  /** Also when it waits for files, and confirms no writes. */
+  /** A node can vote even while it waits for files and confirms no writes. */
   readonly canVote: (node: NodeId) => boolean
-  /** Whether the node has said that it has applied the Raft log up to `index`. */
+  /** Whether the node has reported an applied index of at least `index`. */
   readonly hasApplied: (node: NodeId, index: number) => boolean
   /** See `Proofs.awaitSpread`. */
   readonly awaitSpread: (voters: readonly NodeId[]) => Promise<void>
 }
 
-/** `purpose`: what cannot be done. */
+/** `purpose` names the operation that failed. */
 export function noLeaderError(purpose: string, { voters }: Members): HyperbyteError {
   const text = `no leader: ${purpose} needs ${nodesNeeded(voters)} of ${voters.length} nodes`
   return new HyperbyteError('unavailable', text)
@@ -51,8 +51,8 @@ export class ClusterChanges {
   }
 
   /**
-   * Resolves when this node has applied the change. Throws why every node refuses it, and `unavailable` without a leader.
-   * `isRepeatable`: the change may be made twice, so the next leader is asked when the answer of one is lost.
+   * Resolves when this node has applied the change. Throws the state machine's error, or `unavailable` without a leader.
+   * If `isRepeatable`, the change is idempotent, so it is retried on the next leader when a response is lost.
    */
   async make(data: string, purpose: string, isRepeatable = false): Promise<void> {
     const { raft, condition } = this.#parts
@@ -74,7 +74,7 @@ export class ClusterChanges {
     const { id, raft, condition, peerOf, nowMs } = this.#parts
     const endMs = nowMs() + CHANGE_MS_MAX
     while (nowMs() < endMs) {
-      // A closed condition does not wait, so this loop would block the process.
+      // A closed condition does not wait, so this loop would spin.
       if (condition.isClosed) throw new HyperbyteError('unavailable', 'this node stops')
       const { leader } = raft.core
       const peer = leader === null ? null : peerOf(leader)
@@ -86,7 +86,7 @@ export class ClusterChanges {
     throw noLeaderError(purpose, raft.core.members)
   }
 
-  /** Null when the answer is lost, or another node leads. A leader that stops may never answer. */
+  /** Returns null if the response is lost or the leader changes. A leader that shuts down may never respond. */
   async #whileLeading(
     leader: NodeId | null,
     asking: Promise<ProposalAnswer | null>,
@@ -103,7 +103,7 @@ export class ClusterChanges {
     return answers[0] ?? null
   }
 
-  /** Null when the leader has not heard of the change. */
+  /** Returns null if the request was never sent. */
   async #ask(leader: Peer, data: string): Promise<ProposalAnswer | null> {
     try {
       return await this.#parts.client.propose(leader, data, CHANGE_MS_MAX + 2 * CONTACT_MS)
@@ -116,8 +116,8 @@ export class ClusterChanges {
   }
 
   /**
-   * On the leader. Resolves when the nodes in contact have applied the change, so that the next statement may ask any of them. More than
-   * half of the voters must know of a removal: one of them then confirms each later write, and tells its writer of the removal.
+   * Runs on the leader. Resolves when the nodes in contact have applied the change, so the next statement may go to any of them. A
+   * majority must have applied a removal: then every later quorum write reaches a node that tells its writer of the removal.
    */
   async propose(data: string): Promise<ProposalAnswer> {
     const { id, raft, condition, isInContact, hasApplied } = this.#parts
@@ -129,7 +129,7 @@ export class ClusterChanges {
       return { index, fault: { code, message } }
     }
     const command = parseJson(data) as MetaCommand
-    // A write waits for a claim, and no other node has to know of it.
+    // A write is waiting for the claim, and no other node needs to apply it first.
     if (command.kind === 'claim-types' || command.kind === 'release-types') return { index }
     const { members } = raft.core
     const others = sourcesOf(members, id)
@@ -142,13 +142,13 @@ export class ClusterChanges {
     return { index }
   }
 
-  /** Adds a new node, which then learns. Returns the same number for the same token, also under another leader. */
+  /** Adds a node as a learner. The same token gets the same ID, even from another leader. */
   async admit(token: string): Promise<NodeId> {
     const before = this.#parts.raft.core.members
     const tokens = (before.tokens ?? []).filter(([node]) => !before.removed?.includes(node))
     const admitted = tokens.find(([, each]) => each === token)
     if (admitted !== undefined) {
-      // The entry of the first request may not be committed yet. It is when a later one is.
+      // The first request's entry may be uncommitted. Committing a later entry commits it too.
       await this.#changeMembers(before)
       return admitted[0]
     }
@@ -165,7 +165,7 @@ export class ClusterChanges {
     if (members.learners.includes(node)) await this.#changeMembers(withVoter(members, node))
   }
 
-  /** On the leader. Without a majority of the others nobody could ever change anything again, so this throws `conflict` then. */
+  /** Runs on the leader. Throws `conflict` if the remaining voters would have no quorum, since nothing could commit again. */
   async remove(node: NodeId): Promise<void> {
     const { raft, canVote, awaitSpread } = this.#parts
     const before = raft.core.members
@@ -177,7 +177,7 @@ export class ClusterChanges {
       const left = `without node ${node}, ${needed} of ${members.voters.length} nodes are needed`
       throw new HyperbyteError('conflict', `${left}, and ${present.length} would be there`)
     }
-    // What a majority has, half of the voters have after one removal. A majority of two is both.
+    // After one removal, half of the voters still have each quorum write; a second removal needs proof. With two voters, a quorum is both.
     if (before.removed?.length && before.voters.includes(node) && members.voters.length > 2) {
       await awaitSpread(members.voters)
       if (raft.core.members !== before) throw new HyperbyteError('unavailable', MEMBERS_CHANGING)

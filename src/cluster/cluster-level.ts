@@ -1,7 +1,7 @@
 /**
- * The level of a cluster is the version of the protocol that all its members speak. What a later version has brought is not used yet. The
- * leader raises the level when all members are there and speak a newer version. From then on, nodes that do not speak it are refused. So
- * an upgrade goes one node after the other, in any order, and can be taken back until the last node has the new version.
+ * A cluster's level is the protocol version that all its members support; newer features stay off. The leader raises the level once all
+ * members are up and support a newer version. From then on, the cluster rejects older nodes. So a rolling upgrade works in any order,
+ * and can be rolled back until the last node is upgraded.
  */
 
 import type { MetaCommand, Replica } from '../engine/index.js'
@@ -12,7 +12,7 @@ export interface ClusterLevelParts {
   readonly core: { readonly role: string; readonly members: Members }
   readonly replica: Pick<Replica, 'level' | 'instanceId'>
   readonly changes: Pick<ClusterChanges, 'propose'>
-  /** The newest version that a member speaks; 0 = it is away. */
+  /** Returns the newest version that a member supports; 0 if it is unreachable. */
   readonly versionOf: (node: NodeId) => number
   readonly onFault: (action: string, error: unknown) => void
 }
@@ -25,7 +25,7 @@ export class ClusterLevel {
     this.#parts = parts
   }
 
-  /** Call it whenever something has changed. */
+  /** Call this after every state change. */
   look(): void {
     const { core, replica, changes, versionOf, onFault } = this.#parts
     if (this.#isRaising || core.role !== 'leader') return

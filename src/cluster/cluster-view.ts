@@ -1,4 +1,4 @@
-/** What an operator sees of the cluster: what this node knows of the others, and what each says of itself. */
+/** Builds the cluster status for operators, from this node's state and each peer's own report. */
 
 import { statfsSync } from 'node:fs'
 import type {
@@ -17,7 +17,6 @@ import type { NodeClient } from './transport/node-client.js'
 import type { Peer } from './transport/requests.js'
 
 const DAY_MS = 86_400_000
-/** So many in a day need attention, and not their times. */
 const ELECTION_COUNT_MAX = 100
 const DIFFERENCE_COUNT_MAX = 20
 
@@ -27,18 +26,17 @@ export interface ClusterViewParts {
   readonly client: NodeClient
   readonly peerOf: (node: NodeId) => Peer | null
   readonly facts: () => ClusterFacts
-  /** Null while no files are copied. */
+  /** Returns null while no copy runs. */
   readonly copiedPercent: () => number | null
-  /** Why the node takes no part; null = it does. */
+  /** Returns why the node has excluded itself, or null. */
   readonly fault: () => string | null
   readonly differences: () => readonly ClusterDifference[]
   readonly version: string
   readonly dataDir: string
-  /** What the HTTP server says of itself. */
+  /** Returns the HTTP server's status. */
   readonly server: () => Promise<unknown>
 }
 
-/** Without what only a server of its own can tell. */
 type QuickView = Omit<ClusterNodeView, 'server'>
 
 export class ClusterView {
@@ -50,7 +48,7 @@ export class ClusterView {
     this.#parts = parts
   }
 
-  /** Call it after each step of Raft. */
+  /** Call this after each Raft step. */
   noteLeader(): void {
     const { leader, term } = this.#parts.raft.core
     if (leader === null || term === this.#ledTerm) return
@@ -95,12 +93,11 @@ export class ClusterView {
     return { ...this.quickView(), server: await this.#parts.server() }
   }
 
-  /** Without views. */
   overview(): Omit<ClusterDocument, 'views'> {
     return describeCluster(this.#parts.facts())
   }
 
-  /** The last entries. Those before the snapshot are gone. */
+  /** Returns the last entries after the snapshot. */
   raftLog(count: number): readonly RaftEntryDocument[] {
     return this.#parts.raft.core.lastEntries(count).map(describeEntry)
   }

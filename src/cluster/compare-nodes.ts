@@ -1,6 +1,6 @@
 /**
- * Compares the points of this node with those of the others, by digests. Replication has no known way to lose a point; this finds
- * the unknown ones. Where more than half of the members have the same and this node has something else, it takes their files.
+ * Anti-entropy: compares digests of this node's points with its peers'. It finds losses that unknown bugs or disk errors cause. If a
+ * majority agrees and this node differs, it copies the majority's files.
  */
 
 import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
@@ -17,12 +17,11 @@ import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { DigestAnswer, DigestRequest, Peer, Positions } from './transport/requests.js'
 
-/** How long a node may take to get what the others have. */
 const CATCH_UP_MS_MAX = 10_000
-/** A difference counts when it is the same a while later. */
+/** A difference counts only if it is unchanged after a tenth of the interval. */
 const CONFIRM_SHARE = 10
 const CONFIRM_NOW_MS = 1000
-/** More than this is no lost point, but a wrong restore or a fault of the program: an operator has to look. */
+/** More differences than this suggest a wrong restore or a bug, so an operator must decide. */
 const BUCKETS_MAX = 100
 
 export interface ComparisonParts {
@@ -33,11 +32,11 @@ export interface ComparisonParts {
   readonly adoption: BucketAdoption
   readonly appliedIndex: () => number
   readonly voters: () => readonly NodeId[]
-  /** Also those that were removed. */
+  /** The result includes removed nodes. */
   readonly members: () => Members
-  /** Other voters in contact. */
+  /** Returns the other voters in contact. */
   readonly peers: () => readonly (Peer | null)[]
-  /** Between two comparisons; 0 = only when an operator asks. */
+  /** The time between comparisons; 0 = only on request. */
   readonly intervalMs: number
   readonly isSelfRepairing: boolean
   readonly log: EngineLog
@@ -48,9 +47,9 @@ export class NodeComparison {
   readonly #running: Promise<void>
   readonly #turns = new SerialQueue()
   #isClosed = false
-  /** What this node had on the days that it has corrected last. */
+  /** This node's digests, before the repair, of the days that it repaired last. */
   #corrected: ReadonlySet<string> = new Set()
-  /** Those of the last comparison that were not repaired. */
+  /** The differences that the last comparison did not repair. */
   differences: readonly ClusterDifference[] = []
 
   constructor(parts: ComparisonParts) {
@@ -64,10 +63,9 @@ export class NodeComparison {
     await this.#running
   }
 
-  /** For other nodes. */
   async answer({ least, appliedIndex, isNow }: DigestRequest): Promise<DigestAnswer> {
     const { id, replica, condition, members } = this.#parts
-    // Two such nodes would outvote the one that has the rows.
+    // Two nodes with lost records would outvote the one that has the rows.
     if (replica.buckets.hasLostRecords) throw lostRecordsError(id)
     const hasAll = (): boolean =>
       this.#parts.appliedIndex() >= appliedIndex &&
@@ -80,7 +78,7 @@ export class NodeComparison {
     return { positions, appliedIndex: applied, version: DIGEST_VERSION, digests: await replica.buckets.digests(isNow) }
   }
 
-  /** `from`: takes what this node has, whatever the others have. */
+  /** If `from` is set, this node copies that node's data regardless of the majority. */
   repair(from: NodeId | null): Promise<RepairOutcome> {
     return this.#turns.run(() => this.#compare(true, from))
   }
@@ -96,7 +94,7 @@ export class NodeComparison {
     }
   }
 
-  /** Where these nodes have different points now. Throws when one of them gives no digests. */
+  /** Returns where these nodes differ now. Throws if one of them sends no digests. */
   async diff(nodes: readonly NodeId[]): Promise<readonly ClusterDifference[]> {
     const found = await this.#turns.run(() => this.#find(true, nodes))
     return found.flatMap((difference) => {
@@ -118,12 +116,12 @@ export class NodeComparison {
       }
     }
     const isMany = new Set([...sources.keys()].map(bucketKey)).size > BUCKETS_MAX
-    // What has not helped before does not help now.
+    // A repair that did not help last time is not repeated.
     const isRepeated = [...sources.keys()].some((difference) => this.#corrected.has(keyOf(difference, id)))
     const isRepaired = from !== null || (isSelfRepairing && !isMany && !isRepeated)
     if (isRepaired) await this.#correct(sources)
     this.#corrected = new Set([...sources.keys()].map((difference) => keyOf(difference, id)))
-    // Where another node is wrong, that one repairs itself.
+    // A peer that differs from the majority repairs itself.
     const undecided = found.filter((difference) =>
       sources.has(difference) ? !isRepaired : from === null && nodesInTheRight(difference, voters()).length === 0,
     )
@@ -137,12 +135,12 @@ export class NodeComparison {
     const suspects = findDifferences(digestsOf(first))
     if (suspects.length === 0) return []
     await condition.wait(() => false, isNow ? CONFIRM_NOW_MS : intervalMs / CONFIRM_SHARE)
-    // Each node has by then what any of them had before.
+    // Each node first catches up to the highest positions of the first round.
     const again = await this.#collect({ ...highestOf([...first.values()]), isNow }, needed)
     const confirmed = confirmDifferences(suspects, findDifferences(digestsOf(again)))
     const indexes = new Set([...again.values()].map(({ appliedIndex }) => appliedIndex))
     if (confirmed.length === 0 || indexes.size === 1) return confirmed
-    // One node has answered before a change and another one after it. The change may have removed the points.
+    // The nodes responded at different applied indexes, so a delete in between may explain the difference.
     const last = await this.#collect({ ...highestOf([...again.values()]), isNow }, needed)
     return confirmDifferences(confirmed, findDifferences(digestsOf(last)))
   }
@@ -172,7 +170,7 @@ export class NodeComparison {
     }
   }
 
-  /** Of this node and of all others that answer. Throws when one of `needed` is not among them. */
+  /** Collects digests from this node and all peers that respond. Throws if a node in `needed` does not. */
   async #collect(request: DigestRequest, needed: readonly NodeId[]): Promise<ReadonlyMap<NodeId, DigestAnswer>> {
     const { id, client, peers, voters } = this.#parts
     const unknown = needed.find((node) => !voters().includes(node))

@@ -1,4 +1,4 @@
-/** Lets many callers wait until something is so. Whoever changes what they wait for calls `changed`. */
+/** A condition variable: callers wait for a predicate, and code that changes its inputs calls `changed`. */
 
 export class Condition {
   readonly #checks = new Set<() => void>()
@@ -12,7 +12,7 @@ export class Condition {
     for (const check of this.#checks) check()
   }
 
-  /** True as soon as `isMet` returns true; false after `timeoutMs`, or when the condition is closed. */
+  /** Resolves to true as soon as `isMet` does; to false after `timeoutMs`, or when the condition is closed. */
   wait(isMet: () => boolean, timeoutMs: number): Promise<boolean> {
     if (isMet()) return Promise.resolve(true)
     if (this.#isClosed) return Promise.resolve(false)
@@ -31,7 +31,7 @@ export class Condition {
     })
   }
 
-  /** Ends every wait, also later ones. */
+  /** Ends all current and future waits. */
   close(): void {
     this.#isClosed = true
     this.changed()

@@ -1,6 +1,6 @@
 /**
- * Takes nodes out of the cluster. A node that leaves in order refuses writes, waits until the others have its records, and asks
- * the leader to strike it off. By force, the leader does so at once, and records that only that node has are given up.
+ * Removes nodes from the cluster. In a graceful removal, the node rejects writes, waits until its peers have its records, and asks the
+ * leader to remove it. In a forced removal, the leader does so immediately, and records that only that node has are lost.
  */
 
 import { HyperbyteError } from '../engine/domain/errors.js'
@@ -10,7 +10,7 @@ import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { Peer } from './transport/requests.js'
 
-/** The others read some 100 MB in this time. */
+/** Peers replicate a few hundred MB in this time. */
 const HAND_OVER_MS_MAX = 30_000
 
 export interface DepartureParts {
@@ -21,7 +21,7 @@ export interface DepartureParts {
   readonly gate: Gate
   readonly isInContact: (node: NodeId) => boolean
   readonly peerOf: (node: NodeId) => Peer | null
-  /** Resolves to true when the nodes in contact have this node's whole log. */
+  /** Resolves to true once the nodes in contact have this node's whole WAL. */
   readonly handOver: (timeoutMs: number) => Promise<boolean>
 }
 
@@ -32,7 +32,7 @@ export class Departures {
     this.#parts = parts
   }
 
-  /** On any node, for an operator. */
+  /** Handles an operator's request, on any node. */
   async remove(node: NodeId, isForced: boolean): Promise<void> {
     try {
       await this.#remove(node, isForced)
@@ -57,7 +57,6 @@ export class Departures {
     await client.leave(peer, HAND_OVER_MS_MAX)
   }
 
-  /** This node leaves. */
   async leave(): Promise<void> {
     const { gate, handOver } = this.#parts
     gate.isLeaving = true

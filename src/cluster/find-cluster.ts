@@ -1,7 +1,7 @@
 /**
- * How a node without a cluster gets into one. It asks the addresses of `cluster.join` one after the other until the leader has
- * taken it in. All nodes may have the same list: the first node of it founds the cluster, but only when all others of the list have just
- * said that they have none either. So a node whose disk was emptied comes back into its old cluster.
+ * Joins a new node to a cluster. The node tries the addresses of `cluster.join` in turn until the leader admits it. All nodes may have
+ * the same list. Its first node bootstraps the cluster, but only after all the others have just reported that they have none. So a node
+ * with a wiped disk rejoins its old cluster.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -14,16 +14,16 @@ const RETRY_MS = 500
 
 export interface Search {
   readonly client: Pick<NodeClient, 'join'>
-  /** Where other nodes reach this one. */
+  /** This node's advertised address. */
   readonly address: string
   readonly join: readonly string[]
   readonly isClosed: () => boolean
   readonly log: EngineLog
-  /** Called with what keeps the node waiting. */
+  /** Receives the reason why the node is still waiting. */
   readonly onWait?: (reason: string) => void
 }
 
-/** Null when the node stops before it has found one. */
+/** Returns null if the node shuts down first. */
 export async function findCluster({
   client,
   address,
@@ -37,7 +37,7 @@ export async function findCluster({
   const request = { token: randomUUID(), address, node: null }
   const withoutCluster = new Set<string>()
   let known = others
-  /** What was told of each address. */
+  /** The last logged error for each address. */
   const told = new Map<string, string>()
   while (!isClosed()) {
     if (isFirst && others.every((each) => withoutCluster.has(each))) return 'founder'

@@ -1,22 +1,21 @@
 /**
- * Lets the cluster forget what DELETE and DROP have removed, as soon as no record can come in any more whose writer did not know of
- * it. The leader proposes that. A node that is away may have such records, so it holds this up until it returns or is removed.
+ * The leader garbage-collects a removal (DELETE or DROP) once no record from before it can arrive. A node that is down may have such
+ * records, so it blocks this until it returns or is removed.
  */
 
 import type { ClusterChanges } from './cluster-changes.js'
 
 const LOOK_MS = 10_000
-/** More of them make changes of metadata slow, which contain them all. */
+/** Every metadata change rewrites all removals, so more than this many make it slow. */
 const COUNT_MAX = 1000
 
 export interface ForgettingParts {
   readonly core: { readonly role: string }
   readonly changes: Pick<ClusterChanges, 'propose'>
-  /** How many removals are listed up to this index. */
   readonly countRemovals: (index: number) => number
-  /** All nodes have all records whose writers had not applied the Raft log up to here. */
+  /** Returns the index up to which entries are settled on all nodes; see settled-changes.ts. */
   readonly settledIndex: () => number
-  /** Between two times. Each node flushes before it forgets, and a node that joins later needs files in place of the log. */
+  /** The minimum time between collections. Each one makes every node flush, and makes later joiners copy files instead of the WAL. */
   readonly restMs: number
   readonly nowMs: () => number
   readonly onFault: (action: string, error: unknown) => void

@@ -1,4 +1,4 @@
-/** Says why this node refuses writes or queries, if it does. */
+/** Decides whether this node accepts writes and queries, and gives the reason if it does not. */
 
 import { HyperbyteError } from '../engine/domain/errors.js'
 import type { AskedConsistency, Consistency, EngineLog, QueryNeeds } from '../engine/index.js'
@@ -6,19 +6,19 @@ import { OFFSET_MS_MAX, offsetFromMajorityMs } from './node/are-clocks-close.js'
 import { nodesNeeded } from './node/write-acks.js'
 import type { Members, NodeId } from './raft/messages.js'
 
-/** A node that lacks more than that takes writes and answers queries, but load balancers ask others. */
+/** A node that lags by more than this still serves clients, but fails the readiness check. */
 const BEHIND_MS_MAX = 10_000
-/** An election takes less. */
+/** An election takes less than this. */
 const LEADERLESS_MS_MAX = 5000
 const QUORUM_HINT =
   'ask for less (in the influx shell: consistency quorum), or set cluster.write-consistency-max = "quorum"'
-/** The safest first. */
+/** The strongest level comes first. */
 const CONSISTENCIES = ['all', 'quorum', 'one'] as const
 
 export interface GateSettings {
-  /** Of writes that name none. */
+  /** The default for writes. */
   readonly writeConsistency: Consistency
-  /** Writes that ask for more get this. */
+  /** A write that asks for more gets this level. */
   readonly writeConsistencyMax: Consistency
   /** How long the node serves clients without a leader; 0 = no limit. */
   readonly staleMsMax: number
@@ -27,28 +27,28 @@ export interface GateSettings {
 export interface GateParts extends GateSettings {
   readonly id: NodeId
   readonly members: () => Members
-  /** Whether the node calls this one, and so may confirm its writes. */
+  /** Whether the node sends requests to this one, and so can confirm its writes. */
   readonly isInContact: (node: NodeId) => boolean
-  /** Whether the node answers calls of this one. */
+  /** Whether the node responds to this one's requests. */
   readonly canReach: (node: NodeId) => boolean
-  /** The leader that the node hears; 0 = none. */
+  /** Returns the leader that the node follows; 0 = none. */
   readonly leaderOf: (node: NodeId) => NodeId
-  /** Since this node was current with a leader; infinite = never since it started. */
+  /** Returns the time since this node was last up to date with a leader; infinite if it never was since its start. */
   readonly msWithoutLeader: () => number
-  /** How far this node's wall clock is ahead of that of the node; 0 = not known. */
+  /** Returns how far this node's wall clock is ahead of that node's; 0 = unknown. */
   readonly clockAheadMs: (node: NodeId) => number
-  /** It lacks records that no log has any more. */
+  /** Whether this node lacks records that are no longer in any WAL. */
   readonly needsFiles: () => boolean
-  /** Its own WAL has lost records, which other nodes may have. */
+  /** Whether this node's WAL has lost records that peers may have. */
   readonly hasLostRecords: () => boolean
-  /** How old the oldest record is that this node may lack of another one; null = nothing was heard of it yet. */
+  /** Returns this node's replication lag behind the node; null before its first response. */
   readonly msBehind: (node: NodeId) => number | null
-  /** How much of the data of another node is here; null while none is copied. */
+  /** Returns the progress of a full copy; null while none runs. */
   readonly copiedPercent: () => number | null
   readonly log: EngineLog
 }
 
-/** `progress`: how far it is, or what keeps it waiting; '' = nothing to tell. */
+/** `progress` says how far the node is, or what it is waiting for. */
 export function joiningError(progress = ''): HyperbyteError {
   return new HyperbyteError('unavailable', `node is joining${progress === '' ? '' : `: ${progress}`}`)
 }
@@ -61,9 +61,9 @@ export function lostRecordsError(node: NodeId): HyperbyteError {
 
 export class Gate {
   readonly #parts: GateParts
-  /** Why it must not take part, whatever the others say. */
+  /** Why this node has excluded itself from the cluster. */
   #fault: string | null = null
-  /** The others do not talk to it any more. */
+  /** Whether peers reject this node as removed. */
   #isRemoved = false
   isLeaving = false
 
@@ -71,10 +71,10 @@ export class Gate {
     this.#parts = parts
   }
 
-  /** Null = nothing keeps this node from taking part. */
+  /** Returns null if the node can serve clients. */
   get exclusion(): 'removed' | 'needs-files' | null {
     const { id, members, needsFiles, hasLostRecords } = this.#parts
-    // A node that led hears of its removal, others only notice that nobody talks to them.
+    // Only a leader sees the entry that removes it. A follower learns of it when peers reject its requests.
     if (this.#isRemoved || members().removed?.includes(id)) return 'removed'
     return needsFiles() || hasLostRecords() ? 'needs-files' : null
   }
@@ -90,10 +90,7 @@ export class Gate {
     return this.#fault
   }
 
-  /**
-   * Its directory lacks what it had before. So answers would lack points, and its new records would have numbers that other nodes know
-   * already: they would pass over them.
-   */
+  /** Call this when the directory was rolled back. Results would lack points, and peers would skip new records with reused sequences. */
   exclude(reason: string): void {
     if (this.#fault !== null) return
     this.#fault = `${reason}; remove this node with --force, then start it with an empty directory and --join`
@@ -109,7 +106,7 @@ export class Gate {
     if (!needsRows && members().voters.includes(id)) return
     if (hasLostRecords()) throw lostRecordsError(id)
     if (percent !== null) throw joiningError(`${percent} % copied`)
-    // Without these records, answers would lack points.
+    // Results would lack the points of the missing records.
     if (exclusion === 'needs-files') {
       const text = `node ${id} needs files: it looks for a node that has all data`
       throw new HyperbyteError('unavailable', text)
@@ -118,7 +115,7 @@ export class Gate {
     this.#checkStale()
   }
 
-  /** Its users, grants and rows may be outdated without bound. */
+  /** Without a leader, this node's users, privileges and rows may be arbitrarily stale. */
   #checkStale(): void {
     const { id, staleMsMax, msWithoutLeader } = this.#parts
     if (staleMsMax === 0 || msWithoutLeader() <= staleMsMax) return
@@ -128,7 +125,7 @@ export class Gate {
     throw new HyperbyteError('unavailable', `${text}; use another node, or set it to 0 to serve what this one has`)
   }
 
-  /** For load balancers: throws as long as this node is too far behind those that are there. */
+  /** A readiness check: throws while this node lags too far behind the nodes in contact. */
   checkCurrent(): void {
     const { id, msBehind } = this.#parts
     for (const node of this.#sources) {
@@ -139,13 +136,13 @@ export class Gate {
     }
   }
 
-  /** How old the oldest change or row may be that this node lacks. */
+  /** The maximum age of a change or row that this node may lack. */
   get msStale(): number {
     const { msBehind, msWithoutLeader } = this.#parts
     return Math.max(msWithoutLeader(), ...this.#sources.map((node) => msBehind(node) ?? 0))
   }
 
-  /** The voters with which this node has to keep up. If it reaches a majority, that has all confirmed rows of the rest. */
+  /** The voters that this node must keep up with. A reachable majority is enough, because it has every quorum write. */
   get #sources(): readonly NodeId[] {
     const { id, members, isInContact, canReach } = this.#parts
     const { voters } = members()
@@ -154,7 +151,7 @@ export class Gate {
     return meant.filter((node) => node !== id && isInContact(node))
   }
 
-  /** For load balancers: a node that does not hear the leader can make no change, and takes no write after the next one. */
+  /** A readiness check: a node that is cut off from the leader can change no metadata, and accepts no writes after the next change. */
   checkLeader(): void {
     const { id, members, isInContact, leaderOf, msWithoutLeader } = this.#parts
     if (msWithoutLeader() <= LEADERLESS_MS_MAX) return
@@ -164,7 +161,7 @@ export class Gate {
     throw new HyperbyteError('unavailable', `node ${id} does not get the changes of the leader, node ${leader}`)
   }
 
-  /** Throws while this node's clock is far from the majority's. */
+  /** Throws while this node's clock is too far from the majority's. */
   checkClock(): void {
     const { id, members, clockAheadMs } = this.#parts
     const ms = offsetFromMajorityMs(members().voters.map(clockAheadMs))
@@ -187,7 +184,7 @@ export class Gate {
     const start = Math.max(CONSISTENCIES.indexOf(wanted), CONSISTENCIES.indexOf(writeConsistencyMax))
     const consistency = CONSISTENCIES[start]
     if (isPossible(consistency)) return consistency
-    // Old configurations of Telegraf ask for `any`, which their owners did not choose. So it is as safe as it can be.
+    // Old Telegraf configurations send `any` by default. So it gets the strongest level that is possible.
     if (asked === 'any') return CONSISTENCIES.slice(start).find(isPossible)!
     const needs = `write needs ${nodesNeeded(voters, consistency)} of ${voters.length} nodes`
     const contact = `${inContact} ${inContact === 1 ? 'is' : 'are'} in contact`

@@ -1,6 +1,6 @@
 /**
- * Holds files of this node for others that copy them: new nodes, nodes that were away for longer than logs reach, and nodes with
- * damaged files. Writes, queries and merges go on meanwhile. Files that are merged or dropped stay on disk until the copy has ended.
+ * Pins this node's files for peers that copy them: new nodes, nodes that lag beyond the WAL, and nodes with damaged files. Writes,
+ * queries and merges continue meanwhile. Merged or dropped files stay on disk until the copy ends.
  */
 
 import { HyperbyteError } from '../engine/domain/errors.js'
@@ -10,9 +10,9 @@ import type { Condition } from './condition.js'
 import type { NodeId } from './raft/messages.js'
 import type { BucketOffer, BucketRequest } from './transport/requests.js'
 
-/** How long this node may take to get what only the reader has. */
+/** How long this node waits to replicate records that only the reader has. */
 const WAIT_MS_MAX = 5000
-/** A reader that was silent for this long does not come back. */
+/** An offer expires after this long without a request. */
 const SILENCE_MS_MAX = 10 * 60_000
 const SWEEP_MS = 60_000
 

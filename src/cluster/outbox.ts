@@ -1,7 +1,6 @@
 /**
- * Sends Raft's messages. One request per node is on its way; what comes up meanwhile goes with the next. A message that comes up
- * while the node itself waits for an answer is that answer, which saves a request. A snapshot has a request of its own, so that
- * heartbeats do not wait for it.
+ * Sends Raft messages. One request per peer is in flight, and later messages are batched into the next. If the peer is waiting for an
+ * HTTP response, messages are piggybacked on that. A snapshot gets its own request, so that it does not delay heartbeats.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,9 +9,9 @@ import type { Message, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { Peer } from './transport/requests.js'
 
-/** A node that is away does not get the snapshot again with every heartbeat. */
+/** The delay keeps an unreachable node from being sent the snapshot with every heartbeat. */
 const SNAPSHOT_RETRY_MS = 1000
-/** An answer that has to wait longer for the disk is sent in a request. */
+/** A Raft response that waits longer than this for the disk is sent in its own request. */
 const ANSWER_MS_MAX = 20
 
 type SnapshotMessage = Extract<Message, { kind: 'snapshot' }>
@@ -20,17 +19,16 @@ type SnapshotMessage = Extract<Message, { kind: 'snapshot' }>
 export interface OutboxParts {
   readonly client: NodeClient
   readonly peerOf: (node: NodeId) => Peer | null
-  /** Called with what the other node has answered. */
   readonly onAnswer: (message: Message) => void
-  /** Called when a snapshot has arrived, and when it could not be sent. */
+  /** Is called when the transfer of a snapshot has succeeded or failed. */
   readonly onSnapshotSent: (to: NodeId) => void
 }
 
 export class Outbox {
   readonly #parts: OutboxParts
-  /** What waits until the last request to a node has ended; no entry when none is on its way. */
+  /** The messages queued behind each peer's request in flight; no entry if none is in flight. */
   readonly #waiting = new Map<NodeId, (readonly Message[])[]>()
-  /** Nodes that have sent a message, and wait for the answer. */
+  /** The peers that are waiting for an HTTP response. */
   readonly #asking = new Map<NodeId, (answer: readonly Message[]) => void>()
 
   constructor(parts: OutboxParts) {
@@ -47,7 +45,7 @@ export class Outbox {
     }
   }
 
-  /** Resolves with the next messages to `node`, which are not sent then; with none when they take too long. */
+  /** Resolves with the next messages for `node` instead of sending them, or with none after a timeout. */
   answerTo(node: NodeId): Promise<readonly Message[]> {
     this.#asking.get(node)?.([])
     return new Promise((resolve) => {
@@ -69,7 +67,7 @@ export class Outbox {
     onSnapshotSent(message.to)
   }
 
-  /** Without messages, the node learns what every request tells. */
+  /** Even without messages, the request's headers carry this node's state. */
   deliver(node: NodeId, messages: readonly Message[]): void {
     const waiting = this.#waiting.get(node)
     if (waiting !== undefined) {
@@ -80,7 +78,7 @@ export class Outbox {
     void this.#sendAll(node, messages)
   }
 
-  /** Raft repeats what gets lost. */
+  /** Ignores failures, because Raft retransmits. */
   async #sendAll(node: NodeId, first: readonly Message[]): Promise<void> {
     const { client, peerOf, onAnswer } = this.#parts
     let batches = [first]

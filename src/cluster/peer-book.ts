@@ -1,4 +1,4 @@
-/** What other nodes say of themselves with each request: where they are, what they speak, their clocks and their state of Raft. */
+/** Keeps the state that peers send with each request: address, protocol version, clocks and Raft indexes. */
 
 import type { NodeId } from './raft/messages.js'
 import type { RaftStore } from './raft/raft-store.js'
@@ -7,11 +7,11 @@ import type { Peer, Sender } from './transport/requests.js'
 export class PeerBook {
   readonly #store: Pick<RaftStore, 'saveAddresses'>
   readonly #addresses: Map<NodeId, string>
-  /** Of the last request of each node. */
+  /** The sender of each node's last request. */
   readonly #senders = new Map<NodeId, Sender>()
-  /** The wall clock of each node minus this node's monotonic clock. So a jump of this node's wall clock shows at once. */
+  /** Each node's wall clock minus this node's monotonic clock. So a jump of this node's wall clock shows immediately. */
   readonly #clockBasesMs = new Map<NodeId, number>()
-  /** Some node has applied the Raft log up to here. */
+  /** The highest applied index that any peer has reported. */
   highestApplied = 0
 
   constructor(store: Pick<RaftStore, 'saveAddresses'>, addresses: ReadonlyMap<NodeId, string>) {
@@ -23,18 +23,18 @@ export class PeerBook {
     return this.#addresses
   }
 
-  /** Null while nobody has told where the node is. */
+  /** Returns null while the node's address is unknown. */
   peerOf(node: NodeId): Peer | null {
     const address = this.#addresses.get(node)
     return address === undefined ? null : { node, address }
   }
 
-  /** The node has all records whose writers had not applied the Raft log up to here; 0 = it has not said so since this node started. */
+  /** Returns the node's settled index (see settled-changes.ts); 0 before its first request. */
   settledIndexOf(node: NodeId): number {
     return this.#senders.get(node)?.settledIndex ?? 0
   }
 
-  /** The newest version of the protocol that the node speaks; 0 = it has not said so since this node started. */
+  /** Returns the newest protocol version that the node supports; 0 before its first request. */
   versionOf(node: NodeId): number {
     return this.#senders.get(node)?.version ?? 0
   }
@@ -43,23 +43,23 @@ export class PeerBook {
     return (this.#senders.get(node)?.appliedIndex ?? 0) >= index
   }
 
-  /** The leader that the node heard last; 0 = none. */
+  /** Returns the leader that the node last reported; 0 = none. */
   leaderOf(node: NodeId): NodeId {
     return this.#senders.get(node)?.leader ?? 0
   }
 
-  /** What the wall clock of the node shows at `nowMs` of the monotonic clock; null = it has not said so since this node started. */
+  /** Returns the node's wall clock at the monotonic time `nowMs`; null before its first request. */
   wallClockMsOf(node: NodeId, nowMs: number): number | null {
     const baseMs = this.#clockBasesMs.get(node)
     return baseMs === undefined ? null : baseMs + nowMs
   }
 
-  /** Call it also for a node whose request is refused because of its clock. */
+  /** Call this even if the request is rejected for its clock. */
   hearClock({ node, wallClockMs }: Sender, nowMs: number): void {
     this.#clockBasesMs.set(node, wallClockMs - nowMs)
   }
 
-  /** Resolves when a new address is stored: after a start, a node asks the others where it left them. */
+  /** Resolves once a new address is persisted. After a restart, this node contacts its peers at their last known addresses. */
   async hear(sender: Sender): Promise<void> {
     const { node, address, appliedIndex } = sender
     this.#senders.set(node, sender)

@@ -1,14 +1,14 @@
-/** How far a node has the logs of all nodes. */
+/** A position is the sequence up to which a node has replicated another node's WAL. */
 
 import { setImmediate } from 'node:timers/promises'
 import type { Replica } from '../engine/index.js'
 import type { Members, NodeId } from './raft/messages.js'
 import type { Positions } from './transport/requests.js'
 
-/** Of all nodes that are members, or were. */
+/** Returns this node's positions for all current and former members. */
 export async function positionsOf(replica: Replica, self: NodeId, members: Members): Promise<Positions> {
   const { voters, learners, removed = [] } = members
-  // The positions of received records are noted by then.
+  // The replica records the positions of received records within one turn of the event loop.
   await setImmediate()
   const positionOf = (node: NodeId): bigint => (node === self ? replica.sharedEnd : replica.positionOf(node))
   return [...voters, ...learners, ...removed].map((node) => [node, positionOf(node)])
@@ -19,7 +19,7 @@ export function covers(positions: Positions, least: Positions): boolean {
   return least.every(([node, position]) => (known.get(node) ?? 0n) >= position)
 }
 
-/** Keeps the highest position of each log. */
+/** Keeps the highest position for each WAL. */
 export function highestOf(positions: Positions): Positions {
   const highest = new Map<NodeId, bigint>()
   for (const [origin, position] of positions) if (position > (highest.get(origin) ?? 0n)) highest.set(origin, position)

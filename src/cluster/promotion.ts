@@ -1,4 +1,4 @@
-/** A new node asks the leader to let it vote as soon as it has read the logs of the others. */
+/** A learner asks the leader to promote it to a voter once it has caught up with the other nodes' WALs. */
 
 import { randomUUID } from 'node:crypto'
 import type { Condition } from './condition.js'
@@ -29,7 +29,7 @@ export class Promotion {
     this.#parts = parts
   }
 
-  /** Call it whenever something has changed. */
+  /** Call this after every state change. */
   look(): void {
     const { id, core, puller } = this.#parts
     if (this.#asking !== null || this.#isClosed || !isReadyToVote(core.members, id, puller.unread)) return

@@ -1,4 +1,4 @@
-/** What a node has to know before it acts on its own state, and the errors when it cannot. catch-up.ts finds it out. */
+/** Defines how far a node must catch up before each kind of operation, and the errors if it cannot. catch-up.ts does the waiting. */
 
 import { HyperbyteError } from '../engine/domain/errors.js'
 import type { CatchUpScope, RemovalBounds, Replica } from '../engine/index.js'
@@ -9,7 +9,7 @@ import { nodesNeeded } from './node/write-acks.js'
 import { covers, highestOf, positionsOf } from './positions.js'
 import type { Members, NodeId } from './raft/messages.js'
 
-/** A copy waits for a node that is far behind. */
+/** An export or backup waits this long for a lagging node. */
 const COPY_MS_MAX = 60_000
 const SPREAD_MS_MAX = 4000
 const RETRY_MS = 100
@@ -44,8 +44,8 @@ export class Proofs {
   }
 
   /**
-   * Resolves when half of `voters` have all confirmed rows, so that each majority of them has the rows. Call it before they become the
-   * voters: two removals in a row could otherwise leave a confirmed row on one node of three.
+   * Resolves when half of `voters` have every quorum write, so that each of their majorities has it. Call this before they become the
+   * configuration: two removals in a row could otherwise leave an acknowledged row on one node of three.
    */
   async awaitSpread(voters: readonly NodeId[]): Promise<void> {
     const { id, catchUp, condition, nowMs } = this.#parts
@@ -54,7 +54,7 @@ export class Proofs {
     const holders = new Set(voters.filter((node) => node === id))
     let isOver = false
     const follow = async (node: NodeId): Promise<void> => {
-      // A node has its own log, and others may have passed more records of it than are for them.
+      // A node always has its own WAL, and a peer's position for it may count records that are not replicated.
       const least = positions.filter(([origin]) => origin !== node)
       while (!isOver && !condition.isClosed && !holders.has(node)) {
         const answer = await catchUp.ask(node)
@@ -71,7 +71,7 @@ export class Proofs {
     throw new HyperbyteError('unavailable', `${text}; try again when their /health/ready answers 200`)
   }
 
-  /** What has been written until now, and so belongs to a removal that begins now. */
+  /** Returns the bounds of everything written so far, which a removal that starts now covers. */
   async readBounds(): Promise<RemovalBounds> {
     const { id, core, replica, canReach } = this.#parts
     const timeNs = BigInt(Math.floor(replica.wallClockMs)) * NS_PER_MS
@@ -79,7 +79,7 @@ export class Proofs {
     return { timeNs, positions: highestOf([...positions, ...(await positionsOf(replica, id, core.members))]) }
   }
 
-  /** For a backup, which waits for every voter, and is also made when one of two is down. Returns those that have not answered. */
+  /** Catches up for a backup. It waits for every voter, but succeeds with one of two down. Returns the voters that did not respond. */
   async gather(): Promise<readonly NodeId[]> {
     const { id, core, catchUp } = this.#parts
     const goal = { needsRows: true, isAwaited: () => true, isHalfEnough: true, msMax: COPY_MS_MAX }

@@ -1,6 +1,6 @@
 /**
- * Reads the logs of the other nodes, each in a loop of its own, and stores their records here. The next request for a log
- * tells its owner that everything before is on this node's disk.
+ * Replicates the WALs of the other nodes, with one long-polling loop per node. Each request acknowledges that all earlier records are on
+ * this node's disk.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,14 +15,14 @@ import { reasonOfTls } from './transport/node-tls.js'
 import type { LogAnswer, LogRequest, Peer } from './transport/requests.js'
 
 const PIECE_BYTES_MAX = 8 * 2 ** 20
-/** How long a node without new records waits before it says so. */
+/** The timeout of a long poll. */
 const WAIT_MS = 1500
 const RETRY_MS = 250
-/** Another node may have kept more of a log, or come back. */
+/** A truncated WAL is retried, because a third node may have kept more of it, or may come back. */
 const CUT_RETRY_MS = 1000
-/** A node that is silent for this long is away, and the others are asked for what they have of its log. */
+/** After this long without a response from a node, its WAL is requested from the other peers. */
 const SILENCE_MS_MAX = 5000
-/** A change of databases that takes longer to arrive is waited for in the next request. */
+/** If the Raft entries that some records need take longer than this to apply, the records are requested again. */
 const SCHEMA_MS_MAX = 2000
 const NS_PER_MS = 1_000_000n
 
@@ -30,24 +30,24 @@ export interface PullParts {
   readonly id: NodeId
   readonly replica: Replica
   readonly client: NodeClient
-  /** Changes with `appliedIndex`. */
+  /** Is signalled when `appliedIndex` changes. */
   readonly condition: Condition
   readonly appliedIndex: () => number
-  /** False while this node's own log must not grow. Changes with `condition`. */
+  /** Returns false while this node's WAL must not grow. `condition` signals a change. */
   readonly mayStore: () => boolean
   readonly nowMs: () => number
-  /** Null while nobody has told where the node is. */
+  /** Returns null while the node's address is unknown. */
   readonly peerOf: (node: NodeId) => Peer | null
-  /** Nobody listens where the node did. */
+  /** Is called when the node's address refuses connections. */
   readonly onGone: (node: NodeId) => void
   readonly onFault: (action: string, error: unknown) => void
 }
 
-/** What an answer has left of a log. */
+/** The part of a WAL that remains after a response. */
 interface Rest {
-  /** So many records; null when the asked node no longer has those that come next. */
+  /** The number of records; null if the responder has truncated the next ones. */
   readonly left: bigint | null
-  /** The asked node gets no more of them. */
+  /** Whether the responder will receive no more of them. */
   readonly isFinal: boolean
 }
 
@@ -55,19 +55,19 @@ export class LogPuller {
   readonly #parts: PullParts
   readonly #loops = new Map<NodeId, Promise<void>>()
   #members: Members = { voters: [], learners: [] }
-  /** Removed nodes of whose log nobody has more than this one. */
+  /** Removed nodes whose WAL this node has replicated as far as any peer. */
   readonly #inherited = new Set<NodeId>()
-  /** Nodes whose records may still come from themselves. */
+  /** Nodes that may still send their records directly. */
   readonly #direct = new Set<NodeId>()
   readonly #unread = new Map<NodeId, bigint>()
   readonly #cut = new Set<NodeId>()
   readonly #refusals = new Map<NodeId, string>()
   readonly #settled = new Map<NodeId, number>()
-  /** This node had all that each node had written until then. */
+  /** The time up to which this node has all writes of each node. */
   readonly #currentMs = new Map<NodeId, number>()
   readonly #unansweredSinceMs = new Map<NodeId, number>()
   readonly #fetches = new Map<NodeId, Promise<void>>()
-  /** Records of a log may come from two nodes at once, and are stored in their order. */
+  /** Records of one WAL may arrive from two peers at once, and must be stored in order. */
   readonly #storing = new Map<NodeId, SerialQueue>()
   #isClosed = false
 
@@ -75,33 +75,33 @@ export class LogPuller {
     this.#parts = parts
   }
 
-  /** Records of each node's log that were left at its last answer. */
+  /** The number of records left in each node's WAL at its last response. */
   get unread(): ReadonlyMap<NodeId, bigint> {
     return this.#unread
   }
 
-  /** This node has all records of each node whose writer had not applied the Raft log up to there. */
+  /** For each origin: this node has all records that the origin wrote before it applied this Raft index. */
   get settled(): ReadonlyMap<NodeId, number> {
     return this.#settled
   }
 
-  /** How old the oldest record is that this node may lack of `node`; null = nothing was heard of it since this node started. */
+  /** Returns this node's replication lag behind `node`; null before its first response. */
   msBehind(node: NodeId): number | null {
     const currentMs = this.#currentMs.get(node)
     return currentMs === undefined ? null : this.#parts.nowMs() - currentMs
   }
 
-  /** Nodes that no longer have the part of their log that this one lacks. */
+  /** The nodes whose WAL is truncated past this node's position. */
   get cut(): ReadonlySet<NodeId> {
     return this.#cut
   }
 
-  /** Why nodes do not answer. Those that are only silent are not in it. */
+  /** Why peers reject this node's requests. Unreachable peers are not listed. */
   get refusals(): ReadonlyMap<NodeId, string> {
     return this.#refusals
   }
 
-  /** Whether `node` was removed, and all that it had sent to this one is stored. */
+  /** Whether `node` was removed, and everything that it sent to this node is stored. */
   hasLeft(node: NodeId): boolean {
     return this.#members.removed?.includes(node) === true && !this.#direct.has(node)
   }
@@ -110,13 +110,13 @@ export class LogPuller {
     return sourcesOf(this.#members, this.#parts.id)
   }
 
-  /** Nodes of which records may still come. */
+  /** The nodes whose records may still arrive. */
   get #origins(): NodeId[] {
     const { removed = [] } = this.#members
     return [...this.#sources, ...removed.filter((node) => !this.#inherited.has(node))]
   }
 
-  /** Begins to read the logs of new members, and what these have of the logs of removed ones. */
+  /** Starts to replicate the WALs of new members, and the remains of removed nodes' WALs. */
   follow(members: Members): void {
     if (this.#isClosed) return
     this.#members = members
@@ -125,13 +125,13 @@ export class LogPuller {
     }
   }
 
-  /** Whether the node answers calls. It may call this one all the same: a firewall can close one direction. */
+  /** Whether the node responds. Even if not, it may still send requests: a firewall can block one direction. */
   canReach(node: NodeId): boolean {
     const sinceMs = this.#unansweredSinceMs.get(node)
     return sinceMs === undefined || this.#parts.nowMs() - sinceMs < CONTACT_MS
   }
 
-  /** Asks `holder` at once for what it has of the log of `origin`. The loop of `origin` does that only after a long silence. */
+  /** Requests the WAL of `origin` from `holder` now. The loop for `origin` does that only after a timeout. */
   fetch(origin: NodeId, holder: NodeId): void {
     const { id, peerOf } = this.#parts
     const peer = peerOf(holder)
@@ -140,13 +140,13 @@ export class LogPuller {
     this.#fetches.set(origin, this.#readPiece(peer, origin).then(end, end))
   }
 
-  /** The client has to be closed before: it ends requests that wait for records. */
+  /** Close the client first, which aborts the long polls. */
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all([...this.#loops.values(), ...this.#fetches.values()])
   }
 
-  /** A new leader may take back a change of members. So a node can leave the list and come back, with or without a removal. */
+  /** A new leader may roll back a membership change. So a node can leave the configuration and return, with or without a removal. */
   async #read(node: NodeId): Promise<void> {
     do {
       if (this.#sources.includes(node)) await this.#readMember(node)
@@ -182,14 +182,14 @@ export class LogPuller {
         }
         lastFault = ''
       } catch (error) {
-        // A node that is away is no news each time, nor is another time in the same sentence.
+        // A repeated error is logged once, even if its numbers differ.
         const fault = (error as Error).message.replace(/\d+/g, '')
         if (fault !== lastFault && !this.#isClosed) onFault(`read the log of node ${node}; trying again`, error)
         lastFault = fault
         if ((error as NodeJS.ErrnoException).code === 'ECONNREFUSED') this.#parts.onGone(node)
         await sleep(RETRY_MS)
         const isAway = nowMs() - heardMs > SILENCE_MS_MAX
-        // What only that node has, nobody can read now.
+        // Records that only that node has stay unavailable.
         if (isAway) await this.#readElsewhere(node, false)
       }
     }
@@ -204,27 +204,26 @@ export class LogPuller {
   }
 
   /**
-   * What a node had given to only one other before it failed, or has cut before others have, reaches all in this way.
-   * Returns true when all others have answered, and none has more or will get more.
+   * Fetches a node's WAL from the other peers. This spreads records that it sent to only one peer before it failed, or that it has truncated.
+   * Returns true if all peers responded, and none has or expects more.
    */
   async #readElsewhere(node: NodeId, isThere: boolean): Promise<boolean> {
     const { id, replica, peerOf } = this.#parts
     const { voters } = this.#members
     const start = replica.positionOf(node)
     const others = this.#sources.filter((other) => other !== node)
-    /** What each one that has answered still has. */
     const rests = new Map<NodeId, Rest>()
     for (const other of others) {
       const peer = this.#isClosed ? null : peerOf(other)
-      // The loop of that node tells of its faults.
+      // That peer's own loop logs its errors.
       const rest = peer === null ? undefined : await this.#readPiece(peer, node).catch(() => undefined)
       if (rest !== undefined) rests.set(other, rest)
     }
     const answers = [...rests.values()]
     const isDone = answers.every(({ left }) => left === 0n)
-    // Otherwise only the node itself knows whether it still has what comes next.
+    // While the node is up, only it knows whether it still has the next records.
     if (!isThere) {
-      // Another node may be away for good. What a quorum has, one of so many nodes has.
+      // Another node may be down permanently. It is enough to hear a set of nodes that overlaps every quorum.
       const heardCount = voters.filter((voter) => voter === id || rests.has(voter)).length
       if (isDone && heardCount + nodesNeeded(voters) > voters.length) this.#unread.set(node, 0n)
       if (answers.some(({ left }) => left === null) && replica.positionOf(node) === start) this.#cut.add(node)
@@ -245,7 +244,7 @@ export class LogPuller {
     })
     let currentMs = answer.through >= answer.end ? nowMs() : undefined
     if (answer.records.length > 0) {
-      // First the databases that the records are for.
+      // The records' databases must exist first.
       if (!(await condition.wait(() => appliedIndex() >= answer.schema && mayStore(), SCHEMA_MS_MAX)))
         return rest(after)
       const queue = this.#storing.get(origin) ?? new SerialQueue()

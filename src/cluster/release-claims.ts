@@ -1,7 +1,6 @@
 /**
- * Lets the cluster forget claims of field types, see type-claims.ts. A claim is needless once a majority has rows with the type: the
- * next node that wants to claim the field finds it there. The leader notes which claims its own rows fulfil, and releases them when a
- * majority has all that it had then.
+ * Garbage-collects claims of field types; see type-claims.ts. A claim is redundant once a majority has rows of that type, because the
+ * next claimant finds them. The leader notes which claims its own rows fulfil, and releases them when a majority has reached its positions.
  */
 
 import type { MetaCommand, Replica } from '../engine/index.js'
@@ -13,7 +12,7 @@ import type { Members, NodeId } from './raft/messages.js'
 import type { Positions } from './transport/requests.js'
 
 const LOOK_MS = 1000
-/** A change with so many has 200 kB. */
+/** An entry with this many claims has 200 kB. */
 const CLAIM_COUNT_MAX = 10_000
 
 export interface ClaimReleaseParts {

@@ -1,7 +1,4 @@
-/**
- * Starts this server as a node of a cluster: as the member that its data directory knows, as the first node of a new
- * cluster, or as a node that joins one.
- */
+/** Starts this server as a cluster node: it resumes the membership in its data directory, bootstraps a new cluster, or joins one. */
 
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -38,10 +35,10 @@ const FORGETTING_MS = 600_000
 export interface ClusterOptions extends ListenOptions, MemberSettings {
   readonly dataDir: string
   readonly version: string
-  /** Nodes to ask; empty: found a new cluster. The first one may be this node itself: see `findCluster`. */
+  /** The nodes to contact; if empty, this node bootstraps a cluster. The first may be this node itself: see `findCluster`. */
   readonly join: readonly string[]
   readonly log: EngineLog
-  /** Monotonic. */
+  /** Reads a monotonic clock. */
   readonly nowMs: () => number
   readonly random: () => number
 }
@@ -52,9 +49,9 @@ export class ClusterNode implements Agreement {
   #listener: NodeListener | null = null
   #member: Member | null = null
   #joining: Promise<void> | null = null
-  /** It belongs to no cluster, and looks for one. */
+  /** Whether this node is still looking for a cluster. */
   #isNew = false
-  /** Only while the node joins. */
+  /** Exists only while the node joins. */
   #client: NodeClient | null = null
   #server: () => Promise<unknown> = async () => null
   #isClosed = false
@@ -65,7 +62,7 @@ export class ClusterNode implements Agreement {
     this.#options = options
   }
 
-  /** Call it before the engine opens. Makes a single node's data that of the first member. `options`: those of a single node. */
+  /** Converts a single server's data for the first member. Call this before the engine opens, with a single server's options. */
   async prepare(options: EngineOptions): Promise<void> {
     const { dataDir, join, log } = this.#options
     if (join.length === 0 && isDataDirectory(dataDir) && !existsSync(raftDirectoryOf(dataDir))) {
@@ -74,7 +71,7 @@ export class ClusterNode implements Agreement {
     }
   }
 
-  /** Call it once the engine is open. A node that joins does so in the background. */
+  /** Call this once the engine is open. Joining continues in the background. */
   async start(replica: Replica): Promise<void> {
     const { dataDir, join, log } = this.#options
     const directory = raftDirectoryOf(dataDir)
@@ -84,7 +81,7 @@ export class ClusterNode implements Agreement {
       const copy = 'to bring the data into a running cluster: hyperbyte backup, then restore --host'
       throw new HyperbyteError('conflict', text, { hint: `${found}; ${copy}` })
     }
-    // First, because a directory with a Raft store is a member's from then on.
+    // The listener starts first: if it failed later, the new Raft store would already mark the directory as a member's.
     this.#listener = await listenForNodes(this.#options, () => (this.#isNew ? null : this.#requireMember().answers))
     this.#store = await RaftStore.open(directory, () => replica.giveRoom())
     const { identity } = await this.#store.load()
@@ -94,27 +91,27 @@ export class ClusterNode implements Agreement {
     log.info('listening for nodes', { address: this.#listener.address })
   }
 
-  /** Null while it joins. */
+  /** Null while the node joins. */
   get view(): ClusterView | null {
     return this.#member?.view ?? null
   }
 
-  /** Other nodes show what `read` returns to their operators. */
+  /** Peers include the result of `read` in their cluster status. */
   describeServer(read: () => Promise<unknown>): void {
     this.#server = read
   }
 
-  /** Resolves when `node` is no member any more. By force it may be one that is away, and what only it has is given up. */
+  /** Resolves when `node` is no longer a member. A forced removal works for a node that is down, and loses what only that node has. */
   remove(node: NodeId, isForced: boolean): Promise<void> {
     return this.#requireMember().takeOut(node, isForced)
   }
 
-  /** Compares one node with the others, or all, and corrects it. `from`: the node that is right; null = what more than half have. */
+  /** Compares and repairs one node, or all. `from` is the node with the correct data; null = the majority. */
   repair(node: NodeId | null, from: NodeId | null): Promise<readonly RepairOutcome[]> {
     return this.#requireMember().repair(node, from)
   }
 
-  /** Where these nodes have different points. */
+  /** Returns where these nodes have different points. */
   diff(nodes: readonly NodeId[]): Promise<readonly ClusterDifference[]> {
     return this.#requireMember().diff(nodes)
   }
@@ -123,7 +120,7 @@ export class ClusterNode implements Agreement {
     return this.#requireMember().gather()
   }
 
-  /** Why load balancers should ask others; null = they need not. */
+  /** Returns why this node is not ready, or null if it is. */
   refusalOf(use: 'writes' | 'queries'): string | null {
     try {
       this.#requireMember().checkReady(use)
@@ -188,7 +185,7 @@ export class ClusterNode implements Agreement {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    // Ends a request whose answer would take long.
+    // Closing the client aborts a pending join request.
     await this.#client?.close()
     await this.#joining
     await this.#member?.close()
@@ -206,7 +203,7 @@ export class ClusterNode implements Agreement {
     const index = replica.appliedIndex + 1
     await replica.applyChange({ kind: 'raise-level', level: PROTOCOL_VERSION, instance: replica.instanceId }, index)
     const members = { voters: [FIRST_NODE], learners: [] }
-    // Other nodes get what is there in place of the changes that made it.
+    // Other nodes receive the existing metadata as a snapshot.
     await this.#store!.saveIdentity(identity, new Map(), { index, term: 0, members, data: replica.readState() })
     this.#options.log.info('founded a cluster', identity)
     await this.#begin(replica, identity)

@@ -1,6 +1,6 @@
 /**
- * Performs what the Raft core decides: writes and syncs, then sends, then applies. Events that come in meanwhile wait and
- * share the next sync. Applying has a queue of its own, so that a full disk does not keep heartbeats waiting.
+ * Performs the effects of the Raft core: it persists and syncs, then sends, then applies. Events that arrive meanwhile share the next
+ * sync. Entries are applied in a separate queue, so that a full disk does not delay heartbeats.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,46 +19,45 @@ import type { RaftStore, StoredNode } from './raft/raft-store.js'
 
 const TICK_MS = 100
 const MESSAGE_BYTES_MAX = 2 ** 20
-/** The state of databases and users takes tens of KiB; 4 MiB of changes to it are some ten thousand statements. */
+/** The log is compacted at this size, which is tens of thousands of statements. A snapshot takes tens of KiB. */
 const LOG_BYTES_MAX = 4 * 2 ** 20
-/** The disk refuses what all nodes have agreed on: this node tries again until it takes it. */
+/** A committed entry that fails on this node's disk is retried until it succeeds. */
 const RETRY_MS = 1000
 
 export interface RaftParts {
   readonly id: NodeId
   readonly store: Pick<RaftStore, 'save'>
   readonly stored: StoredNode
-  /** The engine has applied the log up to here. */
+  /** The engine has applied the log up to this index. */
   readonly appliedIndex: number
   readonly nowMs: () => number
   readonly random: () => number
   readonly send: (messages: readonly Message[]) => void
-  /** Throws an error that every node gets for this entry, or `no-space`: then it is called again. */
+  /** Throws a deterministic error of the state machine, or `no-space`, after which it is called again. */
   readonly apply: (entry: Entry) => Promise<void>
-  /** What all entries applied so far have made, as text. It replaces them when the log is too long. */
+  /** Serialises the state machine for a snapshot. */
   readonly readState: () => string
-  /** Replaces what was applied by the state of another node. A state that is there already changes nothing. */
+  /** Installs a snapshot in the state machine. This is idempotent. */
   readonly takeState: (state: string, index: number) => Promise<void>
-  /** Absent: 4 MiB. */
+  /** Defaults to `LOG_BYTES_MAX`. */
   readonly logBytesMax?: number
-  /** Called after each step that has an effect. */
+  /** Is called after each step that has an effect. */
   readonly onChange: () => void
   readonly onFault: (action: string, error: unknown) => void
 }
 
 interface Waiting {
   readonly event: RaftEvent
-  /** Of a change of members: the list that it was made from. */
+  /** For a configuration change: the configuration that it was computed from. */
   readonly basis?: Members
   readonly told: (result: ProposalPlace | ProposalRefusal | null) => void
 }
 
-/** What came of a proposal. */
 export type Outcome =
   | { readonly kind: 'applied'; readonly index: number }
-  /** Every node refuses it, with this error. */
+  /** The state machine rejected the entry, with the same error on every node. */
   | { readonly kind: 'failed'; readonly index: number; readonly error: HyperbyteError }
-  /** Another leader has put something else in its place. */
+  /** Another leader overwrote the entry. */
   | { readonly kind: 'replaced' }
 
 export class RaftRunner {
@@ -71,9 +70,9 @@ export class RaftRunner {
   #isClosed = false
   #appliedIndex: number
   #currentMs = Number.NEGATIVE_INFINITY
-  /** Of the entries that were applied since the last snapshot. */
+  /** The size of the entries applied since the last snapshot. */
   #appliedBytes: number
-  /** Proposals of this node by their index. */
+  /** This node's pending proposals, by index. */
   readonly #proposals = new Map<number, { readonly term: number; readonly end: (outcome: Outcome) => void }>()
 
   constructor(parts: RaftParts) {
@@ -94,7 +93,7 @@ export class RaftRunner {
       mayVote: false,
       messageBytesMax: MESSAGE_BYTES_MAX,
     })
-    // The node has stopped after it got this snapshot, and before the engine had it.
+    // The node stopped after it persisted this snapshot, but before the engine installed it.
     if (snapshot.index > appliedIndex) void this.#applying.run(() => this.#takeState(snapshot))
     this.#ticking = setInterval(() => this.take({ kind: 'tick' }), TICK_MS)
   }
@@ -103,7 +102,7 @@ export class RaftRunner {
     return this.#appliedIndex
   }
 
-  /** The last moment at which this node heard a leader and had applied what that one had committed. Minus infinity = never. */
+  /** When this node last heard from a leader and had applied up to its commit index; minus infinity if never. */
   get currentMs(): number {
     this.#noteCurrent()
     return this.#currentMs
@@ -113,7 +112,7 @@ export class RaftRunner {
     if (this.#appliedIndex >= this.core.commitIndex) this.#currentMs = this.core.ledMs
   }
 
-  /** Call it when it is certain that the disk is not an older copy of this node's. Before that, it takes no part in elections. */
+  /** Call this once it is certain that the disk was not rolled back. Until then, the node neither votes nor campaigns. */
   allowVote(): void {
     this.take({ kind: 'vote-allowed' })
   }
@@ -122,7 +121,7 @@ export class RaftRunner {
     this.#put({ event, told: () => {} })
   }
 
-  /** Resolves when it is known what came of the proposal; that may take as long as there is no majority. */
+  /** Resolves with the proposal's outcome. Without a quorum, that can take indefinitely. */
   async propose(proposal: Proposal): Promise<Outcome | ProposalRefusal> {
     return await new Promise((resolve) => {
       const told = (place: ProposalPlace | ProposalRefusal | null): void => {
@@ -154,12 +153,12 @@ export class RaftRunner {
   }
 
   async #work(): Promise<void> {
-    // Whatever comes in at the same moment shares a sync.
+    // Events of the same turn share a sync.
     await null
     while (this.#inbox.length > 0 && !this.#isClosed) {
       this.#noteCurrent()
       for (const { event, basis, told } of this.#inbox.splice(0)) {
-        // Another change came first, and this one would undo it.
+        // Another configuration change came first, and this one would undo it.
         if (basis !== undefined && basis !== this.core.members) told('changing-members')
         else told(this.core.step(event, this.#parts.nowMs()))
       }
@@ -171,13 +170,13 @@ export class RaftRunner {
       if (send.length > 0) this.#parts.send(send)
       if (restore !== null) void this.#applying.run(() => this.#takeState(restore))
       for (const entry of committed) void this.#applying.run(() => this.#apply(entry))
-      // Most ticks do nothing.
+      // Most ticks have no effect.
       if (send.length > 0 || isChanged) this.#parts.onChange()
     }
     this.#working = null
   }
 
-  /** Until the disk takes it, this node says nothing. Returns false when the node is closed before. */
+  /** The node sends nothing until the write succeeds. Returns false if the node closes first. */
   async #persist(persist: RaftEffects['persist'], isReset: boolean): Promise<boolean> {
     const ended = await this.#repeat('write the Raft log', () => this.#parts.store.save(persist, isReset))
     return ended !== 'closed'
@@ -207,12 +206,12 @@ export class RaftRunner {
     if (ended === 'closed') return
     this.#appliedIndex = index
     this.#appliedBytes = 0
-    // It is not known which of them came about. Who waits for one gives up in time.
+    // The snapshot hides which of these proposals were committed. Their callers time out.
     for (const at of this.#proposals.keys()) if (at <= index) this.#proposals.delete(at)
     this.#parts.onChange()
   }
 
-  /** Tries until the disk allows it. Returns the error when it belongs to the entry, null when all went well. */
+  /** Retries on disk errors. Returns the state machine's error, or null on success. */
   async #repeat(action: string, work: () => Promise<void>): Promise<HyperbyteError | 'closed' | null> {
     while (!this.#isClosed) {
       try {
@@ -228,7 +227,7 @@ export class RaftRunner {
   }
 }
 
-/** Every node gets these errors for the same entry, because they follow from the state before it. */
+/** These errors are deterministic: every node gets them for the same entry. */
 function isOfEntry(error: unknown): error is HyperbyteError {
   return error instanceof HyperbyteError && ['conflict', 'invalid', 'database-not-found'].includes(error.code)
 }

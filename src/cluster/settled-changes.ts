@@ -1,6 +1,6 @@
 /**
- * Finds out which changes are settled: no node can get a record any more whose writer did not know them. A node that is away or was
- * removed may have left such a record on one other node. So it counts until its log is here.
+ * A Raft index is settled once no record can arrive that was written before its origin applied that index. A node that is down or
+ * removed may have left such a record on one peer. So it counts until this node has its whole WAL.
  */
 
 import type { Replica } from '../engine/index.js'
@@ -24,19 +24,18 @@ export class SettledChanges {
     this.#parts = parts
   }
 
-  /** All members but this one. */
   others(): readonly NodeId[] {
     return sourcesOf(this.#parts.core.members, this.#parts.id)
   }
 
-  /** This node has all records whose writers had not applied the Raft log up to here. */
+  /** Returns the index that is settled on this node. */
   indexHere(): number {
     const { core, replica, puller } = this.#parts
     const writers = [...this.others(), ...(core.members.removed ?? [])]
     return Math.min(replica.settledIndex(), ...writers.map((node) => puller.settled.get(node) ?? 0))
   }
 
-  /** All members have them. */
+  /** Returns the index that is settled on all members. */
   indexEverywhere(): number {
     return Math.min(this.indexHere(), ...this.others().map((node) => this.#parts.peers.settledIndexOf(node)))
   }

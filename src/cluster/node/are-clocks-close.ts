@@ -1,11 +1,11 @@
 /**
- * Compares the clocks of nodes. Records of a clock that is far ahead would win over all that others write until that time, and every
- * node that gets one would go on from there.
+ * Checks clock skew. Records from a clock that is far ahead would win over all other writes until that time, and would advance the stamp
+ * clock of every node that receives one.
  */
 
-/** Nodes whose stamp clocks differ by more do not talk. */
+/** Nodes whose stamp clocks differ by more than this reject each other's requests. */
 const DIFFERENCE_NS_MAX = 3_600_000_000_000n
-/** A node whose wall clock differs by more from the majority's takes no writes. */
+/** A node whose wall clock differs from the majority's by more than this accepts no writes. */
 export const OFFSET_MS_MAX = 60_000
 
 export function areClocksClose(clock: bigint, other: bigint): boolean {
@@ -13,15 +13,15 @@ export function areClocksClose(clock: bigint, other: bigint): boolean {
   return difference <= DIFFERENCE_NS_MAX && -difference <= DIFFERENCE_NS_MAX
 }
 
-/** When the clock that is behind will be close to the other one, if that one only stands still: it never goes back. */
+/** Returns when the earlier clock will be close enough to the later one. A stamp clock never goes back; at best it stalls. */
 export function meetingTimeOf(clock: bigint, other: bigint): string {
   const later = clock > other ? clock : other
   return new Date(Number((later - DIFFERENCE_NS_MAX) / 1_000_000n)).toISOString()
 }
 
 /**
- * How far this node's clock is at least ahead of those of more than half of the voters; negative = behind them, 0 = neither.
- * `aheadMs`: how far it is ahead of each voter, 0 for itself and for unknown clocks. The median clock always gets 0.
+ * Returns the minimum offset of this node's clock from a majority of the voters: positive if ahead, negative if behind, otherwise 0.
+ * `aheadMs` has its offset from each voter, with 0 for itself and for unknown clocks. The median clock always gets 0.
  */
 export function offsetFromMajorityMs(aheadMs: readonly number[]): number {
   const sorted = [...aheadMs].sort((a, b) => a - b)

@@ -1,4 +1,4 @@
-/** Finds out from digests where nodes have different points, and which of them are right: what more than half of the members have. */
+/** Compares digests to find where nodes differ. The majority's digest counts as correct. */
 
 import { type Bucket, bucketKey } from '../../engine/domain/bucket.js'
 import type { DayDigest, DayDigests } from '../../engine/index.js'
@@ -8,7 +8,7 @@ import { nodesNeeded } from './write-acks.js'
 /** A day on which nodes have different points of a table. */
 export interface Difference extends Bucket {
   readonly startNs: bigint
-  /** By node, without those that are writing there; '' = no points. */
+  /** Each node's digest; '' = no points. Nodes that are writing to this day are omitted. */
   readonly digests: ReadonlyMap<NodeId, string>
 }
 
@@ -27,7 +27,7 @@ export function findDifferences(known: ReadonlyMap<NodeId, DayDigests>): Differe
     const ofDay = digests.get(key)!
     if (ofDay.size === known.size && new Set(ofDay.values()).size === 1) return []
     for (const [node, { unsure }] of known) {
-      // What is still in memory belongs to no digest.
+      // A digest does not cover rows that are still in memory.
       const isUnsure = unsure.some((range) => isSameTable(range.table, table) && overlapsDay(range, startNs))
       if (isUnsure) ofDay.delete(node)
       else if (!ofDay.has(node)) ofDay.set(node, '')
@@ -36,7 +36,7 @@ export function findDifferences(known: ReadonlyMap<NodeId, DayDigests>): Differe
   })
 }
 
-/** Those of `later` that were the same before, node by node. */
+/** Returns the differences in `later` that each node already had in `earlier`. */
 export function confirmDifferences(earlier: readonly Difference[], later: readonly Difference[]): Difference[] {
   const before = new Map(earlier.map((difference) => [keyOf(difference), difference.digests]))
   return later.flatMap((difference) => {
@@ -45,7 +45,7 @@ export function confirmDifferences(earlier: readonly Difference[], later: readon
   })
 }
 
-/** The nodes that have the right points; none when no majority agrees. */
+/** Returns the nodes of the majority; none if there is no majority. */
 export function nodesInTheRight({ digests }: Difference, voters: readonly NodeId[]): NodeId[] {
   for (const digest of new Set(digests.values())) {
     const agreeing = voters.filter((node) => digests.get(node) === digest)

@@ -1,4 +1,4 @@
-/** Makes the document of `/api/v1/cluster` from what one node knows. */
+/** Builds the document of `/api/v1/cluster` from one node's state. */
 
 import type { ClusterDocument, ClusterNodeDocument, ClusterReader } from '../../client/documents/cluster-documents.js'
 import type { Consistency } from '../../engine/index.js'
@@ -13,13 +13,13 @@ export interface ClusterFacts {
   readonly core: Pick<RaftCore, 'leader' | 'term' | 'members'>
   readonly addresses: ReadonlyMap<NodeId, string>
   readonly acks: WriteAcks
-  /** Why nodes refuse to talk to this one. */
+  /** Why each peer rejects this node's requests. */
   readonly refusals: ReadonlyMap<NodeId, string>
-  /** Whether the node answers calls of this one. */
+  /** Whether the node responds to this one's requests. */
   readonly canReach: (node: NodeId) => boolean
-  /** Why the node takes no part; null = it does. */
+  /** Why this node serves no clients; null if it does. */
   readonly exclusion: 'removed' | 'needs-files' | null
-  /** Of writes that name none. */
+  /** The default for writes. */
   readonly writeConsistency: Consistency
   readonly nowMs: number
 }
@@ -27,7 +27,7 @@ export interface ClusterFacts {
 export function describeCluster(facts: ClusterFacts): Omit<ClusterDocument, 'views'> {
   const { cluster, node, core, addresses, acks, refusals, exclusion, writeConsistency, nowMs } = facts
   const { term, members } = core
-  // A leader that has left still leads until the others have elected another one.
+  // A removed leader stays the known leader until the next election.
   const leader = core.leader !== null && members.voters.includes(core.leader) ? core.leader : null
   const stateOf = (id: NodeId): ClusterNodeDocument['state'] => {
     if (id === node && exclusion !== null) return exclusion
@@ -58,7 +58,7 @@ export function describeCluster(facts: ClusterFacts): Omit<ClusterDocument, 'vie
   }
 }
 
-/** How far the other nodes have the log of this one. */
+/** Describes how far each peer has replicated this node's WAL. */
 export function describeReaders({ node, core, acks, nowMs }: ClusterFacts, logEnd: bigint): ClusterReader[] {
   return sourcesOf(core.members, node).map((id) => {
     const position = acks.positionOf(id)

@@ -1,4 +1,4 @@
-/** Says in short what entries of the Raft log change, without passwords. */
+/** Summarises Raft log entries for operators, without passwords. */
 
 import type { RaftEntryDocument } from '../../client/documents/cluster-documents.js'
 import type { MetaCommand } from '../../engine/index.js'
@@ -20,7 +20,7 @@ function describeMembers({ voters, learners, removed = [] }: Members): string {
   return parts.join('; ')
 }
 
-/** From the database down to what the change is about. */
+/** Returns the qualified name of the command's subject, starting with the database. */
 function namesIn(command: MetaCommand): string[] {
   const { database, retentionPolicy, measurement, user, name, policy, query, subscription, run } = {
     ...command,
@@ -28,7 +28,7 @@ function namesIn(command: MetaCommand): string[] {
   } as Record<string, unknown>
   const names = [database, retentionPolicy, measurement, user, name]
   const parts = [policy, query, subscription, run].map((part) => (part as { name?: string } | undefined)?.name)
-  // CREATE DATABASE has a policy, too, which is not what it is about.
+  // CREATE DATABASE also carries a policy, which is not its subject.
   const meant = command.kind === 'create-database' ? names : [...names, ...parts]
   return meant.filter((text): text is string => typeof text === 'string' && text !== '')
 }

@@ -1,6 +1,6 @@
 /**
- * A node has lost rows, and no other one has all that it had. Then any voter may be the last one with an acknowledged row. So the node
- * adds the rows of each to its own before it gives up the rest.
+ * Tracks a recovery in which no single peer has all the rows that this node lost. Any voter may then be the last one with an
+ * acknowledged row. So the node merges in the rows of every voter before it gives up the rest.
  */
 
 import type { NodeId } from '../raft/messages.js'
@@ -14,18 +14,18 @@ export class Gathering {
     this.#otherVoters = otherVoters
   }
 
-  /** Begins anew when other rows are lost than before. */
+  /** Starts over if the set of lost rows has changed. */
   seek(subject: string): void {
     if (subject !== this.#subject) this.#added.clear()
     this.#subject = subject
   }
 
-  /** When the last missing voter was removed meanwhile, any node will do. */
+  /** Any node will do if the last missing voter was removed meanwhile. */
   needs(node: NodeId): boolean {
     return !this.#added.has(node) || this.isLast(node)
   }
 
-  /** Whether the rows of all voters but this one are here. */
+  /** Whether the rows of all voters except `node` are merged in. */
   isLast(node: NodeId): boolean {
     return this.#otherVoters().every((voter) => voter === node || this.#added.has(voter))
   }

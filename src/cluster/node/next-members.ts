@@ -1,8 +1,8 @@
-/** Makes the next list of members. One change at a time: Raft asks for that. */
+/** Computes the next Raft configuration. Each step changes one member, as single-server membership changes require. */
 
 import type { Members, NodeId } from '../raft/messages.js'
 
-/** A new node begins as a learner. Its number is above all that there ever were. */
+/** A new node starts as a learner, with an ID that was never used. */
 export function withNewLearner(members: Members): { readonly id: NodeId; readonly members: Members } {
   const { voters, learners, removed = [] } = members
   const id = Math.max(0, ...voters, ...learners, ...removed) + 1

@@ -1,15 +1,15 @@
-/** Decides from whose logs a node reads, and when a new node has read enough to vote. */
+/** Decides which WALs a node replicates, and when a learner has caught up. */
 
 import type { Members, NodeId } from '../raft/messages.js'
 
-/** Every node takes writes, so each reads the logs of all others. */
+/** Every node accepts writes, so each replicates the WALs of all the others. */
 export function sourcesOf({ voters, learners }: Members, self: NodeId): NodeId[] {
   return [...voters, ...learners].filter((id) => id !== self)
 }
 
 /**
- * Whether a learner may become a voter: it has read the log of every voter to its end once, and what is left of those of
- * removed nodes. `unread`: records that were left at the last answer, by node.
+ * Whether a learner may become a voter: it has reached the end of every voter's WAL once, and has the remains of removed nodes' WALs.
+ * `unread` has the number of records left at each node's last response.
  */
 export function isReadyToVote(
   { voters, learners, removed = [] }: Members,

@@ -1,12 +1,9 @@
-/**
- * Decides when enough nodes have a write. A node that asks for the log behind a record says by that: everything up to
- * there is on my disk.
- */
+/** Tracks how far peers have replicated this node's WAL. A request for the records after a position acknowledges all records up to it. */
 
 import type { Consistency } from '../../engine/index.js'
 import type { NodeId } from '../raft/messages.js'
 
-/** A node that has not asked for the log for this long is away. */
+/** A node that has sent no WAL request for this long counts as away. */
 export const CONTACT_MS = 3000
 
 interface Reader {
@@ -14,15 +11,15 @@ interface Reader {
   readonly heardMs: number
 }
 
-/** The log ended at `sequence` soon after `atMs`. */
+/** The WAL ended at `sequence` shortly after `atMs`. */
 interface End {
   readonly sequence: bigint
   readonly atMs: number
 }
 
-/** Ends that are closer together count as one. */
+/** Ends that are closer together than this are merged. */
 const END_MS = 100
-/** Of more ends, every second one is forgotten. */
+/** At this many ends, every second one is dropped. */
 const END_COUNT_MAX = 1000
 
 const NODES_NEEDED = {
@@ -31,7 +28,7 @@ const NODES_NEEDED = {
   all: (count) => count,
 } satisfies Record<Consistency, (voterCount: number) => number>
 
-/** `voters` must contain this node. Changes of metadata need a quorum. */
+/** `voters` must include this node. Metadata changes need a quorum. */
 export function nodesNeeded(voters: readonly NodeId[], consistency: Consistency = 'quorum'): number {
   return NODES_NEEDED[consistency](voters.length)
 }
@@ -39,16 +36,16 @@ export function nodesNeeded(voters: readonly NodeId[], consistency: Consistency 
 export class WriteAcks {
   readonly #self: NodeId
   readonly #readers = new Map<NodeId, Reader>()
-  /** Those that some reader has not reached yet, oldest first. */
+  /** The ends that some reader has not reached yet, oldest first. */
   #ends: End[] = []
-  /** Nodes that lack more of this node's log than it still has. They can only go on with files. */
+  /** These nodes need records that this WAL has truncated, so they must copy files. */
   readonly #stuck = new Set<NodeId>()
 
   constructor(self: NodeId) {
     this.#self = self
   }
 
-  /** `reader` has this node's log up to `position` on disk. */
+  /** Records that `reader` has this node's WAL on disk up to `position`. */
   hear(reader: NodeId, position: bigint, logEnd: bigint, nowMs: number): void {
     this.#readers.set(reader, { position, heardMs: nowMs })
     const lowest = [...this.#readers.values()].reduce(
@@ -59,7 +56,7 @@ export class WriteAcks {
     if (position < logEnd) this.grow(logEnd, nowMs)
   }
 
-  /** This node's log has grown. */
+  /** Call this when this node's WAL has grown. */
   grow(logEnd: bigint, nowMs: number): void {
     const last = this.#ends.at(-1)
     const isAwaited = [...this.#readers.values()].some(({ position }) => position < logEnd)
@@ -72,7 +69,7 @@ export class WriteAcks {
     this.#ends.push({ sequence: logEnd, atMs: nowMs })
   }
 
-  /** For how long records have been waiting for `reader`; null = it has never asked since this node started. */
+  /** Returns the reader's replication lag; null if it has sent no request since this node started. */
   msBehind(reader: NodeId, nowMs: number): number | null {
     const known = this.#readers.get(reader)
     if (known === undefined) return null
@@ -80,13 +77,12 @@ export class WriteAcks {
     return missing === undefined ? 0 : nowMs - missing.atMs
   }
 
-  /** Since `reader` has asked; null = never since this node started. */
+  /** Returns the time since the reader's last request; null if it has sent none since this node started. */
   msSilent(reader: NodeId, nowMs: number): number | null {
     const known = this.#readers.get(reader)
     return known === undefined ? null : nowMs - known.heardMs
   }
 
-  /** `isStuck`: the log is cut where `reader` needs it. */
   setStuck(reader: NodeId, isStuck: boolean): void {
     if (isStuck) this.#stuck.add(reader)
     else this.#stuck.delete(reader)
@@ -96,7 +92,7 @@ export class WriteAcks {
     return this.#stuck.has(reader)
   }
 
-  /** Null = it has never asked since this node started. */
+  /** Returns null if the reader has sent no request since this node started. */
   positionOf(reader: NodeId): bigint | null {
     return this.#readers.get(reader)?.position ?? null
   }
@@ -106,12 +102,12 @@ export class WriteAcks {
     return silentMs !== null && silentMs < CONTACT_MS
   }
 
-  /** Whether `node` may confirm writes of this one. */
+  /** Whether `node` can confirm this node's writes. */
   isInContact(node: NodeId, nowMs: number): boolean {
     return node === this.#self || (this.isHeard(node, nowMs) && !this.#stuck.has(node))
   }
 
-  /** How many of `nodes` have this node's log up to `sequence`. This node itself has. */
+  /** Counts the `nodes` that have this node's WAL up to `sequence`, including this node. */
   countHolders(nodes: readonly NodeId[], sequence: bigint): number {
     return nodes.filter((id) => id === this.#self || (this.#readers.get(id)?.position ?? -1n) >= sequence).length
   }

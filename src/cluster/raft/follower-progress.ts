@@ -1,28 +1,22 @@
-/** What a leader knows about the log of one other member, and which message to it is on its way. */
+/** The leader's replication state for one follower. */
 
 export interface FollowerProgress {
-  /** Up to this index the member's log equals the leader's. */
+  /** The follower's log matches the leader's up to this index. */
   matchIndex: number
-  /** Index of the first entry in the next message. */
+  /** The index of the next entry to send. */
   nextIndex: number
-  /** The last `append` has told the member that the log is committed up to here. */
+  /** The commit index in the last `append`. */
   toldCommitIndex: number
-  /** The number of the last `append`. */
+  /** The sequence number of the last `append`. */
   round: number
-  /**
-   * True while the leader waits for the answer to the last `append`. Only one is on its way at a time, and the next
-   * heartbeat sends it again.
-   */
+  /** Whether an `append` is in flight. The leader sends one at a time, and retransmits it with the next heartbeat. */
   isWaiting: boolean
-  /**
-   * True while a snapshot is being sent. Until a `snapshot-sent` event reports its end, the member gets only
-   * heartbeats.
-   */
+  /** Whether a snapshot is in flight. The follower gets only heartbeats until the `snapshot-sent` event. */
   isTakingSnapshot: boolean
   lastHeardMs: number
 }
 
-/** A leader first assumes that the member has the whole log; a refusal corrects that. */
+/** The leader first assumes that the follower has the whole log; a rejection corrects that. */
 export function newProgress(lastIndex: number, nowMs: number): FollowerProgress {
   return {
     matchIndex: 0,

@@ -1,18 +1,15 @@
-/**
- * What members of a cluster store and send to agree on one Raft log. Indexes begin at 1; index 0 and term 0 stand for
- * the empty log.
- */
+/** The persistent state and messages of Raft. Indexes start at 1; index 0 and term 0 stand for the empty log. */
 
 export type NodeId = number
 
 export interface Members {
   /** Voters elect the leader, and a majority of them commits an entry. */
   readonly voters: readonly NodeId[]
-  /** Learners receive all entries and count in no majority. */
+  /** Learners receive all entries, but do not count towards a majority. */
   readonly learners: readonly NodeId[]
-  /** Nodes that have left. Their numbers are never used again. Absent: none. */
+  /** The IDs of removed nodes, which are never reused. */
   readonly removed?: readonly NodeId[]
-  /** The token with which each node asked to join. Absent: none is known. */
+  /** The token of each node's join request. */
   readonly tokens?: readonly (readonly [NodeId, string])[]
 }
 
@@ -22,13 +19,11 @@ interface EntryPlace {
 }
 
 export type Entry =
-  /**
-   * Each leader begins its term with an empty entry, because only an entry of its own term tells it what is committed.
-   */
+  /** A leader starts its term with this no-op, because it learns the commit index only by committing an entry of its own term. */
   | (EntryPlace & { readonly kind: 'empty' })
-  /** A change of the replicated state. Raft does not know its meaning. */
+  /** A command for the state machine, opaque to Raft. */
   | (EntryPlace & { readonly kind: 'change'; readonly data: string })
-  /** A change of members. A node follows it as soon as its log has the entry, committed or not. */
+  /** A configuration change. It takes effect as soon as it is in a node's log, committed or not. */
   | (EntryPlace & { readonly kind: 'members'; readonly members: Members })
 
 /** An entry before the leader gives it an index and a term. */
@@ -37,7 +32,7 @@ export type Proposal =
   | { readonly kind: 'change'; readonly data: string }
   | { readonly kind: 'members'; readonly members: Members }
 
-/** The replicated state after the entry at `index`. It replaces all entries up to that one. */
+/** The state machine after the entry at `index`. It replaces all entries up to that one. */
 export interface Snapshot {
   readonly index: number
   readonly term: number
@@ -45,7 +40,7 @@ export interface Snapshot {
   readonly data: string
 }
 
-/** A node must never forget its term, and the member that it voted for in that term. */
+/** Raft's `currentTerm` and `votedFor`, which a node must persist. */
 export interface Vote {
   readonly term: number
   readonly votedFor: NodeId | null
@@ -54,7 +49,7 @@ export interface Vote {
 interface Envelope {
   readonly from: NodeId
   readonly to: NodeId
-  /** The sender's term; in a `pre-vote`, the term that the candidate would begin. */
+  /** The sender's term; in a `pre-vote`, the term that the candidate would start. */
   readonly term: number
 }
 
@@ -64,24 +59,24 @@ export type Message = Envelope &
     | { readonly kind: 'pre-vote-answer' | 'vote-answer'; readonly isGranted: boolean }
     | {
         readonly kind: 'append'
-        /** The entry before the first of `entries`. The receiver refuses `entries` when it lacks that one. */
+        /** Raft's `prevLogIndex`. The follower rejects `entries` if it lacks that entry. */
         readonly previousIndex: number
         readonly previousTerm: number
         readonly entries: readonly Entry[]
         readonly commitIndex: number
-        /** The receiver has confirmed the log up to here. Absent: not known. */
+        /** The follower's match index, if known. A follower with a shorter log has lost acknowledged entries. */
         readonly matchIndex?: number
-        /** Counts the sender's messages to this receiver. The answer repeats it. */
+        /** Numbers the leader's messages to this follower. The response echoes it. */
         readonly round: number
       }
-    /** `matchIndex`: up to this index both logs are equal. */
+    /** The two logs match up to `matchIndex`. */
     | {
         readonly kind: 'append-answer'
         readonly round: number
         readonly isAccepted: true
         readonly matchIndex: number
       }
-    /** `tryIndex`: the last place where the two logs may be equal. */
+    /** `tryIndex` is the last index at which the two logs may match. */
     | {
         readonly kind: 'append-answer'
         readonly round: number

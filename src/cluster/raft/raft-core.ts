@@ -4,9 +4,8 @@
  * then sends, then applies, and only then takes the next effects. So no message mentions a vote or an entry that a
  * crash could undo.
  *
- * An election begins with a question that changes nothing (pre-vote), and a member that hears its leader answers no. So
- * a node that was cut off or removed does not disturb the others when it comes back. A leader that hears no majority
- * steps down.
+ * An election starts with a pre-vote, which changes no state, and which a member that hears from its leader rejects. So a node that was
+ * cut off or removed does not disrupt the cluster when it returns. A leader that hears from no majority steps down (check-quorum).
  */
 
 import { assert } from '../../engine/domain/errors.js'
@@ -15,34 +14,31 @@ import { committedIndex, majorityOf } from './majority.js'
 import type { Entry, Members, Message, NodeId, Proposal, Snapshot, Vote } from './messages.js'
 import { entryBytes, RaftLog } from './raft-log.js'
 
-/** An election begins when about three of them in a row are missing. */
+/** A follower starts an election after it misses about three heartbeats. */
 const HEARTBEAT_MS = 500
-/** An election begins after a random silence between this and twice as long. */
+/** The election timeout is random, between this and twice this. */
 export const ELECTION_MS_MIN = 1500
-/** A candidate that does not win tries again after a random time between this and twice as long. */
+/** A candidate that does not win retries after a random time between this and twice this. */
 const RETRY_MS_MIN = 600
-/** The program of the leader is gone: an election begins within this time. Each node takes another moment. */
+/** If the leader's process has exited, each follower starts an election at a random moment within this time. */
 const LOSS_MS_MAX = 500
-/**
- * Above this size of uncommitted entries, a leader refuses proposals: otherwise a leader without a majority would fill
- * its memory.
- */
+/** The leader rejects proposals above this size of uncommitted entries. Without a quorum, they would fill its memory. */
 const UNCOMMITTED_BYTES_MAX = 16 * 2 ** 20
 
 export interface RaftCoreOptions {
   readonly id: NodeId
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly nowMs: number
-  /** The persisted state, read at the start. */
+  /** The persistent state, as read at startup. */
   readonly vote: Vote
   readonly snapshot: Snapshot
   readonly entries: readonly Entry[]
-  /** The replicated state has applied the log up to this index. */
+  /** The state machine has applied the log up to this index. */
   readonly appliedIndex: number
-  /** False while the disk may be an older copy of this node's: with that, the node could vote twice in a term. */
+  /** False while the disk may have been rolled back, because the node could then vote twice in a term. */
   readonly mayVote: boolean
-  /** Size of the entries in one message; a larger entry is sent alone. */
+  /** The maximum size of the entries in one message. A larger entry is sent alone. */
   readonly messageBytesMax: number
 }
 
@@ -50,12 +46,12 @@ export type RaftEvent =
   | { readonly kind: 'tick' }
   | { readonly kind: 'message'; readonly message: Message }
   | { readonly kind: 'proposal'; readonly proposal: Proposal }
-  /** Sending a snapshot to `to` has ended, with or without success. */
+  /** The transfer of a snapshot to `to` has succeeded or failed. */
   | { readonly kind: 'snapshot-sent'; readonly to: NodeId }
-  /** The replicated state up to `index` was saved as `data`, so its entries are not needed any more. */
+  /** `data` is a snapshot of the state machine at `index`, so the entries up to there can be discarded. */
   | { readonly kind: 'compaction'; readonly index: number; readonly data: string }
   | { readonly kind: 'vote-allowed' }
-  /** Nobody listens any more where `node` did. */
+  /** The address of `node` refuses connections. */
   | { readonly kind: 'gone'; readonly node: NodeId }
 
 export interface RaftEffects {
@@ -66,24 +62,18 @@ export interface RaftEffects {
     readonly entries: readonly Entry[]
   }
   readonly send: readonly Message[]
-  /** Replaces the replicated state, before `committed` is applied to it. */
+  /** This snapshot replaces the state machine before `committed` is applied. */
   readonly restore: Snapshot | null
   readonly committed: readonly Entry[]
 }
 
-/**
- * The place of a proposal in the log. It is accepted when this index is committed with this term; with another term it
- * was replaced.
- */
+/** A proposal succeeds if its index is committed with its term. With another term, it was overwritten. */
 export interface ProposalPlace {
   readonly index: number
   readonly term: number
 }
 
-/**
- * `changing-members`: an earlier change of members is not committed yet, or this leader has not committed anything in
- * its term.
- */
+/** `changing-members`: an earlier configuration change is uncommitted, or the leader has not committed an entry in its term. */
 export type ProposalRefusal = 'not-leader' | 'changing-members' | 'too-much-uncommitted'
 
 export type Role = 'follower' | 'candidate' | 'leader'
@@ -104,7 +94,7 @@ export class RaftCore {
   #leaderHeardMs = Number.NEGATIVE_INFINITY
   #ledMs = Number.NEGATIVE_INFINITY
   #heartbeatAtMs = 0
-  /** Members that have answered yes to this candidate, in the pre-vote or in the election. */
+  /** The members that have granted this candidate's pre-vote or vote. */
   #supporters = new Set<NodeId>()
   #isAsking = false
   #progress = new Map<NodeId, FollowerProgress>()
@@ -139,12 +129,12 @@ export class RaftCore {
     return this.#vote.term
   }
 
-  /** Null while no leader is known. */
+  /** Null while the leader is unknown. */
   get leader(): NodeId | null {
     return this.#leader
   }
 
-  /** When this node last heard a leader, or as the leader a majority. Minus infinity = never since it started. */
+  /** When this node last heard from a leader or, as the leader, from a majority; minus infinity if never since its start. */
   get ledMs(): number {
     return this.#ledMs
   }
@@ -157,7 +147,7 @@ export class RaftCore {
     return this.#log.lastIndex
   }
 
-  /** The log begins behind it. */
+  /** The log starts after this index. */
   get snapshotIndex(): number {
     return this.#log.snapshot.index
   }
@@ -171,7 +161,7 @@ export class RaftCore {
     return this.#log.members
   }
 
-  /** Whether the removal of the node is committed. Before that, a new leader may take it back. */
+  /** Whether the node's removal is committed. Until then, a new leader may roll it back. */
   isRemovedForGood(node: NodeId): boolean {
     if (!this.members.removed?.includes(node)) return false
     return this.#membersAt(this.#commitIndex).removed?.includes(node) === true
@@ -182,15 +172,12 @@ export class RaftCore {
     return this.#role === 'leader' && this.#log.termAt(this.#commitIndex) === this.term
   }
 
-  /**
-   * For a leader: the index up to which the member's log equals its own. Null when this node is no leader, or does not
-   * know the member.
-   */
+  /** Returns a follower's match index; null if this node is not the leader, or does not know the follower. */
   matchIndexOf(member: NodeId): number | null {
     return this.#progress.get(member)?.matchIndex ?? null
   }
 
-  /** Returns the place of a proposal in the log, or the reason for its refusal; null for all other events. */
+  /** For a proposal, returns its index and term or why it was rejected. Returns null for all other events. */
   step(event: RaftEvent, nowMs: number): ProposalPlace | ProposalRefusal | null {
     this.#nowMs = Math.max(nowMs, this.#nowMs)
     const proposed = this.#handle(event)
@@ -216,7 +203,7 @@ export class RaftCore {
         return null
       case 'vote-allowed':
         this.#mayVote = true
-        // Nobody else could lead.
+        // A single voter need not wait for the election timeout.
         if (this.members.voters.length === 1) this.#electionAtMs = this.#nowMs
         return null
       case 'gone':
@@ -258,8 +245,8 @@ export class RaftCore {
   }
 
   /**
-   * A node that the last change of members takes out may be the only one that has this change. The others cannot be elected
-   * then, because its log is longer. So it leads until the change is committed.
+   * A node that an uncommitted configuration change removes may be the only one with that entry. The others then cannot win an
+   * election, because its log is longer. So it may lead until the change is committed.
    */
   #mayLead(): boolean {
     if (this.#isVoter(this.id)) return true
@@ -282,7 +269,7 @@ export class RaftCore {
     this.#electionAtMs = this.#nowMs + msMin * (1 + this.#random())
   }
 
-  /** Does not wait for a silence. If the leader is still there, the others hear it, and do not support an election. */
+  /** Skips the election timeout. If the leader is still alive, the other voters reject the pre-vote. */
   #loseLeader(): void {
     this.#leader = null
     this.#leaderHeardMs = Number.NEGATIVE_INFINITY
@@ -342,7 +329,7 @@ export class RaftCore {
     this.#appendOwn({ kind: 'empty' })
   }
 
-  /** `leader` null = not known. */
+  /** Becomes a follower. `leader` is null if it is unknown. */
   #follow(term: number, leader: NodeId | null): void {
     if (term > this.term) this.#setVote({ term, votedFor: null })
     if (this.#role !== 'follower') this.#waitForLeader()
@@ -361,7 +348,7 @@ export class RaftCore {
   #receive(message: Message): void {
     const isQuestion = message.kind === 'pre-vote'
     const isSupport = message.kind === 'pre-vote-answer' && message.isGranted
-    // These two messages are about a term that has not begun.
+    // These two messages carry a term that has not started.
     if (!isQuestion && !isSupport && !this.#settleTerm(message)) return
     switch (message.kind) {
       case 'pre-vote':
@@ -387,16 +374,15 @@ export class RaftCore {
     }
   }
 
-  /** Whether the message belongs to this node's term, after adopting a higher term from it. */
+  /** Adopts a higher term from the message, and returns whether the message belongs to the current term. */
   #settleTerm({ kind, term, from }: Message): boolean {
     if (term > this.term) {
-      // A node that hears a leader does not help to replace it.
+      // A node that hears from its leader ignores vote requests (leader stickiness).
       if (kind === 'vote' && this.#hearsLeader()) return false
       this.#follow(term, null)
     }
     if (term === this.term) return true
-    // An answer with the higher term makes an outdated leader step down. Without it, this node would never get entries
-    // again.
+    // A response with the higher term makes a stale leader step down. Otherwise this node would never get entries again.
     if (kind === 'append' || kind === 'snapshot')
       this.#answer(from, { round: 0, isAccepted: false, refusedIndex: 0, tryIndex: 0 })
     else if (kind === 'vote') this.#send({ kind: 'vote-answer', to: from, isGranted: false })
@@ -406,7 +392,7 @@ export class RaftCore {
   #answerPreVote({ from, term, lastIndex, lastTerm }: VoteRequest): void {
     const isWelcome = this.#mayVote && term > this.term && !this.#hearsLeader()
     const isGranted = isWelcome && this.#isLogAsLong(lastIndex, lastTerm)
-    // A yes has the term of the question, a no has this node's own.
+    // A grant carries the request's term, and a rejection this node's own.
     const answer = { kind: 'pre-vote-answer', from: this.id, to: from, isGranted } as const
     this.#outbox.push({ ...answer, term: isGranted ? term : this.term })
   }
@@ -443,12 +429,12 @@ export class RaftCore {
     this.#waitForLeader()
   }
 
-  // A follower's log.
+  // Log replication: the follower.
 
   #takeEntries(message: Message & { kind: 'append' }): void {
     const { from, previousIndex, previousTerm, entries, commitIndex, round } = message
     const log = this.#log
-    // Entries that a snapshot has replaced are committed, so the leader has the same ones.
+    // Entries in the snapshot are committed, so they match the leader's.
     const isKnown = previousIndex < log.snapshot.index || log.termAt(previousIndex) === previousTerm
     if (!isKnown) {
       let tryIndex = Math.min(previousIndex - 1, log.lastIndex)
@@ -502,7 +488,7 @@ export class RaftCore {
     return change?.kind === 'members' ? change.members : this.#log.snapshot.members
   }
 
-  // A leader's log.
+  // Log replication: the leader.
 
   #propose(proposal: Proposal): ProposalPlace | ProposalRefusal {
     if (this.#role !== 'leader') return 'not-leader'
@@ -525,7 +511,7 @@ export class RaftCore {
     this.#sendToAll()
   }
 
-  /** Keeps a progress for each other member. */
+  /** Keeps one progress entry per follower in the configuration. */
   #followMembers(): void {
     const { voters, learners } = this.#log.members
     const others = new Set([...voters, ...learners].filter((id) => id !== this.id))
@@ -550,7 +536,7 @@ export class RaftCore {
     progress.isWaiting = true
     const commitIndex = this.#commitIndex
     progress.toldCommitIndex = commitIndex
-    // While a snapshot is being sent, a message may only refer to entries that the member surely has.
+    // While a snapshot is in flight, a heartbeat may refer only to entries that the follower is known to have.
     const previousIndex = progress.isTakingSnapshot ? progress.matchIndex : progress.nextIndex - 1
     const previousTerm = log.termAt(previousIndex) ?? 0
     const entries = progress.isTakingSnapshot ? [] : log.from(progress.nextIndex, this.#messageBytesMax)
@@ -570,10 +556,9 @@ export class RaftCore {
     } else if (message.refusedIndex > progress.matchIndex && !progress.isTakingSnapshot) {
       progress.nextIndex = Math.max(progress.matchIndex, Math.min(message.tryIndex, message.refusedIndex - 1)) + 1
     }
-    // A late or repeated answer still tells how far the member is. But it triggers no further message: each would start
-    // a sequence of its own.
+    // A late or duplicate response still updates the progress. But it triggers no message, or each would start its own chain of appends.
     if (message.round !== progress.round || !progress.isWaiting) return
-    // The member has lost entries that it had confirmed. It would refuse the same message again, so that waits for the next heartbeat.
+    // The follower has lost acknowledged entries. It would reject the same message again, so the retry waits for the next heartbeat.
     if (!message.isAccepted && message.refusedIndex <= progress.matchIndex && !progress.isTakingSnapshot) return
     progress.isWaiting = false
     const isBehind = progress.nextIndex <= this.#log.lastIndex || progress.toldCommitIndex < this.#commitIndex
@@ -583,7 +568,7 @@ export class RaftCore {
   #endSnapshot(to: NodeId): void {
     const progress = this.#progress.get(to)
     if (progress === undefined) return
-    // Go on from the member's last answer: if the snapshot did not arrive, the next heartbeat sends it again.
+    // The leader resumes from the match index. If the snapshot did not arrive, the next heartbeat sends it again.
     progress.isTakingSnapshot = false
     progress.nextIndex = Math.max(progress.matchIndex + 1, 1)
   }

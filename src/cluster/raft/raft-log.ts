@@ -1,4 +1,4 @@
-/** The Raft log in memory: a snapshot, the entries behind it, and the members that follow from them. */
+/** The Raft log in memory: a snapshot, the entries after it, and the resulting configuration. */
 
 import { assert } from '../../engine/domain/errors.js'
 import type { Entry, Members, Snapshot } from './messages.js'
@@ -11,7 +11,7 @@ export class RaftLog {
   /** `#entries[i]` has the index `#snapshot.index + 1 + i`. */
   #entries: Entry[]
   #members: Members
-  /** Index of the entry that set the present members; the snapshot's index when no later entry did. */
+  /** The index of the latest configuration entry, or the snapshot's index if there is none. */
   #membersIndex = 0
 
   constructor(snapshot: Snapshot, entries: readonly Entry[]) {
@@ -42,13 +42,13 @@ export class RaftLog {
     return this.termAt(this.lastIndex) as number
   }
 
-  /** Null for an index that the snapshot has replaced, or that does not exist yet. */
+  /** Returns null for an index that is compacted or does not exist yet. */
   termAt(index: number): number | null {
     if (index === this.#snapshot.index) return this.#snapshot.term
     return this.#entries[index - this.#snapshot.index - 1]?.term ?? null
   }
 
-  /** Entries from `index` on: as many as fit into `byteCountMax`, but at least one. */
+  /** Returns the entries from `index` on that fit into `byteCountMax`, but at least one. */
   from(index: number, byteCountMax: number): Entry[] {
     assert(index > this.#snapshot.index, 'entries before the snapshot are gone')
     const first = index - this.#snapshot.index - 1
@@ -62,13 +62,13 @@ export class RaftLog {
     return this.#entries.slice(first, end)
   }
 
-  /** Entries of the half-open range of indexes. */
+  /** The range is half-open. */
   between(startIndex: number, endIndex: number): Entry[] {
     const { index } = this.#snapshot
     return this.#entries.slice(startIndex - index - 1, endIndex - index - 1)
   }
 
-  /** Replaces all entries from the first new one's index on. */
+  /** Overwrites all entries from the first new entry's index on. */
   append(entries: readonly Entry[]): void {
     if (entries.length === 0) return
     const at = entries[0].index - this.#snapshot.index - 1
@@ -79,7 +79,7 @@ export class RaftLog {
     if (isCut || entries.some(({ kind }) => kind === 'members')) this.#findMembers()
   }
 
-  /** Removes the entries that the snapshot replaces. */
+  /** Discards the entries that the snapshot includes. */
   compact(snapshot: Snapshot): void {
     const count = snapshot.index - this.#snapshot.index
     assert(count >= 0 && this.termAt(snapshot.index) === snapshot.term, 'the snapshot is of this log')
@@ -88,7 +88,7 @@ export class RaftLog {
     this.#findMembers()
   }
 
-  /** Replaces the whole log by a snapshot of another log. */
+  /** Replaces the whole log with the leader's snapshot. */
   reset(snapshot: Snapshot): void {
     this.#snapshot = snapshot
     this.#entries = []
@@ -108,7 +108,7 @@ export class RaftLog {
   }
 }
 
-/** A little more than an entry takes in a message. */
+/** Slightly overestimates an entry's size in a message. */
 export function entryBytes(entry: Entry): number {
   return 100 + (entry.kind === 'change' ? entry.data.length : 0)
 }

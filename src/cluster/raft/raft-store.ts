@@ -1,6 +1,6 @@
 /**
- * What a member must not forget: its term and vote, its Raft log, who it is, and where the others are. One LevelDB store,
- * in which each change is one synced batch:
+ * Persists a member's term and vote, Raft log, identity and peer addresses. It uses one LevelDB store, in which each change is one
+ * synced batch:
  *
  *   | 'vote'                          | JSON, Vote |
  *   | 'snapshot'                      | JSON, Snapshot |
@@ -16,13 +16,13 @@ import type { RaftEffects } from './raft-core.js'
 import { EMPTY_SNAPSHOT } from './raft-log.js'
 
 export interface NodeIdentity {
-  /** Made by the first node; all members have the same. */
+  /** The first node generates this ID, and all members share it. */
   readonly cluster: string
   readonly node: NodeId
 }
 
 export interface StoredNode {
-  /** Null until the node has founded or joined a cluster. */
+  /** Null until the node has bootstrapped or joined a cluster. */
   readonly identity: NodeIdentity | null
   readonly addresses: ReadonlyMap<NodeId, string>
   readonly vote: Vote
@@ -37,7 +37,7 @@ export class RaftStore {
   readonly #giveRoom: () => Promise<boolean>
   #store: LevelStore
   #isBroken = false
-  /** Indexes of the stored entries; the range is empty when `#last` is below `#first`. */
+  /** The index range of the stored entries. It is empty if `#last` is below `#first`. */
   #first = 1
   #last = 0
 
@@ -58,7 +58,7 @@ export class RaftStore {
       entries.push(parse(value) as Entry)
     }
     const snapshot = ((await this.#get('snapshot')) as Snapshot | null) ?? EMPTY_SNAPSHOT
-    // LevelDB leaves out what it finds damaged.
+    // LevelDB silently skips corrupt records.
     if (entries.some(({ index }, i) => index !== snapshot.index + 1 + i)) {
       throw new HyperbyteError('corrupt', `${this.#directory} has lost entries`)
     }
@@ -74,7 +74,7 @@ export class RaftStore {
     }
   }
 
-  /** `isReset`: the snapshot is of another log, so that no stored entry belongs to it. */
+  /** If `isReset`, the snapshot came from the leader and replaces all stored entries. */
   async save({ vote, snapshot, entries }: RaftEffects['persist'], isReset: boolean): Promise<void> {
     const batch: Operation[] = []
     if (vote !== null) batch.push(put('vote', vote))
@@ -96,7 +96,7 @@ export class RaftStore {
     this.#last = last
   }
 
-  /** `founding`: the first state of a new cluster; null for a node that joins one. */
+  /** `founding` is the initial state of a new cluster; null for a node that joins one. */
   async saveIdentity(
     identity: NodeIdentity,
     addresses: ReadonlyMap<NodeId, string>,
@@ -121,7 +121,7 @@ export class RaftStore {
 
   async #write(batch: Operation[]): Promise<void> {
     try {
-      // After a failed write, LevelDB refuses all writes until it is opened again.
+      // After a failed write, LevelDB rejects all writes until it is reopened.
       if (this.#isBroken) {
         await this.#store.close()
         this.#store = await openLevelDb(this.#directory, {}, this.#giveRoom)

@@ -1,4 +1,4 @@
-/** The listener for other nodes: turns HTTP requests into calls of `NodeRequests`. Users and their rights do not exist here. */
+/** Listens for other nodes, and turns their HTTP requests into calls of `NodeRequests`. Users and privileges do not apply here. */
 
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -33,9 +33,9 @@ export interface ListenAddress {
 
 export interface ListenOptions extends Secrets {
   readonly bindAddress: ListenAddress
-  /** What other nodes are told; port 0 is the port that was bound. Null: the address that was bound. */
+  /** The address that peers are given; port 0 means the bound port. If null, they get the bound address. */
   readonly advertiseAddress: ListenAddress | null
-  /** Logs who was refused, and why. */
+  /** Logs rejected peers, with the reason. */
   readonly refusals: RefusalLog
 }
 
@@ -44,12 +44,12 @@ export interface RefusalLog {
 }
 
 export interface NodeListener {
-  /** Where other nodes reach this one: `127.0.0.1:9086`. */
+  /** The advertised address, such as `127.0.0.1:9086`. */
   readonly address: string
   close(): Promise<void>
 }
 
-/** `requestsOf` throws while the node cannot answer, and returns null while it belongs to no cluster. */
+/** `requestsOf` throws while the node cannot respond, and returns null while it belongs to no cluster. */
 export async function listenForNodes(
   { bindAddress, advertiseAddress, refusals, ...secrets }: ListenOptions,
   requestsOf: () => NodeRequests | null,
@@ -180,14 +180,14 @@ function admit(requestsOf: () => NodeRequests | null, refusals: RefusalLog, req:
       const text = 'all nodes of this cluster have a newer version of hyperbyte'
       throw new HyperbyteError('unsupported', `${text}: start this node with the version that they have`)
     }
-    // A node without a cluster can only ask to join one, and only say that it has none.
+    // A node without a cluster sends and serves only join requests.
     if (url.pathname === `${PATH_PREFIX}/join`) return { sender, requests }
     if (requests === null) throw new HyperbyteError('unavailable', 'node is joining')
     requests.greet(sender, to)
     return { sender, requests }
   } catch (error) {
     const { code, message } = error as HyperbyteError
-    // A node that joins refuses everybody for a moment.
+    // A joining node briefly rejects all requests, which is not worth logging.
     if (code !== 'unavailable') refusals.add({ code, message }, clientOf(req.socket))
     throw error
   }
@@ -213,7 +213,7 @@ function readHeaders({ headers }: IncomingMessage): { sender: Sender; to: NodeId
     appliedIndex: Number(text('applied')),
     settledIndex: Number(text('settled')),
     clock,
-    // Version 4 sends neither of the two.
+    // Protocol version 4 sends neither of these two headers.
     wallClockMs: Number(headers['hyperbyte-wall-clock'] ?? clock / 1_000_000n),
     leader: Number(headers['hyperbyte-leader'] ?? 0),
     version,
@@ -250,7 +250,7 @@ function refuse(res: ServerResponse, error: unknown): void {
   if (res.headersSent || res.destroyed) return void res.destroy()
   const { code, message } =
     error instanceof HyperbyteError ? error : { code: 'internal', message: (error as Error).message }
-  // A body that nobody reads any more would keep the connection busy.
+  // An unread request body would block the connection.
   res.setHeader('connection', 'close')
   sendJson(res, 500, { code, message })
 }

@@ -1,4 +1,4 @@
-/** Asks other nodes. Redirects are not followed, and proxies of the environment are not used. */
+/** Sends requests to other nodes. It follows no redirects, and ignores proxy variables. */
 
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
@@ -26,23 +26,22 @@ import {
   type Sender,
 } from './requests.js'
 
-/** Longest silence of a node that was asked. */
+/** The default timeout of a request. */
 const SILENCE_MS_MAX = 5000
 const MESSAGES_MS_MAX = 1000
 /** A node flushes before it offers its files. */
 const OFFER_MS_MAX = 120_000
-/** A node that is asked by an operator digests all that it has. */
+/** For an operator's request, a node computes the digests of all its data. */
 const REPAIR_MS_MAX = 3_600_000
-/** Nodes on a machine with far too much work need more than a second for it, and would never come together with less. */
+/** A TLS handshake can take more than a second on an overloaded machine. With a shorter timeout, such nodes would never connect. */
 const CONNECT_MS_MAX = 3000
-/** An operator does not wait long for a node that stands still. */
+/** A stalled node must not delay the cluster status. */
 const VIEW_MS_MAX = 500
-/** A download goes on while the disk writes the last piece. */
+/** A download continues while the disk writes the previous chunk. */
 const READ_AHEAD_BYTES = 2 * 2 ** 20
-/** HTTP's word for what was there once. */
 const GONE = 410
 
-/** The request never left: no connection came about. */
+/** Whether the request was never sent, because the connection failed. */
 export function isUnsent(error: unknown): boolean {
   const { code } = (error ?? {}) as { readonly code?: string }
   return code === 'ECONNREFUSED' || code === 'UND_ERR_CONNECT_TIMEOUT' || reasonOfTls(error) !== null
@@ -58,7 +57,7 @@ export class NodeClient {
     this.#agent = new Agent({ connect, bodyTimeout: SILENCE_MS_MAX, pipelining: 1 })
   }
 
-  /** Returns what the node answers at once; other answers come in requests of that node. */
+  /** Returns the peer's immediate responses. Later ones arrive in the peer's own requests. */
   async sendMessages(peer: Peer, messages: readonly Message[]): Promise<readonly Message[]> {
     const { body } = await this.#ask(peer, 'POST', '/raft', { body: messages, silenceMs: MESSAGES_MS_MAX })
     return JSON.parse(body.toString()) as Message[]
@@ -68,7 +67,7 @@ export class NodeClient {
     await this.#ask(peer, 'POST', '/snapshot', { body: message, silenceMs: SILENCE_MS_MAX })
   }
 
-  /** Null when the log of that node is cut behind `after`. */
+  /** Returns null if the peer has truncated the records that follow `after`. */
   async readLog(peer: Peer, { origin, after, byteCountMax, waitMs }: LogRequest): Promise<LogAnswer | null> {
     const path = `/log?origin=${origin}&after=${after}&max=${byteCountMax}&wait=${waitMs}`
     const { status, headers, body } = await this.#ask(peer, 'GET', path, { silenceMs: waitMs + SILENCE_MS_MAX })
@@ -94,7 +93,7 @@ export class NodeClient {
     return parseJson(body.toString()) as BucketOffer
   }
 
-  /** What the node offers. */
+  /** Lists the buckets of the peer's offer. */
   async readBuckets(peer: Peer): Promise<readonly BucketFiles[]> {
     const lines = createInterface({ input: Readable.from(this.readFile(peer, 0)), crlfDelay: Number.POSITIVE_INFINITY })
     const buckets: BucketFiles[] = []
@@ -102,7 +101,7 @@ export class NodeClient {
     return buckets
   }
 
-  /** A file that the node offers. */
+  /** Downloads a file of the peer's offer. */
   async *readFile(peer: Peer, file: number): AsyncGenerator<Uint8Array> {
     const request = this.#requestOf(peer, 'GET', `/buckets?file=${file}`, { silenceMs: SILENCE_MS_MAX })
     const answer = await this.#agent.request({ ...request, highWaterMark: READ_AHEAD_BYTES }).catch(explainTls)
@@ -191,7 +190,7 @@ export class NodeClient {
 type Method = 'GET' | 'POST' | 'DELETE'
 
 interface Question {
-  /** Text, or what is sent as JSON. */
+  /** A string is sent as it is, and anything else as JSON. */
   readonly body?: unknown
   readonly silenceMs: number
 }
@@ -202,13 +201,13 @@ interface Answer {
   readonly body: Buffer
 }
 
-/** Makes no stream of the body: most answers have a few bytes, and an idle node does little else than read them. */
+/** Avoids a stream for the body: most responses have a few bytes, and reading them is most of an idle node's work. */
 function readAnswer(agent: Agent, request: Dispatcher.DispatchOptions): Promise<Answer> {
   return new Promise((resolve, reject) => {
     let head: Omit<Answer, 'body'>
     const pieces: Buffer[] = []
     agent.dispatch(request, {
-      // By this method undici knows which kind of handler it has.
+      // undici detects the handler interface by this method.
       onRequestStart: () => {},
       onResponseStart: (_, status, headers) => {
         head = { status, headers }

@@ -1,31 +1,30 @@
 /**
- * TLS between nodes, with a key that is made of `cluster.secret`. It encrypts, and proves to both ends that the other one has the same
- * secret; it needs no certificates and no clocks. Without a secret everybody knows the key, and the configuration allows loopback
- * addresses only.
+ * TLS between nodes, with a pre-shared key (PSK) derived from `cluster.secret`. It encrypts and authenticates both ends, without
+ * certificates or clocks. Without a secret the key is public, so the configuration allows only loopback addresses.
  *
- * While the secret changes, a node has two. It listens with the first, and calls with the one that the other node's hint names.
+ * During a rotation, a node has two secrets. It listens with the first, and connects with the one that the peer's identity hint names.
  */
 
 import { hkdfSync } from 'node:crypto'
 import type { ConnectionOptions, TlsOptions } from 'node:tls'
 
-/** The one cipher with such a key, forward secrecy and authenticated encryption. TLS 1.3 has no names for keys in Node 20. */
+/** This is the only PSK cipher with forward secrecy and AEAD. Node 20 has no PSK identity hints in TLS 1.3. */
 const CIPHER = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const
 
 export interface Secrets {
-  /** '' = none. */
+  /** Empty if there is no secret. */
   readonly secret: string
-  /** Other nodes may listen with this one. Absent or '': none. */
+  /** Peers may listen with this secret. It is absent or empty outside a rotation. */
   readonly secondSecret?: string
 }
 
 function keyOf(secret: string): { readonly identity: string; readonly psk: Buffer } {
   const psk = Buffer.from(hkdfSync('sha256', secret, '', 'hyperbyte cluster', 32))
-  // The identity is not encrypted. It only tells a node without a secret from one with another secret.
+  // The identity is sent in clear. It only distinguishes a missing secret from a different one.
   return { identity: secret === '' ? 'no secret' : 'secret', psk }
 }
 
-/** Tells two secrets apart. It is not encrypted, so a node sends it only while it has two. */
+/** The hint distinguishes two secrets. It is sent in clear, so a node sends it only while it has two. */
 function hintOf(secret: string): string {
   return Buffer.from(hkdfSync('sha256', secret, '', 'hyperbyte cluster hint', 4)).toString('hex')
 }
@@ -36,7 +35,7 @@ export function tlsOfListener({ secret, secondSecret }: Secrets): TlsOptions {
     ...CIPHER,
     ...(secondSecret && { pskIdentityHint: hintOf(secret) }),
     pskCallback: (socket, named) => {
-      // A socket that has failed only knows its address when it was asked before.
+      // A failed socket reports its address only if the address was read before.
       void socket.remoteAddress
       return named === identity ? psk : null
     },
@@ -47,7 +46,7 @@ export function tlsOfClient({ secret, secondSecret }: Secrets): ConnectionOption
   const first = keyOf(secret)
   const second = secondSecret ? { hint: hintOf(secondSecret), key: keyOf(secondSecret) } : null
   const pskCallback = (hint: string | null) => (hint === second?.hint ? second.key : first)
-  // The key proves who the other end is, and there is no certificate with a name.
+  // The PSK authenticates the peer; there is no certificate to check.
   return { ...CIPHER, pskCallback, checkServerIdentity: () => undefined }
 }
 
@@ -56,8 +55,8 @@ const TWO_SECRETS = 'the two nodes have different values of cluster.secret: set 
 const NO_NODE = 'the other end is no node of a cluster; --join takes the address of --cluster, not that of --bind'
 
 /**
- * Each failure has one code at the node that asks, and another at the node that is asked. Only their ends are the same in all versions
- * of OpenSSL: `ERR_SSL_SSLV3_ALERT_BAD_RECORD_MAC` on Node 20 is `ERR_SSL_SSL/TLS_ALERT_BAD_RECORD_MAC` on Node 24.
+ * Each failure has one code on the client and another on the server. Only the suffixes are the same in all versions of OpenSSL:
+ * `ERR_SSL_SSLV3_ALERT_BAD_RECORD_MAC` on Node 20 is `ERR_SSL_SSL/TLS_ALERT_BAD_RECORD_MAC` on Node 24.
  */
 const REASON_OF_ENDING = [
   ['_UNKNOWN_PSK_IDENTITY', ONE_SECRET],
@@ -65,7 +64,7 @@ const REASON_OF_ENDING = [
   ['_BAD_RECORD_MAC', TWO_SECRETS],
 ] as const
 
-/** Why two nodes did not come together; null when TLS is not the reason. */
+/** Explains a failed handshake; returns null for errors that are not from TLS. */
 export function reasonOfTls(error: unknown): string | null {
   const { code = '' } = (error ?? {}) as { readonly code?: string }
   if (!code.startsWith('ERR_SSL_')) return null

@@ -1,127 +1,126 @@
-/** What nodes ask of each other. Both ends of the transport know these types. */
+/** The requests and responses between nodes. */
 
 import type { ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
 import type { Bucket, DayDigests, ErrorCode, HeldBuckets, LogPiece } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 
 export const PATH_PREFIX = '/cluster/v1'
-/** Of what the requests and the changes in the Raft log mean, see cluster-level.ts. */
+/** Versions the meaning of requests and Raft entries; see cluster-level.ts. */
 export const PROTOCOL_VERSION = 5
-/** That of the first release with clusters. Every later version speaks it too. */
+/** The protocol of the first release with clusters. Every later release supports it too. */
 export const OLDEST_VERSION = 4
 
-/** A member, and where it was heard last. By now another one may listen there, so a request names whom it is for. */
+/** A member and its last known address. Another node may listen there by now, so each request names its recipient. */
 export interface Peer {
   readonly node: NodeId
   readonly address: string
 }
 
-/** Each request of a member names who asks. Each answer comes from the node that was asked, so it needs no such thing. */
+/** Each request carries the sender's identity and state. Responses do not. */
 export interface Sender {
   readonly cluster: string
   readonly node: NodeId
-  /** Where other nodes reach it. */
+  /** The sender's advertised address. */
   readonly address: string
-  /** It has applied the Raft log up to here. */
+  /** The sender has applied the Raft log up to this index. */
   readonly appliedIndex: number
-  /** It has all records whose writers had not applied the Raft log up to here. */
+  /** This index is settled on the sender; see settled-changes.ts. */
   readonly settledIndex: number
-  /** Its stamp clock. */
+  /** The sender's stamp clock. */
   readonly clock: bigint
-  /** Its wall clock, in milliseconds since 1970. */
+  /** The sender's wall clock, in Unix milliseconds. */
   readonly wallClockMs: number
-  /** The leader that it hears; 0 = none, or it does not say. */
+  /** The leader that the sender follows; 0 = none or unknown. */
   readonly leader: NodeId
-  /** The newest version of the protocol that it speaks. */
+  /** The newest protocol version that the sender supports. */
   readonly version: number
-  /** The version of this request: as far as the node knows, all members of its cluster speak it. */
+  /** The protocol version of this request, which all members support as far as the sender knows. */
   readonly level: number
 }
 
-/** A node that belongs to no cluster yet. */
+/** Returns the sender for a node that belongs to no cluster yet. */
 export function newcomerAt(address: string): Sender {
   const state = { appliedIndex: 0, settledIndex: 0, clock: 0n, wallClockMs: 0, leader: 0 }
   return { cluster: '', node: 0, address, ...state, version: PROTOCOL_VERSION, level: OLDEST_VERSION }
 }
 
 export interface LogRequest {
-  /** Whose log. A node also hands on what it has of the log of a node that is away. */
+  /** The node that wrote the WAL. Peers also relay the WAL of a node that is down. */
   readonly origin: NodeId
-  /** Everything up to here is on the asking node's disk. */
+  /** The requester has all records up to this sequence on disk. */
   readonly after: bigint
   readonly byteCountMax: number
-  /** How long the answer may wait for new records. */
+  /** How long the responder may wait for new records. */
   readonly waitMs: number
 }
 
 export interface LogAnswer extends LogPiece {
-  /** The last record of the log that is for other nodes. */
+  /** The sequence of the WAL's last replicated record. */
   readonly end: bigint
-  /** Whoever wrote a record behind `through` had applied the Raft log up to here; 0 = not known. */
+  /** All records after `through` were written with at least this applied index; 0 = unknown. */
   readonly settledIndex: number
-  /** The reader stores the records after it has applied the Raft log up to here: it then knows their databases. */
+  /** The reader must apply the Raft log up to this index before it stores the records, so that their databases exist. */
   readonly schema: number
-  /** For the log of a node that was removed: the answering node has stored all that it gets of it. Absent: not known. */
+  /** For a removed node's WAL: whether the responder will receive no more of it. Absent = unknown. */
   readonly isFinal?: boolean
 }
 
-/** What a node has of the logs of all nodes, its own too. */
+/** How far a node has each node's WAL, including its own. */
 export type Positions = readonly (readonly [NodeId, bigint])[]
 
-/** What a node has of everything that moves between nodes. */
+/** A node's positions in all WALs and in the Raft log. */
 export interface Holdings {
   readonly positions: Positions
-  /** Of the Raft log. What the nodes agreed on is there on more than half of them, before they have all applied it. */
+  /** The last index of the Raft log. A majority has each committed entry in its log, even before applying it. */
   readonly lastIndex: number
-  /** The node has lost records of its WAL, so it may lack rows that it has confirmed. */
+  /** The node has lost WAL records, so it may lack rows that it acknowledged. */
   readonly isIncomplete?: true
 }
 
 export interface BucketRequest {
-  /** What the asking node has. The asked one waits a moment until it has as much. */
+  /** The requester's positions. The responder waits briefly to reach them. */
   readonly least: Positions
-  /** Null = all. */
+  /** Null requests all buckets. */
   readonly wanted: readonly Bucket[] | null
 }
 
-/** Files that the asked node holds for the asking one. `BucketFiles` follow with the first download. */
+/** The files that the responder has pinned for the requester. The first download lists them as `BucketFiles`. */
 export interface BucketOffer extends Pick<HeldBuckets, 'appliedIndex' | 'clock'> {
-  /** All records up to there are in the files. */
+  /** The files include all records up to these positions. */
   readonly positions: Positions
-  /** The node has lost records of its WAL, and names no positions. */
+  /** The responder has lost WAL records, and reports no positions. */
   readonly isIncomplete?: true
-  /** Nodes of whose logs this one gets no more records, because they are cut. Absent: none. */
+  /** The origins whose WAL is truncated past the responder's position. */
   readonly cut?: readonly NodeId[]
 }
 
 export interface DigestRequest {
-  /** As in `BucketRequest`. */
+  /** The responder first catches up to these positions. */
   readonly least: Positions
-  /** The asked node has applied the Raft log up to here. */
+  /** The responder first applies the Raft log up to this index. */
   readonly appliedIndex: number
   readonly isNow: boolean
 }
 
 export interface DigestAnswer {
-  /** What the node had before it made the list. */
+  /** The responder's positions before it computed the digests. */
   readonly positions: Positions
   readonly appliedIndex: number
-  /** Of the digests. */
+  /** The version of the digest algorithm. */
   readonly version: string
   readonly digests: DayDigests
 }
 
-/** What an operator asks of one node. */
 export interface RepairRequest {
-  /** The node that is right, whatever the others have; null = what more than half have. */
+  /** The node with the correct data; null = the majority. */
   readonly from: NodeId | null
 }
 
 export interface JoinRequest {
-  /** Made by the new node, so that a repeated request does not add it twice. */
+  /** The new node generates this token, which makes the request idempotent. */
   readonly token: string
   readonly address: string
-  /** Null: the node is new. Otherwise it has read the logs, and asks to vote. */
+  /** Null for a new node. A learner that has caught up sends its ID, to request promotion. */
   readonly node: NodeId | null
 }
 
@@ -132,43 +131,43 @@ export type JoinAnswer =
       readonly node: NodeId
       readonly addresses: [NodeId, string][]
     }
-  /** Ask this one, the leader. */
+  /** Redirects to the leader. */
   | { readonly kind: 'elsewhere'; readonly address: string }
-  /** The asked node belongs to no cluster, either. */
+  /** The responder belongs to no cluster either. */
   | { readonly kind: 'none' }
 
 export interface ProposalAnswer {
-  /** Of the change in the Raft log; null when this node does not lead, and nothing has happened. */
+  /** The entry's index; null if the responder is not the leader, and did nothing. */
   readonly index: number | null
-  /** Why every node refuses the change; absent when it is made. */
+  /** The state machine's error, if it rejected the change. */
   readonly fault?: { readonly code: ErrorCode; readonly message: string }
 }
 
-/** A node's side that answers. Errors are HyperbyteErrors, and reach the asking node as such. */
+/** The server side of the transport. A HyperbyteError reaches the requester with its code. */
 export interface NodeRequests {
-  /** Nodes that do not speak this version are refused. */
+  /** The listener rejects nodes that do not support this protocol version. */
   readonly level: number
-  /** Throws `conflict` for a node of another cluster, and for a request that is `to` another node. */
+  /** Throws `conflict` if the sender belongs to another cluster, or if `to` is not this node. */
   greet(sender: Sender, to: NodeId): void
-  /** Resolves with the answer, if there is one at once. */
+  /** Resolves with the immediate responses, if any. */
   takeMessages(from: NodeId, messages: readonly Message[]): Promise<readonly Message[]>
-  /** Null when the log is cut where the reader needs it. */
+  /** Returns null if the WAL is truncated past the reader's position. */
   readLog(reader: NodeId, request: LogRequest): Promise<LogAnswer | null>
   readHoldings(): Promise<Holdings>
-  /** An earlier offer to `reader` ends. */
+  /** Replaces an earlier offer to `reader`. */
   offerBuckets(reader: NodeId, request: BucketRequest): Promise<BucketOffer>
-  /** A file of the last offer; 0 = the list of buckets, a line of JSON each. */
+  /** Streams a file of the last offer. File 0 lists the buckets as JSON lines. */
   readOffered(reader: NodeId, file: number): AsyncIterable<Uint8Array>
   endOffer(reader: NodeId): void
-  /** Throws `unavailable` when it does not have what is asked for soon. */
+  /** Throws `unavailable` if this node cannot catch up to the request in time. */
   readDigests(request: DigestRequest): Promise<DigestAnswer>
-  /** Compares the node with the others at once, and corrects its points. */
+  /** Compares this node with its peers now, and repairs it. */
   repair(request: RepairRequest): Promise<RepairOutcome>
   propose(data: string): Promise<ProposalAnswer>
   join(request: JoinRequest): Promise<JoinAnswer>
-  /** The asked node leaves the cluster, after the others have its records. */
+  /** Removes this node from the cluster, once its peers have its records. */
   leave(): Promise<void>
-  /** For the leader: takes `node` out at once. */
+  /** Runs on the leader, and removes `node` immediately. */
   remove(node: NodeId): Promise<void>
   view(): Promise<ClusterNodeView>
 }
