@@ -39,8 +39,9 @@ export interface CopyOutcome {
 
 export async function copySets(options: CopyOptions): Promise<CopyOutcome> {
   const { from, to, waitLockMs, isDryRun, pace } = options
-  const source = await Repository.open(from)
   const { signal } = pace
+  for (const store of [from, to]) store.stopOn?.(signal)
+  const source = await Repository.open(from)
   if (isDryRun) return await new Copying(options, source, await Repository.openIfThere(to)).preview()
   const target = await Repository.openOrCreate(to)
   return await withLock(from, { mode: 'read', waitMs: waitLockMs, signal }, () =>

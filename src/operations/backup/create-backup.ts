@@ -94,6 +94,7 @@ interface RegistryContent {
 
 export async function createBackup(options: CreateOptions): Promise<CreateOutcome> {
   const { store, waitLockMs, pace, isDryRun } = options
+  store.stopOn?.(pace.signal)
   if (isDryRun) return await new Creation(options, null, async () => undefined).run()
   const repository = await Repository.openOrCreate(store)
   return await withLock(store, { mode: 'write', waitMs: waitLockMs, signal: pace.signal }, (confirm) =>

@@ -46,6 +46,7 @@ export interface PruneOutcome {
 
 export async function pruneRepository(options: PruneOptions): Promise<PruneOutcome> {
   const { store, isDryRun, waitLockMs, pace } = options
+  store.stopOn?.(pace.signal)
   const repository = await Repository.open(store)
   if (isDryRun) return await prune(repository, options)
   return await withLock(store, { mode: 'prune', waitMs: waitLockMs, signal: pace.signal }, async (confirm) => {

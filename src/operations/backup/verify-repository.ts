@@ -62,6 +62,7 @@ export interface VerifyOutcome {
 
 export async function verifyRepository(options: VerifyOptions): Promise<VerifyOutcome> {
   const { store, waitLockMs, pace } = options
+  store.stopOn?.(pace.signal)
   const repository = await Repository.open(store)
   return await withLock(store, { mode: 'read', waitMs: waitLockMs, signal: pace.signal }, () =>
     new Verification(options, repository).run(),

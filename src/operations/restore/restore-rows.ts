@@ -106,6 +106,7 @@ type TargetPlan = Pick<RestoreRowsOutcome, 'databases' | 'existing' | 'replaced'
 /** Throws `conflict` when the target has one of the set's databases and `ifExists` is `fail`. */
 async function checkTarget(options: RestoreRowsOptions): Promise<TargetPlan> {
   const { store, choice, selection, renames, target, ifExists } = options
+  store.stopOn?.(options.pace.signal)
   const { manifest } = await chooseSet(await Repository.open(store), choice)
   const selected = manifest.databases.filter((name) => isDatabaseIn(selection, name))
   const databases = selected.map((name) => renames.database ?? name)

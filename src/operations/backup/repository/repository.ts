@@ -86,8 +86,14 @@ export class Repository {
   static async #find(store: BlobStore): Promise<Repository | null> {
     const bytes = await readWhole(store, ROOT_KEY)
     if (bytes === null) return null
-    const { repository } = unseal('repository', `${store.location}/${ROOT_KEY}`, bytes) as { repository: string }
-    return new Repository(store, repository)
+    try {
+      const { repository } = unseal('repository', `${store.location}/${ROOT_KEY}`, bytes) as { repository: string }
+      return new Repository(store, repository)
+    } catch (error) {
+      // A web server that responds to every path is no damaged repository. A listing tells them apart.
+      for await (const _ of store.list('sets/')) break
+      throw error
+    }
   }
 
   /** Oldest first: an id is the time of its set. */

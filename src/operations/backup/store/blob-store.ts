@@ -34,6 +34,8 @@ export interface BlobStore {
   remove(key: string): Promise<void>
   /** After this, everything written so far survives a loss of power. */
   sync(): Promise<void>
+  /** For a store behind a network: after the signal, each request gets a few seconds and no retry. */
+  stopOn?(signal: AbortSignal): void
 }
 
 export class MissingBlobError extends Error {

@@ -39,9 +39,9 @@ async function openBucket(location: string, environment: Environment, retryMs: n
     })
   }
   const [, bucket, path = ''] = match
-  const [{ openS3Client }, { S3Store }] = await Promise.all([import('./s3-client.js'), import('./s3-store.js')])
-  const client = await openS3Client(location, await readS3Settings(environment))
-  return new S3Store({ client, bucket, prefix: prefixOf(path), location, retryMs })
+  const { S3Store } = await import('./s3-store.js')
+  const settings = await readS3Settings(environment)
+  return await S3Store.open({ settings, bucket, prefix: prefixOf(path), location, retryMs })
 }
 
 /**

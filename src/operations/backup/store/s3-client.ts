@@ -8,7 +8,7 @@ import type { HttpRequest, HttpResponse } from '@smithy/core/protocols'
 import { BackupError } from '../backup-error.js'
 import { credentialsError } from './s3-error.js'
 import { type S3Settings, settingOf } from './s3-settings.js'
-import { S3Transport } from './s3-transport.js'
+import type { S3Transport } from './s3-transport.js'
 
 /** Settings of a profile that gets its keys from elsewhere. */
 const INDIRECT = ['role_arn', 'sso_session', 'sso_start_url', 'credential_process']
@@ -17,13 +17,16 @@ const CONTAINER_VARIABLES = ['AWS_CONTAINER_CREDENTIALS_FULL_URI', 'AWS_CONTAINE
 const HOP_COUNT_MAX = 5
 
 /** Throws `usage` when there are no credentials; `location` is for messages. */
-export async function openS3Client(location: string, settings: S3Settings): Promise<S3Client> {
+export async function openS3Client(
+  location: string,
+  settings: S3Settings,
+  requestHandler: S3Transport,
+): Promise<S3Client> {
   // The SDK makes clients of its own for roles, and only variables reach all of them. The mode `auto` would ask the
   // instance metadata service for the region. The warning is about later versions of the SDK; cron would mail it.
   process.env['AWS_DEFAULTS_MODE'] = 'standard'
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
   const { region, endpoint } = settings
-  const requestHandler = new S3Transport(settings)
   const client = new S3Client({
     region,
     endpoint,

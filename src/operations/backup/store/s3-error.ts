@@ -6,6 +6,7 @@ import { BackupError } from '../backup-error.js'
 export interface S3Place {
   readonly location: string
   readonly bucket: string
+  readonly endpoint: string
 }
 
 interface Explanation {
@@ -76,13 +77,16 @@ const CODE_OF_STATUS: ReadonlyMap<number, string> = new Map([
 const PASSING_CODES = new Set(['RequestTimeout', 'BadDigest'])
 
 const SILENCE_CODE = /^UND_ERR_(CONNECT|HEADERS|BODY)_TIMEOUT$/
-const NETWORK_CODE = /^(ECONN|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOST|ENET|EADDR|EPROTO|ERR_SSL|HPE_|UND_ERR)/
+const NETWORK_CODE =
+  /^(ECONN|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOST|ENET|EADDR|EPROTO|ERR_SSL|HPE_|HTTPParserError|UND_ERR)/
+const NO_HTTP_CODE = /^(HPE_|HTTPParserError)/
 const CERTIFICATE_CODE = /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^UND_ERR_PRX_TLS$/
 
-export function translateError(error: unknown, { location, bucket }: S3Place): unknown {
+export function translateError(error: unknown, { location, bucket, endpoint }: S3Place): unknown {
   if (isOurs(error)) return error
   const status = statusOf(error)
-  if (status === null) return connectionError(error, location) ?? error
+  const place = hasCode(error, NO_HTTP_CODE) ? `${location} at ${endpoint}` : location
+  if (status === null) return connectionError(error, place) ?? error
   const code = codeOf(error)
   if (code === 'NoSuchBucket') return noSuchBucket(location, bucket, error)
   const said = code === null ? null : (error as Error).message.trim()
@@ -90,7 +94,12 @@ export function translateError(error: unknown, { location, bucket }: S3Place): u
   if (known === undefined) {
     const text =
       said === null ? `the server answers with status ${status}, and not as S3 does` : `${said} (${status} ${code})`
-    return new ClientError(status === 403 ? 'denied' : 'unexpected', `${location}: ${text}`, { status, cause: error })
+    const hint = `check the S3 server at ${endpoint}; AWS_ENDPOINT_URL_S3 names another one`
+    return new ClientError(status === 403 ? 'denied' : 'unexpected', `${location}: ${text}`, {
+      status,
+      hint,
+      cause: error,
+    })
   }
   const region = regionOf(error)
   const hint = region === null ? known.hint : `AWS_REGION=${region}`
@@ -172,7 +181,7 @@ function isOurs(error: unknown): error is ClientError | BackupError {
 }
 
 function hasCode(error: unknown, pattern: RegExp): boolean {
-  return chainOf(error).some(({ code }) => pattern.test(String(code ?? '')))
+  return chainOf(error).some(({ code, name }) => pattern.test(String(code ?? name)))
 }
 
 /** The message of the deepest cause, without the lines that the SDK adds for programmers. */

@@ -20,10 +20,13 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3'
 import { type BlobStore, MissingBlobError, type StoredBlob } from './blob-store.js'
+import { openS3Client } from './s3-client.js'
 import { codeOf, isPassing, isSilence, statusOf, translateError } from './s3-error.js'
+import type { S3Settings } from './s3-settings.js'
+import { S3Transport } from './s3-transport.js'
 
 export interface S3Options {
-  readonly client: S3Client
+  readonly settings: S3Settings
   readonly bucket: string
   /** `backups/hyperbyte`, '' for the whole bucket. */
   readonly prefix: string
@@ -38,6 +41,8 @@ const PART_BYTES = 16 * 2 ** 20
 const TRY_COUNT_MAX = 4
 /** A silent server that has never answered is probably at a wrong address, or behind a firewall. */
 const FIRST_SILENCE_COUNT_MAX = 2
+/** A download gets new tries after so many bytes. With fewer, a server that stalls after each byte would hold it for days. */
+const PROGRESS_BYTES = 2 ** 16
 
 interface ObjectName {
   readonly Bucket: string
@@ -50,14 +55,38 @@ export class S3Store implements BlobStore {
   readonly #prefix: string
   readonly #retryMs: number
   readonly #client: S3Client
+  readonly #transport: S3Transport
+  readonly #endpoint: string
+  #isStopping = false
   #hasAnswered = false
 
-  constructor({ client, location, bucket, prefix, retryMs }: S3Options) {
+  private constructor(
+    { settings, location, bucket, prefix, retryMs }: S3Options,
+    client: S3Client,
+    transport: S3Transport,
+  ) {
     this.location = location
     this.#bucket = bucket
     this.#retryMs = retryMs
     this.#prefix = prefix === '' ? '' : `${prefix}/`
     this.#client = client
+    this.#transport = transport
+    this.#endpoint = new URL(settings.endpoint).origin
+  }
+
+  static async open(options: S3Options): Promise<S3Store> {
+    const transport = new S3Transport(options.settings)
+    return new S3Store(options, await openS3Client(options.location, options.settings, transport), transport)
+  }
+
+  stopOn(signal: AbortSignal): void {
+    if (signal.aborted) this.#stop()
+    else signal.addEventListener('abort', this.#stop)
+  }
+
+  readonly #stop = (): void => {
+    this.#isStopping = true
+    this.#transport.stop()
   }
 
   async size(key: string): Promise<number | null> {
@@ -74,7 +103,7 @@ export class S3Store implements BlobStore {
   async #explained(key: string, error: unknown): Promise<unknown> {
     if (statusOf(error) === null) return error
     try {
-      for await (const _ of await this.#get(key, 0, 1)) break
+      for await (const _ of this.#get(key, 0, 1)) break
       return error
     } catch (explained) {
       return statusOf(explained) === statusOf(error) ? explained : error
@@ -84,12 +113,13 @@ export class S3Store implements BlobStore {
   /** Reading goes on at the same byte after a connection breaks or stalls. */
   async *read(key: string, range?: { readonly start: number; readonly end: number }): AsyncGenerator<Uint8Array> {
     let start = range?.start ?? 0
+    let progressAt = start
     for (let tryCount = 1; range === undefined || start < range.end; tryCount++) {
       try {
-        for await (const piece of await this.#get(key, start, range?.end)) {
+        for await (const piece of this.#get(key, start, range?.end)) {
           yield piece
           start += piece.length
-          tryCount = 1
+          if (start - progressAt >= PROGRESS_BYTES) [tryCount, progressAt] = [1, start]
         }
         return
       } catch (error) {
@@ -118,6 +148,9 @@ export class S3Store implements BlobStore {
     do {
       const input = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, ContinuationToken: token }
       const page = await this.#sending(() => this.#client.send(new ListObjectsV2Command(input)))
+      // The SDK takes any body for a listing, also an empty one.
+      if (Object.keys(page).every((name) => name === '$metadata'))
+        throw this.#translate(Object.assign(new Error(), page))
       for (const { Key = '', Size = 0, LastModified } of page.Contents ?? []) {
         yield { key: Key.slice(this.#prefix.length), byteCount: Size, modifiedMs: Number(LastModified) }
       }
@@ -141,11 +174,17 @@ export class S3Store implements BlobStore {
     return { Bucket: this.#bucket, Key: this.#prefix + key }
   }
 
-  async #get(key: string, start: number, end: number | undefined): Promise<AsyncIterable<Uint8Array>> {
+  async *#get(key: string, start: number, end: number | undefined): AsyncGenerator<Uint8Array> {
     const Range = start === 0 && end === undefined ? undefined : `bytes=${start}-${end === undefined ? '' : end - 1}`
-    const { Body } = await this.#client.send(new GetObjectCommand({ ...this.#name(key), Range }))
+    const { Body, $metadata } = await this.#client.send(new GetObjectCommand({ ...this.#name(key), Range }))
     this.#hasAnswered = true
-    return Body as AsyncIterable<Uint8Array>
+    // A server or a proxy may ignore `Range` and send the whole object.
+    let at = $metadata.httpStatusCode === 206 ? start : 0
+    for await (const piece of Body as AsyncIterable<Uint8Array>) {
+      if (at + piece.length > start) yield piece.subarray(Math.max(0, start - at), (end ?? Infinity) - at)
+      at += piece.length
+      if (at > (end ?? Infinity)) return
+    }
   }
 
   async #writeParts(key: string, first: Uint8Array, rest: AsyncGenerator<Uint8Array>): Promise<void> {
@@ -210,13 +249,13 @@ export class S3Store implements BlobStore {
   /** False, at once, when the request gets no further try. */
   async #waitForRetry(error: unknown, tryCount: number): Promise<boolean> {
     const tryCountMax = isSilence(error) && !this.#hasAnswered ? FIRST_SILENCE_COUNT_MAX : TRY_COUNT_MAX
-    if (!isPassing(error) || tryCount >= tryCountMax) return false
+    if (this.#isStopping || !isPassing(error) || tryCount >= tryCountMax) return false
     await sleep(this.#retryMs * 2 ** tryCount)
     return true
   }
 
   #translate(error: unknown): unknown {
-    return translateError(error, { location: this.location, bucket: this.#bucket })
+    return translateError(error, { location: this.location, bucket: this.#bucket, endpoint: this.#endpoint })
   }
 }
 

@@ -7,6 +7,7 @@
  * https://docs.aws.amazon.com/cli/latest/userguide/cli-configure-proxy.html
  */
 
+import { setMaxListeners } from 'node:events'
 import { readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { buildQueryString, type HttpRequest, HttpResponse } from '@smithy/core/protocols'
@@ -18,13 +19,27 @@ const LOOPBACK = /^(localhost|127\..*|\[::1\])$/
 const PIECE_BYTES = 2 ** 16
 /** A server answers an upload only when it has stored the bytes, or joined the parts. So it gets more time. */
 const UPLOAD_PATIENCE = 6
+/** After an interrupt, a request has this long: enough to remove a lock or an unfinished upload from a healthy server. */
+const GRACE_MS = 2000
 
 export class S3Transport {
   readonly #settings: S3Settings
   readonly #dispatchers = new Map<string, Dispatcher>()
+  /** Closes the connections of `#dispatchers`, also those that are still being opened. */
+  #closer = new AbortController()
+  #isStopping = false
 
   constructor(settings: S3Settings) {
     this.#settings = settings
+  }
+
+  /** From now on every request ends within `GRACE_MS`. Later requests get new connections. */
+  stop(): void {
+    const closer = this.#closer
+    setTimeout(() => closer.abort(), GRACE_MS).unref()
+    this.#isStopping = true
+    this.#closer = new AbortController()
+    this.#dispatchers.clear()
   }
 
   async handle(request: HttpRequest): Promise<{ response: HttpResponse }> {
@@ -50,8 +65,12 @@ export class S3Transport {
   }
 
   #dispatcherOf(origin: string): Dispatcher {
-    const dispatcher = this.#dispatchers.get(origin) ?? openDispatcher(new URL(origin), this.#settings)
+    const { signal } = this.#closer
+    // Each connection listens.
+    setMaxListeners(0, signal)
+    const dispatcher = this.#dispatchers.get(origin) ?? openDispatcher(new URL(origin), this.#settings, signal)
     this.#dispatchers.set(origin, dispatcher)
+    if (this.#isStopping) this.stop()
     return dispatcher
   }
 }
@@ -61,9 +80,10 @@ function* slices(bytes: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES)
 }
 
-function openDispatcher({ protocol, hostname }: URL, { environment, caFile, timeoutMs }: S3Settings): Dispatcher {
+function openDispatcher({ protocol, hostname }: URL, settings: S3Settings, signal: AbortSignal): Dispatcher {
+  const { environment, caFile, timeoutMs } = settings
   const isTls = protocol === 'https:'
-  const connect = { timeout: timeoutMs, ...(isTls && caFile !== null && { ca: readCaFile(caFile) }) }
+  const connect = { signal, timeout: timeoutMs, ...(isTls && caFile !== null && { ca: readCaFile(caFile) }) }
   const variable = (name: string) => settingOf(environment, name.toLowerCase()) ?? settingOf(environment, name)
   const name = isTls ? 'HTTPS_PROXY' : 'HTTP_PROXY'
   const given = variable(name)
