@@ -51,6 +51,18 @@ export function isRecordIn(selection: Selection | null, database: string, retent
   return retentionPolicy === '' ? isDatabaseIn(selection, database) : isPolicyIn(selection, database, retentionPolicy)
 }
 
+/** Whether the WAL of a set with `selection` has every record that is in all of `wanted`. Times select no records. */
+export function isLogCovering(selection: Selection | null, wanted: readonly (Selection | null)[]): boolean {
+  const all = [selection, ...wanted]
+  // No database or policy has this name, so it stands for all that no selection names.
+  const other = ''
+  const databases = [other, ...all.flatMap((one) => [...(one?.databases ?? []), ...(one?.excluded ?? [])])]
+  const policies = [other, ...all.flatMap((one) => one?.retentionPolicies ?? [])]
+  return databases.every((name) =>
+    policies.every((rp) => isPolicyIn(selection, name, rp) || !wanted.every((one) => isPolicyIn(one, name, rp))),
+  )
+}
+
 export function isFileIn(selection: Selection | null, file: ManifestFile): boolean {
   return (
     isPolicyIn(selection, file.database, file.retentionPolicy) &&

@@ -1,15 +1,22 @@
 /**
  * The WAL that a restore replays: the records of the set. For a restore to a point in time, records from later sets
  * follow, up to the first that is too late or missing. Databases and policies that were made in between come from the
- * registries of the later sets.
+ * registries of the later sets. A later set counts when it has all that is restored, and adds nothing that the set left out.
  */
 
-import { decodeRegistry, readRecordHead, type StoredDatabase, storedDatabasesOf } from '../../engine/index.js'
+import {
+  decodeRegistry,
+  placeholderRecord,
+  readRecordHead,
+  type StoredDatabase,
+  storedDatabasesOf,
+} from '../../engine/index.js'
 import { type History, isFrom, isLogContinued, lastSharedSequence } from '../backup/history.js'
 import { LogReader, wholeRecords } from '../backup/log-records.js'
 import type { Manifest, Selection } from '../backup/repository/manifest.js'
 import type { Repository } from '../backup/repository/repository.js'
 import { readSegments } from '../backup/repository/segments.js'
+import { isLogCovering, isRecordIn } from '../backup/selection.js'
 import { parseTimeNs } from '../backup/set-id.js'
 
 export interface LogEnd {
@@ -34,9 +41,13 @@ export interface LogPlan {
 export interface LogGoal {
   readonly atNs: bigint
   readonly history: History
+  /** The part that is restored. */
+  readonly selection: Selection | null
 }
 
 export class RestoredLog {
+  /** The first later set that was passed over because it has only some of what is restored; null = none. */
+  narrowSet: string | null = null
   readonly #end: LogEnd
   #hasGap: boolean
   readonly #repository: Repository
@@ -61,10 +72,17 @@ export class RestoredLog {
     for (const { id } of await repository.completeSets()) {
       if (id <= manifest.id) continue
       const next = await repository.manifest(id)
-      if (next.instance === manifest.instance && next.selection === null) later.push(next)
+      if (next.instance === manifest.instance) later.push(next)
     }
     const own = later.filter((next) => isFrom(goal.history, next.restores ?? []) && isLogContinued(manifest, next))
-    return new RestoredLog(repository, manifest, own, goal)
+    const wide = own.filter((next) => isLogCovering(next.selection, [manifest.selection, goal.selection]))
+    const log = new RestoredLog(repository, manifest, wide, goal)
+    // Such a set helps only if it continues the WAL of an earlier one.
+    const lastSequence = (before: Manifest) =>
+      BigInt((wide.findLast(({ id }) => id < before.id) ?? manifest).log.lastSequence)
+    log.narrowSet =
+      own.find((next) => !wide.includes(next) && BigInt(next.log.flushedSequence) <= lastSequence(next))?.id ?? null
+    return log
   }
 
   /** Reads the log to its end, and finds the databases and policies that its records need and the set does not have. */
@@ -145,7 +163,7 @@ export class RestoredLog {
         return
       }
       for await (const record of this.#recordsOf(manifest, selection)) {
-        const { sequence, timeNs } = readRecordHead(record)
+        const { sequence, timeNs, database, retentionPolicy } = readRecordHead(record)
         if (lastShared !== null && sequence > lastShared) break
         // The number was used again: the directory was put back without a restore, or by a version that did not note it.
         if (sequence === end.sequence && end.timeNs !== null && timeNs !== end.timeNs) {
@@ -155,7 +173,8 @@ export class RestoredLog {
         if (sequence <= end.sequence) continue
         if (this.#goal !== null && timeNs !== null && timeNs > this.#goal.atNs) return
         Object.assign(end, { sequence, timeNs, history: restores })
-        yield { manifest, record }
+        const isIn = isRecordIn(this.#manifest.selection, database, retentionPolicy)
+        yield { manifest, record: isIn ? record : placeholderRecord(sequence, timeNs ?? 0n) }
       }
     }
   }

@@ -99,6 +99,7 @@ const PARTS = ['data', 'wal', 'meta'] as const
 
 export async function restoreDirectory(options: RestoreDirectoryOptions): Promise<RestoreOutcome> {
   const { store, waitLockMs, pace } = options
+  store.stopOn?.(pace.signal)
   const repository = await Repository.open(store)
   try {
     return await withLock(store, { mode: 'read', waitMs: waitLockMs, signal: pace.signal }, () =>
@@ -171,7 +172,7 @@ class DirectoryRestore {
     const request = { set: manifest.id, atNs, selection, renames }
     const resumed = unfinished !== null && isSame(unfinished, request) ? unfinished : null
     const wholeStage = resumed?.isWhole === true ? resumed : null
-    const goal = atNs === null ? null : { atNs: BigInt(atNs), history }
+    const goal = atNs === null ? null : { atNs: BigInt(atNs), history, selection }
     const log = await RestoredLog.open(this.#repository, manifest, goal)
     const { laterDatabases, end, hasGap } = await log.plan()
     const files = await this.#presentFiles(manifest, this.#checkParts(manifest, laterDatabases))
@@ -186,7 +187,7 @@ class DirectoryRestore {
     const rowCount = this.#rowCount ?? (await this.#storedRows(files, log))
     if (stage !== null) await this.#moveIn(stage)
     const outcome = { ...this.#outcome(manifest, files, end, isReplacing), ...rowCount }
-    if (goal !== null && hasGap) this.#tellGap(goal.atNs, outcome.time)
+    if (goal !== null && hasGap) this.#tellGap(goal.atNs, outcome.time, log.narrowSet)
     return outcome
   }
 
@@ -381,10 +382,13 @@ class DirectoryRestore {
     return files.filter((file) => isFileIn(selection, file))
   }
 
-  #tellGap(askedNs: bigint, reached: string): void {
+  #tellGap(askedNs: bigint, reached: string, narrowSet: string | null): void {
+    const advice =
+      narrowSet === null
+        ? 'To reach any moment, back up more often than the server flushes (data.flush-age-max)'
+        : `The later set ${narrowSet} has only some of the databases or retention policies; to use it, restore only those with --database or --rp`
     this.#options.pace.warn(
-      `the restored data is from an earlier moment, ${reached}: no backup has the WAL from then up to ${formatTimeNs(askedNs)}. ` +
-        'To reach any moment, back up more often than the server flushes (data.flush-age-max)',
+      `the restored data is from an earlier moment, ${reached}: no backup has the WAL from then up to ${formatTimeNs(askedNs)}. ${advice}`,
     )
   }
 

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Checkpoint } from '../../../src/engine/index.js'
 import { BytePace } from '../../../src/operations/backup/byte-pace.js'
+import type { Selection } from '../../../src/operations/backup/repository/manifest.js'
 import { setTimeMs } from '../../../src/operations/backup/set-id.js'
 import { NO_PROGRESS } from '../../../src/operations/progress.js'
 import { openTestRepository, type TestRepository } from '../backup/open-test-repository.js'
@@ -117,3 +118,48 @@ test('the log of one node of a cluster goes on in its own sets, and a restore te
   expect(await askRestored('after', 'SELECT v FROM m')).toEqual(['m | time=1 v=1', 'm | time=2 v=2'])
   expect(warnings).toEqual([])
 })
+
+const ALL = { databases: null, excluded: [], retentionPolicies: null, start: null, end: null }
+const PARTS = { all: null, db: { ...ALL, databases: ['db'] }, 'not other': { ...ALL, excluded: ['other'] } }
+
+/** Two sets with a write to two databases between them. The function restores the moment after that write. */
+async function backUpParts(first: Selection | null, second: Selection | null) {
+  const { source, create, restore, askRestored } = repo
+  await source.ask('CREATE DATABASE other', '')
+  const write = (v: number) => Promise.all(['db', 'other'].map((name) => source.write(`m v=${v} ${v}`, name)))
+  await write(1)
+  const { manifest } = await create({ selection: first })
+  await write(2)
+  await create({ selection: second })
+  return async (name: string, selection: Selection | null) => {
+    const warnings: string[] = []
+    const progress = { ...NO_PROGRESS, warn: (text: string) => void warnings.push(text) }
+    const pace = new BytePace({ bytesPerSecond: null, progress, signal: new AbortController().signal })
+    const choice = { kind: 'at' as const, timeNs: momentOf(manifest.id) + MINUTE_NS / 2n }
+    const { rows } = await restore(name, { choice, selection, pace })
+    return { warnings, rows, values: await askRestored(name, 'SELECT v FROM m') }
+  }
+}
+
+const REACHED = { warnings: [], rows: 2, values: ['m | time=1 v=1', 'm | time=2 v=2'] }
+
+test.each([
+  ['db', 'db'],
+  ['db', 'not other'],
+  ['not other', 'not other'],
+  ['db', 'all'],
+] as const)('a set of %s goes on in a set of %s, and gains no other database', async (first, second) => {
+  const restore = await backUpParts(PARTS[first], PARTS[second])
+  expect(await restore('copy', null)).toEqual(REACHED)
+})
+
+test.each([PARTS.db, PARTS['not other'], { ...ALL, databases: ['db'], retentionPolicies: ['autogen'] }])(
+  'a later set that has too little is named, and helps a restore of its part: %j',
+  async (part) => {
+    const restore = await backUpParts(null, part)
+    const { warnings, values } = await restore('whole', null)
+    expect(warnings).toEqual([expect.stringMatching(/earlier moment.* has only some .* --database/)])
+    expect(values).toEqual(['m | time=1 v=1'])
+    expect(await restore('part', part)).toEqual(REACHED)
+  },
+)
