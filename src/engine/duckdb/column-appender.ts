@@ -6,23 +6,20 @@
  * of columns are split among several tables, with a pause after each table.
  */
 
-import type { DuckDBAppender, DuckDBDataChunk, DuckDBType } from '@duckdb/node-api'
+import type { DuckDBAppender, DuckDBDataChunk } from '@duckdb/node-api'
 import { type Column, type ColumnType, validityWordCount } from '../domain/columns/column.js'
 import { duckdbBindings, duckdbLibrary } from './duckdb-library.js'
-
-const { BIGINT, BOOLEAN, DOUBLE, DuckDBDataChunk: DataChunk, TIMESTAMP_NS, UBIGINT, VARCHAR } = duckdbLibrary()
-const duckdb = duckdbBindings()
 
 export const VECTOR_ROWS = 2048
 
 const DUCKDB_TYPE = {
-  float: DOUBLE,
-  integer: BIGINT,
-  unsigned: UBIGINT,
-  string: VARCHAR,
-  boolean: BOOLEAN,
-  time: TIMESTAMP_NS,
-} satisfies Record<ColumnType, DuckDBType>
+  float: 'DOUBLE',
+  integer: 'BIGINT',
+  unsigned: 'UBIGINT',
+  string: 'VARCHAR',
+  boolean: 'BOOLEAN',
+  time: 'TIMESTAMP_NS',
+} as const satisfies Record<ColumnType, string>
 
 /** The rows of `column` from `start` on. Null = all these rows are null. */
 export interface ColumnSlice {
@@ -78,7 +75,8 @@ export class PartAppender {
   constructor(appender: DuckDBAppender, types: readonly ColumnType[]) {
     this.columnCount = types.length
     this.#appender = appender
-    this.#chunk = DataChunk.create(types.map((type) => DUCKDB_TYPE[type]))
+    const library = duckdbLibrary()
+    this.#chunk = library.DuckDBDataChunk.create(types.map((type) => library[DUCKDB_TYPE[type]]))
   }
 
   append(slices: readonly ColumnSlice[], rowCount: number): void {
@@ -108,6 +106,7 @@ export class PartAppender {
   }
 
   #fill(index: number, { column, start }: ColumnSlice, rowCount: number): void {
+    const duckdb = duckdbBindings()
     const vector = duckdb.data_chunk_get_vector(this.#chunk.chunk, index)
     const validity = column === null ? null : column.validity
     if (column === null) this.#scratch.fill(0)

@@ -7,11 +7,10 @@
  */
 
 import type { DuckDBDataChunk } from '@duckdb/node-api'
+import type { Vector } from '@duckdb/node-bindings'
 import { type Column, type ColumnType, type ColumnValues, validityWordCount } from '../domain/columns/column.js'
 import type { ColumnChunk } from './duckdb.js'
 import { duckdbBindings } from './duckdb-library.js'
-
-const duckdb = duckdbBindings()
 
 const VALUE_BYTES = { float: 8, integer: 8, unsigned: 8, time: 8, boolean: 1, string: 16 } satisfies Record<
   ColumnType,
@@ -37,8 +36,8 @@ export class ColumnReader {
   }
 
   #readVector(chunk: DuckDBDataChunk, index: number, type: ColumnType, rowCount: number): Column {
-    const vector = duckdb.data_chunk_get_vector(chunk.chunk, index)
-    const bytes = duckdb.vector_get_data(vector, rowCount * VALUE_BYTES[type])
+    const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
+    const bytes = duckdbBindings().vector_get_data(vector, rowCount * VALUE_BYTES[type])
     const validity = readValidity(vector, rowCount)
     switch (type) {
       case 'float':
@@ -62,9 +61,9 @@ export class ColumnReader {
    */
   readInto(chunk: DuckDBDataChunk, index: number, values: CollectedValues, at: number): Uint32Array | null {
     const rowCount = chunk.rowCount
-    const vector = duckdb.data_chunk_get_vector(chunk.chunk, index)
+    const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
     const valueBytes = Array.isArray(values) ? VALUE_BYTES.string : values.BYTES_PER_ELEMENT
-    const bytes = duckdb.vector_get_data(vector, rowCount * valueBytes)
+    const bytes = duckdbBindings().vector_get_data(vector, rowCount * valueBytes)
     const validity = readValidity(vector, rowCount)
     if (Array.isArray(values)) {
       for (const text of this.#readStrings(bytes, validity, rowCount)) values.push(text)
@@ -87,7 +86,7 @@ export class ColumnReader {
       values[row] = this.#decoder.decode(
         length <= INLINE_STRING_BYTES_MAX
           ? bytes.subarray(at + 4, at + 4 + length)
-          : duckdb.get_data_from_pointer(bytes.buffer as ArrayBuffer, bytes.byteOffset + at + 8, length),
+          : duckdbBindings().get_data_from_pointer(bytes.buffer as ArrayBuffer, bytes.byteOffset + at + 8, length),
       )
     }
     return values
@@ -99,8 +98,8 @@ function copyBuffer(bytes: Uint8Array): ArrayBuffer {
 }
 
 /** Returns the bitmap, or null when every row is valid. */
-function readValidity(vector: Parameters<typeof duckdb.vector_get_validity>[0], rowCount: number): Uint32Array | null {
-  const bytes = duckdb.vector_get_validity(vector, ((rowCount + 63) >>> 6) * 8)
+function readValidity(vector: Vector, rowCount: number): Uint32Array | null {
+  const bytes = duckdbBindings().vector_get_validity(vector, ((rowCount + 63) >>> 6) * 8)
   if (bytes === null || bytes === undefined) return null
   const words = new Uint32Array(copyBuffer(bytes)).subarray(0, validityWordCount(rowCount))
   const fullWords = rowCount >>> 5

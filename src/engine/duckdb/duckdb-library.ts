@@ -7,6 +7,7 @@
 import { createRequire } from 'node:module'
 
 const require = createRequire(import.meta.url)
+let bindings: typeof import('@duckdb/node-bindings') | undefined
 
 export function duckdbLibrary(): typeof import('@duckdb/node-api') {
   return require('@duckdb/node-api') as typeof import('@duckdb/node-api')
@@ -14,5 +15,6 @@ export function duckdbLibrary(): typeof import('@duckdb/node-api') {
 
 /** The lower layer of the library, which gives access to vectors as bytes. */
 export function duckdbBindings(): typeof import('@duckdb/node-bindings') {
-  return require('@duckdb/node-bindings') as typeof import('@duckdb/node-bindings')
+  bindings ??= require('@duckdb/node-bindings') as typeof import('@duckdb/node-bindings')
+  return bindings
 }
