@@ -1,27 +1,72 @@
-import { defineConfig } from 'vitest/config'
+import path from 'node:path'
+import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config'
 
-// Fast tests are *.test.ts. Tests that start processes, wait for an influxd or take seconds are *.slow.test.ts
-// and run only in `npm test`.
-const isSlowIncluded = process.env['HYPERBYTE_TEST'] === 'all'
+// HYPERBYTE_TEST unset: the fast tests, *.test.ts. `all`: also *.slow.test.ts, which start processes or take seconds.
+// `built`: the same, and tests import `dist` in place of `src`. `npm test` uses that, because it has just built.
+// `long`: like `all`, with all repetitions.
+const mode = process.env['HYPERBYTE_TEST']
+const isSlowIncluded = mode !== undefined
+
+const SLOW = '**/*.slow.test.ts'
+/** Slow tests that mostly wait: for other processes, elections, timeouts or a terminal. */
+const WAITING = [
+  `{cli,cluster,commands,deploy,docs,faults,operator,packaging,tui}/${SLOW}`,
+  `{conformance/clients,daemon,operations/backfill,operations/backup/store}/${SLOW}`,
+]
+/** These use `vi.mock`, so they can neither share modules nor import `dist`. */
+const MOCKING = ['engine/recovery/owners.slow.test.ts', 'simulator/commit-by-counting.slow.test.ts']
+
+const SOURCE = path.join(import.meta.dirname, 'src', path.sep)
+const BUILT = path.join(import.meta.dirname, 'dist', path.sep)
+
+/** Node runs `dist` itself, which is faster than vitest's transformed modules. */
+const importBuilt: Plugin = {
+  name: 'import-built',
+  enforce: 'pre',
+  resolveId(name, importer) {
+    if (importer === undefined || !name.startsWith('.')) return null
+    const file = path.resolve(path.dirname(importer), name)
+    return file.startsWith(SOURCE) ? file.replace(SOURCE, BUILT) : null
+  },
+}
+
+function project(name: string, test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration {
+  return {
+    plugins: mode === 'built' && !test?.isolate ? [importBuilt] : [],
+    test: {
+      name,
+      dir: 'test',
+      setupFiles: ['test/support/explain-timeout.ts'],
+      pool: 'forks',
+      // The files of a worker share its modules, so a test must undo what it changes in them.
+      isolate: false,
+      maxWorkers: 2,
+      // A larger young generation saves a tenth of the CPU time.
+      execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=32'],
+      experimental: { fsModuleCache: mode !== 'built' },
+      server: { deps: { external: [new RegExp(`^${BUILT.replace(/\W/g, '\\$&')}`)] } },
+      // A machine that does other things as well makes a test slow, not wrong.
+      testTimeout: isSlowIncluded ? 300_000 : 60_000,
+      hookTimeout: 300_000,
+      expect: { poll: { timeout: 30_000 } },
+      ...test,
+    },
+  }
+}
+
+const fast = project('fast', { include: ['**/*.test.{ts,tsx}'], exclude: [SLOW] })
+const slow = [
+  project('computing', { include: [SLOW], exclude: [...WAITING, ...MOCKING] }),
+  project('mocking', { include: MOCKING, isolate: true }),
+  // vitest runs this group after the others. `npm test` runs it beside them, in a second vitest.
+  project('waiting', { include: WAITING, maxWorkers: 6, sequence: { groupOrder: 1 } }),
+]
 
 export default defineConfig({
   test: {
-    // Patterns are relative to `dir`, also to one that the command line gives.
-    dir: 'test',
-    include: ['**/*.test.ts', '**/*.test.tsx'],
-    exclude: isSlowIncluded ? [] : ['**/*.slow.test.ts'],
-    setupFiles: ['test/support/explain-timeout.ts'],
-    globalSetup: ['test/support/temporary-folder.ts'],
-    experimental: { fsModuleCache: true },
-    pool: 'forks',
-    // A larger young generation saves a tenth of the CPU time.
-    execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=32'],
-    // Fast tests share two processes, one module cache each: 12 s instead of 33 s. Slow ones get a process of their own.
-    isolate: isSlowIncluded,
-    maxWorkers: 2,
-    // A machine that does other things as well makes a test slow, not wrong.
-    testTimeout: isSlowIncluded ? 300_000 : 60_000,
-    hookTimeout: 300_000,
-    expect: { poll: { timeout: 30_000 } },
+    globalSetup: ['test/support/temporary-folder.ts', ...(isSlowIncluded ? ['test/support/bundle-program.ts'] : [])],
+    // `npm test` runs two vitests, whose live summaries would overwrite each other on a terminal.
+    ...(mode === 'built' && { reporters: [['default', { summary: false }], 'json'] }),
+    projects: isSlowIncluded ? [fast, ...slow] : [fast],
   },
 })

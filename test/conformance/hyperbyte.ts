@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { QUICK_BIN } from '../support/built-bin.js'
 import { type ServerProcess, startServer } from './harness/server-process.js'
 
 /** `npm run build` has been run. */
@@ -25,7 +26,7 @@ export function startHyperbyte(options: HyperbyteOptions = {}): Promise<ServerPr
     name: 'hyperbyte',
     command: process.execPath,
     args: [
-      'bin/run.js',
+      QUICK_BIN,
       'serve',
       '--data-dir',
       dataDir,

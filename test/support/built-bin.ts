@@ -8,6 +8,14 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 export const BIN = fileURLToPath(new URL('../../bin/run.js', import.meta.url))
+/** The same program, which starts three times as fast. See bundle-program.ts. */
+export const QUICK_BIN = bundled('bin/run.js') ?? BIN
+
+/** Where the bundle of this test run has a file; null when the run has no bundle. */
+export function bundled(name: string): string | null {
+  const folder = process.env['TEST_BUNDLE']
+  return folder === undefined ? null : `${folder}/${name}`
+}
 
 export interface Outcome {
   readonly exit: number | null
@@ -20,7 +28,7 @@ export interface SpawnOptions {
   readonly stdin?: string
   readonly environment?: Readonly<Record<string, string>>
   readonly cwd?: string
-  /** The entry of another build; absent: this one. */
+  /** The entry of the program. Default: `QUICK_BIN`, but `BIN` for the dashboard. */
   readonly bin?: string | undefined
 }
 
@@ -31,7 +39,7 @@ export function requireBuild(): void {
 
 export function spawnBin(
   args: readonly string[],
-  { environment = {}, cwd, bin = BIN }: SpawnOptions = {},
+  { environment = {}, cwd, bin = args[0] === 'top' ? BIN : QUICK_BIN }: SpawnOptions = {},
 ): ChildProcess {
   return spawn(process.execPath, [bin, ...args], { cwd, env: { ...cleanEnvironment(), ...environment } })
 }
@@ -59,13 +67,14 @@ export async function outcomeOf(child: ChildProcess): Promise<Outcome> {
 }
 
 /** What the machine's owner has set must not decide a test. */
-function cleanEnvironment(): NodeJS.ProcessEnv {
+export function cleanEnvironment(): NodeJS.ProcessEnv {
   const entries = Object.entries(process.env).filter(
     ([name]) => !/^(HYPERBYTE|INFLUX|AWS)_|^(FORCE_COLOR|NO_COLOR)$/.test(name),
   )
   return {
     ...Object.fromEntries(entries),
     XDG_CONFIG_HOME: '/nonexistent',
+    AWS_EC2_METADATA_DISABLED: 'true',
     AWS_CONFIG_FILE: '/nonexistent',
     AWS_SHARED_CREDENTIALS_FILE: '/nonexistent',
   }

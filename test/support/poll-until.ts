@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Much more than anything takes on a busy machine, and less than a test may take. */
-const WAIT_MS_MAX = 120_000
+const WAIT_MS_MAX = 200_000
 const STEP_MS = 50
 
 /** Fails with `complaint()` when it does not come to that. */

@@ -16,6 +16,8 @@ export default function setup(): () => void {
   // Like /tmp: some tests run as another user.
   chmodSync(folder, 0o1777)
   process.env['TMPDIR'] = folder
+  // Each Node process would read all of them, which takes 70 ms. No test leaves this machine.
+  delete process.env['NODE_EXTRA_CA_CERTS']
   return () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
 }
 

@@ -38,13 +38,19 @@ export class FailingDisk {
     this.#put(`${ERRNO[error]} ${calls.map((call) => call[0]).join('')} ${part}`)
   }
 
-  /** Works again. How many calls have met the rule. */
+  /** Works again. Returns `hitCount`. */
   mend(): number {
+    const count = this.hitCount()
+    this.#put('')
+    return count
+  }
+
+  /** How many calls have met the rule. */
+  hitCount(): number {
     const page = openSync(this.#page, 'r')
     const count = Buffer.alloc(4)
     readSync(page, count, 0, 4, COUNT_AT)
     closeSync(page)
-    this.#put('')
     return count.readUInt32LE(0)
   }
 

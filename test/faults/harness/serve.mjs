@@ -11,10 +11,6 @@ import { readFileSync } from 'node:fs'
 
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
 
-const { readConfig } = await import('../../../dist/config/read-config.js')
-const { runDaemon } = await import('../../../dist/daemon/run-daemon.js')
-const { loadDaemonParts } = await import('../../../dist/daemon/daemon-parts.js')
-
 const { engine = {}, clockSpeed = 1, clockFile = null } = JSON.parse(process.env['FAULTS_ENGINE'] ?? '{}')
 
 let addedNs = 0n
@@ -32,15 +28,21 @@ function changed(options) {
   return { ...options, nowNs, monotonicMs, ...engine }
 }
 
-const reloadConfig = async () => readConfig({ flags: new Map(), configFile: null, profile: null })
-const parts = await loadDaemonParts()
-try {
+async function main() {
+  const { readConfig } = await import('../../../dist/config/read-config.js')
+  const { runDaemon } = await import('../../../dist/daemon/run-daemon.js')
+  const { loadDaemonParts } = await import('../../../dist/daemon/daemon-parts.js')
+  const reloadConfig = async () => readConfig({ flags: new Map(), configFile: null, profile: null })
+  const parts = await loadDaemonParts()
   await runDaemon(
     await reloadConfig(),
     { version: 'test', isDev: false, isTerminal: false, isColored: false, reloadConfig },
     { ...parts, openEngine: (options) => parts.openEngine(changed(options)) },
   )
-} catch (error) {
+}
+
+// No top-level await: the bundle is CommonJS.
+main().catch((error) => {
   console.error(error)
   process.exitCode = 1
-}
+})

@@ -8,9 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { exchange, type HttpAnswer } from '../../conformance/harness/exchange.js'
 import { type ServerProcess, startServer } from '../../conformance/harness/server-process.js'
+import { bundled } from '../../support/built-bin.js'
 import type { Place } from './place.js'
 
-const SERVE = fileURLToPath(new URL('serve.mjs', import.meta.url))
+const SERVE = bundled('test/faults/harness/serve.js') ?? fileURLToPath(new URL('serve.mjs', import.meta.url))
 const START_MS_MAX = 120_000
 
 /** A flush every few dozen writes, and a file at rest after half a second. */

@@ -1,0 +1,43 @@
+// The bundled program loads this file first. It keeps V8's compiled code of each CommonJS file in the folder `compiled` beside this file.
+// The first process that loads a file and exits writes the entry. The folder lives as long as one test run.
+const { readFileSync, renameSync, writeFileSync } = require('node:fs')
+const Module = require('node:module')
+const path = require('node:path')
+const { Script } = require('node:vm')
+
+// Optimizing the HTTP parser of undici would take 0.2 s in each command. WebAssembly that runs for long is still optimized.
+require('node:v8').setFlagsFromString('--wasm-tiering-budget=200000000')
+
+const compile = Module.prototype._compile
+const uncached = new Map()
+
+Module.prototype._compile = function (source, filename, ...rest) {
+  // Cached code cannot use `import()`.
+  if (/\bimport\([^)]/.test(source)) return compile.call(this, source, filename, ...rest)
+  const entry = path.join(__dirname, 'compiled', filename.replaceAll(path.sep, '_').slice(-200))
+  const cachedData = readEntry(entry)
+  const script = new Script(Module.wrap(source), { filename, cachedData })
+  if (cachedData === undefined) uncached.set(entry, script)
+  const ownRequire = Object.assign((id) => this.require(id), Module.createRequire(filename))
+  return script.runInThisContext().call(this.exports, this.exports, ownRequire, this, filename, path.dirname(filename))
+}
+
+function readEntry(entry) {
+  try {
+    return readFileSync(entry)
+  } catch {
+    return undefined
+  }
+}
+
+// By now, the script also has the functions that V8 compiles at their first call.
+process.on('exit', () => {
+  try {
+    for (const [entry, script] of uncached) {
+      writeFileSync(`${entry}.${process.pid}`, script.createCachedData())
+      renameSync(`${entry}.${process.pid}`, entry)
+    }
+  } catch {
+    // A process with a full disk or of another user leaves it to the next one.
+  }
+})

@@ -1,0 +1,7 @@
+/** How often a seeded test repeats, or how large its data is. `npm test` takes the short number, `npm run test:long` the long one. */
+
+export const isLongTest = process.env['HYPERBYTE_TEST'] === 'long'
+
+export function repetitions({ short, long }: { readonly short: number; readonly long: number }): number {
+  return isLongTest ? long : short
+}
