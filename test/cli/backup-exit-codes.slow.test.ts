@@ -7,6 +7,7 @@ import { EXIT_CODES } from '../../src/cli/failure/exit-codes.js'
 import { openAt } from '../engine/open-test-engine.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { listen } from '../support/listen.js'
+import { runHere } from '../support/run-here.js'
 
 let folder: string
 let server: Server
@@ -23,16 +24,16 @@ beforeAll(async () => {
   mkdirSync(at('taken'))
   writeFileSync(at('taken/something'), 'x')
   mkdirSync(at('empty'))
-  await runBin(backup('good'))
-  await runBin(backup('bad'))
+  await runHere(backup('good'))
+  await runHere(backup('bad'))
   const blob = join('bad', 'blobs', fileIn('bad/blobs'))
   const bytes = readFileSync(at(blob))
   bytes[bytes.length >>> 1] ^= 1
   writeFileSync(at(blob), bytes)
-  await runBin(backup('newer'))
+  await runHere(backup('newer'))
   const root = at('newer/hyperbyte-backup')
   writeFileSync(root, readFileSync(root, 'utf8').replace(' 1 ', ' 2 '))
-  await runBin(backup('locked'))
+  await runHere(backup('locked'))
   const lock = { mode: 'prune', host: hostname(), pid: process.pid, processStart: null, since: 'now' }
   writeFileSync(at('locked/locks/by-this-test'), JSON.stringify(lock))
   server = createServer((_req, res) => res.writeHead(401).end('{"error":"authorization failed"}'))
@@ -121,7 +122,8 @@ const CASES: readonly (readonly [name: string, exit: number, args: () => string[
 
 describe.each(CASES)('%s', (_name, exit, args) => {
   test('ends with its code for people', async () => {
-    const outcome = await runBin(args())
+    // An unknown command exits its process.
+    const outcome = await (exit === 127 ? runBin : runHere)(args())
     expect([outcome.exit, outcome.stderr], outcome.stdout).toEqual([exit, expect.any(String)])
     expect(outcome.stderr).not.toContain('    at ')
     if (exit !== 0 && exit !== mismatch.code) expect(outcome.stderr).not.toBe('')
@@ -129,7 +131,7 @@ describe.each(CASES)('%s', (_name, exit, args) => {
 
   test('ends with the same code and one document for machines', async () => {
     if (exit === 127) return
-    const { stdout, exit: found } = await runBin([...args(), '--json'])
+    const { stdout, exit: found } = await runHere([...args(), '--json'])
     const document = JSON.parse(stdout) as { schema?: string; error?: { exit: number } }
     expect(found, stdout).toBe(exit)
     if (document.error === undefined) expect(document.schema).toMatch(/^hyperbyte\.(backup\.[a-z]+|restore)\/\d+$/)

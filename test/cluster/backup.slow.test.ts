@@ -3,12 +3,14 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
-import { requireBuild, runBin } from '../support/built-bin.js'
+import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
-import { TestCluster } from './test-cluster.js'
+import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
 const DAY_NS = 86_400_000_000_000n
@@ -33,7 +35,7 @@ async function temporaryFolder(): Promise<string> {
 }
 
 async function runJson(...args: string[]): Promise<Record<string, unknown>> {
-  const { exit, stdout, stderr } = await runBin([...args, '--json'])
+  const { exit, stdout, stderr } = await runHere([...args, '--json'])
   expect(exit, stderr).toBe(0)
   return JSON.parse(stdout) as Record<string, unknown>
 }
@@ -101,6 +103,7 @@ function writeThroughAll(cluster: TestCluster) {
     for (let i = 1; !isOver; i++) {
       await cluster.writeSurely(node, `m${node} v=${i}i ${i}`)
       acknowledged.set(node, i)
+      await sleep(WRITER_REST_MS)
     }
   })
   return {
@@ -128,6 +131,7 @@ test('a backup through any node under writes has all that was acknowledged, and 
   const cluster = await TestCluster.start()
   await fill(cluster)
   const writers = writeThroughAll(cluster)
+  await expect.poll(() => Math.min(...writers.acknowledged().values())).toBeGreaterThan(0)
   const sets: { readonly id: string; readonly least: ReadonlyMap<number, number> }[] = []
   for (const node of NODES) {
     const least = writers.acknowledged()
@@ -164,7 +168,7 @@ test('a backup through any node under writes has all that was acknowledged, and 
   }
 
   const copy = ['--database', 'db', '--to-database', 'copy', '--host', next.urlOf(2)]
-  const { exit, stderr } = await runBin(['restore', '--repo', repo, ...copy, '--temp-dir', folder])
+  const { exit, stderr } = await runHere(['restore', '--repo', repo, ...copy, '--temp-dir', folder])
   expect(exit, stderr).toBe(0)
   const expected = JSON.stringify(answers['SELECT * FROM old'])
   await pollUntil(
@@ -183,7 +187,7 @@ test('a backup has the points of a node that is down, and is refused when they m
   cluster.links.cut((from, to) => from === 2 && to === 3)
   for (let i = 1; i <= 20; i++) await cluster.writeSurely(3, `m v=${i} ${i}`)
   await cluster.stop(3, 'SIGKILL')
-  const backup = () => runBin(['backup', '--repo', repo, '--host', cluster.urlOf(2), '--json'])
+  const backup = () => runHere(['backup', '--repo', repo, '--host', cluster.urlOf(2), '--json'])
   let made = await backup()
   await pollUntil(
     // Where the machine has too much work, node 1 may be silent too.
@@ -200,14 +204,14 @@ test('a backup has the points of a node that is down, and is refused when they m
   await stopServed(single)
 
   await cluster.stop(1, 'SIGKILL')
-  const refused = await runBin(['backup', '--repo', repo, '--host', cluster.urlOf(2)])
+  const refused = await runHere(['backup', '--repo', repo, '--host', cluster.urlOf(2)])
   expect([refused.exit, refused.stderr]).toEqual([4, expect.stringContaining('2 of 3 nodes do not answer')])
   // The way out that it names.
   await cluster.stop(2, 'SIGTERM')
   const directory = ['--data-dir', cluster.directoryOf(2)]
-  const stopped = await runBin(['backup', '--repo', repo, ...directory])
+  const stopped = await runHere(['backup', '--repo', repo, ...directory])
   expect([stopped.exit, stopped.stderr]).toEqual([7, expect.stringContaining('hyperbyte cluster forget')])
-  expect((await runBin(['cluster', 'forget', ...directory])).exit).toBe(0)
+  expect((await runHere(['cluster', 'forget', ...directory])).exit).toBe(0)
   expect(await runJson('backup', '--repo', repo, ...directory)).toMatchObject({ node: 0, type: 'incr' })
 }, 600_000)
 
@@ -216,7 +220,7 @@ test('--from-node finds the node among the given servers', async () => {
   const cluster = await TestCluster.start()
   const hosts = NODES.flatMap((node) => ['--host', cluster.urlOf(node)])
   const { node: third } = await placeOf(cluster, 3)
-  const backup = (node: string) => runBin(['backup', '--repo', repo, ...hosts, '--from-node', node, '--json'])
+  const backup = (node: string) => runHere(['backup', '--repo', repo, ...hosts, '--from-node', node, '--json'])
   /** Undefined when it failed. */
   const backedUp = async (node: string) => (JSON.parse((await backup(node)).stdout) as { readonly node?: number }).node
   expect(await backedUp(String(third))).toBe(third)

@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { requireBuild, runBin } from '../support/built-bin.js'
+import { repetitions } from '../support/repetitions.js'
 import { TestCluster } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
@@ -66,7 +67,7 @@ test('of three requests for a first admin through three nodes at once, one succe
 
 test('a read at quorum sees each write that another node has just acknowledged', async () => {
   await change('CREATE DATABASE db')
-  for (let i = 1; i <= 100; i++) {
+  for (let i = 1; i <= repetitions({ short: 30, long: 100 }); i++) {
     expect(await write((i % 3) + 1, admin, `m v=${i} ${i}`)).toBe('204')
     expect(await textOf(query(((i + 1) % 3) + 1, admin, 'SELECT count(v) FROM m', 'quorum'))).toMatch(`[[0,${i}]]`)
   }

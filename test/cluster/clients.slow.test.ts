@@ -4,14 +4,14 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { isInstalled } from '../conformance/harness/installed.js'
 import { runClient } from '../conformance/harness/run-client.js'
 import { requireBuild } from '../support/built-bin.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 import { TelegrafOutput } from '../support/telegraf-output.js'
-import { TestCluster } from './test-cluster.js'
+import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
 const PYTHON = '/usr/bin/python3'
@@ -19,14 +19,27 @@ const PYTHON_SESSION = path.join('test', 'conformance', 'clients', 'python-influ
 
 beforeAll(requireBuild)
 
-async function startSingle(): Promise<string> {
-  const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-single-'))
-  const single = await serveBin(['--data-dir', dataDir])
-  onTestFinished(async () => {
-    await stopServed(single)
-    await rm(dataDir, { recursive: true })
-  })
-  return single.url
+const endings: (() => Promise<unknown>)[] = []
+let shared: { readonly cluster: TestCluster; readonly single: string } | undefined
+
+afterAll(async () => {
+  for (const end of endings) await end()
+})
+
+/** A cluster and a single server without databases, for the tests that stop no node. */
+async function emptyServers() {
+  if (shared === undefined) {
+    const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-single-'))
+    const served = await serveBin(['--data-dir', dataDir])
+    endings.push(() => stopServed(served).then(() => rm(dataDir, { recursive: true })))
+    const cluster = await TestCluster.start({}, undefined, { onEnd: (end) => void endings.push(end) })
+    shared = { cluster, single: served.url }
+  }
+  const body = new URLSearchParams({ q: 'DROP DATABASE db; DROP DATABASE app' })
+  for (const url of [shared.single, ...NODES.map((node) => shared!.cluster.urlOf(node))]) {
+    await expect.poll(async () => (await fetch(`${url}/query`, { method: 'POST', body })).text()).not.toContain('error')
+  }
+  return shared
 }
 
 /** Takes out the node that is away. */
@@ -55,6 +68,7 @@ test('Telegraf loses nothing while the nodes of its urls restart, fail and are r
       const batch = `m v=${count} ${count}`
       while (!(await output.write(batch))) await sleep(20)
       count++
+      await sleep(WRITER_REST_MS)
     }
   })()
   const begin = async (starting: Promise<void>, node: number): Promise<void> => {
@@ -82,8 +96,7 @@ test('Telegraf loses nothing while the nodes of its urls restart, fail and are r
 }, 400_000)
 
 test("Grafana's requests get the same answers from each node as from a single server", async () => {
-  const cluster = await TestCluster.start()
-  const single = await startSingle()
+  const { cluster, single } = await emptyServers()
   const servers = [single, ...NODES.map((node) => cluster.urlOf(node))]
   const post = (url: string, q: string) => fetch(`${url}/query`, { method: 'POST', body: new URLSearchParams({ q }) })
   const lines = Array.from({ length: 40 }, (_, i) => `cpu,host=h${i % 2} usage=${i}.5,cores=4i ${i * 60}`)
@@ -128,8 +141,7 @@ const isShellInstalled = isInstalled('influx', ['-version'])
 test.runIf(isShellInstalled)(
   'the influx shell may ask another node for each statement',
   async () => {
-    const cluster = await TestCluster.start()
-    const single = await startSingle()
+    const { cluster, single } = await emptyServers()
     const shell = async (url: string, statement: string): Promise<string> => {
       const { hostname, port } = new URL(url)
       const args = ['-host', hostname, '-port', port, '-database', 'db', '-precision', 's', '-execute', statement]
@@ -165,12 +177,12 @@ const isLibraryInstalled = isInstalled(PYTHON, ['-c', 'import influxdb'])
 test.runIf(isLibraryInstalled)(
   'a session of the Python client is the same with each node',
   async () => {
-    const cluster = await TestCluster.start()
+    const { cluster, single } = await emptyServers()
     const session = async (url: string): Promise<string> => {
       const { status, stdout, stderr } = await runClient(PYTHON, [PYTHON_SESSION, new URL(url).port, 'gzip'])
       return `${stdout}${stderr}(${status})`
     }
-    const expected = await session(await startSingle())
+    const expected = await session(single)
     expect(expected).toContain('(0)')
     for (const node of NODES) {
       expect(await session(cluster.urlOf(node))).toBe(expected)

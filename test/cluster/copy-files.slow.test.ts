@@ -6,7 +6,7 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
-import { TestCluster } from './test-cluster.js'
+import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
 /** Each node keeps only so much of its log: some 120 points. */
@@ -25,6 +25,8 @@ class Load {
   /** A lost answer: either may be so. */
   readonly unsure = new Set<number>()
   #isOver = false
+  /** It writes at full speed up to this count. */
+  #awaitedCount = 0
 
   constructor(cluster: TestCluster, nodes: readonly number[]) {
     this.#cluster = cluster
@@ -41,6 +43,7 @@ class Load {
       if (answer === '204') this.expected.add(time)
       else this.unsure.add(time)
       if (answer === 'gone') await sleep(50)
+      if (this.expected.size >= this.#awaitedCount) await sleep(4 * WRITER_REST_MS)
       if (time % 10 !== 0) continue
       const deleted = time - 5
       const isDeleted = await this.#cluster.ask(node, `DELETE FROM m WHERE time = ${deleted}`).then(
@@ -53,6 +56,7 @@ class Load {
   }
 
   async waitForCount(count: number): Promise<void> {
+    this.#awaitedCount = count
     await pollUntil(
       async () => this.expected.size >= count,
       () => `${this.expected.size} of ${count} writes were acknowledged`,

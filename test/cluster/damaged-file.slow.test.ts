@@ -7,6 +7,7 @@ import { beforeAll, expect, test } from 'vitest'
 import { filesBelow } from '../../src/engine/domain/disk/files-below.js'
 import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { repetitions } from '../support/repetitions.js'
 import { TestCluster } from './test-cluster.js'
 
 beforeAll(requireBuild)
@@ -54,8 +55,8 @@ async function expectHealed(cluster: TestCluster, node: number, count: number): 
 test('a damaged file and a missing one are repaired while the node serves', async () => {
   const cluster = await TestCluster.start({ HYPERBYTE_DATA_FLUSH_AGE_MAX: '1s' })
   await cluster.ask(1, 'CREATE DATABASE db')
-  // 100 MB that do not get shorter on disk.
-  const count = 1000
+  // Rows of 100 kB that do not get shorter on disk.
+  const count = repetitions({ short: 200, long: 1000 })
   for (let time = 1; time <= count; time += 50) {
     const line = (_: unknown, i: number) => `m,host=${i} v=1i,s="${randomBytes(75_000).toString('base64')}" ${time + i}`
     await cluster.writeSurely(1, Array.from({ length: 50 }, line).join('\n'))

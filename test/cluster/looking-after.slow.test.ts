@@ -2,7 +2,8 @@
 
 import { beforeAll, expect, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
-import { requireBuild, runBin } from '../support/built-bin.js'
+import { requireBuild } from '../support/built-bin.js'
+import { runHere } from '../support/run-here.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 import { TestCluster } from './test-cluster.js'
 
@@ -19,7 +20,7 @@ test('a node leaves with its points on the others, a lost one is replaced, and t
 
   // In order, asked of another node.
   const leaving = (await statusOf(cluster.urlOf(3))).node
-  const removed = await runBin(['cluster', 'remove', String(leaving), '--host', cluster.urlOf(1)])
+  const removed = await runHere(['cluster', 'remove', String(leaving), '--host', cluster.urlOf(1)])
   expect(removed).toMatchObject({ exit: 0, stdout: `removed node ${leaving}\n2 nodes are left, and a write needs 2\n` })
   await cluster.waitForCount(1, 30)
   await cluster.waitForCount(2, 30)
@@ -38,19 +39,19 @@ test('a node leaves with its points on the others, a lost one is replaced, and t
   // By force, after it is gone.
   await cluster.stop(3, 'SIGKILL')
   await expect.poll(async () => (await statusOf(cluster.urlOf(1))).nodes.at(-1)?.state).toBe('away')
-  const refused = await runBin(['cluster', 'remove', '4', '--host', cluster.urlOf(1)])
+  const refused = await runHere(['cluster', 'remove', '4', '--host', cluster.urlOf(1)])
   expect(refused.exit).toBe(7)
   expect(refused.stderr).toMatch(/node 4 is away for \d+s: records that only it has would be lost/)
-  expect((await runBin(['cluster', 'drain', '4', '--force', '--host', cluster.urlOf(1)])).exit).toBe(0)
-  expect((await runBin(['cluster', 'remove', '9', '--host', cluster.urlOf(1)])).exit).toBe(6)
+  expect((await runHere(['cluster', 'drain', '4', '--force', '--host', cluster.urlOf(1)])).exit).toBe(0)
+  expect((await runHere(['cluster', 'remove', '9', '--host', cluster.urlOf(1)])).exit).toBe(6)
 
   // More than half is lost for good.
   await cluster.stop(1, 'SIGKILL')
   await cluster.stop(2, 'SIGTERM')
   const dataDir = cluster.directoryOf(2)
-  const alone = await runBin(['debug', 'status', '--data-dir', dataDir])
+  const alone = await runHere(['debug', 'status', '--data-dir', dataDir])
   expect([alone.exit, alone.stderr]).toEqual([7, expect.stringContaining('belongs to a node of a cluster')])
-  expect((await runBin(['cluster', 'forget', '--data-dir', dataDir])).exit).toBe(0)
+  expect((await runHere(['cluster', 'forget', '--data-dir', dataDir])).exit).toBe(0)
   const single = await serveBin(['--data-dir', dataDir])
   try {
     const body = new URLSearchParams({ q: 'SELECT count(v) FROM m', db: 'db' })

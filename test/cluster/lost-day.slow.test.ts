@@ -5,8 +5,9 @@ import path from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { Registry } from '../../src/engine/registry/registry.js'
-import { requireBuild, runBin } from '../support/built-bin.js'
+import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 import { TestCluster } from './test-cluster.js'
 
 beforeAll(requireBuild)
@@ -67,28 +68,28 @@ test('a node that has lost a day gets it back from the others, which agree', asy
   expect(await countOf(cluster, 2)).toBe(300)
   await waitForCounts(cluster, [1, 2, 3], 400)
   expect(cluster.logOf(2)).toContain('other nodes have other points; taking theirs')
-  const again = await runBin(['cluster', 'repair', '--host', cluster.urlOf(1)])
+  const again = await runHere(['cluster', 'repair', '--host', cluster.urlOf(1)])
   expect(again).toMatchObject({ exit: 0, stdout: 'all nodes have the same points\n' })
 
   // Two nodes cannot know who is right.
   const [wrong, right] = [await idOf(cluster, 2), await idOf(cluster, 1)]
   const host = ['--host', cluster.urlOf(1)]
-  expect((await runBin(['cluster', 'remove', String(await idOf(cluster, 3)), ...host])).exit).toBe(0)
+  expect((await runHere(['cluster', 'remove', String(await idOf(cluster, 3)), ...host])).exit).toBe(0)
   await cluster.stop(2, 'SIGTERM')
   await loseDay(cluster.directoryOf(2))
   await cluster.startNode(2)
   await pollUntil(
     async () =>
-      (await runBin(['debug', 'status', ...host])).stdout.includes('nodes have different points of db.autogen.m'),
+      (await runHere(['debug', 'status', ...host])).stdout.includes('nodes have different points of db.autogen.m'),
     () => cluster.logOf(1),
   )
   expect(await countOf(cluster, 2)).toBe(300)
-  const diff = await runBin(['debug', 'diff', cluster.urlOf(1), '--nodes', `${wrong},${right}`])
+  const diff = await runHere(['debug', 'diff', cluster.urlOf(1), '--nodes', `${wrong},${right}`])
   expect(diff).toMatchObject({ exit: 8, stdout: expect.stringContaining(`node ${right} has 100`) })
-  const undecided = await runBin(['cluster', 'repair', ...host])
+  const undecided = await runHere(['cluster', 'repair', ...host])
   expect(undecided.exit).toBe(8)
   expect(undecided.stdout).toContain('nodes differ: db.autogen.m on 2026-12-01')
-  const repaired = await runBin(['cluster', 'repair', '--node', String(wrong), '--from', String(right), ...host])
+  const repaired = await runHere(['cluster', 'repair', '--node', String(wrong), '--from', String(right), ...host])
   expect(repaired.exit).toBe(0)
   expect(repaired.stdout).toContain(`node ${wrong} was wrong, and is corrected: db.autogen.m on 2026-12-01`)
   expect(await countOf(cluster, 2)).toBe(400)
@@ -99,6 +100,6 @@ test('a node that has lost a day gets it back from the others, which agree', asy
     [['debug', 'diff', cluster.urlOf(1), '--nodes', `${right},${wrong}`], `node ${wrong} cannot be compared`],
     [['cluster', 'repair', '--node', String(right), '--from', '9', ...host], 'there is no node 9'],
   ] as const) {
-    expect(await runBin(args)).toMatchObject({ stdout: '', stderr: expect.stringContaining(text) })
+    expect(await runHere(args)).toMatchObject({ stdout: '', stderr: expect.stringContaining(text) })
   }
 }, 600_000)

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, test } from 'vitest'
 import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
-import { TestCluster } from './test-cluster.js'
+import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
 const POINTS = 20
@@ -41,6 +41,8 @@ test('all nodes have the same rows after clients wrote the same points through a
       const fields = [`v=${3 * i + node}i`, `w="${node}-${i}"`, `v=${-i}i,x=${i}`][i % 3]
       // A node that is down refuses the connection.
       await cluster.write(node, `m,host=${i % 2} ${fields} ${i % POINTS}`).catch(() => sleep(50))
+      // Shorter than usual, so that writes of one point meet.
+      await sleep(WRITER_REST_MS / 4)
     }
   })
   await sleep(3000)
@@ -48,6 +50,7 @@ test('all nodes have the same rows after clients wrote the same points through a
   await sleep(1000)
   await cluster.startNode(3)
   await sleep(3000)
+  await expect.poll(() => cluster.ask(1, 'SELECT * FROM m')).toHaveLength(POINTS)
   isOver = true
   await Promise.all(writing)
   await pollUntil(

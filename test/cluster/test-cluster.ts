@@ -8,6 +8,7 @@ import type { ClusterDocument } from '../../src/client/documents/cluster-documen
 import { runBin } from '../support/built-bin.js'
 import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
+import { repetitions } from '../support/repetitions.js'
 import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
 import { NodeLinks } from './node-links.js'
 
@@ -31,6 +32,9 @@ interface StartNodeOptions {
 }
 
 const NODES = [1, 2, 3]
+
+/** Between two writes of a client that writes throughout a test. Without it, the client would take all cores. */
+export const WRITER_REST_MS = repetitions({ short: 40, long: 0 })
 
 /** Its nodes are 1, 2 and 3 here. The last two join at the same time, so the cluster may call them 3 and 2. */
 export class TestCluster {

@@ -6,15 +6,16 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { requireBuild, runBin } from '../support/built-bin.js'
+import { BIN, requireBuild, runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
-import { TestCluster } from './test-cluster.js'
+import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
 const RELEASED_BIN = process.env['HYPERBYTE_RELEASED_BIN']
 const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
-const OLDER = { bin: RELEASED_BIN, environment: RELEASED_BIN === undefined ? SPEAK_OLDER : {} }
+const OLDER = { bin: RELEASED_BIN ?? BIN, environment: RELEASED_BIN === undefined ? SPEAK_OLDER : {} }
 const NEWER = { environment: {} }
 
 beforeAll(requireBuild)
@@ -36,6 +37,7 @@ function writeThroughAll(cluster: TestCluster): { stop(): Promise<number> } {
         },
         () => `node ${node} takes a write: ${answer}`,
       )
+      await sleep(WRITER_REST_MS)
     }
     return count
   })

@@ -4,7 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type Outcome, requireBuild, runBin } from '../support/built-bin.js'
+import { type Outcome, requireBuild } from '../support/built-bin.js'
+import { runHere } from '../support/run-here.js'
 
 const SECRET = 'a-secret-of-more-than-thirty-two-letters'
 
@@ -28,7 +29,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }))
 
 async function config(args: readonly string[], environment: Record<string, string> = {}): Promise<Outcome> {
-  return await runBin(['config', ...args], { cwd: folder, environment: { XDG_CONFIG_HOME: home, ...environment } })
+  return await runHere(['config', ...args], { cwd: folder, environment: { XDG_CONFIG_HOME: home, ...environment } })
 }
 
 async function optionOf(key: string, args: readonly string[], environment: Record<string, string> = {}) {
@@ -61,7 +62,7 @@ describe('config show', () => {
   })
 
   test("the user's file wins over the default, where there is no local one", async () => {
-    const { stdout } = await runBin(['config', 'show', '--origin'], {
+    const { stdout } = await runHere(['config', 'show', '--origin'], {
       cwd: home,
       environment: { XDG_CONFIG_HOME: home },
     })

@@ -9,7 +9,8 @@ import { DuckDBInstance } from '@duckdb/node-api'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { startHyperbyte } from '../conformance/hyperbyte.js'
-import { BIN, requireBuild, runBin } from '../support/built-bin.js'
+import { QUICK_BIN, requireBuild, runBin } from '../support/built-bin.js'
+import { runHere } from '../support/run-here.js'
 
 let server: ServerProcess
 let folder: string
@@ -18,7 +19,7 @@ beforeAll(async () => {
   requireBuild()
   server = await startHyperbyte()
   folder = mkdtempSync(join(tmpdir(), 'hyperbyte-import-command-'))
-  await runBin(['db', 'create', 'iot', '-H', server.url])
+  await runHere(['db', 'create', 'iot', '-H', server.url])
 })
 
 afterAll(async () => {
@@ -27,7 +28,7 @@ afterAll(async () => {
 })
 
 const run = (args: readonly string[], stdin = '') =>
-  runBin([...args, '-H', server.url, '-d', 'iot'], { cwd: folder, stdin })
+  runHere([...args, '-H', server.url, '-d', 'iot'], { cwd: folder, stdin })
 
 const ask = async (statement: string) =>
   (await run(['query', '-e', statement, '--format', 'csv', '--epoch', 'ns'])).stdout
@@ -37,9 +38,9 @@ const put = (name: string, text: string) => writeFileSync(join(folder, name), te
 test('a database that is not there is told, and made when that is asked for', async () => {
   put('first.csv', 'time,v\n2026-01-01T00:00:00Z,1\n')
   const args = ['import', 'first.csv', '-H', server.url, '-d', 'made']
-  const refused = await runBin(args, { cwd: folder })
+  const refused = await runHere(args, { cwd: folder })
   expect(refused).toMatchObject({ exit: 6, stderr: expect.stringContaining('hyperbyte db create') })
-  const { exit, stderr } = await runBin([...args, '--create-database'], { cwd: folder })
+  const { exit, stderr } = await runHere([...args, '--create-database'], { cwd: folder })
   expect(exit, stderr).toBe(0)
   expect(stderr).toContain('imported 1 row of 1 file')
 })
@@ -47,11 +48,11 @@ test('a database that is not there is told, and made when that is asked for', as
 test('a data directory is made with its first database, and filled', async () => {
   put('first.csv', 'time,v\n2026-01-01T00:00:00Z,1\n')
   const place = ['--data-dir', 'new', '-d', 'made']
-  const { exit, stderr } = await runBin(['db', 'create', 'made', '--data-dir', 'new'], { cwd: folder })
+  const { exit, stderr } = await runHere(['db', 'create', 'made', '--data-dir', 'new'], { cwd: folder })
   expect(exit, stderr).toBe(0)
-  expect(await runBin(['import', 'first.csv', ...place], { cwd: folder })).toMatchObject({ exit: 0 })
+  expect(await runHere(['import', 'first.csv', ...place], { cwd: folder })).toMatchObject({ exit: 0 })
   const query = ['query', '-e', 'SELECT * FROM first', '--format', 'csv', '--epoch', 's', ...place]
-  expect((await runBin(query, { cwd: folder })).stdout).toContain('first,,1767225600,1')
+  expect((await runHere(query, { cwd: folder })).stdout).toContain('first,,1767225600,1')
 })
 
 test('rows without a time are counted, kept with their reason, and the rest is stored', async () => {
@@ -223,13 +224,13 @@ test.each([
   const file = name.replaceAll(/\W/g, '-')
   const words = args.map((word) => word.replace('FILE', file))
   writeFileSync(join(folder, words.at(-1)!), pack(EXPORT))
-  const { exit, stdout, stderr } = await runBin([...words, '-H', server.url], { cwd: folder })
+  const { exit, stdout, stderr } = await runHere([...words, '-H', server.url], { cwd: folder })
   expect(exit, stderr).toBe(0)
   if (args[0] === 'shell') expect(stdout).toContain('Processed 2 commands\nProcessed 3 inserts\nFailed 0 inserts')
   const query = 'SELECT sum(mm) FROM farm.seasons.rain; SELECT kg FROM mill.autogen.flour'
-  const answer = await runBin(['query', '-e', query, '--format', 'csv', '-H', server.url], { cwd: folder })
+  const answer = await runHere(['query', '-e', query, '--format', 'csv', '-H', server.url], { cwd: folder })
   expect(answer.stdout).toMatch(/rain,,\S+,9\n[\s\S]*flour,,\S+,1.5\n/)
-  await runBin(['query', '-e', 'DROP DATABASE farm; DROP DATABASE mill', '-H', server.url], { cwd: folder })
+  await runHere(['query', '-e', 'DROP DATABASE farm; DROP DATABASE mill', '-H', server.url], { cwd: folder })
 })
 
 test('line protocol with the line ends of Windows arrives whole', async () => {
@@ -249,12 +250,12 @@ test('an export that goes to one database gets its policies there, and the user 
 })
 
 test('a dump of an empty database loads as one', async () => {
-  await runBin(['db', 'create', 'hollow', '-H', server.url])
+  await runHere(['db', 'create', 'hollow', '-H', server.url])
   const dump = ['backfill', 'dump', '--source', server.url, '-d', 'hollow', '--out', 'hollow']
-  expect(await runBin(dump, { cwd: folder })).toMatchObject({ exit: 0 })
-  const load = await runBin(['backfill', 'load', '--from-dir', 'hollow', '--data-dir', 'filled'], { cwd: folder })
+  expect(await runHere(dump, { cwd: folder })).toMatchObject({ exit: 0 })
+  const load = await runHere(['backfill', 'load', '--from-dir', 'hollow', '--data-dir', 'filled'], { cwd: folder })
   expect(load.exit, load.stderr).toBe(0)
-  const { stdout } = await runBin(['db', 'list', '--data-dir', 'filled'], { cwd: folder })
+  const { stdout } = await runHere(['db', 'list', '--data-dir', 'filled'], { cwd: folder })
   expect(stdout).toContain('hollow')
 })
 
@@ -277,7 +278,7 @@ test('an export goes into a database of another name, with the policy that it ha
   for (const more of [[], ['--format', 'influx-export']]) {
     const name = `other${more.length}`
     const args = ['import', 'exported', '-d', name, '--create-database', '-H', server.url, ...more]
-    const { exit, stderr } = await runBin(args, { cwd: folder })
+    const { exit, stderr } = await runHere(args, { cwd: folder })
     expect(exit, stderr).toBe(0)
     const shown = await ask(`SHOW RETENTION POLICIES ON ${name}; SELECT v FROM ${name}.year.kept`)
     expect(shown).toContain('year,8760h0m0s')
@@ -293,14 +294,14 @@ test('a packed file that is not whole is named, and packed lines are read from s
   expect(stderr).toContain('cannot read cut.lp.gz: unexpected end of file')
   writeFileSync(join(folder, 'whole.lp.gz'), packed)
   const place = `-H ${server.url} -d iot`
-  const piped = spawnSync('sh', ['-c', `node "${BIN}" write ${place} - < whole.lp.gz`], {
+  const piped = spawnSync('sh', ['-c', `node "${QUICK_BIN}" write ${place} - < whole.lp.gz`], {
     cwd: folder,
     encoding: 'utf8',
   })
   expect(piped.status, piped.stderr).toBe(0)
   const headed = spawnSync(
     'bash',
-    ['-c', `node "${BIN}" export ${place} -m packed | head -1; echo \${PIPESTATUS[0]}`],
+    ['-c', `node "${QUICK_BIN}" export ${place} -m packed | head -1; echo \${PIPESTATUS[0]}`],
     {
       cwd: folder,
       encoding: 'utf8',

@@ -9,8 +9,9 @@ import { spawn } from '@lydell/node-pty'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { startHyperbyte } from '../conformance/hyperbyte.js'
-import { BIN, outcomeOf, requireBuild, runBin, spawnBin } from '../support/built-bin.js'
+import { outcomeOf, QUICK_BIN, requireBuild, spawnBin } from '../support/built-bin.js'
 import { listen } from '../support/listen.js'
+import { runHere } from '../support/run-here.js'
 
 const LINES = [
   'cpu v=3 1600000000000000003',
@@ -40,7 +41,7 @@ beforeAll(async () => {
   writeFileSync(path.join(folder, 'all.lp'), `${LINES}mem,host=b n=1.5 1\nuns u=5u 1\n${big}`)
   for (const place of Object.values(places)) {
     const args = ['import', path.join(folder, 'all.lp'), '--create-database', ...place]
-    const { exit, stderr } = await runBin(args)
+    const { exit, stderr } = await runHere(args)
     expect(exit, stderr).toBe(0)
   }
 })
@@ -53,7 +54,7 @@ afterAll(async () => {
 const at = (name: string) => path.join(folder, name)
 
 describe.each(['server', 'directory'] as const)('of a %s', (kind) => {
-  const query = (statement: string, ...more: string[]) => runBin(['query', ...places[kind], '-e', statement, ...more])
+  const query = (statement: string, ...more: string[]) => runHere(['query', ...places[kind], '-e', statement, ...more])
 
   test('line is what was written, and can be written again', async () => {
     const { exit, stdout, stderr } = await query('SELECT * FROM cpu GROUP BY *', '--format', 'line')
@@ -150,12 +151,12 @@ describe.each(['server', 'directory'] as const)('of a %s', (kind) => {
 
 test('a file has the same bytes as stdout, and none when a statement fails', async () => {
   const statement = 'SELECT * FROM big GROUP BY *'
-  const toStdout = await runBin(['query', ...places.server, '-e', statement, '--format', 'jsonl'])
-  await runBin(['query', ...places.server, '-e', statement, '--format', 'jsonl', '--out', at('big.jsonl')])
+  const toStdout = await runHere(['query', ...places.server, '-e', statement, '--format', 'jsonl'])
+  await runHere(['query', ...places.server, '-e', statement, '--format', 'jsonl', '--out', at('big.jsonl')])
   expect(readFileSync(at('big.jsonl'), 'utf8')).toBe(toStdout.stdout)
   expect(toStdout.stdout.trimEnd().split('\n')).toHaveLength(BIG_COUNT)
   const failed = ['-e', 'SELECT * FROM cpu; SELECT * FROM x.y.z', '--format', 'csv', '--out', at('failed.csv')]
-  expect(await runBin(['query', ...places.server, ...failed])).toMatchObject({ exit: 6 })
+  expect(await runHere(['query', ...places.server, ...failed])).toMatchObject({ exit: 6 })
   expect(readdirSync(folder).filter((name) => name.startsWith('failed'))).toEqual([])
 })
 
@@ -174,9 +175,9 @@ test('the statements may be the argument, a file, or come from stdin', async () 
   const statement = 'SELECT u FROM uns'
   writeFileSync(at('statement.iql'), statement)
   const stdout = 'name,tags,time,u\nuns,,1970-01-01T00:00:00.000000001Z,5\n'
-  expect(await runBin([...args, statement])).toMatchObject({ exit: 0, stdout })
-  expect(await runBin([...args, '-f', at('statement.iql')])).toMatchObject({ exit: 0, stdout })
-  expect(await runBin([...args, '-'], { stdin: statement })).toMatchObject({ exit: 0, stdout })
+  expect(await runHere([...args, statement])).toMatchObject({ exit: 0, stdout })
+  expect(await runHere([...args, '-f', at('statement.iql')])).toMatchObject({ exit: 0, stdout })
+  expect(await runHere([...args, '-'], { stdin: statement })).toMatchObject({ exit: 0, stdout })
 })
 
 test('a query that never ends is ended by --max-rows', async () => {
@@ -190,13 +191,13 @@ test('a query that never ends is ended by --max-rows', async () => {
   })
   const url = await listen(endless)
   const args = ['query', '-H', url, '-e', 'SELECT v FROM m', '--format', 'csv', '--max-rows', '2']
-  expect(await runBin(args)).toMatchObject({ exit: 3, stdout: 'name,tags,v\nm,,1\nm,,2\n' })
+  expect(await runHere(args)).toMatchObject({ exit: 3, stdout: 'name,tags,v\nm,,1\nm,,2\n' })
   await expect.poll(() => isClosed).toBe(true)
   endless.close()
 })
 
 test('a Parquet file is not shown on a terminal', async () => {
-  const args = [BIN, 'query', ...places.server, '-e', 'SELECT * FROM cpu', '--format', 'parquet']
+  const args = [QUICK_BIN, 'query', ...places.server, '-e', 'SELECT * FROM cpu', '--format', 'parquet']
   const shell = spawn(process.execPath, args, { cols: 100, rows: 30 })
   let screen = ''
   shell.onData((data) => {
@@ -215,7 +216,7 @@ test.each([
   [['SHOW DATABASES'], 'given in more than one way'],
   [['-f', 'x'], 'given in more than one way'],
 ])('%j does not go together', async (flags, reason) => {
-  const { exit, stdout, stderr } = await runBin(['query', ...places.server, '-e', 'SELECT * FROM cpu', ...flags])
+  const { exit, stdout, stderr } = await runHere(['query', ...places.server, '-e', 'SELECT * FROM cpu', ...flags])
   expect([2, 6]).toContain(exit)
   expect(stdout + stderr).toContain(reason)
 })
@@ -223,7 +224,7 @@ test.each([
 test('a copy that --timeout cuts off is called incomplete', async () => {
   const silent = createServer(() => {})
   const host = await listen(silent)
-  const { stderr } = await runBin(['query', '-H', host, '-d', 'd', '--timeout', '1s', 'SELECT v INTO x FROM cpu'])
+  const { stderr } = await runHere(['query', '-H', host, '-d', 'd', '--timeout', '1s', 'SELECT v INTO x FROM cpu'])
   silent.close()
   expect(stderr).toMatch(/the copy is incomplete.*--timeout 0/s)
 })

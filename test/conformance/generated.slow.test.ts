@@ -4,7 +4,7 @@
  * with the data that shows it.
  *
  *     HYPERBYTE_SEED         where to start, default 1
- *     HYPERBYTE_SEEDS        how many seeds, default 3
+ *     HYPERBYTE_SEEDS        how many seeds, default 1; 3 in the long form
  *     HYPERBYTE_STATEMENTS   questions of each seed, default 200
  *     HYPERBYTE_KINDS        only some kinds: select,show,change,metadata,broken
  *     HYPERBYTE_SHRINK       differences of a seed that are made small, default 5
@@ -13,6 +13,7 @@
 
 import { appendFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { repetitions } from '../support/repetitions.js'
 import { type GeneratedData, generateData, printPoint } from './generate/generate-data.js'
 import {
   generateQuestion,
@@ -31,7 +32,7 @@ import { isHyperbyteBuilt } from './hyperbyte.js'
 import { isInfluxdInstalled } from './influxd.js'
 
 const SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1)
-const SEEDS = Number(process.env['HYPERBYTE_SEEDS'] ?? 3)
+const SEEDS = Number(process.env['HYPERBYTE_SEEDS'] ?? repetitions({ short: 1, long: 3 }))
 const STATEMENTS = Number(process.env['HYPERBYTE_STATEMENTS'] ?? 200)
 const SHRINK = Number(process.env['HYPERBYTE_SHRINK'] ?? 5)
 const REPORT = process.env['HYPERBYTE_CONFORMANCE_REPORT']

@@ -1,7 +1,8 @@
 import { afterEach, expect, test } from 'vitest'
+import { repetitions } from '../support/repetitions.js'
 import { openTestEngine, type TestEngine } from './open-test-engine.js'
 
-const SERIES = 200_000
+const SERIES = repetitions({ short: 100_000, long: 200_000 })
 const SLICE = 50_000
 
 let opened: TestEngine | null = null

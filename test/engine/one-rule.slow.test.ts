@@ -3,15 +3,16 @@
  * again in between. Once all have all records, they must show what the one rule says.
  */
 
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { EngineState } from '../../src/engine/engine-state.js'
 import { Random } from '../conformance/harness/random.js'
+import { repetitions } from '../support/repetitions.js'
 import { TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { TestMembers } from './test-members.js'
 import { valuesByRule, writtenValues } from './written-values.js'
 
 const NODES = [1, 2, 3]
-const ROUNDS = 25
+const ROUNDS = repetitions({ short: 6, long: 25 })
 const STEPS = 40
 const FIELDS = ['a', 'b', 'c'] as const
 /** How clients write a number of each field. They do not agree about `c`. */
@@ -147,9 +148,10 @@ test('files with many rows keep the rule', async () => {
 
 test('the first test finds nodes on which the last arrival wins', async () => {
   vi.spyOn(EngineState.prototype, 'beginStamps').mockResolvedValue()
+  onTestFinished(() => void vi.restoreAllMocks())
   const members = await openMembers()
   const differing: number[] = []
-  for (let seed = 0; seed < 3; seed++) {
+  for (let seed = 0; seed < 3 && differing.length === 0; seed++) {
     const round = new Round(members, seed)
     await round.run()
     const expected = await round.expected()
@@ -158,6 +160,5 @@ test('the first test finds nodes on which the last arrival wins', async () => {
       if ([...expected].some(([key, value]) => shown.get(key) !== value)) differing.push(seed)
     }
   }
-  vi.restoreAllMocks()
   expect(differing).not.toEqual([])
 }, 100_000)

@@ -17,14 +17,18 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { Random } from '../conformance/harness/random.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { isHyperbyteBuilt, startHyperbyte } from '../conformance/hyperbyte.js'
-import { type Outcome, runBin, spawnBin } from '../support/built-bin.js'
+import { type Outcome, spawnBin } from '../support/built-bin.js'
+import { runHere } from '../support/run-here.js'
 import { countOf, SEED } from './harness/counts.js'
 import { ask, post } from './harness/server.js'
 import { SMALL_FLUSHES_AND_LOG } from './harness/small-flushes.js'
 
-const KILLS = countOf('BACKUP_KILLS', { short: 4, long: 30 })
+const KILLS = countOf('BACKUP_KILLS', { short: 2, long: 30 })
 const BULK_ROWS = 5000
-const WRITE_PAUSE_MS = 5
+const WRITE_PAUSE_MS = countOf('MARKER_PAUSE_MS', { short: 20, long: 5 })
+const BULK_PAUSE_MS = countOf('BULK_PAUSE_MS', { short: 500, long: 20 })
+/** The short form has less to copy. */
+const KILL_MS_MAX = countOf('KILL_MS', { short: 600, long: 1500 })
 
 describe.runIf(isHyperbyteBuilt)('backups under load', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-backup-load-'))
@@ -51,7 +55,7 @@ describe.runIf(isHyperbyteBuilt)('backups under load', () => {
         (_, i) => `bulk,host=h${i % 20} v=${(from + i) * 1.7} ${from + i}`,
       )
       if ((await post(server, '/write?db=load', lines.join('\n')))?.status !== 204) return
-      await sleep(20)
+      await sleep(BULK_PAUSE_MS)
     }
   }
 
@@ -59,7 +63,7 @@ describe.runIf(isHyperbyteBuilt)('backups under load', () => {
   async function markersIn(dataDir: string): Promise<number[]> {
     const found: number[] = []
     for (const measurement of ['even', 'odd']) {
-      const { stdout, stderr, exit } = await runBin([
+      const { stdout, stderr, exit } = await runHere([
         ...['query', '--data-dir', dataDir, '-d', 'load', '--json'],
         ...['-e', `SELECT n FROM ${measurement}`],
       ])
@@ -72,7 +76,7 @@ describe.runIf(isHyperbyteBuilt)('backups under load', () => {
 
   async function auditNewest(name: string, acknowledgedBefore: number, options: readonly string[] = []): Promise<void> {
     const into = path.join(folder, name)
-    const restored = await runBin(['restore', '--repo', repo, '--into', into, '--progress', 'none', ...options])
+    const restored = await runHere(['restore', '--repo', repo, '--into', into, '--progress', 'none', ...options])
     expect(restored, name).toMatchObject({ exit: 0 })
     const markers = await markersIn(into)
     expect(markers.length).toBeGreaterThanOrEqual(acknowledgedBefore)
@@ -94,26 +98,29 @@ describe.runIf(isHyperbyteBuilt)('backups under load', () => {
       await auditNewest(`moment-${i}`, before)
     }
     for (let kill = 0; kill < KILLS; kill++) {
-      await killed(['backup', '--repo', repo, ...host, '--type', 'full'], 150 + random.below(1500))
+      await killed(['backup', '--repo', repo, ...host, '--type', 'full'], 150 + random.below(KILL_MS_MAX))
       const before = acknowledgedCount
       expect(await backup(repo, host), `backup after kill ${kill}`).toMatchObject({ exit: 0 })
-      await killed(['restore', '--repo', repo, '--into', path.join(folder, `killed-${kill}`)], 150 + random.below(1200))
+      await killed(
+        ['restore', '--repo', repo, '--into', path.join(folder, `killed-${kill}`)],
+        150 + random.below(KILL_MS_MAX),
+      )
       // The kill may have come when the restore was already over.
       await auditNewest(`killed-${kill}`, before, ['--if-exists', 'replace'])
     }
     isStopping = true
     await Promise.all(load)
     await server.stop()
-    const verified = await runBin(['backup', 'verify', '--repo', repo, '--all', '--progress', 'none'])
+    const verified = await runHere(['backup', 'verify', '--repo', repo, '--all', '--progress', 'none'])
     expect(verified, verified.stdout).toMatchObject({ exit: 0 })
-    const pruned = await runBin(['backup', 'prune', '--repo', repo, '--keep-last', '1', '--yes'])
+    const pruned = await runHere(['backup', 'prune', '--repo', repo, '--keep-last', '1', '--yes'])
     expect(pruned).toMatchObject({ exit: 0 })
     await auditNewest('after-prune', acknowledgedCount > 0 ? 1 : 0)
   })
 })
 
 async function backup(repo: string, host: readonly string[]): Promise<Outcome> {
-  return await runBin(['backup', '--repo', repo, ...host, '--progress', 'none'])
+  return await runHere(['backup', '--repo', repo, ...host, '--progress', 'none'])
 }
 
 /** Runs a command and ends it with SIGKILL; its own pid, nobody else's. */

@@ -15,6 +15,7 @@ import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { isHyperbyteBuilt, startHyperbyte } from '../conformance/hyperbyte.js'
 import { type Outcome, outcomeOf, runBin, spawnBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 import { ask, post } from './harness/server.js'
 import { SMALL_FLUSHES } from './harness/small-flushes.js'
 
@@ -88,7 +89,7 @@ describe.runIf(isHyperbyteBuilt)('a backup in trouble', () => {
   }
 
   async function setsIn(repo: string): Promise<ListedSet[]> {
-    const { stdout } = await runBin(['backup', 'list', '--repo', repo, '--json'])
+    const { stdout } = await runHere(['backup', 'list', '--repo', repo, '--json'])
     return (JSON.parse(stdout) as { sets: ListedSet[] }).sets
   }
 
@@ -103,7 +104,7 @@ describe.runIf(isHyperbyteBuilt)('a backup in trouble', () => {
     expect(newFiles).toBeLessThan(fileCount)
     expect(await setsIn(repo)).toMatchObject([{ state: 'verified' }])
     expect(namesIn(repo, 'locks')).toEqual([])
-    expect(await runBin(['backup', 'verify', '--repo', repo, '-q'])).toMatchObject({ exit: 0, stdout: '' })
+    expect(await runHere(['backup', 'verify', '--repo', repo, '-q'])).toMatchObject({ exit: 0, stdout: '' })
   }
 
   test('that is told to stop, stops, says how to go on, and goes on', async () => {
@@ -138,8 +139,8 @@ describe.runIf(isHyperbyteBuilt)('a backup in trouble', () => {
     const [listed, other, pruned, forgotten] = await Promise.all([
       setsIn(repo),
       backup(repo),
-      runBin(['backup', 'prune', '--repo', repo, '--keep-last', '1', '--yes']),
-      runBin(['backup', 'prune', '--repo', repo, '--partial', '--yes']),
+      runHere(['backup', 'prune', '--repo', repo, '--keep-last', '1', '--yes']),
+      runHere(['backup', 'prune', '--repo', repo, '--partial', '--yes']),
     ])
     expect(child.exitCode).toBeNull()
     child.kill('SIGCONT')
@@ -149,7 +150,7 @@ describe.runIf(isHyperbyteBuilt)('a backup in trouble', () => {
     }
     expect(await ended).toMatchObject({ exit: 0 })
     expect(await waiting).toMatchObject({ exit: 0 })
-    expect(await runBin(['backup', 'verify', '--repo', repo, '--all', '-q'])).toMatchObject({ exit: 0 })
+    expect(await runHere(['backup', 'verify', '--repo', repo, '--all', '-q'])).toMatchObject({ exit: 0 })
   })
 
   test.runIf(isMounted)(
@@ -164,9 +165,9 @@ describe.runIf(isHyperbyteBuilt)('a backup in trouble', () => {
 
       expect(spawnSync('mount', ['-o', 'remount,ro', disk]).status).toBe(0)
       expect(await setsIn(repo)).toHaveLength(1)
-      expect(await runBin(['backup', 'verify', '--repo', repo, '-q'])).toMatchObject({ exit: 0 })
+      expect(await runHere(['backup', 'verify', '--repo', repo, '-q'])).toMatchObject({ exit: 0 })
       const into = path.join(folder, 'restored')
-      expect(await runBin(['restore', '--repo', repo, '--into', into, '-q'])).toMatchObject({ exit: 0 })
+      expect(await runHere(['restore', '--repo', repo, '--into', into, '-q'])).toMatchObject({ exit: 0 })
       expect(await backup(repo)).toMatchObject({ exit: EXIT_CODES.failed.code })
     },
   )

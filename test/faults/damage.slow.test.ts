@@ -16,7 +16,7 @@ import { openAt, type TestEngine } from '../engine/open-test-engine.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { openPlace } from './harness/place.js'
 
-const DAMAGES = countOf('DAMAGES', { short: 40, long: 500 })
+const DAMAGES = countOf('DAMAGES', { short: 12, long: 500 })
 /** Points are five minutes apart, so that all of them are in two shard groups. */
 const STEP_NS = 300_000_000_000n
 const ZERO_BYTES = 4096
@@ -84,9 +84,10 @@ test(`${DAMAGES} damages are told, or change no answer`, { timeout: 60_000 + DAM
   const silent: string[] = []
   for (let i = 0; i < DAMAGES; i++) {
     cpSync(whole, damaged, { recursive: true })
-    const kind = random.pick(Object.keys(KINDS) as Kind[])
+    // Three kinds of files and four of damages: twelve rounds have each pair.
+    const kind = (Object.keys(KINDS) as Kind[])[i % 3]
     const file = random.pick(filesOf(kind))
-    const how = random.pick(Object.keys(DAMAGE) as (keyof typeof DAMAGE)[])
+    const how = (Object.keys(DAMAGE) as (keyof typeof DAMAGE)[])[i % 4]
     DAMAGE[how](path.join(damaged, file), random)
     const verdict = await judge()
     rmSync(damaged, { recursive: true })

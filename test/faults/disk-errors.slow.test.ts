@@ -19,7 +19,11 @@ import { openPlace } from './harness/place.js'
 import { ask, post, rowsOf, serve } from './harness/server.js'
 
 const ROUNDS = countOf('DISK_ERRORS', { short: 1, long: 10 })
-const FAILING_MS_MAX = 1000
+const WORK_MS_MIN = countOf('DISK_WORK_MS', { short: 100, long: 1000 })
+/** How long the disk goes on failing after its first error. */
+const FAILING_MS_MAX = countOf('DISK_FAILING_MS', { short: 200, long: 1000 })
+/** The server does not make each call on each file. */
+const FIRST_ERROR_MS_MAX = 600
 
 /** Flushes and merges write the same kind of file. */
 const PARTS = {
@@ -45,8 +49,9 @@ describe.runIf(canFailDisk)('a disk that fails', () => {
       await ask(server, 'CREATE DATABASE db')
       for (const rule of rulesFor(part)) {
         const what = `${rule.error} of ${rule.calls}; ${repeatWith('disk-errors', 'DISK_ERRORS', ROUNDS)}`
-        await workUntil(clients, server, 1000 + random.below(1000), async () => {
+        await workUntil(clients, server, WORK_MS_MIN + random.below(WORK_MS_MIN), async () => {
           disk.fail(rule)
+          for (let ms = 0; ms < FIRST_ERROR_MS_MAX && disk.hitCount() === 0; ms += 20) await sleep(20)
           await sleep(random.below(FAILING_MS_MAX))
           disk.mend()
           await server.kill()

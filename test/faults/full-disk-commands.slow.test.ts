@@ -10,8 +10,8 @@ import path from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../src/cli/failure/exit-codes.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
-import { runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 import { canMount, mountMemory, openPlace } from './harness/place.js'
 import { ask, post, rowsOf, serve } from './harness/server.js'
 
@@ -65,9 +65,9 @@ describe.runIf(canMount)('with a full data disk', () => {
   })
 
   test('a backup is made all the same', async () => {
-    const made = await runBin(['backup', '--repo', repo, '--host', server.url, '--progress', 'none'])
+    const made = await runHere(['backup', '--repo', repo, '--host', server.url, '--progress', 'none'])
     expect(made, made.stderr).toMatchObject({ exit: 0 })
-    expect(await runBin(['backup', 'verify', '--repo', repo, '-q'])).toMatchObject({ exit: 0 })
+    expect(await runHere(['backup', 'verify', '--repo', repo, '-q'])).toMatchObject({ exit: 0 })
   })
 
   test.each([
@@ -80,17 +80,17 @@ describe.runIf(canMount)('with a full data disk', () => {
     const database = command === 'backup' ? [] : ['--database', 'db']
     // The first files of a repository.
     if (command === 'backup') truncateSync(ballast, statSync(ballast).size - 2 ** 18)
-    const { exit, stderr } = await runBin([command, ...database, '--host', server.url, ...args])
+    const { exit, stderr } = await runHere([command, ...database, '--host', server.url, ...args])
     expect(exit, stderr).toBe(EXIT_CODES['no-space'].code)
   })
 
   test('a backup that found no room is listed as one that was cut off', async () => {
-    const listed = await runBin(['backup', 'list', '--repo', path.join(disk, 'repo'), '--json'])
+    const listed = await runHere(['backup', 'list', '--repo', path.join(disk, 'repo'), '--json'])
     expect(JSON.parse(listed.stdout)).toMatchObject({ sets: [{ state: 'partial' }] })
   })
 
   test('a merge is refused with its reason, and its files stay', async () => {
-    const { exit, stdout } = await runBin(['debug', 'compact', '--host', server.url, '--yes', '--wait'])
+    const { exit, stdout } = await runHere(['debug', 'compact', '--host', server.url, '--yes', '--wait'])
     expect([exit, stdout]).toEqual([EXIT_CODES['no-space'].code, expect.stringMatching(/disk is full|No space left/)])
     expect(filesIn(dataDir)).toEqual(expect.arrayContaining(parquetFiles))
     // A flush that the server tries again may be writing one.
@@ -103,12 +103,12 @@ describe.runIf(canMount)('with a full data disk', () => {
 
   test('a restore ends before it writes, and what it was to replace stays', async () => {
     const into = path.join(disk, 'restored')
-    const fresh = await runBin(['restore', '--repo', repo, '--into', into, '-q'])
+    const fresh = await runHere(['restore', '--repo', repo, '--into', into, '-q'])
     expect([fresh.exit, fresh.stderr]).toEqual([EXIT_CODES['no-space'].code, expect.stringContaining('has room for')])
     expect(existsSync(into)).toBe(false)
     await server.stop()
     const before = readdirSync(dataDir)
-    const over = await runBin(['restore', '--repo', repo, '--into', dataDir, '--if-exists', 'replace', '-q'])
+    const over = await runHere(['restore', '--repo', repo, '--into', dataDir, '--if-exists', 'replace', '-q'])
     expect(over.exit, over.stderr).toBe(EXIT_CODES['no-space'].code)
     // The room of the reserve may be needed to read the registry.
     const others = (names: readonly string[]): string[] => names.filter((name) => !name.startsWith('reserve'))
@@ -122,11 +122,11 @@ describe.runIf(canMount)('with a full data disk', () => {
     fill()
     const before = readdirSync(registry)
     const repair = ['debug', 'wal', '--data-dir', dataDir, '--repair', '--yes']
-    const refused = await runBin(repair)
+    const refused = await runHere(repair)
     expect(refused.exit, refused.stderr).toBe(EXIT_CODES['no-space'].code)
     expect(readdirSync(registry)).toEqual(before)
     rmSync(ballast)
-    expect(await runBin(repair)).toMatchObject({ exit: 0 })
+    expect(await runHere(repair)).toMatchObject({ exit: 0 })
     server = await serve(place, { dataDir, ...QUIET })
     expect(await rowsOf(server, 'SELECT count(v) FROM m WHERE time < 1000')).toEqual([[0, FILE_COUNT]])
   })

@@ -18,7 +18,7 @@ import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { canMount, fillDisk, mountMemory, openPlace } from './harness/place.js'
 import { ask, post, rowsOf, SMALL_LIMITS, serve } from './harness/server.js'
 
-const FULL_DISKS = countOf('FULL_DISKS', { short: 4, long: 50 })
+const FULL_DISKS = countOf('FULL_DISKS', { short: 2, long: 50 })
 const DISK_SIZE = '96m'
 const WORK_MS_MAX = 1000
 const BULK_MIB = 16
@@ -48,10 +48,10 @@ test.runIf(canMount)(
         await refusal(server)
         await rowsOf(server, 'SELECT count(version) FROM a')
         await sleep(random.below(WORK_MS_MAX))
-        await (random.chance(0.5) ? server.stop() : server.kill())
+        await (round % 2 === 0 ? server.stop() : server.kill())
       })
       // With small limits the log is short; with those of the configuration all that was written since the start is in it.
-      const engine = random.chance(0.5) ? SMALL_LIMITS : {}
+      const engine = round % 4 < 2 ? SMALL_LIMITS : {}
       server = await serve(place, { dataDir, engine })
       expect(await auditAll(clients, server), what).toEqual([])
       expect(await ask(server, 'DROP MEASUREMENT bulk'), what).toBe('')

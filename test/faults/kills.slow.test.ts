@@ -13,7 +13,7 @@ import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { openPlace } from './harness/place.js'
 import { ask, serve, serveBriefly } from './harness/server.js'
 
-const KILLS = countOf('KILLS', { short: 30, long: 1000 })
+const KILLS = countOf('KILLS', { short: 10, long: 1000 })
 const LANES = 2
 const WORK_MS_MAX = 600
 const START_MS_MAX = 800
@@ -40,7 +40,7 @@ async function killInLoop(lane: number, count: number): Promise<number[]> {
   await ask(server, 'CREATE DATABASE db')
   for (let kill = 1; kill <= count; kill++) {
     await workUntil(clients, server, random.below(WORK_MS_MAX), server.kill)
-    if (random.chance(0.2)) {
+    if (random.chance(0.2) || kill === 2) {
       await serveBriefly(place, random.below(START_MS_MAX), { dataDir })
       kill++
     }

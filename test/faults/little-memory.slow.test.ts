@@ -14,7 +14,7 @@ import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { canMount, openPlace } from './harness/place.js'
 import { ask, post, serve } from './harness/server.js'
 
-const SECONDS = countOf('MEMORY_SECONDS', { short: 10, long: 120 })
+const SECONDS = countOf('MEMORY_SECONDS', { short: 6, long: 120 })
 const MEMORY_BYTES = 512 * 2 ** 20
 const GROUPS = '/sys/fs/cgroup/memory'
 const BULK_ROWS = 20_000

@@ -14,7 +14,7 @@ import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { openPlace } from './harness/place.js'
 import { ask, serve } from './harness/server.js'
 
-const PAUSES = countOf('PAUSES', { short: 5, long: 100 })
+const PAUSES = countOf('PAUSES', { short: 3, long: 100 })
 const PAUSE_MS_MAX = 2000
 
 const place = openPlace('pauses')

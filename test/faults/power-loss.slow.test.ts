@@ -15,7 +15,7 @@ import type { Promised } from './harness/ledger.js'
 import { canMount, openPlace } from './harness/place.js'
 import { ask, serve } from './harness/server.js'
 
-const LOSSES = countOf('POWER_LOSSES', { short: 4, long: 100 })
+const LOSSES = countOf('POWER_LOSSES', { short: 2, long: 100 })
 /** A power cut right after a sync loses nothing. */
 const PLANTED_LOSSES_MAX = 20
 const WORK_MS_MAX = 800

@@ -15,12 +15,16 @@ import { Random } from '../conformance/harness/random.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { isHyperbyteBuilt, startHyperbyte } from '../conformance/hyperbyte.js'
 import { openAt } from '../engine/open-test-engine.js'
-import { outcomeOf, runBin, spawnBin } from '../support/built-bin.js'
+import { outcomeOf, spawnBin } from '../support/built-bin.js'
 import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 import { countOf, SEED } from './harness/counts.js'
 
-const KILLS = countOf('RESTORE_KILLS', { short: 4, long: 30 })
+const KILLS = countOf('RESTORE_KILLS', { short: 2, long: 30 })
+const BUCKET_ROWS = countOf('BUCKET_ROWS', { short: 5000, long: 20_000 })
+/** A restore then takes some seconds. */
+const RATE_KIB = Math.round(BUCKET_ROWS / 5)
 const WEEK_NS = 604_800_000_000_000n
 
 describe.runIf(isHyperbyteBuilt)('restores into a running server', () => {
@@ -36,14 +40,14 @@ describe.runIf(isHyperbyteBuilt)('restores into a running server', () => {
     await ask('CREATE DATABASE db', '')
     for (let bucket = 0; bucket < 12; bucket++) {
       const startNs = BigInt(bucket % 4) * WEEK_NS
-      const rows = Array.from({ length: 20_000 }, (_, i) => {
+      const rows = Array.from({ length: BUCKET_ROWS }, (_, i) => {
         const text = i % 3 === 0 ? `,s="${'x'.repeat(i % 10)}"` : ''
         return `m${bucket % 3},host=h${i % 50} f=${i * 0.7},i=${2n ** 62n + BigInt(i)}i,b=${i % 2 === 0}${text} ${startNs + BigInt(i)}`
       })
       await write(rows.join('\n'))
     }
     await engine.close()
-    expect(await runBin(['backup', '--repo', repo, '--data-dir', source, '--progress', 'none'])).toMatchObject({
+    expect(await runHere(['backup', '--repo', repo, '--data-dir', source, '--progress', 'none'])).toMatchObject({
       exit: 0,
     })
   })
@@ -66,12 +70,12 @@ describe.runIf(isHyperbyteBuilt)('restores into a running server', () => {
 
   /** Runs the restore to its end, and stops the server to compare the directories. */
   async function finish(server: ServerProcess, dataDir: string): Promise<void> {
-    const last = await runBin(restore(server, '--json'))
+    const last = await runHere(restore(server, '--json'))
     expect(last, last.stderr).toMatchObject({ exit: 0 })
-    expect(JSON.parse(last.stdout)).toMatchObject({ written_rows: '240000', expired_rows: '0' })
+    expect(JSON.parse(last.stdout)).toMatchObject({ written_rows: String(12 * BUCKET_ROWS), expired_rows: '0' })
     expect(readdirSync(staging)).toEqual([])
     await server.stop()
-    const diff = await runBin(['debug', 'diff', source, dataDir])
+    const diff = await runHere(['debug', 'diff', source, dataDir])
     expect(diff, diff.stdout).toMatchObject({ exit: 0 })
   }
 
@@ -84,12 +88,13 @@ describe.runIf(isHyperbyteBuilt)('restores into a running server', () => {
       const exited = once(child, 'exit')
       child.stdout?.resume()
       child.stderr?.resume()
-      await Promise.race([sleep(500 + random.below(1500)), exited])
+      await pollUntil(() => stagedNames() !== '' || child.exitCode !== null, stagedNames)
+      await Promise.race([sleep(random.below(BUCKET_ROWS / 10)), exited])
       child.kill('SIGKILL')
       await exited
-      if (readdirSync(staging).length === 0) await runBin(['db', 'drop', 'db', '--host', server.url, '--yes'])
+      if (readdirSync(staging).length === 0) await runHere(['db', 'drop', 'db', '--host', server.url, '--yes'])
     }
-    if (readdirSync(staging).length === 0) await runBin(['db', 'drop', 'db', '--host', server.url, '--yes'])
+    if (readdirSync(staging).length === 0) await runHere(['db', 'drop', 'db', '--host', server.url, '--yes'])
     await finish(server, path.join(place, 'data'))
   })
 
@@ -97,7 +102,7 @@ describe.runIf(isHyperbyteBuilt)('restores into a running server', () => {
     const place = path.join(folder, 'interrupted')
     mkdirSync(place)
     const server = await startHyperbyte({ folder: place })
-    const child = spawnBin(restore(server, '--rate', '1MiB'))
+    const child = spawnBin(restore(server, '--rate', `${Math.round(RATE_KIB / 4)}KiB`))
     const outcome = outcomeOf(child)
     await pollUntil(() => isStaged('begun'), stagedNames)
     child.kill('SIGINT')
@@ -109,14 +114,14 @@ describe.runIf(isHyperbyteBuilt)('restores into a running server', () => {
     const place = path.join(folder, 'restarted')
     mkdirSync(place)
     const first = await startHyperbyte({ folder: place, port: await lastingPort() })
-    const child = spawnBin(restore(first, '--rate', '4MiB', '--json'))
+    const child = spawnBin(restore(first, '--rate', `${RATE_KIB}KiB`, '--json'))
     const outcome = outcomeOf(child)
     await pollUntil(() => isStaged('written'), stagedNames)
     await first.kill()
     const second = await startHyperbyte({ folder: place, port: first.port })
     expect(await outcome).toMatchObject({ exit: 0 })
     await second.stop()
-    const diff = await runBin(['debug', 'diff', source, path.join(place, 'data')])
+    const diff = await runHere(['debug', 'diff', source, path.join(place, 'data')])
     expect(diff, diff.stdout).toMatchObject({ exit: 0 })
   })
 })

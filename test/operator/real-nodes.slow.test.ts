@@ -6,6 +6,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { V1Pod } from '@kubernetes/client-node'
 import { beforeAll, expect, test } from 'vitest'
+import { WRITER_REST_MS } from '../cluster/test-cluster.js'
 import { requireBuild } from '../support/built-bin.js'
 import { containerOfPod } from '../support/container-of-pod.js'
 import { lastingPort } from '../support/lasting-port.js'
@@ -90,7 +91,10 @@ test('real servers become a cluster, are upgraded while clients write, and one l
   let count = 0
   let isWriting = true
   const writing = (async () => {
-    while (isWriting) await servers.ask('/write?db=db', `m v=1 ${++count}`, headers)
+    while (isWriting) {
+      await servers.ask('/write?db=db', `m v=1 ${++count}`, headers)
+      await sleep(WRITER_REST_MS)
+    }
   })()
   change({ version: 'next' })
   await waitFor('AsSpecified')

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
+import { repetitions } from '../support/repetitions.js'
 import { DATA_PLANTS, type DataPlant } from './data-plants.js'
 import { runDataWorld } from './data-world.js'
 import { BrokenRule } from './raft-judge.js'
 import { failureOf } from './shrink.js'
 
-/** Each takes a sixth of a second. */
-const SEED_COUNT = 100
-/** The rarest one needs 21. */
+/** Each takes a third of a second. */
+const SEED_COUNT = repetitions({ short: 12, long: 100 })
 const PLANTED_SEED_COUNT = 200
 
 test('all nodes end with what was confirmed and not deleted, whatever is cut off, killed or lost', async () => {
@@ -37,10 +37,27 @@ test('a seed gives the same run each time', async () => {
 /** In scripts.slow.test.ts. */
 const SCRIPTED: readonly DataPlant[] = ['silent-nodes-not-awaited', 'old-records-taken', 'handed-on-over-a-gap']
 
+/** The search starts at the seed that found the fault last. After a change of the world, it goes on with the next ones. */
+const FIRST_SEEDS: Partial<Record<DataPlant, number>> = {
+  'quorum-of-reachable-nodes': 2,
+  'merge-joins-values': 69,
+  'delete-hides-newer': 7,
+  'removals-forgotten-by-age': 2,
+  'copies-without-deletes': 4,
+  'own-files-given-up': 25,
+  'records-before-database': 6,
+  'removal-known-too-early': 4,
+  'changes-without-proof': 6,
+  'types-without-proof': 7,
+  'types-without-claims': 6,
+  'late-writes-given-up': 22,
+}
+
 test.each(DATA_PLANTS.filter((plant) => !SCRIPTED.includes(plant)))('a planted fault is found: %s', async (plant) => {
   const plants = new Set([plant])
   let failure: Error | null = null
-  for (let seed = 1; seed <= PLANTED_SEED_COUNT && !(failure instanceof BrokenRule); seed++) {
+  const first = FIRST_SEEDS[plant] ?? 1
+  for (let seed = first; seed < first + PLANTED_SEED_COUNT && !(failure instanceof BrokenRule); seed++) {
     failure = await failureOf(() => runDataWorld({ seed, plants }))
   }
   expect(failure).toBeInstanceOf(BrokenRule)

@@ -7,6 +7,7 @@
 import { expect, test } from 'vitest'
 import type { MetaCommand, Replica } from '../../src/engine/index.js'
 import { TestMembers } from '../engine/test-members.js'
+import { repetitions } from '../support/repetitions.js'
 import { AUTOGEN, HOUR_NS } from './data-cluster.js'
 import type { DataPlant } from './data-plants.js'
 import { Dice } from './dice.js'
@@ -124,9 +125,12 @@ async function compare(seed: number, plants: readonly DataPlant[] = []): Promise
   return valueCount
 }
 
-test.each([1, 2, 3])('the model and the real engine show the same after each step, seed %i', async (seed) => {
-  expect(await compare(seed)).toBeGreaterThan(3 * STEP_COUNT)
-})
+test.each([1, 2, 3].slice(0, repetitions({ short: 1, long: 3 })))(
+  'the model and the real engine show the same after each step, seed %i',
+  async (seed) => {
+    expect(await compare(seed)).toBeGreaterThan(3 * STEP_COUNT)
+  },
+)
 
 test('a model with a mistake is found out', async () => {
   await expect(compare(1, ['copies-without-deletes'])).rejects.toThrow('the model differs')

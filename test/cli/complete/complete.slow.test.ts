@@ -3,9 +3,10 @@ import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { requireBuild, runBin } from '../../support/built-bin.js'
+import { requireBuild } from '../../support/built-bin.js'
 import { listen } from '../../support/listen.js'
 import { pollUntil } from '../../support/poll-until.js'
+import { runHere } from '../../support/run-here.js'
 
 let folder: string
 let server: Server
@@ -33,7 +34,7 @@ afterAll(() => {
 async function complete(line: string): Promise<string[]> {
   const environment = { XDG_CACHE_HOME: folder }
   const args = ['complete', '--line', line, '--point', String(line.length)]
-  const { exit, stdout, stderr } = await runBin(args, { cwd: folder, environment })
+  const { exit, stdout, stderr } = await runHere(args, { cwd: folder, environment })
   expect({ exit, stderr }).toEqual({ exit: 0, stderr: '' })
   return stdout.split('\n').filter((each) => each !== '')
 }

@@ -16,8 +16,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../../src/cli/failure/exit-codes.js'
-import { BIN, outcomeOf, requireBuild, runBin, spawnBin } from '../../support/built-bin.js'
+import { BIN, outcomeOf, QUICK_BIN, requireBuild, runBin, spawnBin } from '../../support/built-bin.js'
 import { listen } from '../../support/listen.js'
+import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
 /** A server whose answer is chosen by the database that a request names: `status-404`, and so on. */
@@ -249,7 +250,7 @@ describe.each(CASES)('%s', (_, exit, args) => {
     const isAnswer = isFine(exit) || (ANSWERS_WITH_CHECK.includes(args()[0]!) && exit === EXIT_CODES.mismatch.code)
     const [human, machine] = await Promise.all([
       runBin(args(), { cwd: folders[0] }),
-      runBin([...args(), '--json'], { cwd: folders[1] }),
+      runHere([...args(), '--json'], { cwd: folders[1] }),
     ])
     expect(human, human.stderr).toMatchObject({ exit })
     expect(machine, machine.stdout).toMatchObject({ exit })
@@ -333,7 +334,7 @@ describe.runIf(canMount).each([
   test.each([[[]], [['--json']]])(`ends with ${EXIT_CODES['no-space'].code} %j`, (more) => {
     const place = mkdtempSync(join(folder, 'full-'))
     const script = `${FULL_DISK}; shift; exec "$@"`
-    const run = ['-rm', 'sh', '-c', script, 'sh', place, process.execPath, BIN, ...args, ...more]
+    const run = ['-rm', 'sh', '-c', script, 'sh', place, process.execPath, QUICK_BIN, ...args, ...more]
     const { status, stdout, stderr } = spawnSync('unshare', run, { encoding: 'utf8' })
     expect(status, stdout + stderr).toBe(EXIT_CODES['no-space'].code)
     if (more.length === 0) expectExplanation({ stdout, stderr })
@@ -355,7 +356,7 @@ test.each([
 
 test('--version loads oclif and no command, and -V is the same', async () => {
   const loaded = join(folder, 'loaded')
-  const long = await runBin(['--version'], { environment: { NODE_V8_COVERAGE: loaded } })
+  const long = await runBin(['--version'], { bin: BIN, environment: { NODE_V8_COVERAGE: loaded } })
   const short = await runBin(['-V'])
   expect(long.stdout).toMatch(/^hyperbyte\/\d+\.\d+\.\d+ /)
   expect(short.stdout).toBe(long.stdout)

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../../src/cli/failure/exit-codes.js'
-import { requireBuild, runBin } from '../../support/built-bin.js'
+import { requireBuild } from '../../support/built-bin.js'
 import { pollUntil } from '../../support/poll-until.js'
+import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
 let folder: string
@@ -18,12 +19,12 @@ beforeAll(async () => {
   folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-damage-'))
   dataDir = path.join(folder, 'data')
   server = await serveBin(['--data-dir', dataDir])
-  await runBin(['db', 'create', 'd', '-H', server.url])
-  await runBin(['write', '-H', server.url, '-d', 'd', 'm v=1 1\nm v=2 2\nm v=3 3\nother v=1 1'])
+  await runHere(['db', 'create', 'd', '-H', server.url])
+  await runHere(['write', '-H', server.url, '-d', 'd', 'm v=1 1\nm v=2 2\nm v=3 3\nother v=1 1'])
   await stopServed(server)
   const names = readdirSync(path.join(dataDir, 'data'), { recursive: true }).map(String)
   file = path.join(dataDir, 'data', names.find((name) => name.includes('/m/') && name.endsWith('.parquet'))!)
-  await runBin(['backup', '--data-dir', dataDir, '--repo', path.join(folder, 'repo')])
+  await runHere(['backup', '--data-dir', dataDir, '--repo', path.join(folder, 'repo')])
 })
 
 afterAll(async () => {
@@ -31,7 +32,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-const ask = (...args: string[]) => runBin([...args, '-H', server.url])
+const ask = (...args: string[]) => runHere([...args, '-H', server.url])
 const complaint = () => 'health is as it was'
 const { ok, usage, mismatch, missing } = EXIT_CODES
 

@@ -5,7 +5,8 @@ import { Level } from 'level'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../../src/cli/failure/exit-codes.js'
 import { inspectWal } from '../../../src/engine/index.js'
-import { outcomeOf, requireBuild, runBin, spawnBin } from '../../support/built-bin.js'
+import { outcomeOf, requireBuild, spawnBin } from '../../support/built-bin.js'
+import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
 const NOBODY = ['-H', 'http://127.0.0.1:1']
@@ -26,10 +27,10 @@ beforeAll(async () => {
   damaged = path.join(folder, 'damaged')
   other = path.join(folder, 'other')
   await start(stopped)
-  await runBin(['db', 'create', 'd', '-H', url])
-  await runBin(['write', '-H', url, '-d', 'd', 'cpu,host=a v=1 1'])
-  await runBin(['db', 'create', 'mixed', '-H', url])
-  await runBin(['write', '-H', url, '-d', 'mixed', 'm v=1i 1\nm v="text" 1700000000000000000'])
+  await runHere(['db', 'create', 'd', '-H', url])
+  await runHere(['write', '-H', url, '-d', 'd', 'cpu,host=a v=1 1'])
+  await runHere(['db', 'create', 'mixed', '-H', url])
+  await runHere(['write', '-H', url, '-d', 'mixed', 'm v=1i 1\nm v="text" 1700000000000000000'])
   await stopServed(server)
   const [found] = readdirSync(path.join(stopped, 'data'), { recursive: true })
     .map(String)
@@ -41,9 +42,9 @@ beforeAll(async () => {
   bytes[bytes.length >>> 1] ^= 1
   writeFileSync(path.join(damaged, 'data', found), bytes)
   writeFileSync(path.join(folder, 'cut.parquet'), readFileSync(file).subarray(0, 100))
-  await runBin(['write', '--data-dir', other, '-d', 'd', 'cpu,host=a v=2 2'])
+  await runHere(['write', '--data-dir', other, '-d', 'd', 'cpu,host=a v=2 2'])
   await start(path.join(folder, 'running'))
-  await runBin(['db', 'create', 'd', '-H', url])
+  await runHere(['db', 'create', 'd', '-H', url])
 })
 
 afterAll(async () => {
@@ -154,8 +155,8 @@ const CASES: readonly (readonly [name: string, exit: number, schema: string | nu
 
 describe.each(CASES)('debug %s', (_, exit, schema, args) => {
   test(`ends with ${exit}, for people and with --json`, async () => {
-    const human = await runBin(args(), { cwd: folder })
-    const machine = await runBin([...args(), '--json'], { cwd: folder })
+    const human = await runHere(args(), { cwd: folder })
+    const machine = await runHere([...args(), '--json'], { cwd: folder })
     expect(human, human.stderr).toMatchObject({ exit })
     expect(machine, machine.stdout).toMatchObject({ exit })
     const document = JSON.parse(machine.stdout)
@@ -166,7 +167,7 @@ describe.each(CASES)('debug %s', (_, exit, schema, args) => {
 })
 
 test('a server and its directory describe the same file in the same words', async () => {
-  const { stdout } = await runBin(['debug', 'manifest', '--data-dir', stopped, '--json'])
+  const { stdout } = await runHere(['debug', 'manifest', '--data-dir', stopped, '--json'])
   expect(Object.keys(JSON.parse(stdout).files[0]).sort()).toEqual(
     [
       'database',
@@ -208,15 +209,15 @@ test('status is watched also while nobody answers, a document a line', async () 
 
 test('a backup is known to the server it was made of', async () => {
   const repo = path.join(folder, 'repo')
-  expect(await runBin(['backup', '--repo', repo, '-H', url])).toMatchObject({ exit: 0, stderr: '' })
-  const { stdout } = await runBin(online('status', '--json'))
+  expect(await runHere(['backup', '--repo', repo, '-H', url])).toMatchObject({ exit: 0, stderr: '' })
+  const { stdout } = await runHere(online('status', '--json'))
   expect(JSON.parse(stdout).last_backup).toMatchObject({ state: 'verified', repository: repo, covers: 'all' })
-  expect((await runBin(online('status'))).stdout).toContain('last backup  2')
+  expect((await runHere(online('status'))).stdout).toContain('last backup  2')
 })
 
 test('what differs is shown, written and then the same', async () => {
-  await runBin(['db', 'create', 'mixed', '-H', url])
-  const diff = (...more: string[]) => runBin(['debug', 'diff', other, url, '--db', 'd', '--json', ...more])
+  await runHere(['db', 'create', 'mixed', '-H', url])
+  const diff = (...more: string[]) => runHere(['debug', 'diff', other, url, '--db', 'd', '--json', ...more])
   const preview = await diff('--fix')
   expect(JSON.parse(preview.stdout).fix).toMatchObject({ copied_rows: null, parts: [{ measurement: 'cpu' }] })
   const fixed = await diff('--fix', '--yes')
@@ -229,14 +230,14 @@ test('a torn log is told, and cut after a copy', async () => {
   const torn = path.join(folder, 'torn')
   cpSync(stopped, torn, { recursive: true })
   await tearLog(torn)
-  const wal = (...more: string[]) => runBin(['debug', 'wal', '--data-dir', torn, '--json', ...more])
+  const wal = (...more: string[]) => runHere(['debug', 'wal', '--data-dir', torn, '--json', ...more])
   expect(await wal()).toMatchObject({ exit: mismatch.code })
   expect(await wal('--repair')).toMatchObject({ exit: usage.code })
   const repaired = await wal('--repair', '--yes')
   expect(repaired, repaired.stdout).toMatchObject({ exit: 0 })
   expect(existsSync(JSON.parse(repaired.stdout).repaired_copy)).toBe(true)
   expect(await wal()).toMatchObject({ exit: 0 })
-  expect(await runBin(['debug', 'status', '--data-dir', torn])).toMatchObject({ exit: 0 })
+  expect(await runHere(['debug', 'status', '--data-dir', torn])).toMatchObject({ exit: 0 })
 })
 
 /** A record that ends too soon, behind the last good one. */

@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../../src/cli/failure/exit-codes.js'
-import { requireBuild, runBin } from '../../support/built-bin.js'
+import { requireBuild } from '../../support/built-bin.js'
 import { pollUntil } from '../../support/poll-until.js'
+import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-fault-'))
@@ -25,8 +26,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-const fault = (server: ServedBin, ...args: string[]) => runBin(['debug', 'fault', ...args, '-H', server.url])
-const write = () => runBin(['write', '-d', 'd', 'cpu v=1', '-H', dev.url])
+const fault = (server: ServedBin, ...args: string[]) => runHere(['debug', 'fault', ...args, '-H', server.url])
+const write = () => runHere(['write', '-d', 'd', 'cpu v=1', '-H', dev.url])
 
 test('a disk that seems full refuses a write until it is cleared or its time is over', async () => {
   expect(await write()).toMatchObject({ exit: 0 })
@@ -34,7 +35,7 @@ test('a disk that seems full refuses a write until it is cleared or its time is 
   expect(made, made.stderr).toMatchObject({ exit: 0 })
   expect(made.stdout).toContain('disk-full')
   expect(await write()).toMatchObject({ exit: EXIT_CODES['no-space'].code })
-  expect(await runBin(['debug', 'status', '--check', '-H', dev.url])).toMatchObject({ exit: EXIT_CODES.mismatch.code })
+  expect(await runHere(['debug', 'status', '--check', '-H', dev.url])).toMatchObject({ exit: EXIT_CODES.mismatch.code })
   expect(dev.log()).toContain('FAULT INJECTED')
   expect(await fault(dev, '--clear', 'all')).toMatchObject({ exit: 0 })
   expect(await write()).toMatchObject({ exit: 0 })
@@ -45,11 +46,11 @@ test('a disk that seems full refuses a write until it is cleared or its time is 
 
 test('connections that are dropped are told as such, until the fault is cleared', async () => {
   await fault(dev, 'drop-queries', '--for', '10m')
-  const asked = await runBin(['query', '-e', 'SHOW DATABASES', '-H', dev.url])
+  const asked = await runHere(['query', '-e', 'SHOW DATABASES', '-H', dev.url])
   expect(asked).toMatchObject({ exit: EXIT_CODES.unreachable.code })
   expect(await fault(dev, '--clear', '99')).toMatchObject({ exit: EXIT_CODES.missing.code })
   expect(await fault(dev, '--clear', 'all')).toMatchObject({ exit: 0, stdout: 'no fault is active\n' })
-  expect(await runBin(['query', '-e', 'SHOW DATABASES', '-H', dev.url])).toMatchObject({ exit: 0 })
+  expect(await runHere(['query', '-e', 'SHOW DATABASES', '-H', dev.url])).toMatchObject({ exit: 0 })
 })
 
 test('a server that was not started for it takes no fault', async () => {
@@ -60,7 +61,7 @@ test('a server that was not started for it takes no fault', async () => {
   expect((await fetch(`${production.url}/api/v1/faults?kind=disk-full&for_ms=1000`, { method: 'POST' })).status).toBe(
     404,
   )
-  expect(await runBin(['write', '-d', 'd', 'cpu v=1', '-H', production.url])).toMatchObject({
+  expect(await runHere(['write', '-d', 'd', 'cpu v=1', '-H', production.url])).toMatchObject({
     exit: EXIT_CODES.missing.code,
   })
 })

@@ -6,6 +6,7 @@ import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { openTestEngine } from '../../engine/open-test-engine.js'
 import { selectParquet } from '../../operations/transfer/table/make-parquet.js'
+import { repetitions } from '../../support/repetitions.js'
 import { at, serveImports } from './run-import.js'
 
 const open = serveImports()
@@ -100,7 +101,7 @@ test('--duplicates keep stores every row, moves only repeated ones, and gives th
       expect(await place.points()).toEqual(expected.sort())
     },
   )
-  await fc.assert(check, { seed: 24, numRuns: 20 })
+  await fc.assert(check, { seed: 24, numRuns: repetitions({ short: 6, long: 20 }) })
 })
 
 test('a resumed import moves rows as the first run would have', async () => {

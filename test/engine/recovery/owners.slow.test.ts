@@ -1,6 +1,6 @@
 /**
- * Whose files a data directory has. Only root can give files away, and act as another user for a while. Slow tests have a
- * process of their own, which the changed module below needs.
+ * Whose files a data directory has. Only root can give files away, and act as another user for a while. vitest.config.ts gives
+ * this file a process of its own, which the mock below needs.
  */
 
 import { chown, lstat, mkdtemp, readdir, rm } from 'node:fs/promises'

@@ -9,6 +9,7 @@ import { Storage } from '../../../src/engine/storage/storage.js'
 import { TableReader } from '../../../src/engine/storage/table-reader.js'
 import { Wal } from '../../../src/engine/wal/wal.js'
 import { Random } from '../../conformance/harness/random.js'
+import { repetitions } from '../../support/repetitions.js'
 import { openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 
@@ -236,7 +237,7 @@ test.each([
   const expected = [new Set<number>(), new Set<number>(), new Set<number>()]
   const churn = async (numbers: Set<number>, writer: number): Promise<void> => {
     const name = `m${writer}`
-    for (let round = 0; round < 15; round++) {
+    for (let round = 0; round < repetitions({ short: 6, long: 15 }); round++) {
       const written = range(0, 30).map(() => writer * 1000 + random.below(300))
       await db.write(linesOf(name, written))
       for (const n of written) numbers.add(n)

@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
 import { isHyperbyteBuilt, startHyperbyte } from '../../conformance/hyperbyte.js'
 import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
-import { outcomeOf, runBin, spawnBin } from '../../support/built-bin.js'
+import { outcomeOf, spawnBin } from '../../support/built-bin.js'
+import { runHere } from '../../support/run-here.js'
 import { DATABASE, fillMuch, fillSource, query } from './from-influxd.js'
 
 describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real influxd', () => {
@@ -27,7 +28,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real i
   })
 
   const run = async (...args: string[]) => {
-    const outcome = await runBin(['backfill', ...args, '--json'], { cwd: folder })
+    const outcome = await runHere(['backfill', ...args, '--json'], { cwd: folder })
     return { ...outcome, document: outcome.stdout === '' ? null : JSON.parse(outcome.stdout) }
   }
 
@@ -48,7 +49,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real i
 
   const ask = async (dataDir: string, statements: string, database = DATABASE) =>
     (
-      await runBin(['query', '--data-dir', dataDir, '-d', database, '-e', statements, '--format', 'csv'], {
+      await runHere(['query', '--data-dir', dataDir, '-d', database, '-e', statements, '--format', 'csv'], {
         cwd: folder,
       })
     ).stdout
@@ -87,7 +88,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real i
   test('verification notices one value that differs', async () => {
     await fill('wrong', '--on-type-conflict', 'keep')
     const line = 'types,host=b f=1e301 1700000000000000003'
-    await runBin(['write', '--data-dir', 'wrong', '-d', DATABASE, line], { cwd: folder })
+    await runHere(['write', '--data-dir', 'wrong', '-d', DATABASE, line], { cwd: folder })
     const { exit, document } = await run('verify', '--state', 'wrong-state', '--sample', '100%')
     expect(exit).toBe(8)
     expect(document.differences).toMatchObject([{ measurement: 'types', field: 'f float' }])
@@ -105,7 +106,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real i
         child.kill('SIGKILL')
         await ended
       }
-      const last = await runBin(args, { cwd: folder })
+      const last = await runHere(args, { cwd: folder })
       expect(last.exit, last.stderr).toBe(0)
       const verified = await run('verify', '--state', 'much-state', '--sample', '100%')
       expect(verified.document).toMatchObject({ differences: [], points: 60 * 2000 * 3 })
@@ -156,7 +157,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real i
   test('an export of ours reads back into influxd by its own shell without loss', async () => {
     await fill('round', '--on-type-conflict', 'keep')
     const measurements = ['types', 'größe 中', 'same'].flatMap((name) => ['-m', name])
-    const exported = await runBin(
+    const exported = await runHere(
       ['export', '--data-dir', 'round', '-d', DATABASE, ...measurements, '--out', 'lines'],
       { cwd: folder },
     )
@@ -177,7 +178,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real i
     const text =
       '# DDL\nCREATE DATABASE shop WITH NAME autogen\n# DML\n# CONTEXT-DATABASE:shop\n# CONTEXT-RETENTION-POLICY:autogen\nm v=1i,s="a\n# CONTEXT-DATABASE: no" 1\nm v=2i 2\n'
     writeFileSync(join(folder, 'x.export'), text)
-    const loaded = await runBin(['backfill', 'load', '--from-export', '-', '--data-dir', 'shop', '--json'], {
+    const loaded = await runHere(['backfill', 'load', '--from-export', '-', '--data-dir', 'shop', '--json'], {
       cwd: folder,
       stdin: text,
     })

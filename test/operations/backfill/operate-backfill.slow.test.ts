@@ -9,9 +9,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
 import { isHyperbyteBuilt, startHyperbyte } from '../../conformance/hyperbyte.js'
 import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
-import { runBin, spawnBin } from '../../support/built-bin.js'
+import { spawnBin } from '../../support/built-bin.js'
 import { listen } from '../../support/listen.js'
 import { pollUntil } from '../../support/poll-until.js'
+import { runHere } from '../../support/run-here.js'
 import { Spoken } from '../../support/spoken.js'
 import { query, write } from './from-influxd.js'
 
@@ -55,7 +56,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
     write(source, '', [`${measurement},host=a v=${value} ${BigInt(Date.now()) * 1_000_000n}`], DATABASE)
 
   test('--follow copies what comes in, also what came in while nobody followed', async () => {
-    const args = [...argsOf('followed'), '--follow', '--interval', '1s', '--overlap', '10s', '--progress', 'plain']
+    const args = [...argsOf('followed'), '--follow', '--interval', '1s', '--overlap', '4s', '--progress', 'plain']
     const first = start(args)
     await first.says('existing points are copied; copying new ones every 1 s')
     expect(await countIn('followed', 'load')).toBe(HOUR_COUNT * ROWS_PER_HOUR)
@@ -69,7 +70,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
 
     await pointNow('live', 3)
     // Longer than the overlap: only the journal knows from when on.
-    await sleep(12_000)
+    await sleep(5000)
     const second = start(args)
     await until(async () => (await countIn('followed', 'live')) === 3)
     second.child.kill('SIGTERM')
@@ -106,7 +107,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
     run.child.kill('SIGINT')
     expect(await run.exit).toBe(130)
     expect(await countIn('quiet', 'load')).toBe(0)
-    const wrong = await runBin([...argsOf('quiet'), '--quiet-hours', '8-18'], { cwd: folder })
+    const wrong = await runHere([...argsOf('quiet'), '--quiet-hours', '8-18'], { cwd: folder })
     expect(wrong.stderr).toContain('--quiet-hours 08:00-18:00')
     expect(wrong.exit).toBe(2)
   })
@@ -137,18 +138,18 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
 
   test('--redo puts right what was changed in the target, and nothing else is read again', async () => {
     const args = argsOf('redone')
-    await runBin(args, { cwd: folder })
+    await runHere(args, { cwd: folder })
     const verify = async () =>
-      await runBin(['backfill', 'verify', '--state', 'redone', '--sample', '100%'], { cwd: folder })
+      await runHere(['backfill', 'verify', '--state', 'redone', '--sample', '100%'], { cwd: folder })
     expect((await verify()).exit).toBe(0)
     const [wrong] = hourOfLines(3)
     await fetch(`${target.url}/write?db=redone`, { method: 'POST', body: wrong.replace(/v=[\d.]+/, 'v=-1') })
     expect((await verify()).exit).toBe(8)
     const range = `load@${timeOf(3)}..${timeOf(4)}`
-    const again = await runBin([...args, '--redo', range, '--json'], { cwd: folder })
+    const again = await runHere([...args, '--redo', range, '--json'], { cwd: folder })
     expect(JSON.parse(again.stdout)).toMatchObject({ slices: 1, rows: ROWS_PER_HOUR })
     expect((await verify()).exit).toBe(0)
-    const unknown = await runBin([...args, '--redo', 'nothing'], { cwd: folder })
+    const unknown = await runHere([...args, '--redo', 'nothing'], { cwd: folder })
     expect(unknown).toMatchObject({ exit: 6, stderr: expect.stringContaining('no measurement nothing') })
   })
 
@@ -172,7 +173,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
     await query(source, `CREATE USER ada WITH PASSWORD 'old'; CREATE USER "o\\"b" WITH PASSWORD 'old'`)
     await query(source, `GRANT READ ON ${DATABASE} TO ada; GRANT ALL PRIVILEGES TO "o\\"b"`)
     const args = [...argsOf('peopled'), '--users']
-    const first = await runBin(args, { cwd: folder })
+    const first = await runHere(args, { cwd: folder })
     expect(first.exit, first.stderr).toBe(0)
     const file = join(folder, 'peopled', 'new-passwords')
     expect(first.stderr).toContain('new-passwords')
@@ -186,7 +187,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
         { series: [{ values: [['peopled', 'READ']] }] },
       ],
     })
-    const second = await runBin(args, { cwd: folder })
+    const second = await runHere(args, { cwd: folder })
     expect(second).toMatchObject({ exit: 0, stderr: expect.not.stringContaining('warning') })
     expect(readFileSync(file, 'utf8')).toBe(passwords)
   })
@@ -201,7 +202,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
     await write(source, '', [`mixed,host=a v=2i ${startNs(1)}`], DATABASE)
     const name = `mixed-${choice}`
     const flags = ['-m', 'mixed', '--on-type-conflict', choice, '--errors-file', `${name}.lp`]
-    const run = await runBin([...argsOf(name), ...flags], { cwd: folder })
+    const run = await runHere([...argsOf(name), ...flags], { cwd: folder })
     await query(source, 'DROP MEASUREMENT mixed', DATABASE)
     expect(run.exit, run.stderr).toBe(exit)
     if (fields === null) {
@@ -217,7 +218,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
     await write(source, '', [`mixed,host=a v=1.5 ${startNs(0)}`], DATABASE)
     await write(source, '', [`mixed,host=a v=2i ${startNs(1)}`], DATABASE)
     const args = argsOf('undecided')
-    const first = await runBin(args, { cwd: folder })
+    const first = await runHere(args, { cwd: folder })
     expect(first.exit, first.stderr).toBe(3)
     expect(first.stderr).toContain(`${DATABASE}: mixed is not copied, because the field mixed.v`)
     expect(first.stderr).toContain('--on-type-conflict')
@@ -228,7 +229,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
     following.child.kill('SIGINT')
     await following.exit
     expect(await countIn('undecided', 'mixed')).toBe(0)
-    const second = await runBin([...args, '--on-type-conflict', 'keep'], { cwd: folder })
+    const second = await runHere([...args, '--on-type-conflict', 'keep'], { cwd: folder })
     await query(source, 'DROP MEASUREMENT mixed', DATABASE)
     expect(second.exit, second.stderr).toBe(0)
     expect(await countIn('undecided', 'mixed')).toBeGreaterThan(0)

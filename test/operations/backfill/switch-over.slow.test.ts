@@ -3,12 +3,14 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
 import { isHyperbyteBuilt, startHyperbyte } from '../../conformance/hyperbyte.js'
 import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
-import { runBin, spawnBin } from '../../support/built-bin.js'
+import { spawnBin } from '../../support/built-bin.js'
 import { pollUntil } from '../../support/poll-until.js'
+import { runHere } from '../../support/run-here.js'
 import { Spoken } from '../../support/spoken.js'
 import { query, write } from './from-influxd.js'
 
@@ -38,7 +40,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a switch from influxd', 
     rmSync(folder, { recursive: true, force: true })
   })
 
-  const run = (...args: string[]) => runBin(args, { cwd: folder })
+  const run = (...args: string[]) => runHere(args, { cwd: folder })
   const verify = () => run('backfill', 'verify', '--state', 'all', '--json')
   const placesOf = ({ stdout }: { readonly stdout: string }) =>
     (JSON.parse(stdout) as { differences: Record<string, string>[] }).differences.map(
@@ -124,8 +126,14 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a switch from influxd', 
       await write(source, 'week', [`hay v=1 ${ago(2)}`], 'barn')
       await write(source, '', [`older v=1 ${ago(400)}`, `milk,cow=c v=3 ${ago(0)}`], 'barn')
       await write(source, '', [`n v=1 ${ago(5)}`], 'newest')
+      // The follower rests twenty times as long as its last count took, so this test must leave it the cores.
+      const hasOldPoints = async () => {
+        await sleep(500)
+        const answer = await query(target, 'SELECT v FROM barn..older, barn.week.hay, newest..n').catch(() => '')
+        return JSON.stringify(answer).match(/"values"/g)?.length === 3
+      }
       await pollUntil(
-        async () => (await verify()).exit === 0,
+        async () => (await hasOldPoints()) && (await verify()).exit === 0,
         () => following.stderr,
       )
     } finally {
@@ -189,7 +197,7 @@ test.runIf(isInfluxdInstalled && isHyperbyteBuilt)(
     const limits = { INFLUXDB_HTTP_AUTH_ENABLED: 'true', INFLUXDB_COORDINATOR_MAX_SELECT_SERIES: '10' }
     const folder = mkdtempSync(join(tmpdir(), 'hyperbyte-limited-'))
     const [source, target] = await Promise.all([startInfluxd('tsi1', '', limits), startHyperbyte()])
-    const run = (...args: string[]) => runBin(args, { cwd: folder })
+    const run = (...args: string[]) => runHere(args, { cwd: folder })
     try {
       await query(source, `CREATE USER root WITH PASSWORD 'p@ss' WITH ALL PRIVILEGES`)
       const withName = source.url.replace('://', '://root:p%40ss@')

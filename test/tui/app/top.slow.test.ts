@@ -40,7 +40,7 @@ async function load(url: string): Promise<void> {
       await fetch(`${url}/query?db=telegraf&q=${text}`)
         .then((answer) => answer.text())
         .catch(() => '')
-    await sleep(50)
+    await sleep(200)
   }
 }
 

@@ -3,6 +3,7 @@ import { buildFrame } from '../../../src/tui/frame/build-frame.js'
 import { VIEW_IDS } from '../../../src/tui/model/view-id.js'
 import { lineWidth, plainText } from '../../../src/tui/text/line.js'
 import { fc } from '../../support/fixed-random.js'
+import { repetitions } from '../../support/repetitions.js'
 import { CONDITIONS, press } from '../open-top.js'
 
 const OPENED = Object.fromEntries(Object.entries(CONDITIONS).map(([name, open]) => [name, open({})] as const))
@@ -33,7 +34,7 @@ describe('any frame', () => {
           }
         },
       ),
-      { numRuns: 200 },
+      { numRuns: repetitions({ short: 70, long: 200 }) },
     )
   })
 

@@ -5,6 +5,7 @@ import type { TopState } from '../../../src/tui/model/top-state.js'
 import { VIEW_IDS } from '../../../src/tui/model/view-id.js'
 import { shownTable } from '../../../src/tui/views/views.js'
 import { fc } from '../../support/fixed-random.js'
+import { repetitions } from '../../support/repetitions.js'
 import { CONDITIONS, frameText, freshState, press, sampleEvent, stateAfter, typeText } from '../open-top.js'
 import { degradedSample, emptySample, healthySample } from '../samples.js'
 
@@ -58,7 +59,7 @@ describe('random keys', () => {
         state = press(state, 'escape '.repeat(10)).state
         expect([state.view, state.crumbs.length, state.input]).toEqual(['overview', 0, null])
       }),
-      { numRuns: 150 },
+      { numRuns: repetitions({ short: 50, long: 150 }) },
     )
   })
 })

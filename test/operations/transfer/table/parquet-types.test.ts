@@ -2,6 +2,7 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { repetitions } from '../../../support/repetitions.js'
 import { makeParquet, type ParquetType, selectParquet } from './make-parquet.js'
 import { readTables, refusalOf } from './read-tables.js'
 
@@ -135,7 +136,7 @@ test('the values of every flat type come back equal, beside times of every unit'
     }))
     expect((await readTables({ 'm.parquet': bytes })).rows).toEqual(expected)
   })
-  await fc.assert(check, { seed: 24, numRuns: 15, endOnFailure: true })
+  await fc.assert(check, { seed: 24, numRuns: repetitions({ short: 6, long: 15 }), endOnFailure: true })
 })
 
 const SECOND = [{ type: 'INT64' }, [1_700_000_000n]] as const
