@@ -124,6 +124,16 @@ const CASES: readonly Case[] = [
     points: [`m v=1i ${A}`],
   },
   {
+    what: 'lists that are columns',
+    files: json({ time: [ISO_A, ISO_B], v: [1, 2] }),
+    points: [`m v=1i ${A}`, `m v=2i ${B}`],
+  },
+  {
+    what: 'an object whose lists are columns',
+    files: json({ units: { time: 'iso8601' }, hourly: { time: [ISO_A, ISO_B], v: [1, null], w: [3, 4] } }),
+    points: [`m v=1i,w=3i ${A}`, `m w=4i ${B}`],
+  },
+  {
     what: 'a list that is not there',
     files: json({ a: { b: [{ time: ISO_A, v: 1 }] } }),
     flags: '--rows b',
@@ -219,12 +229,37 @@ test.each<[string, Files, string, string[]]>([
     'm.json',
     [`m v=1i ${A}`],
   ],
+  [
+    'a second sheet with values',
+    {
+      'm.xlsx': makeWorkbook({
+        April: [
+          ['time', 'v'],
+          [ISO_B, 2],
+        ],
+        Empty: [],
+        May: [
+          ['time', 'v'],
+          [ISO_A, 1],
+        ],
+      }),
+    },
+    'm.xlsx',
+    [`m v=1i ${A}`],
+  ],
   ['numbers in quotes', { 'm.json': JSON.stringify({ time: ISO_A, v: '1.5' }) }, 'm.json', [`m v=1.5 ${A}`]],
 ])('the first flag of the warning about %s helps', async (_, files, words, points) => {
   const place = await open(files)
   const [flag] = /--[a-z-]+ \S+/.exec((await place.run(`${words} --dry-run`)).stderr)!
   expect(await place.run(`${words} ${flag}`)).toMatchObject({ exit: 0 })
   expect(await place.points()).toEqual(points)
+})
+
+test.each(['', '--rows data'])('keys beside a list become tags when --tags names them %s', async (flags) => {
+  const page = (meter: string, v: number) => JSON.stringify({ meter, at: { site: 'x' }, data: [{ time: ISO_A, v }] })
+  const place = await open({ 'm.jsonl': `${page('a', 1)}\n${page('b', 2)}\n` })
+  await place.run(`m.jsonl --tags meter --map at.site=tag:site ${flags}`)
+  expect(await place.points()).toEqual([`m,meter=a,site=x v=1i ${A}`, `m,meter=b,site=x v=2i ${A}`])
 })
 
 test('--direct is refused with a pointer to --data-dir', async () => {

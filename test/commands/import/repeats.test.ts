@@ -64,7 +64,7 @@ test('rows that repeat a point only get a warning, and rows that complete one no
   ]
   const place = await open({ 'a.csv': table('s,v', rows), 'b.csv': table('s,w', rows), 'c.csv': table('t,u', rows) })
   expect(await place.run('a.csv b.csv -m m')).toMatchObject({ exit: 0, stderr: expect.stringContaining('2 of 4 rows') })
-  expect((await place.run('a.csv c.csv -m m --duplicates keep')).stderr).not.toMatch(/warning|moved/)
+  expect((await place.run('a.csv c.csv -m m --duplicates keep')).stderr).not.toMatch(/another row|moved/)
   expect(await place.points()).toHaveLength(2)
 })
 
@@ -102,6 +102,14 @@ test('--duplicates keep stores every row, moves only repeated ones, and gives th
     },
   )
   await fc.assert(check, { seed: 24, numRuns: repetitions({ short: 6, long: 20 }) })
+})
+
+test('--duplicates keep warns when its series have points in its time range', async () => {
+  const row = (ns: number, host: string) => table('host,id', [[ns, host, ns]])
+  const place = await open({ 'a.csv': row(0, 'a'), 'later.csv': row(1e9, 'a'), 'other.csv': row(0, 'b') })
+  const run = async (file: string) => (await place.run(`${file}.csv -m m --tags host --duplicates keep`)).stderr
+  for (const file of ['a', 'later', 'other']) expect(await run(file)).not.toContain('warning')
+  expect(await run('a')).toMatch(/m already has points .* --skip-existing COLUMN/)
 })
 
 test('a resumed import moves rows as the first run would have', async () => {

@@ -67,5 +67,8 @@ test('only plain texts that repeat are suggested as tags', async () => {
 test('rows in the hour that clocks show twice are told as such', async () => {
   const rows = ['02:00:00,1', '02:10:00,2', '02:10:00,3', '02:20:00,4'].map((row) => `2024-10-27 ${row}`)
   const warnings = await warningsOf([`time,v\n${rows.join('\n')}\n`], { zone: 'Europe/Zurich' })
-  expect(warnings).toEqual([expect.stringContaining('1 of them is in the hour that clocks show twice')])
+  expect(warnings).toEqual([
+    expect.stringContaining('1 of them is in the hour that clocks show twice'),
+    expect.stringContaining('that hour only once'),
+  ])
 })

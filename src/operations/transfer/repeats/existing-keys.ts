@@ -1,4 +1,4 @@
-/** `--skip-existing COLUMN`: the values of that column, in the files and in the target. */
+/** Reads what the target has already: the values of the column of `--skip-existing`, or points in the time of the files. */
 
 import { quoteName } from '../../../client/text/quote-influxql.js'
 import { isValid, type PointColumns } from '../../../engine/index.js'
@@ -11,6 +11,12 @@ import type { PointTable } from '../table/point-table.js'
 export interface KeyName {
   readonly name: string
   readonly isTag: boolean
+}
+
+/** Both ends are included. */
+export interface TimeRange {
+  firstNs: bigint
+  lastNs: bigint
 }
 
 /** Throws `TableFault` unless the column becomes the same tag or field in all tables with rows. null = none has rows. */
@@ -47,17 +53,19 @@ export function keysOf(points: PointColumns, { name, isTag }: KeyName): (row: nu
   return (row) => (field !== undefined && isValid(field.validity, row) ? keyOf(field.values[row]) : null)
 }
 
-/** Reads the points of the target that have the field, or for a tag one point of each series. */
+/** Reads the points of the target that have the field, or for a tag one point of each series. `range`: null = all time. */
 export async function* readExisting(
   place: TablePlace,
   measurement: string,
   { name, isTag }: KeyName,
   signal: AbortSignal,
+  range: TimeRange | null = null,
 ): AsyncGenerator<PointColumns> {
   const types = await typesIn(place, measurement)
   const fields = isTag ? [...types.keys()] : types.has(name) ? [name] : []
   if (fields.length === 0) return
   const picks = fields.map((field) => `${quoteName(field)}::field`).join(', ')
-  const text = `SELECT ${picks} FROM ${sourceIn(place, measurement)} GROUP BY *${isTag ? ' LIMIT 1' : ''}`
+  const where = range === null ? '' : ` WHERE time >= ${range.firstNs} AND time <= ${range.lastNs}`
+  const text = `SELECT ${picks} FROM ${sourceIn(place, measurement)}${where} GROUP BY *${isTag ? ' LIMIT 1' : ''}`
   yield* place.target.readColumns({ text, database: place.database, types, signal })
 }

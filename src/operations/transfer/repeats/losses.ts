@@ -4,7 +4,7 @@
  */
 
 import { quoteForShell } from '../../../client/text/quote-for-shell.js'
-import { isValid, type PointColumns } from '../../../engine/index.js'
+import { isValid, type PointColumns, zoneOffsetOf } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
 import type { ReadingWishes } from '../table/open-tables.js'
 import type { PointTable } from '../table/point-table.js'
@@ -75,7 +75,7 @@ export class Losses {
     this.#zones = this.#zones.filter(({ isTwice }) => isTwice(row.ns))
     for (const field of changed) this.#changes.set(field, (this.#changes.get(field) ?? 0) + 1)
     if (this.#isRepeatedHour(row.ns)) this.#repeatedHourCount++
-    else if (changed.length > 0 && !this.#tables[row.file].isDataFile) this.#lostCount++
+    if (changed.length > 0 && !this.#tables[row.file].isDataFile) this.#lostCount++
   }
 
   /** Returns a warning; null when no row replaces another. Throws `TableFault` when many rows would be lost. */
@@ -84,19 +84,30 @@ export class Losses {
     const table = this.#tables[this.#first.file]
     const place = `the first at ${new Date(Number(this.#first.ns / 1_000_000n)).toISOString()} in ${table.path}`
     const ways = this.#ways(table, rowCount, fieldNames)
-    const advice = ways.map(([flag, effect]) => `${flag} ${effect}`).join('; ')
+    const advice = [...this.#causes(table), ...ways.map(([flag, effect]) => `${flag} ${effect}`)].join('; ')
     if (this.#lostCount >= Math.max(LOST_MIN, rowCount * LOST_SHARE)) {
       throw new TableFault(
         `${this.#lostCount} of ${rowCount} rows have the series and time of another row and other values, so only the last would stay (${place}). ${advice}; ${LAST} accepts the loss`,
-        { answers: [...ways.map(([flag]) => flag), LAST] },
+        { answers: ways.length === 0 && this.#repeatedHourCount > 0 ? [] : [...ways.map(([flag]) => flag), LAST] },
       )
     }
+    return `${this.#count} of ${rowCount} rows have the same series and time as another row, and only the last one of them is kept (${place}); ${advice}`
+  }
+
+  /** What may be wrong where no flag is known to help. */
+  #causes(table: PointTable): string[] {
     const twice = this.#repeatedHourCount
-    const cause =
-      twice === 0
-        ? ''
-        : `; ${twice} of them ${twice === 1 ? 'is' : 'are'} in the hour that clocks show twice when summer ends: only times with an offset, such as +01:00, keep both`
-    return `${this.#count} of ${rowCount} rows have the same series and time as another row, and only the last one of them is kept (${place})${cause}; ${advice}`
+    const times = table.describe(table.measurements[0]).filter(({ role }) => role === 'time')
+    const { zone } = this.#wishes.time
+    const { ns } = this.#first!
+    const isMidnight = (ns + zoneOffsetOf(zone || 'UTC')(ns)) % 86_400_000_000_000n === 0n
+    return [
+      twice > 0 &&
+        `${twice} of them ${twice === 1 ? 'is' : 'are'} in the hour that clocks show twice when summer ends: only one file with both hours in order, or times with an offset such as +01:00, keep both`,
+      times.length === 1 &&
+        isMidnight &&
+        `if a column has the time of day, name it too: --timestamp-column ${quoteForShell(`${times[0].column},COLUMN`)}`,
+    ].filter((cause) => cause !== false)
   }
 
   #ways(
@@ -128,7 +139,11 @@ export class Losses {
         'adds the time of day',
       ],
       chosen.length > 0 && [`--tags ${tagList}`, 'may keep them apart'],
-      this.#wishes.dedupColumn === '' && [KEEP, 'keeps every row, and moves the later ones by a nanosecond'],
+      this.#wishes.dedupColumn === '' &&
+        this.#repeatedHourCount < this.#count && [
+          KEEP,
+          'keeps every row, and moves the later ones by a nanosecond (add --skip-existing COLUMN if deliveries overlap)',
+        ],
     ]
     return ways.filter((way) => way !== false)
   }

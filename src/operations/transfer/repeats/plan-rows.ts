@@ -10,7 +10,7 @@ import type { ProgressSink } from '../../progress.js'
 import type { DamagedFiles } from '../table/damaged-files.js'
 import type { ReadingWishes, TablePlace } from '../table/open-tables.js'
 import type { PointTable, RowBatch } from '../table/point-table.js'
-import { type KeyName, keyNameOf, keysOf, readExisting } from './existing-keys.js'
+import { type KeyName, keyNameOf, keysOf, readExisting, type TimeRange } from './existing-keys.js'
 import { Losses } from './losses.js'
 import { RowFates } from './row-fates.js'
 import { RowSorter, type SortedRow, TARGET } from './row-sorter.js'
@@ -40,7 +40,12 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
   if (duplicates === 'last' && key === null && !isRanked) return new RowFates([])
   const spans = new SeriesSpans()
   if (key === null) {
-    await readAll(tables, options, (batch) => spans.add(batch))
+    const ranges = new Map<string, TimeRange>()
+    await readAll(tables, options, (batch) => {
+      spans.add(batch)
+      if (duplicates === 'keep') widen(ranges, batch)
+    })
+    await warnOfOverlap(ranges, spans, options)
     if (!spans.hasDoubt) return new RowFates([])
   }
   const sorter = await RowSorter.open(reading.tempDir)
@@ -72,6 +77,33 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
     return fates
   } finally {
     sorter.close()
+  }
+}
+
+function widen(ranges: Map<string, TimeRange>, { measurement, timestamps, rowCount }: PointColumns): void {
+  const range = ranges.get(measurement) ?? { firstNs: timestamps[0], lastNs: timestamps[0] }
+  ranges.set(measurement, range)
+  for (const ns of timestamps.subarray(0, rowCount)) {
+    if (ns < range.firstNs) range.firstNs = ns
+    if (ns > range.lastNs) range.lastNs = ns
+  }
+}
+
+/** `--duplicates keep` knows only the rows of the files, so it cannot keep a point of the target. */
+async function warnOfOverlap(
+  ranges: ReadonlyMap<string, TimeRange>,
+  spans: SeriesSpans,
+  { place, signal, progress }: PlanRowsOptions,
+): Promise<void> {
+  if (place === null) return
+  for (const [measurement, range] of ranges) {
+    for await (const points of readExisting(place, measurement, { name: '', isTag: true }, signal, range)) {
+      if (!spans.of(points).some(({ rowCount }) => rowCount > 0)) continue
+      progress.warn(
+        `${measurement} already has points in the series and time range of this import, and --duplicates keep replaces those with the time of a row; --skip-existing COLUMN keeps them, given a column that identifies a row`,
+      )
+      break
+    }
   }
 }
 

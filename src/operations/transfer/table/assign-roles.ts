@@ -13,7 +13,7 @@ export interface RoleWishes {
   readonly maps: readonly string[]
   readonly tags: readonly string[]
   /**
-   * One column, or two when day and time of day are separate; also as one text with a comma. None = names and cells
+   * One column, or several with the parts of the time; also as one text with a comma. None = names and cells
    * decide.
    */
   readonly timestampColumns: readonly string[]
@@ -146,7 +146,8 @@ export function timeFlagsOf(
     const texts = rows.flatMap((row) => (row[index] === null ? [] : startOfPeriod(String(row[index]))))
     const isCount = texts.length > 0 && texts.every((text) => /^\s*[12]\d{9,18}(?:\.\d+)?\s*$/.test(text))
     const isDay = texts.every((text) => (parseTime(text)?.clockNs ?? 0n) === 0n)
-    return { name, shape: shapeOf(texts), isCount, isDay }
+    const isDigitClock = CLOCK_NAMES.test(name) && texts.every((text) => /^\s*\d{1,4}\s*$/.test(text))
+    return { name, shape: isDigitClock ? 'clock' : shapeOf(texts), isCount, isDay }
   })
   const clock = columns.find(({ shape }) => shape === 'clock')
   const dates = columns
@@ -164,9 +165,9 @@ export function namesIn({ tags, maps, timestampColumns }: RoleWishes): string[] 
   return [...tags, ...maps.map((text) => parseMap(text)[0]), ...times]
 }
 
-/** 0 to 24, without minutes. */
+/** 0 to 25, without minutes: meters count the hours of the day on which clocks go back. */
 function isHour(cell: Cell): boolean {
-  return cell === null || (/^\s*\d{1,2}\s*$/.test(String(cell)) && Number(cell) <= 24)
+  return cell === null || (/^\s*\d{1,2}\s*$/.test(String(cell)) && Number(cell) <= 25)
 }
 
 /** One cell in so many may be something else: reports end with rows such as `Total`. */

@@ -11,6 +11,7 @@ import {
 import type { Cell } from './cell.js'
 import type { FieldDecision } from './fields/field-types.js'
 import type { RowLayout } from './row-layout.js'
+import type { SeenHour } from './values/local-clock.js'
 import { isNoValue, readBoolean, readFloat, readInteger } from './values/read-number.js'
 
 export interface PointRows {
@@ -30,6 +31,7 @@ export interface DecidedField extends FieldDecision {
 /** Counts cells that cannot be read as the type that the user or the file named. */
 export class LostCells {
   readonly #counts = new Map<string, number>()
+  readonly unsureHours = new Set<SeenHour>()
 
   add({ name, type }: DecidedField, count: number): void {
     const what = `values of ${name} cannot be read as ${type} and were left out`
@@ -37,7 +39,14 @@ export class LostCells {
   }
 
   get warnings(): readonly string[] {
-    return [...this.#counts].map(([what, count]) => `${count} ${what}`)
+    const warnings = [...this.#counts].map(([what, count]) => `${count} ${what}`)
+    const [hour] = this.unsureHours
+    if (hour === undefined) return warnings
+    const clock = new Date(Number(hour.firstNs / 1_000_000n)).toISOString().slice(0, 16).replace('T', ' ')
+    return [
+      ...warnings,
+      `${clock} is in the hour that clocks show twice, and the file has that hour only once, so its rows may be an hour off and replace other points; import both hours as one file, or write times with an offset`,
+    ]
   }
 }
 

@@ -2,11 +2,11 @@
 
 import { quoteForShell } from '../../../client/text/quote-for-shell.js'
 import type { FieldType } from '../../../engine/index.js'
-import { type Cell, type Heading, type Role, TableFault } from './cell.js'
-import { startOfPeriod, type TimeUnit } from './values/read-time.js'
+import { type Heading, type Role, TableFault } from './cell.js'
+import type { TimeUnit } from './values/read-time.js'
 
 export interface RowLayout {
-  /** The column of the time, or those of day and time of day; empty when these rows have no time. */
+  /** The column of the time, or those of its parts; empty when these rows have no time. */
   readonly times: readonly number[]
   /** The unit of the time, when the file tells it. */
   readonly timeUnit: TimeUnit
@@ -68,14 +68,4 @@ function refuseTwice(wanted: readonly string[], what: string, names: readonly st
     : ''
   const answers = isOneName ? [`--map ${quoteForShell(`${twice}_1=${what}:${twice}_1`)}`] : []
   throw new TableFault(`two columns are the ${what} ${twice}${advice}`, { answers })
-}
-
-/** The cell with the row's time; null when it has none. */
-export function timeCell(row: readonly Cell[], times: readonly number[]): Cell {
-  if (times.length < 2) return times.length === 0 ? null : row[times[0]]
-  const [day, clock] = times.map((index) => row[index])
-  if (day === null || clock === null) return null
-  // Spreadsheets write a day with the time 00:00, which the clock replaces.
-  const date = String(day).replace(/[T ]00:00(?::00(?:\.0+)?)?$/, '')
-  return `${date} ${startOfPeriod(String(clock))}${/^\s*\d{1,2}\s*$/.test(String(clock)) ? ':00' : ''}`
 }

@@ -4,13 +4,15 @@
  */
 
 import { quoteForShell } from '../../../client/text/quote-for-shell.js'
-import { assignRoles, indexOfName, namesIn, type RoleWishes, timeFlagsOf } from './assign-roles.js'
+import { assignRoles, indexOfName, namesIn, type RoleWishes, TIMESTAMP_NAMES, timeFlagsOf } from './assign-roles.js'
 import { type Heading, type Role, type RowBlock, TableFault } from './cell.js'
 import { layOut, type RowLayout } from './row-layout.js'
+import type { TimeWishes } from './values/decide-time.js'
 import type { TimeUnit } from './values/read-time.js'
 
 export interface TableColumnsOptions {
   readonly roles: RoleWishes
+  readonly time: TimeWishes
   /** Keys of the tags that the target's measurement has. */
   readonly tagKeys: ReadonlySet<string>
   /** A column may be missing in some rows: JSON leaves out keys without a value. */
@@ -24,6 +26,10 @@ interface SeenColumn {
   readonly role: Role
 }
 
+const PART_NAMES = /^(?:mi|mm|min|minut[aeo]?|minute[ns]|ss|sec|second)$/i
+/** A list of times, in an object whose lists are columns. */
+const TIME_LIST = new RegExp(`^(?:(.+)_)?(?:${TIMESTAMP_NAMES.join('|')})$`, 'i')
+
 export class TableColumns {
   readonly #options: TableColumnsOptions
   /** By role and name. */
@@ -36,6 +42,7 @@ export class TableColumns {
   #layout: { readonly heading: Heading; readonly layout: RowLayout } | null = null
   /** Unit of times, when the file itself tells it. */
   timeUnit: TimeUnit = 'auto'
+  readonly remarks = new Set<string>()
 
   constructor(options: TableColumnsOptions) {
     this.#options = options
@@ -59,7 +66,11 @@ export class TableColumns {
   get otherTimes(): readonly string[] {
     if (this.#first === null) return []
     const { heading, rows } = this.#first
-    const lists = heading.names.filter((_, at) => this.#options.isSparse && String(rows[0][at]).startsWith('[{'))
+    const lists = heading.names.flatMap((name, at) => {
+      const text = this.#options.isSparse ? String(rows[0][at]) : ''
+      if (text.startsWith('[{')) return name
+      return text.startsWith('[') && TIME_LIST.test(name) ? name.replace(TIME_LIST, '$1') || '.' : []
+    })
     return [
       ...lists.map((name) => `--rows ${quoteForShell(name)}`),
       ...timeFlagsOf(heading.names, rows, this.#timeNames),
@@ -79,6 +90,7 @@ export class TableColumns {
       dedupColumn === '' || indexOfName(heading.names, dedupColumn) !== -1 ? missing : [...missing, dedupColumn]
     if (lacking.length > 0 && !isSparse) throw missingColumn(lacking[0], heading.names)
     const layout = layOut(heading, roles)
+    this.#checkParts(heading, rows, layout)
     for (const name of lacking) this.#missing.add(name)
     for (const name of [...namesIn(asked), dedupColumn])
       if (indexOfName(heading.names, name) !== -1) this.#found.add(name)
@@ -92,6 +104,24 @@ export class TableColumns {
     if (layout.timeUnit !== 'auto') this.timeUnit = layout.timeUnit
     this.#layout = { heading, layout }
     return layout
+  }
+
+  /** More than two parts of a time need a pattern. A part that is left out gets a remark. */
+  #checkParts({ names }: Heading, rows: RowBlock['rows'], { times, fields }: RowLayout): void {
+    const parts = times.map((index) => names[index])
+    if (times.length > 2 && !this.#options.time.format.includes('%')) {
+      throw new TableFault(
+        `a time in the columns ${parts.join(', ')} needs --timestamp-format with a space between the cells, such as "%Y-%m-%d %H %M" or "%Y-%m-%d %I:%M %p"`,
+        { answers: ['--timestamp-format PATTERN'] },
+      )
+    }
+    const next = fields.find(({ index, type }) => type === null && index - 1 === times.at(-1))
+    if (next === undefined || rows.length === 0) return
+    const name = names[next.index]
+    const isPart = times.length > 1 && PART_NAMES.test(name) && !names.some((other) => /^max$/i.test(other))
+    if (!isPart && !rows.every((row) => /^\s*[ap]\.?m\.?\s*$/i.test(String(row[next.index])))) return
+    const flag = `--timestamp-column ${quoteForShell([...parts, name].join(','))}`
+    this.remarks.add(`${name} is stored as a field; if it is a part of the time, add ${flag}`)
   }
 
   /** Runs the checks that need all rows. Throws `TableFault`. */

@@ -10,12 +10,13 @@ import { FieldDecisions } from './fields/field-decisions.js'
 import type { ExistingTypes, FieldSurvey } from './fields/field-types.js'
 import { type DecidedField, LostCells, makePoints } from './make-points.js'
 import { type ColumnFate, NO_TIME, type PointTable, type RowBatch } from './point-table.js'
-import { type RowLayout, timeCell } from './row-layout.js'
+import type { RowLayout } from './row-layout.js'
 import { TableColumns, type TableColumnsOptions } from './table-columns.js'
 import { TimeProfile, type TimeWishes, UTC_ASSUMED } from './values/decide-time.js'
 import { localToUtc } from './values/local-clock.js'
 import type { IsMark } from './values/missing-marks.js'
 import { readTime, type TimeFormat } from './values/read-time.js'
+import { type TimeCell, timeCellOf } from './values/time-cell.js'
 
 export interface TextTableOptions extends TableColumnsOptions {
   readonly path: string
@@ -50,6 +51,7 @@ interface RowGroup {
 export class TextTable implements PointTable {
   readonly #options: TextTableOptions
   readonly #times: TimeProfile
+  readonly #timeCell: TimeCell
   readonly #columns: TableColumns
   readonly #measurements = new Set<string>()
   #timeFormat: TimeFormat | null = null
@@ -63,6 +65,7 @@ export class TextTable implements PointTable {
   constructor(options: TextTableOptions) {
     this.#options = options
     this.#times = new TimeProfile(options.time.format)
+    this.#timeCell = timeCellOf(options.time)
     this.#columns = new TableColumns(options)
   }
 
@@ -83,7 +86,9 @@ export class TextTable implements PointTable {
       const layout = this.#columns.layoutOf(block)
       hasRows = true
       const { rows, lines, heading } = block
-      const isTimed = rows.map((row, index) => this.#times.add(timeCell(row, layout.times), lines[index]))
+      const isTimed = rows.map((row, index) =>
+        this.#times.add(this.#timeCell(row, layout.times), lines[index], layout.times.length),
+      )
       for (const group of this.#groupsOf(block, layout)) {
         this.#measurements.add(group.measurement)
         for (const { index, name, type } of layout.fields) {
@@ -131,7 +136,7 @@ export class TextTable implements PointTable {
   async *#timedBlocks(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<TimedBlock> {
     const format = this.#timeFormat!
     let series: () => string = () => ''
-    const toUtc = localToUtc(this.#options.time.zone, () => series())
+    const toUtc = localToUtc(this.#options.time.zone, () => series(), this.#lost.unsureHours)
     for await (const block of this.#blocks(refuse)) {
       signal.throwIfAborted()
       const layout = this.#columns.layoutOf(block)
@@ -139,7 +144,7 @@ export class TextTable implements PointTable {
       const identity = identityOf(layout)
       const isTimed = block.rows.map((row, index) => {
         series = () => seriesKey(row, identity)
-        const cell = timeCell(row, layout.times)
+        const cell = this.#timeCell(row, layout.times)
         const ns = readTime(cell, format, toUtc)
         if (ns !== null) times[index] = ns
         else {
@@ -189,7 +194,7 @@ export class TextTable implements PointTable {
                 `a column has values and no name, so it is called ${column}; --map ${column}=skip leaves it out`,
             )
     if (time.zone === '' && this.#times.isLocal) odd.push(UTC_ASSUMED)
-    return [...(source.remarks ?? []), ...odd, ...this.#fields.oddities]
+    return [...(source.remarks ?? []), ...odd, ...this.#columns.remarks, ...this.#fields.oddities]
   }
 
   get warnings(): readonly string[] {

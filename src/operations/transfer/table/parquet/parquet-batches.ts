@@ -16,10 +16,10 @@ import { pickRows } from '../../pick-rows.js'
 import type { Cell, RefuseLine } from '../cell.js'
 import { type DecidedField, type LostCells, readField } from '../make-points.js'
 import { NO_TIME, type RowBatch } from '../point-table.js'
-import { timeCell } from '../row-layout.js'
 import { localToUtc } from '../values/local-clock.js'
 import type { IsMark } from '../values/missing-marks.js'
 import { readTime, type TimeFormat } from '../values/read-time.js'
+import type { TimeCell } from '../values/time-cell.js'
 import type { ParquetColumn } from './parquet-columns.js'
 import type { ParquetReader } from './parquet-reader.js'
 import { fieldTypeOf, isNumberType, rowsSql, seriesTableSql, timeSql, valueSql } from './parquet-sql.js'
@@ -32,6 +32,7 @@ export interface ParquetMapping {
   readonly format: TimeFormat
   /** Time zone of times without one; '' = UTC. */
   readonly zone: string
+  readonly timeCell: TimeCell
   readonly tags: readonly { readonly index: number; readonly key: string }[]
   readonly fields: readonly DecidedField[]
   /** The column of `--dedup-column`. */
@@ -46,7 +47,7 @@ export async function* readBatches(
   refuse: RefuseLine,
   lost: LostCells,
 ): AsyncGenerator<RowBatch> {
-  const { measurement, columns, times, format, zone, fields, rank } = mapping
+  const { measurement, columns, times, format, zone, timeCell, fields, rank } = mapping
   const tags = mapping.tags.map(({ index }) => columns[index])
   const numbering = new SeriesOfBatch(await readSeries(reader, mapping))
   const ns = times.length === 1 ? timeSql(times[0], format, zone) : null
@@ -60,7 +61,7 @@ export async function* readBatches(
   const collector = await openColumnCollector(['integer', ...picks.map(([, type]) => type)], mapping.rowsPerBlock)
   const places = [...times.keys()]
   let seriesOfRow = (): string => ''
-  const toUtc = localToUtc(zone, () => seriesOfRow())
+  const toUtc = localToUtc(zone, () => seriesOfRow(), lost.unsureHours)
   let firstLine = 1
   const take = (): RowBatch => {
     const { rowCount, columns: collected } = collector.take()

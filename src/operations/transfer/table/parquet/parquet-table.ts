@@ -9,12 +9,13 @@ import { mapTo } from '../fields/field-question.js'
 import type { ExistingTypes, FieldSurvey } from '../fields/field-types.js'
 import { type DecidedField, LostCells } from '../make-points.js'
 import type { ColumnFate, PointTable, RowBatch } from '../point-table.js'
-import { type RowLayout, timeCell } from '../row-layout.js'
+import type { RowLayout } from '../row-layout.js'
 import { TableColumns, type TableColumnsOptions } from '../table-columns.js'
 import { TimeProfile, type TimeWishes, UTC_ASSUMED } from '../values/decide-time.js'
 import type { IsMark } from '../values/missing-marks.js'
 import { isNoValue } from '../values/read-number.js'
 import type { TimeFormat } from '../values/read-time.js'
+import { timeCellOf } from '../values/time-cell.js'
 import { readBatches } from './parquet-batches.js'
 import { listColumns, makeExact, type ParquetColumn, partitionColumn } from './parquet-columns.js'
 import { ParquetReader, type ParquetReaderOptions } from './parquet-reader.js'
@@ -78,6 +79,7 @@ export class ParquetTable implements PointTable {
     const roles = new TableColumns(this.#options)
     this.#layout = roles.layoutOf({ heading, rows: await this.#rows(texts, 'LIMIT 100'), lines: [] })
     roles.check(this.rowCount > 0)
+    this.remarks.push(...roles.remarks)
     const columns: ParquetColumn[] = []
     for (const column of listed) {
       const role: Role = roles.all.find((seen) => seen.column === column.name)!.role
@@ -102,10 +104,11 @@ export class ParquetTable implements PointTable {
       for (const edge of (await this.#rows([`min(${number})`, `max(${number})`]))[0]) profile.add(edge)
     } else {
       const sql = `SELECT ${times.map(({ text }) => text).join(', ')} FROM ${this.#reader.relation}`
+      const timeCell = timeCellOf(wishes)
       let line = 1
       for await (const chunk of this.#reader.stream(sql)) {
         signal.throwIfAborted()
-        for (const row of chunk.getRows()) profile.add(timeCell(row as Cell[], [...times.keys()]), line++)
+        for (const row of chunk.getRows()) profile.add(timeCell(row as Cell[], [...times.keys()]), line++, times.length)
       }
     }
     this.#format = profile.decide(times.map(({ name }) => name).join(' and '), wishes, others)
@@ -179,6 +182,7 @@ export class ParquetTable implements PointTable {
       times: this.#layout.times.map((index) => columns[index]),
       format: this.#format,
       zone: time.zone,
+      timeCell: timeCellOf(time),
       tags: this.#layout.tags,
       fields: this.#fields,
       rank:

@@ -16,13 +16,15 @@ interface DayPart {
   readonly clock: string
 }
 
+const HOUR_NS = 3_600_000_000_000n
+
 /** `below`: the next row. */
 export function isDayHeading(row: readonly Cell[], below: readonly Cell[]): boolean {
   const parts = partsOf(row)
   return parts.length > 0 && !row.some(isDay) && below.some(isDay) && parts.some(({ index }) => isNumber(below[index]))
 }
 
-/** The columns whose names are times of day; none unless there are several, in rising order. */
+/** The columns whose names are times of day; none unless there are several, in rising order. One hour may be there twice. */
 function partsOf(names: readonly Cell[]): DayPart[] {
   const parts = names.flatMap((name, index) => {
     const clock = startOfPeriod(String(name))
@@ -33,7 +35,11 @@ function partsOf(names: readonly Cell[]): DayPart[] {
   // Columns that are named after their end have midnight last.
   const last = parts[parts.length - 1]
   if (last.ns === 0n) Object.assign(last, { clock: '24:00', ns: 86_400_000_000_000n })
-  return parts.every(({ ns }, at) => at === 0 || ns > parts[at - 1].ns) ? parts : []
+  const backs = parts
+    .slice(1)
+    .map(({ ns }, at) => parts[at].ns - ns)
+    .filter((backNs) => backNs >= 0n)
+  return backs.length === 0 || (backs.length === 1 && backs[0] < HOUR_NS && parts.length > 2) ? parts : []
 }
 
 function isDay(cell: Cell): boolean {
@@ -85,9 +91,13 @@ function spreaderOf({ heading, rows: first }: RowBlock, isNamed: (name: string) 
     // A number such as the total of the day counts once.
     return part === parts[0] || isNamed(names[at]) || !isNumber(row[at]) ? row[at] : null
   }
+  // An empty cell is no row: the clocks may have skipped its time.
+  const partsIn = (row: readonly Cell[]) => parts.filter(({ index }, at) => at === 0 || !isNoValue(row[index] ?? null))
   return ({ rows, lines }: RowBlock): RowBlock => ({
     heading: spread,
-    rows: rows.flatMap((row) => parts.map((part) => [...others.map((at) => cellOf(row, at, part)), row[part.index]])),
-    lines: lines.flatMap((line) => parts.map(() => line)),
+    rows: rows.flatMap((row) =>
+      partsIn(row).map((part) => [...others.map((at) => cellOf(row, at, part)), row[part.index]]),
+    ),
+    lines: lines.flatMap((line, at) => partsIn(rows[at]).map(() => line)),
   })
 }

@@ -80,7 +80,7 @@ export class JsonSource implements TableSource {
   /** The rows of an answer or of a list in the object; for any other object the object itself. */
   #rowsOf(object: JsonObject, line: number): Iterable<JsonObject | AnswerRow> {
     const { rowsPath, isTimeName, isNamed } = this.#options
-    if (rowsPath !== '') return namedList(object, rowsPath, line)
+    if (rowsPath !== '') return this.#withNamed(object, namedList(object, rowsPath, line))
     const answer = answerRows(object)
     if (answer !== null) return answer
     const keys = Object.keys(object)
@@ -91,8 +91,19 @@ export class JsonSource implements TableSource {
     if (keys.length === 1 && keys[0] === path) return rows
     const hasOwnTime = Object.values(object).some((value) => typeof value === 'string' && parseTime(value) !== null)
     if (hasOwnTime || isNamed(path) || !Object.keys(rows[0]).some(isTimeName)) return [object]
-    this.#remarks.add(`the rows are those of the list ${path}; what stands beside it is left out`)
-    return rows
+    this.#remarks.add(
+      `the rows are those of the list ${path}; what stands beside it is left out, unless --tags or --map names it`,
+    )
+    return this.#withNamed(object, rows)
+  }
+
+  /** Adds to each row the values beside its list that flags name. */
+  #withNamed(object: JsonObject, rows: readonly JsonObject[]): readonly JsonObject[] {
+    const named = objectsWithin(object)
+      .flatMap(([path, one]) => Object.entries(one).map(([key, value]) => [[...path, key].join('_'), value] as const))
+      .filter(([name, value]) => typeof value !== 'object' && this.#options.isNamed(name))
+    const beside = Object.fromEntries(named)
+    return named.length === 0 ? rows : rows.map((row) => ({ ...beside, ...row }))
   }
 }
 
@@ -101,22 +112,45 @@ const NAMED_ROW = /^\{"measurement":"(?:[^"\\]|\\.)*","time":/
 
 const DEPTH_MAX = 16
 
+/** The object and its nested objects, each with the keys that lead to it. */
+function objectsWithin(object: JsonObject, path: readonly string[] = []): [readonly string[], JsonObject][] {
+  const inner = path.length === DEPTH_MAX ? [] : Object.entries(object)
+  return [
+    [path, object],
+    ...inner.flatMap(([key, value]) => (isObject(value) ? objectsWithin(value, [...path, key]) : [])),
+  ]
+}
+
 /** The lists of objects in an object, also in its nested objects. */
-function listsIn(object: JsonObject, depth = 0): { readonly path: string; readonly rows: readonly JsonObject[] }[] {
-  return Object.entries(object).flatMap(([key, value]) => {
-    if (Array.isArray(value)) return value.every(isObject) ? [{ path: key, rows: value }] : []
-    if (!isObject(value) || depth === DEPTH_MAX) return []
-    return listsIn(value, depth + 1).map(({ path, rows }) => ({ path: `${key}.${path}`, rows }))
-  })
+function listsIn(object: JsonObject): { readonly path: string; readonly rows: readonly JsonObject[] }[] {
+  return objectsWithin(object).flatMap(([path, one]) =>
+    Object.entries(one).flatMap(([key, rows]) =>
+      Array.isArray(rows) && rows.every(isObject) ? { path: [...path, key].join('.'), rows } : [],
+    ),
+  )
+}
+
+/** The rows of an object whose lists are columns: `{"time":[…],"v":[…]}`. null unless the lists have one length. */
+function rowsOfColumns(object: JsonObject): JsonObject[] | null {
+  const columns = Object.entries(object).filter((entry): entry is [string, unknown[]] => Array.isArray(entry[1]))
+  if (new Set(columns.map(([, values]) => values.length)).size !== 1) return null
+  return columns[0][1].map((_, row) => Object.fromEntries(columns.map(([name, values]) => [name, values[row]])))
 }
 
 function namedList(object: JsonObject, wanted: string, line: number): readonly JsonObject[] {
   const lists = listsIn(object)
   const found = lists.find(({ path }) => path === wanted || path.replaceAll('.', '_') === wanted)
   if (found !== undefined) return found.rows
-  throw new TableFault(`the object in line ${line} has no list of objects ${wanted}`, {
-    answers: lists.slice(0, 3).map(({ path }) => `--rows ${quoteForShell(path)}`),
-  })
+  const [, columns = {}] =
+    objectsWithin(object).find(([path]) => [path.join('.') || '.', path.join('_')].includes(wanted)) ?? []
+  const rows = rowsOfColumns(columns)
+  if (rows !== null) return rows
+  throw new TableFault(
+    `the object in line ${line} has no list of objects ${wanted}, and no lists of one length there`,
+    {
+      answers: lists.slice(0, 3).map(({ path }) => `--rows ${quoteForShell(path)}`),
+    },
+  )
 }
 
 const SAMPLE_CHARS = 2 ** 20

@@ -32,7 +32,7 @@ export class SheetSource implements TableSource {
   readonly isPointExpected = true
   readonly is1904: boolean
   readonly unnamed: readonly string[]
-  readonly remarks: readonly string[]
+  readonly remarks: string[]
 
   private constructor(options: SheetSourceOptions, sheet: Sheet) {
     const { headingLine, isTimeName } = options
@@ -50,6 +50,11 @@ export class SheetSource implements TableSource {
     this.remarks = sheet.uncomputed.map(
       (column) =>
         `${names[column] ?? `column${column}`} has formulas without a result, which are left out; open the workbook in a spreadsheet program, recalculate and save it`,
+    )
+    if (options.sheet !== '' || sheet.others.length === 0) return
+    const [flag] = sheetFlags(sheet.others)
+    this.remarks.push(
+      `only the sheet ${sheet.name} is imported, not ${sheet.others.join(', ')}; import each with its name: ${flag}`,
     )
   }
 

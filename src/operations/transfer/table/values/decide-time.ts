@@ -3,6 +3,7 @@
  * ambiguous, the error names the flag that decides.
  */
 
+import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
 import { type Cell, TableFault } from '../cell.js'
 import {
   compileTimePattern,
@@ -13,6 +14,8 @@ import {
   type TimeFormat,
   type TimeUnit,
   UTC,
+  unknownDirective,
+  type WrittenDate,
 } from './read-time.js'
 
 export interface TimeWishes {
@@ -33,6 +36,9 @@ export const UTC_ASSUMED =
 /** Dates of digits only, by their length. Some of them are also likely times since 1970. */
 const COMPACT_DATES = (
   [
+    [4, '%Y'],
+    [6, '%Y%m'],
+    [6, '%y%m%d'],
     [8, '%Y%m%d'],
     [10, '%Y%m%d%H'],
     [12, '%Y%m%d%H%M'],
@@ -72,6 +78,10 @@ export class TimeProfile {
   #isLocal = false
   /** The first cell that is no time. */
   #other: { readonly text: string; readonly line: number } | null = null
+  /** The greatest number beside a date that is no hour of a clock: 25, or 2345. */
+  #count: { readonly text: string; readonly date: WrittenDate } | null = null
+  /** The first time that ends in an abbreviation whose offset is not known. */
+  #abbreviated: string | null = null
 
   /** The format that the user named; null = the cells decide. */
   readonly #told: TimeFormat | null
@@ -89,9 +99,23 @@ export class TimeProfile {
     return localNs
   }
 
-  /** False when the cell is no time in any format. `line`: 0 = not known. */
-  add(cell: Cell, line = 0): boolean {
+  /** False when the cell is no time in any format. `line`: 0 = not known. `columnCount`: the columns that make the cell. */
+  add(cell: Cell, line = 0, columnCount = 1): boolean {
     if (cell === null || typeof cell === 'boolean') return false
+    if (this.#add(cell, line)) return true
+    if (this.#told !== null && this.#told.kind !== 'text') return false
+    const [, start = '', end = ''] = /^(.*\S) (\d{2,4}|[A-Z]{2,3}T)$/.exec(String(cell).trim()) ?? []
+    const { date = null, clockNs } = parseStart(start) ?? {}
+    if (date === null) return false
+    if (end.endsWith('T')) this.#abbreviated ??= `${start} ${end}`
+    else if (columnCount === 2 && clockNs === null) {
+      if (this.#count === null || Number(end) > Number(this.#count.text)) this.#count = { text: end, date }
+      this.#add(start, line)
+    }
+    return false
+  }
+
+  #add(cell: string | number | bigint, line: number): boolean {
     if (this.#told !== null) return readTime(cell, this.#told, this.#noteLocal) !== null
     if (typeof cell === 'string' && plainIsoToNs(cell, this.#noteLocal) !== null) {
       this.#textCount++
@@ -144,6 +168,13 @@ export class TimeProfile {
    * when the column is ambiguous.
    */
   decide(name: string, { unit, nowMs }: TimeWishes, others: readonly string[]): TimeFormat {
+    if (this.#count !== null) throw this.#countFault(name, this.#count.text, this.#count.date)
+    if (this.#abbreviated !== null) {
+      throw new TableFault(
+        `${name}: which offset has ${this.#abbreviated}? Name its time zone with --timezone; if that does not help, also end a pattern of --timestamp-format with the abbreviation`,
+        { answers: ['--timezone ZONE'] },
+      )
+    }
     if (this.#told !== null) return this.#told
     if (this.#numberCount + this.#textCount === 0 && this.#other !== null) {
       const { text, line } = this.#other
@@ -153,7 +184,9 @@ export class TimeProfile {
           answers: others.length > 0 ? others : ['--timestamp-column NAME'],
         })
       }
-      throw new TableFault(`${name}: what time is ${cell}? ${PATTERN_ADVICE}`, { answers: [PATTERN_FLAG, ...others] })
+      throw new TableFault(`${name}: what time is ${cell}? ${PATTERN_ADVICE}`, {
+        answers: text.startsWith('[') ? others : [PATTERN_FLAG, ...others],
+      })
     }
     if (this.#offsetsOrEnds.size > 2) {
       const [text] = this.#offsetsOrEnds.values()
@@ -166,6 +199,16 @@ export class TimeProfile {
       return { kind: 'number', unit: unit === 'auto' ? this.#unit(name, nowMs, others) : unit }
     }
     return { kind: 'text', order: this.#openText === '' ? 'ymd' : this.#order(name) }
+  }
+
+  #countFault(name: string, count: string, { order, sign, isYearShort }: WrittenDate): TableFault {
+    const letters = order === 'ymd' ? order : this.#told?.kind === 'text' ? this.#told.order : this.#order(name)
+    const day = [...letters].map((letter) => (letter === 'y' && !isYearShort ? '%Y' : `%${letter}`)).join(sign)
+    const [code, meaning] = count === '25' ? ['%K', 'counts hours since midnight'] : ['%H%M', 'reads 130 as 01:30']
+    return new TableFault(
+      `${name}: ${count} is no hour of a clock; add --timestamp-format with a pattern that ends in ${code}, which ${meaning}`,
+      { answers: [sign === ' ' ? PATTERN_FLAG : `--timestamp-format ${quoteForShell(`${day} ${code}`)}`] },
+    )
   }
 
   #order(name: string): DateOrder {
@@ -184,12 +227,13 @@ export class TimeProfile {
   #unit(name: string, nowMs: number, others: readonly string[]): Exclude<TimeUnit, 'auto'> {
     const unit = likelyUnit(this.#extreme, nowMs)
     const half = Math.min(this.#numberCount, COMPACT_SAMPLE) / 2
-    const compact = COMPACT_DATES.find((_, at) => this.#compactCounts[at] > half)
-    if (compact !== undefined) {
-      const date = `--timestamp-format ${compact.pattern}`
+    const dates = COMPACT_DATES.filter((_, at) => this.#compactCounts[at] > half).map(
+      ({ pattern }) => `--timestamp-format ${pattern}`,
+    )
+    if (dates.length > 0) {
       throw new TableFault(
-        `${name}: is ${this.#extremeText} a date, or a count since 1970? Add ${date}, or name its unit with --timestamp-unit`,
-        { answers: [date, `--timestamp-unit ${unit ?? 's'}`] },
+        `${name}: is ${this.#extremeText} a date, or a count since 1970? Add ${dates.join(' or ')}, or name its unit with --timestamp-unit`,
+        { answers: [...others.filter((flag) => flag.includes(',')), ...dates, `--timestamp-unit ${unit ?? 's'}`] },
       )
     }
     if (unit !== null) {
@@ -200,7 +244,7 @@ export class TimeProfile {
     const serial = isSerial ? 'Spreadsheets keep days since 1900 like this: --timestamp-format excel. ' : ''
     const answers = isSerial ? ['--timestamp-format excel'] : TIMED_UNITS.map((one) => `--timestamp-unit ${one}`)
     throw new TableFault(
-      `${name}: what is ${this.#extremeText}? ${serial}Name its unit with --timestamp-unit s, ms, us or ns`,
+      `${name}: what is ${this.#extremeText}? ${serial}Name its unit with --timestamp-unit s, ms, us or ns if it counts from 1970, or else its pattern with --timestamp-format`,
       { answers: [...others, ...answers] },
     )
   }
@@ -252,6 +296,11 @@ function formatOf(format: string): TimeFormat {
   if (format === 'dmy' || format === 'mdy' || format === 'ymd') return { kind: 'text', order: format }
   const pattern = compileTimePattern(format)
   if (pattern !== null) return { kind: 'pattern', pattern }
+  const directive = unknownDirective(format)
+  if (directive !== null) {
+    const advice = directive === '%Z' ? '; without a pattern, the abbreviations of --timezone are read' : ''
+    throw new TableFault(`--timestamp-format ${format}: ${directive} is not supported${advice}`)
+  }
   throw new TableFault(
     `--timestamp-format ${format} is not dmy, mdy, ymd, excel or a pattern such as "%d.%m.%Y %H:%M"`,
     {

@@ -23,7 +23,7 @@ function momentsIn(zone: string): Moments {
 }
 
 /** The rows of one series in an hour that clocks show twice. */
-interface SeenHour {
+export interface SeenHour {
   readonly firstNs: bigint
   previousNs: bigint
   count: number
@@ -33,9 +33,9 @@ interface SeenHour {
  * In the hour that occurs twice, the order of a series' rows tells which of the two is meant: where the clock goes back,
  * the second hour begins. A row that repeats the first time of the hour also begins it, as with one row an hour; a later
  * row with the time of the row before is the same point twice. The function remembers these rows, so each reading of a
- * file needs its own.
+ * file needs its own. `unsure` collects the hours in which the clock has not gone back: their rows may be of either.
  */
-export function localToUtc(zone: string, seriesOfRow: () => string): LocalToUtc {
+export function localToUtc(zone: string, seriesOfRow: () => string, unsure: Set<SeenHour>): LocalToUtc {
   if (zone === '' || zone === 'UTC') return UTC
   const momentsOf = momentsIn(zone)
   const hours = new Map<string, SeenHour>()
@@ -56,12 +56,15 @@ export function localToUtc(zone: string, seriesOfRow: () => string): LocalToUtc 
     const series = seriesOfRow()
     const seen = hours.get(series)
     if (seen === undefined || distance(seen.firstNs, localNs) > HOUR_NS) {
-      hours.set(series, { firstNs: localNs, previousNs: near, count: 1 })
+      const hour = { firstNs: localNs, previousNs: near, count: 1 }
+      hours.set(series, hour)
+      unsure.add(hour)
       return near
     }
     const isBack = isNewestFirst ? near > seen.previousNs : near < seen.previousNs
     const isRepeated = seen.count === 1 && near === seen.previousNs
     seen.previousNs = isBack || isRepeated ? far : near
+    if (isBack || isRepeated) unsure.delete(seen)
     seen.count++
     return seen.previousNs
   }

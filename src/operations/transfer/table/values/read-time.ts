@@ -256,6 +256,7 @@ const OFFSET_OF_ZONE: Readonly<Record<string, number>> = {
   eet: 120,
   eest: 180,
   edt: -240,
+  est: -300,
   mdt: -360,
   mst: -420,
   pdt: -420,
@@ -306,7 +307,7 @@ export function dayToMs(year: number, month: number, day: number): number | null
 /** Reads a text that is written as the pattern describes; null when it is not. */
 export type TimePattern = (text: string, toUtc: LocalToUtc) => bigint | null
 
-/** The directives of `strptime`. */
+/** The directives of `strptime`, and `%K`: hours since midnight, of which a day has 25 when clocks go back. */
 const DIRECTIVES: Readonly<Record<string, string>> = {
   Y: String.raw`(?<Y>\d{4})`,
   y: String.raw`(?<y>\d\d)`,
@@ -319,6 +320,7 @@ const DIRECTIVES: Readonly<Record<string, string>> = {
   A: '[a-z]+',
   H: String.raw`(?<H>\d{1,2})`,
   I: String.raw`(?<H>\d{1,2})`,
+  K: String.raw`(?<K>[01]?\d|2[0-5])`,
   M: String.raw`(?<M>\d\d)`,
   S: String.raw`(?<S>\d\d)`,
   f: String.raw`(?<f>\d+)`,
@@ -329,29 +331,43 @@ const DIRECTIVES: Readonly<Record<string, string>> = {
   '%': '%',
 }
 
+/** Numbers in a column of their own have no leading zeros: 00:05 is `5` as `%H%M`, and `0 5` as `%H %M`. */
+function withoutZeros(source: string): string {
+  const { H, M, S } = DIRECTIVES
+  const space = String.raw`\s+`
+  const [minute, second] = [M, S].map((part) => part.replace(String.raw`\d\d`, String.raw`\d{1,2}`))
+  if (source.endsWith(space + H + M)) return source.replace(H + M, String.raw`(?<H>\d{0,2}?)${minute}`)
+  return source.replace(space + M, space + minute).replace(space + S, space + second)
+}
+
+/** The first directive of the pattern that is not supported; null = none. */
+export function unknownDirective(pattern: string): string | null {
+  return pattern.match(/%.?/g)?.find(([, directive]) => !Object.hasOwn(DIRECTIVES, directive)) ?? null
+}
+
 /**
  * Compiles a pattern such as `%d.%m.%Y %H:%M`; null when it is not valid. When a directive is there twice, as in a period,
  * the first one counts.
  */
 export function compileTimePattern(pattern: string): TimePattern | null {
-  let isKnown = /%/.test(pattern)
-  const source = pattern.replace(/%(.)|[^%\s]|\s+|%$/g, (part, directive: string | undefined) => {
-    if (directive !== undefined && Object.hasOwn(DIRECTIVES, directive)) return DIRECTIVES[directive]
-    if (part[0] === '%') isKnown = false
+  if (!pattern.includes('%') || unknownDirective(pattern) !== null) return null
+  const source = pattern.replace(/%(.)|[^%\s]|\s+/g, (part, directive: string | undefined) => {
+    if (directive !== undefined) return DIRECTIVES[directive]
     return /^\s/.test(part) ? String.raw`\s+` : part.replace(/[\\^$.*+?()[\]{}|/-]/g, String.raw`\$&`)
   })
-  if (!isKnown) return null
   const once = source.replace(/\(\?<[a-zA-Z]>/g, (group, at: number) => (source.indexOf(group) === at ? group : '(?:'))
-  const expression = new RegExp(`^${once}$`, 'i')
+  const expression = new RegExp(`^${withoutZeros(once)}$`, 'i')
   return (text, toUtc) => {
     const parts = expression.exec(text)?.groups
     if (parts === undefined) return null
-    const { Y, y, m, b, d, H = '0', M = '00', S = '00', f = '0', p = '', z = '' } = parts
+    const { Y, y, m, b, d, K = '0', H = '0', M = '00', S = '00', f = '0', p = '', z = '' } = parts
     const year = Y === undefined ? wholeYear(Number(y)) : Number(Y)
     const dayMs = dayToMs(year, b === undefined ? Number(m ?? 1) : monthOf(b), Number(d ?? 1))
-    const clock = parseClock(`${H}:${M}:${S}.${f} ${p}${z}`)
+    const clock = parseClock(`${H || 0}:${M.padStart(2, '0')}:${S.padStart(2, '0')}.${f} ${p}${z}`)
     if (dayMs === null || clock === null) return null
     const localNs = BigInt(dayMs) * NS_PER_MS + clock.clockNs
-    return clock.offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(clock.offsetMinutes) * 60n * NS_PER_SECOND
+    const ns =
+      clock.offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(clock.offsetMinutes) * 60n * NS_PER_SECOND
+    return ns === null ? null : ns + BigInt(K) * 3600n * NS_PER_SECOND
   }
 }

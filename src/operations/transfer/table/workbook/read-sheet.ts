@@ -7,7 +7,7 @@ import { relationsOf, walkPart } from './workbook-parts.js'
 
 export interface Sheet {
   readonly name: string
-  /** The names of the other visible worksheets. */
+  /** The names of the other visible worksheets that have values. */
   readonly others: readonly string[]
   readonly is1904: boolean
   /** Rows that have a value. Empty cells are holes. */
@@ -49,8 +49,22 @@ export async function readSheet(zip: Buffer, wanted: string): Promise<Sheet> {
   const strings = await readStrings(zip, partOf('sharedStrings'))
   const kinds = await readKinds(zip, partOf('styles'))
   const cells = await readCells(zip, relations.get(sheet.id)!.part, { ...book, strings, kinds })
-  const others = visible.filter((one) => one !== sheet).map(({ name }) => name)
+  const others: string[] = []
+  for (const { id, name } of visible) {
+    if (id !== sheet.id && (await hasValues(zip, relations.get(id)!.part))) others.push(name)
+  }
   return { name: sheet.name, others, is1904: book.is1904, ...cells }
+}
+
+/** The first value ends the reading. A damaged sheet may have values too. */
+function hasValues(zip: Buffer, part: string): Promise<boolean> {
+  const open = (name: string): void => {
+    if (name === 'v' || name === 'is') throw new Error('a value')
+  }
+  return walkPart(zip, part, { open }).then(
+    () => false,
+    () => true,
+  )
 }
 
 export function sheetFlags(names: readonly string[]): string[] {

@@ -1,0 +1,51 @@
+/** Makes one cell of the columns that hold a row's time, for `readTime`. */
+
+import type { Cell } from '../cell.js'
+import { compileTimePattern, startOfPeriod, UTC } from './read-time.js'
+
+/** `times`: the indexes of the columns. null when the row has no time. */
+export type TimeCell = (row: readonly Cell[], times: readonly number[]) => Cell
+
+/** `format` and `zone`: as the user gave them; '' = none. */
+export function timeCellOf({ format, zone }: { readonly format: string; readonly zone: string }): TimeCell {
+  const pattern = compileTimePattern(format)
+  const join: TimeCell = (row, times) => {
+    if (times.length < 2) return times.length === 0 ? null : row[times[0]]
+    if (times.some((index) => row[index] === null)) return null
+    const [day, clock, ...more] = times.map((index) => String(row[index]).trim())
+    // Spreadsheets write a day with the time 00:00, which the clock replaces.
+    const date = day.replace(/[T ]00:00(?::00(?:\.0+)?)?$/, '')
+    const plain = [date, clock, ...more].join(' ')
+    if (more.length > 0) return plain
+    const usual = `${date} ${startOfPeriod(clock)}${/^(?:[01]?\d|2[0-4])$/.test(clock) ? ':00' : ''}`
+    return pattern === null || pattern(usual, UTC) !== null ? usual : plain
+  }
+  if (zone === '' || pattern !== null) return join
+  const offsets = abbreviationsOf(zone)
+  return (row, times) => {
+    const cell = join(row, times)
+    if (typeof cell !== 'string' || !cell.endsWith('T')) return cell
+    return cell.replace(/(?<![A-Z])[A-Z]{3,4}$/, (name) => offsets.get(name) ?? name)
+  }
+}
+
+/** Each locale abbreviates only the zones of its own region. */
+const LOCALES = ['en-US', 'en-CA', 'en-GB', 'en-IE', 'en-AU', 'en-IN', 'en-ZA', 'en-SG', 'ja-JP']
+const abbreviations = new Map<string, ReadonlyMap<string, string>>()
+
+/** The names of a zone's winter and summer time → their offsets: `CST` → `GMT-06:00`. */
+function abbreviationsOf(timeZone: string): ReadonlyMap<string, string> {
+  const nameOf = (locale: string, timeZoneName: 'short' | 'longOffset', month: number): string =>
+    new Intl.DateTimeFormat(locale, { timeZone, timeZoneName })
+      .formatToParts(Date.UTC(2025, month))
+      .find(({ type }) => type === 'timeZoneName')!.value
+  const known =
+    abbreviations.get(timeZone) ??
+    new Map(
+      [0, 6].flatMap((month) =>
+        LOCALES.map((one) => [nameOf(one, 'short', month), nameOf('en', 'longOffset', month)] as const),
+      ),
+    )
+  abbreviations.set(timeZone, known)
+  return known
+}
