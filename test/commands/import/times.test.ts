@@ -90,6 +90,16 @@ test.each([
   expect(await place.points()).toEqual(points(time))
 })
 
+test.each([
+  ['Time,Date', '08:00', ''],
+  ['hour,date', '8', ''],
+  ['Time,Date', '08:00', '--timestamp-format "%H:%M %F"'],
+])('the time of day may stand before the day: %s %s %s', async (names, clock, flags) => {
+  const place = await open({ 'm.csv': csv(names, `${clock},2025-05-01`) })
+  await place.run(`m.csv ${flags}`)
+  expect(await place.points()).toEqual(points('08:00'))
+})
+
 test('three columns of a Parquet file make a time', async () => {
   const place = await open({ 'm.parquet': selectParquet(`SELECT DATE '2025-05-01' AS d, 8 AS h, 5 AS i, 1 AS v`) })
   await place.run('m.parquet --timestamp-column d,h,i --timestamp-format "%F %H %M"')

@@ -1,7 +1,7 @@
 /** Makes one cell of the columns that hold a row's time, for `readTime`. */
 
 import type { Cell } from '../cell.js'
-import { compileTimePattern, startOfPeriod, UTC } from './read-time.js'
+import { compileTimePattern, parseTime, startOfPeriod, UTC } from './read-time.js'
 
 /** `times`: the indexes of the columns. null when the row has no time. */
 export type TimeCell = (row: readonly Cell[], times: readonly number[]) => Cell
@@ -12,11 +12,13 @@ export function timeCellOf({ format, zone }: { readonly format: string; readonly
   const join: TimeCell = (row, times) => {
     if (times.length < 2) return times.length === 0 ? null : row[times[0]]
     if (times.some((index) => row[index] === null)) return null
-    const [day, clock, ...more] = times.map((index) => String(row[index]).trim())
+    const texts = times.map((index) => String(row[index]).trim())
+    if (texts.length > 2) return texts.join(' ')
+    const isClockFirst = /^\d{1,4}(?::|$)/.test(texts[0]) && parseTime(texts[1])?.date != null
+    const [day, clock] = isClockFirst ? texts.toReversed() : texts
     // Spreadsheets write a day with the time 00:00, which the clock replaces.
     const date = day.replace(/[T ]00:00(?::00(?:\.0+)?)?$/, '')
-    const plain = [date, clock, ...more].join(' ')
-    if (more.length > 0) return plain
+    const plain = isClockFirst ? `${clock} ${date}` : `${date} ${clock}`
     const usual = `${date} ${startOfPeriod(clock)}${/^(?:[01]?\d|2[0-4])$/.test(clock) ? ':00' : ''}`
     return pattern === null || pattern(usual, UTC) !== null ? usual : plain
   }
