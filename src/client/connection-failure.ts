@@ -86,6 +86,6 @@ function namesOf(error: unknown): string {
 
 /** The code of the error, or ''. A connection that tried several addresses fails with a list of similar errors; take the first. */
 export function codeOf(error: unknown): string {
-  const { code, errors } = error as { code?: string; errors?: { code?: string }[] }
+  const { code, errors } = (error ?? {}) as { code?: string; errors?: { code?: string }[] }
   return code ?? errors?.[0]?.code ?? ''
 }

@@ -1,0 +1,10 @@
+import { expect, test } from 'vitest'
+import { ClientError } from '../../src/client/client-error.js'
+import { isUnanswered, translateFailure } from '../../src/client/connection-failure.js'
+
+test('only a timeout before the headers counts as unanswered', () => {
+  expect(isUnanswered(translateFailure({ code: 'UND_ERR_HEADERS_TIMEOUT' }, 'db1'))).toBe(true)
+  expect(isUnanswered(translateFailure({ code: 'ECONNRESET' }, 'db1'))).toBe(false)
+  // An error that the server reports has no cause.
+  expect(isUnanswered(new ClientError('unreachable', 'no space left'))).toBe(false)
+})
