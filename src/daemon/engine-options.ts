@@ -9,9 +9,6 @@ import type { ConfigValues } from '../config/option-table.js'
 import type { EngineFaults, EngineLog, EngineOptions } from '../engine/index.js'
 import { createSystemClock } from './system-clock.js'
 
-/** Reading 100,000 rows in our own loops takes as long as DuckDB needs to plan a statement and open the files. */
-const NARROW_ROW_COUNT_MAX = 100_000
-
 /** For the program itself, its series, and the DuckDB that writes files. */
 const OWN_MEMORY_BYTES = 400 * 2 ** 20
 const QUERY_MEMORY_BYTES_MIN = 64 * 2 ** 20
@@ -46,7 +43,6 @@ export function toEngineOptions(
     walBytesMax: values['data.wal-max-size'],
     memoryBytesMax: values['data.cache-max-memory-size'],
     columnCacheBytesMax: values['data.column-cache-size'],
-    narrowRowCountMax: NARROW_ROW_COUNT_MAX,
     duckdbMemoryBytesMax: values['duckdb.memory-limit'],
     queryMemoryBytesMax: queryMemoryBytes(values),
     duckdbThreads: values['duckdb.threads'],

@@ -3,7 +3,6 @@
  * (flusher.ts, housekeeping.ts, metadata-changes.ts, replay-wal.ts) decide when to change it.
  */
 
-import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { DamageBook } from './damage/damage-book.js'
 import { FileDamages } from './damage/file-damages.js'
@@ -37,6 +36,7 @@ import type { TombstoneEntry } from './registry/tombstone-entry.js'
 import { leaveOutLate } from './replica/late-rows.js'
 import { ReceivedPositions } from './replica/received-positions.js'
 import { missingFile } from './storage/files/stored-files.js'
+import { READ_LIMITS } from './storage/plan/read-limits.js'
 import { Storage } from './storage/storage.js'
 import type { FileChange, FileRemoval } from './storage/write/file-change.js'
 import { databaseOfTypesKey } from './stored-facts.js'
@@ -347,20 +347,16 @@ export class EngineState {
 
   async #loadFiles(): Promise<FileEntry[]> {
     const files: FileEntry[] = []
-    const missing: FileEntry[] = []
     const droppedFiles: FileEntry[] = []
     for await (const file of this.stores.registry.files()) {
       const { database, retentionPolicy } = file.table
-      if (this.policy(database, retentionPolicy) === undefined) {
-        droppedFiles.push(file)
-        continue
-      }
-      // Keep a missing file in the list: a query that needs its rows has to fail.
-      files.push(file)
-      if (!(await isThere(this.dataPath(file.path)))) missing.push(file)
+      if (this.policy(database, retentionPolicy) === undefined) droppedFiles.push(file)
+      else files.push(file)
     }
     await this.#forgetFiles(droppedFiles)
     await this.fileDamages.forgetOthers(files)
+    // A missing file stays in the list: a query that needs its rows has to fail.
+    const missing = await this.storage.findMissing(files)
     await this.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
     return files
   }
@@ -398,7 +394,7 @@ export class EngineState {
   }
 
   #makeStorage(files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]): Storage {
-    const { columnCacheBytesMax, narrowRowCountMax, scanPartBytesMin, monotonicMs, log } = this.options
+    const { columnCacheBytesMax, readLimits, monotonicMs, log } = this.options
     const { duckdb, writer, spare } = this.stores
     return new Storage(
       {
@@ -408,8 +404,7 @@ export class EngineState {
         spare,
         columnCacheBytesMax,
         queryMemory: this.queryMemory,
-        narrowRowCountMax,
-        scanPartBytesMin,
+        readLimits: { ...READ_LIMITS, ...readLimits },
         monotonicMs,
         log,
         fileFaults: this.fileDamages,
@@ -456,15 +451,6 @@ export class EngineState {
 }
 
 /** Only `ENOENT` means missing. After any other error, a later read of the file reports what is wrong. */
-async function isThere(file: string): Promise<boolean> {
-  try {
-    await stat(file)
-    return true
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ENOENT'
-  }
-}
-
 /**
  * Shows the batch's measurements again in the shard groups that get rows from it, after a delete had hidden their field
  * types.

@@ -52,10 +52,8 @@ export interface EngineOptions {
   readonly memoryBytesMax: number
   /** Size of the column cache. */
   readonly columnCacheBytesMax: number
-  /** The engine answers queries that touch fewer rows without SQL. 0: it answers every query with SQL. */
-  readonly narrowRowCountMax: number
-  /** The smallest part of a large scan. Absent: a few MiB. */
-  readonly scanPartBytesMin?: number
+  /** Replaces thresholds of the read plan. */
+  readonly readLimits?: Partial<ReadLimits>
   readonly duckdbMemoryBytesMax: number
   /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
   readonly queryMemoryBytesMax?: number
@@ -93,6 +91,8 @@ export interface EngineFaults {
   refusesWrite(): boolean
   failsFlush(): boolean
 }
+
+import type { ReadLimits } from './storage/plan/read-limits.js'
 
 export interface EngineLog {
   info(message: string, fields?: Record<string, unknown>): void

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { openTestEngine, type TestEngine } from './open-test-engine.js'
+import { BY_SQL, openTestEngine, type TestEngine } from './open-test-engine.js'
 
 let db: TestEngine
 
 beforeEach(async () => {
   // Everything through SQL.
-  db = await openTestEngine({ narrowRowCountMax: 0 })
+  db = await openTestEngine({ readLimits: BY_SQL })
 })
 
 afterEach(() => db.remove())

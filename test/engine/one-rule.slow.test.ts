@@ -7,7 +7,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { EngineState } from '../../src/engine/engine-state.js'
 import { Random } from '../conformance/harness/random.js'
 import { repetitions } from '../support/repetitions.js'
-import { TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
+import { BY_SQL, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { TestMembers } from './test-members.js'
 import { valuesByRule, writtenValues } from './written-values.js'
 
@@ -28,7 +28,7 @@ function openMembers(): Promise<TestMembers> {
   return TestMembers.open(NODES.length, (node) => ({
     nowNs: () => TEST_NOW_NS + BigInt(node) * 30_000n + steps++ * 1000n,
     // The second one asks DuckDB for everything.
-    narrowRowCountMax: node === 2 ? 0 : 100_000,
+    readLimits: node === 2 ? BY_SQL : {},
   }))
 }
 

@@ -29,6 +29,9 @@ export interface TestEngine {
   remove(): Promise<void>
 }
 
+/** Limits with which the plan always chooses `sql` or `sql-aggregate`. */
+export const BY_SQL = { fewRows: 0, fewLookups: 0, fewEndLookups: 0, rowsPerLookupMin: Number.POSITIVE_INFINITY }
+
 export async function openTestEngine(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
   const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-test-'))
   const test = await openAt(dataDir, options)
@@ -49,7 +52,6 @@ export function testEngineOptions(dataDir: string): EngineOptions {
     walBytesMax: 2 ** 30,
     memoryBytesMax: 2 ** 28,
     columnCacheBytesMax: 2 ** 24,
-    narrowRowCountMax: 100_000,
     duckdbMemoryBytesMax: 2 ** 28,
     duckdbThreads: 2,
     maxSeriesPerDatabase: 0,

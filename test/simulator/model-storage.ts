@@ -323,7 +323,7 @@ export class ModelStorage implements StoragePart {
   // Copies of other nodes' files. Their values come with their entries.
 
   holdFiles(): ReturnType<Storage['holdFiles']> {
-    return { keepOnly: () => {}, release: () => {} }
+    return { keepOnly: () => {}, read: () => null, release: () => {} }
   }
 
   async copyBucket({ files, announce }: Parameters<Storage['copyBucket']>[0]): Promise<readonly FileEntry[]> {

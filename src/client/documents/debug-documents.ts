@@ -169,11 +169,20 @@ export interface DebugSql {
   readonly ms: number
 }
 
+/** How storage has read a measurement; see docs/reading.md. */
+export interface DebugWay {
+  readonly measurement: string
+  readonly way: string
+  readonly reason: string
+}
+
 export interface DebugAnalysis {
   readonly planning_ms: number
   readonly running_ms: number
   readonly rows: number
   readonly series: number
+  /** Absent for a server before 0.3.0. */
+  readonly ways?: readonly DebugWay[]
   /** Empty when columns were read without SQL. */
   readonly sql: readonly DebugSql[]
   readonly error: string | null

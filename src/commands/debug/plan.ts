@@ -66,10 +66,11 @@ function renderRead(read: DebugRead): string {
   ].join('\n')
 }
 
-function renderAnalysis({ planning_ms, running_ms, rows, series, sql, error }: DebugAnalysis): string {
+function renderAnalysis({ planning_ms, running_ms, rows, series, ways = [], sql, error }: DebugAnalysis): string {
   return [
     `planned in ${planning_ms.toFixed(1)} ms, ran in ${running_ms.toFixed(1)} ms: ${rows} rows in ${series} series`,
     ...(error === null ? [] : [`✗ ${error}`]),
+    ...ways.map(({ measurement, way, reason }) => `way  ${way} for ${measurement}: ${reason}`),
     ...(sql.length === 0
       ? ['read without SQL']
       : sql.map(({ text, rows, ms }) => `SQL  ${rows} rows in ${ms.toFixed(1)} ms\n${indent(text)}`)),

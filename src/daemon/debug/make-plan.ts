@@ -1,6 +1,12 @@
 /** Describes how a statement would read the data. With `analyze` it also runs the statement and measures it. */
 
-import type { DebugAnalysis, DebugDocuments, DebugParams, DebugSql } from '../../client/documents/debug-documents.js'
+import type {
+  DebugAnalysis,
+  DebugDocuments,
+  DebugParams,
+  DebugSql,
+  DebugWay,
+} from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { formatTime, HyperbyteError } from '../../engine/index.js'
 import type { DocumentContext } from './document-context.js'
@@ -50,6 +56,7 @@ async function analyse(
   request: AnalysedRequest,
 ): Promise<Omit<DebugAnalysis, 'planning_ms'>> {
   const sql: DebugSql[] = []
+  const ways: DebugWay[] = []
   const startMs = performance.now()
   let rows = 0
   let series = 0
@@ -61,6 +68,7 @@ async function analyse(
     limits: { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 },
     authorizer: null,
     signal,
+    onPlan: ({ table, kind, reason }) => ways.push({ measurement: table.measurement, way: kind, reason }),
     onSql: (text) => {
       const beganMs = performance.now()
       return (rowCount) => sql.push({ text, rows: rowCount, ms: performance.now() - beganMs })
@@ -72,5 +80,5 @@ async function analyse(
       if (!event.frame.isPartial) series++
     } else failure ??= event.error
   }
-  return { running_ms: performance.now() - startMs, rows, series, sql, error: failure }
+  return { running_ms: performance.now() - startMs, rows, series, ways, sql, error: failure }
 }

@@ -8,15 +8,14 @@
  * read only once, and each closes its snapshot afterwards. Parquet files stay until `release`.
  */
 
-import { createReadStream } from 'node:fs'
 import path from 'node:path'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EngineState } from '../engine-state.js'
+import type { FileEntry } from '../registry/file-entry.js'
 import type { RegistrySnapshot } from '../registry/registry.js'
 import { encodeRegistry } from '../registry/registry-dump.js'
+import type { FileHold } from '../storage/files/stored-files.js'
 import type { WalSnapshot } from '../wal/wal.js'
-
-const FILE_READ_BYTES = 2 ** 20
 
 export interface CheckpointInfo {
   /** Which database this is, through restarts and restores, and on all nodes of a cluster: 32 hex digits. */
@@ -58,20 +57,16 @@ export async function openCheckpoint(state: EngineState, silentNodes: readonly n
     const wal = stores.wal.snapshot()
     opened.push(wal)
     const timeNs = options.nowNs()
-    const paths = new Map<number, string>()
-    let fileByteCount = 0
-    for await (const file of registry.files()) {
-      paths.set(file.id, state.dataPath(file.path))
-      fileByteCount += file.byteCount
-    }
-    hold.keepOnly([...paths.keys()])
+    const files: FileEntry[] = []
+    for await (const file of registry.files()) files.push(file)
+    hold.keepOnly(files)
     const flushedSequence = await registry.flushedSequence()
     const lastSequence = wal.lastSequence > flushedSequence ? wal.lastSequence : flushedSequence
-    const fileCount = paths.size
+    const fileByteCount = files.reduce((sum, { byteCount }) => sum + byteCount, 0)
     const filesIn = path.resolve(state.dataPath())
     const origin = { instanceId: state.instanceId, nodeId: options.agreement?.node ?? 0, silentNodes, timeNs }
-    const info = { ...origin, filesIn, flushedSequence, lastSequence, fileCount, fileByteCount }
-    return new LocalCheckpoint(info, { registry, wal, paths, releaseFiles: hold.release })
+    const info = { ...origin, filesIn, flushedSequence, lastSequence, fileCount: files.length, fileByteCount }
+    return new LocalCheckpoint(info, { registry, wal, hold })
   } catch (error) {
     hold.release()
     for (const snapshot of opened) await snapshot.close()
@@ -82,8 +77,7 @@ export async function openCheckpoint(state: EngineState, silentNodes: readonly n
 interface CheckpointParts {
   readonly registry: RegistrySnapshot
   readonly wal: WalSnapshot
-  readonly paths: ReadonlyMap<number, string>
-  readonly releaseFiles: () => void
+  readonly hold: FileHold
 }
 
 class LocalCheckpoint implements Checkpoint {
@@ -115,28 +109,16 @@ class LocalCheckpoint implements Checkpoint {
   }
 
   file(id: number): AsyncIterable<Uint8Array> {
-    const file = this.#isReleased ? undefined : this.#parts.paths.get(id)
-    if (file === undefined) throw new HyperbyteError('invalid', `the checkpoint has no file ${id}`)
-    return readStored(file)
+    const bytes = this.#parts.hold.read(id)
+    if (bytes === null) throw new HyperbyteError('invalid', `the checkpoint has no file ${id}`)
+    return bytes
   }
 
   async release(): Promise<void> {
     if (this.#isReleased) return
     this.#isReleased = true
-    this.#parts.releaseFiles()
+    this.#parts.hold.release()
     await this.#parts.registry.close()
     await this.#parts.wal.close()
-  }
-}
-
-export async function* readStored(file: string): AsyncGenerator<Uint8Array> {
-  try {
-    yield* createReadStream(file, { highWaterMark: FILE_READ_BYTES })
-  } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException
-    const what = code === 'ENOENT' ? 'it is missing' : message
-    throw new HyperbyteError('corrupt', `${what}; restore it, or go on without its rows: hyperbyte debug damage`, {
-      cause,
-    })
   }
 }

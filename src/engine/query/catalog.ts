@@ -15,7 +15,7 @@ import type { SeriesTable, Tag } from '../metadata/series/series-table.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { SeriesIndex } from '../metadata/tag-index/series-index.js'
 import type { ResultColumn } from './result.js'
-import type { Scanner, TableName } from './scan.js'
+import type { OnPlan, Scanner, TableName } from './scan.js'
 
 export interface Catalog {
   readonly meta: MetaState
@@ -147,8 +147,10 @@ export interface QueryRequest {
    * rows when the statement ends.
    */
   readonly onSql?: (sql: string) => (rowCount: number) => void
-  /** Aborts when the client disconnects or the server shuts down. */
+  /** Called with the plan of each read of storage. */
+  readonly onPlan?: OnPlan
   /** Called before the first event, when some nodes of a cluster that may have more rows have not answered. */
   readonly onSilentNodes?: (nodes: readonly number[]) => void
+  /** Aborts when the client disconnects or the server shuts down. */
   readonly signal: EndSignal
 }

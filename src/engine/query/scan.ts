@@ -150,16 +150,30 @@ export interface GroupAggregates {
   readonly times: readonly (BigInt64Array | null)[]
 }
 
+/** How storage reads a request, and why; see docs/reading.md. */
+export interface PlannedRead {
+  readonly table: TableName
+  readonly kind: string
+  readonly reason: string
+}
+
+/** Called before the first row. Not called when the table has no rows in the range. */
+export type OnPlan = (read: PlannedRead) => void
+
 export interface Scanner {
   /**
-   * Returns groups in ascending order of `group`, without groups that have no rows. Each group is one GroupRows, but a
-   * very large group is several, in time order. Throws `query-interrupted` when `signal` aborts.
+   * Returns groups in ascending order of `group`, without groups that have no rows. A large group comes in several pieces, in
+   * the order of the scan. Throws `query-interrupted` when `signal` aborts.
    */
-  scan(request: ScanRequest, signal: EndSignal): AsyncIterable<GroupRows>
+  scan(request: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncIterable<GroupRows>
 
   /**
    * Like `scan`, but reduced. Returns null when storage prefers to return rows: there are few, or it cannot compute
    * this combination of calls.
    */
-  aggregate(request: AggregateRequest, signal: EndSignal): Promise<AsyncIterable<GroupAggregates> | null>
+  aggregate(
+    request: AggregateRequest,
+    signal: EndSignal,
+    onPlan?: OnPlan,
+  ): Promise<AsyncIterable<GroupAggregates> | null>
 }

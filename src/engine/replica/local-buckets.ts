@@ -4,7 +4,6 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { readStored } from '../backup/checkpoint.js'
 import { keepReplaced } from '../damage/keep-replaced.js'
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
@@ -67,17 +66,16 @@ export class LocalBuckets implements ReplicaBuckets {
     return await state.takeTurn(async () => {
       const hold = state.storage.holdFiles()
       const buckets = this.#list(wanted)
-      const paths = new Map(buckets.flatMap(({ files }) => files).map(({ id, path }) => [id, state.dataPath(path)]))
-      hold.keepOnly([...paths.keys()])
+      hold.keepOnly(buckets.flatMap(({ files }) => files))
       return {
         positions,
         appliedIndex: state.appliedIndex,
         clock: state.clock.read(0n),
         buckets,
         file: (id) => {
-          const file = paths.get(id)
-          if (file === undefined) throw new HyperbyteError('invalid', `file ${id} is not held`)
-          return readStored(file)
+          const bytes = hold.read(id)
+          if (bytes === null) throw new HyperbyteError('invalid', `file ${id} is not held`)
+          return bytes
         },
         release: hold.release,
       }

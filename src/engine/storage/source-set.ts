@@ -9,14 +9,14 @@ import { isStampField } from '../domain/stamp-field.js'
 import { ALL_TIME, type TimeRange, type TimeSpan } from '../domain/time-range.js'
 import type { Tombstone } from '../domain/tombstone.js'
 import type { HiddenRows, MemtableField, MemtableTable } from '../memtable/memtable-table.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import type { FileColumn, FileEntry } from '../registry/file-entry.js'
 import type { StagedTable } from './sql/staged-table.js'
 import { clipSpan, unionSpans } from './time-span.js'
 
 export interface FileSource {
   readonly kind: 'file'
   readonly file: FileEntry
-  /** The absolute path. */
+  /** The absolute path. It is valid while the file is acquired. */
   readonly path: string
   /** The deletes that hide rows of the file. */
   readonly hidden: readonly Tombstone[]
@@ -69,6 +69,15 @@ export function hasStamps({ sources }: SourceSet): boolean {
   return sources.some((source) => (source.kind === 'file' ? source.file.columns : source.fields).some(isStampField))
 }
 
+/** Whether, of a point that several rows have, the highest stamp wins, and not the later source. */
+export function isRanked(set: SourceSet): boolean {
+  return set.dirtySpans.length > 0 && hasStamps(set)
+}
+
+export function storedFieldsOf(source: Source): readonly (FileColumn | MemtableField)[] {
+  return source.kind === 'file' ? source.file.columns.filter(({ kind }) => kind === 'field') : source.fields
+}
+
 export function spanOf(source: Source): TimeSpan {
   if (source.kind === 'file') return source.file
   return source.rows.span ?? { minNs: ALL_TIME.startNs, maxNs: ALL_TIME.endNs - 1n }
@@ -83,6 +92,19 @@ export function coveredShare(span: TimeSpan, range: TimeRange): number {
   const covered = clipSpan(span, range)
   if (covered === null) return 0
   return (Number(covered.maxNs - covered.minNs) + 1) / (Number(span.maxNs - span.minNs) + 1)
+}
+
+/** Estimates the rows of all series in the range, as if they were evenly spread over time. */
+export function estimateRows(sources: readonly Source[], range: TimeRange): number {
+  return sources.reduce((sum, source) => sum + rowCountOf(source) * coveredShare(spanOf(source), range), 0)
+}
+
+/** As `estimateRows`, for the times at which a point may have several rows. */
+export function estimateDirtyRows({ sources, dirtySpans }: SourceSet): number {
+  return dirtySpans.reduce(
+    (sum, { minNs, maxNs }) => sum + estimateRows(sources, { startNs: minNs, endNs: maxNs + 1n }),
+    0,
+  )
 }
 
 /** Returns the smallest range with all rows of the sources inside `range`, or null when there are none. */

@@ -10,6 +10,7 @@ import type { FileEntry } from '../registry/file-entry.js'
 import type { FileReader } from './blocks/file-reader.js'
 import type { FileFaults, StoredFiles } from './files/stored-files.js'
 import type { Generations } from './generations.js'
+import type { ReadLimits } from './plan/read-limits.js'
 import type { TableState } from './table-state.js'
 import type { FilesWriter } from './write/files-writer.js'
 
@@ -23,8 +24,7 @@ export interface StorageOptions {
   readonly columnCacheBytesMax: number
   /** For results that must be kept in memory before they can be returned. */
   readonly queryMemory: MemoryBudget
-  readonly narrowRowCountMax: number
-  readonly scanPartBytesMin?: number | undefined
+  readonly readLimits: ReadLimits
   readonly monotonicMs: () => number
   readonly seriesTableOf: (database: string) => SeriesTable
   /** Counts the series of a measurement in all policies. */

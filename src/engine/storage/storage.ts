@@ -276,7 +276,7 @@ export class Storage {
     const unknown: (readonly Tag[])[] = []
     for (const file of copies) {
       const hidden = tombstones.filter(({ fileIds }) => fileIds.has(file.id))
-      const source = { kind: 'file', file, path: files.absolute(file), hidden } as const
+      const source = { kind: 'file', file, path: files.pathOf(file), hidden } as const
       const fresh = new Set<bigint>()
       for (const id of await seriesInSource(fileReader, options.writer, source)) {
         if (!ids.has(id) && !isKnown(id)) fresh.add(id)
@@ -294,38 +294,31 @@ export class Storage {
     return adoptFiles(this.#parts, { ...adoption, tombstones })
   }
 
-  /** Whether the file has the bytes that were written. Reads it if it has changed since the last time. */
-  async isWhole(file: FileEntry): Promise<boolean> {
-    const unpin = this.#parts.files.pin([file])
-    try {
-      await this.#parts.files.verify([file], 0)
-      return true
-    } catch {
-      return false
-    } finally {
-      unpin()
-    }
+  /** See `StoredFiles`. */
+  isIntact(file: FileEntry): Promise<boolean> {
+    return this.#parts.files.isIntact(file)
+  }
+
+  /** See `StoredFiles`. */
+  findMissing(files: readonly FileEntry[]): Promise<FileEntry[]> {
+    return this.#parts.files.findMissing(files)
   }
 
   /** See `FileReader`. Throws when the file is merged or dropped meanwhile, because it stays on the disk until then. */
   async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
     const isGone = (): boolean => !this.filesOf(file.table).includes(file)
     if (isGone()) return true
-    const unpin = this.#parts.files.pin([file])
-    try {
-      await this.#parts.files.verify([file])
-      return await this.#parts.fileReader.warm(file, part, async () => {
+    return await this.#parts.files.withAcquired([file], () =>
+      this.#parts.fileReader.warm(file, part, async () => {
         await pause()
         if (isGone()) throw new Error('the file is no longer needed')
-      })
-    } finally {
-      unpin()
-    }
+      }),
+    )
   }
 
   /** See `StoredFiles`. */
-  lookAt(file: FileEntry): void {
-    this.#parts.files.lookAt(file)
+  checkForChange(file: FileEntry): void {
+    this.#parts.files.checkForChange(file)
   }
 
   /** See `StoredFiles`. */
@@ -356,7 +349,7 @@ export class Storage {
     const { dataDir, duckdb, writer, spare, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
     const forget = (file: FileEntry): void => {
       this.#cache.forget(file)
-      this.#openFiles.forget(files.absolute(file))
+      this.#openFiles.forget(files.pathOf(file))
     }
     const files = new StoredFiles({ dataDir, monotonicMs, faults: fileFaults, isMember, onRemoved, log, forget })
     let tableNumber = 0
@@ -367,7 +360,7 @@ export class Storage {
       duckdb,
       openFiles: this.#openFiles,
       readAtOnce: makeReadAtOnce(monotonicMs),
-      absolute: (file) => files.absolute(file),
+      pathOf: (file) => files.pathOf(file),
       pause,
     })
     const logFault = (action: string, error: unknown): void =>
@@ -381,7 +374,7 @@ export class Storage {
       filesWriter: new FilesWriter({
         writer,
         spare,
-        dataDir,
+        pathOf: (file) => files.pathOf(file),
         nextTableName,
         pause: ofFlushes,
         isFlushBehind,

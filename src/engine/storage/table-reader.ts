@@ -1,6 +1,6 @@
 /**
- * Reads stored rows from memtables and files together. A read sees every row that was stored before it began. What it
- * uses is pinned until it ends.
+ * Reads stored rows from memtables and files together: acquires the sources, plans the read, and runs the plan. A read sees every
+ * row that was stored before it began.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -9,19 +9,27 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { rowGroupRowsOf } from '../parquet/write-parquet-file.js'
 import { throwIfEnded } from '../query/pace.js'
-import type { AggregateRequest, GroupAggregates, GroupRows, Scanner, ScanRequest } from '../query/scan.js'
+import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import { asksForEnds, openEnds } from './blocks/aggregate-ends.js'
-import { openNarrowAggregate, planBuckets } from './blocks/aggregate-narrow.js'
-import { openNarrowScan } from './blocks/scan-narrow.js'
-import { openPeakScan } from './blocks/scan-peaks.js'
-import type { NarrowContext } from './blocks/series-reader.js'
+import { aggregateEnds } from './blocks/aggregate-ends.js'
+import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
+import { scanBlocks, scanFirstRows } from './blocks/scan-blocks.js'
+import { scanPeaks } from './blocks/scan-peaks.js'
+import type { BlockContext } from './blocks/series-reader.js'
 import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
-import { estimateRows, shareOf } from './plan/estimate-read.js'
-import { type GroupSurvey, surveyGroups } from './plan/survey-groups.js'
-import { weighTexts } from './plan/weigh-texts.js'
+import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
+import {
+  isWorthAggregating,
+  needsFooters,
+  planAggregate,
+  planScan,
+  type ReadFacts,
+  type ReadPlan,
+} from './plan/plan-read.js'
+import { type GroupSurvey, type MemoryFacts, surveyGroups, surveySources } from './plan/read-facts.js'
+import type { ReadLimits } from './plan/read-limits.js'
 import { EMPTY_SOURCE_SET, type FileSource, type Source, type SourceSet, selectSources } from './source-set.js'
-import { aggregateBySql, fitsMemory, isPushable } from './sql/aggregate-by-sql.js'
+import { aggregateBySql } from './sql/aggregate-by-sql.js'
 import type { RelationField } from './sql/compile-field.js'
 import { digestRows } from './sql/digest-rows.js'
 import { findDisorder } from './sql/find-disorder.js'
@@ -38,6 +46,15 @@ export interface SourceCounts {
   readonly fileByteCount: number
 }
 
+/** A read whose sources are acquired. */
+interface OpenRead {
+  readonly set: SourceSet
+  readonly groups: GroupSurvey
+  readonly context: BlockContext
+  readonly signal: EndSignal
+  readonly onPlan: OnPlan | undefined
+}
+
 export class TableReader implements Scanner {
   readonly #parts: StorageParts
 
@@ -45,46 +62,20 @@ export class TableReader implements Scanner {
     this.#parts = parts
   }
 
-  async *scan(request: ScanRequest, signal: EndSignal): AsyncGenerator<GroupRows> {
-    const { set, release } = await this.#open(request.table, request.range)
-    try {
-      if (set.sources.length === 0 || request.groups.length === 0) return
-      const { database } = request.table
-      const context = this.#narrowContext(request.table, signal)
-      const survey = await surveyGroups(request.groups, context.pause)
-      const narrow =
-        (await openPeakScan(context, set, request, survey)) ?? (await openNarrowScan(context, set, request, survey))
-      if (narrow !== null) return yield* narrow
-      await stageSources(set)
-      const { scanPartBytesMin: partBytesMin, monotonicMs } = this.#parts.options
-      const sql = {
-        seriesCount: context.seriesCount,
-        textBytes: (await weighTexts(context.reader, set, request.fields)).rowBytes,
-        partBytesMin,
-        monotonicMs,
-        ...this.#scanContext(database, signal),
-      }
-      yield* scanInParts(sql, set, request, survey, signal)
-    } catch (error) {
-      throw await this.#parts.files.explain(filesOf(set), this.#parts.options.duckdb.explain(error))
-    } finally {
-      release()
-    }
+  scan(request: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncGenerator<GroupRows> {
+    return this.#read(request, signal, onPlan, (read) => this.#scan(request, read))
   }
 
-  async aggregate(request: AggregateRequest, signal: EndSignal): Promise<AsyncIterable<GroupAggregates> | null> {
+  async aggregate(
+    request: AggregateRequest,
+    signal: EndSignal,
+    onPlan?: OnPlan,
+  ): Promise<AsyncIterable<GroupAggregates> | null> {
     if (request.groups.length === 0) return null
-    const survey = await surveyGroups(request.groups, this.#pauseOf(signal))
-    if (!isPushable(request, survey)) return null
-    const set = this.#select(request.table, request.range)
-    const needsSql = !asksForEnds(request, survey) && planBuckets(set, request, survey) === null
-    // For few rows, returning them costs less than planning SQL.
-    if (needsSql) {
-      const context = this.#narrowContext(request.table, signal)
-      const rowCount = estimateRows(set.sources, request.range) * shareOf(survey, context)
-      if (rowCount < context.rowCountMax || !fitsMemory(request, rowCount, this.#parts.options.duckdb)) return null
-    }
-    return this.#aggregate(request, survey, signal)
+    const groups = await surveyGroups(request.groups, this.#pauseOf(signal))
+    const facts = this.#factsOf(request, this.#select(request.table, request.range), groups)
+    if (!isWorthAggregating(request, facts, this.#parts.options.readLimits)) return null
+    return this.#read(request, signal, onPlan, (read) => this.#aggregate(request, read))
   }
 
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */
@@ -109,7 +100,7 @@ export class TableReader implements Scanner {
     fields: readonly RelationField[],
     pause: () => Promise<void>,
   ): Promise<string> {
-    const { set, release } = await this.#open(name, range)
+    const { set, release } = await this.#open(name, range, null)
     try {
       const files = set.sources.filter(({ kind }) => kind === 'file')
       return await digestRows(this.#parts.options.writer, selectSources(files, range), fields, range, pause)
@@ -130,17 +121,13 @@ export class TableReader implements Scanner {
     if (table === undefined || candidates.size === 0) return found
     const { files } = table
     const sources = files.map((file) => this.#fileSource(table, file))
-    const unpin = this.#parts.files.pin(files)
-    try {
-      await this.#parts.files.verify(files)
+    await this.#parts.files.withAcquired(files, async () => {
       // Begins with the newest file, because it has the series that are still written to.
       for (const source of sources.reverse()) {
         if (found.size === candidates.size) break
         await findVisibleSeries(this.#parts.fileReader, this.#parts.options.duckdb, source, candidates, found)
       }
-    } finally {
-      unpin()
-    }
+    })
     return found
   }
 
@@ -149,17 +136,12 @@ export class TableReader implements Scanner {
     const table = this.#parts.tables.get(tableKey(name))
     const files = table?.files.filter((file) => file.bucketStartNs === bucketStartNs) ?? []
     if (table === undefined || files.length === 0) return false
-    const unpin = this.#parts.files.pin(files)
-    try {
-      await this.#parts.files.verify(files)
-      for (const file of files) {
-        if (await hasVisibleRows(this.#parts.fileReader, this.#parts.options.duckdb, this.#fileSource(table, file)))
-          return true
-      }
+    const { fileReader, options } = this.#parts
+    return await this.#parts.files.withAcquired(files, async () => {
+      for (const file of files)
+        if (await hasVisibleRows(fileReader, options.duckdb, this.#fileSource(table, file))) return true
       return false
-    } finally {
-      unpin()
-    }
+    })
   }
 
   /** Whether memory has any row of the table in the range. */
@@ -184,15 +166,10 @@ export class TableReader implements Scanner {
   async checkFile(id: number): Promise<string | null> {
     const file = this.#fileOf(id)
     if (file === undefined) throw new HyperbyteError('invalid', `there is no file ${id}`)
-    const unpin = this.#parts.files.pin([file])
-    try {
-      await this.#parts.files.readAndVerify(file)
-      return await findDisorder(this.#parts.options.duckdb, file, this.#parts.files.absolute(file))
-    } catch (error) {
-      return (error as Error).message
-    } finally {
-      unpin()
-    }
+    const { files, options } = this.#parts
+    return await files
+      .withRehashed([file], () => findDisorder(options.duckdb, file, files.pathOf(file)))
+      .catch((error: Error) => error.message)
   }
 
   #fileOf(id: number): FileEntry | undefined {
@@ -203,47 +180,137 @@ export class TableReader implements Scanner {
     return undefined
   }
 
-  async *#aggregate(
-    request: AggregateRequest,
-    survey: GroupSurvey,
+  async *#read<T>(
+    request: ScanRequest,
     signal: EndSignal,
-  ): AsyncGenerator<GroupAggregates> {
-    const { set, release } = await this.#open(request.table, request.range)
+    onPlan: OnPlan | undefined,
+    run: (read: OpenRead) => AsyncIterable<T>,
+  ): AsyncGenerator<T> {
+    const { fileReader: reader, files, options } = this.#parts
+    const { set, release } = await this.#open(request.table, request.range, signal)
     try {
-      if (set.sources.length === 0) return
-      const { database } = request.table
-      const context = this.#narrowContext(request.table, signal)
-      const narrow = asksForEnds(request, survey)
-        ? await openEnds(context, set, request, survey)
-        : await openNarrowAggregate(context, set, request, survey)
-      if (narrow !== null) return yield* narrow
-      await stageSources(set)
-      yield* aggregateBySql(this.#scanContext(database, signal), set, request, survey, context.seriesCount, signal)
+      if (set.sources.length === 0 || request.groups.length === 0) return
+      const pause = this.#pauseOf(signal)
+      const seriesTable = options.seriesTableOf(request.table.database)
+      const context = { reader, seriesTable, heldBytes: this.#heldBytes, pause }
+      yield* run({ set, groups: await surveyGroups(request.groups, pause), context, signal, onPlan })
     } catch (error) {
-      throw await this.#parts.files.explain(filesOf(set), this.#parts.options.duckdb.explain(error))
+      throw await files.explain(filesOf(set), options.duckdb.explain(error))
     } finally {
       release()
     }
   }
 
-  /** Returns the sources of a table, pinned and checked. Throws `corrupt` for a damaged file. */
-  async #open(name: TableName, range: TimeRange): Promise<{ set: SourceSet; release: () => void }> {
-    const set = this.#select(name, range)
-    const files = filesOf(set)
-    const memtables = set.sources.filter((source) => source.kind === 'memtable')
-    const unpinFiles = this.#parts.files.pin(files)
-    const unpinMemtables = this.#parts.generations.pin(memtables)
-    const release = (): void => {
-      unpinFiles()
-      unpinMemtables()
+  async *#scan(request: ScanRequest, read: OpenRead): AsyncGenerator<GroupRows> {
+    const { set, groups, context, signal } = read
+    const { queryMemory, readLimits, monotonicMs } = this.#parts.options
+    const plan = await this.#plan(request, read, planScan)
+    switch (plan.kind) {
+      case 'first-rows':
+        return yield* scanFirstRows(context, set, request)
+      case 'peaks':
+        return yield* scanPeaks(context, set, request, plan.peak)
+      case 'blocks':
+        return yield* scanBlocks(context, set, request, plan, queryMemory)
+      case 'sql': {
+        const parts = {
+          seriesCount: this.#seriesCountOf(request),
+          stringBytes: await weighStrings(context.reader, set, request.fields),
+          partBytesMin: readLimits.sqlPartBytesMin,
+          monotonicMs,
+        }
+        return yield* scanInParts({ ...parts, ...(await this.#stage(read)) }, set, request, groups, signal)
+      }
     }
+  }
+
+  async *#aggregate(request: AggregateRequest, read: OpenRead): AsyncGenerator<GroupAggregates> {
+    const { set, groups, context, signal } = read
+    const plan = await this.#plan(request, read, planAggregate)
+    switch (plan.kind) {
+      case 'ends':
+        return yield* aggregateEnds(context, set, request)
+      case 'kernel':
+        return yield* aggregateInKernel(context, set, request, plan.buckets)
+      case 'sql-aggregate':
+        return yield* aggregateBySql(
+          await this.#stage(read),
+          set,
+          request,
+          groups,
+          this.#seriesCountOf(request),
+          signal,
+        )
+    }
+  }
+
+  async #plan<R extends ScanRequest, P extends ReadPlan>(
+    request: R,
+    { set, groups, context, onPlan }: OpenRead,
+    planRead: (request: R, facts: ReadFacts, limits: ReadLimits) => P,
+  ): Promise<P> {
+    const { readLimits } = this.#parts.options
+    const facts = this.#factsOf(request, set, groups)
+    let plan = planRead(request, facts, readLimits)
+    if (needsFooters(plan)) {
+      const blocks = await estimateBlocks(context, set, request)
+      plan = planRead(request, { groups, sources: facts.sources, memory: this.#memoryFacts(), blocks }, readLimits)
+    }
+    onPlan?.({ table: request.table, kind: plan.kind, reason: plan.reason })
+    return plan
+  }
+
+  #factsOf(request: ScanRequest, set: SourceSet, groups: GroupSurvey): ReadFacts {
+    const share = Math.min(1, groups.seriesCount / Math.max(1, this.#seriesCountOf(request)))
+    return { groups, sources: surveySources(set, request, share), memory: this.#memoryFacts(), blocks: null }
+  }
+
+  #memoryFacts(): MemoryFacts {
+    const { duckdb, queryMemory } = this.#parts.options
+    return {
+      cacheBytes: this.#parts.fileReader.scanByteCountMax,
+      heldBytes: this.#heldBytes,
+      // The other half stays for the operators, which have no other way.
+      freeBytes: queryMemory.byteCountMax / 2 - queryMemory.heldBytes,
+      sqlBytes: duckdb.memoryBytesMax,
+      sqlThreadCount: duckdb.threadCount,
+    }
+  }
+
+  get #heldBytes(): number {
+    return 2 * this.#parts.fileReader.scanByteCountMax
+  }
+
+  #seriesCountOf({ table }: ScanRequest): number {
+    return this.#parts.options.seriesCountOf(table.database, table.measurement)
+  }
+
+  /** Copies memtable rows to DuckDB. Only reads by SQL need this. */
+  async #stage({ set, context: { seriesTable, pause } }: OpenRead): Promise<SqlScanContext> {
+    for (const source of set.sources) if (source.kind === 'memtable') await source.staged.stage(source.rowCount)
+    const { options, nextTableName } = this.#parts
+    return { duckdb: options.duckdb, seriesTable, nextTableName, pause, memory: options.queryMemory }
+  }
+
+  /** Returns the sources of a table, acquired. Throws `corrupt` for a damaged file. */
+  async #open(
+    name: TableName,
+    range: TimeRange,
+    signal: EndSignal | null,
+  ): Promise<{ set: SourceSet; release: () => void }> {
+    const set = this.#select(name, range)
+    const unpinMemtables = this.#parts.generations.pin(set.sources.filter((source) => source.kind === 'memtable'))
     try {
-      await this.#parts.files.verify(files)
+      const releaseFiles = await this.#parts.files.acquire(filesOf(set), signal)
+      const release = (): void => {
+        releaseFiles()
+        unpinMemtables()
+      }
+      return { set, release }
     } catch (error) {
-      release()
+      unpinMemtables()
       throw error
     }
-    return { set, release }
   }
 
   #select(name: TableName, range: TimeRange): SourceSet {
@@ -257,7 +324,7 @@ export class TableReader implements Scanner {
   }
 
   #fileSource(table: TableState, file: FileEntry): FileSource {
-    return { kind: 'file', file, path: this.#parts.files.absolute(file), hidden: table.hiddenIn(file.id) }
+    return { kind: 'file', file, path: this.#parts.files.pathOf(file), hidden: table.hiddenIn(file.id) }
   }
 
   #pauseOf(signal: EndSignal): () => Promise<void> {
@@ -266,35 +333,8 @@ export class TableReader implements Scanner {
       throwIfEnded(signal)
     }
   }
-
-  #narrowContext({ database, measurement }: TableName, signal: EndSignal): NarrowContext {
-    const { fileReader, options } = this.#parts
-    return {
-      reader: fileReader,
-      seriesTable: options.seriesTableOf(database),
-      seriesCount: options.seriesCountOf(database, measurement),
-      rowCountMax: options.narrowRowCountMax,
-      sqlThreadBytesMax: options.duckdb.memoryBytesMax / options.duckdb.threadCount,
-      pause: this.#pauseOf(signal),
-    }
-  }
-
-  #scanContext(database: string, signal: EndSignal): SqlScanContext {
-    return {
-      duckdb: this.#parts.options.duckdb,
-      seriesTable: this.#parts.options.seriesTableOf(database),
-      nextTableName: this.#parts.nextTableName,
-      pause: this.#pauseOf(signal),
-      memory: this.#parts.options.queryMemory,
-    }
-  }
 }
 
 function filesOf({ sources }: SourceSet): FileEntry[] {
   return sources.filter((source) => source.kind === 'file').map(({ file }) => file)
-}
-
-/** Copies memtable rows to DuckDB. Only queries that run there need this. */
-async function stageSources({ sources }: SourceSet): Promise<void> {
-  for (const source of sources) if (source.kind === 'memtable') await source.staged.stage(source.rowCount)
 }

@@ -1,8 +1,7 @@
 /**
  * The engine against the plainest possible database: the same random writes (late, repeated, sparse, flushed and merged
- * at random moments) and the same statements. Few series take the narrow path through cached blocks, many take SQL;
- * aggregates are pushed down or not. All must give the oracle's answer, also when random deletes come in between and the
- * engine is opened anew.
+ * at random moments) and the same statements. Limits force the ways to read, and each test checks which ways were taken.
+ * All must give the oracle's result, also when random deletes come in between and the engine is opened again.
  */
 
 import { cp, mkdtemp } from 'node:fs/promises'
@@ -12,7 +11,8 @@ import { afterEach, expect, test } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import { QueryShapes } from '../../../src/engine/influxql/query-shapes.js'
 import { RunningQueries } from '../../../src/engine/query/running-queries.js'
-import { openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import type { PlannedRead } from '../../../src/engine/query/scan.js'
+import { BY_SQL, openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
 import { ask, askStage } from '../query/ask.js'
 import { MemoryDatabase } from '../query/memory-database.js'
 
@@ -36,6 +36,8 @@ const STATEMENTS = [
   'SELECT first(f), last(i) FROM m WHERE time >= 0 AND time < 60 GROUP BY time(20ns), host',
   'SELECT stddev(f) FROM m WHERE time >= 0 AND time < 60 GROUP BY time(15ns)',
   'SELECT max(i) FROM m GROUP BY dc',
+  'SELECT top(i, 3), s FROM m GROUP BY dc',
+  'SELECT bottom(f, host, 2) FROM m ORDER BY time DESC',
   'SELECT median(f), percentile(i, 90) FROM m GROUP BY dc',
   "SELECT mean(i) FROM m WHERE dc = 'd1' AND i > 2 GROUP BY host",
 ]
@@ -95,21 +97,29 @@ const DELETE_SEEDS = Array.from(
 const TIMEOUT_MS = 90_000
 
 let opened: TestEngine | null = null
+const takenWays = new Set<string>()
 
 afterEach(async () => {
   await opened?.remove()
   opened = null
+  takenWays.clear()
 })
 
-for (const [way, seriesCount, narrowRowCountMax, seeds, statements, scanPartBytesMin] of [
-  ['cached blocks', 6, 100_000, [1], [...STATEMENTS, ...PUSHABLE]],
-  ['SQL scans', 300, 1, [4], STATEMENTS],
-  ['SQL scans in parts', 8, 1, [6], STATEMENTS, 16],
-  ['SQL aggregates', 20, 0, [5], [...STATEMENTS, ...PUSHABLE]],
+const ALL = [...STATEMENTS, ...PUSHABLE]
+/** No aggregate is worth pushing down to SQL. */
+const SQL_ROWS = { ...BY_SQL, fewRows: Number.POSITIVE_INFINITY }
+const WITHOUT_SQL = ['blocks', 'ends', 'first-rows', 'kernel', 'peaks']
+
+for (const [way, seriesCount, readLimits, seeds, statements, kinds] of [
+  ['cached blocks', 6, {}, [1], ALL, WITHOUT_SQL],
+  ['blocks that are not copied', 6, { fewRows: 0 }, [2], ALL, ['blocks', 'peaks', 'sql', 'sql-aggregate']],
+  ['SQL scans', 300, SQL_ROWS, [4], STATEMENTS, ['sql']],
+  ['SQL scans in parts', 8, { ...SQL_ROWS, sqlPartBytesMin: 16 }, [6], STATEMENTS, ['sql']],
+  ['SQL aggregates', 20, BY_SQL, [5], ALL, ['sql', 'sql-aggregate']],
 ] as const) {
   for (const seed of seeds) {
     test(`answers by ${way} are the oracle's, seed ${seed}`, { timeout: TIMEOUT_MS }, async () => {
-      const db = await openTestEngine({ columnCacheBytesMax: 200_000, narrowRowCountMax, scanPartBytesMin })
+      const db = await openTestEngine({ columnCacheBytesMax: 200_000, readLimits })
       opened = db
       const oracle = new MemoryDatabase()
       const random = seededRandom(seed)
@@ -123,6 +133,7 @@ for (const [way, seriesCount, narrowRowCountMax, seeds, statements, scanPartByte
       }
       await db.engine.compact()
       await compareAll(db, oracle, statements)
+      expect([...takenWays].sort()).toEqual(kinds)
     })
   }
 }
@@ -154,16 +165,17 @@ test("the first and last rows are the oracle's when files follow each other in t
   await compareAll(db, oracle, FIRST_ROWS)
   await askBoth(db, oracle, 'DELETE FROM m WHERE time >= 210')
   await compareAll(db, oracle, FIRST_ROWS)
+  expect([...takenWays]).toEqual(['first-rows'])
 })
 
-for (const [way, seriesCount, narrowRowCountMax, seeds] of [
-  ['cached blocks', 6, 100_000, DELETE_SEEDS],
-  ['SQL scans', 12, 1, DELETE_SEEDS],
-  ['SQL aggregates', 12, 0, DELETE_SEEDS],
+for (const [way, seriesCount, readLimits, seeds, kinds] of [
+  ['cached blocks', 6, {}, DELETE_SEEDS, ['blocks', 'first-rows', 'kernel']],
+  ['SQL scans', 12, SQL_ROWS, DELETE_SEEDS, ['sql']],
+  ['SQL aggregates', 12, BY_SQL, DELETE_SEEDS, ['sql', 'sql-aggregate']],
 ] as const) {
   for (const seed of seeds) {
     test(`after deletes the answers by ${way} are the oracle's, seed ${seed}`, { timeout: TIMEOUT_MS }, async () => {
-      let db = await openTestEngine({ columnCacheBytesMax: 200_000, narrowRowCountMax })
+      let db = await openTestEngine({ columnCacheBytesMax: 200_000, readLimits })
       opened = db
       const oracle = new MemoryDatabase()
       await ask(oracle, 'CREATE DATABASE db')
@@ -186,13 +198,14 @@ for (const [way, seriesCount, narrowRowCountMax, seeds] of [
         } else {
           await Promise.all(underWay.splice(0))
           if (dice < 0.98) opened = db = await db.reopen()
-          else opened = db = await crash(db, { columnCacheBytesMax: 200_000, narrowRowCountMax })
+          else opened = db = await crash(db, { columnCacheBytesMax: 200_000, readLimits })
         }
         if (step === 15) await compareAll(db, oracle, [...STATEMENTS, ...LISTS])
       }
       await Promise.all(underWay)
       await db.engine.compact()
       await compareAll(db, oracle, [...STATEMENTS, ...LISTS])
+      expect([...takenWays].sort()).toEqual(kinds)
     })
   }
 }
@@ -217,7 +230,7 @@ async function askBoth(db: TestEngine, oracle: MemoryDatabase, text: string): Pr
     queries: new RunningQueries(() => 0),
     randomBytes: (count: number) => new Uint8Array(count),
   }
-  const options = { database: 'db' }
+  const options = { database: 'db', onPlan: ({ kind }: PlannedRead) => takenWays.add(kind) }
   expect(roundFloats(await askStage(stage, text, options)), text).toBe(roundFloats(await ask(oracle, text, options)))
 }
 

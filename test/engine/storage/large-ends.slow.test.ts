@@ -18,15 +18,20 @@ test('the last points of a file that is too large for the cache come from one pa
   await db.engine.flush()
   await db.ask(`DELETE FROM m WHERE host = '107' AND time > 5`)
   await db.write(`m,host=108 ${valuesOf(108, 9000)} 9000`)
-  const reads = vi.spyOn(FileReader.prototype, 'blockOnce')
-  onTestFinished(() => reads.mockRestore())
+  const reads = [vi.spyOn(FileReader.prototype, 'block'), vi.spyOn(FileReader.prototype, 'blockOnce')]
+  onTestFinished(() => void vi.restoreAllMocks())
   expect(await db.ask('SELECT * FROM m GROUP BY host ORDER BY time DESC LIMIT 1')).toEqual(
     HOSTS.toReversed().map((host) => {
       const time = { 107: 5, 108: 9000 }[host] ?? TIMES - 1
       return `m host=${host} | time=${time} ${valuesOf(host, time).join(' ')}`
     }),
   )
-  expect(reads.mock.calls.map(([, , block]) => block)).toEqual([...Array(21).keys()])
+  const [cached, passing] = reads.map(({ mock }) =>
+    mock.calls.flatMap(([{ block }, fields]) => (fields.length > 0 ? block : [])),
+  )
+  expect([...cached, ...passing]).toEqual([...Array(21).keys()])
+  // The read has not filled the cache.
+  expect(passing).not.toEqual([])
 })
 
 test('the last value of a field that is no longer written needs only files that have the field', async () => {
@@ -39,7 +44,7 @@ test('the last value of a field that is no longer written needs only files that 
   const reads = vi.spyOn(FileReader.prototype, 'block')
   onTestFinished(() => reads.mockRestore())
   expect(await db.ask('SELECT last(rare) FROM m GROUP BY host')).toEqual(['m host=a | time=1 last=1'])
-  expect(reads.mock.calls.map(([file]) => file.minNs)).toEqual([1n])
+  expect(reads.mock.calls.map(([{ file }]) => file.minNs)).toEqual([1n])
 })
 
 test('the last rows in memory are right after points that came very late, or twice', async () => {

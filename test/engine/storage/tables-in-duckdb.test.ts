@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
-import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { BY_SQL, openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 const ROWS = 10_000
 
 let db: TestEngine
 
 beforeEach(async () => {
-  db = await openTestEngine({ narrowRowCountMax: 0 })
+  db = await openTestEngine({ readLimits: BY_SQL })
   // Fewer are flushed without DuckDB.
   await db.write(Array.from({ length: ROWS }, (_, i) => `m,host=h${i % 2} v=${1 + (i % 2)} ${i}`).join('\n'))
 })

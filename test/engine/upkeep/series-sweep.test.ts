@@ -10,7 +10,7 @@ import { TableReader } from '../../../src/engine/storage/table-reader.js'
 import { Wal } from '../../../src/engine/wal/wal.js'
 import { Random } from '../../conformance/harness/random.js'
 import { repetitions } from '../../support/repetitions.js'
-import { openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
+import { BY_SQL, openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 
 async function open(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
@@ -224,14 +224,14 @@ const QUERIES = [
 ] as const
 
 test.each([
-  { seed: 1, narrowRowCountMax: 100_000 },
-  { seed: 2, narrowRowCountMax: 0 },
+  { seed: 1, readLimits: {} },
+  { seed: 2, readLimits: BY_SQL },
 ])('beside writes, drops, merges and queries, no row is lost or shown under another series: %o', async (setup) => {
   const random = new Random(setup.seed)
   const errors: unknown[] = []
   const log = { info: () => {}, warn: () => {}, error: (...fault: unknown[]) => void errors.push(fault) }
-  const { narrowRowCountMax } = setup
-  let db = await openTestEngine({ hasHousekeeping: false, durability: 'os_default', narrowRowCountMax, log })
+  const { readLimits } = setup
+  let db = await openTestEngine({ hasHousekeeping: false, durability: 'os_default', readLimits, log })
   onTestFinished(() => db.remove())
   /** Each writer has a measurement of its own, and so knows its series. */
   const expected = [new Set<number>(), new Set<number>(), new Set<number>()]

@@ -1,7 +1,7 @@
 /**
  * EXPLAIN and EXPLAIN ANALYZE in influxd's layout. The lines of EXPLAIN have influxd's names. Instead of the blocks in
- * influxd's files, it counts the row groups of Parquet files. ANALYZE runs the select and prints its real times and row
- * counts. With INTO, it stores nothing.
+ * influxd's files, it counts the row groups of Parquet files. ANALYZE runs the select and prints its real times, its row
+ * counts, and the way of each read. With INTO, it stores nothing.
  */
 
 import type { SelectStatement } from '../../influxql/ast.js'
@@ -11,6 +11,7 @@ import { qualifySelect } from '../plan/qualify-select.js'
 import type { SeriesFrame } from '../result.js'
 import { planSelect, runPlan } from '../run-select.js'
 import type { QueryProgress } from '../running-queries.js'
+import type { PlannedRead } from '../scan.js'
 import type { SelectContext } from '../select-context.js'
 import { listFrame, textColumn } from '../text-frame.js'
 import { type PlannedIterator, planIterators } from './plan-iterators.js'
@@ -55,7 +56,9 @@ export async function* explainAnalyze(
   const readBefore = progress.readRowCount
   let rowCount = 0
   let seriesCount = 0
-  for await (const frame of runPlan(plan, context)) {
+  const reads: PlannedRead[] = []
+  const request = { ...context.request, onPlan: (read: PlannedRead) => reads.push(read) }
+  for await (const frame of runPlan(plan, { ...context, request })) {
     rowCount += frame.rowCount
     if (!frame.isPartial) seriesCount++
   }
@@ -77,6 +80,7 @@ export async function* explainAnalyze(
           ...iterators.map(iteratorNode),
         ],
       },
+      ...reads.map(readNode),
     ],
   }
   yield listFrame('', [textColumn('EXPLAIN ANALYZE', [...printTree({ text: '.', children: [tree] }), ''])])
@@ -107,6 +111,13 @@ function iteratorNode({ expression, auxiliary, table, seriesCount, facts }: Plan
         ],
       },
     ],
+  }
+}
+
+function readNode({ table, kind, reason }: PlannedRead): TreeNode {
+  return {
+    text: 'read',
+    children: [labels([['measurement', table.measurement]]), leaf('way', kind), leaf('reason', reason)],
   }
 }
 

@@ -50,7 +50,18 @@ export function chooseRow(name: SelectorName, column: Column, rows: Rows, from: 
     const choose = name === 'max' ? maxRowFloat : minRowFloat
     return choose(column.values, column.validity, times, from, to)
   }
-  return bestRow(IS_BETTER[name], column, times, from, to)
+  return peakRow(name === 'max', column, times, from, to)
+}
+
+/** As `maxRowFloat` and `minRowFloat`, for the other types. */
+function peakRow(isMax: boolean, { values, validity }: Column, times: BigInt64Array, from: number, to: number): number {
+  let best = -1
+  for (let row = from; row < to; row++) {
+    if (!isValid(validity, row)) continue
+    if (best < 0 || (isMax ? values[row] > values[best] : values[row] < values[best])) best = row
+    else if (values[row] === values[best] && times[row] < times[best]) best = row
+  }
+  return best
 }
 
 function bestRow(isBetter: IsBetter, column: Column, times: BigInt64Array, from: number, to: number): number {

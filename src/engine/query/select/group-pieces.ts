@@ -30,13 +30,14 @@ export async function* tablePieces(
   context: SelectContext,
 ): AsyncGenerator<GroupPiece> {
   let held: GroupRows | null = null
-  for await (const scanned of context.catalog.scanner.scan(scan.request, context.pace.signal)) {
+  const { catalog, request, pace } = context
+  for await (const scanned of catalog.scanner.scan(scan.request, pace.signal, request.onPlan)) {
     // The two more columns are times and series.
-    context.pace.countPoints(scanned.rowCount, scanned.columns.length + 2)
-    if (held !== null) yield await context.pace.run(pieceOf(refs, scan, held, held.group !== scanned.group))
+    pace.countPoints(scanned.rowCount, scanned.columns.length + 2)
+    if (held !== null) yield await pace.run(pieceOf(refs, scan, held, held.group !== scanned.group))
     held = scanned
   }
-  if (held !== null) yield await context.pace.run(pieceOf(refs, scan, held, true))
+  if (held !== null) yield await pace.run(pieceOf(refs, scan, held, true))
 }
 
 function* pieceOf(refs: readonly PlanRef[], scan: TableScan, scanned: GroupRows, isLast: boolean): Steps<GroupPiece> {

@@ -31,7 +31,7 @@ export async function pushedAggregates(
   if (scans.length !== 1 || !isPushable(plan, scans[0], context)) return null
   const [scan] = scans
   const request = aggregateRequest(plan, scan)
-  const groups = await context.catalog.scanner.aggregate(request, context.pace.signal)
+  const groups = await context.catalog.scanner.aggregate(request, context.pace.signal, context.request.onPlan)
   return groups === null ? null : groupCalls(plan, scan, groups, context)
 }
 

@@ -1,93 +1,57 @@
-/**
- * Finds the first or last values of fields by reading only the ends of the series: what "the last value of every host" needs, however
- * many rows there are.
- */
+/** Computes `first` and `last` from the ends of the series: "the last value of every host", however many rows there are. */
 
+import { isValid } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'
-import { betterOf, type Candidate } from '../../query/operators/choose-row.js'
-import type { AggregateCall, AggregateRequest, GroupAggregates, GroupRows, ScanRequest } from '../../query/scan.js'
-import type { GroupSurvey } from '../plan/survey-groups.js'
+import { betterOf, type Candidate, candidate } from '../../query/operators/choose-row.js'
+import type { AggregateCall, AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import type { SourceSet } from '../source-set.js'
-import { openNarrowScan } from './scan-narrow.js'
-import type { NarrowContext } from './series-reader.js'
+import { type BlockContext, SeriesReader } from './series-reader.js'
 
-/** DuckDB finds the first of more rows sooner. */
-const FAR_ROWS_MIN = 50_000
-
-type NarrowScan = AsyncIterable<GroupRows>
-
-export function asksForEnds({ calls, window }: AggregateRequest, { filter }: GroupSurvey): boolean {
-  return (
-    window === null && filter === null && calls.every((call) => call.function === 'first' || call.function === 'last')
-  )
-}
-
-/** Returns null when reading the ends would not be cheaper than reading all rows. */
-export async function openEnds(
-  context: NarrowContext,
+export async function* aggregateEnds(
+  context: BlockContext,
   set: SourceSet,
   request: AggregateRequest,
-  survey: GroupSurvey,
-): Promise<AsyncGenerator<GroupAggregates> | null> {
-  const groupOf: number[] = []
-  // A memtable links the rows of a series from the newest to the oldest.
-  const isFirstFar = set.sources.some((source) => source.kind === 'memtable' && source.rowCount > FAR_ROWS_MIN)
-  if (isFirstFar && request.calls.some((call) => call.function === 'first')) return null
-  // Of series with the same time, the values decide. So each one is a group of the scan.
-  const groups = request.groups.flatMap(({ parts }, group) =>
-    parts.flatMap(({ series }) =>
-      Array.from(series, (ordinal) => {
-        groupOf.push(group)
-        return { parts: [{ series: Uint32Array.of(ordinal), filter: null }] }
-      }),
-    ),
-  )
-  const scans: NarrowScan[] = []
-  for (const call of request.calls) {
-    const ofCall: ScanRequest = {
-      table: request.table,
-      groups,
-      fields: [request.fields[call.field]],
-      outputFieldCount: 1,
-      range: request.range,
-      isDescending: call.function === 'last',
-      rowLimitPerGroup: 1,
-    }
-    const scan = await openNarrowScan(context, set, ofCall, { ...survey, isSeriesEach: true })
-    if (scan === null) return null
-    scans.push(scan)
-  }
-  return aggregate(scans, request, groupOf)
-}
-
-async function* aggregate(
-  scans: readonly NarrowScan[],
-  request: AggregateRequest,
-  groupOf: readonly number[],
 ): AsyncGenerator<GroupAggregates> {
-  const chosen: Map<number, Candidate>[] = []
-  for (const [i, scan] of scans.entries()) chosen.push(await chooseByGroup(scan, request.calls[i], groupOf))
+  const chosen: (Candidate | undefined)[][] = []
+  for (const call of request.calls) chosen.push(await chooseByGroup(context, set, request, call))
   for (let group = 0; group < request.groups.length; group++) {
-    const found = chosen.map((byGroup) => byGroup.get(group))
-    if (found.some((candidate) => candidate !== undefined)) yield oneRow(request, group, found)
+    const found = chosen.map((byGroup) => byGroup[group])
+    if (found.some((each) => each !== undefined)) yield oneRow(request, group, found)
   }
 }
 
+/** Of series whose ends have the same time, the values decide. */
 async function chooseByGroup(
-  scan: NarrowScan,
+  context: BlockContext,
+  set: SourceSet,
+  { table, groups, fields, range }: AggregateRequest,
   call: AggregateCall,
-  groupOf: readonly number[],
-): Promise<Map<number, Candidate>> {
-  const chosen = new Map<number, Candidate>()
-  for await (const { group: place, timestamps, columns } of scan) {
-    const [column] = columns
-    const candidate = { value: column.values[0], timeNs: timestamps[0] }
-    const group = groupOf[place]
-    const known = chosen.get(group)
-    const isBetter = betterOf(call.function as 'first' | 'last', column)
-    if (known === undefined || isBetter(candidate, known)) chosen.set(group, candidate)
-  }
-  return chosen
+): Promise<(Candidate | undefined)[]> {
+  const name = call.function as 'first' | 'last'
+  const ofField = { fields: [fields[call.field]], outputFieldCount: 1, isDescending: name === 'last' }
+  const ends = await new SeriesReader(context, set, {
+    table,
+    groups,
+    range,
+    rowLimitPerGroup: 1,
+    ...ofField,
+  }).readFirstRows()
+  return groups.map(({ parts }) => {
+    let best: Candidate | undefined
+    for (const { series } of parts) {
+      for (const ordinal of series) {
+        const end = ends.get(ordinal)
+        if (end === undefined) continue
+        const [column] = end.columns
+        const hasValue = (_: bigint, row: number): boolean => isValid(column.validity, row)
+        const row = name === 'last' ? end.times.findLastIndex(hasValue) : end.times.findIndex(hasValue)
+        if (row < 0) continue
+        const found = candidate(column, end.times, row)
+        if (best === undefined || betterOf(name, column)(found, best)) best = found
+      }
+    }
+    return best
+  })
 }
 
 function oneRow(
@@ -101,11 +65,11 @@ function oneRow(
     buckets: BigInt64Array.of(range.startNs),
     values: calls.map(({ field }, i) => {
       const { type } = fields[field]
-      const candidate = found[i]
+      const end = found[i]
       const values = emptyValues(type, 1) as unknown[]
-      if (candidate !== undefined) values[0] = candidate.value
-      return { type, values, validity: candidate === undefined ? new Uint32Array(1) : null } as never
+      if (end !== undefined) values[0] = end.value
+      return { type, values, validity: end === undefined ? new Uint32Array(1) : null } as never
     }),
-    times: found.map((candidate) => (needsTimes ? BigInt64Array.of(candidate?.timeNs ?? 0n) : null)),
+    times: found.map((end) => (needsTimes ? BigInt64Array.of(end?.timeNs ?? 0n) : null)),
   }
 }

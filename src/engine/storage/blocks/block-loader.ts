@@ -55,7 +55,7 @@ export interface FileAccess {
   readonly duckdb: Duckdb
   readonly openFiles: OpenFiles
   readonly readAtOnce: ReadAtOnce
-  readonly absolute: (file: FileEntry) => string
+  readonly pathOf: (file: FileEntry) => string
   readonly pause: () => Promise<void>
 }
 
@@ -84,8 +84,8 @@ export class BlockLoader {
 
   /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, or for DuckDB. */
   loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
-    const { openFiles, readAtOnce, absolute } = this.#access
-    const path = absolute(place.file)
+    const { openFiles, readAtOnce, pathOf } = this.#access
+    const path = pathOf(place.file)
     const handle = openFiles.opened(path)
     const { chunk } = planRead(column, 0, place, rowCountOf(place))
     if (handle === null || chunk === null || this.#unpack === null) return undefined
@@ -100,10 +100,10 @@ export class BlockLoader {
   }
 
   async #decode(file: FileEntry, reads: readonly ColumnRead[]): Promise<Piece[]> {
-    const { openFiles, absolute, pause } = this.#access
+    const { openFiles, pathOf, pause } = this.#access
     this.#unpack ??= await openZstd()
     const chunks = reads.map(({ chunk }) => chunk!)
-    return await openFiles.use(absolute(file), (handle) =>
+    return await openFiles.use(pathOf(file), (handle) =>
       decodeChunks((offset, byteCount) => readByPool(handle, offset, byteCount), chunks, pause),
     )
   }
@@ -126,7 +126,7 @@ export class BlockLoader {
       ? `LIMIT ${rowCount} OFFSET ${first}`
       : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
     const sql = `SELECT ${names.join(', ')} FROM ${FILE_RELATION} ${rows}`
-    await this.#access.duckdb.collect(sql, [literalPath(this.#access.absolute(file))], collector)
+    await this.#access.duckdb.collect(sql, [literalPath(this.#access.pathOf(file))], collector)
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
     return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
   }

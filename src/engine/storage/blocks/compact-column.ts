@@ -28,7 +28,7 @@ export function narrowTypeOf(min: bigint, max: bigint): NarrowType | undefined {
 }
 
 /** A string's header and its slot in the array. This is a guess, because equal strings can share memory. */
-const STRING_BYTES = 32
+export const STRING_BYTES = 32
 
 export function compactColumn(column: CollectedColumn): CompactColumn {
   const { type, validity } = column

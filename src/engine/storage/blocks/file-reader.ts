@@ -62,11 +62,6 @@ export function blocksOf({ columns, groupStarts }: FileLayout, seriesId: bigint,
   return found
 }
 
-/** All blocks of a file but the last one have about so many rows. */
-export function blockRowsOf({ groupStarts }: FileLayout): number {
-  return groupStarts[1]
-}
-
 export class FileReader {
   readonly #cache: ColumnCache<CachedPiece>
   readonly #access: FileAccess
@@ -85,8 +80,8 @@ export class FileReader {
 
   layout(file: FileEntry): Promise<FileLayout> {
     return this.#cached(layoutKeyOf(file), async () => {
-      const { openFiles, absolute } = this.#access
-      const layout = await openFiles.use(absolute(file), (handle) => readLayout(handle, file.byteCount))
+      const { openFiles, pathOf } = this.#access
+      const layout = await openFiles.use(pathOf(file), (handle) => readLayout(handle, file.byteCount))
       assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
       return layout
     })
@@ -96,10 +91,10 @@ export class FileReader {
   seriesIds(file: FileEntry): Promise<SeriesIds> {
     return this.#cached(`${file.id}/series`, async () => {
       const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${FILE_RELATION} ORDER BY 1`
-      const { duckdb, absolute } = this.#access
+      const { duckdb, pathOf } = this.#access
       const pieces: ColumnPiece[] = []
       let count = 0
-      for await (const { rowCount, columns } of duckdb.stream(sql, [literalPath(absolute(file))], ['unsigned'], null)) {
+      for await (const { rowCount, columns } of duckdb.stream(sql, [literalPath(pathOf(file))], ['unsigned'], null)) {
         pieces.push({ columns, from: 0, to: rowCount })
         count += rowCount
       }
@@ -133,13 +128,7 @@ export class FileReader {
   }
 
   /** Returns columns of a block, and null for null. */
-  async block(
-    file: FileEntry,
-    layout: FileLayout,
-    block: number,
-    fields: readonly (FileColumn | null)[],
-  ): Promise<Block> {
-    const place = { file, layout, block }
+  async block(place: BlockPlace, fields: readonly (FileColumn | null)[]): Promise<Block> {
     const asked = [SERIES, TIME, ...fields]
     const found: (CachedPiece | null)[] = []
     for (const column of asked) {
@@ -169,18 +158,21 @@ export class FileReader {
     return Promise.all(asked.map((each) => each && this.#cache.peek(keyOf(place, each))!))
   }
 
-  /** As `block`, but the fields do not go into the cache. */
-  async blockOnce(
-    file: FileEntry,
-    layout: FileLayout,
-    block: number,
-    fields: readonly (FileColumn | null)[],
-  ): Promise<Block> {
-    const { series, times } = await this.block(file, layout, block, [])
+  /** As `block`, but fields that the cache lacks do not go into it. */
+  async blockOnce(place: BlockPlace, fields: readonly (FileColumn | null)[]): Promise<Block> {
+    const { series, times } = await this.block(place, [])
     const stored = [...new Set(fields)].filter((field) => field !== null)
-    const loaded = (await this.#loader.load({ file, layout, block }, stored)) as CompactColumn[]
-    const byField = new Map(stored.map((field, i) => [field, loaded[i]]))
-    return { series, times, columns: fields.map((field) => field && byField.get(field)!) }
+    const byField = new Map(stored.map((field) => [field, this.#cache.get(keyOf(place, field))]))
+    const missing = stored.filter((field) => byField.get(field) === undefined)
+    for (const [i, piece] of (await this.#loader.load(place, missing)).entries()) byField.set(missing[i], piece)
+    return { series, times, columns: fields.map((field) => field && (byField.get(field) as CompactColumn)) }
+  }
+
+  /** Returns where the series of a block begin. */
+  seriesOf(place: BlockPlace): Promise<SeriesRuns> {
+    return this.#cached(keyOf(place, SERIES), async () => {
+      return (this.#loader.loadAtOnce(place, SERIES) ?? (await this.#loader.load(place, [SERIES]))[0]) as SeriesRuns
+    })
   }
 
   #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {

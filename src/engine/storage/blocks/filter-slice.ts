@@ -29,7 +29,7 @@ export function* filterSlice(slice: RowSlice, filter: Expr, fields: readonly Sca
   )
 }
 
-export function* takeRows({ times, columns }: SeriesSegment, kept: readonly number[]): Steps<SeriesSegment> {
+function* takeRows({ times, columns }: SeriesSegment, kept: readonly number[]): Steps<SeriesSegment> {
   return {
     times: takeTimes(times, kept),
     columns: yield* mapColumnsInSteps(columns, kept.length, (column) => takeValues(column, kept)),

@@ -14,14 +14,20 @@ export interface RowSlice extends RowRun {
   readonly times: BlockTimes
   /** One for each field of the request, with the type that it is stored in; null = the source does not have the field. */
   readonly columns: readonly (CollectedColumn | null)[]
+  /** The arrays are those of a segment: they belong to this read, and have the requested types. */
+  readonly isCopy?: true
 }
 
 export function sliceOf({ times, columns }: SeriesSegment): RowSlice {
-  return { times: { byteCount: times.byteLength, values: times, runs: null }, columns, from: 0, to: times.length }
+  const { byteLength: byteCount, length } = times
+  return { times: { byteCount, values: times, runs: null }, columns, from: 0, to: length, isCopy: true }
 }
 
-/** Copies the rows. */
+/** Copies the rows, unless they are a copy already. */
 export function segmentOf(slice: RowSlice, fields: readonly ScanField[]): SeriesSegment {
+  if (slice.isCopy && slice.to - slice.from === slice.times.values.length) {
+    return { times: slice.times.values, columns: slice.columns.slice(0, fields.length) as Column[] }
+  }
   return {
     times: timesOf(slice.times, slice.from, slice.to),
     columns: fields.map((field, i) => columnOf(slice, i, field)),

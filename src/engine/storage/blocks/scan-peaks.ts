@@ -1,55 +1,29 @@
 /**
- * Finds the rows with the smallest or greatest value of each group without SQL: what `SELECT max(load), host` needs. Only the
- * first field is searched, series by series. DuckDB would sort all rows and return them, which takes about a microsecond each.
+ * Finds the rows with the smallest or greatest value of each group: what `SELECT max(load), host` needs. Only the
+ * first field is searched, series by series. Other fields and tags are read for the chosen rows alone.
  */
 
 import { type Column, isValid } from '../../domain/columns/column.js'
 import { type Candidate, IS_BETTER } from '../../query/operators/choose-row.js'
 import type { GroupRows, Peak, ScanField, ScanRequest } from '../../query/scan.js'
-import { estimateRead, estimateRows, shareOf } from '../plan/estimate-read.js'
-import type { GroupSurvey } from '../plan/survey-groups.js'
-import { weighTexts } from '../plan/weigh-texts.js'
 import type { SourceSet } from '../source-set.js'
 import { timeReader } from './block-times.js'
-import { blockRowsOf } from './file-reader.js'
 import { columnOf, type RowSlice } from './row-slice.js'
-import { type NarrowContext, openSeriesReader, type SeriesReader } from './series-reader.js'
+import { type BlockContext, SeriesReader } from './series-reader.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
-
-/** Reads are series times sources. More than these must have `READ_ROWS_MIN` rows each, or else DuckDB is faster. */
-const FEW_READS_MAX = 8192
-const READ_ROWS_MIN = 16
-const SERIES_MAX = 20_000
-/** Blocks that cannot be held are decoded anew for each peak in them. For more peaks than this, a scan of all rows is faster. */
-const VISITS_MAX = 8
 
 interface SeriesPeak extends Candidate {
   readonly series: number
 }
 
-/** Returns null when the request asks for no peak, or when all rows have to be scanned. */
-export async function openPeakScan(
-  context: NarrowContext,
+export function scanPeaks(
+  context: BlockContext,
   set: SourceSet,
   request: ScanRequest,
-  survey: GroupSurvey,
-): Promise<AsyncGenerator<GroupRows> | null> {
-  const { peak, groups, range } = request
-  if (peak === undefined || survey.filter !== null || survey.seriesCount > SERIES_MAX) return null
-  const rowCount = estimateRows(set.sources, range) * shareOf(survey, context)
-  if (survey.seriesCount * set.sources.length > Math.max(FEW_READS_MAX, rowCount / READ_ROWS_MIN)) return null
-  const ofFirst = await openSeriesReader(context, set, ofFirstField(request))
-  const ofAll = await openSeriesReader(context, set, request)
-  if (ofFirst === null || ofAll === null) return null
-  const { decodedCount } = estimateRead(ofFirst.layouts, request, context.seriesTable)
-  if (!ofFirst.fitsCache(decodedCount)) return null
-  // Each group needs the other fields of one block.
-  const visitedCount = groups.length * ofAll.layouts.reduce((max, layout) => Math.max(max, blockRowsOf(layout)), 0)
-  if (visitedCount > VISITS_MAX * decodedCount) {
-    const texts = await weighTexts(context.reader, set, request.fields)
-    if (!ofAll.fitsCache(decodedCount) || !ofAll.holdsTexts(decodedCount, texts)) return null
-  }
-  return withAllFields(findPeaks(ofFirst, request, peak, context), ofAll, request, context)
+  peak: Peak,
+): AsyncGenerator<GroupRows> {
+  const reader = new SeriesReader(context, set, ofFirstField(request))
+  return withAllFields(findPeaks(reader, request, peak, context), context, set, request)
 }
 
 /** Returns one row of each group, without columns. Of series with the same peak at the same time, it is the first in the order of the scan. */
@@ -57,7 +31,7 @@ async function* findPeaks(
   reader: SeriesReader,
   { groups, fields, isDescending }: ScanRequest,
   peak: Peak,
-  { pause }: NarrowContext,
+  { pause }: BlockContext,
 ): AsyncGenerator<GroupRows> {
   const isBetter = IS_BETTER[peak]
   for (let group = 0; group < groups.length; group++) {

@@ -1,8 +1,9 @@
 /** When the first field alone decides which few rows are wanted, a scan searches that field, and reads the others only for those rows. */
 
 import type { GroupRows, ScanRequest } from '../../query/scan.js'
+import type { SourceSet } from '../source-set.js'
 import { segmentOf } from './row-slice.js'
-import type { NarrowContext, SeriesReader } from './series-reader.js'
+import { type BlockContext, SeriesReader } from './series-reader.js'
 import { gather, type SeriesSegment } from './series-segment.js'
 
 /** `request` must have no filter. */
@@ -13,10 +14,11 @@ export function ofFirstField(request: ScanRequest): ScanRequest {
 /** Reads each of the rows that were found again, with all fields of the request. */
 export async function* withAllFields(
   found: AsyncIterable<GroupRows>,
-  reader: SeriesReader,
+  context: BlockContext,
+  set: SourceSet,
   request: ScanRequest,
-  { pause }: NarrowContext,
 ): AsyncGenerator<GroupRows> {
+  const reader = new SeriesReader(context, set, request)
   const outputs = request.fields.slice(0, request.outputFieldCount)
   for await (const rows of found) {
     const points: SeriesSegment[] = []
@@ -24,7 +26,7 @@ export async function* withAllFields(
       const startNs = rows.timestamps[row]
       const [slice] = await reader.read(rows.series[row], { startNs, endNs: startNs + 1n })
       points.push(segmentOf(slice, request.fields))
-      await pause()
+      await context.pause()
     }
     const columns = outputs.map(({ type }, c) => gather(type, rows.rowCount, (row) => [points[row].columns[c], 0]))
     yield { ...rows, columns }

@@ -1,30 +1,37 @@
 /**
  * The Parquet files on disk: their paths, whether they have the bytes that were written, and when they may be removed.
- * A file that is no longer needed stays until the last query that pinned it has ended. It also stays while all files
- * are held.
+ * A reader acquires its files first. A file that is no longer needed stays until its last reader has released it. It also
+ * stays while all files are held.
  *
  * A flipped bit in a Parquet file can change an answer without any error. So a file is hashed before its first use.
- * Before later uses, its size, time of change and inode are compared, and if one is different, it is hashed again.
+ * Before later uses, its size, modification time and inode are compared, and if one is different, it is hashed again.
  * Changes below the file system leave no such trace. The scrub finds them (file-scrub.ts).
  */
 
-import { statSync } from 'node:fs'
+import { createReadStream, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { HyperbyteError } from '../../domain/errors.js'
+import type { EndSignal } from '../../domain/work/ending.js'
 import { sha256OfFile } from '../../parquet/write-parquet-file.js'
+import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { Pins } from '../pins.js'
 
-/** While a file is in use, its size, time of change and inode are read this often. This takes 5 µs. */
-const LOOK_AGE_MS_MAX = 1000
-/** How many files are looked at between two turns of the event loop. This takes a millisecond. */
-const LOOKS_PER_TURN = 200
+/** While a file is in use, its size, modification time and inode are read this often. This takes 5 µs. */
+const STAT_AGE_MS_MAX = 1000
+/** How many files get a stat between two turns of the event loop. This takes a millisecond. */
+const STATS_PER_TURN = 200
+
+const READ_BYTES = 2 ** 20
 
 /** Keeps files on disk while they are copied. */
 export interface FileHold {
   /** Releases all files but these. Call it once. */
-  keepOnly(ids: readonly number[]): void
+  keepOnly(files: readonly FileEntry[]): void
+  /** Returns the bytes of a kept file as they are; null for any other id. The reader checks the hash. */
+  read(id: number): AsyncIterable<Uint8Array> | null
   release(): void
 }
 
@@ -38,7 +45,7 @@ export interface FileFault {
 export interface FileFaults {
   isFaulty(file: FileEntry): boolean
   found(file: FileEntry, fault: FileFault): void
-  /** The file is whole again, or no longer needed. */
+  /** The file is intact again, or no longer needed. */
   over(file: FileEntry): void
 }
 
@@ -55,16 +62,16 @@ export interface StoredFilesOptions {
   readonly log: { error(message: string, fields?: Record<string, unknown>): void }
 }
 
-/** The size, time of change and inode of a file. A changed file has others. */
-interface Look {
+/** The size, modification time and inode of a file. A changed file has others. */
+interface FileStat {
   readonly byteCount: number
   readonly text: string
 }
 
 interface FileCheck {
   /** Taken before the file was read; null = there was no file. */
-  readonly look: Look | null
-  lookedAtMs: number
+  readonly stat: FileStat | null
+  checkedAtMs: number
   /** Rejects when the file does not have the bytes that were written. */
   readonly result: Promise<void>
 }
@@ -74,7 +81,7 @@ const PASSING_ERRORS = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN'])
 
 export class StoredFiles {
   readonly #options: StoredFilesOptions
-  /** With a separator at its end. Joining paths anew for each file of each query takes too long. */
+  /** With a separator at its end. Joining paths again for each file of each query takes too long. */
   readonly #folder: string
   /** By file id, because the registry's copy of an entry pins the same file. */
   readonly #pins = new Pins<number>()
@@ -89,21 +96,69 @@ export class StoredFiles {
     this.#folder = path.join(options.dataDir, path.sep)
   }
 
-  absolute(file: FileEntry): string {
+  /** The file may be opened at this path only while it is acquired. */
+  pathOf(file: Pick<FileEntry, 'path'>): string {
     return this.#folder + file.path
   }
 
-  /** Keeps the files on disk until the returned function is called. */
-  pin(files: readonly FileEntry[]): () => void {
-    const ids = files.map(({ id }) => id)
-    this.#pins.pin(ids)
-    return () => this.#pins.unpin(ids)
+  /**
+   * Keeps the files on the local disk until the returned function is called. Throws `corrupt` for a missing or damaged file. Pins them
+   * before it first waits, so a merge cannot remove a file between its selection and this call.
+   */
+  async acquire(files: readonly FileEntry[], signal: EndSignal | null = null): Promise<() => void> {
+    const release = this.#pin(files)
+    try {
+      await this.#verify(files, STAT_AGE_MS_MAX, signal)
+    } catch (error) {
+      release()
+      throw error
+    }
+    return release
+  }
+
+  /** Calls `work` with the files acquired. */
+  async withAcquired<T>(files: readonly FileEntry[], work: () => Promise<T>): Promise<T> {
+    const release = await this.acquire(files)
+    try {
+      return await work()
+    } finally {
+      release()
+    }
+  }
+
+  /** Like `withAcquired`, but hashes the files again, whatever is known about them. */
+  async withRehashed<T>(files: readonly FileEntry[], work: () => Promise<T>): Promise<T> {
+    const release = this.#pin(files)
+    try {
+      for (const file of files) await this.#rehash(file)
+      return await work()
+    } finally {
+      release()
+    }
+  }
+
+  /** Whether the file has the bytes that were written. Hashes it if it has changed since the last check. */
+  async isIntact(file: FileEntry): Promise<boolean> {
+    const release = this.#pin([file])
+    const fault = await this.explain([file], null)
+    release()
+    return fault === null
+  }
+
+  /** Returns the files that are not on the disk, without reading any. */
+  async findMissing(files: readonly FileEntry[]): Promise<FileEntry[]> {
+    const missing: FileEntry[] = []
+    for (const [i, file] of files.entries()) {
+      if (this.#stat(file) === null) missing.push(file)
+      if (i % STATS_PER_TURN === STATS_PER_TURN - 1) await nextTurn()
+    }
+    return missing
   }
 
   /** No file is removed until the hold is released. */
   hold(): FileHold {
     this.#holdCount++
-    let pinned: readonly number[] = []
+    const kept = new Map<number, FileEntry>()
     let isHolding = true
     const stopHolding = (): void => {
       if (!isHolding) return
@@ -112,63 +167,31 @@ export class StoredFiles {
       for (const file of this.#heldBack.splice(0)) this.#removeUnpinned(file)
     }
     return {
-      keepOnly: (ids) => {
-        pinned = ids
-        this.#pins.pin(pinned)
+      keepOnly: (files) => {
+        for (const file of files) kept.set(file.id, file)
+        this.#pins.pin([...kept.keys()])
         stopHolding()
       },
+      read: (id) => (kept.has(id) ? readWhole(this.pathOf(kept.get(id)!)) : null),
       release: () => {
         stopHolding()
-        this.#pins.unpin(pinned)
-        pinned = []
+        this.#pins.unpin([...kept.keys()])
+        kept.clear()
       },
     }
   }
 
-  /** Marks files as whole without reading them, because this process has hashed their bytes already. */
+  /** Marks files as intact without reading them, because this process has hashed their bytes already. */
   trust(files: readonly FileEntry[]): void {
-    for (const file of files) this.#remember(file, this.#lookAt(file), Promise.resolve())
+    for (const file of files) this.#remember(file, this.#stat(file), Promise.resolve())
   }
 
   /**
-   * Throws `corrupt` for a missing or damaged file. The files must be pinned. If the last look at a file is older than
-   * `lookAgeMsMax`, looks again.
-   */
-  async verify(files: readonly FileEntry[], lookAgeMsMax = LOOK_AGE_MS_MAX): Promise<void> {
-    const newestMs = this.#options.monotonicMs() - lookAgeMsMax
-    let lookCount = 0
-    for (const file of files) {
-      let check = this.#checks.get(file.id)
-      if (check === undefined || check.lookedAtMs <= newestMs) {
-        if (++lookCount % LOOKS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve))
-        check = this.#lookAgain(file)
-      }
-      await check.result
-    }
-  }
-
-  /**
-   * Like `verify`, but always reads the whole file, and remembers the result. Calls `pause` after each piece. An error
-   * of `pause` ends the reading.
-   */
-  async readAndVerify(file: FileEntry, pause?: () => Promise<void>): Promise<void> {
-    const look = this.#lookAt(file)
-    const result = this.#read(file, look, pause)
-    const error = await result.then(
-      () => null,
-      (reason: unknown) => reason,
-    )
-    if (error === null || isVerdict(error)) this.#remember(file, look, result)
-    else this.#checks.delete(file.id)
-    await result
-  }
-
-  /**
-   * Like `readAndVerify`, but for background work. Ends early when the file is no longer needed. Throws only errors of
+   * Hashes the file in the background. Ends early when the file is no longer needed. Throws only errors of
    * `pause`.
    */
   async scrub(file: FileEntry, pause: () => Promise<void>): Promise<void> {
-    const unpin = this.pin([file])
+    const unpin = this.#pin([file])
     let ended: unknown = null
     const pauseWhileWanted = async (): Promise<void> => {
       await pause().catch((error) => {
@@ -177,19 +200,19 @@ export class StoredFiles {
       })
       if (this.#leaving.has(file.id)) throw new Error('the file is no longer needed')
     }
-    await this.readAndVerify(file, pauseWhileWanted).catch(() => {})
+    await this.#rehash(file, pauseWhileWanted).catch(() => {})
     unpin()
     if (ended !== null) throw ended
   }
 
-  /** Reads the file only when its size is not what was written, or when it has changed since the last look. */
-  lookAt(file: FileEntry): void {
+  /** Reads the file only when its size is not what was written, or when it has changed since the last check. */
+  checkForChange(file: FileEntry): void {
     const known = this.#checks.get(file.id)
-    const look = this.#lookAt(file)
-    const isAsWritten = look?.byteCount === file.byteCount
-    if (isAsWritten && (known === undefined || known.look?.text === look.text)) return
-    const unpin = this.pin([file])
-    this.#lookAgain(file).result.then(unpin, unpin)
+    const stat = this.#stat(file)
+    const isAsWritten = stat?.byteCount === file.byteCount
+    if (isAsWritten && (known === undefined || known.stat?.text === stat.text)) return
+    const unpin = this.#pin([file])
+    this.#checkAgain(file).result.then(unpin, unpin)
   }
 
   /**
@@ -198,7 +221,7 @@ export class StoredFiles {
    */
   async explain(files: readonly FileEntry[], error: unknown): Promise<unknown> {
     try {
-      await this.verify(files, 0)
+      await this.#verify(files, 0, null)
       return error
     } catch (cause) {
       return cause
@@ -220,12 +243,48 @@ export class StoredFiles {
   async remove(files: readonly FileEntry[]): Promise<void> {
     for (const file of files) {
       try {
-        await rm(this.absolute(file), { force: true })
+        await rm(this.pathOf(file), { force: true })
         this.#options.onRemoved?.(file)
       } catch (error) {
         this.#options.log.error('could not remove a Parquet file', { error: (error as Error).message })
       }
     }
+  }
+
+  #pin(files: readonly FileEntry[]): () => void {
+    const ids = files.map(({ id }) => id)
+    this.#pins.pin(ids)
+    return () => this.#pins.unpin(ids)
+  }
+
+  /** Throws `corrupt` for a missing or damaged file. Repeats each stat that is older than `statAgeMsMax`. */
+  async #verify(files: readonly FileEntry[], statAgeMsMax: number, signal: EndSignal | null): Promise<void> {
+    const newestMs = this.#options.monotonicMs() - statAgeMsMax
+    let statCount = 0
+    for (const file of files) {
+      let check = this.#checks.get(file.id)
+      if (check === undefined || check.checkedAtMs <= newestMs) {
+        if (++statCount % STATS_PER_TURN === 0) await nextTurn()
+        if (signal !== null) throwIfEnded(signal)
+        check = this.#checkAgain(file)
+      }
+      await check.result
+    }
+  }
+
+  /**
+   * Hashes the file, and remembers the result. Calls `pause` after each piece. An error of `pause` ends the reading.
+   */
+  async #rehash(file: FileEntry, pause?: () => Promise<void>): Promise<void> {
+    const stat = this.#stat(file)
+    const result = this.#read(file, stat, pause)
+    const error = await result.then(
+      () => null,
+      (reason: unknown) => reason,
+    )
+    if (error === null || isVerdict(error)) this.#remember(file, stat, result)
+    else this.#checks.delete(file.id)
+    await result
   }
 
   #removeUnpinned(file: FileEntry): void {
@@ -238,15 +297,15 @@ export class StoredFiles {
   }
 
   /** Returns the known result if the file has not changed. Else reads the file. */
-  #lookAgain(file: FileEntry): FileCheck {
-    const look = this.#lookAt(file)
+  #checkAgain(file: FileEntry): FileCheck {
+    const stat = this.#stat(file)
     const known = this.#checks.get(file.id)
-    if (known !== undefined && known.look?.text === look?.text) {
-      known.lookedAtMs = this.#options.monotonicMs()
+    if (known !== undefined && known.stat?.text === stat?.text) {
+      known.checkedAtMs = this.#options.monotonicMs()
       return known
     }
     if (known !== undefined) this.#options.forget(file)
-    const check = this.#remember(file, look, this.#read(file, look))
+    const check = this.#remember(file, stat, this.#read(file, stat))
     check.result.catch((error) => {
       // The next try may succeed.
       if (!isVerdict(error) && this.#checks.get(file.id) === check) this.#checks.delete(file.id)
@@ -254,16 +313,16 @@ export class StoredFiles {
     return check
   }
 
-  #remember(file: FileEntry, look: Look | null, result: Promise<void>): FileCheck {
-    const check = { look, lookedAtMs: this.#options.monotonicMs(), result }
+  #remember(file: FileEntry, stat: FileStat | null, result: Promise<void>): FileCheck {
+    const check = { stat, checkedAtMs: this.#options.monotonicMs(), result }
     if (!this.#leaving.has(file.id)) this.#checks.set(file.id, check)
     return check
   }
 
   /** Null when there is no file. */
-  #lookAt(file: FileEntry): Look | null {
+  #stat(file: FileEntry): FileStat | null {
     try {
-      const found = statSync(this.absolute(file), { throwIfNoEntry: false })
+      const found = statSync(this.pathOf(file), { throwIfNoEntry: false })
       if (found === undefined) return null
       return { byteCount: found.size, text: `${found.size} ${found.mtimeMs} ${found.ino}` }
     } catch (error) {
@@ -272,9 +331,9 @@ export class StoredFiles {
     }
   }
 
-  async #read(file: FileEntry, look: Look | null, pause?: () => Promise<void>): Promise<void> {
+  async #read(file: FileEntry, stat: FileStat | null, pause?: () => Promise<void>): Promise<void> {
     const { faults, isMember } = this.#options
-    const { fault, cause } = await this.#findFault(file, look, pause)
+    const { fault, cause } = await this.#findFault(file, stat, pause)
     if (fault === null) {
       if (faults.isFaulty(file)) faults.over(file)
       return
@@ -288,19 +347,19 @@ export class StoredFiles {
 
   async #findFault(
     file: FileEntry,
-    look: Look | null,
+    stat: FileStat | null,
     pause?: () => Promise<void>,
   ): Promise<{ fault: FileFault | null; cause?: unknown }> {
     const name = `the Parquet file ${file.path}`
-    if (look === null) return { fault: missingFile(file) }
-    if (look.byteCount !== file.byteCount) {
-      const text = `${name} is damaged: it has ${look.byteCount} bytes, and ${file.byteCount} were written`
+    if (stat === null) return { fault: missingFile(file) }
+    if (stat.byteCount !== file.byteCount) {
+      const text = `${name} is damaged: it has ${stat.byteCount} bytes, and ${file.byteCount} were written`
       return { fault: { kind: 'damaged-file', text } }
     }
     try {
-      const isWhole = (await sha256OfFile(this.absolute(file), pause)) === file.sha256
+      const isIntact = (await sha256OfFile(this.pathOf(file), pause)) === file.sha256
       const text = `${name} is damaged: its SHA-256 is not what was written`
-      return { fault: isWhole ? null : { kind: 'damaged-file', text } }
+      return { fault: isIntact ? null : { kind: 'damaged-file', text } }
     } catch (cause) {
       const { code, message } = cause as NodeJS.ErrnoException
       // The error comes from `pause`, not from the file system.
@@ -310,6 +369,18 @@ export class StoredFiles {
         throw new HyperbyteError('unavailable', `cannot read ${name}: ${message}`, { cause })
       return { fault: { kind: 'damaged-file', text: `cannot read ${name}: ${message}` }, cause }
     }
+  }
+}
+
+async function* readWhole(file: string): AsyncGenerator<Uint8Array> {
+  try {
+    yield* createReadStream(file, { highWaterMark: READ_BYTES })
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException
+    const what = code === 'ENOENT' ? 'it is missing' : message
+    throw new HyperbyteError('corrupt', `${what}; restore it, or go on without its rows: hyperbyte debug damage`, {
+      cause,
+    })
   }
 }
 

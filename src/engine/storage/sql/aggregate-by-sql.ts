@@ -8,11 +8,11 @@ import type { FieldType } from '../../domain/field-type.js'
 import { isNumeric } from '../../domain/field-type.js'
 import { floorToInterval } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
-import type { ColumnChunk, Duckdb, SqlValue } from '../../duckdb/duckdb.js'
+import type { ColumnChunk, SqlValue } from '../../duckdb/duckdb.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction, ScanGroup } from '../../query/scan.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
-import type { GroupSurvey } from '../plan/survey-groups.js'
+import type { GroupSurvey } from '../plan/read-facts.js'
 import { clipToSources, type SourceSet } from '../source-set.js'
 import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
@@ -32,15 +32,6 @@ type Grouping =
 export function isPushable(request: AggregateRequest, { filter }: GroupSurvey): boolean {
   if (filter === undefined || !request.calls.every((call) => isCallPushable(call, request))) return false
   return filter === null || compileFilter(filter, request.fields) !== null
-}
-
-/** For a percentile, DuckDB lists the values of all groups, and cannot spill them. A million rows need between 64 and 128 MiB. */
-const PERCENTILE_ROW_BYTES = 128
-
-/** Whether DuckDB has the memory for a request over so many rows. The operators hold only one group at a time. */
-export function fitsMemory({ calls }: AggregateRequest, rowCount: number, { memoryBytesMax }: Duckdb): boolean {
-  const listed = new Set(calls.filter((call) => call.function === 'percentile').map(({ field }) => field))
-  return listed.size * rowCount * PERCENTILE_ROW_BYTES <= memoryBytesMax
 }
 
 function isCallPushable(call: AggregateCall, request: AggregateRequest): boolean {

@@ -13,8 +13,15 @@ import { isStampField, STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../../domain/time-range.js'
 import { readParquetSql } from '../../duckdb/literal-path.js'
 import { timeLiteral } from '../../duckdb/quote-sql.js'
-import { estimateDirtyRows, estimateRows } from '../plan/estimate-read.js'
-import { type FileSource, repeatingSpans, type Source, type SourceSet, spanOf } from '../source-set.js'
+import {
+  estimateDirtyRows,
+  estimateRows,
+  type FileSource,
+  repeatingSpans,
+  type Source,
+  type SourceSet,
+  spanOf,
+} from '../source-set.js'
 import { columnsByName, compileField, type RelationField } from './compile-field.js'
 import { compileHidden, FILE_INDEX } from './compile-hidden.js'
 import { compileNewestValues } from './newest-values.js'

@@ -7,12 +7,10 @@
 import type { TimeRange } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import { type GroupRows, type ScanGroup, type ScanRequest, seriesCountOf } from '../../query/scan.js'
-import { estimateRows } from '../plan/estimate-read.js'
-import { type GroupSurvey, surveyGroups } from '../plan/survey-groups.js'
-import { clipToSources, type Source, type SourceSet, selectSources } from '../source-set.js'
+import { type GroupSurvey, surveyGroups } from '../plan/read-facts.js'
+import { clipToSources, estimateRows, type Source, type SourceSet, selectSources } from '../source-set.js'
 import { hasRowsToSort, type SqlScanContext, scanBySql } from './scan-by-sql.js'
 
-const PART_BYTES_MIN = 2 * 2 ** 20
 /** A scan that has fewer of the smallest parts is not cut. */
 const PART_COUNT_MIN = 64
 /** A part takes at most this share of DuckDB's memory. A sort needs several times the bytes of its rows, and with a limit it cannot spill. */
@@ -26,9 +24,9 @@ const WAITED_PARTS = 4
 export interface PartsContext extends SqlScanContext {
   /** Of the whole measurement. */
   readonly seriesCount: number
-  /** Of the request's texts in an average row. */
-  readonly textBytes: number
-  readonly partBytesMin: number | undefined
+  /** Of the requested strings in an average row. */
+  readonly stringBytes: number
+  readonly partBytesMin: number
   readonly monotonicMs: () => number
 }
 
@@ -39,9 +37,9 @@ export async function* scanInParts(
   survey: GroupSurvey,
   signal: EndSignal,
 ): AsyncGenerator<GroupRows> {
-  const { monotonicMs, partBytesMin = PART_BYTES_MIN } = context
+  const { monotonicMs, partBytesMin } = context
   // Besides its fields, a row has a group, a series and a time.
-  const rowBytes = (request.fields.length + 3) * 8 + context.textBytes
+  const rowBytes = (request.fields.length + 3) * 8 + context.stringBytes
   const parts = new Parts(set.sources, request, rowBytes / Math.max(1, context.seriesCount))
   const limitedBytes = (request.rowLimitPerGroup || Number.POSITIVE_INFINITY) * request.groups.length * rowBytes
   const partBytesMax = context.duckdb.memoryBytesMax * MEMORY_SHARE

@@ -8,7 +8,7 @@ import { VECTOR_ROWS } from '../../duckdb/column-appender.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { ScanGroup } from '../../query/scan.js'
-import type { GroupSurvey } from '../plan/survey-groups.js'
+import type { GroupSurvey } from '../plan/read-facts.js'
 
 /** The most series in an IN list. DuckDB can skip row groups with such a list, by their statistics. */
 const IN_LIST_MAX = 64

@@ -36,7 +36,8 @@ export async function copyBucket(
   const own = ofTable.filter(
     (file) => file.bucketStartNs === bucket.bucketStartNs && !options.fileFaults.isFaulty(file),
   )
-  const unpin = stored.pin(own)
+  const hold = stored.hold()
+  hold.keepOnly(own)
   try {
     return await filesWriter.write({ merged: [] }, async ({ newFiles, nextFile, pause }) => {
       const places = files.map(() => nextFile(bucket.table, bucket.bucketStartNs))
@@ -48,7 +49,7 @@ export async function copyBucket(
           const { file, place } = next
           await pause()
           const same = own.find(({ sha256 }) => sha256 === file.sha256)
-          if (same !== undefined && (await placeLink(newFiles, stored.absolute(same), place))) continue
+          if (same !== undefined && (await placeLink(newFiles, stored.pathOf(same), place))) continue
           await placeCopy(newFiles, read(file), place, file)
         }
       }
@@ -64,7 +65,7 @@ export async function copyBucket(
       return copies
     })
   } finally {
-    unpin()
+    hold.release()
   }
 }
 

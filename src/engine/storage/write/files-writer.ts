@@ -4,16 +4,16 @@
  */
 
 import { rm } from 'node:fs/promises'
-import path from 'node:path'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { TableName } from '../../domain/table-name.js'
 import { type Duckdb, isOutOfMemory } from '../../duckdb/duckdb.js'
 import type { FileOrigin } from '../../parquet/column-metadata.js'
 import { filePath } from '../../parquet/file-path.js'
 import { NewFiles } from '../../parquet/new-files.js'
+import type { FileEntry } from '../../registry/file-entry.js'
 
 export interface FilesWriterOptions {
-  readonly dataDir: string
+  readonly pathOf: (file: Pick<FileEntry, 'path'>) => string
   /** Writes files, with its own memory. */
   readonly writer: Duckdb
   readonly spare: Duckdb
@@ -33,8 +33,7 @@ export interface NewFile {
   readonly absolute: string
 }
 
-export interface WriteContext
-  extends Pick<FilesWriterOptions, 'dataDir' | 'nextTableName' | 'pause' | 'isFlushBehind'> {
+export interface WriteContext extends Pick<FilesWriterOptions, 'nextTableName' | 'pause' | 'isFlushBehind'> {
   readonly newFiles: NewFiles
   /** Where the rows of the new files come from. */
   readonly origin: FileOrigin
@@ -57,7 +56,7 @@ export class FilesWriter {
    * When this resolves, the files that `work` makes are complete and on disk. When it rejects, none of them is left.
    */
   async write<T>(origin: FileOrigin, work: (context: WriteContext) => Promise<T>): Promise<T> {
-    const { dataDir, nextTableName, isFlushBehind } = this.#options
+    const { pathOf, nextTableName, isFlushBehind } = this.#options
     const pause = async (): Promise<void> => {
       this.#checkOpen()
       await this.#options.pause()
@@ -67,14 +66,13 @@ export class FilesWriter {
     const nextFile = (table: TableName, bucketStartNs: bigint): NewFile => {
       const id = this.#nextFileId++
       const relative = filePath(table, bucketStartNs, id)
-      const absolute = path.join(dataDir, relative)
+      const absolute = pathOf({ path: relative })
       named.push(absolute)
       return { id, path: relative, absolute }
     }
     try {
       const withDuckdb = <R>(use: (duckdb: Duckdb) => Promise<R>): Promise<R> => this.#withDuckdb(use, named)
       const result = await work({
-        dataDir,
         nextTableName,
         pause,
         isFlushBehind,

@@ -4,12 +4,10 @@
  * the new file must be the sum of theirs.
  */
 
-import path from 'node:path'
 import type { CompactionPlan } from '../../compaction/plan-compaction.js'
 import { assert } from '../../domain/errors.js'
 import { isStampField } from '../../domain/stamp-field.js'
 import { ALL_TIME, type TimeSpan } from '../../domain/time-range.js'
-import type { Tombstone } from '../../domain/tombstone.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import { pathListSql, readParquetSql } from '../../duckdb/literal-path.js'
 import { quoteIdentifier } from '../../duckdb/quote-sql.js'
@@ -30,18 +28,11 @@ export async function mergeFiles(
   context: WriteContext,
   duckdb: Duckdb,
   plan: CompactionPlan,
-  hiddenIn: (file: FileEntry) => readonly Tombstone[],
+  sourceOf: (file: FileEntry) => FileSource,
   olderFiles: readonly FileEntry[],
   seriesTable: SeriesTable,
 ): Promise<FileEntry | null> {
-  const sources = plan.map(
-    (file): FileSource => ({
-      kind: 'file',
-      file,
-      path: path.join(context.dataDir, file.path),
-      hidden: hiddenIn(file),
-    }),
-  )
+  const sources = plan.map(sourceOf)
   const set = selectSources(sources, ALL_TIME)
   const columns = mergeColumns(plan)
   const relation = compileRelation(set, columns.filter(isField), ALL_TIME, '')

@@ -16,6 +16,7 @@ import { shortHash } from '../../parquet/column-metadata.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'
 import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
+import type { FileSource } from '../source-set.js'
 import type { StorageParts } from '../storage-parts.js'
 import type { TableState } from '../table-state.js'
 import type { FileChange } from './file-change.js'
@@ -53,12 +54,8 @@ export async function mergeNext(
   for (const merge of plannedMerges(parts, isAtRest)) {
     if (!isWanted(merge)) continue
     const { table, files, plan } = merge
-    const unpin = parts.files.pin(plan)
-    try {
-      return { merge, change: await mergeShardGroup(parts, table, files, plan) }
-    } finally {
-      unpin()
-    }
+    // Damage since the last hash would get into the new file, and have a valid hash there.
+    return { merge, change: await parts.files.withRehashed(plan, () => mergeShardGroup(parts, table, files, plan)) }
   }
   return null
 }
@@ -100,15 +97,17 @@ async function mergeShardGroup(
   files: readonly FileEntry[],
   plan: CompactionPlan,
 ): Promise<FileChange> {
-  // Compares the files with their hashes once more. Otherwise damage since the last read would get into the new file, with a
-  // new hash.
-  for (const file of plan) await parts.files.readAndVerify(file)
   const older = files.filter((file) => bySequence(file, plan[0]) < 0)
   const { tombstones } = table
-  const hiddenIn = ({ id }: FileEntry) => table.hiddenIn(id)
+  const sourceOf = (file: FileEntry): FileSource => ({
+    kind: 'file',
+    file,
+    path: parts.files.pathOf(file),
+    hidden: table.hiddenIn(file.id),
+  })
   const seriesTable = parts.options.seriesTableOf(table.name.database)
   const merged = await parts.filesWriter.write({ merged: plan.map(shortHash) }, (context) =>
-    context.withDuckdb((duckdb) => mergeFiles(context, duckdb, plan, hiddenIn, older, seriesTable)),
+    context.withDuckdb((duckdb) => mergeFiles(context, duckdb, plan, sourceOf, older, seriesTable)),
   )
   if (merged !== null) parts.files.trust([merged])
   return mergeChange(parts, table, plan, merged, tombstones)

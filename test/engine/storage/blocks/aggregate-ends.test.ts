@@ -1,16 +1,16 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openTestEngine } from '../../open-test-engine.js'
+import { BY_SQL, openTestEngine } from '../../open-test-engine.js'
 import { askAllRows } from '../ask-all-rows.js'
 
 /** By UTF-8 bytes the emoji is the greater one, and in JavaScript's order the smaller one. */
 const [SMALLER, GREATER] = ['\uff01', '😀']
 
 test.each([
-  ['the ends of series', 100_000, ''],
-  ['SQL', 0, ''],
-  ['the operators', 100_000, " WHERE s != ''"],
-])('the first and last text of several series is the same from %s', async (_, narrowRowCountMax, where) => {
-  const db = await openTestEngine({ narrowRowCountMax })
+  ['the ends of series', {}, ''],
+  ['SQL', BY_SQL, ''],
+  ['the operators', {}, " WHERE s != ''"],
+])('the first and last text of several series is the same from %s', async (_, readLimits, where) => {
+  const db = await openTestEngine({ readLimits })
   onTestFinished(() => db.remove())
   const lines = Array.from({ length: 50 }, (_, time) => [
     `m,core=a s="${SMALLER}${time}" ${time}`,
@@ -24,30 +24,27 @@ test.each([
   expect(analysed).toMatch(where === '' ? /rows_read: 1\b/ : /rows_read: 100\b/)
 })
 
-test.each([100_000, 0])(
-  'a first or last with other columns reads only the ends (narrow up to %d rows)',
-  async (narrowRowCountMax) => {
-    const db = await openTestEngine({ narrowRowCountMax })
-    onTestFinished(() => db.remove())
-    // Equal times and values in several series, and ends without the selected field.
-    const lines = Array.from({ length: 50 }, (_, time) =>
-      [...'abcd'].map((core, i) => {
-        const selected = time > i % 2 && time < 47 + (i % 2) ? `v=${(time + i) % 2}i,` : ''
-        return `m,host=${i % 2},core=${core} ${selected}note="${core}${time}" ${time}`
-      }),
-    )
-    await db.write(lines.slice(0, 25).flat().join('\n'))
-    await db.engine.flush()
-    await db.write(lines.slice(25).flat().join('\n'))
-    expect(await db.ask("SELECT last(v), note FROM m WHERE core = 'a'")).toEqual(['m | time=46 last=0 note=a46'])
-    for (const call of ['first', 'last']) {
-      for (const rest of ['', 'GROUP BY host', 'GROUP BY *', 'WHERE v = 1 GROUP BY host']) {
-        for (const order of ['ASC', 'DESC']) {
-          const text = `SELECT ${call}(v), note, core FROM m ${rest} ORDER BY time ${order}`
-          expect(await db.ask(text), text).toEqual(await askAllRows(db, text))
-          expect((await db.ask(`EXPLAIN ANALYZE ${text}`)).join('\n'), text).toMatch(/rows_read: 4\b/)
-        }
+test.each([{}, BY_SQL])('a first or last with other columns reads only the ends (limits: %o)', async (readLimits) => {
+  const db = await openTestEngine({ readLimits })
+  onTestFinished(() => db.remove())
+  // Equal times and values in several series, and ends without the selected field.
+  const lines = Array.from({ length: 50 }, (_, time) =>
+    [...'abcd'].map((core, i) => {
+      const selected = time > i % 2 && time < 47 + (i % 2) ? `v=${(time + i) % 2}i,` : ''
+      return `m,host=${i % 2},core=${core} ${selected}note="${core}${time}" ${time}`
+    }),
+  )
+  await db.write(lines.slice(0, 25).flat().join('\n'))
+  await db.engine.flush()
+  await db.write(lines.slice(25).flat().join('\n'))
+  expect(await db.ask("SELECT last(v), note FROM m WHERE core = 'a'")).toEqual(['m | time=46 last=0 note=a46'])
+  for (const call of ['first', 'last']) {
+    for (const rest of ['', 'GROUP BY host', 'GROUP BY *', 'WHERE v = 1 GROUP BY host']) {
+      for (const order of ['ASC', 'DESC']) {
+        const text = `SELECT ${call}(v), note, core FROM m ${rest} ORDER BY time ${order}`
+        expect(await db.ask(text), text).toEqual(await askAllRows(db, text))
+        expect((await db.ask(`EXPLAIN ANALYZE ${text}`)).join('\n'), text).toMatch(/rows_read: 4\b/)
       }
     }
-  },
-)
+  }
+})

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openTestEngine, queryRequestOf } from '../../open-test-engine.js'
+import { BY_SQL, openTestEngine, queryRequestOf } from '../../open-test-engine.js'
 
 const ROWS = 600
 
@@ -13,12 +13,12 @@ test.each([
   ['SELECT v FROM m GROUP BY half ORDER BY time DESC LIMIT 277', 554],
 ])('%s has the same rows in parts, and DuckDB sorts few of them for a slow reader', async (text, rowCount) => {
   let nowMs = 0
-  let db = await openTestEngine({ narrowRowCountMax: 0 })
+  let db = await openTestEngine({ readLimits: BY_SQL })
   onTestFinished(() => db.remove())
   const lines = Array.from({ length: ROWS }, (_, i) => `m,host=${i % 100},half=${i % 2} v=${i} ${i >> 1}`)
   await db.write(lines.join('\n'))
   const whole = await db.ask(text)
-  db = await db.reopen({ scanPartBytesMin: 256, monotonicMs: () => nowMs })
+  db = await db.reopen({ readLimits: { ...BY_SQL, sqlPartBytesMin: 256 }, monotonicMs: () => nowMs })
   expect(await db.ask(text)).toEqual(whole)
 
   const sorted: number[] = []
@@ -36,7 +36,7 @@ test.each([
   ['v >= 5 AND v < 500', false],
   ['abs(v) >= 5 AND abs(v) < 50', true],
 ])('a scan where %s is cut into parts only when DuckDB would sort many rows: %s', async (filter, isCut) => {
-  const db = await openTestEngine({ narrowRowCountMax: 0, scanPartBytesMin: 256, monotonicMs: () => 0 })
+  const db = await openTestEngine({ readLimits: { ...BY_SQL, sqlPartBytesMin: 256 }, monotonicMs: () => 0 })
   onTestFinished(() => db.remove())
   await db.write(Array.from({ length: ROWS }, (_, i) => `m,host=${i % 100} v=${i} ${i}`).join('\n'))
   let sortCount = 0
@@ -49,7 +49,7 @@ test.each([
 })
 
 test('long texts count with their length when a scan is cut into parts', async () => {
-  const db = await openTestEngine({ narrowRowCountMax: 0, scanPartBytesMin: 2048, monotonicMs: () => 0 })
+  const db = await openTestEngine({ readLimits: { ...BY_SQL, sqlPartBytesMin: 2048 }, monotonicMs: () => 0 })
   onTestFinished(() => db.remove())
   await db.write(Array.from({ length: 100 }, (_, i) => `m v=${i},s="${String(i).padEnd(2000, 'x')}" ${i}`).join('\n'))
   await db.engine.flush()

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { Duckdb } from '../../../../src/engine/duckdb/duckdb.js'
-import { openTestEngine, type TestEngine } from '../../open-test-engine.js'
+import { BY_SQL, openTestEngine, type TestEngine } from '../../open-test-engine.js'
 
 let db: TestEngine
 
@@ -21,7 +21,7 @@ function failNextAppend(): void {
 }
 
 test('rows that could not be put into DuckDB are in the answer to the next query', async () => {
-  db = await openTestEngine({ narrowRowCountMax: 0 })
+  db = await openTestEngine({ readLimits: BY_SQL })
   await db.write('m v=1 1\nm v=2 2\nm v=4 3')
   failNextAppend()
   await expect(db.ask('SELECT sum(v) FROM m')).rejects.toThrow('raise duckdb.memory-limit')
@@ -29,7 +29,7 @@ test('rows that could not be put into DuckDB are in the answer to the next query
 })
 
 test('so are rows that came to others, and fields that came with them', async () => {
-  db = await openTestEngine({ narrowRowCountMax: 0 })
+  db = await openTestEngine({ readLimits: BY_SQL })
   await db.write('m v=1 1')
   expect(await db.ask('SELECT v FROM m')).toHaveLength(1)
   await db.write('m v=2,w=5 2')
@@ -39,7 +39,7 @@ test('so are rows that came to others, and fields that came with them', async ()
 })
 
 test('a small query engine that lacks memory says how much long texts need', async () => {
-  db = await openTestEngine({ narrowRowCountMax: 0, duckdbMemoryBytesMax: 2 ** 26 })
+  db = await openTestEngine({ readLimits: BY_SQL, duckdbMemoryBytesMax: 2 ** 26 })
   await db.write('m v=1 1')
   failNextAppend()
   await expect(db.ask('SELECT sum(v) FROM m')).rejects.toThrow('memory-limit (texts of many kilobytes need 256m)')

@@ -1,12 +1,11 @@
-/** Percentile, top, bottom and sample. They keep all values of the bucket, and the rows of these values. */
+/** Percentile and sample. They keep all values of the bucket, and the rows of these values. */
 
 import { isValid } from '../../../domain/columns/column.js'
 import { countUp, sortInSteps } from '../../../domain/work/sort-in-steps.js'
-import { PIECE_ROWS, type Steps } from '../../../domain/work/steps.js'
-import { type Candidate, IS_BETTER, type IsBetter } from '../choose-row.js'
+import type { Steps } from '../../../domain/work/steps.js'
 import type { Rows } from '../rows.js'
 import type { SeriesBuilder, Value } from '../series-builder.js'
-import { appendRow, type BucketReducer, compare, type ReduceSpec } from './bucket-reducer.js'
+import { appendRow, type BucketReducer, type ReduceSpec } from './bucket-reducer.js'
 
 /** For a value, its piece and row, its position in an order, and its share of the rows that are kept because of it. */
 const POINT_BYTES = 64
@@ -89,62 +88,6 @@ export class PercentileReducer extends CollectingReducer {
     if (rank < 0 || rank >= this.values.length) return
     const { rows, row } = this.originOf(this.#order[rank])
     appendRow(series, this.spec, rows, row, bucketStartNs)
-  }
-}
-
-/**
- * top and bottom: returns the N greatest or least points of the bucket, in time order and with their own times. Among
- * equal values, the earlier point wins. With tags, only the best point of each combination of tag values takes part.
- */
-export class RankedReducer extends CollectingReducer {
-  readonly #isBetter: IsBetter
-  #chosen: Int32Array = new Int32Array(0)
-
-  constructor(spec: ReduceSpec, name: 'min' | 'max') {
-    super(spec)
-    this.#isBetter = IS_BETTER[name]
-  }
-
-  protected override *arrange(): Steps<void> {
-    const contenders = yield* this.#contenders()
-    const ranked = yield* sortInSteps(contenders, (a, b) => this.#compare(a, b))
-    const chosen = ranked.slice(0, this.spec.argument)
-    this.#chosen = yield* sortInSteps(chosen, (a, b) => compare(this.timeOf(a), this.timeOf(b)) || this.#compare(a, b))
-  }
-
-  protected emit(series: SeriesBuilder): void {
-    for (const position of this.#chosen) this.appendAt(series, position)
-  }
-
-  *#contenders(): Steps<Int32Array> {
-    const { distinctBy } = this.spec
-    const { length } = this.values
-    if (distinctBy === null) return countUp(length)
-    const best = new Map<string, number>()
-    for (let position = 0; position < length; position++) {
-      const id = this.#combination(distinctBy, position)
-      const known = best.get(id)
-      if (known === undefined || this.#compare(position, known) < 0) best.set(id, position)
-      if (position % PIECE_ROWS === PIECE_ROWS - 1) yield null
-    }
-    return Int32Array.from(best.values())
-  }
-
-  #combination(distinctBy: readonly number[], position: number): string {
-    const { rows, row } = this.originOf(position)
-    return distinctBy.map((index) => rows.columns[index].values[row]).join('\0')
-  }
-
-  #compare(a: number, b: number): number {
-    return this.#isBetter(this.#candidate(a), this.#candidate(b))
-      ? -1
-      : this.#isBetter(this.#candidate(b), this.#candidate(a))
-        ? 1
-        : a - b
-  }
-
-  #candidate(position: number): Candidate {
-    return { value: this.values[position], timeNs: this.timeOf(position) }
   }
 }
 

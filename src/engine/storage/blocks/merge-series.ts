@@ -1,0 +1,75 @@
+/**
+ * Merges the series of a group into rows by time. Rows with the same time come in the order of their series. A descending order is the
+ * exact reverse.
+ */
+
+import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
+import { countUp } from '../../domain/work/sort-in-steps.js'
+import { type Pieces, pieceRows, type Steps } from '../../domain/work/steps.js'
+import { decidingFieldCount, type GroupRows, type ScanField, type ScanRequest } from '../../query/scan.js'
+import { cutSpans, type SeriesSlices } from './cut-spans.js'
+import { isAnyValid } from './first-rows.js'
+import { orderByTime } from './order-by-time.js'
+import { segmentOf } from './row-slice.js'
+import { joinSegments, type SeriesSegment } from './series-segment.js'
+
+/** A span costs some microseconds for each series. So it has this many rows of each, within the two bounds on its values. */
+const SPAN_ROWS_PER_SERIES = 256
+const SPAN_VALUES_MIN = 2 ** 17
+const SPAN_VALUES_MAX = 2 ** 21
+const SLICES_PER_STEP = 128
+
+export function* mergeSeries(group: number, all: readonly SeriesSlices[], request: ScanRequest): Pieces<GroupRows> {
+  const outputs = request.fields.slice(0, request.outputFieldCount)
+  // Besides its fields, a row has a time, a series and a position.
+  const width = outputs.length + 3
+  const spanValues = Math.min(SPAN_VALUES_MAX, Math.max(SPAN_VALUES_MIN, all.length * SPAN_ROWS_PER_SERIES * width))
+  let rowsLeft = request.rowLimitPerGroup || Number.POSITIVE_INFINITY
+  for (const span of cutSpans(all, Math.ceil(spanValues / width), request.isDescending)) {
+    if (span === null) yield null
+    if (span === null || span.length === 0) continue
+    const rows = yield* copySpan(group, span, outputs)
+    const order = yield* orderRows(rows, span.length, request)
+    const rowCount = Math.min(rowsLeft, order?.length ?? rows.rowCount)
+    if (order === null) yield { ...rows, rowCount }
+    else yield* takeRows(rows, order.subarray(0, rowCount))
+    rowsLeft -= rowCount
+    if (rowsLeft === 0) return
+  }
+}
+
+/** Returns the rows of one series after the other. */
+function* copySpan(group: number, span: readonly SeriesSlices[], fields: readonly ScanField[]): Steps<GroupRows> {
+  const segments: SeriesSegment[] = []
+  for (const { slices } of span) {
+    for (const slice of slices) if (segments.push(segmentOf(slice, fields)) % SLICES_PER_STEP === 0) yield null
+  }
+  const { times, columns } = joinSegments(segments)
+  const series = new Uint32Array(times.length)
+  let row = 0
+  for (const each of span) for (const { from, to } of each.slices) series.fill(each.series, row, (row += to - from))
+  return { group, rowCount: times.length, timestamps: times, series, columns }
+}
+
+/** Returns the rows of the result in its order, or null when these are all rows as they are. */
+function* orderRows(rows: GroupRows, seriesCount: number, request: ScanRequest): Steps<Int32Array | null> {
+  const { rowCount, timestamps, columns } = rows
+  let order = seriesCount > 1 ? yield* orderByTime(timestamps) : null
+  const deciding = columns.slice(0, decidingFieldCount(request))
+  if (deciding.length > 0 && deciding.every(({ validity }) => validity !== null)) {
+    order = (order ?? countUp(rowCount)).filter((row) => isAnyValid(deciding, row))
+  }
+  return request.isDescending && rowCount > 1 ? (order ?? countUp(rowCount)).reverse() : order
+}
+
+function* takeRows({ group, timestamps, series, columns }: GroupRows, order: Int32Array): Pieces<GroupRows> {
+  const rowCountMax = pieceRows(columns.length + 2)
+  for (let from = 0; from < order.length; from += rowCountMax) {
+    if (from > 0) yield null
+    const rows = order.subarray(from, from + rowCountMax)
+    const taken = new Uint32Array(rows.length)
+    for (let i = 0; i < rows.length; i++) taken[i] = series[rows[i]]
+    const values = columns.map((column) => takeValues(column, rows))
+    yield { group, rowCount: rows.length, timestamps: takeTimes(timestamps, rows), series: taken, columns: values }
+  }
+}

@@ -1,0 +1,78 @@
+/** Scans from decoded blocks and memtables, without SQL: all rows of each group, or only the first ones. */
+
+import type { MemoryBudget } from '../../domain/work/memory-budget.js'
+import { finishWith, type Steps } from '../../domain/work/steps.js'
+import type { Expr } from '../../influxql/ast.js'
+import { decidingFieldCount, type GroupRows, type ScanRequest } from '../../query/scan.js'
+import type { BlocksPlan } from '../plan/plan-read.js'
+import type { SourceSet } from '../source-set.js'
+import type { SeriesSlices } from './cut-spans.js'
+import { filterSlice } from './filter-slice.js'
+import { mergeSeries } from './merge-series.js'
+import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
+import { type BlockContext, SeriesReader } from './series-reader.js'
+import { ofFirstField, withAllFields } from './with-all-fields.js'
+
+export async function* scanBlocks(
+  context: BlockContext,
+  set: SourceSet,
+  request: ScanRequest,
+  { reservedBytes, heldBytes }: BlocksPlan,
+  memory: MemoryBudget,
+): AsyncGenerator<GroupRows> {
+  const reader = new SeriesReader({ ...context, heldBytes }, set, request)
+  const share = memory.open()
+  try {
+    share.take(reservedBytes)
+    yield* scanGroups(request, context, async (series, filter) => {
+      const slices = await reader.read(series)
+      // A slice keeps its whole block in memory. That needs a reservation.
+      return reservedBytes > 0 ? slices : await finishWith(copySlices(slices, filter, request), context.pause)
+    })
+  } finally {
+    share.release()
+  }
+}
+
+/** Reads only the ends of the series: "the last point of every host". The request has a limit and no filter. */
+export async function* scanFirstRows(
+  context: BlockContext,
+  set: SourceSet,
+  request: ScanRequest,
+): AsyncGenerator<GroupRows> {
+  if (decidingFieldCount(request) < request.outputFieldCount) {
+    return yield* withAllFields(scanFirstRows(context, set, ofFirstField(request)), context, set, request)
+  }
+  const ends = await new SeriesReader(context, set, request).readFirstRows()
+  yield* scanGroups(request, context, (series) => (ends.has(series) ? [sliceOf(ends.get(series)!)] : []))
+}
+
+async function* scanGroups(
+  request: ScanRequest,
+  { pause }: BlockContext,
+  read: (series: number, filter: Expr | null) => RowSlice[] | Promise<RowSlice[]>,
+): AsyncGenerator<GroupRows> {
+  for (let group = 0; group < request.groups.length; group++) {
+    const all: SeriesSlices[] = []
+    for (const { series: ordinals, filter } of request.groups[group].parts) {
+      for (const series of ordinals) {
+        const slices = await read(series, filter)
+        if (slices.length > 0) all.push({ series, slices })
+        await pause()
+      }
+    }
+    for (const rows of mergeSeries(group, all, request)) {
+      if (rows === null) await pause()
+      else yield rows
+    }
+  }
+}
+
+function* copySlices(slices: readonly RowSlice[], filter: Expr | null, { fields }: ScanRequest): Steps<RowSlice[]> {
+  const copies: RowSlice[] = []
+  for (const slice of slices) {
+    const segment = filter === null ? segmentOf(slice, fields) : yield* filterSlice(slice, filter, fields)
+    if (segment !== null) copies.push(sliceOf(segment))
+  }
+  return copies
+}

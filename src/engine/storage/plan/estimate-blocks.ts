@@ -1,0 +1,115 @@
+/** Estimates from the footers of files which blocks a request needs, and how much memory they take when decoded. */
+
+import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import type { FileLayout } from '../../parquet/read-layout.js'
+import type { ScanField, ScanRequest } from '../../query/scan.js'
+import type { FileColumn } from '../../registry/file-entry.js'
+import { narrowTypeOf, STRING_BYTES } from '../blocks/compact-column.js'
+import { blocksOf, type FileReader } from '../blocks/file-reader.js'
+import type { BlockContext } from '../blocks/series-reader.js'
+import { coveredShare, type FileSource, type SourceSet } from '../source-set.js'
+
+export interface BlockEstimate {
+  /** The rows of blocks that have only one series, in the requested range. The footer does not count rows by series. */
+  readonly rowCount: number
+  /** The blocks that the request needs, and all their rows. */
+  readonly blockCount: number
+  readonly decodedRowCount: number
+  /** A block counts once for each series that needs it. */
+  readonly visitCount: number
+  /** The decoded blocks: with all fields, with the first field alone, and of the largest group. */
+  readonly byteCount: number
+  readonly firstFieldBytes: number
+  readonly groupBytesMax: number
+  /** The strings of the largest block. */
+  readonly blockStringBytesMax: number
+}
+
+/** Times at a fixed interval take hardly any memory, and others 8 bytes. */
+const TIME_BYTES = 4
+const LOOKUPS_PER_PAUSE = 2048
+
+export async function estimateBlocks(
+  { reader, seriesTable, pause }: BlockContext,
+  { sources }: SourceSet,
+  { groups, fields, range }: ScanRequest,
+): Promise<BlockEstimate> {
+  const all = { rowCount: 0, blockCount: 0, decodedRowCount: 0, visitCount: 0, byteCount: 0, firstFieldBytes: 0 }
+  const groupBytes = new Array<number>(groups.length).fill(0)
+  let blockStringBytesMax = 0
+  let lookupCount = 0
+  for (const source of sources) {
+    if (source.kind !== 'file') continue
+    const layout = await reader.layout(source.file)
+    const { groupStarts, columns } = layout
+    const rowBytes = TIME_BYTES + weigh(layout, columnsOf(source, fields))
+    const firstFieldBytes = TIME_BYTES + weigh(layout, columnsOf(source, fields.slice(0, 1)))
+    blockStringBytesMax = Math.max(blockStringBytesMax, weigh(layout, stringsOf(source, fields)) * groupStarts[1])
+    const ids = columns.get(SERIES_COLUMN)?.bounds ?? null
+    const times = columns.get(TIME_COLUMN)?.bounds ?? null
+    const lastGroupOf = new Map<number, number>()
+    const visit = (block: number, group: number): void => {
+      const rowCount = groupStarts[block + 1] - groupStarts[block]
+      if (!lastGroupOf.has(block)) {
+        all.blockCount++
+        all.decodedRowCount += rowCount
+        all.byteCount += rowCount * rowBytes
+        all.firstFieldBytes += rowCount * firstFieldBytes
+      }
+      if (lastGroupOf.get(block) !== group) groupBytes[group] += rowCount * rowBytes
+      lastGroupOf.set(block, group)
+      all.visitCount++
+      if (ids !== null && ids.min[block] !== ids.max[block]) return
+      all.rowCount += rowCount * (times ? coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range) : 1)
+    }
+    for (let group = 0; group < groups.length; group++) {
+      for (const { series } of groups[group].parts) {
+        for (const ordinal of series) {
+          for (const block of blocksOf(layout, seriesTable.idOf(ordinal), range)) visit(block, group)
+          if (++lookupCount % LOOKUPS_PER_PAUSE === 0) await pause()
+        }
+      }
+    }
+  }
+  return { blockStringBytesMax, groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0), ...all }
+}
+
+/** Returns the bytes of the requested strings in an average row of the files. Reads only footers of files that have them. */
+export async function weighStrings(
+  reader: FileReader,
+  { sources }: SourceSet,
+  fields: readonly ScanField[],
+): Promise<number> {
+  let byteCount = 0
+  let rowCount = 0
+  for (const source of sources) {
+    if (source.kind !== 'file') continue
+    const strings = stringsOf(source, fields)
+    if (strings.length > 0) byteCount += weigh(await reader.layout(source.file), strings) * source.file.rowCount
+    rowCount += source.file.rowCount
+  }
+  return byteCount / Math.max(1, rowCount)
+}
+
+function columnsOf({ file }: FileSource, fields: readonly ScanField[]): FileColumn[] {
+  const names = new Set(fields.map(({ name }) => name))
+  return file.columns.filter(({ kind, name }) => kind === 'field' && names.has(name))
+}
+
+function stringsOf(source: FileSource, fields: readonly ScanField[]): FileColumn[] {
+  const strings = fields.filter(({ type }) => type === 'string')
+  return strings.length === 0 ? [] : columnsOf(source, strings).filter(({ type }) => type === 'string')
+}
+
+/** Returns the decoded bytes of one row. The first block decides the width of integers. */
+function weigh({ columns, groupStarts }: FileLayout, stored: readonly FileColumn[]): number {
+  let byteCount = 0
+  for (const { column, type } of stored) {
+    const { bounds = null, unpackedByteCount = 0 } = columns.get(column) ?? {}
+    if (type === 'string') byteCount += STRING_BYTES + unpackedByteCount / groupStarts.at(-1)!
+    else if (type === 'integer' && bounds !== null)
+      byteCount += (narrowTypeOf(bounds.min[0], bounds.max[0])?.bits ?? 64) / 8
+    else byteCount += 8
+  }
+  return byteCount
+}

@@ -1,0 +1,181 @@
+/**
+ * Chooses the way in which storage reads a request. The choice is pure: it depends on the request, the facts and the limits.
+ * Every way gives the same result. docs/reading.md describes the ways.
+ *
+ * Footers cost a read of each file. So the first plan is made without them. Only if that plan `needsFooters` is it made again with them.
+ */
+
+import { floorToInterval, TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
+import type { AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
+import { type Buckets, FOLDED_FUNCTIONS } from '../blocks/bucket-totals.js'
+import { isPushable } from '../sql/aggregate-by-sql.js'
+import type { BlockEstimate } from './estimate-blocks.js'
+import type { GroupSurvey, MemoryFacts, SourceFacts } from './read-facts.js'
+import type { ReadLimits } from './read-limits.js'
+
+export interface ReadFacts {
+  readonly groups: GroupSurvey
+  readonly sources: SourceFacts
+  readonly memory: MemoryFacts
+  /** Null until the footers have been read. */
+  readonly blocks: BlockEstimate | null
+}
+
+export interface BlocksPlan {
+  readonly kind: 'blocks'
+  /** The scan takes this much of the memory that queries share. 0: the rows are few, and it copies them at once. */
+  readonly reservedBytes: number
+  /** The scan holds at most this many bytes of blocks. */
+  readonly heldBytes: number
+}
+
+export type ScanPlan = { readonly reason: string } & (
+  | BlocksPlan
+  | { readonly kind: 'first-rows' }
+  | { readonly kind: 'peaks'; readonly peak: Peak }
+  | { readonly kind: 'sql' }
+)
+
+export type AggregatePlan = { readonly reason: string } & (
+  | { readonly kind: 'ends' }
+  | { readonly kind: 'kernel'; readonly buckets: Buckets }
+  | { readonly kind: 'sql-aggregate' }
+)
+
+export type ReadPlan = ScanPlan | AggregatePlan
+
+/** Why a way does not fit; null when it does. */
+type Objection = string | null
+
+const MIXED_TYPES = 'a file or memtable has a field in two types'
+const MANY_LOOKUPS = 'there are many series with few rows each'
+const MANY_DECODES = 'the blocks do not fit into memory, and many series share each block'
+/** The kernel takes an unsigned interval. This one holds all times. */
+const ENDLESS_NS = 2n ** 64n - 1n
+
+export function needsFooters({ kind }: ReadPlan): boolean {
+  return kind === 'blocks' || kind === 'peaks' || kind === 'kernel'
+}
+
+export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
+  const { peak, rowLimitPerGroup, fields } = request
+  if (facts.sources.hasMixedTypes) return { kind: 'sql', reason: MIXED_TYPES }
+  if (rowLimitPerGroup > 0 && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
+    return { kind: 'first-rows', reason: 'only the first rows of each series can be in the result' }
+  }
+  if (hasManyLookups(limits.fewLookups, facts, limits)) return { kind: 'sql', reason: MANY_LOOKUPS }
+  if (peak !== undefined && canReadPeaks(request, facts, limits)) {
+    return { kind: 'peaks', peak, reason: 'the first field alone selects one row of each group' }
+  }
+  return planAllRows(request, facts, limits)
+}
+
+export function planAggregate(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): AggregatePlan {
+  const { calls, window } = request
+  if (facts.sources.hasMixedTypes) return { kind: 'sql-aggregate', reason: MIXED_TYPES }
+  const isFirstNear = facts.sources.memtableRowsMax <= limits.firstInMemtableRowsMax
+  const wantsEnds = calls.every((call) => call.function === 'last' || (call.function === 'first' && isFirstNear))
+  if (window === null && wantsEnds && canReadEnds(1, 1, facts, limits)) {
+    return { kind: 'ends', reason: 'only the first or last value of each series counts' }
+  }
+  const buckets = bucketsOf(request, facts)
+  const objection = objectToCalls(request, facts, limits) ?? objectToKernel(request, buckets, facts, limits)
+  if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
+  return { kind: 'kernel', buckets, reason: 'the kernel has these functions, and the blocks fit into the cache' }
+}
+
+/** Whether storage should compute the aggregates. If not, it returns rows, and the operators compute them one group at a time. */
+export function isWorthAggregating(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): boolean {
+  if (!isPushable(request, facts.groups)) return false
+  if (planAggregate(request, facts, limits).kind !== 'sql-aggregate') return true
+  const { rowCount } = facts.sources
+  const listed = new Set(request.calls.filter((call) => call.function === 'percentile').map(({ field }) => field))
+  return rowCount >= limits.fewRows && listed.size * rowCount * limits.sqlPercentileRowBytes <= facts.memory.sqlBytes
+}
+
+function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
+  const { groups, sources, memory, blocks } = facts
+  if (isFew(Math.max(sources.rowCount, blocks?.rowCount ?? 0), fields.length, limits)) {
+    if (decodesTooOften(memory.heldBytes, facts, limits)) return { kind: 'sql', reason: MANY_DECODES }
+    return { kind: 'blocks', reservedBytes: 0, heldBytes: memory.heldBytes, reason: 'the rows are few' }
+  }
+  if (groups.filter !== null) return { kind: 'sql', reason: 'a condition on fields filters many rows' }
+  const heldBytes = Math.min(memory.heldBytes, memory.freeBytes)
+  const copiedBytes = (sources.copiedRowCount / groups.seriesCount) * (fields.length + 1) * 8
+  const ownBytes = groups.groupSeriesMax * (copiedBytes + sources.sourceCount * limits.lookupBytes)
+  if (ownBytes + (blocks?.groupBytesMax ?? 0) > heldBytes) {
+    return { kind: 'sql', reason: 'the largest group does not fit into memory' }
+  }
+  if (decodesTooOften(heldBytes, facts, limits)) return { kind: 'sql', reason: MANY_DECODES }
+  const reservedBytes = Math.min(heldBytes, ownBytes + (blocks?.byteCount ?? 0))
+  return { kind: 'blocks', reservedBytes, heldBytes, reason: 'each group fits into memory' }
+}
+
+function isFew(rowCount: number, fieldCount: number, limits: ReadLimits): boolean {
+  return rowCount * Math.max(1, fieldCount / limits.ordinaryFields) < limits.fewRows
+}
+
+function hasManyLookups(fewLookups: number, { groups, sources }: ReadFacts, limits: ReadLimits): boolean {
+  return groups.seriesCount * sources.sourceCount > Math.max(fewLookups, sources.rowCount / limits.rowsPerLookupMin)
+}
+
+/** If DuckDB has too little memory for a block of strings, a slow result is better than its refusal. */
+function decodesTooOften(heldBytes: number, { blocks, memory }: ReadFacts, limits: ReadLimits): boolean {
+  if (blocks === null || blocks.byteCount <= heldBytes) return false
+  const fitsSql = blocks.blockStringBytesMax * limits.sqlStringCopies * memory.sqlThreadCount <= memory.sqlBytes
+  return fitsSql && blocks.visitCount > limits.decodesPerBlockMax * blocks.blockCount
+}
+
+/** The ends of all series are kept in memory. A filter or a stamp could put any row first. */
+function canReadEnds(rowsPerSeries: number, fieldCount: number, facts: ReadFacts, limits: ReadLimits): boolean {
+  const { groups, sources } = facts
+  if (groups.filter !== null || sources.isRanked || hasManyLookups(limits.fewEndLookups, facts, limits)) return false
+  return isFew(groups.seriesCount * rowsPerSeries, fieldCount, limits)
+}
+
+/** Each series needs the blocks of the first field. Each group then needs one block with all fields. */
+function canReadPeaks(request: ScanRequest, { groups, memory, blocks }: ReadFacts, limits: ReadLimits): boolean {
+  if (groups.filter !== null) return false
+  if (blocks === null) return true
+  const decodesMax = limits.decodesPerBlockMax * blocks.blockCount
+  return (
+    (blocks.firstFieldBytes <= memory.heldBytes || blocks.visitCount <= decodesMax) &&
+    (blocks.byteCount <= memory.heldBytes || request.groups.length <= decodesMax)
+  )
+}
+
+function objectToCalls(request: AggregateRequest, { groups }: ReadFacts, limits: ReadLimits): Objection {
+  const { calls, fields, needsTimes, isDescending } = request
+  if (groups.filter !== null) return 'there is a condition on fields'
+  if (needsTimes) return 'the result has the time of the selected point'
+  if (calls.length > limits.kernelCallsMax) return 'there are many calls'
+  for (const { field, function: name } of calls) {
+    const { type } = fields[field]
+    if (!FOLDED_FUNCTIONS.includes(name)) return `the kernel has no ${name}`
+    if (type !== 'integer' && type !== 'float') return `the kernel has no ${type} values`
+    // InfluxDB adds floats in the order of the result, and the last digits show that.
+    if (isDescending && type === 'float' && (name === 'sum' || name === 'mean')) return 'floats are added backwards'
+  }
+  return null
+}
+
+function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: ReadFacts, limits: ReadLimits): Objection {
+  const { groups, sources, memory, blocks } = facts
+  const totalCount = buckets.count * request.calls.length
+  if (totalCount > limits.kernelGroupTotalsMax || totalCount * request.groups.length > limits.kernelTotalsMax) {
+    return 'there are many buckets'
+  }
+  if (request.window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return 'the first bucket begins before all times'
+  if (groups.seriesCount * sources.sourceCount > limits.fewLookups) return 'there are many series or files'
+  if (sources.copiedRowCount >= limits.fewRows) return 'many rows are in memory, or may repeat a point'
+  if (blocks === null) return null
+  if (blocks.decodedRowCount * (request.fields.length + 1) > limits.kernelValuesMax) return 'there are many values'
+  return blocks.byteCount > memory.cacheBytes ? 'the blocks do not fit into the cache' : null
+}
+
+function bucketsOf({ window, range }: AggregateRequest, { sources: { storedRange } }: ReadFacts): Buckets {
+  if (window === null) return { baseNs: range.startNs, intervalNs: ENDLESS_NS, count: 1 }
+  const { intervalNs, offsetNs } = window
+  const baseNs = floorToInterval(storedRange.startNs - offsetNs, intervalNs) + offsetNs
+  return { baseNs, intervalNs, count: Number((storedRange.endNs - 1n - baseNs) / intervalNs) + 1 }
+}

@@ -1,0 +1,83 @@
+/** What the read plan knows about a request. These facts come from memory: none of them needs a file. */
+
+import type { TimeRange } from '../../domain/time-range.js'
+import type { ScanGroup, ScanRequest } from '../../query/scan.js'
+import { findFields } from '../blocks/find-fields.js'
+import {
+  clipToSources,
+  estimateDirtyRows,
+  estimateRows,
+  isRanked,
+  type SourceSet,
+  storedFieldsOf,
+} from '../source-set.js'
+
+export interface GroupSurvey {
+  readonly seriesCount: number
+  /** The series of the largest group. */
+  readonly groupSeriesMax: number
+  /** The filter that all series share; undefined when filters differ. */
+  readonly filter: ScanGroup['parts'][number]['filter'] | undefined
+}
+
+/** Row counts are estimates for the requested series, as if all series had equally many rows, evenly spread over time. */
+export interface SourceFacts {
+  readonly sourceCount: number
+  readonly rowCount: number
+  /** The rows that must be copied one by one: those in memory, and those that may repeat a point. */
+  readonly copiedRowCount: number
+  /** All rows of the largest memtable. */
+  readonly memtableRowsMax: number
+  /** The part of the requested range that has rows. */
+  readonly storedRange: TimeRange
+  /** Whether a source has a requested field in two types. */
+  readonly hasMixedTypes: boolean
+  readonly isRanked: boolean
+}
+
+export interface MemoryFacts {
+  /** The bytes that one read may put into the column cache. */
+  readonly cacheBytes: number
+  /** The bytes of blocks that one read may hold, whatever the cache keeps. */
+  readonly heldBytes: number
+  /** The bytes that a large scan may reserve of the memory that queries share. */
+  readonly freeBytes: number
+  readonly sqlBytes: number
+  readonly sqlThreadCount: number
+}
+
+const GROUPS_PER_PAUSE = 8192
+
+/** `groups` must not be empty. There may be a million of them. */
+export async function surveyGroups(groups: readonly ScanGroup[], pause: () => Promise<void>): Promise<GroupSurvey> {
+  let seriesCount = 0
+  let groupSeriesMax = 0
+  let filter: GroupSurvey['filter'] = groups[0].parts[0].filter
+  for (let i = 0; i < groups.length; i++) {
+    const before = seriesCount
+    for (const part of groups[i].parts) {
+      seriesCount += part.series.length
+      if (part.filter !== filter) filter = undefined
+    }
+    groupSeriesMax = Math.max(groupSeriesMax, seriesCount - before)
+    if (i % GROUPS_PER_PAUSE === GROUPS_PER_PAUSE - 1) await pause()
+  }
+  return { seriesCount, groupSeriesMax, filter }
+}
+
+/** `share` is the part of the measurement's series that the request reads, from 0 to 1. */
+export function surveySources(set: SourceSet, { range, fields }: ScanRequest, share: number): SourceFacts {
+  const { sources, dirtySpans } = set
+  const files = sources.filter((source) => source.kind === 'file')
+  const memtables = sources.filter((source) => source.kind === 'memtable')
+  const inMemory = estimateRows(memtables, range)
+  return {
+    sourceCount: sources.length,
+    rowCount: (estimateRows(files, range) + inMemory) * share,
+    copiedRowCount: (inMemory + estimateDirtyRows({ sources: files, dirtySpans })) * share,
+    memtableRowsMax: memtables.reduce((max, { rowCount }) => Math.max(max, rowCount), 0),
+    storedRange: clipToSources(sources, range) ?? range,
+    hasMixedTypes: sources.some((source) => findFields(storedFieldsOf(source), fields) === null),
+    isRanked: isRanked(set),
+  }
+}

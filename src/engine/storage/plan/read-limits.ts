@@ -1,0 +1,34 @@
+/** Every threshold of the read plan. docs/reading.md explains the plan. Tests change these values to force a way. */
+
+export const READ_LIMITS = {
+  /** Our loops read this many rows while DuckDB plans a statement and opens its files. */
+  fewRows: 100_000,
+  /** With more fields than this, fewer rows count as few. */
+  ordinaryFields: 10,
+  /** A lookup finds one series in one source, and takes some microseconds. This many are always cheap. */
+  fewLookups: 8192,
+  /** The same for the ends of series. Most of them are in the first source, so most lookups never happen. */
+  fewEndLookups: 65_536,
+  /** More lookups must each find this many rows. Otherwise DuckDB is faster. */
+  rowsPerLookupMin: 16,
+  /** The memory that the result of a lookup takes until its group is merged. */
+  lookupBytes: 256,
+  /** A read that cannot hold its blocks decodes them again for each series. Beyond this many times, DuckDB is faster. */
+  decodesPerBlockMax: 8,
+  /** A memtable links the rows of a series from the newest to the oldest. DuckDB finds the first of more rows sooner. */
+  firstInMemtableRowsMax: 50_000,
+  kernelCallsMax: 64,
+  /** Buckets times calls, of one group and of all groups. An empty bucket costs as much as a full one. */
+  kernelGroupTotalsMax: 65_536,
+  kernelTotalsMax: 4_000_000,
+  /** Decoding this many values takes the event loop a tenth of a second. DuckDB has several threads for more. */
+  kernelValuesMax: 30_000_000,
+  /** For a percentile, DuckDB lists the values of all groups and cannot spill them. A million rows need 64 to 128 MiB. */
+  sqlPercentileRowBytes: 128,
+  /** A thread of DuckDB needs this many times the size of a block of strings. With 2.6, it refused some queries. */
+  sqlStringCopies: 4,
+  /** The smallest part of a large SQL scan. */
+  sqlPartBytesMin: 2 * 2 ** 20,
+}
+
+export type ReadLimits = Readonly<typeof READ_LIMITS>

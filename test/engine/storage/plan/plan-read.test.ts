@@ -1,0 +1,156 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { AggregateRequest, PushableFunction, ScanRequest } from '../../../../src/engine/query/scan.js'
+import type { BlockEstimate } from '../../../../src/engine/storage/plan/estimate-blocks.js'
+import {
+  isWorthAggregating,
+  planAggregate,
+  planScan,
+  type ReadFacts,
+} from '../../../../src/engine/storage/plan/plan-read.js'
+import { READ_LIMITS } from '../../../../src/engine/storage/plan/read-limits.js'
+import { BY_SQL, openTestEngine, type TestEngine } from '../../open-test-engine.js'
+
+const MIB = 2 ** 20
+const RANGE = { startNs: 0n, endNs: 1000n }
+const FILTER = { kind: 'boolean', value: true } as never
+
+interface Changes {
+  readonly request?: Partial<AggregateRequest>
+  readonly groups?: Partial<ReadFacts['groups']>
+  readonly sources?: Partial<ReadFacts['sources']>
+  readonly memory?: Partial<ReadFacts['memory']>
+  readonly blocks?: Partial<BlockEstimate> | null
+}
+
+/** One float field of 1000 series with 2 million rows, in one group. */
+function caseOf({ request, groups, sources, memory, blocks }: Changes): [AggregateRequest, ReadFacts] {
+  const scan: ScanRequest = {
+    table: { database: 'db', retentionPolicy: 'rp', measurement: 'm' },
+    groups: [{ parts: [] }],
+    fields: [{ name: 'v', type: 'float' }],
+    outputFieldCount: 1,
+    range: RANGE,
+    isDescending: false,
+    rowLimitPerGroup: 0,
+  }
+  const bytes = { byteCount: 24 * MIB, firstFieldBytes: 24 * MIB, groupBytesMax: 24 * MIB, blockStringBytesMax: 0 }
+  const stored = { sourceCount: 2, rowCount: 2e6, copiedRowCount: 0, memtableRowsMax: 0, storedRange: RANGE }
+  return [
+    { ...scan, calls: callsOf('mean'), needsTimes: false, window: null, ...request },
+    {
+      groups: { seriesCount: 1000, groupSeriesMax: 1000, filter: null, ...groups },
+      sources: { ...stored, hasMixedTypes: false, isRanked: false, ...sources },
+      memory: {
+        cacheBytes: 64 * MIB,
+        heldBytes: 128 * MIB,
+        freeBytes: 512 * MIB,
+        sqlBytes: 512 * MIB,
+        sqlThreadCount: 2,
+        ...memory,
+      },
+      blocks:
+        blocks === null
+          ? null
+          : { rowCount: 0, blockCount: 160, decodedRowCount: 2e6, visitCount: 1160, ...bytes, ...blocks },
+    },
+  ]
+}
+
+function callsOf(name: PushableFunction): AggregateRequest['calls'] {
+  return [{ function: name, field: 0, argument: 50 }]
+}
+
+const LARGE = { byteCount: 900 * MIB, groupBytesMax: MIB }
+const SHARED = { ...LARGE, visitCount: 5000 }
+
+test.each<[string, Changes, string]>([
+  ['a group that fits', {}, 'blocks'],
+  ['unknown footers', { blocks: null }, 'blocks'],
+  ['a group that does not fit', { blocks: { groupBytesMax: 129 * MIB } }, 'sql'],
+  ['a group whose rows in memory do not fit', { sources: { rowCount: 9e6, copiedRowCount: 9e6 } }, 'sql'],
+  ['memory that other scans have reserved', { memory: { freeBytes: 20 * MIB } }, 'sql'],
+  ['few rows without free memory', { sources: { rowCount: 5000 }, memory: { freeBytes: 0 } }, 'blocks'],
+  ['small groups of a large table', { blocks: LARGE }, 'blocks'],
+  ['small groups that share blocks', { blocks: SHARED }, 'sql'],
+  ['strings that DuckDB has no memory for', { blocks: { ...SHARED, blockStringBytesMax: 70 * MIB } }, 'blocks'],
+  ['a filter on many rows', { groups: { filter: FILTER } }, 'sql'],
+  ['a filter on few rows', { groups: { filter: FILTER }, sources: { rowCount: 5000 } }, 'blocks'],
+  [
+    'a filter on a series that has most rows',
+    { groups: { filter: FILTER }, sources: { rowCount: 5000 }, blocks: { rowCount: 1e6 } },
+    'sql',
+  ],
+  ['a million short series', { groups: { seriesCount: 1e6 } }, 'sql'],
+  ['a field with two types', { sources: { hasMixedTypes: true } }, 'sql'],
+  ['a small limit', { request: { rowLimitPerGroup: 1 } }, 'first-rows'],
+  ['a large limit', { request: { rowLimitPerGroup: 1000 } }, 'blocks'],
+  ['a limit where stamps decide', { request: { rowLimitPerGroup: 1 }, sources: { isRanked: true } }, 'blocks'],
+  ['a peak', { request: { peak: 'max' } }, 'peaks'],
+  ['a peak beside many other fields', { request: { peak: 'max' }, blocks: SHARED }, 'peaks'],
+  [
+    'a peak of a field that does not fit',
+    { request: { peak: 'max' }, blocks: { ...SHARED, firstFieldBytes: 900 * MIB } },
+    'sql',
+  ],
+])('a scan with %s', (_, changes, kind) => {
+  expect(planScan(...caseOf(changes), READ_LIMITS).kind).toBe(kind)
+})
+
+test.each<[string, Changes, string]>([
+  ['a mean', {}, 'kernel'],
+  ['a last', { request: { calls: callsOf('last') } }, 'ends'],
+  [
+    'a last of each bucket',
+    { request: { calls: callsOf('last'), window: { intervalNs: 10n, offsetNs: 0n } } },
+    'kernel',
+  ],
+  [
+    'a first in a large memtable',
+    { request: { calls: callsOf('first') }, sources: { memtableRowsMax: 1e6, copiedRowCount: 1e6 } },
+    'sql-aggregate',
+  ],
+  ['a median', { request: { calls: callsOf('median') } }, 'sql-aggregate'],
+  ['a median of few rows', { request: { calls: callsOf('median') }, sources: { rowCount: 5000 } }, 'operators'],
+  [
+    'a percentile that DuckDB has no memory for',
+    { request: { calls: callsOf('percentile') }, sources: { rowCount: 1e7 } },
+    'operators',
+  ],
+  ['a mode', { request: { calls: callsOf('mode') } }, 'operators'],
+  ['floats that are added backwards', { request: { isDescending: true } }, 'sql-aggregate'],
+  ['blocks beyond the cache', { blocks: { byteCount: 65 * MIB } }, 'sql-aggregate'],
+  ['many series', { groups: { seriesCount: 5000 } }, 'sql-aggregate'],
+])('an aggregate with %s', (_, changes, kind) => {
+  const [request, facts] = caseOf(changes)
+  const isPushed = isWorthAggregating(request, facts, READ_LIMITS)
+  expect(isPushed ? planAggregate(request, facts, READ_LIMITS).kind : 'operators').toBe(kind)
+})
+
+describe('EXPLAIN ANALYZE names', () => {
+  const engines: TestEngine[] = []
+
+  beforeAll(async () => {
+    for (const readLimits of [{}, BY_SQL]) {
+      const db = await openTestEngine({ readLimits })
+      engines.push(db)
+      await db.write('m,host=a v=1 1\nm,host=b v=2 2')
+      await db.engine.flush()
+    }
+  })
+
+  afterAll(() => Promise.all(engines.map((db) => db.remove())))
+
+  test.each([
+    ['blocks', 0, 'SELECT v FROM m'],
+    ['first-rows', 0, 'SELECT v FROM m LIMIT 1'],
+    ['peaks', 0, 'SELECT max(v), host FROM m'],
+    ['ends', 0, 'SELECT last(v) FROM m'],
+    ['kernel', 0, 'SELECT mean(v) FROM m'],
+    ['sql', 1, 'SELECT v FROM m'],
+    ['sql-aggregate', 1, 'SELECT mean(v) FROM m'],
+  ])('the way %s', async (way, engine, text) => {
+    const tree = (await engines[engine].ask(`EXPLAIN ANALYZE ${text}`)).join('\n')
+    expect(tree.match(/way: .*/g)).toEqual([`way: ${way}`])
+    expect(tree).toMatch(/reason: \w+/)
+  })
+})
