@@ -278,7 +278,7 @@ export const OPTIONS = {
     parser: duration({ min: 0, max: 60_000 }),
     default: 2500,
     scope: 'start',
-    text: 'Longest time in which a server with data queries itself before it listens. The first queries of clients are then some milliseconds faster. A new server does this beside its writes; nodes of a cluster do not. 0: never.',
+    text: 'After its start, the server decodes its newest files at full speed for at most this long, and then slowly. It already listens, and queries go first. 0: always slowly.',
   }),
   'data.max-series-per-database': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),

@@ -29,7 +29,6 @@ export function toHttpSettings(
       timeoutMs: values['coordinator.query-timeout'],
       isIntoExempt: origins['coordinator.query-timeout'].kind === 'default',
     },
-    warmUpMsMax: values['data.warm-up-max'],
     isAuthEnabled: values['http.auth-enabled'],
     isPingAuthenticated: values['http.ping-auth-enabled'],
     isDebugForAdmins: values['http.pprof-auth-enabled'],

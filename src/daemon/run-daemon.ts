@@ -23,8 +23,8 @@ import { toEngineOptions } from './engine-options.js'
 import { FaultBoard } from './faults/fault-board.js'
 import { AccessLog } from './http/access-log.js'
 import type { HttpSettings } from './http/http-settings.js'
-import type { SharedParts } from './http/start-http-server.js'
 import { toHttpSettings } from './http-options.js'
+import { type ListenerServices, makeListenerServices } from './listener-services.js'
 import { NodeRefusalLog } from './node-refusal-log.js'
 import { type DaemonLog, openLog } from './open-log.js'
 import { paceCompiler } from './pace-compiler.js'
@@ -44,13 +44,7 @@ export interface RunningServer {
 export interface DaemonParts {
   openEngine(options: EngineOptions): Promise<Engine>
   startServices(engine: Engine, values: ConfigValues, log: DaemonLog): RunningService
-  startHttpServer(
-    engine: Engine,
-    settings: HttpSettings,
-    log: DaemonLog,
-    shared: SharedParts,
-    stopAsked: Promise<unknown>,
-  ): Promise<RunningServer>
+  startHttpServer(services: ListenerServices, settings: HttpSettings): Promise<RunningServer>
 }
 
 export interface DaemonOptions {
@@ -80,10 +74,9 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
   const signals = listenForStop((signal) => log.warn('stopped at once by a second signal', { signal }))
   const stopListening = listenForTrouble(log, options.reloadConfig, reloads)
   try {
-    const clients = new ClientRecords(log)
     const isBannerShown = format === 'pretty'
     const http = { ...toHttpSettings({ ...config, values }, options.isDev), configurationText }
-    const context = { log, activity, clients, signals, reloads, http, isBannerShown }
+    const context = { log, activity, signals, reloads, http, isBannerShown }
     await serve(values, options, parts, context)
   } finally {
     signals.release()
@@ -98,7 +91,6 @@ type Reloads = Set<(values: ConfigValues) => void>
 interface ServeContext {
   readonly log: DaemonLog
   readonly activity: ServerActivity
-  readonly clients: ClientRecords
   readonly signals: StopSignals
   readonly reloads: Reloads
   readonly http: HttpSettings
@@ -137,11 +129,15 @@ async function serve(
     await cluster?.start(engine.replica)
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.
     await Promise.race([cluster?.learnNames(), signals.first])
-    const services = parts.startServices(engine, values, log)
+    const background = parts.startServices(engine, values, log)
     try {
-      await serveHttp({ engine, faults, cluster }, values, options, parts, context)
+      const services = makeListenerServices(
+        { engine, log, activity, clients: new ClientRecords(log), faults },
+        context.http,
+      )
+      await serveHttp(services, cluster, values, options, parts, context)
     } finally {
-      await services.close()
+      await background.close()
     }
   } finally {
     await cluster?.close()
@@ -184,30 +180,24 @@ function openFaults(values: ConfigValues, { isDev }: DaemonOptions, log: DaemonL
   return isAsked || isDev ? new FaultBoard({ log, nowMs: Date.now, sleep }) : null
 }
 
-interface Served {
-  readonly engine: Engine
-  readonly faults: FaultBoard | null
-  readonly cluster: ClusterNode | null
-}
-
 async function serveHttp(
-  { engine, faults, cluster }: Served,
+  services: ListenerServices,
+  cluster: ClusterNode | null,
   values: ConfigValues,
   { version, isDev }: DaemonOptions,
   parts: DaemonParts,
-  { log, activity, clients, signals, reloads, http, isBannerShown }: ServeContext,
+  { log, activity, signals, reloads, http, isBannerShown }: ServeContext,
 ): Promise<void> {
   const certificate = readCertificate(values, Date.now())
-  const settings = { ...http, certificate, cluster: cluster ?? undefined }
   const accessLog = openAccessLog(values, log)
   if (accessLog !== null) reloads.add(accessLog.reopen)
-  const server = await parts.startHttpServer(
-    engine,
-    settings,
-    log,
-    { activity, clients, accessLog, faults },
-    signals.first,
-  )
+  const server = await parts.startHttpServer(services, {
+    ...http,
+    certificate,
+    accessLog,
+    cluster: cluster ?? undefined,
+  })
+  void services.engine.warmUp(values['data.warm-up-max'])
   const renewal = certificate === null ? null : new CertificateRenewal(certificate, server.setCertificate, log)
   if (renewal !== null) reloads.add(renewal.reload)
   try {

@@ -183,7 +183,7 @@ export interface Engine extends CatalogWriter {
   readonly continuousQueries: ContinuousQueryRunner
   /** In order of their start. */
   runningQueries(): readonly QueryInfo[]
-  /** Decodes the newest files into the cache at full speed, for about so long at most. For a time in which nobody asks. */
+  /** Decodes the newest files into the cache at full speed, for at most about this long. Queries go first. Never rejects. */
   warmUp(durationMs: number): Promise<void>
   /** Clears the statistics of statements. */
   forgetStatements(): void

@@ -176,8 +176,6 @@ class LocalEngine implements Engine, WritePath {
   readonly #digests: RowDigests
   readonly #storedListeners = new Set<StoredListener>()
   readonly #queries: RunningQueries
-  /** Nobody reads these statistics. They make the rehearsal run the same code as other queries. */
-  readonly #unlisted: { readonly queries: RunningQueries; readonly statistics: StatementStatistics }
   readonly #shapes = new QueryShapes()
   readonly #statistics: StatementStatistics
   readonly observe: EngineInsight
@@ -215,12 +213,8 @@ class LocalEngine implements Engine, WritePath {
     })
     const { monotonicMs, log } = state.options
     this.#queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries)
-    this.#unlisted = {
-      queries: new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries),
-      statistics: new StatementStatistics(monotonicMs),
-    }
     this.#fileWatch = new FileWatch(state, () => this.#isBusy())
-    this.#warmUp = new WarmUp(state, () => this.#queries.isBusy || this.#unlisted.queries.isBusy)
+    this.#warmUp = new WarmUp(state, () => this.#queries.isBusy)
     this.damages = {
       list: () => state.damages.list(),
       accept: (ids) => acceptDamages(state, ids),
@@ -324,8 +318,8 @@ class LocalEngine implements Engine, WritePath {
       log: options.log,
       catalog,
       writer: this,
-      queries: request.isUnlisted ? this.#unlisted.queries : this.#queries,
-      statistics: request.isUnlisted ? this.#unlisted.statistics : this.#statistics,
+      queries: this.#queries,
+      statistics: this.#statistics,
       shapes: this.#shapes,
       watchSql: (signal, onSql) => stores.duckdb.onStatement(signal, onSql),
       randomBytes: options.randomBytes,

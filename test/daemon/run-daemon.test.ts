@@ -42,7 +42,10 @@ function recordParts(failing: 'engine' | 'http' | null = null, duringOpen: () =>
         if (failing === 'engine') throw new Error('engine does not open')
         events.push('engine opened')
         duringOpen()
-        return { close: async () => void events.push('engine closed') } as unknown as Engine
+        return {
+          warmUp: async () => void events.push('warm-up'),
+          close: async () => void events.push('engine closed'),
+        } as unknown as Engine
       },
       startServices: () => ({ close: async () => void events.push('services closed') }),
       startHttpServer: async () => {
@@ -69,7 +72,14 @@ function run({ parts }: Recording, isDev = false): Promise<void> {
 test('a signal closes what was opened, in reverse order', async () => {
   const recording = recordParts()
   await run(recording)
-  expect(recording.events).toEqual(['engine opened', 'http started', 'http closed', 'services closed', 'engine closed'])
+  expect(recording.events).toEqual([
+    'engine opened',
+    'http started',
+    'warm-up',
+    'http closed',
+    'services closed',
+    'engine closed',
+  ])
 })
 
 test('a server that cannot listen closes the engine and says why', async () => {

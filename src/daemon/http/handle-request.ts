@@ -26,7 +26,7 @@ export function handleRequest(
   exchange.isLastOnConnection = isClosing
   const route = findRoute(path)
   const method = req.method ?? ''
-  context.accessLog?.watch(exchange, routeUse(route))
+  context.settings.accessLog?.watch(exchange, routeUse(route))
   if (refuseMisdirected(context.settings.cluster, exchange)) return
   if (route === undefined || !route.methods.includes(method)) refuseUnrouted(context, exchange, route)
   else if (method === 'OPTIONS') answerPreflight(exchange)

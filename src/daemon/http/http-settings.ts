@@ -12,6 +12,8 @@ import type {
 } from '../../client/documents/cluster-documents.js'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { Consistency, QueryLimits } from '../../engine/index.js'
+import type { ServiceSettings } from '../listener-services.js'
+import type { AccessLog } from './access-log.js'
 
 /** The node of a cluster behind this server. */
 export interface ClusterControl {
@@ -48,7 +50,7 @@ export interface ClusterControl {
   describeServer(read: () => Promise<unknown>): void
 }
 
-export interface HttpSettings {
+export interface HttpSettings extends ServiceSettings {
   readonly bindHost: string
   /** The data directory, for dashboards, which show it and watch its disk. '' = not known. */
   readonly dataDir: string
@@ -62,23 +64,16 @@ export interface HttpSettings {
   readonly bindPort: number
   /** Null: the server speaks plain HTTP. */
   readonly certificate: ServerCertificate | null
+  /** Null unless it is enabled. */
+  readonly accessLog: AccessLog | null
   /** Largest request body, before and after unpacking. */
   readonly bodyBytesMax: number
-  /** Request bodies held in memory over all requests; above it writes are answered 503. */
-  readonly bodiesInFlightBytesMax: number
   readonly connectionCountMax: number
-  readonly concurrentWriteCountMax: number
-  /** Writes that may wait for a place among the concurrent ones. */
-  readonly enqueuedWriteCountMax: number
-  readonly enqueuedWriteTimeoutMs: number
   readonly concurrentQueryCountMax: number
   /** `timeoutMs` among them is the query timeout. */
   readonly limits: QueryLimits
-  readonly isAuthEnabled: boolean
   /** A write to an unknown database creates it; for development. */
   readonly isDatabaseCreatedOnWrite: boolean
-  /** Key of JWT signatures; '' turns bearer tokens off. */
-  readonly sharedSecret: string
   /** Credentials for /metrics, /debug and the details of /health, when authentication is on. */
   readonly isMonitoringAuthenticated: boolean
   /** Credentials for /ping, /status and /health, when authentication is on. */
@@ -95,8 +90,6 @@ export interface HttpSettings {
   readonly bodySilenceMsMax: number
   /** How long `close` waits for requests in flight before it cuts them off. */
   readonly closeTimeoutMs: number
-  /** How long the rehearsal may delay listening; 0 = no rehearsal. */
-  readonly warmUpMsMax: number
 }
 
 /** The defaults. */
@@ -106,6 +99,7 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   backupAgeMsMax: null,
   bindPort: 8086,
   certificate: null,
+  accessLog: null,
   bodyBytesMax: 25_000_000,
   // 16 bodies of the largest size.
   bodiesInFlightBytesMax: 400_000_000,
@@ -126,5 +120,4 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   headersTimeoutMs: 10_000,
   bodySilenceMsMax: 60_000,
   closeTimeoutMs: 10_000,
-  warmUpMsMax: 2500,
 }

@@ -6,30 +6,7 @@
 import { constants } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
 import { gunzip, gunzipSync } from 'node:zlib'
-
-/** Limits the bytes of all request bodies in memory. */
-export class BodyBudget {
-  readonly #bytesMax: number
-  #bytes = 0
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax
-  }
-
-  get bytes(): number {
-    return this.#bytes
-  }
-
-  take(byteCount: number): boolean {
-    if (this.#bytesMax > 0 && this.#bytes + byteCount > this.#bytesMax) return false
-    this.#bytes += byteCount
-    return true
-  }
-
-  give(byteCount: number): void {
-    this.#bytes -= byteCount
-  }
-}
+import type { BodyBudget } from '../limits/body-budget.js'
 
 /**
  * Reuses memory for bodies of known length. Otherwise many bodies of a megabyte make the garbage collector run for

@@ -4,15 +4,14 @@
  */
 
 import type { Server } from 'node:http'
-import { type AddressInfo, createServer, type Server as NetServer, type Socket } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServerCertificate } from '../../config/read-certificate.js'
-import { type Engine, type EngineLog, verifyPassword } from '../../engine/index.js'
-import { ServerActivity } from '../activity/server-activity.js'
-import { Authenticator } from '../auth/authenticator.js'
-import { ClientRecords } from '../clients/client-records.js'
+import type { EngineLog } from '../../engine/index.js'
+import type { ServerActivity } from '../activity/server-activity.js'
 import type { Refusal } from '../clients/refusal.js'
 import { type MergeJob, MergeJobs } from '../debug/merge-jobs.js'
+import type { ListenerServices } from '../listener-services.js'
 import { MetricsPage } from '../metrics/metrics-page.js'
 import { RequestMetrics } from '../metrics/request-metrics.js'
 import { serverStatistics } from '../metrics/server-statistics.js'
@@ -23,11 +22,10 @@ import { ClientProfiles } from './client-profiles.js'
 import { clientOf, createListener, replaceCertificate, tlsFailureOf } from './create-listener.js'
 import { handleRequest } from './handle-request.js'
 import type { HttpSettings } from './http-settings.js'
-import { BodyBudget, BodyBuffers } from './read-body.js'
+import { BodyBuffers } from './read-body.js'
 import { recordConnection } from './record-client.js'
 import type { ServerContext } from './server-context.js'
 import { PROGRAM_VERSION } from './versions.js'
-import { WriteThrottle } from './write-throttle.js'
 
 export interface RunningHttpServer {
   /** With the port that was really bound. */
@@ -38,9 +36,6 @@ export interface RunningHttpServer {
   /** Stops accepting, lets requests in progress finish (up to `closeTimeoutMs`), closes every connection. Idempotent. */
   close(): Promise<void>
 }
-
-/** The parts that the daemon makes once, for all its listeners. */
-export type SharedParts = Pick<ServerContext, 'activity' | 'clients' | 'accessLog' | 'faults'>
 
 /** Clients send whole query texts in the URL; the default of 16 KiB refuses them. */
 const HEADER_BYTES_MAX = 1024 * 1024
@@ -56,15 +51,9 @@ const REFUSED_LINGER_MS = 500
 const TOO_MANY_CONNECTIONS: Refusal = { cause: 'limit', reason: 'max-connection-limit exceeded' }
 
 /** Resolves once it listens; rejects when the address cannot be bound. */
-export async function startHttpServer(
-  engine: Engine,
-  settings: HttpSettings,
-  log: EngineLog,
-  shared: Partial<SharedParts> = {},
-  beforeListening?: (context: ServerContext, closing: AbortSignal) => Promise<void>,
-): Promise<RunningHttpServer> {
-  // A copy, as the rehearsal's context is: V8 lays out both alike, so that the compiled code fits both.
-  const context = { ...createContext(engine, settings, log, shared) }
+export async function startHttpServer(services: ListenerServices, settings: HttpSettings): Promise<RunningHttpServer> {
+  const { engine } = services
+  const context = createContext(services, settings)
   const noteEnd = (certificate: ServerCertificate | null): void => {
     context.metrics.counts.certificateEndSeconds = (certificate?.endsAtMs ?? 0) / 1000
   }
@@ -97,15 +86,7 @@ export async function startHttpServer(
     if (refusal !== null) recordConnection(context.clients, clientOf(socket), refusal)
     answerClientError(error, socket)
   })
-  const closed = new AbortController()
-  if (beforeListening !== undefined) {
-    await checkAddress(settings)
-    await beforeListening(context, closed.signal)
-  }
-  await listen(server, settings).catch((error) => {
-    closed.abort()
-    throw error
-  })
+  await listen(server, settings)
   const address = server.address() as AddressInfo
   const bindAddress = hostOf(address)
   const unreport = engine.observe.reports.add({
@@ -119,46 +100,24 @@ export async function startHttpServer(
       noteEnd(certificate)
     },
     close: () => {
-      closed.abort()
       closing ??= closeServer(server, context).finally(unreport)
       return closing
     },
   }
 }
 
-function createContext(
-  engine: Engine,
-  settings: HttpSettings,
-  log: EngineLog,
-  shared: Partial<SharedParts>,
-): ServerContext {
-  const { activity = new ServerActivity(), clients = new ClientRecords(log), accessLog = null, faults = null } = shared
+function createContext(services: ListenerServices, settings: HttpSettings): ServerContext {
+  const { engine, log, activity, clients } = services
   const metrics = new RequestMetrics()
   const startedAtMs = Date.now()
   return {
-    engine,
+    ...services,
     settings,
-    log,
-    authenticator: new Authenticator({
-      isEnabled: settings.isAuthEnabled,
-      sharedSecret: settings.sharedSecret,
-      meta: () => engine.catalog.meta,
-      verify: verifyPassword,
-    }),
-    bodyBudget: new BodyBudget(settings.bodiesInFlightBytesMax),
     bodyBuffers: new BodyBuffers(),
-    writeThrottle: new WriteThrottle({
-      concurrentCountMax: settings.concurrentWriteCountMax,
-      enqueuedCountMax: settings.enqueuedWriteCountMax,
-      timeoutMs: settings.enqueuedWriteTimeoutMs,
-    }),
-    clients,
-    accessLog,
     metrics,
     metricsPage: new MetricsPage(metrics, engine, settings.cluster),
     checkpoints: new CheckpointSessions(engine, log),
     clientProfiles: new ClientProfiles(),
-    activity,
     mergeJobs: new MergeJobs({
       engine,
       registry: activity.jobs,
@@ -177,8 +136,6 @@ function createContext(
       nowMs: Date.now,
       cluster: settings.cluster,
     }),
-    faults,
-    isRehearsal: false,
     startedAtMs,
     nowNs: createSystemClock(),
     runningQueries: new Set(),
@@ -192,14 +149,7 @@ function tellMergeJob(title: string, job: MergeJob, { events }: ServerActivity, 
   for (const failure of failures) log.error('merge failed', { error: failure.text })
 }
 
-/** Rejects at once when the address is taken or is not of this machine. */
-async function checkAddress(settings: HttpSettings): Promise<void> {
-  const probe = createServer((socket) => socket.destroy())
-  await listen(probe, settings)
-  await new Promise((resolve) => probe.close(resolve))
-}
-
-function listen(server: NetServer, { bindHost, bindPort }: HttpSettings): Promise<void> {
+function listen(server: Server, { bindHost, bindPort }: HttpSettings): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
     server.listen({ host: bindHost, port: bindPort, backlog: 1024 }, () => {

@@ -140,8 +140,6 @@ export interface QueryRequest {
   readonly consistency?: Consistency | undefined
   /** The user's name, for the list of running queries. */
   readonly user?: string
-  /** Keeps the query out of that list, and out of the statistics of statements. */
-  readonly isUnlisted?: boolean
   /**
    * Called with each SQL statement that DuckDB begins for this query. Call the returned function with the number of
    * rows when the statement ends.

@@ -1,7 +1,7 @@
 /**
- * Keeps the newest files decoded in the column cache, so that the first question about a host is as fast as the second. It decodes the
+ * Keeps the newest files decoded in the column cache, so that the first query about a host is as fast as the second. It decodes the
  * files that it finds at the start, and each new file of a flush or merge within about a second. It works in slices of a millisecond,
- * and rests longer between them while people ask.
+ * and rests longer between them while queries run.
  */
 
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
@@ -11,7 +11,7 @@ import type { WarmPart } from '../storage/blocks/column-cache.js'
 
 /** Smaller files take no longer to read than DuckDB takes to open them. */
 const FILE_ROWS_MIN = 16_384
-/** The index comes first, because every question needs it. */
+/** The index comes first, because every query needs it. */
 const PARTS: readonly WarmPart[] = ['index', 'fields']
 const LOOK_MS = 1000
 /** After a start there are thousands of indexes to read. The fields of the newest files do not wait for all of them. */
@@ -31,10 +31,10 @@ export class WarmUp {
   /** By file id: the part that is decoded next. */
   #nextParts = new Map<number, WarmPart | 'none'>()
   #sliceStartMs = 0
-  #running: Promise<void> = Promise.resolve()
+  #running: Promise<unknown> = Promise.resolve()
   readonly #waits = new StoppableWaits()
 
-  /** `isBusy`: somebody asks. */
+  /** `isBusy`: queries are running. */
   constructor(state: EngineState, isBusy: () => boolean) {
     this.#state = state
     this.#isBusy = isBusy
@@ -49,12 +49,18 @@ export class WarmUp {
     await this.#running
   }
 
-  /** Works without rests, for about so long at most. */
-  async hurry(durationMs: number): Promise<void> {
+  /** Works without rests for at most about this long, except while queries run. */
+  hurry(durationMs: number): Promise<void> {
+    const hurrying = this.#hurry(durationMs)
+    this.#running = Promise.all([this.#running, hurrying])
+    return hurrying
+  }
+
+  async #hurry(durationMs: number): Promise<void> {
     const { storage, options } = this.#state
     const endMs = options.monotonicMs() + durationMs
     const pause = async (): Promise<void> => {
-      await storage.pause()
+      await (this.#isBusy() ? this.#rest() : storage.pause())
       if (this.#waits.isStopped || options.monotonicMs() >= endMs) throw new Stopped()
     }
     for (const part of PARTS) await this.#takeTurn(part, endMs, pause)

@@ -71,7 +71,7 @@ async function openLogged(settings: Partial<AccessLogSettings> = {}) {
   const warn = (message: string) => void warnings.push(message)
   const all = { path, statusFilters: [], isWriteSuppressed: false, ...settings }
   const accessLog = new AccessLog(all, { info: warn, warn, error: warn })
-  const { server, send } = await openServerFor(new FakeEngine(), {}, null, { accessLog })
+  const { server, send } = await openServerFor(new FakeEngine(), { accessLog })
   onTestFinished(async () => {
     await server.close()
     accessLog.close()

@@ -2,14 +2,12 @@
 
 import { type IncomingHttpHeaders, request } from 'node:http'
 import { connect } from 'node:net'
+import { ServerActivity } from '../../../src/daemon/activity/server-activity.js'
 import { ClientRecords } from '../../../src/daemon/clients/client-records.js'
 import type { FaultBoard } from '../../../src/daemon/faults/fault-board.js'
 import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from '../../../src/daemon/http/http-settings.js'
-import {
-  type RunningHttpServer,
-  type SharedParts,
-  startHttpServer,
-} from '../../../src/daemon/http/start-http-server.js'
+import { type RunningHttpServer, startHttpServer } from '../../../src/daemon/http/start-http-server.js'
+import { type ListenerServices, makeListenerServices } from '../../../src/daemon/listener-services.js'
 import type { Engine } from '../../../src/engine/index.js'
 import { FakeEngine } from './fake-engine.js'
 
@@ -45,7 +43,7 @@ export async function openServerFor<E extends Engine>(
   engine: E,
   settings: Partial<HttpSettings> = {},
   faults: FaultBoard | null = null,
-  shared: Partial<SharedParts> = {},
+  shared: Partial<Pick<ListenerServices, 'activity' | 'clients'>> = {},
 ): Promise<TestServer<E>> {
   const logged: string[] = []
   const record = (message: string, fields?: Record<string, unknown>) => {
@@ -54,7 +52,10 @@ export async function openServerFor<E extends Engine>(
   const log = { info: record, warn: record, error: record }
   const allSettings = { ...DEFAULT_HTTP_SETTINGS, bindPort: 0, ...settings }
   const clients = new ClientRecords(log)
-  const server = await startHttpServer(engine, allSettings, log, { faults, clients, ...shared })
+  const server = await startHttpServer(
+    makeListenerServices({ engine, log, faults, clients, activity: new ServerActivity(), ...shared }, allSettings),
+    allSettings,
+  )
   const { port } = server.address
   return {
     engine,

@@ -110,7 +110,6 @@ async function runQuery(
     authorizer: authorizerOf(identity, engine.catalog),
     consistency: READ_CONSISTENCIES.get(parameters.consistency),
     user: identity.kind === 'user' ? identity.user.name : '',
-    isUnlisted: context.isRehearsal,
     onSilentNodes: (nodes) => {
       exchange.silentNodes = nodes.join(', ')
     },

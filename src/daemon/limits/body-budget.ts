@@ -1,0 +1,24 @@
+/** Limits the bytes of all request bodies in memory. */
+
+export class BodyBudget {
+  readonly #bytesMax: number
+  #bytes = 0
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  take(byteCount: number): boolean {
+    if (this.#bytesMax > 0 && this.#bytes + byteCount > this.#bytesMax) return false
+    this.#bytes += byteCount
+    return true
+  }
+
+  give(byteCount: number): void {
+    this.#bytes -= byteCount
+  }
+}

@@ -1,0 +1,55 @@
+/** What every listener of the server uses. The daemon makes each part once, so that limits and records cover all protocols together. */
+
+import { type Engine, type EngineLog, verifyPassword } from '../engine/index.js'
+import type { ServerActivity } from './activity/server-activity.js'
+import { Authenticator } from './auth/authenticator.js'
+import type { ClientRecords } from './clients/client-records.js'
+import type { FaultBoard } from './faults/fault-board.js'
+import { BodyBudget } from './limits/body-budget.js'
+import { WriteThrottle } from './limits/write-throttle.js'
+
+export interface ServiceSettings {
+  readonly isAuthEnabled: boolean
+  /** Key of JWT signatures; '' turns bearer tokens off. */
+  readonly sharedSecret: string
+  /** Request bodies held in memory over all requests; above it writes get 503. */
+  readonly bodiesInFlightBytesMax: number
+  readonly concurrentWriteCountMax: number
+  /** Writes that may wait for a place among the concurrent ones. */
+  readonly enqueuedWriteCountMax: number
+  readonly enqueuedWriteTimeoutMs: number
+}
+
+interface ServerParts {
+  readonly engine: Engine
+  readonly log: EngineLog
+  readonly activity: ServerActivity
+  /** Records who is refused, and why. */
+  readonly clients: ClientRecords
+  /** Null unless fault injection is enabled. */
+  readonly faults: FaultBoard | null
+}
+
+export interface ListenerServices extends ServerParts {
+  readonly authenticator: Authenticator
+  readonly bodyBudget: BodyBudget
+  readonly writeThrottle: WriteThrottle
+}
+
+export function makeListenerServices(parts: ServerParts, settings: ServiceSettings): ListenerServices {
+  return {
+    ...parts,
+    authenticator: new Authenticator({
+      isEnabled: settings.isAuthEnabled,
+      sharedSecret: settings.sharedSecret,
+      meta: () => parts.engine.catalog.meta,
+      verify: verifyPassword,
+    }),
+    bodyBudget: new BodyBudget(settings.bodiesInFlightBytesMax),
+    writeThrottle: new WriteThrottle({
+      concurrentCountMax: settings.concurrentWriteCountMax,
+      enqueuedCountMax: settings.enqueuedWriteCountMax,
+      timeoutMs: settings.enqueuedWriteTimeoutMs,
+    }),
+  }
+}
