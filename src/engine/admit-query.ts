@@ -1,22 +1,58 @@
 /**
- * Decides whether a query may run on this node. In a cluster a plain read may be stale. A node catches up before anything else that
- * depends on its own state: a change, a copy, a read at quorum, and a refusal for lack of privileges.
+ * Admits a query in any language: checks privileges and the state of the cluster, lists the query, limits its time, and keeps its
+ * statistics. In a cluster a plain read may be stale. A node catches up before anything else that depends on its own state: a change, a
+ * copy, a read at quorum, and a refusal for lack of privileges.
  */
 
 import { type Consistency, silentNodesWarning } from './domain/consistency.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { EndSignal } from './domain/work/ending.js'
-import type { Statement } from './influxql/ast.js'
 import type { QueryRequest } from './query/catalog.js'
 import { reasonOfEnd } from './query/pace.js'
+import { type EndWatch, watchForEnd } from './query/query-ending.js'
 import type { ResultMessage } from './query/result.js'
-import { isWritingStatement } from './query/run-meta-statement.js'
+import type { RunningQueries, RunningQuery } from './query/running-queries.js'
+import type { StatementStatistics } from './query/statement-statistics.js'
 import type { Agreement, CatchUpScope } from './replica/agreement.js'
 
-export type QueryAgreement = Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'>
+export interface AdmissionParts {
+  /** Absent on a single node. */
+  readonly agreement?: Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'> | undefined
+  readonly queries: RunningQueries
+  /** Absent: the engine keeps no statistics of statements. */
+  readonly statistics?: StatementStatistics
+}
 
-/** They need no rows. On a full disk, they make the room that a node needs to get the rows that it lacks. */
-const DROPS: ReadonlySet<Statement['kind']> = new Set(['drop-database', 'drop-retention-policy', 'drop-measurement'])
+/** What admission needs to know about a query. */
+export interface QueryDemands {
+  /** Returns the text without passwords. */
+  readonly printText: () => string
+  /** Throws `forbidden`. */
+  readonly checkPrivileges: () => void
+  readonly hasRead: boolean
+  /** A statement changes the cluster, or finds that there is nothing to change. */
+  readonly hasChange: boolean
+  /** A statement stores what it reads. */
+  readonly hasCopy: boolean
+  /** False for drops. On a full disk, they free the space that a node needs to get the rows that it lacks. */
+  readonly needsRows: boolean
+}
+
+type Asked = Pick<QueryRequest, 'database' | 'user' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes'>
+
+interface CaughtUp {
+  /** Why the node has not caught up. It is the error of the first statement that changes something. */
+  readonly doubt: HyperbyteError | null
+  /** For each read. */
+  readonly warnings: readonly ResultMessage[]
+}
+
+export interface AdmittedQuery extends CaughtUp, RunningQuery, Pick<EndWatch, 'limit'> {
+  /** Call it before a statement. The returned function adds the statement to the statistics. */
+  measure(printText: () => string): (isFailed: boolean) => void
+}
+
+const CAUGHT_UP: CaughtUp = { doubt: null, warnings: [] }
 
 const SCOPE_OF_READ = {
   one: null,
@@ -24,43 +60,52 @@ const SCOPE_OF_READ = {
   all: 'all-rows',
 } as const satisfies Record<Consistency, CatchUpScope | null>
 
-/** Throws `unavailable` and `forbidden`. */
-export async function admitInCluster(
-  agreement: QueryAgreement,
-  statements: readonly Statement[],
-  { authorizer, database }: QueryRequest,
-): Promise<void> {
-  agreement.checkQuery({ needsRows: !isAllDrops(statements) })
+/** Throws `unavailable` and `forbidden`. The caller must call `finish`. */
+export async function admitQuery(demands: QueryDemands, asked: Asked, parts: AdmissionParts): Promise<AdmittedQuery> {
+  const { agreement, queries, statistics } = parts
+  const { database, user = '' } = asked
+  agreement?.checkQuery({ needsRows: demands.needsRows })
   try {
-    authorizer?.checkStatements(statements, database)
-  } catch {
+    demands.checkPrivileges()
+  } catch (error) {
+    if (agreement === undefined) throw error
     await agreement.catchUp('metadata', 'a check of privileges')
-    authorizer?.checkStatements(statements, database)
+    demands.checkPrivileges()
+  }
+  const { id, ending, progress, finish: unlist } = queries.start({ printText: demands.printText, database, user })
+  const { limit, stop } = watchForEnd(ending, asked.signal, asked.limits.timeoutMs)
+  const finish = (): void => {
+    stop()
+    unlist()
+  }
+  const measure: AdmittedQuery['measure'] = (printText) => {
+    const startedMs = queries.nowMs()
+    const rowsBefore = progress.answeredRowCount
+    return (isFailed) => {
+      const elapsedMs = queries.nowMs() - startedMs
+      statistics?.record({ printText, database, elapsedMs, rowCount: progress.answeredRowCount - rowsBefore, isFailed })
+    }
+  }
+  try {
+    const { doubt, warnings } = agreement === undefined ? CAUGHT_UP : await catchUp(agreement, demands, asked, ending)
+    return { id, ending, progress, doubt, warnings, limit, measure, finish }
+  } catch (error) {
+    finish()
+    throw error
   }
 }
 
-export interface Admission {
-  /** Why the node has not caught up. It is the error of the first statement that `needsProof`. */
-  readonly doubt: HyperbyteError | null
-  /** For each SELECT. */
-  readonly warnings: readonly ResultMessage[]
-}
-
-export const ADMITTED: Admission = { doubt: null, warnings: [] }
-
-/** Catches up as far as the statements need it. Throws for a read at quorum, and `forbidden` when the user has lost a privilege meanwhile. */
-export async function catchUpFor(
-  agreement: QueryAgreement,
-  statements: readonly Statement[],
-  { authorizer, database, consistency = agreement.readConsistency, onSilentNodes }: QueryRequest,
+/** Throws for a read at quorum, and `forbidden` when the user has lost a privilege meanwhile. */
+async function catchUp(
+  agreement: NonNullable<AdmissionParts['agreement']>,
+  { hasRead, hasChange, hasCopy, checkPrivileges }: QueryDemands,
+  { consistency = agreement.readConsistency, onSilentNodes }: Asked,
   signal: EndSignal,
-): Promise<Admission> {
-  const isRead = statements.some((statement) => !needsProof(statement))
-  const readScope = isRead ? SCOPE_OF_READ[consistency] : null
-  const isCopy = statements.some(isInto)
-  const scope = isCopy ? 'all-rows' : (readScope ?? (statements.some(needsProof) ? 'metadata' : null))
-  if (scope === null) return ADMITTED
-  const purpose = isCopy ? 'a copy' : readScope === null ? 'this change' : `a read with consistency=${consistency}`
+): Promise<CaughtUp> {
+  const readScope = hasRead ? SCOPE_OF_READ[consistency] : null
+  const scope = hasCopy ? 'all-rows' : (readScope ?? (hasChange ? 'metadata' : null))
+  if (scope === null) return CAUGHT_UP
+  const purpose = hasCopy ? 'a copy' : readScope === null ? 'this change' : `a read with consistency=${consistency}`
   let silent: readonly number[]
   try {
     silent = await untilEnd(agreement.catchUp(scope, purpose), signal)
@@ -68,25 +113,10 @@ export async function catchUpFor(
     if (readScope !== null || !(error instanceof HyperbyteError)) throw error
     return { doubt: error, warnings: [] }
   }
-  authorizer?.checkStatements(statements, database)
-  if (scope !== 'all-rows' || silent.length === 0) return ADMITTED
+  checkPrivileges()
+  if (scope !== 'all-rows' || silent.length === 0) return CAUGHT_UP
   onSilentNodes?.(silent)
-  const text = silentNodesWarning(silent.join(', '))
-  return { doubt: null, warnings: [{ level: 'warning', text }] }
-}
-
-/** Whether the statement changes the cluster, or finds that there is nothing to change. */
-export function needsProof(statement: Statement): boolean {
-  if (statement.kind === 'select') return isInto(statement)
-  return statement.kind !== 'explain' && statement.kind !== 'kill-query' && isWritingStatement(statement)
-}
-
-export function isInto(statement: Statement): boolean {
-  return statement.kind === 'select' && statement.target !== null
-}
-
-function isAllDrops(statements: readonly Statement[]): boolean {
-  return statements.every(({ kind }) => DROPS.has(kind))
+  return { doubt: null, warnings: [{ level: 'warning', text: silentNodesWarning(silent.join(', ')) }] }
 }
 
 function untilEnd<T>(work: Promise<T>, signal: EndSignal): Promise<T> {

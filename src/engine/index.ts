@@ -47,17 +47,14 @@ export type {
   ColumnWriteRequest,
   ContinuousQueryRunner,
   Damages,
-  Durability,
   Engine,
-  EngineFaults,
-  EngineLog,
-  EngineOptions,
   StoredListener,
   StoredPoints,
   WriteFormat,
   WriteOutcome,
   WriteRequest,
 } from './engine.js'
+export type { EngineFaults, EngineLog, EngineOptions } from './engine-options.js'
 export type { Privilege, Statement } from './influxql/ast.js'
 export type { BindValue, BindValues } from './influxql/bind-value.js'
 export { formatGoDuration } from './influxql/duration.js'
@@ -136,6 +133,7 @@ export type { RunningMerge } from './upkeep/merge-runner.js'
 export { type DoneMerge, type PlannedMerge, reasonOf } from './upkeep/planned-merge.js'
 export type { HeldShardGroup, RetentionControl } from './upkeep/retention.js'
 export type { DayDigest, DayDigests } from './upkeep/row-digests.js'
+export type { Durability } from './wal/wal.js'
 export {
   checkRecord,
   decodeRecord,

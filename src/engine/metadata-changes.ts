@@ -61,10 +61,15 @@ export class MetadataChanges {
         await this.#removeStored(command.rows)
       }
       // After a full disk, the second attempt finds no rows to remove. The registry still lacks what the first one did.
-      await this.#state.recordOwed()
+      await this.#state.commits.recordOwed()
       await this.#carryOut(command, meta, [{ kind: 'set-applied', index }])
       this.#state.appliedIndex = index
     })
+  }
+
+  /** Marks the removals up to `index` as forgotten, in memory. The agreed change that follows makes this durable. */
+  beginForgetting(index: number): void {
+    this.#state.meta = { ...this.#state.meta, forgottenIndex: index }
   }
 
   /** Replaces all metadata by what the changes up to `index` have made on another node. */
@@ -76,7 +81,7 @@ export class MetadataChanges {
       // First, because a node that stops in between does all of this again.
       this.#state.meta = { ...this.#state.meta, removals }
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
-      await this.#state.recordOwed()
+      await this.#state.commits.recordOwed()
       await this.#state.stores.registry.apply([
         { kind: 'set-meta', state: meta },
         { kind: 'set-applied', index },
@@ -158,7 +163,7 @@ export class MetadataChanges {
     if (scope === 'retention-policy') return await this.#forgetPolicy(runtime, retentionPolicy, [])()
     const removal = this.#state.storage.drop((table) => table.database === database)
     this.#state.addRuntime(database)
-    await this.#state.recordRemoval(removal, forgetDatabase(runtime))
+    await this.#state.commits.recordRemoval(removal, forgetDatabase(runtime))
   }
 
   async #dropDatabase(database: string): Promise<void> {
@@ -169,7 +174,7 @@ export class MetadataChanges {
     const groups = this.#state.forgetShardGroups((group) => group.database === database)
     const facts = runtime === undefined ? [] : forgetDatabase(runtime)
     const drop = { kind: 'drop', scope: 'database', database, retentionPolicy: '', measurement: '' } as const
-    await this.#logDrop(drop, () => this.#state.recordRemoval(removal, [...groups, ...facts]))
+    await this.#logDrop(drop, () => this.#state.commits.recordRemoval(removal, [...groups, ...facts]))
   }
 
   async #dropPolicy(database: string, retentionPolicy: string): Promise<void> {
@@ -206,7 +211,7 @@ export class MetadataChanges {
     const removal = this.#state.storage.drop(
       (table) => table.database === database && table.measurement === measurement,
     )
-    await this.#state.recordRemoval(removal, [...types, ...series])
+    await this.#state.commits.recordRemoval(removal, [...types, ...series])
   }
 
   /** Calls `record`, which removes the files, even when the WAL cannot be written: the drop is in force already. */

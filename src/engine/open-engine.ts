@@ -12,6 +12,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { BackupNotes } from './backup/backup-notes.js'
 import { type Checkpoint, openCheckpoint } from './backup/checkpoint.js'
+import { clusterWriter, singleNodeWriter } from './catalog-writers.js'
 import { DamageBook } from './damage/damage-book.js'
 import { acceptDamages } from './damage/file-damages.js'
 import { FileWatch } from './damage/file-watch.js'
@@ -22,33 +23,31 @@ import { makePrivateDirectory } from './domain/disk/private-directory.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { PointBatch } from './domain/points/point-batch.js'
 import type { RecordMark, RecordPlace } from './domain/record-mark.js'
-import { ALL_TIME } from './domain/time-range.js'
 import { EventLoopTurns } from './domain/work/event-loop-turns.js'
 import { openDuckdbs } from './duckdb/open-duckdbs.js'
 import type {
   ColumnWriteRequest,
   Damages,
   Engine,
-  EngineOptions,
   StoredListener,
   StoredPoints,
   WriteOutcome,
   WriteRequest,
 } from './engine.js'
+import type { EngineOptions } from './engine-options.js'
 import { EngineState, type EngineStores } from './engine-state.js'
 import { QueryShapes } from './influxql/query-shapes.js'
 import { isLevelError, isNoSpace, translateLevelError } from './leveldb/open-leveldb.js'
 import { Reserve } from './leveldb/reserve.js'
 import { Witness } from './leveldb/witness.js'
 import { printLines } from './line-protocol/print-lines.js'
+import { loadState } from './load-state.js'
 import type { ContinuousRun } from './metadata/continuous-run.js'
 import type { Database, MetaCommand } from './metadata/meta-state.js'
-import type { RemovedRows } from './metadata/row-removals.js'
-import type { ShardGroup, ShardGroups } from './metadata/shard-groups.js'
-import { planShardNumbers } from './metadata/shard-numbers.js'
+import type { ShardGroups } from './metadata/shard-groups.js'
 import { MetadataChanges } from './metadata-changes.js'
 import { type EngineInsight, LocalInsight } from './observe/engine-insight.js'
-import type { Catalog, CatalogWriter, QueryRequest, RowDeletion, SeriesRows, WriteTarget } from './query/catalog.js'
+import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import { type QueryInfo, RunningQueries } from './query/running-queries.js'
 import { StatementStatistics } from './query/statement-statistics.js'
@@ -64,7 +63,7 @@ import { raftDirectoryOf } from './replica/agreement.js'
 import { LateWrites } from './replica/late-writes.js'
 import { LocalReplica } from './replica/local-replica.js'
 import type { Replica } from './replica/replica.js'
-import { RowDeletions, removalBy, removalOf, rowsOfGroup } from './row-deletions.js'
+import { RowDeletions } from './row-deletions.js'
 import { runQuery } from './run-influxql.js'
 import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
@@ -158,13 +157,12 @@ async function openStores(
   return { registry, wal, reserve }
 }
 
-const ALL_ROWS = { retentionPolicy: '', measurement: '', range: ALL_TIME, series: null } as const
-
 class LocalEngine implements Engine, WritePath {
   readonly turns = new EventLoopTurns()
   readonly #state: EngineState
   readonly #changes: MetadataChanges
   readonly #deletions: RowDeletions
+  readonly #writer: CatalogWriter
   readonly #flusher: Flusher
   readonly #smallWrites = new SmallWrites(this)
   readonly proofs: WriteProofs | null
@@ -178,6 +176,7 @@ class LocalEngine implements Engine, WritePath {
   readonly #queries: RunningQueries
   readonly #shapes = new QueryShapes()
   readonly #statistics: StatementStatistics
+  readonly catalog: Catalog
   readonly observe: EngineInsight
   readonly replica: Replica
   readonly continuousQueries: ContinuousQueries
@@ -188,6 +187,7 @@ class LocalEngine implements Engine, WritePath {
 
   constructor(state: EngineState) {
     this.#state = state
+    this.catalog = state.catalog
     this.#deletions = new RowDeletions(state)
     this.#changes = new MetadataChanges(state, this.#deletions)
     this.#flusher = new Flusher(state)
@@ -200,6 +200,14 @@ class LocalEngine implements Engine, WritePath {
     this.#housekeeping = new Housekeeping(state, this.#flusher, this.#deletions, this.#disk)
     this.#digests = new RowDigests(state, state.options.digestRestMs ?? 0)
     const { agreement } = state.options
+    this.#writer = (agreement === undefined ? singleNodeWriter : clusterWriter)({
+      state,
+      changes: this.#changes,
+      deletions: this.#deletions,
+      disk: this.#disk,
+      writeRows: (target, rows, nowNs) =>
+        this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs))),
+    })
     this.proofs = agreement === undefined ? null : new WriteProofs(state, agreement)
     this.#lateWrites = new LateWrites(state, this)
     this.replica = new LocalReplica({
@@ -246,7 +254,7 @@ class LocalEngine implements Engine, WritePath {
   }
 
   async start(): Promise<void> {
-    await this.#state.load()
+    await loadState(this.#state)
     await this.#lateWrites.load()
     if (this.#isInCluster && !this.#state.hasStamps) await this.#beginStamps()
     await clearUnregistered(this.#state)
@@ -279,10 +287,6 @@ class LocalEngine implements Engine, WritePath {
     }
   }
 
-  get catalog(): Catalog {
-    return this.#state.catalog
-  }
-
   get retention(): RetentionControl {
     return this.#housekeeping.retention
   }
@@ -307,17 +311,13 @@ class LocalEngine implements Engine, WritePath {
     return outcome
   }
 
-  async writeRows(target: WriteTarget, rows: readonly SeriesRows[], nowNs: bigint): Promise<WriteOutcome> {
-    return await this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs)))
-  }
-
   query(request: QueryRequest): AsyncIterable<QueryEvent> {
-    const { catalog, options, stores } = this.#state
+    const { options, stores } = this.#state
     return runQuery(request, {
       agreement: options.agreement,
       log: options.log,
-      catalog,
-      writer: this,
+      catalog: this.catalog,
+      writer: this.#writer,
       queries: this.#queries,
       statistics: this.#statistics,
       shapes: this.#shapes,
@@ -359,76 +359,17 @@ class LocalEngine implements Engine, WritePath {
   }
 
   applyMeta(command: MetaCommand): Promise<void> {
-    if (this.#isInCluster) return this.#changes.propose(command)
-    return this.#disk.change(() => this.#changes.propose(command), removalBy(command))
+    return this.#writer.applyMeta(command)
   }
 
   get #isInCluster(): boolean {
     return this.#state.options.agreement !== undefined
   }
 
-  async dropMeasurement(database: string, measurement: string): Promise<void> {
-    const rows = { ...ALL_ROWS, database, measurement }
-    if (this.#isInCluster) {
-      const { retentionPolicy, range } = rows
-      return await this.#remove({ database, retentionPolicy, measurement, range, condition: null, isDrop: true })
-    }
-    const record = { kind: 'drop', scope: 'measurement', database, retentionPolicy: '', measurement } as const
-    return await this.#disk.change(() => this.#changes.dropMeasurement(database, measurement), { rows, record })
-  }
-
-  async deleteRows(deletion: RowDeletion): Promise<void> {
-    return await this.#disk.change(() => this.#deletions.run(deletion), removalOf(deletion, 0))
-  }
-
-  async numberShardGroups(): Promise<void> {
-    const { hasStamps, shardGroups, options } = this.#state
-    const groupsOf = (database: string, policy: string): readonly ShardGroup[] => shardGroups.ofPolicy(database, policy)
-    while (hasStamps) {
-      const command = planShardNumbers(this.#state.meta, groupsOf, options.nowNs())
-      if (command === null) return
-      await this.applyMeta(command)
-    }
-  }
-
-  async dropShard(id: bigint): Promise<void> {
-    const group = this.#shardGroupOf(Number(id))
-    if (this.#isInCluster) {
-      if (group !== undefined) await this.#remove(rowsOfGroup(group))
-      return
-    }
-    const removed =
-      group === undefined
-        ? null
-        : removalOf(
-            { ...ALL_ROWS, database: group.database, retentionPolicy: group.retentionPolicy, range: group },
-            group.id,
-          )
-    return await this.#disk.change(() => this.#deletions.dropShardGroup(group?.id ?? 0), removed)
-  }
-
-  /** `id`: the number that clients see. */
-  #shardGroupOf(id: number): ShardGroup | undefined {
-    const { hasStamps, meta, shardGroups } = this.#state
-    if (!hasStamps) return shardGroups.find(id)
-    const numbered = meta.shardNumbers?.groups.find((group) => group.id === id)
-    if (numbered === undefined || this.#isInCluster) return numbered
-    const { database, retentionPolicy, startNs } = numbered
-    return shardGroups.ofPolicy(database, retentionPolicy).find((group) => group.startNs === startNs)
-  }
-
   #saveRun(run: ContinuousRun): Promise<void> {
     const { database, name } = run
     if (this.#isInCluster) return this.#changes.propose({ kind: 'run-continuous-query', database, run })
     return this.#state.stores.registry.apply([{ kind: 'put-run', database, name, run }])
-  }
-
-  #remove(rows: RemovedRows): Promise<void> {
-    return this.#changes.propose({ kind: 'remove-rows', rows })
-  }
-
-  get removeEverywhere(): CatalogWriter['removeEverywhere'] {
-    return this.#isInCluster ? (rows) => this.#remove(rows) : undefined
   }
 
   flush(): Promise<void> {

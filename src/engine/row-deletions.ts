@@ -96,7 +96,7 @@ export class RowDeletions {
     const choosing = condition === null ? null : seriesMeant(runtime.seriesIndex, measurement, condition)
     const series = choosing && (await finishWith(choosing, storage.pause))
     if (series?.length === 0) return
-    await this.#state.takeTurn(async () => {
+    await this.#state.commits.takeTurn(async () => {
       const group = shardGroups.ofPolicy(database, retentionPolicy).find((one) => isDrop && isWithin(one, range))
       const shardGroupId = group?.id ?? 0
       const record = { kind: 'delete', database, retentionPolicy, measurement, range, series, shardGroupId } as const
@@ -123,7 +123,7 @@ export class RowDeletions {
 
   /** Hides rows in all files and memtables: during a replay, all of them are older than the record. */
   replay(record: DeleteRecord): Promise<void> {
-    return this.#state.takeTurn(async () => {
+    return this.#state.commits.takeTurn(async () => {
       const runtime = this.#state.runtimes.get(record.database)
       if (runtime !== undefined) await this.#hide(runtime, record)
     })
@@ -131,7 +131,7 @@ export class RowDeletions {
 
   async #log(record: DeleteRecord): Promise<void> {
     const runtime = this.#state.runtime(record.database)
-    await this.#state.takeTurn(async () => {
+    await this.#state.commits.takeTurn(async () => {
       // A drop came first. The delete is not meant for a new database of the same name.
       if (this.#state.runtimes.get(record.database) !== runtime) return
       await this.#state.stores.wal.append(encodeRecord(record, runtime.seriesTable))
@@ -157,7 +157,7 @@ export class RowDeletions {
       gone.push(await this.#removeGone(runtime, name, series, isTotal(record)))
       changes.push(await this.#hideTypes(runtime, name, range))
     }
-    await this.#state.recordInTurn(removal, [...changes.flat(), ...forgetGone(runtime, gone)])
+    await this.#state.commits.recordInTurn(removal, [...changes.flat(), ...forgetGone(runtime, gone)])
   }
 
   /** Records a drop, together with the series of these measurements that it has left without a row. */
@@ -167,10 +167,10 @@ export class RowDeletions {
     removal: FileRemoval,
     facts: readonly MetaChange[],
   ): Promise<void> {
-    return this.#state.takeTurn(async () => {
+    return this.#state.commits.takeTurn(async () => {
       const gone: Uint32Array[] = []
       for (const name of measurements) gone.push(await this.#removeGone(runtime, name, null, false))
-      await this.#state.recordInTurn(removal, [...facts, ...forgetGone(runtime, gone)])
+      await this.#state.commits.recordInTurn(removal, [...facts, ...forgetGone(runtime, gone)])
     })
   }
 

@@ -4,10 +4,10 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { ADMITTED, admitInCluster, catchUpFor, isInto, needsProof, type QueryAgreement } from './admit-query.js'
+import { type AdmissionParts, admitQuery, type QueryDemands } from './admit-query.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { EndSignal } from './domain/work/ending.js'
-import type { EngineLog } from './engine.js'
+import type { EngineLog } from './engine-options.js'
 import type { Statement } from './influxql/ast.js'
 import { printStatement } from './influxql/print-statement.js'
 import type { QueryShapes } from './influxql/query-shapes.js'
@@ -15,32 +15,25 @@ import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import { explainAnalyze, explainSelect } from './query/explain/explain-select.js'
 import { Pace, reasonOfEnd, throwIfEnded } from './query/pace.js'
 import { qualifyStatement } from './query/plan/qualify-select.js'
-import { watchForEnd } from './query/query-ending.js'
 import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from './query/result.js'
 import { type IntoContext, runInto, withWrittenCount } from './query/run-into.js'
 import { isWritingStatement, type MetaStatementContext, runMetaStatement } from './query/run-meta-statement.js'
 import { runSelect } from './query/run-select.js'
-import type { QueryProgress, RunningQueries, RunningQuery } from './query/running-queries.js'
+import type { QueryProgress, RunningQuery } from './query/running-queries.js'
 import type { SelectContext } from './query/select-context.js'
-import type { StatementStatistics } from './query/statement-statistics.js'
 
 const STATEMENTS_PER_TURN = 16
 
 /** The parts of the engine that queries use. */
-export interface QueryStage {
-  /** Absent on a single node. */
-  readonly agreement?: QueryAgreement | undefined
+export interface QueryStage extends AdmissionParts {
   readonly log?: EngineLog
   readonly catalog: Catalog
   readonly writer: CatalogWriter
-  readonly queries: RunningQueries
   readonly shapes: QueryShapes
   /** The server's answers to SHOW STATS and SHOW DIAGNOSTICS; absent: they are empty. */
   readonly self?: MetaStatementContext['self']
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
   readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
-  /** Absent: the engine keeps no statistics of statements. */
-  readonly statistics?: StatementStatistics
   /** Unpredictable bytes, for password salts. */
   readonly randomBytes: (byteCount: number) => Uint8Array
 }
@@ -48,35 +41,22 @@ export interface QueryStage {
 /** Throws `invalid` with `error parsing query: …`, `unavailable` and `forbidden` before the first event; all else is events. */
 export async function* runQuery(request: QueryRequest, stage: QueryStage): AsyncGenerator<QueryEvent> {
   const statements = parse(request, stage.shapes)
-  const { agreement } = stage
-  const { database, user = '', limits } = request
-  if (agreement === undefined) request.authorizer?.checkStatements(statements, database)
-  else await admitInCluster(agreement, statements, request)
-  const query = stage.queries.start({ statements, database, user })
-  const signal = query.ending
-  const watch = watchForEnd(query.ending, request.signal, limits.timeoutMs)
-  if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)
+  const { limits } = request
+  const query = await admitQuery(demandsOf(statements, request), request, stage)
+  const { ending: signal, doubt, warnings } = query
   try {
-    const { doubt, warnings } =
-      agreement === undefined ? ADMITTED : await catchUpFor(agreement, statements, request, signal)
+    if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)
     for (let statementId = 0; statementId < statements.length; statementId++) {
       const statement = statements[statementId]
-      const startedMs = stage.queries.nowMs()
-      const rowsBefore = query.progress.answeredRowCount
+      const record = query.measure(() => printStatement(statement))
       const isExempt = limits.isIntoExempt === true && isInto(statement)
-      if (isExempt) watch.limit(0)
+      if (isExempt) query.limit(0)
       const error =
-        doubt !== null && needsProof(statement)
+        doubt !== null && isChange(statement)
           ? doubt
           : yield* runStatement(statement, statementId, { ...request, signal }, stage, query)
-      if (isExempt) watch.limit(limits.timeoutMs)
-      stage.statistics?.record({
-        printText: () => printStatement(statement),
-        database,
-        elapsedMs: stage.queries.nowMs() - startedMs,
-        rowCount: query.progress.answeredRowCount - rowsBefore,
-        isFailed: error !== null,
-      })
+      if (isExempt) query.limit(limits.timeoutMs)
+      record(error !== null)
       if (error === null) {
         const own = messagesFor(statement, request, stage.catalog)
         const messages = statement.kind === 'select' ? own.concat(warnings) : own
@@ -93,9 +73,30 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       return
     }
   } finally {
-    watch.stop()
     query.finish()
   }
+}
+
+const DROPS: ReadonlySet<Statement['kind']> = new Set(['drop-database', 'drop-retention-policy', 'drop-measurement'])
+
+function demandsOf(statements: readonly Statement[], { authorizer, database }: QueryRequest): QueryDemands {
+  return {
+    printText: () => statements.map(printStatement).join(';\n'),
+    checkPrivileges: () => authorizer?.checkStatements(statements, database),
+    hasRead: !statements.every(isChange),
+    hasChange: statements.some(isChange),
+    hasCopy: statements.some(isInto),
+    needsRows: !statements.every(({ kind }) => DROPS.has(kind)),
+  }
+}
+
+function isChange(statement: Statement): boolean {
+  if (statement.kind === 'select') return isInto(statement)
+  return statement.kind !== 'explain' && statement.kind !== 'kill-query' && isWritingStatement(statement)
+}
+
+function isInto(statement: Statement): boolean {
+  return statement.kind === 'select' && statement.target !== null
 }
 
 function parse(request: QueryRequest, shapes: QueryShapes): readonly Statement[] {

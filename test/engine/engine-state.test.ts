@@ -26,7 +26,7 @@ test('a file whose table was dropped while it was written leaves the registry, a
   const state = new EngineState(testEngineOptions('/nonexistent'), stores as unknown as EngineStores)
   const file = { id: 48, sha256: 'ab' } as FileEntry
   const change = { added: [file], removed: [], begin: () => [], undo: () => [], finish: () => [file] }
-  await state.applyChange(change, () => [])
+  await state.commits.applyChange(change, () => [])
   await state.recordFlushed(7n)
   expect(applied).toEqual([
     [{ kind: 'put-file', file }],

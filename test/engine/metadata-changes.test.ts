@@ -84,10 +84,10 @@ test('a file that a delete takes away is on disk until the registry has forgotte
 })
 
 test('a write beside a drop of its measurement is before or after it, and stays so through a crash', async () => {
-  for (let delay = 0; delay < 16; delay++) {
+  for (let delay = 0; delay < 40; delay++) {
     const measurement = `m${delay}`
     await db.write(`${measurement} v=1 1`)
-    const drop = db.engine.dropMeasurement('db', measurement)
+    const drop = db.ask(`DROP MEASUREMENT ${measurement}`)
     // In the same group of the log, at every distance.
     for (let i = 0; i < delay; i++) await Promise.resolve()
     await Promise.all([drop, db.write(`${measurement} v=2 2`)])

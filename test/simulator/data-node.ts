@@ -23,6 +23,7 @@ import type {
   MetaCommand,
   Replica,
 } from '../../src/engine/index.js'
+import { loadState } from '../../src/engine/load-state.js'
 import { MetadataChanges } from '../../src/engine/metadata-changes.js'
 import { DiskRecovery } from '../../src/engine/recovery/disk-recovery.js'
 import type { PendingRemovals } from '../../src/engine/recovery/pending-removal.js'
@@ -238,7 +239,7 @@ export class DataNode {
     const stores = { registry: this.#registry, wal, reserve: NO_RESERVE } as unknown as EngineStores
     const state = new EngineState(options, stores)
     if (plants.has('stamps-used-again')) state.clock.hear = () => {}
-    await state.load()
+    await loadState(state)
     if (!state.hasStamps) await state.beginStamps()
     const storage = new ModelStorage({
       state,
@@ -408,7 +409,7 @@ export class DataNode {
   async merge(): Promise<void> {
     const { state, storage } = this.#running!
     const made = await storage.compactOnce(() => true)
-    if (made !== null) await state.applyChange(made.change, () => [])
+    if (made !== null) await state.commits.applyChange(made.change, () => [])
   }
 
   shown(): readonly StampedValue[] {

@@ -71,8 +71,6 @@ const MAKERS: { readonly [Name in DebugName]: MakeDocument<Name> } = {
   compaction: makeCompaction,
 }
 
-export const DEBUG_NAMES = Object.keys(MAKERS) as readonly DebugName[]
-
 export function isDebugName(name: string): name is DebugName {
   return Object.hasOwn(MAKERS, name)
 }

@@ -71,7 +71,7 @@ export type AcceptedDamage = Damage & { readonly setAside: string | null }
  */
 export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>): Promise<readonly AcceptedDamage[]> {
   await lookAgain(state, ids)
-  return await state.takeTurn(async () => {
+  return await state.commits.takeTurn(async () => {
     const fileIds = fileIdsOf(state, ids)
     // Hide the files first: otherwise a running query could report them again.
     const removal = state.storage.giveUp(({ id }) => fileIds.has(id))
@@ -82,7 +82,7 @@ export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>
       const accepted = await state.damages.accept(ids)
       for (const damage of accepted) outcome.push({ ...damage, setAside: await moveDamaged(state, damage) })
     } finally {
-      await state.recordInTurn(removal, [])
+      await state.commits.recordInTurn(removal, [])
     }
     for (const { id, text, rowCount } of outcome) {
       state.options.log.warn(`accepted as lost: ${text}`, { damage: id, rows: rowCount })

@@ -69,15 +69,6 @@ export function varRefsOf(expr: Expr): VarRef[] {
   return refs
 }
 
-/** Every call, outer before inner, from left to right. */
-export function callsOf(expr: Expr): Call[] {
-  const calls: Call[] = []
-  walkExpr(expr, (node) => {
-    if (node.kind === 'call') calls.push(node)
-  })
-  return calls
-}
-
 export function hasCall(expr: Expr): boolean {
   let isFound = false
   walkExpr(expr, (node) => {

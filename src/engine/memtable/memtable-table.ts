@@ -275,11 +275,6 @@ export class MemtableTable {
     }
     return index
   }
-
-  /** Index into `fields`, or -1. */
-  fieldIndexOf(name: string, type: FieldType): number {
-    return this.#fieldIndex.get(`${type} ${name}`) ?? -1
-  }
 }
 
 function compareHalves(halves: Int32Array, a: number, b: number): number {

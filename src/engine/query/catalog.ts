@@ -82,8 +82,6 @@ export interface RowDeletion {
 
 /** When the promise resolves, the change has taken effect and survives a crash. */
 export interface CatalogWriter {
-  /** Removes rows from all nodes of the cluster, also those that this node does not have yet. Absent on a single node. */
-  readonly removeEverywhere?: ((rows: RemovedRows) => Promise<void>) | undefined
   /**
    * Stores rows as a write request does. `message`: the text of a write request when some rows are refused. Throws `database-not-found`,
    * `retention-policy-not-found`, `unavailable` and `no-space` as a write does.
@@ -91,8 +89,11 @@ export interface CatalogWriter {
   writeRows(target: WriteTarget, rows: readonly SeriesRows[], nowNs: bigint): Promise<WrittenRows>
   applyMeta(command: MetaCommand): Promise<void>
   dropMeasurement(database: string, measurement: string): Promise<void>
-  /** Also removes series that have no rows left from the index. Field types stay. */
-  deleteRows(deletion: RowDeletion): Promise<void>
+  /**
+   * Also removes series that have no rows left from the index. Field types stay. `deletions` has the series of this node. A cluster uses
+   * `everywhere` instead, which also describes rows that this node does not have yet.
+   */
+  deleteRows(deletions: readonly RowDeletion[], everywhere: () => RemovedRows): Promise<void>
   /** Resolves when all shard groups of this node have the numbers that clients see. */
   numberShardGroups(): Promise<void>
   /** Deletes the rows and field types of the shard. An unknown id deletes nothing. */

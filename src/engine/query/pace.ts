@@ -4,7 +4,6 @@
  * `domain/work/steps.ts`.
  */
 
-import { setImmediate } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
@@ -91,12 +90,6 @@ export class Pace {
       if (this.isPauseDue) await this.pause()
     }
   }
-}
-
-/** Pauses for one turn of the event loop. Throws as `throwIfEnded` does. */
-export async function letOthersRun(signal: EndSignal): Promise<void> {
-  await setImmediate()
-  throwIfEnded(signal)
 }
 
 /** Throws `reasonOfEnd`. */

@@ -187,10 +187,12 @@ function inDatabase<S extends { readonly database: string }>(statement: S, conte
 async function deleteRows(statement: DeletionStatement, context: MetaStatementContext): Promise<void> {
   await context.pace.run(prepareDeletion(statement, context))
   const { deletions, fault } = planDeletion(statement, context)
-  const { writer } = context
-  if (writer.removeEverywhere === undefined) for (const deletion of deletions) await writer.deleteRows(deletion)
+  // A single node deletes up to the error, as InfluxDB does. A cluster deletes all or nothing.
+  await context.writer.deleteRows(deletions, () => {
+    if (fault !== null) throw fault
+    return planRemoval(statement, context)
+  })
   if (fault !== null) throw fault
-  await writer.removeEverywhere?.(planRemoval(statement, context))
 }
 
 async function dropMeasurement(measurement: string, context: MetaStatementContext): Promise<void> {

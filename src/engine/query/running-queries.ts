@@ -7,8 +7,6 @@ import { HyperbyteError } from '../domain/errors.js'
 import { Ending } from '../domain/work/ending.js'
 import { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import { MemoryBudget } from '../domain/work/memory-budget.js'
-import type { Statement } from '../influxql/ast.js'
-import { printStatement } from '../influxql/print-statement.js'
 import { Holds } from '../metadata/series/series-holds.js'
 import type { QueryResources } from './pace.js'
 
@@ -49,7 +47,7 @@ export interface RunningQuery {
 }
 
 export interface QueryStart {
-  readonly statements: readonly Statement[]
+  readonly printText: () => string
   readonly database: string
   readonly user: string
 }
@@ -81,12 +79,12 @@ export class RunningQueries implements QueryResources {
     return this.#monotonicMs()
   }
 
-  start({ statements, database, user }: QueryStart): RunningQuery {
+  start({ printText, database, user }: QueryStart): RunningQuery {
     const id = ++this.#lastId
     const ending = new Ending()
     const progress = { readRowCount: 0, answeredRowCount: 0, heldBytes: 0 }
     this.#lastStartedMs = this.#monotonicMs()
-    this.#entries.set(id, { statements, database, user, startedMs: this.#lastStartedMs, ending, progress })
+    this.#entries.set(id, { printText, database, user, startedMs: this.#lastStartedMs, ending, progress })
     const release = this.#holds.take()
     const finish = (): void => {
       this.#entries.delete(id)
@@ -103,9 +101,9 @@ export class RunningQueries implements QueryResources {
   /** Sorted by start. Statements are printed only here, not when they run. */
   list(): QueryInfo[] {
     const nowMs = this.#monotonicMs()
-    return [...this.#entries].map(([id, { statements, database, user, startedMs, ending, progress }]) => ({
+    return [...this.#entries].map(([id, { printText, database, user, startedMs, ending, progress }]) => ({
       id,
-      text: statements.map(printStatement).join(';\n'),
+      text: printText(),
       database,
       user,
       elapsedMs: nowMs - startedMs,

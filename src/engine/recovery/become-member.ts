@@ -4,7 +4,7 @@
  */
 
 import path from 'node:path'
-import type { EngineOptions } from '../engine.js'
+import type { EngineOptions } from '../engine-options.js'
 import { openEngine } from '../load-engine.js'
 import { EMPTY_META_STATE, type MetaState } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'

@@ -191,8 +191,8 @@ export class DiskRecovery {
    */
   async #removeFiles(removed: RowDeletion): Promise<void> {
     const { storage } = this.#state
-    const recorded = this.#state.takeTurn(() =>
-      this.#state.recordInTurn(
+    const recorded = this.#state.commits.takeTurn(() =>
+      this.#state.commits.recordInTurn(
         storage.giveUp((file) => coversRows(removed, file)),
         [],
       ),

@@ -63,7 +63,7 @@ export class LocalBuckets implements ReplicaBuckets {
     // Until then the rows of these records are in the memtable.
     await setImmediate()
     await flusher.flushAll()
-    return await state.takeTurn(async () => {
+    return await state.commits.takeTurn(async () => {
       const hold = state.storage.holdFiles()
       const buckets = this.#list(wanted)
       hold.keepOnly(buckets.flatMap(({ files }) => files))
@@ -123,7 +123,7 @@ export class LocalBuckets implements ReplicaBuckets {
     const { received, stores } = this.#parts.state
     // After a crash, the replay of an earlier DROP or DELETE would take the copied rows too, and no log would bring them again.
     await this.#parts.flusher.flushLog()
-    await this.#parts.state.takeTurn(async () => {
+    await this.#parts.state.commits.takeTurn(async () => {
       const marks = received.pass(positions)
       if (marks !== null) await stores.registry.apply([{ kind: 'set-positions', positions: marks }])
     })
@@ -150,7 +150,9 @@ export class LocalBuckets implements ReplicaBuckets {
       // Outside of the turn, because it reads the files. Inside, what it has found is in the cache.
       if (runtime !== undefined) await this.#findSeries(runtime, bucket.table.measurement, copies, [])
       if (isCorrection) await this.#keepReplaced(bucket, isReplaced)
-      await flusher.holdBack(() => state.takeTurn(() => this.#putInPlace({ bucket, copies, isReplaced, appliedIndex })))
+      await flusher.holdBack(() =>
+        state.commits.takeTurn(() => this.#putInPlace({ bucket, copies, isReplaced, appliedIndex })),
+      )
     } catch (error) {
       state.storage.discardCopies(copies)
       throw error
@@ -192,7 +194,7 @@ export class LocalBuckets implements ReplicaBuckets {
     ]
     const visible = removals.length === 0 ? series : await this.#findSeries(runtime, measurement, copies, tombstones)
     const types = removals.some(({ isDrop }) => isDrop) && visible.length === 0 ? [] : bucket.types
-    await state.applyInTurn(storage.adopt({ bucket, files: copies, tombstones, isReplaced }), () => {
+    await state.commits.applyInTurn(storage.adopt({ bucket, files: copies, tombstones, isReplaced }), () => {
       for (const ordinal of visible) runtime.seriesIndex.add(ordinal)
       if (copies.length > 0) state.openShardGroup(bucket)
       recordTypes(runtime, types)

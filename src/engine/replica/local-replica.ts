@@ -303,11 +303,11 @@ export class LocalReplica implements Replica {
 
   /** Before removals are forgotten, the rows that they have left go into files: a replay could not leave out the others any more. */
   async #settle(index: number): Promise<void> {
-    const { state, flusher } = this.#parts
+    const { state, changes, flusher } = this.#parts
     const { forgottenIndex = 0 } = state.meta
     if (index <= forgottenIndex) return
     // First, so that no older record comes in meanwhile.
-    state.meta = { ...state.meta, forgottenIndex: index }
+    changes.beginForgetting(index)
     // Those that came before still lose what was removed.
     await this.#stored
     await flusher.flushLog()

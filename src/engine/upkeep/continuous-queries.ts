@@ -6,7 +6,7 @@
  */
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
-import type { EngineLog } from '../engine.js'
+import type { EngineLog } from '../engine-options.js'
 import type { ContinuousRun } from '../metadata/continuous-run.js'
 import type { ContinuousQuery, MetaState } from '../metadata/meta-state.js'
 import type { QueryRequest } from '../query/catalog.js'

@@ -249,7 +249,7 @@ export class Flusher {
 
   async #record(flushed: FlushResult): Promise<void> {
     await this.#storeManySeries(flushed.added)
-    await this.#state.applyChange(flushed, () => [
+    await this.#state.commits.applyChange(flushed, () => [
       ...this.#newFacts(flushed.added),
       ...this.#state.flushedTo(flushed.flushedSequence),
     ])
@@ -264,7 +264,7 @@ export class Flusher {
 
   async #storeManySeries(files: readonly FileEntry[]): Promise<void> {
     // The drop of an earlier database of this name would otherwise remove them again.
-    await this.#state.recordOwed()
+    await this.#state.commits.recordOwed()
     for (const { runtime, measurements } of this.#measurementsOf(files)) {
       for (const measurement of measurements) {
         await storeManySeries(runtime, measurement, (changes) => this.#state.stores.registry.apply(changes))

@@ -78,7 +78,7 @@ export class Housekeeping {
     this.#timer = setInterval(() => this.#tick(), TICK_MS)
     this.#timer.unref()
     // At once, so that the sweep's flush finds few new rows, and new series get the free ordinals.
-    this.#state.onRemoval = () => this.#sweepSeries()
+    this.#state.commits.onRemoval = () => this.#sweepSeries()
     this.#noteTime()
   }
 

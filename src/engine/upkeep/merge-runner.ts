@@ -96,7 +96,7 @@ export class MergeRunner {
         return true
       })
       if (made === null) return null
-      await this.#state.applyChange(made.change, () => [])
+      await this.#state.commits.applyChange(made.change, () => [])
       this.compactionCount++
       const [output = null] = made.change.added
       const done = { ...toPlannedMerge(made.merge), output, elapsedMs: monotonicMs() - startedMs }

@@ -119,7 +119,7 @@ export class SeriesSweep {
     const { storage } = this.#state
     if (kind === 'dropped') await finishWith(this.#forgetTraces(runtime), storage.pause)
     await finishWith(runtime.seriesTable.freeMarked(kind), storage.pause)
-    if (kind === 'dropped') await this.#state.takeTurn(async () => storage.forgetEmptyTables(runtime.name))
+    if (kind === 'dropped') await this.#state.commits.takeTurn(async () => storage.forgetEmptyTables(runtime.name))
   }
 
   /** What else remembers the marked series, and the measurements that they have left empty. */

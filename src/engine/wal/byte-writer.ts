@@ -74,10 +74,6 @@ export class ByteWriter {
     this.#at += 4 + written
   }
 
-  setU32(at: number, value: number): void {
-    this.#view.setUint32(at, value, true)
-  }
-
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#at)
   }

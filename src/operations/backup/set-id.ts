@@ -12,10 +12,6 @@ export function setIdOf(taken: ReadonlySet<string>, timeNs: bigint): string {
   for (let number = 2; ; number++) if (!taken.has(`${base}-${number}`)) return `${base}-${number}`
 }
 
-export function isSetId(text: string): boolean {
-  return ID.test(text)
-}
-
 /** The start of the second that the id names. */
 export function setTimeMs(id: string): number {
   const [, year, month, day, hour, minute, second] = ID.exec(id) ?? []

@@ -124,9 +124,6 @@ export class FakeEngine implements Engine {
     // There is nothing to be merged, and nothing else to be seen.
     inspection: { plannedMerges: () => [], mergePlaceCount: 1 } as Partial<Inspection> as Inspection,
   }
-  async deleteRows(): Promise<void> {}
-  async numberShardGroups(): Promise<void> {}
-  async dropShard(): Promise<void> {}
   async flush(): Promise<void> {}
   async mergeNext(): Promise<null> {
     return null

@@ -98,9 +98,11 @@ export class MemoryCatalog implements Catalog, CatalogWriter {
 
   async dropShard(): Promise<void> {}
 
-  async deleteRows({ database, measurement, series }: RowDeletion): Promise<void> {
-    const index = this.seriesIndex(database)
-    finish(index.removeSeries(measurement, series ?? index.ordinalsOf(measurement).slice()))
+  async deleteRows(deletions: readonly RowDeletion[]): Promise<void> {
+    for (const { database, measurement, series } of deletions) {
+      const index = this.seriesIndex(database)
+      finish(index.removeSeries(measurement, series ?? index.ordinalsOf(measurement).slice()))
+    }
   }
 
   /** Lines of line protocol with timestamps. */

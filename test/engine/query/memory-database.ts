@@ -142,7 +142,11 @@ export class MemoryDatabase implements Catalog, CatalogWriter {
 
   async dropShard(): Promise<void> {}
 
-  async deleteRows({ database, measurement, range, series }: RowDeletion): Promise<void> {
+  async deleteRows(deletions: readonly RowDeletion[]): Promise<void> {
+    for (const deletion of deletions) this.#delete(deletion)
+  }
+
+  #delete({ database, measurement, range, series }: RowDeletion): void {
     const left = new Set<number>()
     for (const [key, table] of this.#tables) {
       const [db, , name] = JSON.parse(key) as string[]

@@ -1,11 +1,17 @@
 import { expect, test } from 'vitest'
 import { parseQuery } from '../../../src/engine/influxql/parse-query.js'
+import { printStatement } from '../../../src/engine/influxql/print-statement.js'
 import { RunningQueries } from '../../../src/engine/query/running-queries.js'
 
 function registry() {
   let nowMs = 0
   const queries = new RunningQueries(() => nowMs)
-  const start = (text: string) => queries.start({ statements: parseQuery(text, null), database: 'db', user: 'ann' })
+  const start = (text: string) =>
+    queries.start({
+      printText: () => parseQuery(text, null).map(printStatement).join(';\n'),
+      database: 'db',
+      user: 'ann',
+    })
   const pass = (ms: number): void => {
     nowMs += ms
   }

@@ -1,0 +1,90 @@
+/**
+ * How statements change the catalog. A single node changes its own WAL and registry, also on a full disk. A member of a cluster proposes
+ * each change, and all members apply it from the Raft log.
+ */
+
+import { ALL_TIME } from './domain/time-range.js'
+import type { EngineState } from './engine-state.js'
+import type { MetaCommand } from './metadata/meta-state.js'
+import type { RemovedRows } from './metadata/row-removals.js'
+import type { ShardGroup } from './metadata/shard-groups.js'
+import { planShardNumbers } from './metadata/shard-numbers.js'
+import type { MetadataChanges } from './metadata-changes.js'
+import type { CatalogWriter } from './query/catalog.js'
+import type { DiskRecovery } from './recovery/disk-recovery.js'
+import { type RowDeletions, removalBy, removalOf, rowsOfGroup } from './row-deletions.js'
+
+interface WriterParts extends Pick<CatalogWriter, 'writeRows'> {
+  readonly state: EngineState
+  readonly changes: MetadataChanges
+  readonly deletions: RowDeletions
+  readonly disk: DiskRecovery
+}
+
+const ALL_ROWS = { retentionPolicy: '', measurement: '', range: ALL_TIME, series: null } as const
+
+export function singleNodeWriter({ state, changes, deletions, disk, writeRows }: WriterParts): CatalogWriter {
+  const applyMeta = (command: MetaCommand) => disk.change(() => changes.propose(command), removalBy(command))
+  return {
+    writeRows,
+    applyMeta,
+    numberShardGroups: () => numberShardGroups(state, applyMeta),
+    dropMeasurement: (database, measurement) => {
+      const record = { kind: 'drop', scope: 'measurement', database, retentionPolicy: '', measurement } as const
+      const rows = { ...ALL_ROWS, database, measurement }
+      return disk.change(() => changes.dropMeasurement(database, measurement), { rows, record })
+    },
+    deleteRows: async (each) => {
+      for (const deletion of each) await disk.change(() => deletions.run(deletion), removalOf(deletion, 0))
+    },
+    dropShard: (id) => {
+      const group = ownGroupOf(state, Number(id))
+      const rows = group && {
+        ...ALL_ROWS,
+        database: group.database,
+        retentionPolicy: group.retentionPolicy,
+        range: group,
+      }
+      return disk.change(() => deletions.dropShardGroup(group?.id ?? 0), rows ? removalOf(rows, group.id) : null)
+    },
+  }
+}
+
+export function clusterWriter({ state, changes, writeRows }: WriterParts): CatalogWriter {
+  const applyMeta = (command: MetaCommand) => changes.propose(command)
+  const remove = (rows: RemovedRows) => applyMeta({ kind: 'remove-rows', rows })
+  return {
+    writeRows,
+    applyMeta,
+    numberShardGroups: () => numberShardGroups(state, applyMeta),
+    dropMeasurement: (database, measurement) =>
+      remove({ database, retentionPolicy: '', measurement, range: ALL_TIME, condition: null, isDrop: true }),
+    deleteRows: (_, everywhere) => remove(everywhere()),
+    dropShard: async (id) => {
+      const group = state.hasStamps ? numberedGroupOf(state, Number(id)) : state.shardGroups.find(Number(id))
+      if (group !== undefined) await remove(rowsOfGroup(group))
+    },
+  }
+}
+
+async function numberShardGroups(state: EngineState, applyMeta: CatalogWriter['applyMeta']): Promise<void> {
+  const groupsOf = (database: string, policy: string) => state.shardGroups.ofPolicy(database, policy)
+  while (state.hasStamps) {
+    const command = planShardNumbers(state.meta, groupsOf, state.options.nowNs())
+    if (command === null) return
+    await applyMeta(command)
+  }
+}
+
+/** `id` is the number that clients see. */
+function numberedGroupOf({ meta }: EngineState, id: number): ShardGroup | undefined {
+  return meta.shardNumbers?.groups.find((group) => group.id === id)
+}
+
+/** A node that was restored from a cluster keeps the cluster's numbers. */
+function ownGroupOf(state: EngineState, id: number): ShardGroup | undefined {
+  if (!state.hasStamps) return state.shardGroups.find(id)
+  const numbered = numberedGroupOf(state, id)
+  const groups = numbered === undefined ? [] : state.shardGroups.ofPolicy(numbered.database, numbered.retentionPolicy)
+  return groups.find(({ startNs }) => startNs === numbered?.startNs)
+}

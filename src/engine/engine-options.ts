@@ -1,0 +1,78 @@
+/** What an engine gets from its host. It never reads an environment variable or a clock itself. */
+
+import type { EngineEvent } from './observe/engine-event.js'
+import type { Agreement } from './replica/agreement.js'
+import type { ReadLimits } from './storage/plan/read-limits.js'
+import type { Durability } from './wal/wal.js'
+
+export interface EngineOptions {
+  readonly dataDir: string
+  readonly nowNs: () => bigint
+  /** Monotonic milliseconds. */
+  readonly monotonicMs: () => number
+  /** Milliseconds since the machine started, including sleep, whatever the wall clock shows. Absent: `monotonicMs`. */
+  readonly uptimeMs?: () => number
+  /** Unpredictable bytes, for password salts. */
+  readonly randomBytes: (byteCount: number) => Uint8Array
+  readonly durability: Durability
+  /**
+   * Identifies the current boot of the operating system. Until the next boot, written data is kept even without a sync.
+   * Absent: the engine reports lost WAL records as damage only if they had been synced.
+   */
+  readonly bootId?: string
+  /**
+   * A flush starts when the memtable is larger than this, is older than `flushAgeMsMax`, or when the WAL reaches
+   * `walBytesMax`.
+   */
+  readonly flushBytesMax: number
+  readonly flushAgeMsMax: number
+  readonly walBytesMax: number
+  /** Bytes of memtables and queued writes above which writes are refused with `unavailable`. */
+  readonly memoryBytesMax: number
+  /** Size of the column cache. */
+  readonly columnCacheBytesMax: number
+  /** Replaces thresholds of the read plan. */
+  readonly readLimits?: Partial<ReadLimits>
+  readonly duckdbMemoryBytesMax: number
+  /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
+  readonly queryMemoryBytesMax?: number
+  readonly duckdbThreads: number
+  /** How often the scrub reads all files and compares them with their hashes; absent or 0: never. */
+  readonly scrubIntervalMs?: number
+  /** Threads for flushes and merges, each with memory of its own. Absent: one, as a server needs the other cores for writes. */
+  readonly writerThreads?: number
+  /** The limits of a database, see metadata/series/series-limits.ts. 0 or absent: none. */
+  readonly maxSeriesPerDatabase: number
+  readonly maxMeasurementsPerDatabase?: number
+  readonly maxValuesPerTag: number
+  readonly log: EngineLog
+  /**
+   * Whether the open database merges files, enforces retention and flushes memtables by age; absent: yes. Turn it off when a
+   * directory is opened only to be copied or restored: retention would delete rows the user may want.
+   */
+  readonly hasHousekeeping?: boolean
+  /** The other nodes of the cluster; absent on a single node. */
+  readonly agreement?: Agreement
+  /** Bytes of the WAL that stay on disk for other nodes when its rows are in files. Absent: none. */
+  readonly keptLogBytesMax?: number
+  /** Digests for comparisons are made of files that have been the same for this long. Absent or 0: none are made. */
+  readonly digestRestMs?: number
+  /** Fault injection, for drills; absent in production. */
+  readonly faults?: EngineFaults
+  /** Called after something has happened; must not throw. */
+  readonly onEvent?: (event: EngineEvent) => void
+}
+
+/** The engine asks before it writes or flushes. An injected fault never changes stored data. */
+export interface EngineFaults {
+  readonly isDiskFull: boolean
+  /** Whether the engine refuses the next write as on a full disk. */
+  refusesWrite(): boolean
+  failsFlush(): boolean
+}
+
+export interface EngineLog {
+  info(message: string, fields?: Record<string, unknown>): void
+  warn(message: string, fields?: Record<string, unknown>): void
+  error(message: string, fields?: Record<string, unknown>): void
+}

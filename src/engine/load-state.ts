@@ -1,0 +1,94 @@
+/** Loads metadata, series, field types and files from the registry, at the start. */
+
+import type { EngineState } from './engine-state.js'
+import { changesOfFiles } from './file-commits.js'
+import type { FieldTypeEntry } from './metadata/field-types.js'
+import type { MetaState } from './metadata/meta-state.js'
+import type { ShardGroup } from './metadata/shard-groups.js'
+import type { FileEntry } from './registry/file-entry.js'
+import type { MetaChange } from './registry/registry.js'
+import type { TombstoneEntry } from './registry/tombstone-entry.js'
+import { missingFile } from './storage/files/stored-files.js'
+import { databaseOfTypesKey } from './stored-facts.js'
+
+export async function loadState(state: EngineState): Promise<void> {
+  const { registry } = state.stores
+  await state.damages.load()
+  state.received.load(await registry.positions(), await registry.flushedSequence())
+  state.appliedIndex = await registry.appliedIndex()
+  state.hasStamps = await registry.hasStamps()
+  state.clock.hear(await registry.highestStamp())
+  state.meta = ((await registry.metaState()) as MetaState | null) ?? state.meta
+  for (const name of state.meta.databases.keys()) state.addRuntime(name)
+  await loadSeriesAndTypes(state)
+  await loadShardGroups(state)
+  const files = await loadFiles(state)
+  // Files from an older version, which did not number groups, have none yet.
+  for (const file of files) state.openShardGroup(file)
+  state.storage = state.makeStorage(files, await loadTombstones(state))
+}
+
+/** Removes what a crash in the middle of a database's drop has left: the next database of that name would get it. */
+async function loadSeriesAndTypes(state: EngineState): Promise<void> {
+  const { registry } = state.stores
+  const left: MetaChange[] = []
+  for await (const { database, keys } of registry.series()) {
+    const runtime = state.runtimes.get(database)
+    if (runtime === undefined) {
+      left.push({ kind: 'remove-series', database, keys })
+      continue
+    }
+    for (const key of keys) {
+      const ordinal = runtime.seriesTable.internKey(key)
+      runtime.seriesIndex.add(ordinal)
+      runtime.setStored(ordinal, true)
+    }
+  }
+  for await (const { key, types } of registry.types()) {
+    const runtime = state.runtimes.get(databaseOfTypesKey(key))
+    if (runtime === undefined) left.push({ kind: 'remove-types', key })
+    else runtime.fieldTypes.record(types as FieldTypeEntry[])
+  }
+  await state.commits.record(left)
+}
+
+async function loadFiles(state: EngineState): Promise<FileEntry[]> {
+  const files: FileEntry[] = []
+  const droppedFiles: FileEntry[] = []
+  for await (const file of state.stores.registry.files()) {
+    const { database, retentionPolicy } = file.table
+    if (state.policy(database, retentionPolicy) === undefined) droppedFiles.push(file)
+    else files.push(file)
+  }
+  if (droppedFiles.length > 0) await state.stores.registry.apply(changesOfFiles([], droppedFiles))
+  await state.fileDamages.forgetOthers(files)
+  // A missing file stays in the list: a query that needs its rows has to fail.
+  const missing = await state.storage.findMissing(files)
+  await state.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
+  return files
+}
+
+async function loadShardGroups(state: EngineState): Promise<void> {
+  const { groups, lastId } = await state.stores.registry.shardGroups()
+  state.shardGroups.load(groups as ShardGroup[], lastId)
+  const isGone = ({ database, retentionPolicy }: ShardGroup): boolean =>
+    state.policy(database, retentionPolicy) === undefined
+  const changes = state.forgetShardGroups(isGone)
+  if (changes.length > 0) await state.commits.record(changes)
+}
+
+async function loadTombstones(state: EngineState): Promise<TombstoneEntry[]> {
+  const registeredIds = new Set<number>()
+  for await (const { id } of state.stores.registry.files()) registeredIds.add(id)
+  const tombstones: TombstoneEntry[] = []
+  const obsolete: TombstoneEntry[] = []
+  for await (const tombstone of state.stores.registry.tombstones()) {
+    const { database, retentionPolicy } = tombstone.table
+    const hasFiles = [...tombstone.fileIds].some((id) => registeredIds.has(id))
+    const isGone = !hasFiles || state.policy(database, retentionPolicy) === undefined
+    ;(isGone ? obsolete : tombstones).push(tombstone)
+  }
+  if (obsolete.length > 0)
+    await state.commits.record(obsolete.map((tombstone) => ({ kind: 'remove-tombstone', tombstone })))
+  return tombstones
+}

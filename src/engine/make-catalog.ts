@@ -1,0 +1,34 @@
+/** What queries may read of the engine's state. */
+
+import type { EngineState } from './engine-state.js'
+import { withNumbers } from './metadata/shard-numbers.js'
+import type { Catalog } from './query/catalog.js'
+
+export function makeCatalog(state: EngineState): Catalog {
+  return {
+    get meta() {
+      return state.meta
+    },
+    database: (name) => state.database(name),
+    seriesTable: (database) => state.runtime(database).seriesTable,
+    seriesIndex: (database) => state.runtime(database).seriesIndex,
+    measurementsOf: (database, retentionPolicy) =>
+      [...state.runtime(database).fieldTypes.measurementsOf(retentionPolicy)].sort(),
+    fieldTypes: (table, range) =>
+      state.runtime(table.database).fieldTypes.typesIn(table.retentionPolicy, table.measurement, range),
+    tableFacts: (table, range) => ({
+      shardGroupCount: state
+        .runtime(table.database)
+        .fieldTypes.shardGroupCount(table.retentionPolicy, table.measurement, range),
+      ...state.storage.reader.sourceCounts(table, range),
+    }),
+    shardGroups: (database, retentionPolicy) => state.shardGroups.ofPolicy(database, retentionPolicy),
+    numberedShardGroups: (database, retentionPolicy) => {
+      const groups = state.shardGroups.ofPolicy(database, retentionPolicy)
+      return state.hasStamps ? withNumbers(groups, state.meta) : groups
+    },
+    get scanner() {
+      return state.storage.reader
+    },
+  }
+}
