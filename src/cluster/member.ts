@@ -117,7 +117,7 @@ export class Member implements Agreement {
   #toldIndex = 0
 
   constructor(parts: MemberParts) {
-    const { identity, stored, store, replica, nowMs, random, version, dataDir, server } = parts
+    const { identity, stored, store, replica, nowMs } = parts
     this.#parts = parts
     this.#id = identity.node
     this.#startedMs = nowMs()
@@ -127,21 +127,7 @@ export class Member implements Agreement {
     const peerOf = (node: NodeId): Peer | null => this.#peers.peerOf(node)
     const isInContact = (node: NodeId): boolean => this.#isInContact(node)
     const onFault = (action: string, error: unknown): void => this.#logFault(action, error)
-    this.#raft = new RaftRunner({
-      id: this.#id,
-      store,
-      stored,
-      appliedIndex: replica.appliedIndex,
-      ...(parts.raftLogBytesMax !== undefined && { logBytesMax: parts.raftLogBytesMax }),
-      nowMs,
-      random,
-      send: (messages) => this.#outbox.send(messages),
-      apply: (entry) => this.#apply(entry),
-      readState: () => replica.readState(),
-      takeState: (state, index) => replica.takeState(state, index),
-      onChange: () => this.#look(),
-      onFault,
-    })
+    this.#raft = this.#makeRaft()
     const client = this.#client
     const shared = {
       id: this.#id,
@@ -171,21 +157,7 @@ export class Member implements Agreement {
     })
     const { core } = this.#raft
     this.settled = new SettledChanges({ id: this.#id, core, replica, puller: this.#puller, peers: this.#peers })
-    const copiedPercent = (): number | null => this.#adoption.percent
-    this.#gate = new Gate({
-      ...parts,
-      id: this.#id,
-      members: () => core.members,
-      isInContact,
-      canReach,
-      leaderOf: (node) => this.#peers.leaderOf(node),
-      msWithoutLeader: () => nowMs() - this.#raft.currentMs,
-      clockAheadMs: (node) => replica.wallClockMs - (this.#peers.wallClockMsOf(node, nowMs()) ?? replica.wallClockMs),
-      needsFiles: () => this.#puller.cut.size > 0,
-      hasLostRecords: () => this.#adoption.isRefilling,
-      msBehind: (node) => this.#puller.msBehind(node),
-      copiedPercent,
-    })
+    this.#gate = this.#makeGate()
     const sources = {
       voters: () => core.members.voters,
       // Two nodes may each have what the other one lacks.
@@ -204,35 +176,8 @@ export class Member implements Agreement {
     const handOver = (timeoutMs: number): Promise<boolean> => this.#handOver(timeoutMs)
     const changes = this.#changes
     this.#departures = new Departures({ id: this.#id, core, client, changes, gate, isInContact, peerOf, handOver })
-    const facts = (): ClusterFacts => this.#facts()
-    this.#view = new ClusterView({
-      raft: this.#raft,
-      replica,
-      client,
-      peerOf,
-      facts,
-      copiedPercent,
-      fault: () => gate.fault,
-      differences: () => this.#comparison.differences,
-      version,
-      dataDir,
-      server,
-    })
-    this.answers = new NodeAnswers({
-      ...parts,
-      raft: this.#raft,
-      peers: this.#peers,
-      acks: this.#acks,
-      condition: this.#condition,
-      gate,
-      outbox: this.#outbox,
-      changes,
-      departures: this.#departures,
-      clusterView: this.#view,
-      comparison: this.#comparison,
-      puller: this.#puller,
-      onFault,
-    })
+    this.#view = this.#makeView()
+    this.answers = this.#makeAnswers()
     this.#promotion = new Promotion({ ...shared, address: parts.address, core, puller: this.#puller })
     this.#forgetting = new Forgetting({
       core,
@@ -259,6 +204,74 @@ export class Member implements Agreement {
     void this.#waitForWitnesses()
     void this.#introduce()
     this.#rewriting = this.#rewriteLateRows()
+  }
+
+  #makeRaft(): RaftRunner {
+    const { store, stored, replica, raftLogBytesMax, nowMs, random } = this.#parts
+    return new RaftRunner({
+      id: this.#id,
+      store,
+      stored,
+      appliedIndex: replica.appliedIndex,
+      ...(raftLogBytesMax !== undefined && { logBytesMax: raftLogBytesMax }),
+      nowMs,
+      random,
+      send: (messages) => this.#outbox.send(messages),
+      apply: (entry) => this.#apply(entry),
+      readState: () => replica.readState(),
+      takeState: (state, index) => replica.takeState(state, index),
+      onChange: () => this.#look(),
+      onFault: (action, error) => this.#logFault(action, error),
+    })
+  }
+
+  #makeGate(): Gate {
+    const { replica, nowMs } = this.#parts
+    return new Gate({
+      ...this.#parts,
+      id: this.#id,
+      members: () => this.#raft.core.members,
+      isInContact: (node) => this.#isInContact(node),
+      canReach: (node) => this.#puller.canReach(node),
+      leaderOf: (node) => this.#peers.leaderOf(node),
+      msWithoutLeader: () => nowMs() - this.#raft.currentMs,
+      clockAheadMs: (node) => replica.wallClockMs - (this.#peers.wallClockMsOf(node, nowMs()) ?? replica.wallClockMs),
+      needsFiles: () => this.#puller.cut.size > 0,
+      hasLostRecords: () => this.#adoption.isRefilling,
+      msBehind: (node) => this.#puller.msBehind(node),
+      copiedPercent: () => this.#adoption.percent,
+    })
+  }
+
+  #makeView(): ClusterView {
+    return new ClusterView({
+      ...this.#parts,
+      raft: this.#raft,
+      client: this.#client,
+      peerOf: (node) => this.#peers.peerOf(node),
+      facts: () => this.#facts(),
+      copiedPercent: () => this.#adoption.percent,
+      fault: () => this.#gate.fault,
+      differences: () => this.#comparison.differences,
+    })
+  }
+
+  #makeAnswers(): NodeAnswers {
+    return new NodeAnswers({
+      ...this.#parts,
+      raft: this.#raft,
+      peers: this.#peers,
+      acks: this.#acks,
+      condition: this.#condition,
+      gate: this.#gate,
+      outbox: this.#outbox,
+      changes: this.#changes,
+      departures: this.#departures,
+      clusterView: this.#view,
+      comparison: this.#comparison,
+      puller: this.#puller,
+      onFault: (action, error) => this.#logFault(action, error),
+    })
   }
 
   /** See late-writes.ts. Runs until the node closes. */
