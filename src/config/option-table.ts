@@ -272,7 +272,7 @@ export const OPTIONS = {
     default: memoryShare(1 / 12, 32 * MIB, 512 * MIB),
     defaultText: 'a twelfth of memory.limit, 32m to 512m',
     scope: 'start',
-    text: 'Memory for the column cache, which speeds up narrow queries. The server keeps the newest data in half of it. 0: no cache.',
+    text: 'Memory for the column cache, which keeps decoded blocks of files for queries. The server keeps the newest data in half of it. 0: no cache.',
   }),
   'data.warm-up-max': option<number>({
     parser: duration({ min: 0, max: 60_000 }),

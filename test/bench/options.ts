@@ -10,6 +10,7 @@ export const PARTS = [
   'repeated',
   'slow-reader',
   'growth',
+  'shapes',
   'restart',
   'writes',
   'visible',
@@ -59,7 +60,8 @@ export const HELP = `usage: npm run bench -- [flags]
 Prints a table, and leaves all figures in bench-results/. Takes about half an hour on two cores.
 
   --only PART[,PART]   ingest, disk, restart; fresh, recent, repeated (queries); slow-reader (memory for a
-                       large answer); growth (of reads, with rows and fields); writes (single points);
+                       large answer); growth (of reads, with rows and fields); shapes (tz, top, max-select-point
+                       and the start, against their plain forms); writes (single points);
                        visible (a point and its query); version (time of --version). Only on request:
                        victoria (beside VictoriaMetrics), backup, import, backfill, and with three nodes:
                        cluster, join, damage, idle

@@ -11,6 +11,7 @@ import type { IngestResult } from './measure-ingest.js'
 import type { PointResult, VisibleResult } from './measure-points.js'
 import type { QueryResult } from './measure-queries.js'
 import type { RestartResult } from './measure-restart.js'
+import type { ShapeResult } from './measure-shapes.js'
 import type { SlowReaderResult } from './measure-slow-reader.js'
 import type { VersionResult } from './measure-version.js'
 import { geometricMean, median } from './statistics.js'
@@ -26,6 +27,7 @@ export type Measurements = {
   victoria?: { ingest: IngestResult[]; fresh: QueryResult; repeated: QueryResult }
   slowReader?: SlowReaderResult
   growth?: GrowthResult[]
+  shapes?: ShapeResult[]
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -53,6 +55,7 @@ export function renderReport(measured: Measurements): string {
     ...queryRows(measured.repeated, 'repeated'),
     ...slowReaderRows(measured.slowReader),
     ...growthRows(measured.growth),
+    ...shapeRows(measured.shapes),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),
@@ -235,6 +238,17 @@ function growthRows(results: GrowthResult[] = []): Row[] {
     limited(`${what}, first, ms`, [firstMs], tenth),
     limited(`${what}, later, ms`, [laterMs], tenth),
   ])
+}
+
+function shapeRows(results: ShapeResult[] = []): Row[] {
+  return results.map(({ what, ms, plainMs, factorMax }) =>
+    limited(
+      `${what}: ${whole(ms)} ms, as a multiple of the plain ${whole(plainMs)} ms`,
+      [ms / plainMs],
+      tenth,
+      factorMax,
+    ),
+  )
 }
 
 function diskRows(results: DiskResult[] | undefined): Row[] {

@@ -21,6 +21,7 @@ import { measureIngest } from './measure-ingest.js'
 import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
 import { measureRestart } from './measure-restart.js'
+import { measureShapes } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
 import { measureVersion } from './measure-version.js'
 import { type BenchOptions, HELP, type Part, parseOptions } from './options.js'
@@ -102,6 +103,10 @@ async function measureParts(options: BenchOptions, workDir: string, measured: Me
   if (has('growth')) {
     announce('reads of more rows and of more fields')
     measured.growth = await measureGrowth(kinds.at(-1)!, workDir)
+  }
+  if (has('shapes') && !options.isSelfComparison) {
+    announce('queries that need all rows, and the start')
+    measured.shapes = await measureShapes(kinds.at(-1)!, workDir)
   }
   if (has('victoria')) {
     announce('beside VictoriaMetrics')

@@ -172,11 +172,6 @@ export class RaftCore {
     return this.#role === 'leader' && this.#log.termAt(this.#commitIndex) === this.term
   }
 
-  /** Returns a follower's match index; null if this node is not the leader, or does not know the follower. */
-  matchIndexOf(member: NodeId): number | null {
-    return this.#progress.get(member)?.matchIndex ?? null
-  }
-
   /** For a proposal, returns its index and term or why it was rejected. Returns null for all other events. */
   step(event: RaftEvent, nowMs: number): ProposalPlace | ProposalRefusal | null {
     this.#nowMs = Math.max(nowMs, this.#nowMs)

@@ -24,7 +24,7 @@ EXIT CODES
   static override flags = {
     ...targetFlags,
     ...databaseFlags,
-    analyze: Flags.boolean({ summary: 'Run the SELECT and show SQL and times.' }),
+    analyze: Flags.boolean({ summary: 'Run the SELECT and show the way of each read, SQL and times.' }),
     tree: Flags.boolean({ summary: 'Print the syntax tree as well.' }),
   }
 

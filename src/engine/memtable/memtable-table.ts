@@ -1,6 +1,6 @@
 /**
  * The rows of one measurement in one memtable, as columns in order of arrival. The rows of each series are linked from
- * the newest time to the oldest (`previous`), so that a narrow query reads only its own series.
+ * the newest time to the oldest (`previous`), so that a query can read only its own series.
  *
  * Rows are in chunks that never move. A chunk has room for 256 to 65,536 rows: a measurement with few rows takes little
  * memory, and one with many rows allocates rarely. A reader that remembers `rowCount` always sees the same rows before

@@ -73,6 +73,7 @@ export async function* explainAnalyze(
       leaf('rows_read', progress.readRowCount - readBefore),
       leaf('rows_returned', rowCount),
       leaf('series_returned', seriesCount),
+      ...reads.map(readNode),
       {
         text: 'build_cursor',
         children: [
@@ -80,7 +81,6 @@ export async function* explainAnalyze(
           ...iterators.map(iteratorNode),
         ],
       },
-      ...reads.map(readNode),
     ],
   }
   yield listFrame('', [textColumn('EXPLAIN ANALYZE', [...printTree({ text: '.', children: [tree] }), ''])])
