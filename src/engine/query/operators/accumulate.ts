@@ -50,8 +50,9 @@ export function sumInteger(
   return sum
 }
 
-/** Returns the row of the largest value. Among equal values it is the earliest one. -1 when there is no value. */
-export function maxRowFloat(
+/** Returns the row of the largest value times `sign`. Among equal values it is the earliest one. -1 when there is no value. */
+export function peakRowFloat(
+  sign: 1 | -1,
   values: Float64Array,
   validity: Uint32Array | null,
   times: BigInt64Array,
@@ -62,28 +63,8 @@ export function maxRowFloat(
   let bestValue = 0
   for (let row = from; row < to; row++) {
     if (!isValid(validity, row)) continue
-    const value = values[row]
+    const value = sign * values[row]
     if (best < 0 || value > bestValue || (value === bestValue && times[row] < times[best])) {
-      best = row
-      bestValue = value
-    }
-  }
-  return best
-}
-
-export function minRowFloat(
-  values: Float64Array,
-  validity: Uint32Array | null,
-  times: BigInt64Array,
-  from: number,
-  to: number,
-): number {
-  let best = -1
-  let bestValue = 0
-  for (let row = from; row < to; row++) {
-    if (!isValid(validity, row)) continue
-    const value = values[row]
-    if (best < 0 || value < bestValue || (value === bestValue && times[row] < times[best])) {
       best = row
       bestValue = value
     }

@@ -6,7 +6,7 @@
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { type Column, isValid } from '../../domain/columns/column.js'
-import { maxRowFloat, minRowFloat } from './accumulate.js'
+import { peakRowFloat } from './accumulate.js'
 import type { Rows } from './rows.js'
 import type { Value } from './series-builder.js'
 
@@ -46,14 +46,12 @@ export function chooseRow(name: SelectorName, column: Column, rows: Rows, from: 
     const edge = isAtFront ? frontRow(column, from, to) : backRow(column, from, to)
     return edge < 0 ? -1 : bestOfEqualTime(name, column, times, from, to, edge)
   }
-  if (column.type === 'float') {
-    const choose = name === 'max' ? maxRowFloat : minRowFloat
-    return choose(column.values, column.validity, times, from, to)
-  }
+  if (column.type === 'float')
+    return peakRowFloat(name === 'max' ? 1 : -1, column.values, column.validity, times, from, to)
   return peakRow(name === 'max', column, times, from, to)
 }
 
-/** As `maxRowFloat` and `minRowFloat`, for the other types. */
+/** As `peakRowFloat`, for the other types. */
 function peakRow(isMax: boolean, { values, validity }: Column, times: BigInt64Array, from: number, to: number): number {
   let best = -1
   for (let row = from; row < to; row++) {

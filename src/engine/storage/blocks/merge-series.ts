@@ -3,21 +3,21 @@
  * exact reverse.
  */
 
+import type { Column } from '../../domain/columns/column.js'
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { countUp } from '../../domain/work/sort-in-steps.js'
-import { type Pieces, pieceRows, type Steps } from '../../domain/work/steps.js'
+import { mapInSteps, type Pieces, pieceRows, type Steps } from '../../domain/work/steps.js'
 import { decidingFieldCount, type GroupRows, type ScanField, type ScanRequest } from '../../query/scan.js'
+import { concatColumns } from '../concat-columns.js'
 import { cutSpans, type SeriesSlices } from './cut-spans.js'
 import { isAnyValid } from './first-rows.js'
 import { orderByTime } from './order-by-time.js'
-import { segmentOf } from './row-slice.js'
-import { joinSegments, type SeriesSegment } from './series-segment.js'
+import { columnOf, type RowSlice, segmentOf, timesIn } from './row-slice.js'
 
 /** A span costs some microseconds for each series. So it has this many rows of each, within the two bounds on its values. */
 const SPAN_ROWS_PER_SERIES = 256
 const SPAN_VALUES_MIN = 2 ** 17
-const SPAN_VALUES_MAX = 2 ** 21
-const SLICES_PER_STEP = 128
+const SPAN_VALUES_MAX = 2 ** 20
 
 export function* mergeSeries(group: number, all: readonly SeriesSlices[], request: ScanRequest): Pieces<GroupRows> {
   const outputs = request.fields.slice(0, request.outputFieldCount)
@@ -40,15 +40,28 @@ export function* mergeSeries(group: number, all: readonly SeriesSlices[], reques
 
 /** Returns the rows of one series after the other. */
 function* copySpan(group: number, span: readonly SeriesSlices[], fields: readonly ScanField[]): Steps<GroupRows> {
-  const segments: SeriesSegment[] = []
-  for (const { slices } of span) {
-    for (const slice of slices) if (segments.push(segmentOf(slice, fields)) % SLICES_PER_STEP === 0) yield null
-  }
-  const { times, columns } = joinSegments(segments)
-  const series = new Uint32Array(times.length)
+  const slices = span.flatMap((each) => each.slices)
+  const rowCount = slices.reduce((sum, { from, to }) => sum + to - from, 0)
+  const series = new Uint32Array(rowCount)
   let row = 0
   for (const each of span) for (const { from, to } of each.slices) series.fill(each.series, row, (row += to - from))
-  return { group, rowCount: times.length, timestamps: times, series, columns }
+  if (slices.length === 1) {
+    const { times, columns } = segmentOf(slices[0], fields)
+    return { group, rowCount, timestamps: times, series, columns }
+  }
+  // One column at a time, so that the small copies of only one column exist at once.
+  const join = function* (copy: (slice: RowSlice) => Column): Steps<Column> {
+    const pieces = yield* mapInSteps(slices, (slice) => ({
+      columns: [copy(slice)],
+      from: 0,
+      to: slice.to - slice.from,
+    }))
+    return concatColumns(pieces, 0, rowCount)
+  }
+  const times = yield* join((slice) => ({ type: 'time', values: timesIn(slice), validity: null }))
+  const columns: Column[] = []
+  for (const [i, field] of fields.entries()) columns.push(yield* join((slice) => columnOf(slice, i, field)))
+  return { group, rowCount, timestamps: times.values as BigInt64Array, series, columns }
 }
 
 /** Returns the rows of the result in its order, or null when these are all rows as they are. */

@@ -25,17 +25,19 @@ export function sliceOf({ times, columns }: SeriesSegment): RowSlice {
 
 /** Copies the rows, unless they are a copy already. */
 export function segmentOf(slice: RowSlice, fields: readonly ScanField[]): SeriesSegment {
-  if (slice.isCopy && slice.to - slice.from === slice.times.values.length) {
-    return { times: slice.times.values, columns: slice.columns.slice(0, fields.length) as Column[] }
-  }
   return {
-    times: timesOf(slice.times, slice.from, slice.to),
+    times: timesIn(slice),
     columns: fields.map((field, i) => columnOf(slice, i, field)),
   }
 }
 
+export function timesIn({ times, from, to, isCopy }: RowSlice): BigInt64Array {
+  return isCopy && times.values.length === to - from ? times.values : timesOf(times, from, to)
+}
+
 /** Copies the values of one field, in the type that is asked for. */
-export function columnOf({ columns, from, to }: RowSlice, index: number, { type }: ScanField): Column {
+export function columnOf({ columns, from, to, isCopy }: RowSlice, index: number, { type }: ScanField): Column {
   const column = columns[index]
+  if (isCopy && column?.values.length === to - from) return column as Column
   return column === null ? missingColumn(type, to - from) : castColumn(expandColumn(column, from, to), type)
 }

@@ -103,7 +103,9 @@ function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimi
   const heldBytes = Math.min(memory.heldBytes, memory.freeBytes)
   const copiedBytes = (sources.copiedRowCount / groups.seriesCount) * (fields.length + 1) * 8
   const ownBytes = groups.groupSeriesMax * (copiedBytes + sources.sourceCount * limits.lookupBytes)
-  if (ownBytes + (blocks?.groupBytesMax ?? 0) > heldBytes) {
+  // Without the footers, a row counts as one byte.
+  const groupBytes = blocks?.groupBytesMax ?? (sources.rowCount / groups.seriesCount) * groups.groupSeriesMax
+  if (ownBytes + groupBytes > heldBytes) {
     return { kind: 'sql', reason: 'the largest group does not fit into memory' }
   }
   if (decodesTooOften(heldBytes, facts, limits)) return { kind: 'sql', reason: MANY_DECODES }

@@ -66,6 +66,7 @@ const SHARED = { ...LARGE, visitCount: 5000 }
 test.each<[string, Changes, string]>([
   ['a group that fits', {}, 'blocks'],
   ['unknown footers', { blocks: null }, 'blocks'],
+  ['a group that cannot fit, whatever the footers say', { blocks: null, sources: { rowCount: 1e9 } }, 'sql'],
   ['a group that does not fit', { blocks: { groupBytesMax: 129 * MIB } }, 'sql'],
   ['a group whose rows in memory do not fit', { sources: { rowCount: 9e6, copiedRowCount: 9e6 } }, 'sql'],
   ['memory that other scans have reserved', { memory: { freeBytes: 20 * MIB } }, 'sql'],
