@@ -5,7 +5,7 @@
  */
 
 import { rm } from 'node:fs/promises'
-import { setAside, unknownFiles } from '../damage/set-aside.js'
+import { setAside, unknownFiles } from '../storage/files/set-aside.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { RemovedFile } from '../registry/registry.js'

@@ -4,7 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { keepReplaced } from '../damage/keep-replaced.js'
+import { keepReplaced } from '../storage/files/keep-replaced.js'
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'

@@ -3,7 +3,7 @@
  * digested when its files have been the same for a while, and again after a merge: this also finds what a merge has lost.
  */
 
-import { forgetReplaced } from '../damage/keep-replaced.js'
+import { forgetReplaced } from '../storage/files/keep-replaced.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import type { TableName } from '../domain/table-name.js'
 import { floorToInterval, type TimeRange } from '../domain/time-range.js'

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { forgetReplaced } from '../../../src/engine/damage/keep-replaced.js'
+import { forgetReplaced } from '../../../../src/engine/storage/files/keep-replaced.js'
 
 test.each([
   ['do not answer', null, 1],

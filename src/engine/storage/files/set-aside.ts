@@ -6,10 +6,10 @@
 import { existsSync } from 'node:fs'
 import { copyFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { makeDirectory } from '../domain/disk/make-directory.js'
-import { syncPath } from '../domain/disk/sync-path.js'
-import { tableOfPath } from '../parquet/file-path.js'
-import type { FoundDamage } from './damage.js'
+import { makeDirectory } from '../../domain/disk/make-directory.js'
+import { syncPath } from '../../domain/disk/sync-path.js'
+import { tableOfPath } from '../../parquet/file-path.js'
+import type { FoundDamage } from '../../damage/damage.js'
 
 function setAsideDirectory(dataDir: string): string {
   return path.resolve(dataDir, 'damaged')

@@ -5,7 +5,7 @@
 
 import { link, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { makeDirectory } from '../domain/disk/make-directory.js'
+import { makeDirectory } from '../../domain/disk/make-directory.js'
 
 const KEPT_DAYS = 7
 const DAY_MS = 86_400_000
