@@ -3,7 +3,6 @@
  * (flusher.ts, housekeeping.ts, metadata-changes.ts, replay-wal.ts) decide when to change it.
  */
 
-import path from 'node:path'
 import { DamageBook } from './damage/damage-book.js'
 import { FileDamages } from './damage/file-damages.js'
 import { DatabaseRuntime } from './database-runtime.js'
@@ -33,6 +32,7 @@ import type { MetaChange, Registry } from './registry/registry.js'
 import type { TombstoneEntry } from './registry/tombstone-entry.js'
 import { leaveOutLate } from './replica/late-rows.js'
 import { ReceivedPositions } from './replica/received-positions.js'
+import { dataFolderOf } from './storage/files/data-folder.js'
 import { READ_LIMITS } from './storage/plan/read-limits.js'
 import { Storage } from './storage/storage.js'
 import type { Wal } from './wal/wal.js'
@@ -213,10 +213,6 @@ export class EngineState {
     return changes
   }
 
-  dataPath(...parts: readonly string[]): string {
-    return path.join(this.options.dataDir, 'data', ...parts)
-  }
-
   logFault(action: string, error: unknown): void {
     this.options.log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
   }
@@ -234,7 +230,7 @@ export class EngineState {
     const { duckdb, writer, spare } = this.stores
     return new Storage(
       {
-        dataDir: this.dataPath(),
+        dataDir: dataFolderOf(this.options.dataDir),
         duckdb,
         writer,
         spare,

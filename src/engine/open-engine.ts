@@ -65,6 +65,7 @@ import { LocalReplica } from './replica/local-replica.js'
 import type { Replica } from './replica/replica.js'
 import { RowDeletions } from './row-deletions.js'
 import { runQuery } from './run-influxql.js'
+import { dataFolderOf } from './storage/files/data-folder.js'
 import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
 import { Housekeeping } from './upkeep/housekeeping.js'
@@ -95,7 +96,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   }
   checkWritable(dataDir)
   await makePrivateDirectory(dataDir)
-  await makeDirectory(path.join(dataDir, 'data'))
+  await makeDirectory(dataFolderOf(dataDir))
   const opened: Closable[] = []
   try {
     // A member's other nodes have what is damaged here.

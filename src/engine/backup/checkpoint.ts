@@ -14,6 +14,7 @@ import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { RegistrySnapshot } from '../registry/registry.js'
 import { encodeRegistry } from '../registry/registry-dump.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { FileHold } from '../storage/files/stored-files.js'
 import type { WalSnapshot } from '../wal/wal.js'
 
@@ -63,7 +64,7 @@ export async function openCheckpoint(state: EngineState, silentNodes: readonly n
     const flushedSequence = await registry.flushedSequence()
     const lastSequence = wal.lastSequence > flushedSequence ? wal.lastSequence : flushedSequence
     const fileByteCount = files.reduce((sum, { byteCount }) => sum + byteCount, 0)
-    const filesIn = path.resolve(state.dataPath())
+    const filesIn = path.resolve(dataFolderOf(state.options.dataDir))
     const origin = { instanceId: state.instanceId, nodeId: options.agreement?.node ?? 0, silentNodes, timeNs }
     const info = { ...origin, filesIn, flushedSequence, lastSequence, fileCount: files.length, fileByteCount }
     return new LocalCheckpoint(info, { registry, wal, hold })

@@ -10,6 +10,7 @@ import { makeDirectory } from '../domain/disk/make-directory.js'
 import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { Registry, type RegistryEntry } from '../registry/registry.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
 import { Wal } from '../wal/wal.js'
 
 export interface DataDirectoryParts {
@@ -69,7 +70,7 @@ export async function rewriteRegistry(
 
 /** Opens a restored directory again, to continue with its files. */
 export function openRestored(dataDir: string): RestoredDirectory {
-  const root = path.join(dataDir, 'data')
+  const root = dataFolderOf(dataDir)
   const directories = new Set<string>([dataDir, root])
   return {
     filePath: async (relativePath) => {

@@ -5,10 +5,10 @@
 
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
+import { setAside } from '../storage/files/set-aside.js'
 import type { FileFault, FileFaults } from '../storage/files/stored-files.js'
 import { type Damage, isFileDamage } from './damage.js'
 import type { DamageBook } from './damage-book.js'
-import { setAside } from '../storage/files/set-aside.js'
 
 export interface FaultyFile {
   readonly file: FileEntry

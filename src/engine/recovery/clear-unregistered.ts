@@ -5,10 +5,13 @@
  */
 
 import { rm } from 'node:fs/promises'
-import { setAside, unknownFiles } from '../storage/files/set-aside.js'
+import path from 'node:path'
+import { unknownFiles } from '../damage/unknown-files.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { RemovedFile } from '../registry/registry.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
+import { setAside } from '../storage/files/set-aside.js'
 import { findUnregistered } from './unregistered-files.js'
 
 export async function clearUnregistered(state: EngineState): Promise<void> {
@@ -19,13 +22,13 @@ export async function clearUnregistered(state: EngineState): Promise<void> {
   const removed: RemovedFile[] = []
   for await (const file of registry.removedFiles()) removed.push(file)
   const flushedSequence = await registry.flushedSequence()
-  const { leftovers, unknown } = await findUnregistered(state.dataPath(), {
+  const { leftovers, unknown } = await findUnregistered(dataFolderOf(state.options.dataDir), {
     files,
     removed,
     flushedSequence,
     records: () => wal.stored(flushedSequence),
   })
-  for (const name of leftovers) await rm(state.dataPath(name), { force: true })
+  for (const name of leftovers) await rm(path.join(dataFolderOf(state.options.dataDir), name), { force: true })
   if (leftovers.length > 0)
     log.info('removed files of unfinished flushes, merges and drops', { files: leftovers.length })
   if (unknown.length > 0) await setUnknownAside(state, unknown)

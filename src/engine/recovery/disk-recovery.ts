@@ -14,6 +14,7 @@ import { isNoSpace, translateLevelError } from '../leveldb/open-leveldb.js'
 import type { MetadataChanges } from '../metadata-changes.js'
 import type { RowDeletion } from '../query/catalog.js'
 import { coversRows, type Removal, type RowDeletions } from '../row-deletions.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import { PendingRemovals, type RemovalRecord } from './pending-removal.js'
 import { removeEmptyFolders } from './remove-empty-folders.js'
@@ -255,7 +256,7 @@ export class DiskRecovery {
 
   async #freeInodes(): Promise<void> {
     if (this.#state.stores.reserve.refusal !== 'no-inodes') return
-    const removed = this.#flusher.holdBack(() => removeEmptyFolders(this.#state.dataPath()))
+    const removed = this.#flusher.holdBack(() => removeEmptyFolders(dataFolderOf(this.#state.options.dataDir)))
     await removed.catch((error) => this.#state.logFault('remove empty folders', error))
   }
 

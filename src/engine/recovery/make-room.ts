@@ -13,6 +13,7 @@ import { REFUSAL_TEXTS, refusalOf } from '../leveldb/disk-refusal.js'
 import { isNoSpace } from '../leveldb/open-leveldb.js'
 import { readLevelDb, unusedFiles } from '../leveldb/read-leveldb.js'
 import { fileEntryOf, removedFileOf } from '../registry/registry.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
 import { isSequenceKey } from '../wal/wal.js'
 import { removeEmptyFolders } from './remove-empty-folders.js'
 import { findUnregistered } from './unregistered-files.js'
@@ -53,7 +54,7 @@ async function removeLeftovers(dataDir: string): Promise<void> {
   // A damaged registry may have lost the entries of good files.
   if (faults.length > 0) return
   const flushed = entries.find(({ key }) => bytesText(key) === 'flushed')
-  const data = path.join(dataDir, 'data')
+  const data = dataFolderOf(dataDir)
   const { leftovers } = await findUnregistered(data, {
     files: entries.flatMap((entry) => fileEntryOf(entry) ?? []),
     removed: entries.flatMap((entry) => removedFileOf(entry) ?? []),
@@ -72,7 +73,7 @@ async function adviceFor(dataDir: string): Promise<string> {
   const logs = (await filesIn(path.join(dataDir, 'meta'))).filter(({ name }) => name.endsWith('.log'))
   const needed = logs.reduce((sum, { byteCount }) => sum + byteCount, OPENING_BYTES)
   const missing = Math.max(bsize, needed - bavail * bsize)
-  const files = (await filesIn(path.join(dataDir, 'data'))).filter(({ byteCount }) => byteCount >= missing)
+  const files = (await filesIn(dataFolderOf(dataDir))).filter(({ byteCount }) => byteCount >= missing)
   const [smallest] = files.sort((a, b) => a.byteCount - b.byteCount)
   const text = `the disk of ${dataDir} is full: a start needs ${missing} bytes more. Remove or move other files on this disk`
   if (smallest === undefined) return text

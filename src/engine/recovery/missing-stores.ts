@@ -9,6 +9,7 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { hasStore, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
 import { isDataFile } from '../parquet/file-path.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
 
 /** Returns a sentence about the loss; null when the registry is there, or when the directory is new. */
 export async function missingRegistry(dataDir: string): Promise<string | null> {
@@ -17,7 +18,7 @@ export async function missingRegistry(dataDir: string): Promise<string | null> {
   // Other files without CURRENT are a damaged registry, which LevelDB's own files tell about.
   if (hasStore(registry)) return null
   // A first start makes the registry before the WAL.
-  const hasData = existsSync(path.join(dataDir, 'wal', 'CURRENT')) || (await hasDataFiles(path.join(dataDir, 'data')))
+  const hasData = existsSync(path.join(dataDir, 'wal', 'CURRENT')) || (await hasDataFiles(dataFolderOf(dataDir)))
   return hasData ? `the registry of this database is missing: ${registry} is empty, and ${dataDir} has data` : null
 }
 

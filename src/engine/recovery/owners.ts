@@ -8,6 +8,7 @@ import { lchown, lstat, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { entriesIn } from '../domain/disk/files-below.js'
 import { HyperbyteError } from '../domain/errors.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
 
 /** Other names in the directory are not ours, such as `lost+found`. */
 const OUR_NAME = /^(meta|wal|data|damaged|tmp|raft|removal|reserve)\b/
@@ -37,7 +38,7 @@ export function checkWritable(dataDir: string): void {
   for (const store of stores) {
     for (const name of namesIn(store)) checkAccess(dataDir, path.join(store, name), false)
   }
-  const waiting = [path.join(dataDir, 'data')]
+  const waiting = [dataFolderOf(dataDir)]
   for (let directory = waiting.pop(); directory !== undefined; directory = waiting.pop()) {
     checkAccess(dataDir, directory, true)
     for (const entry of entriesIn(directory)) if (entry.isDirectory()) waiting.push(path.join(directory, entry.name))

@@ -9,7 +9,7 @@ import { readdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { FoundDamage } from '../damage/damage.js'
 import { DamageBook } from '../damage/damage-book.js'
-import { setAside, unknownFiles } from '../storage/files/set-aside.js'
+import { unknownFiles } from '../damage/unknown-files.js'
 import { makeDirectory } from '../domain/disk/make-directory.js'
 import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
@@ -21,6 +21,8 @@ import { isDataFile } from '../parquet/file-path.js'
 import { addMissingDatabases } from '../registry/missing-databases.js'
 import { fileEntryOf, Registry } from '../registry/registry.js'
 import { raftDirectoryOf } from '../replica/agreement.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
+import { setAside } from '../storage/files/set-aside.js'
 import { replayGroups } from '../wal/replay-groups.js'
 import { inOrder } from '../wal/report-wal.js'
 import { Wal } from '../wal/wal.js'
@@ -206,7 +208,7 @@ async function findStrangers(dataDir: string): Promise<string[]> {
   const isFile = (key: Uint8Array) => Buffer.from(key).toString('latin1').startsWith('file\0')
   const { entries } = await readLevelDb(path.join(dataDir, 'meta'), isFile)
   const known = new Set(entries.map((entry) => fileEntryOf(entry)?.path))
-  const data = path.join(dataDir, 'data')
+  const data = dataFolderOf(dataDir)
   const names = existsSync(data) ? await readdir(data, { recursive: true }) : []
   return names.filter((name) => isDataFile(name) && !known.has(name.split(path.sep).join('/')))
 }

@@ -4,7 +4,6 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { keepReplaced } from '../storage/files/keep-replaced.js'
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
@@ -20,6 +19,7 @@ import { TagSeriesIndex } from '../metadata/tag-index/tag-series-index.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { TombstoneEntry } from '../registry/tombstone-entry.js'
+import { keepReplaced } from '../storage/files/keep-replaced.js'
 import { rememberMeasurements } from '../stored-facts.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { DayDigests, RowDigests } from '../upkeep/row-digests.js'

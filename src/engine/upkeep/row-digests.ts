@@ -3,13 +3,13 @@
  * digested when its files have been the same for a while, and again after a merge: this also finds what a merge has lost.
  */
 
-import { forgetReplaced } from '../storage/files/keep-replaced.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import type { TableName } from '../domain/table-name.js'
 import { floorToInterval, type TimeRange } from '../domain/time-range.js'
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
+import { forgetReplaced } from '../storage/files/keep-replaced.js'
 import type { TableState } from '../storage/table-state.js'
 import { clipSpan } from '../storage/time-span.js'
 

@@ -6,6 +6,7 @@
 import { link, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { makeDirectory } from '../../domain/disk/make-directory.js'
+import { dataFolderOf } from './data-folder.js'
 
 const KEPT_DAYS = 7
 const DAY_MS = 86_400_000
@@ -15,7 +16,7 @@ export async function keepReplaced(dataDir: string, names: readonly string[], no
   for (const name of names) {
     const place = path.join(dataDir, 'replaced', dayOf(nowMs), name)
     await makeDirectory(path.dirname(place))
-    await link(path.join(dataDir, 'data', name), place)
+    await link(path.join(dataFolderOf(dataDir), name), place)
   }
 }
 
