@@ -14,8 +14,11 @@ import { isAnyValid } from './first-rows.js'
 import { orderByTime } from './order-by-time.js'
 import { columnOf, type RowSlice, segmentOf, timesIn } from './row-slice.js'
 
-/** A span costs some microseconds for each series. So it has this many rows of each, within the two bounds on its values. */
-const SPAN_ROWS_PER_SERIES = 256
+/**
+ * A span costs some microseconds for each series. So it has this many rows of each, within the two bounds on its values.
+ * With a power of two, the series would compete for the same lines of the CPU's cache.
+ */
+const SPAN_ROWS_PER_SERIES = 250
 const SPAN_VALUES_MIN = 2 ** 17
 const SPAN_VALUES_MAX = 2 ** 20
 
@@ -80,9 +83,20 @@ function* takeRows({ group, timestamps, series, columns }: GroupRows, order: Int
   for (let from = 0; from < order.length; from += rowCountMax) {
     if (from > 0) yield null
     const rows = order.subarray(from, from + rowCountMax)
-    const taken = new Uint32Array(rows.length)
-    for (let i = 0; i < rows.length; i++) taken[i] = series[rows[i]]
     const values = columns.map((column) => takeValues(column, rows))
-    yield { group, rowCount: rows.length, timestamps: takeTimes(timestamps, rows), series: taken, columns: values }
+    yield {
+      group,
+      rowCount: rows.length,
+      timestamps: takeTimes(timestamps, rows),
+      series: takeSeries(series, rows),
+      columns: values,
+    }
   }
+}
+
+/** V8 does not optimise a loop inside a generator well. */
+function takeSeries(series: Uint32Array, rows: Int32Array): Uint32Array {
+  const taken = new Uint32Array(rows.length)
+  for (let i = 0; i < rows.length; i++) taken[i] = series[rows[i]]
+  return taken
 }

@@ -1,4 +1,4 @@
-/** A stable radix sort of timestamps. It skips the bits that all of them share, and makes no bigint. */
+/** A stable radix sort of timestamps. It makes no bigint, and needs only one pass for series that share a grid of times. */
 
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { countUp } from '../../domain/work/sort-in-steps.js'
@@ -8,19 +8,42 @@ import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 export function* orderByTime(times: BigInt64Array): Steps<Int32Array> {
   const halves = halvesOf(times)
   const isLong = times.length > PIECE_ROWS
-  const starts = new Int32Array(isLong ? 2 ** 11 : 2 ** 8)
+  const digitCount = isLong ? 2 ** 12 : 2 ** 8
+  const digits = new Uint16Array(times.length)
   let order = countUp(times.length)
-  let spare: Int32Array = new Int32Array(times.length)
+  if (spreadOverDigits(halves, digits, digitCount)) return sortByDigit(order, digits, digitCount)
   for (const half of [0, 1]) {
+    // Bits that all times share need no pass.
     for (let bits = differingBits(halves, half); bits !== 0; ) {
-      const shift = 31 - Math.clz32(bits & -bits)
-      distribute(halves, half, shift, starts, order, spare)
-      ;[order, spare] = [spare, order]
-      bits &= ~((starts.length - 1) << shift)
       if (isLong) yield null
+      const shift = 31 - Math.clz32(bits & -bits)
+      takeDigits(halves, half, shift, digits, digitCount - 1)
+      order = sortByDigit(order, digits, digitCount)
+      bits &= ~((digitCount - 1) << shift)
     }
   }
   return order
+}
+
+/** Maps the range of the times evenly onto the digits. Returns false as soon as two different times get the same digit. */
+function spreadOverDigits(halves: Int32Array, digits: Uint16Array, digitCount: number): boolean {
+  const offsetOf = (row: number): number => (halves[2 * row + 1] - halves[1]) * 2 ** 32 + (halves[2 * row] >>> 0)
+  let [min, max] = [offsetOf(0), offsetOf(0)]
+  for (let row = 1; row < digits.length; row++) {
+    const offset = offsetOf(row)
+    if (offset < min) min = offset
+    else if (offset > max) max = offset
+  }
+  const scale = (digitCount - 1) / (max - min || 1)
+  const firstRows = new Int32Array(digitCount).fill(-1)
+  for (let row = 0; row < digits.length; row++) {
+    const digit = ((offsetOf(row) - min) * scale) | 0
+    const first = firstRows[digit]
+    if (first < 0) firstRows[digit] = row
+    else if (halves[2 * first] !== halves[2 * row] || halves[2 * first + 1] !== halves[2 * row + 1]) return false
+    digits[row] = digit
+  }
+  return true
 }
 
 function differingBits(halves: Int32Array, half: number): number {
@@ -29,27 +52,17 @@ function differingBits(halves: Int32Array, half: number): number {
   return bits
 }
 
-/** One pass: moves `order` to `target`, sorted by the digit at `shift` of one half. */
-function distribute(
-  halves: Int32Array,
-  half: number,
-  shift: number,
-  starts: Int32Array,
-  order: Int32Array,
-  target: Int32Array,
-): void {
-  const mask = starts.length - 1
-  // With its sign bit flipped, the high half sorts as an unsigned number.
+/** With its sign bit flipped, the high half sorts as an unsigned number. */
+function takeDigits(halves: Int32Array, half: number, shift: number, digits: Uint16Array, mask: number): void {
   const sign = half << 31
-  starts.fill(0)
-  for (let i = half; i < halves.length; i += 2) starts[((halves[i] ^ sign) >>> shift) & mask]++
-  for (let digit = 0, start = 0; digit <= mask; digit++) {
-    const count = starts[digit]
-    starts[digit] = start
-    start += count
-  }
-  for (let i = 0; i < order.length; i++) {
-    const row = order[i]
-    target[starts[((halves[2 * row + half] ^ sign) >>> shift) & mask]++] = row
-  }
+  for (let row = 0; row < digits.length; row++) digits[row] = ((halves[2 * row + half] ^ sign) >>> shift) & mask
+}
+
+function sortByDigit(order: Int32Array, digits: Uint16Array, digitCount: number): Int32Array {
+  const starts = new Int32Array(digitCount + 1)
+  for (let row = 0; row < digits.length; row++) starts[digits[row] + 1]++
+  for (let digit = 1; digit < digitCount; digit++) starts[digit] += starts[digit - 1]
+  const sorted = new Int32Array(order.length)
+  for (let i = 0; i < order.length; i++) sorted[starts[digits[order[i]]]++] = order[i]
+  return sorted
 }

@@ -3,7 +3,8 @@
  * earlier point wins. With tags, only the best point of each combination of tag values takes part.
  */
 
-import { isValid } from '../../../domain/columns/column.js'
+import { type Column, isValid } from '../../../domain/columns/column.js'
+import { halvesOf } from '../../../domain/columns/halves-of.js'
 import { sortListInSteps } from '../../../domain/work/sort-in-steps.js'
 import { PIECE_ROWS, type Steps } from '../../../domain/work/steps.js'
 import { type Candidate, IS_BETTER } from '../choose-row.js'
@@ -12,6 +13,8 @@ import type { SeriesBuilder, Value } from '../series-builder.js'
 import { type BucketReducer, compare, type ReduceSpec } from './bucket-reducer.js'
 
 interface Point extends Candidate {
+  /** The value as a float, greater for a better point. Large integers may round to the same rank. */
+  readonly rank: number
   /** Among points with the same value and time, the one that was read first wins. */
   readonly position: number
   /** Null without auxiliary columns, so that the point does not keep its piece in memory. */
@@ -43,16 +46,24 @@ export class RankedReducer implements BucketReducer {
   add(rows: Rows, from: number, to: number): void {
     const { column, argument, distinctBy, auxiliary } = this.#spec
     const { values, validity } = rows.columns[column]
-    const isMax = this.#name === 'max'
+    const sign = this.#name === 'max' ? 1 : -1
+    const numberOf = numberReader(rows.columns[column])
     for (let row = from; row < to; row++) {
       if (!isValid(validity, row)) continue
       const tags = distinctBy === null ? null : combinationOf(distinctBy, rows, row)
       const rival = tags !== null ? this.#byTags.get(tags) : this.#best.length < argument ? undefined : this.#best[0]
-      const value = values[row]
+      const rank = sign * numberOf(row)
       // Most rows end here, and never become an object.
-      if (rival !== undefined && (isMax ? value < rival.value : value > rival.value)) continue
+      if (rival !== undefined && rank < rival.rank) continue
       const position = this.#rowCount + row - from
-      const point = { value, timeNs: rows.times[row], position, rows: auxiliary.length > 0 ? rows : null, row }
+      const point = {
+        value: values[row],
+        timeNs: rows.times[row],
+        rank,
+        position,
+        rows: auxiliary.length > 0 ? rows : null,
+        row,
+      }
       if (tags === null) this.#offer(point)
       else if (rival === undefined || this.#compare(point, rival) < 0) this.#byTags.set(tags, point)
     }
@@ -105,4 +116,12 @@ export class RankedReducer implements BucketReducer {
 function combinationOf(distinctBy: readonly number[], { columns }: Rows, row: number): Value {
   if (distinctBy.length === 1) return columns[distinctBy[0]].values[row]
   return distinctBy.map((index) => columns[index].values[row]).join('\0')
+}
+
+/** Reads integers without making a bigint of each. */
+function numberReader({ type, values }: Column): (row: number) => number {
+  if (type !== 'integer' && type !== 'unsigned') return (row) => values[row] as number
+  const halves = halvesOf(values as BigInt64Array)
+  const isSigned = type === 'integer'
+  return (row) => (isSigned ? halves[2 * row + 1] : halves[2 * row + 1] >>> 0) * 2 ** 32 + (halves[2 * row] >>> 0)
 }

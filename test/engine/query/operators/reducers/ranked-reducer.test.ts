@@ -37,3 +37,32 @@ test('top and bottom choose what a sort of all points chooses', () => {
     expect([...finish(reducer.finish()).auxiliary[0].values]).toEqual(expected.map(({ position }) => position))
   }
 })
+
+test.each([
+  [
+    'integer',
+    BigInt64Array.of(-5n, 2n ** 62n, 2n ** 62n + 1n, -(2n ** 62n), -(2n ** 62n) - 1n),
+    [2n ** 62n + 1n, -(2n ** 62n) - 1n],
+  ],
+  ['unsigned', BigUint64Array.of(7n, 2n ** 64n - 2n, 2n ** 64n - 1n, 2n ** 63n, 3n), [2n ** 64n - 1n, 3n]],
+] as const)('%s values that are the same float keep their order', (type, values, expected) => {
+  const rows = {
+    rowCount: 5,
+    times: BigInt64Array.of(1n, 2n, 3n, 4n, 5n),
+    columns: [{ type, values, validity: null }],
+  } as Rows
+  const found = (['top', 'bottom'] as const).map((name) => {
+    const reducer = new GroupReducer({
+      function: name,
+      column: 0,
+      inputType: type,
+      argument: 1,
+      distinctBy: null,
+      keepsTime: true,
+      auxiliary: [],
+    })
+    finish(reducer.push(rows, singleBucket(5, 0n)))
+    return finish(reducer.finish()).column.values[0]
+  })
+  expect(found).toEqual(expected)
+})
