@@ -2,7 +2,7 @@ import { readdir, rename, rm, utimes, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { EngineState } from '../../src/engine/engine-state.js'
+import { Storage } from '../../src/engine/storage/storage.js'
 import { openAt, openTestEngine, type TestEngine } from './open-test-engine.js'
 
 let db: TestEngine
@@ -37,11 +37,10 @@ test('a file that cannot be looked at when the engine starts is not passed over'
 })
 
 test('a file that was missing for a moment when the engine started is no orphan', async () => {
-  const { load } = EngineState.prototype
-  vi.spyOn(EngineState.prototype, 'load').mockImplementationOnce(async function (this: EngineState) {
+  const { findMissing } = Storage.prototype
+  vi.spyOn(Storage.prototype, 'findMissing').mockImplementationOnce(async function (this: Storage, files) {
     await rename(file, `${file}.away`)
-    await load.call(this)
-    await rename(`${file}.away`, file)
+    return await findMissing.call(this, files).finally(() => rename(`${file}.away`, file))
   })
   db = await openAt(db.dataDir, {})
   // Long enough for the search for orphans, which begins at once.

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { EngineState } from '../../src/engine/engine-state.js'
+import { FileCommits } from '../../src/engine/file-commits.js'
 import { HyperbyteError } from '../../src/engine/index.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { Wal } from '../../src/engine/wal/wal.js'
@@ -168,10 +168,10 @@ test('series that are written and flushed again before their drop is recorded st
   const lines = Array.from({ length: 5000 }, (_, host) => `m,host=${host} v=1 1`).join('\n')
   await db.write(lines)
   await db.engine.flush()
-  const { recordInTurn } = EngineState.prototype
+  const { recordInTurn } = FileCommits.prototype
   const { apply } = Registry.prototype
   let flushed: Promise<void> | undefined
-  vi.spyOn(EngineState.prototype, 'recordInTurn').mockImplementationOnce(async function (this: EngineState, ...args) {
+  vi.spyOn(FileCommits.prototype, 'recordInTurn').mockImplementationOnce(async function (this: FileCommits, ...args) {
     await db.write(lines)
     await new Promise<void>((resolve) => {
       vi.spyOn(Registry.prototype, 'apply').mockImplementation(function (this: Registry, changes) {

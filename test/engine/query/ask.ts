@@ -5,6 +5,7 @@ import { JsonEncoder } from '../../../src/daemon/http/encode/json-encoder.js'
 import { HyperbyteError } from '../../../src/engine/domain/errors.js'
 import { QueryShapes } from '../../../src/engine/influxql/query-shapes.js'
 import type { QueryLimits, QueryRequest } from '../../../src/engine/query/catalog.js'
+import type { QueryEvent } from '../../../src/engine/query/result.js'
 import { RunningQueries } from '../../../src/engine/query/running-queries.js'
 import { type QueryStage, runQuery } from '../../../src/engine/run-influxql.js'
 import type { MemoryDatabase } from './memory-database.js'
@@ -52,11 +53,15 @@ export function ask(catalog: MemoryDatabase, text: string, options: AskOptions =
   )
 }
 
-export async function askStage(stage: QueryStage, text: string, options: AskOptions = {}): Promise<string> {
-  const encoder = new JsonEncoder(epochDivisorOf(options.epoch ?? 'ns'))
+export function askStage(stage: QueryStage, text: string, options: AskOptions = {}): Promise<string> {
+  return encodeEvents(runQuery(requestOf(text, options), stage), options.epoch)
+}
+
+export async function encodeEvents(events: AsyncIterable<QueryEvent>, epoch = 'ns'): Promise<string> {
+  const encoder = new JsonEncoder(epochDivisorOf(epoch))
   const pieces: Buffer[] = []
   try {
-    for await (const event of runQuery(requestOf(text, options), stage)) pieces.push(...encoder.encode(event))
+    for await (const event of events) pieces.push(...encoder.encode(event))
   } catch (error) {
     if (!(error instanceof HyperbyteError)) throw error
     return `${JSON.stringify({ error: error.message }).replace(/[<>&]/g, unicodeEscape)}\n`

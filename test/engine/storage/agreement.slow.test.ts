@@ -9,11 +9,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
-import { QueryShapes } from '../../../src/engine/influxql/query-shapes.js'
-import { RunningQueries } from '../../../src/engine/query/running-queries.js'
 import type { PlannedRead } from '../../../src/engine/query/scan.js'
 import { BY_SQL, openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
-import { ask, askStage } from '../query/ask.js'
+import { ask, encodeEvents, requestOf } from '../query/ask.js'
 import { MemoryDatabase } from '../query/memory-database.js'
 
 const STATEMENTS = [
@@ -223,15 +221,10 @@ async function compareAll(db: TestEngine, oracle: MemoryDatabase, statements: re
 }
 
 async function askBoth(db: TestEngine, oracle: MemoryDatabase, text: string): Promise<void> {
-  const stage = {
-    catalog: db.engine.catalog,
-    writer: db.engine,
-    shapes: new QueryShapes(),
-    queries: new RunningQueries(() => 0),
-    randomBytes: (count: number) => new Uint8Array(count),
-  }
   const options = { database: 'db', onPlan: ({ kind }: PlannedRead) => takenWays.add(kind) }
-  expect(roundFloats(await askStage(stage, text, options)), text).toBe(roundFloats(await ask(oracle, text, options)))
+  expect(roundFloats(await encodeEvents(db.engine.query(requestOf(text, options)))), text).toBe(
+    roundFloats(await ask(oracle, text, options)),
+  )
 }
 
 /** Some reach no point, some all of them. */
