@@ -1,4 +1,4 @@
-# Whoever empties a machine waits until the last node that had to move is back.
+# A drain waits until the last evicted node is back.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

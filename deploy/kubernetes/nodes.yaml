@@ -5,7 +5,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: hyperbyte-nodes
-  # All at once: the first node founds the cluster only after it has heard from the others.
+  # All at once: the first node bootstraps the cluster only after it has heard from the others.
   podManagementPolicy: Parallel
   # You restart the pods, see docs/kubernetes.md. A rolling update of parallel pods stops a second pod while one is down.
   updateStrategy:
@@ -24,7 +24,7 @@ spec:
         app.kubernetes.io/name: hyperbyte
         app.kubernetes.io/instance: hyperbyte
     spec:
-      # The variables HYPERBYTE_… that Kubernetes would add for the services are no settings.
+      # The variables HYPERBYTE_… that Kubernetes would add for the services are not options.
       enableServiceLinks: false
       automountServiceAccountToken: false
       # Stopping takes some seconds: the others get the last points, and rows go from memory to files.
@@ -58,7 +58,7 @@ spec:
               value: ":9086"
             - name: HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS
               value: $(POD_NAME).hyperbyte-nodes:9086
-            # The first of the list founds the cluster. More nodes join with the same list.
+            # The first node in the list bootstraps the cluster. More nodes join with the same list.
             - name: HYPERBYTE_CLUSTER_JOIN
               value: hyperbyte-0.hyperbyte-nodes:9086,hyperbyte-1.hyperbyte-nodes:9086,hyperbyte-2.hyperbyte-nodes:9086
             - name: HYPERBYTE_CLUSTER_SECRET
@@ -84,7 +84,7 @@ spec:
               containerPort: 8086
             - name: cluster
               containerPort: 9086
-          # A start reads the log again, which may take minutes after a crash.
+          # A start replays the WAL, which may take minutes after a crash.
           startupProbe:
             httpGet:
               path: /ping

@@ -31,7 +31,7 @@ spec:
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
       schema:
         openAPIV3Schema:
-          description: A hyperbyte database of several nodes, each with all data.
+          description: A HyperbyteDB cluster. Every node has all data.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -55,7 +55,7 @@ spec:
                   maximum: 7
                   default: 3
                 version:
-                  description: Tag of the image. A new one restarts one node after the other.
+                  description: Image tag. A change causes a rolling restart.
                   type: string
                   minLength: 1
                 image:
@@ -67,11 +67,11 @@ spec:
                   required: [size]
                   properties:
                     size:
-                      description: Of the volume of each node, as 20Gi. It can grow when the storage class allows it.
+                      description: Volume size of each node, such as 20Gi. It can grow when the storage class allows it.
                       type: string
                       pattern: ^[1-9][0-9]*(Mi|Gi|Ti)$
                     className:
-                      description: Storage class of the volumes. Only when the cluster is made.
+                      description: Storage class of the volumes. It applies only when the cluster is created.
                       type: string
                       x-kubernetes-validations:
                         - rule: self == oldSelf
@@ -82,7 +82,7 @@ spec:
                     whom the operator works). Without it, the operator makes the secret NAME-secret.
                   type: string
                 resources:
-                  description: Of each node, as in a container. The server uses three quarters of the memory limit.
+                  description: Container resources of each node. The server uses three quarters of the memory limit.
                   type: object
                   properties:
                     requests:
@@ -96,7 +96,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         pattern: ^[0-9]*\.?[0-9]+([KMGTPE]i|[mkMGTPE]|e[0-9]+)?$
                 settings:
-                  description: Of each server, by the names of their variables. A change restarts one pod after the other.
+                  description: Server options, as environment variables. A change causes a rolling restart.
                   type: object
                   maxProperties: 100
                   additionalProperties:
@@ -119,7 +119,7 @@ spec:
                   description: Members of the cluster.
                   type: integer
                 ready:
-                  description: Members that are there and have everything.
+                  description: Members that are up and caught up.
                   type: integer
                 version:
                   type: string

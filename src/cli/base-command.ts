@@ -8,7 +8,7 @@ import { talk } from './talk/talk.js'
 const GROUP = 'GLOBAL'
 
 export const talkFlags = {
-  quiet: Flags.boolean({ char: 'q', helpGroup: GROUP, summary: 'Print only answers, warnings and failures.' }),
+  quiet: Flags.boolean({ char: 'q', helpGroup: GROUP, summary: 'Print only results, warnings and errors.' }),
   verbose: Flags.boolean({
     char: 'v',
     helpGroup: GROUP,
@@ -22,7 +22,7 @@ export const talkFlags = {
   'trace-id': Flags.string({
     helpGroup: GROUP,
     helpValue: 'ID',
-    summary: 'ID of all requests of this run in the server log; failures print it [default: a new one].',
+    summary: 'ID of all requests of this run in the server log; errors print it [default: a new one].',
   }),
   'no-color': Flags.boolean({ helpGroup: GROUP, summary: 'Print no colours, as with NO_COLOR.' }),
 }

@@ -6,7 +6,7 @@ import { askLine } from './ask-line.js'
 import { OperationError } from './failure/operation-error.js'
 
 export const yesFlag = {
-  yes: Flags.boolean({ char: 'y', summary: 'Do it without asking.' }),
+  yes: Flags.boolean({ char: 'y', summary: 'Do not ask for confirmation.' }),
 }
 
 /** Returns when the user agrees, else throws. `what` reads like `drop database "x" with 3 measurements`. */

@@ -19,7 +19,7 @@ export async function runInterruptible<T>(
   const interrupt = (name: NodeJS.Signals) => {
     const signal = name as InterruptingSignal
     if (controller.signal.aborted) process.exit(128 + constants.signals[signal])
-    talk.note('\nstopping; press Ctrl-C again to stop at once')
+    talk.note('\nstopping; press Ctrl-C again to stop immediately')
     controller.abort(new Interruption(signal))
   }
   process.on('SIGINT', interrupt)

@@ -61,7 +61,7 @@ export async function runTop(flags: TopFlags, { isJson }: { readonly isJson: boo
     if (flags.jsonl) return await printDocuments(start, source, recorder, flags.count ?? Number.POSITIVE_INFINITY)
     if (isJson || flags.once || !isScreen()) {
       if (!isJson && !flags.once)
-        process.stderr.write('stdout is not a terminal: printing one picture, as with --once\n')
+        process.stderr.write('stdout is not a terminal: printing one screen, as with --once\n')
       return await printOnce(start, source, recorder, { isJson, isColored: isColored(), isChecked: flags.check })
     }
     if (process.env['INK_SCREEN_READER'] === 'true') return await speak(start, source, recorder)

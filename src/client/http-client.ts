@@ -170,7 +170,7 @@ export class HttpClient implements Target {
     const text = await readText(answer)
     const version = header(answer, 'x-influxdb-version')
     if (isFromTlsPort(text)) throw this.#refusal(answer, text, `${this.#host}/ping`)
-    if (version === null) throw new ClientError('unexpected', `${this.#host} answers, but is not a time-series server`)
+    if (version === null) throw new ClientError('unexpected', `${this.#host} responds, but is not a time-series server`)
     const ownVersion = header(answer, 'x-hyperbyte-version')
     return {
       host: this.#host,
@@ -411,7 +411,11 @@ export class HttpClient implements Target {
         return answer
       } catch (error) {
         const failure = translateFailure(error, host, this.#options.flagPrefix)
-        this.#tell(call, startedMs, { host, status: null, failure: `no answer (${codeOf(error) || failure.message})` })
+        this.#tell(call, startedMs, {
+          host,
+          status: null,
+          failure: `no response (${codeOf(error) || failure.message})`,
+        })
         if (!isNotConnected(error) || tryCount === hosts.length) throw failure
         // Another call may have switched to the next host in the meantime.
         if (this.#hostIndex !== index) continue
@@ -521,6 +525,6 @@ function parseDocument(text: string): unknown {
   try {
     return parseExactJson(text)
   } catch (cause) {
-    throw new ClientError('unexpected', `the answer is not JSON: ${text.slice(0, 80)}`, { cause })
+    throw new ClientError('unexpected', `the response is not JSON: ${text.slice(0, 80)}`, { cause })
   }
 }

@@ -61,7 +61,7 @@ export class RemoteCheckpoint implements Checkpoint {
     const checkpoint = new RemoteCheckpoint(client, document)
     if (wanted === null || wanted === document.node) return checkpoint
     await checkpoint.release()
-    throw new ClientError('conflict', `node ${document.node} answered at ${client.name} in place of node ${wanted}`, {
+    throw new ClientError('conflict', `node ${document.node} responded at ${client.name} instead of node ${wanted}`, {
       hint: 'a load balancer leads to a chosen node only when all nodes are upgraded; give --host the address of the node',
     })
   }

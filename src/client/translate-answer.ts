@@ -29,7 +29,7 @@ export function translateAnswer({ status, body, place }: FailedAnswer): ClientEr
       hint: 'use an address with https://',
     })
   }
-  const text = readErrorText(body) ?? `${place} answered with status ${status}`
+  const text = readErrorText(body) ?? `${place} responded with status ${status}`
   return new ClientError(kindOf(status, text), text, { status })
 }
 

@@ -27,7 +27,7 @@ const SCHEMA_MS_MAX = 60_000
 const ROOM_BYTES_MIN = 64 * 2 ** 20
 
 export const GAVE_UP_FILES =
-  'damaged files went to the folder replaced; their rows are back, except for those that no other node had'
+  'damaged files were moved to the directory replaced; their rows are back, except for those that no other node had'
 
 export interface AdoptionParts {
   readonly id: NodeId
@@ -145,7 +145,7 @@ export class BucketAdoption {
     try {
       if (offer.isIncomplete && !isRefill) throw lostRecordsError(peer.node)
       if (isPartial && (isCorrection || !isStuck(offer, least) || !this.#repair.needs(peer.node))) {
-        throw new HyperbyteError('unavailable', `node ${peer.node} does not have all records yet that this node has`)
+        throw new HyperbyteError('unavailable', `node ${peer.node} has not caught up with this node yet`)
       }
       // A delete that this node applied after the copy would also hide the copied rows that were written after it.
       if (!(await condition.wait(() => appliedIndex() >= offer.appliedIndex, SCHEMA_MS_MAX))) {
@@ -187,7 +187,7 @@ export class BucketAdoption {
     const waiting = [...buckets]
     const adoptNext = async (): Promise<void> => {
       for (let bucket = waiting.shift(); bucket !== undefined; bucket = waiting.shift()) {
-        if (this.#isClosed) throw new HyperbyteError('unavailable', 'this node stops')
+        if (this.#isClosed) throw new HyperbyteError('unavailable', 'this node is shutting down')
         await this.#checkRoom(bucket)
         const read = (file: { readonly id: number }): AsyncIterable<Uint8Array> => this.#read(peer, file.id)
         await this.#parts.replica.buckets.adopt(bucket, { ...source, read })

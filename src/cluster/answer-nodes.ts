@@ -106,7 +106,7 @@ export class NodeAnswers implements NodeRequests {
     if (!areClocksClose(clock, replica.clock)) {
       const ahead = clock > replica.clock ? node : identity.node
       const text = `the clock of node ${ahead} is more than an hour ahead, or was when it last wrote`
-      const wayOut = `set it, and start the node again. After a write it takes part again at ${meetingTimeOf(clock, replica.clock)}`
+      const wayOut = `correct it, and restart the node. If it has written, it can rejoin at ${meetingTimeOf(clock, replica.clock)}`
       throw new HyperbyteError(
         'conflict',
         `${text}: ${wayOut}, or remove it with --force and start it with an empty directory`,

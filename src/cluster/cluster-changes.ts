@@ -18,8 +18,8 @@ const CHANGE_MS_MAX = 5000
 const APPLIED_MS_MAX = 500
 const NODE_COUNT_MAX = 7
 const RETRY_MS = 100
-const MEMBERS_CHANGING = 'the members are changing; try again'
-const TOO_FEW_ANSWERS = 'too few nodes have answered in time: this change may still come'
+const MEMBERS_CHANGING = 'a membership change is in progress; try again'
+const TOO_FEW_ANSWERS = 'too few nodes have answered in time: this change may still be applied'
 
 export interface ClusterChangesParts {
   readonly id: NodeId
@@ -60,7 +60,7 @@ export class ClusterChanges {
     if (!(await condition.wait(() => raft.appliedIndex >= index, CHANGE_MS_MAX))) {
       throw new HyperbyteError(
         'unavailable',
-        'the cluster has decided on this change, but this node does not know it yet',
+        'the cluster has committed this change, but this node has not applied it yet',
       )
     }
     if (fault !== undefined) throw new HyperbyteError(fault.code, fault.message)
@@ -75,7 +75,7 @@ export class ClusterChanges {
     const endMs = nowMs() + CHANGE_MS_MAX
     while (nowMs() < endMs) {
       // A closed condition does not wait, so this loop would spin.
-      if (condition.isClosed) throw new HyperbyteError('unavailable', 'this node stops')
+      if (condition.isClosed) throw new HyperbyteError('unavailable', 'this node is shutting down')
       const { leader } = raft.core
       const peer = leader === null ? null : peerOf(leader)
       const asking = leader === id ? this.propose(data) : peer && this.#ask(peer, data)
@@ -110,7 +110,7 @@ export class ClusterChanges {
     } catch (error) {
       if (isUnsent(error)) return null
       if (error instanceof HyperbyteError) throw error
-      const text = 'the answer of the leader is lost: this change may still come'
+      const text = "the leader's response was lost: this change may still be applied"
       throw new HyperbyteError('unavailable', text, { cause: error })
     }
   }
@@ -154,7 +154,7 @@ export class ClusterChanges {
     }
     const { id, members } = withNewLearner(before)
     if (members.voters.length + members.learners.length > NODE_COUNT_MAX) {
-      throw new HyperbyteError('conflict', `the cluster has ${NODE_COUNT_MAX} nodes already, and takes no more`)
+      throw new HyperbyteError('conflict', `the cluster has ${NODE_COUNT_MAX} nodes already, which is the maximum`)
     }
     await this.#changeMembers({ ...members, tokens: [...tokens, [id, token]] })
     return id
@@ -175,7 +175,7 @@ export class ClusterChanges {
     const present = members.voters.filter(canVote)
     if (present.length < needed) {
       const left = `without node ${node}, ${needed} of ${members.voters.length} nodes are needed`
-      throw new HyperbyteError('conflict', `${left}, and ${present.length} would be there`)
+      throw new HyperbyteError('conflict', `${left}, and ${present.length} would be up`)
     }
     // After one removal, half of the voters still have each quorum write; a second removal needs proof. With two voters, a quorum is both.
     if (before.removed?.length && before.voters.includes(node) && members.voters.length > 2) {

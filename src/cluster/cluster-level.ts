@@ -35,7 +35,7 @@ export class ClusterLevel {
     const command: MetaCommand = { kind: 'raise-level', level, instance: replica.instanceId }
     changes
       .propose(JSON.stringify(command))
-      .catch((error) => onFault('use what the new version brings', error))
+      .catch((error) => onFault('raise the protocol version', error))
       .finally(() => {
         this.#isRaising = false
       })

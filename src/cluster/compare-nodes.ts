@@ -159,9 +159,9 @@ export class NodeComparison {
     for (const source of new Set(sources.values())) {
       const differences = [...sources].filter(([, node]) => node === source).map(([difference]) => difference)
       const peer = peers().find((each) => each?.node === source)
-      if (!peer) throw new HyperbyteError('unavailable', `node ${source} is away`)
+      if (!peer) throw new HyperbyteError('unavailable', `node ${source} is unreachable`)
       for (const difference of differences) {
-        log.warn('other nodes have other points; taking theirs', { from: source, ...describe(difference) })
+        log.warn('this node differs from other nodes; copying their points', { from: source, ...describe(difference) })
       }
       const buckets = new Map(
         differences.map(({ table, bucketStartNs }) => [bucketKey({ table, bucketStartNs }), { table, bucketStartNs }]),
@@ -184,7 +184,10 @@ export class NodeComparison {
     await Promise.all(peers().map(ask))
     const silent = needed.find((node) => !answers.has(node))
     if (silent === undefined) return answers
-    throw new HyperbyteError('conflict', `node ${silent} cannot be compared: it is away, behind, or of another version`)
+    throw new HyperbyteError(
+      'conflict',
+      `node ${silent} cannot be compared: it is unreachable, behind, or runs another version`,
+    )
   }
 }
 

@@ -38,7 +38,7 @@ export class Departures {
       await this.#remove(node, isForced)
     } catch (cause) {
       if (cause instanceof HyperbyteError) throw cause
-      const text = `no answer (${(cause as Error).message}): see whether node ${node} is still there, and try again`
+      const text = `no response (${(cause as Error).message}): check whether node ${node} is still a member, and try again`
       throw new HyperbyteError('unavailable', text, { cause })
     }
   }
@@ -52,7 +52,7 @@ export class Departures {
     if (node === id) return await this.leave()
     const peer = peerOf(node)
     if (peer === null || !isInContact(node)) {
-      throw new HyperbyteError('conflict', `node ${node} is away: what only it has would be lost`)
+      throw new HyperbyteError('conflict', `node ${node} is unreachable: records that only it has would be lost`)
     }
     await client.leave(peer, HAND_OVER_MS_MAX)
   }

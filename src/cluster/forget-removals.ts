@@ -30,7 +30,7 @@ export class Forgetting {
     this.#parts = parts
     this.#forgotMs = parts.nowMs()
     this.#looking = setInterval(() => {
-      this.look().catch((error) => parts.onFault('forget old removals', error))
+      this.look().catch((error) => parts.onFault('discard old removals', error))
     }, LOOK_MS)
   }
 

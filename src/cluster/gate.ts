@@ -11,7 +11,7 @@ const BEHIND_MS_MAX = 10_000
 /** An election takes less than this. */
 const LEADERLESS_MS_MAX = 5000
 const QUORUM_HINT =
-  'ask for less (in the influx shell: consistency quorum), or set cluster.write-consistency-max = "quorum"'
+  'use a lower consistency (in the influx shell: consistency quorum), or set cluster.write-consistency-max = "quorum"'
 /** The strongest level comes first. */
 const CONSISTENCIES = ['all', 'quorum', 'one'] as const
 
@@ -54,9 +54,9 @@ export function joiningError(progress = ''): HyperbyteError {
 }
 
 export function lostRecordsError(node: NodeId): HyperbyteError {
-  const wayOut = 'start nodes that are away, or go on without the rows: hyperbyte debug damage'
+  const wayOut = 'start nodes that are unreachable, or continue without the rows: hyperbyte debug damage'
   const text = `node ${node} has lost records of its WAL, and copies their rows from the other nodes`
-  return new HyperbyteError('unavailable', `${text}. If that does not end, ${wayOut}`)
+  return new HyperbyteError('unavailable', `${text}. If that does not finish, ${wayOut}`)
 }
 
 export class Gate {
@@ -82,7 +82,7 @@ export class Gate {
   noteRemoval(): void {
     if (this.#isRemoved) return
     this.#isRemoved = true
-    const wayOut = 'stop it; to come back, it starts with an empty directory and --join'
+    const wayOut = 'stop it; to rejoin, start it with an empty directory and --join'
     this.#parts.log.warn('this node was removed from the cluster', { node: this.#parts.id, wayOut })
   }
 
@@ -108,7 +108,7 @@ export class Gate {
     if (percent !== null) throw joiningError(`${percent} % copied`)
     // Results would lack the points of the missing records.
     if (exclusion === 'needs-files') {
-      const text = `node ${id} needs files: it looks for a node that has all data`
+      const text = `node ${id} needs files: it is looking for a node that has all data`
       throw new HyperbyteError('unavailable', text)
     }
     if (!members().voters.includes(id)) throw joiningError()
@@ -122,7 +122,7 @@ export class Gate {
     const ms = msWithoutLeader()
     const time = Number.isFinite(ms) ? `for ${Math.round(ms / 1000)} s` : 'since its start'
     const text = `node ${id} has had no leader ${time}, and cluster.stale-max is ${staleMsMax / 1000} s`
-    throw new HyperbyteError('unavailable', `${text}; use another node, or set it to 0 to serve what this one has`)
+    throw new HyperbyteError('unavailable', `${text}; use another node, or set it to 0 to serve this node's data`)
   }
 
   /** A readiness check: throws while this node lags too far behind the nodes in contact. */

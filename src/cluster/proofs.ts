@@ -68,7 +68,7 @@ export class Proofs {
     isOver = true
     if (isSpread) return
     const text = `only ${holders.size} of the ${voters.length} other nodes have all confirmed points yet`
-    throw new HyperbyteError('unavailable', `${text}; try again when their /health/ready answers 200`)
+    throw new HyperbyteError('unavailable', `${text}; try again when their /health/ready returns 200`)
   }
 
   /** Returns the bounds of everything written so far, which a removal that starts now covers. */
@@ -87,19 +87,19 @@ export class Proofs {
     if (state === 'current') return silent
     if (state === 'alone') {
       const { voters } = core.members
-      const text = `${silent.length} of ${voters.length} nodes do not answer, and may have points that no other node has`
-      const wayOut = 'start them, or if they are lost for good, go on with this one: hyperbyte cluster forget'
+      const text = `${silent.length} of ${voters.length} nodes are unreachable, and may have points that no other node has`
+      const wayOut = 'start them, or if they are permanently lost, continue with this one: hyperbyte cluster forget'
       throw new HyperbyteError('unavailable', `${text}; ${wayOut}`)
     }
     const text = `node ${id} still lacks points or changes that other nodes have`
-    throw new HyperbyteError('unavailable', `${text}; ask another node, or try again when /health/ready answers 200`)
+    throw new HyperbyteError('unavailable', `${text}; use another node, or try again when /health/ready returns 200`)
   }
 
   async #prove(goal: CatchUpGoal, purpose: string): Promise<CatchUpOutcome> {
     const { id, core, catchUp } = this.#parts
     const outcome = await catchUp.run(goal)
     if (outcome.state === 'current') return outcome
-    if (this.#parts.condition.isClosed) throw new HyperbyteError('unavailable', 'this node stops')
+    if (this.#parts.condition.isClosed) throw new HyperbyteError('unavailable', 'this node is shutting down')
     if (core.leader === null) throw noLeaderError(purpose, core.members)
     const { voters } = core.members
     const text =

@@ -66,7 +66,7 @@ export class ClusterNode implements Agreement {
   async prepare(options: EngineOptions): Promise<void> {
     const { dataDir, join, log } = this.#options
     if (join.length === 0 && isDataDirectory(dataDir) && !existsSync(raftDirectoryOf(dataDir))) {
-      log.info('making the data of a single node that of the first member of a cluster')
+      log.info("converting a single server's data for the first node of a cluster")
       await becomeMember(options)
     }
   }
@@ -77,7 +77,7 @@ export class ClusterNode implements Agreement {
     const directory = raftDirectoryOf(dataDir)
     if (!existsSync(directory) && join.length > 0 && !replica.isEmpty) {
       const text = `${dataDir} has data, and a node joins with an empty directory`
-      const found = 'to found a cluster with this data, start this node once without --join (cluster.join)'
+      const found = 'to bootstrap a cluster with this data, start this node once without --join (cluster.join)'
       const copy = 'to bring the data into a running cluster: hyperbyte backup, then restore --host'
       throw new HyperbyteError('conflict', text, { hint: `${found}; ${copy}` })
     }
@@ -205,7 +205,7 @@ export class ClusterNode implements Agreement {
     const members = { voters: [FIRST_NODE], learners: [] }
     // Other nodes receive the existing metadata as a snapshot.
     await this.#store!.saveIdentity(identity, new Map(), { index, term: 0, members, data: replica.readState() })
-    this.#options.log.info('founded a cluster', identity)
+    this.#options.log.info('bootstrapped a cluster', identity)
     await this.#begin(replica, identity)
   }
 

@@ -184,7 +184,7 @@ export class RaftRunner {
 
   async #apply(entry: Entry): Promise<void> {
     const { index, term } = entry
-    const error = await this.#repeat('apply a change that the cluster agreed on', () => this.#parts.apply(entry))
+    const error = await this.#repeat('apply a committed Raft entry', () => this.#parts.apply(entry))
     if (error === 'closed') return
     this.#appliedIndex = index
     const proposal = this.#proposals.get(index)
@@ -202,7 +202,7 @@ export class RaftRunner {
   }
 
   async #takeState({ index, data }: Snapshot): Promise<void> {
-    const ended = await this.#repeat('take over the state of the cluster', () => this.#parts.takeState(data, index))
+    const ended = await this.#repeat('install a Raft snapshot', () => this.#parts.takeState(data, index))
     if (ended === 'closed') return
     this.#appliedIndex = index
     this.#appliedBytes = 0

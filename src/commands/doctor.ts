@@ -7,12 +7,12 @@ import { renderFindings } from '../cli/output/render-findings.js'
 import { type Finding, fail, ok, warn } from '../operations/doctor/finding.js'
 
 export default class Doctor extends BaseCommand {
-  static override summary = 'Check whether this machine is fit to run the server'
+  static override summary = 'Check whether this machine is suitable for running the server'
   static override description =
     `Checks Node, kernel, limits, memory, clock, disk, native modules and the port, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file.
 
 EXIT CODES
-  0 fit, perhaps with warnings   8 something has to be changed first`
+  0 suitable, perhaps with warnings   8 something has to be changed first`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --config /etc/hyperbyte/hyperbyte.toml --json',
@@ -59,7 +59,7 @@ async function readPlace(flags: Parameters<typeof readServerConfig>[0]) {
     const { thisMachine } = await import('../config/this-machine.js')
     const machine = thisMachine()
     return {
-      finding: fail('configuration', faults[0], 'hyperbyte config check lists every fault'),
+      finding: fail('configuration', faults[0], 'hyperbyte config check lists every error'),
       dataDir: flags['data-dir'] === undefined ? OPTIONS['data.dir'].default(machine) : String(flags['data-dir']),
       address: OPTIONS['http.bind-address'].default(machine),
       isSecure: false,

@@ -23,11 +23,11 @@ const timeFlag = Flags.custom<bigint>({ parse: parseTimeFlag, helpValue: 'TIME' 
 export default class Export extends BaseCommand {
   static override summary = 'Export a database to files: line protocol, CSV, JSON lines, Parquet, Excel'
   static override description =
-    `Writes one file for each measurement into --out, or with --partition day one for each measurement and day; "-" is stdout. Files of
-line protocol begin with the directives of \`influx -import\`; other programs read them as comments. \`import\` makes the same points of
-the files again, in every format but xlsx. For CSV and JSON lines a file beside them (.cpu.columns.json) keeps tags and types.
+    `Writes one file per measurement into --out, or one per measurement and day with --partition day; "-" is stdout. Line protocol files
+start with the directives of \`influx -import\`, which other programs read as comments. \`import\` reads the files back as the same
+points, in every format except xlsx. For CSV and JSON Lines, a sidecar file (.cpu.columns.json) records tags and types.
 
-For a spreadsheet use --format xlsx: times are dates in UTC, and no text is computed as a formula. A file holds 1,048,575 rows.
+For a spreadsheet, use --format xlsx: times are dates in UTC, and no string is evaluated as a formula. A file holds 1,048,575 rows.
 
 EXIT CODES
   0 done   2 wrong flag   3 done, but line protocol cannot hold some rows   4 server unreachable   5 not allowed
@@ -44,7 +44,7 @@ EXIT CODES
     ...copyConsistencyFlag,
     'all-policies': Flags.boolean({
       exclusive: ['rp'],
-      summary: 'Export all retention policies, each into a directory of its own below --out.',
+      summary: 'Export all retention policies, each into its own directory under --out.',
     }),
     format: Flags.option({ options: EXPORT_FORMATS })({ default: 'line' as const, summary: 'Format of the files.' }),
     start: timeFlag({ summary: 'Only points at or after this time.' }),
@@ -129,7 +129,7 @@ EXIT CODES
         this.trouble(`only the default policy was exported, without the ${which}; --all-policies exports all`)
       }
       if (totals.lostCount > 0) {
-        this.trouble(`${totals.lostCount} rows have a name that line protocol cannot spell`)
+        this.trouble(`${totals.lostCount} rows have a name that line protocol cannot represent`)
         process.exitCode = exitCode('partial')
       }
       return {

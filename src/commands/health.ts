@@ -15,12 +15,12 @@ interface HealthAnswer {
 }
 
 export default class Health extends BaseCommand {
-  static override summary = 'Ask a server whether it accepts writes and queries'
+  static override summary = 'Check that a server accepts writes and queries'
   static override description =
-    `Prints the answer of /health: "pass" when the server accepts writes and queries, else "fail" and the reason.
+    `Prints the response of /health: "pass" when the server accepts writes and queries, else "fail" and the reason.
 
 EXIT CODES
-  0 it accepts writes and queries   4 it does not answer   8 it answers, but refuses some of them`
+  0 it accepts writes and queries   4 it does not respond   8 it responds, but rejects some of them`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --host http://db1:8086 --ready --wait 30s --json',
@@ -28,7 +28,7 @@ EXIT CODES
   static override flags = {
     ...serverFlags,
     ready: Flags.boolean({
-      summary: 'With --wait: wait until the server accepts writes and queries, not only until it answers.',
+      summary: 'With --wait: wait until the server accepts writes and queries, not only until it responds.',
     }),
     wait: waitDurationFlag(),
   }

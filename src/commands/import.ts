@@ -25,10 +25,10 @@ const TABLE_FLAGS = {
   measurement: 'every line names its measurement',
   tags: 'every line names its tags',
   map: 'every line says which values are tags and which are fields',
-  'timestamp-column': 'the time stands at the end of every line',
+  'timestamp-column': 'the timestamp is at the end of every line',
   'timestamp-unit': 'give the unit of the times with --precision',
   'timestamp-format': 'give the unit of the times with --precision',
-  timezone: 'the times are numbers that count from 1970, in UTC',
+  timezone: 'the timestamps are Unix times',
   'decimal-comma': 'numbers have a decimal point there',
   separator: 'commas and spaces separate the parts of a line',
   'header-line': 'line protocol has no header',
@@ -37,9 +37,9 @@ const TABLE_FLAGS = {
   'dedup-column': 'of several lines of one point, the last one is kept',
   duplicates: 'of several lines of one point, the last one is kept',
   'skip-existing': 'a line with a timestamp may be imported twice, and is still one point',
-  missing: 'a line leaves out the fields that have no value',
+  missing: 'a line omits the fields that have no value',
   rows: 'every line is a point',
-  batch: 'lines are sent in requests of some MB',
+  batch: 'lines are sent in requests of a few MB',
   'schema-only': '--dry-run reads and counts without writing',
 } as const
 const LINE_FLAGS = { precision: 'give the unit of the times with --timestamp-unit' } as const
@@ -49,8 +49,8 @@ export default class Import extends BaseCommand {
   static override description =
     `The format comes from the name (.lp, .line, .csv, .tsv, .txt, .json, .jsonl, .parquet, .xlsx; text files may end in .gz) or from --format.
 The columns of a table become fields unless --tags, --map or --timestamp-column say otherwise; --dry-run shows the result. When a table
-is ambiguous, for example with the date 01/02/2024, the import stops and names the flag that decides it. With --resume the same command
-continues after a stop. Importing a file twice changes nothing for points with timestamps.
+is ambiguous, for example with the date 01/02/2024, the import stops and names the flag that resolves it. With --resume, the same command
+resumes after an interruption. Importing a file twice changes nothing for points with timestamps.
 
 EXIT CODES
   0 all imported   1 more points refused than --max-errors allows   2 wrong flag or mapping
@@ -98,7 +98,7 @@ EXIT CODES
     'timestamp-unit': Flags.option({ options: TIME_UNITS })({
       default: 'auto' as const,
       helpGroup: TABLE,
-      summary: 'Unit of times that are numbers; auto finds it from the latest time.',
+      summary: 'Unit of numeric timestamps; auto detects it from the latest one.',
     }),
     'timestamp-format': Flags.string({
       helpGroup: TABLE,
@@ -113,12 +113,12 @@ EXIT CODES
     'decimal-comma': Flags.boolean({
       allowNo: true,
       helpGroup: TABLE,
-      summary: 'Numbers look like 1.234,5, or with --no-decimal-comma like 1,234.5 [default: found from the numbers].',
+      summary: 'Numbers look like 1.234,5, or with --no-decimal-comma like 1,234.5 [default: detected].',
     }),
     separator: Flags.string({
       helpGroup: TABLE,
       helpValue: 'CHAR',
-      summary: 'Character between the cells of a text file; "tab" for a tab [default: found from the file].',
+      summary: 'Cell separator of a text file; "tab" for a tab [default: detected].',
     }),
     'header-line': Flags.integer({
       aliases: ['heading-line'],
@@ -130,8 +130,7 @@ EXIT CODES
     encoding: Flags.string({
       helpGroup: TABLE,
       helpValue: 'NAME',
-      summary:
-        'Encoding of a text file, such as windows-1251 [default: UTF-8, UTF-16 or Windows-1252, found from its bytes].',
+      summary: 'Encoding of a text file, such as windows-1251 [default: UTF-8, UTF-16 or Windows-1252, detected].',
     }),
     sheet: Flags.string({
       helpGroup: TABLE,
@@ -141,14 +140,14 @@ EXIT CODES
     rows: Flags.string({
       helpGroup: TABLE,
       helpValue: 'PATH',
-      summary: 'List in a JSON object that has the rows, such as energy.values [default: found].',
+      summary: 'Array in a JSON object that has the rows, such as energy.values [default: detected].',
     }),
     missing: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
       helpGroup: TABLE,
       helpValue: 'MARK',
-      summary: 'Cell that stands for no value, such as -999; may be repeated.',
+      summary: 'Marker for a missing value, such as -999; may be repeated.',
     }),
     duplicates: Flags.option({ options: ['keep', 'last'] as const })({
       helpGroup: TABLE,
@@ -159,7 +158,7 @@ EXIT CODES
       helpGroup: TABLE,
       helpValue: 'COLUMN',
       exclusive: ['dedup-column'],
-      summary: 'Leave out rows whose value in this column, such as an ID, the target or an earlier file has already.',
+      summary: 'Skip a row if the target or an earlier file already has its value in this column, such as an ID.',
     }),
     'dedup-column': Flags.string({
       helpGroup: TABLE,
@@ -170,14 +169,14 @@ EXIT CODES
       min: 2048,
       helpGroup: TABLE,
       helpValue: 'ROWS',
-      summary: 'Most rows in one request [default: depends on the number of columns].',
+      summary: 'Maximum rows per request [default: depends on the number of columns].',
     }),
     'schema-only': Flags.boolean({
       helpGroup: TABLE,
       summary: 'Print which tag or field each column would become, and stop.',
     }),
     'create-database': Flags.boolean({ summary: 'Create the database if it does not exist.' }),
-    resume: Flags.boolean({ summary: 'Keep the progress in a file beside the first file, and continue from there.' }),
+    resume: Flags.boolean({ summary: 'Save the progress in a file next to the first input, and resume from it.' }),
     ...importFlags,
   }
 
@@ -194,7 +193,7 @@ EXIT CODES
     }
     const [format] = formats
     refuseFlags(isTableFormat(format) ? LINE_FLAGS : TABLE_FLAGS, flags, format)
-    if (flags.rows !== undefined && format !== 'jsonl') refuseFlags({ rows: 'only JSON has lists' }, flags, format)
+    if (flags.rows !== undefined && format !== 'jsonl') refuseFlags({ rows: 'only JSON has arrays' }, flags, format)
     if (flags.duplicates === 'keep' && flags['dedup-column'] !== undefined) {
       throw new OperationError('--duplicates keep keeps every row, and --dedup-column only one', {
         exit: 'usage',

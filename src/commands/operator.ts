@@ -5,12 +5,12 @@ import { isColorWanted } from '../cli/output/color.js'
 import { RootCommand } from '../cli/root-command.js'
 
 export default class Operator extends RootCommand {
-  static override summary = 'Run clusters on Kubernetes as resources ask'
+  static override summary = 'Run the Kubernetes operator'
   static override description =
-    `Follows the HyperbyteCluster resources, and creates and changes what they need. New nodes join and surplus ones leave; an upgrade
-restarts one pod after the other, and only while every node has everything. kubectl apply -k deploy/operator starts it in a cluster.
+    `Watches HyperbyteCluster resources and reconciles them. It adds and removes nodes. An upgrade restarts one pod at a time, and only
+while every node is caught up. kubectl apply -k deploy/operator deploys it.
 
-It takes the address of Kubernetes and the rights from the pod in which it runs, else from KUBECONFIG or ~/.kube/config.
+In a pod it uses the service account; elsewhere it uses KUBECONFIG or ~/.kube/config.
 
 EXIT CODES
   0 stopped   1 failed   2 wrong flag`
@@ -21,7 +21,7 @@ EXIT CODES
   static override flags = {
     namespace: Flags.string({
       helpValue: 'NAME',
-      summary: 'Follow the resources of this namespace only [default: all].',
+      summary: 'Watch only this namespace [default: all].',
     }),
     image: Flags.string({
       default: 'hyperbyte',
@@ -42,7 +42,7 @@ EXIT CODES
     const isColored = isColorWanted({ isTerminal, environment: process.env })
     const log = openLog({ level: 'info', format: isTerminal ? 'pretty' : 'json', isColored })
     const stop = new AbortController()
-    const signals = listenForStop((signal) => log.warn('stopped at once by a second signal', { signal }))
+    const signals = listenForStop((signal) => log.warn('stopped immediately by a second signal', { signal }))
     void signals.first.then(() => stop.abort())
     try {
       const { namespace = null, image } = flags

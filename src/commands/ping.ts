@@ -8,11 +8,11 @@ import { withClient } from '../cli/open-client.js'
 import { waitForServer } from '../cli/wait-for-server.js'
 
 export default class Ping extends BaseCommand {
-  static override summary = 'Check that a server answers'
+  static override summary = 'Check that a server responds'
   static override description = `Prints address and version of the server.
 
 EXIT CODES
-  0 it answers   4 it does not`
+  0 it responds   4 it does not`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --host http://db1:8086 --ready --wait 30s',
@@ -21,7 +21,7 @@ EXIT CODES
     ...serverFlags,
     ready: Flags.boolean({ summary: 'Check that it accepts writes and queries, not only that it runs.' }),
     wait: waitDurationFlag(),
-    quiet: Flags.boolean({ char: 'q', summary: 'Print nothing; the exit code is the answer.' }),
+    quiet: Flags.boolean({ char: 'q', summary: 'Print nothing; the exit code is the result.' }),
   }
 
   async run() {
@@ -31,7 +31,7 @@ EXIT CODES
       await waitForServer(client, { isReadyWanted: flags.ready, waitMs: flags.wait })
       const { isHyperbyte: _, ...server } = await client.ping()
       const elapsedMs = Math.round(performance.now() - startedMs)
-      if (!flags.quiet) this.log(`${server.host} answers after ${elapsedMs} ms, version ${server.version}`)
+      if (!flags.quiet) this.log(`${server.host} responded in ${elapsedMs} ms, version ${server.version}`)
       return { schema: 'hyperbyte.ping/1', ...server, elapsed_ms: elapsedMs }
     })
   }

@@ -22,7 +22,7 @@ type Format = (typeof FORMATS)[number]
 
 function copyCutOff(cause: unknown): ClientError {
   const hint = 'run it again with --timeout 0; points that are written twice do no harm'
-  return new ClientError('unreachable', 'no answer within --timeout: the copy is incomplete', { cause, hint })
+  return new ClientError('unreachable', 'no response within --timeout: the copy is incomplete', { cause, hint })
 }
 
 export default class Query extends BaseCommand {
@@ -30,13 +30,13 @@ export default class Query extends BaseCommand {
   static override description = `Prints one table for each series. Several statements are separated by semicolons.
 
 Other formats, for programs and files:
-  csv      name, tags and columns; a new heading when the columns change
-  json     the answer of the server, unchanged
-  jsonl    one row a line: statement, measurement, tags, time, columns
+  csv      name, tags and columns; a new header when the columns change
+  json     the server's response, unchanged
+  jsonl    one row per line: statement, measurement, tags, time, columns
   line     line protocol; for one SELECT of stored fields with GROUP BY *
   parquet  a Parquet file; for one SELECT, and not for a terminal
-  xlsx     an Excel workbook: times are dates, and no text is computed as a formula; 1,048,575 rows a sheet
-All formats but json and parquet print rows while they arrive, so the answer may be of any size. Integers keep all digits. Times in
+  xlsx     an Excel workbook: times are dates, and no string is evaluated as a formula; 1,048,575 rows per sheet
+All formats but json and parquet stream their rows, so the result can have any size. Integers keep all digits. Times in
 line protocol are nanoseconds. A Parquet file has \`time\`, a column for each tag of GROUP BY, and one for each selected column.
 
 EXIT CODES
@@ -62,23 +62,23 @@ EXIT CODES
     execute: Flags.string({ char: 'e', helpValue: 'TEXT', summary: 'The statements; the same as the argument.' }),
     file: Flags.string({ char: 'f', helpValue: 'FILE', summary: 'Read the statements from a file.' }),
     explain: Flags.boolean({ summary: 'Show how the server would run a SELECT, and do not run it.' }),
-    format: Flags.option({ options: FORMATS })({ default: 'table' as const, summary: 'How to print the answer.' }),
+    format: Flags.option({ options: FORMATS })({ default: 'table' as const, summary: 'Output format.' }),
     out: Flags.string({
       char: 'o',
       default: '-',
       helpValue: 'FILE|-',
-      summary: 'Write to this file, or to stdout. The file gets its name when the answer is complete.',
+      summary: 'Write to this file, or to stdout. The file appears when the result is complete.',
     }),
     'max-rows': Flags.integer({
       min: 1,
       helpValue: 'NUMBER',
       summary:
-        'Stop after this many rows, counted over all statements, and end the query on the server; exit code 3 when there are more.',
+        'Stop after this many rows, counted over all statements, and cancel the query on the server; exit code 3 when there are more.',
     }),
     epoch: Flags.option({ options: ['rfc3339', 'ns', 'u', 'ms', 's', 'm', 'h'] as const })({
       default: 'rfc3339' as const,
       aliases: ['precision'],
-      summary: 'Print times as text (rfc3339), or as numbers in this unit.',
+      summary: 'Print times as strings (rfc3339), or as numbers in this unit.',
     }),
     param: Flags.string({
       multiple: true,

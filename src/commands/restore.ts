@@ -12,11 +12,11 @@ import { progressFlags } from '../cli/progress/progress-reporter.js'
 export default class Restore extends BaseCommand {
   static override summary = 'Restore a backup'
   static override description =
-    `--into DIR restores into a data directory that no server uses. The command copies the files to a folder beside the old data, checks them, moves them into place, and removes the old data last. It replaces the whole directory: to restore one database beside others, use --data-dir or --host.
+    `--into DIR restores into a data directory that no server uses. The command copies the files next to the old data, checks them, moves them into place, and removes the old data last. It replaces the whole directory: to restore one database and keep the others, use --data-dir or --host.
 
 --host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, and removes that set after success. Only --into restores users, because a backup has only hashes of their passwords.
 
-An interrupted restore continues when the same command runs again.
+Run the same command again to resume an interrupted restore.
 
 EXIT CODES
   0 done   2 wrong flags   3 some data was left out: damaged files, rows older than the policy keeps, or users
@@ -35,7 +35,7 @@ EXIT CODES
       default: 'latest',
       helpGroup: 'WHAT',
       helpValue: 'latest|ID',
-      summary: 'The set to restore; with --at, any set of the database that is meant.',
+      summary: 'The set to restore; with --at, any set of the history that you mean.',
     }),
     at: Flags.custom<bigint>({ parse: parseTimeFlag })({
       helpGroup: 'WHAT',
@@ -46,12 +46,12 @@ EXIT CODES
     'to-database': Flags.string({
       helpGroup: 'WHAT',
       helpValue: 'NAME',
-      summary: 'New name of the database; for a single one.',
+      summary: 'New name for the database, if you restore only one.',
     }),
     'to-rp': Flags.string({
       helpGroup: 'WHAT',
       helpValue: 'NAME',
-      summary: 'New name of the retention policy; for a single one.',
+      summary: 'New name for the retention policy, if you restore only one.',
     }),
     into: Flags.string({
       exclusive: ['host', 'data-dir', 'unix-socket'],
@@ -62,7 +62,8 @@ EXIT CODES
     'temp-dir': Flags.string({
       helpGroup: 'WHERE',
       helpValue: 'DIR',
-      summary: "Directory for the files of the set before their rows are written [default: the system's].",
+      summary:
+        "Directory for the set's files while their rows are written [default: the system's temporary directory].",
     }),
     'if-exists': Flags.option({ options: ['fail', 'merge', 'replace'] as const })({
       default: 'fail' as const,
@@ -80,13 +81,12 @@ EXIT CODES
       exclusive: ['into'],
       helpGroup: 'HOW',
       helpValue: 'SHARE',
-      summary: 'Share of the written rows to read back and compare: 10% or 1/10.',
+      summary: 'Fraction of the written rows to read back and compare: 10% or 1/10.',
     }),
     'skip-damaged': Flags.boolean({
       default: false,
       helpGroup: 'HOW',
-      summary:
-        'Go on without files that are damaged in the repository. The result lists them, with their rows and times.',
+      summary: 'Skip files that are damaged in the repository. The result lists them, with their rows and times.',
     }),
     resume: Flags.boolean({
       default: false,

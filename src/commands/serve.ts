@@ -14,7 +14,7 @@ The server creates the data directory if it does not exist, and refuses one with
 configuration file of InfluxDB 1.x (--config influxdb.conf), as far as its keys have a meaning here. It does not read InfluxDB's
 environment variables.
 
-SIGTERM or Ctrl-C stops it cleanly; a second one stops it at once. SIGHUP reads options of scope reload again.
+SIGTERM or Ctrl-C stops it cleanly; a second one stops it immediately. SIGHUP reloads the options that support it.
 
 EXIT CODES
   0 stopped cleanly   1 failed   2 wrong flag or configuration   7 the data directory belongs to another program   9 another process holds the data directory

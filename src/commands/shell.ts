@@ -25,7 +25,7 @@ export default class Shell extends BaseCommand {
 
 EXIT CODES
   0 done   1 a statement failed   2 a command of the shell is wrong   4 server unreachable   5 not allowed
-  6 no such database   9 a server holds the data directory   130 ended with Ctrl-C`
+  6 no such database   9 a server holds the data directory   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf',
     `<%= config.bin %> <%= command.id %> -host db1 -database telegraf -execute 'SELECT last(usage_idle) FROM cpu' -precision rfc3339`,
@@ -40,16 +40,16 @@ EXIT CODES
       defaultHelp: async () => 'none',
       helpGroup: 'CONNECTION',
       helpValue: 'DURATION',
-      summary: 'Longest wait for the server.',
+      summary: 'How long to wait for the server.',
     }),
     execute: Flags.string({ char: 'e', helpValue: 'TEXT', summary: 'Run these statements and exit.' }),
     format: Flags.option({ options: FORMATS })({
       default: SHELL_DEFAULTS.format,
-      summary: 'How to print answers.',
+      summary: 'Output format.',
     }),
     precision: Flags.option({ options: PRECISIONS })({
       default: SHELL_DEFAULTS.precision,
-      summary: 'Unit of times in answers and in inserted points.',
+      summary: 'Unit of times in results and in inserted points.',
     }),
     consistency: Flags.option({ options: CONSISTENCIES })({
       default: SHELL_DEFAULTS.consistency,

@@ -9,7 +9,7 @@ import { VIEW_IDS } from '../tui/model/view-id.js'
 export default class Top extends BaseCommand {
   static override summary = 'Watch a server: traffic, nodes, data, queries, storage, jobs, events, clients'
   static override description =
-    `The keys 1 to 9 and 0 choose one of ten views; ? lists all keys. On a pipe, with TERM=dumb or CI=true it prints one picture and exits.
+    `The keys 1 to 9 and 0 choose one of ten views; ? lists all keys. On a pipe, with TERM=dumb or CI=true it prints one screen and exits.
 
 For an InfluxDB 1.x server only the views 1, 5 and 6 have data.
 
@@ -42,7 +42,7 @@ EXIT CODES
     check: Flags.boolean({
       summary: 'With --once: exit code 8 when the server is not healthy, as debug status --check.',
     }),
-    jsonl: Flags.boolean({ summary: 'Print one JSON document a line for each refresh.', exclusive: ['json'] }),
+    jsonl: Flags.boolean({ summary: 'Print one line of JSON per refresh.', exclusive: ['json'] }),
     count: Flags.integer({
       min: 1,
       dependsOn: ['jsonl'],
@@ -65,7 +65,7 @@ EXIT CODES
       allowNo: true,
       summary: "Use the terminal's alternate screen, so that its text comes back on exit.",
     }),
-    compact: Flags.boolean({ summary: 'Leave out the lines between the parts of the screen.' }),
+    compact: Flags.boolean({ summary: 'Omit the separator lines.' }),
   }
 
   async run() {

@@ -65,7 +65,7 @@ export function describeInput(name: string, { 'bind-address': address, database 
   const at = address === undefined ? '' : ` on ${String(address)}`
   const into = database === undefined ? '' : ` for the database ${JSON.stringify(String(database))}`
   return (
-    `the ${name} input${at}${into} is enabled, but this server has no such input and will not hear its senders; ` +
+    `the ${name} input${at}${into} is enabled, but this server has no such input and will not receive its points; ` +
     'let them write over HTTP, or relay their points with Telegraf'
   )
 }

@@ -378,12 +378,12 @@ function checkCluster(values: ConfigValues, faults: string[]): void {
   const far = [own, told, ...joined].find(({ host }) => !isLoopback(host))
   if (far !== undefined && values['cluster.secret'] === '') {
     faults.push(
-      `${printListenAddress(far)} is not a loopback address: nodes on several machines need cluster.secret, the same on each; openssl rand -hex 32 makes one`,
+      `${printListenAddress(far)} is not a loopback address: nodes on several machines need cluster.secret, the same on each; openssl rand -hex 32 generates one`,
     )
   }
   if (['', '0.0.0.0', '::'].includes(told.host)) {
     faults.push(
-      `${printListenAddress(told)} is no address that other nodes can reach: name one in cluster.advertise-address`,
+      `${printListenAddress(told)} is not an address that other nodes can reach: set one in cluster.advertise-address`,
     )
   }
   if (values['cluster.stale-max'] > 0 && values['cluster.stale-max'] < 5000) {

@@ -51,8 +51,8 @@ function printString(text: string): string {
 }
 
 export const text: OptionParser<string> = {
-  describe: 'text',
-  parse: (raw) => (typeof raw === 'string' ? value(raw) : fault('text in quotes')),
+  describe: 'string',
+  parse: (raw) => (typeof raw === 'string' ? value(raw) : fault('a string in quotes')),
   print: printString,
 }
 
@@ -97,7 +97,7 @@ export const tlsVersion: OptionParser<'TLSv1.2' | 'TLSv1.3'> = {
 }
 
 export function integer(bounds: Bounds): OptionParser<number> {
-  const describe = `whole number, ${bounds.min} to ${bounds.max}`
+  const describe = `integer, ${bounds.min} to ${bounds.max}`
   return {
     describe,
     parse: (raw) => {
@@ -220,7 +220,7 @@ export const optionalAddress: OptionParser<ListenAddress | null> = {
 
 /** Addresses with commas between them; '' = none. */
 export const addressList: OptionParser<readonly ListenAddress[]> = {
-  describe: 'HOST:PORT, several with commas, or empty',
+  describe: 'HOST:PORT, comma-separated, or empty',
   parse: (raw) => {
     const addresses: ListenAddress[] = []
     for (const part of typeof raw === 'string' ? raw.split(',').filter((text) => text.trim() !== '') : [raw]) {
@@ -235,14 +235,14 @@ export const addressList: OptionParser<readonly ListenAddress[]> = {
 
 /** HTTP statuses as InfluxDB's access log selects them: `404`, `40x`, `5xx`. */
 export const statusFilters: OptionParser<readonly string[]> = {
-  describe: 'statuses such as 404, 40x or 5xx: an array, or with commas',
+  describe: 'statuses such as 404, 40x or 5xx: an array, or comma-separated',
   isList: true,
   parse: (raw) => {
     const filters = String(raw)
       .split(/[\s,]+/)
       .filter((filter) => filter !== '')
     const isValid = filters.every((filter) => /^[1-5](?:\d\d|\dx|xx)$/i.test(filter))
-    return isValid ? value(filters) : fault('a list of statuses such as ["404", "5xx"]')
+    return isValid ? value(filters) : fault('an array of statuses such as ["404", "5xx"]')
   },
   print: (filters) => printString(filters.join(',')),
 }

@@ -38,7 +38,7 @@ function wayOf(name: string): string | null {
 
 function refusalByName(name: string): string | null {
   const way = wayOf(name)
-  return way === null ? null : `asks for a protection that the server would not give; remove it: here ${way}`
+  return way === null ? null : `asks for a protection that the server does not provide; remove it: here ${way}`
 }
 
 /** For a variable that begins with `HYPERBYTE` and sets no option. Returns why the server refuses it, or null. */

@@ -31,12 +31,12 @@ export function readCertificate(values: ConfigValues, nowMs: number): ServerCert
   const first = parse('http.https-certificate', path, () => new X509Certificate(cert))
   const endsAtMs = Date.parse(first.validTo)
   if (endsAtMs <= nowMs) {
-    throw fault('http.https-certificate', `the certificate in ${path} ended on ${dayOf(endsAtMs)}; renew it`)
+    throw fault('http.https-certificate', `the certificate in ${path} expired on ${dayOf(endsAtMs)}; renew it`)
   }
   if (!first.checkPrivateKey(parseKey(keyPath, key))) {
     const place = keyPath === path ? 'the same file' : path
     const text = `the key in ${keyPath} does not belong to the first certificate in ${place}`
-    throw fault('http.https-private-key', `${text}; name the key that was made with it`)
+    throw fault('http.https-private-key', `${text}; use the matching key`)
   }
   const secrets = { cert, key, minVersion: values['tls.min-version'] }
   // Finds what is left: a chain with a damaged certificate, a key that is too short.
@@ -77,7 +77,7 @@ function parseKey(path: string, pem: string): KeyObject {
     return parse('http.https-private-key', path, () => createPrivateKey(pem))
   }
   const way = `openssl pkey -in ${path} -out NEW-FILE`
-  throw fault('http.https-private-key', `the key in ${path} has a passphrase; make a file without one: ${way}`)
+  throw fault('http.https-private-key', `the key in ${path} has a passphrase; create a file without one: ${way}`)
 }
 
 function parse<T>(option: string, path: string, run: () => T): T {

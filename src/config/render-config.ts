@@ -42,7 +42,7 @@ export function renderTemplate(machine: Machine): string {
 const TEMPLATE_HEAD = `# Configuration of hyperbyte. Remove the "#" of a line to set the option. \`hyperbyte config check FILE\` checks the file.
 `
 
-const TEMPLATE_PROFILE = `# A profile is a set of tables that wins over the other tables, with --profile NAME or HYPERBYTE_PROFILE:
+const TEMPLATE_PROFILE = `# A profile is a set of tables that overrides the other tables, with --profile NAME or HYPERBYTE_PROFILE:
 #
 # [profile.production.connection]
 # host = "https://db.example.com:8086"
@@ -105,7 +105,7 @@ export function renderManual(): string {
       '`' + environmentName(key) + '`',
       ...(row.flag ? ['`--' + row.flag + '`'] : []),
     ]
-    const notes = [row.text, ...(row.scope === 'reload' ? ['Read again on SIGHUP.'] : [])].join(' ')
+    const notes = [row.text, ...(row.scope === 'reload' ? ['Reloaded on SIGHUP.'] : [])].join(' ')
     const cells = [names.join('<br>'), fallback, row.parser.describe.replaceAll('|', '\\|'), notes]
     lines.push(`| ${cells.join(' | ')} |`)
   }

@@ -62,6 +62,6 @@ function readText(path: string): string {
 export function memoryWarning({ memoryBytes }: Machine, limitBytes: number): string | null {
   if (limitBytes <= memoryBytes) return null
   const [has, plans] = [memoryBytes, limitBytes].map((bytes) => Math.round(bytes / 2 ** 20))
-  const lack = `memory.limit is ${plans}m, but this machine or its control group allows only ${has}m`
+  const lack = `memory.limit is ${plans}m, but this machine or its cgroup allows only ${has}m`
   return `${lack}: the system may kill the server under load. Give it more memory, or lower memory.limit (512m at least)`
 }

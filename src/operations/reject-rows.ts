@@ -17,7 +17,7 @@ export function rejectRows(options: RejectRowsOptions): RefusalHandler {
   const { target, database, retentionPolicy, isCompressed, rejected, signal } = options
   const place = { database, retentionPolicy, precision: 'ns', isCompressed }
   const onUnspelled = (rowCount: number): void => {
-    rejected.addCount('a name that line protocol cannot spell', rowCount)
+    rejected.addCount('a name that line protocol cannot represent', rowCount)
   }
   return {
     onUnspelled,

@@ -27,7 +27,7 @@ export interface NodesAnswer {
 }
 
 export async function askNodes(urls: readonly string[], login: Login): Promise<NodesAnswer> {
-  let best: NodesAnswer = { nodes: null, silence: 'no node runs', url: '' }
+  let best: NodesAnswer = { nodes: null, silence: 'no node is running', url: '' }
   for (const url of urls) {
     try {
       const nodes = await withNode(url, login, async (client) => {
@@ -49,7 +49,7 @@ export async function askNodes(urls: readonly string[], login: Login): Promise<N
 }
 
 function silenceOf(error: unknown, { username, secretName }: Login): string {
-  if (!(error instanceof ClientError) || error.status !== 401) return `no node answers: ${(error as Error).message}`
+  if (!(error instanceof ClientError) || error.status !== 401) return `no node responds: ${(error as Error).message}`
   return `the nodes refuse the password of ${username}: put the right one into secret ${secretName}`
 }
 

@@ -53,8 +53,8 @@ function findAvailable({ nodes, pods, silence }: Observed): Finding {
     return { status: pods.some(isListening) ? 'Unknown' : 'False', reason: 'NoAnswer', message: silence }
   const { leader, write_needs: needed } = nodes
   const present = nodes.nodes.filter(({ state, role }) => state === 'active' && role !== 'learner').length
-  if (present < needed) return no('TooFewNodes', `a write needs ${needed} nodes, ${present} are there`)
-  if (leader === null) return no('NoLeader', 'the nodes elect a leader')
+  if (present < needed) return no('TooFewNodes', `a write needs ${needed} nodes, ${present} are up`)
+  if (leader === null) return no('NoLeader', 'the nodes are electing a leader')
   return { status: 'True', reason: 'TakesWrites', message: `a write needs ${needed} of ${nodes.nodes.length} nodes` }
 }
 
@@ -70,7 +70,7 @@ function findReady(observed: Observed, step: Step | null): Finding {
   if (outdated > 0) return no('Upgrading', withNext(`${size - outdated} of ${size} pods are new`, next))
   if (next !== undefined) return no('NotWhole', next)
   const large = claims.find((claim) => isSmaller(storage.size, storageOf(claim)))
-  if (large === undefined) return { status: 'True', reason: 'AsSpecified', message: 'every node has everything' }
+  if (large === undefined) return { status: 'True', reason: 'AsSpecified', message: 'every node is caught up' }
   return no('StorageCannotShrink', `volumes have ${storageOf(large)}, more than storage.size`)
 }
 

@@ -86,7 +86,7 @@ function removeSurplus({ cluster, nodes }: Observed): Step | null {
   const surplus = (nodes === null ? [] : membersOf(nodes)).filter((member) => placeOf(cluster, member) >= size)
   const [last] = surplus.sort((a, b) => placeOf(cluster, b) - placeOf(cluster, a))
   if (last === undefined || last.state === 'away') return null
-  return { kind: 'remove-node', node: last.id, isForced: false, reason: `the cluster is to have ${size} nodes` }
+  return { kind: 'remove-node', node: last.id, isForced: false, reason: `the cluster should have ${size} nodes` }
 }
 
 /** A node that has left cannot come back with its data. */
@@ -108,7 +108,7 @@ function growClaim({ cluster, claims }: Observed): Step | null {
   // Kubernetes refuses it for a claim that has no volume yet.
   const small = claims.find((claim) => claim.status?.phase === 'Bound' && isSmaller(storageOf(claim), size))
   const name = small?.metadata?.name
-  return name === undefined ? null : { kind: 'grow-claim', name, size, reason: `storage is to have ${size}` }
+  return name === undefined ? null : { kind: 'grow-claim', name, size, reason: `storage should be ${size}` }
 }
 
 /** Followers first, so that the nodes elect a new leader only once. */
@@ -146,12 +146,12 @@ function isFollowed(statefulSet: V1StatefulSet | null): boolean {
 
 /** Why not every node is there with everything, in a sentence; null when all are. */
 export function missingIn({ cluster, statefulSet, pods, nodes, silence }: Observed): string | null {
-  if (!isFollowed(statefulSet)) return 'Kubernetes has not followed the last change yet'
+  if (!isFollowed(statefulSet)) return 'Kubernetes has not applied the last change yet'
   const replicas = statefulSet?.spec?.replicas ?? 0
   for (let place = 0; place < replicas; place++) {
     const name = `${cluster.metadata.name}-${place}`
     const pod = pods.find(({ metadata }) => metadata?.name === name)
-    if (pod === undefined) return `pod ${name} is not there yet`
+    if (pod === undefined) return `pod ${name} does not exist yet`
     const waiting = reasonOfWaiting(pod)
     if (waiting !== null) return `pod ${name} does not start: ${waiting}`
     if (!isPresent(pod)) return `pod ${name} is stopping`
@@ -172,11 +172,11 @@ export function isWhole(member: ClusterMember, nodeCount: number): boolean {
 }
 
 function faultOf({ state, role, version, behind_s: behind, copied_percent: copied }: ClusterMember, nodeCount: number) {
-  if (state === 'away') return 'is away'
+  if (state === 'away') return 'is unreachable'
   if (copied !== undefined) return `is joining: ${copied} % copied`
   if (state !== 'active' || role === 'learner') return 'is joining'
-  if (version === null) return 'does not answer the others'
-  if (nodeCount > 1 && (behind === null || behind > BEHIND_S_MAX)) return 'does not have everything yet'
+  if (version === null) return 'does not respond to the others'
+  if (nodeCount > 1 && (behind === null || behind > BEHIND_S_MAX)) return 'has not caught up yet'
   return null
 }
 
@@ -186,7 +186,7 @@ function reasonOfWaiting({ status }: V1Pod): string | null {
     return [waiting.reason, waiting.message].filter(Boolean).join(': ')
   }
   const unscheduled = status?.conditions?.find(({ type, status }) => type === 'PodScheduled' && status === 'False')
-  return unscheduled === undefined ? null : (unscheduled.message ?? 'no machine takes it')
+  return unscheduled === undefined ? null : (unscheduled.message ?? 'it cannot be scheduled')
 }
 
 function isPresent({ metadata }: V1Pod): boolean {

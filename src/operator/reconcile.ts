@@ -120,7 +120,7 @@ async function takeStep(
       return { reason: 'VolumeDeleted', message: `deleted volume claim ${step.name}` }
     case 'grow-claim':
       await kubernetes.growClaim(namespace, step.name, step.size)
-      return { reason: 'VolumeGrown', message: `asked for ${step.size} in volume claim ${step.name}` }
+      return { reason: 'VolumeGrown', message: `requested ${step.size} in volume claim ${step.name}` }
     case 'restart-pod':
       await kubernetes.deletePod(namespace, step.name, step.uid)
       return { reason: 'PodRestarted', message: `restarted pod ${step.name}` }

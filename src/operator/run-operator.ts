@@ -33,7 +33,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     },
     onFault: (error) => log.warn('could not watch the resources; trying again', { error: messageOf(error) }),
   })
-  log.info('following clusters', { namespace: namespace ?? 'all' })
+  log.info('watching clusters', { namespace: namespace ?? 'all' })
   if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))
   await stopWatching()
   const followers = [...followed.values()]

@@ -73,7 +73,7 @@ describe('what is told', () => {
     expect(await runBin(write('-q'))).toMatchObject({ exit: 0, stdout: '', stderr: '' })
     const { stderr } = await runBin(write('-v'))
     expect(stderr).toMatch(/^POST http:\S+\/write\?db=x&precision=ns 204 in \d+ ms$/m)
-    expect(stderr).toMatch(/^ended with 0 after [\d.]+ s$/m)
+    expect(stderr).toMatch(/^exited with code 0 after [\d.]+ s$/m)
     expect((await runBin(write('-vv'))).stderr).toMatch(/^ {2}trace [\da-f-]{36}$/m)
   })
 
@@ -88,7 +88,7 @@ describe('what is told', () => {
     expect(log).toMatch(/Z \$ hyperbyte write .*--password \(hidden\)/)
     expect(log).toContain('/write?db=x&precision=ns 204')
     expect(log).toContain('no space left on device')
-    expect(log).toMatch(/ended with 11 after/)
+    expect(log).toMatch(/exited with code 11 after/)
   })
 
   test('a failure prints the mark under which the server heard the request', async () => {
@@ -180,7 +180,7 @@ describe('servers', () => {
     const log = path.join(folder, 'late.log')
     const waiting = runBin(['ping', '-H', `http://127.0.0.1:${port}`, '--wait', '60s', '--log-file', log])
     const logged = () => (existsSync(log) ? readFileSync(log, 'utf8') : '')
-    await pollUntil(() => logged().includes('/ping no answer (ECONNREFUSED)'), logged)
+    await pollUntil(() => logged().includes('/ping no response (ECONNREFUSED)'), logged)
     const late = createServer(answer)
     await listen(late, port)
     expect(await waiting).toMatchObject({ exit: 0 })

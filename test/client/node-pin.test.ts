@@ -132,7 +132,7 @@ test('a backup reads its checkpoint from nodes that do not know the header', asy
 
 test('--from-node does not take another node when the nodes do not know the header', async () => {
   const reading = readCheckpoint(await balanceRequests(urls(), true), '1')
-  await expect(reading).rejects.toThrow(/^node 2 answered at \S+ in place of node 1$/)
+  await expect(reading).rejects.toThrow(/^node 2 responded at \S+ instead of node 1$/)
 })
 
 test('--from-node does not find a node at the address of another one', async () => {

@@ -195,7 +195,7 @@ test('a backup has the points of a node that is down, and is refused when they m
     () => `node 2 gives a backup: ${made.stderr}`,
   )
   expect(JSON.parse(made.stdout)).toMatchObject({ silent_nodes: [id] })
-  expect(made.stderr).toContain(`node ${id} did not answer`)
+  expect(made.stderr).toContain(`node ${id} was unreachable`)
   const into = path.join(folder, 'single')
   await runJson('restore', '--repo', repo, '--into', into)
   const single = await serveBin(['--data-dir', into])
@@ -205,7 +205,7 @@ test('a backup has the points of a node that is down, and is refused when they m
 
   await cluster.stop(1, 'SIGKILL')
   const refused = await runHere(['backup', '--repo', repo, '--host', cluster.urlOf(2)])
-  expect([refused.exit, refused.stderr]).toEqual([4, expect.stringContaining('2 of 3 nodes do not answer')])
+  expect([refused.exit, refused.stderr]).toEqual([4, expect.stringContaining('2 of 3 nodes are unreachable')])
   // The way out that it names.
   await cluster.stop(2, 'SIGTERM')
   const directory = ['--data-dir', cluster.directoryOf(2)]

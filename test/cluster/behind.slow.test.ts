@@ -114,7 +114,7 @@ test('a stale answer tells its age, and points stay that the node takes alone af
   const copy = await query(1, admin, 'SELECT v INTO copy FROM m')
   expect((await run(1, 'export', '-d', 'db')).stderr).toMatch('points that are only there are missing')
   const silent = copy.headers.get('x-hyperbyte-silent-nodes')
-  expect(await copy.text()).toMatch(`"level":"warning","text":"no answer from node ${silent}: points that are`)
+  expect(await copy.text()).toMatch(`"level":"warning","text":"no response from node ${silent}: points that are`)
   await heal()
   for (const node of NODES)
     await expect.poll(() => textOf(query(node, admin, 'SELECT v FROM m'))).toMatch('"values":[[7,7]]')

@@ -41,7 +41,7 @@ test('a node leaves with its points on the others, a lost one is replaced, and t
   await expect.poll(async () => (await statusOf(cluster.urlOf(1))).nodes.at(-1)?.state).toBe('away')
   const refused = await runHere(['cluster', 'remove', '4', '--host', cluster.urlOf(1)])
   expect(refused.exit).toBe(7)
-  expect(refused.stderr).toMatch(/node 4 is away for \d+s: records that only it has would be lost/)
+  expect(refused.stderr).toMatch(/node 4 has been unreachable for \d+s: records that only it has would be lost/)
   expect((await runHere(['cluster', 'drain', '4', '--force', '--host', cluster.urlOf(1)])).exit).toBe(0)
   expect((await runHere(['cluster', 'remove', '9', '--host', cluster.urlOf(1)])).exit).toBe(6)
 

@@ -67,7 +67,7 @@ test('a node that has lost a day gets it back from the others, which agree', asy
   await cluster.waitForReady(2)
   expect(await countOf(cluster, 2)).toBe(300)
   await waitForCounts(cluster, [1, 2, 3], 400)
-  expect(cluster.logOf(2)).toContain('other nodes have other points; taking theirs')
+  expect(cluster.logOf(2)).toContain('this node differs from other nodes; copying their points')
   const again = await runHere(['cluster', 'repair', '--host', cluster.urlOf(1)])
   expect(again).toMatchObject({ exit: 0, stdout: 'all nodes have the same points\n' })
 

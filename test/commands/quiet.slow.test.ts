@@ -60,7 +60,7 @@ test('a backup warns when its repository has lost its sets, and not when it is n
 
 test('a backup warns when the server cannot note it', async () => {
   vi.spyOn(database.engine.backups, 'add').mockRejectedValue(new Error('no room'))
-  expect(await backup()).toMatchObject(warned('the database has no note of this backup'))
+  expect(await backup()).toMatchObject(warned('the server could not record this backup'))
 })
 
 test('a prune warns when it removes nothing for lack of --yes', async () => {

@@ -45,7 +45,7 @@ test('SIGHUP takes a renewed certificate; with a bad one the server goes on with
   expect(await ping()).toMatchObject({ exit: 0 })
   writePem('server.pem', Date.now() - 1e9)
   await reload('configuration not changed')
-  expect(server.log()).toMatch(/server.pem ended on .*; renew it/)
+  expect(server.log()).toMatch(/server.pem expired on .*; renew it/)
   expect(await ping()).toMatchObject({ exit: 0 })
   writePem('server.pem')
   await reload('certificate read')

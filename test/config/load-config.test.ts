@@ -187,7 +187,7 @@ test('the status filters of the access log are a TOML array, or a variable with 
   expect(loadConfig(sources({ files: files('["4XX", "503"]') })).values[key]).toEqual(['4XX', '503'])
   const environment = { HYPERBYTE_HTTP_ACCESS_LOG_STATUS_FILTERS: '40x,5xx' }
   expect(loadConfig(sources({ environment })).values[key]).toEqual(['40x', '5xx'])
-  expect(faultsOf({ files: files('["4x4"]') })).toEqual([expect.stringContaining('a list of statuses')])
+  expect(faultsOf({ files: files('["4x4"]') })).toEqual([expect.stringContaining('an array of statuses')])
 })
 
 test('memory defaults fit a small machine', () => {
@@ -268,7 +268,7 @@ test.each([
   [{ HYPERBYTE_CLUSTER_BIND_ADDRESS: '[::1]:1', HYPERBYTE_CLUSTER_JOIN: 'db1:1' }, 'db1:1 is not a loopback address'],
   [
     { HYPERBYTE_CLUSTER_BIND_ADDRESS: ':9086', HYPERBYTE_CLUSTER_SECRET: 's'.repeat(32) },
-    ':9086 is no address that other nodes can reach: name one in cluster.advertise-address',
+    ':9086 is not an address that other nodes can reach: set one in cluster.advertise-address',
   ],
   [{ HYPERBYTE_CLUSTER_SECRET: 'short' }, 'cluster.secret is shorter than 32 bytes'],
   [{ HYPERBYTE_CLUSTER_JOIN: '127.0.0.1:9086' }, 'cluster.join needs cluster.bind-address'],

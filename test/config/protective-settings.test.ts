@@ -81,7 +81,7 @@ test.each([
 test('each enabled input gets a warning of its own, and a disabled one gets none', () => {
   const udp = '[[udp]]\nenabled = true\nbind-address = "127.0.0.1:8089"\ndatabase = "pve"\n[[udp]]\nenabled = false\n'
   expect(load({}, `${udp}[[graphite]]\nenabled = false\n[collectd]\nenabled = true`).warnings).toEqual([
-    'influxdb.conf: the UDP input on 127.0.0.1:8089 for the database "pve" is enabled, but this server has no such input and will not hear its senders; let them write over HTTP, or relay their points with Telegraf',
+    'influxdb.conf: the UDP input on 127.0.0.1:8089 for the database "pve" is enabled, but this server has no such input and will not receive its points; let them write over HTTP, or relay their points with Telegraf',
     expect.stringMatching(/^influxdb.conf: the collectd input is enabled/),
   ])
 })

@@ -75,10 +75,10 @@ test('a fault names the option and the file, and says what to do', () => {
       "private-key: good.pem has no line "-----BEGIN PRIVATE KEY-----"; name the file with the private key here",
       "private-key: there is no file none.key",
       "certificate: der.pem has no line "-----BEGIN CERTIFICATE-----"; the server reads files in PEM format",
-      "private-key: the key in other.key does not belong to the first certificate in good.pem; name the key that was made with it",
-      "private-key: the key in both.pem does not belong to the first certificate in the same file; name the key that was made with it",
-      "certificate: the certificate in ended.pem ended on 2026-02-03; renew it",
-      "private-key: the key in secret.key has a passphrase; make a file without one: openssl pkey -in secret.key -out NEW-FILE",
+      "private-key: the key in other.key does not belong to the first certificate in good.pem; use the matching key",
+      "private-key: the key in both.pem does not belong to the first certificate in the same file; use the matching key",
+      "certificate: the certificate in ended.pem expired on 2026-02-03; renew it",
+      "private-key: the key in secret.key has a passphrase; create a file without one: openssl pkey -in secret.key -out NEW-FILE",
       "certificate: cut.pem is damaged or not usable: error:068000A8:asn1 encoding routines::wrong tag",
     ]
   `)
@@ -93,7 +93,7 @@ test.skipIf(process.getuid?.() === 0)('a file that may not be read says so', () 
 test('a certificate that ends within two weeks is a warning', () => {
   const soon = makeCertificate({ endsAtMs: Date.now() + 13 * DAY_MS })
   const config = configOf('soon.pem', '', { 'soon.pem': soon.cert + soon.key })
-  expect(checkCertificate(config, Date.now()).warnings[0]).toMatch(/soon.pem ends on \d{4}-\d\d-\d\d; renew it/)
+  expect(checkCertificate(config, Date.now()).warnings[0]).toMatch(/soon.pem expires on \d{4}-\d\d-\d\d; renew it/)
   expect(checkCertificate(config, Date.now() - 2 * DAY_MS).warnings).toEqual([])
 })
 

@@ -114,7 +114,7 @@ describe.runIf(isHyperbyteBuilt)('a backup in trouble', () => {
     child.kill('SIGTERM')
     const { exit, stderr } = await ended
     expect(exit).toBe(143)
-    expect(stderr).toContain('it uses what is copied already')
+    expect(stderr).toContain('again to resume')
     expect([namesIn(repo, 'locks'), namesIn(repo, 'tmp')]).toEqual([[], []])
     await expectGoesOn(repo)
   })

@@ -104,7 +104,7 @@ describe.runIf(canMount)('with a full data disk', () => {
   test('a restore ends before it writes, and what it was to replace stays', async () => {
     const into = path.join(disk, 'restored')
     const fresh = await runHere(['restore', '--repo', repo, '--into', into, '-q'])
-    expect([fresh.exit, fresh.stderr]).toEqual([EXIT_CODES['no-space'].code, expect.stringContaining('has room for')])
+    expect([fresh.exit, fresh.stderr]).toEqual([EXIT_CODES['no-space'].code, expect.stringContaining('bytes free')])
     expect(existsSync(into)).toBe(false)
     await server.stop()
     const before = readdirSync(dataDir)

@@ -84,7 +84,7 @@ test('nothing is to do for a cluster that is as it should be', () => {
 
 test('pods of members stay until these have left, and nobody knows while no node answers', () => {
   expect(planReplicas(observe({ size: 1, replicas: 3 }))).toBe(3)
-  expect(planReplicas(observe({ size: 1, replicas: 3, nodes: null, silence: 'no node runs' }))).toBe(3)
+  expect(planReplicas(observe({ size: 1, replicas: 3, nodes: null, silence: 'no node is running' }))).toBe(3)
   expect(planReplicas(observe({ size: 1, replicas: 3, nodes: nodesIn('active', 'active') }))).toBe(2)
 })
 

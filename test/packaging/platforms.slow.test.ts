@@ -30,5 +30,5 @@ test('other commands warn of an unsupported platform, and run', async () => {
 
 test('serve warns that macOS does not sync', async () => {
   const { stderr } = await runBin(['serve', '--bind', 'no address'], on({ platform: 'darwin' }))
-  expect(stderr).toMatch(/^warning: on macOS a loss of power can lose acknowledged writes/)
+  expect(stderr).toMatch(/^warning: on macOS a power loss can lose acknowledged writes/)
 })

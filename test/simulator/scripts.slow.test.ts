@@ -249,5 +249,5 @@ test('a node stops at once while a statement waits for a leader', async () => {
   other.crash()
   await cluster.wait(5)
   cluster.time.after(200, () => last.stop(() => {}))
-  await expect(cluster.change(last, DROP)).rejects.toThrow('this node stops')
+  await expect(cluster.change(last, DROP)).rejects.toThrow('this node is shutting down')
 })

@@ -251,7 +251,7 @@ class Run {
     const missing = [...new Set(names.flat())]
     if (missing.length === 0) return
     const who = missing.length === 1 ? `the user ${missing[0]}` : `${missing.length} users`
-    this.#options.reporter.warn(`the target lacks ${who} of the source; --users creates them with their rights`)
+    this.#options.reporter.warn(`the target lacks ${who} of the source; --users creates them with their privileges`)
   }
 }
 

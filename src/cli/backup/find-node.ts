@@ -24,7 +24,7 @@ export async function findNodes(clients: readonly HttpClient[], asked: string): 
     const place = await readPlace(client)
     if (place instanceof ClientError) {
       faults.push(place)
-      others.push(`${client.name} does not say: ${place.message}`)
+      others.push(`${client.name} does not report its role: ${place.message}`)
     } else if (isAsked(asked, place))
       found.push(place.node === SINGLE_NODE.node ? client : client.stayWithNode(place.node))
     else {
@@ -47,7 +47,7 @@ export function isAsked(asked: string, { node, leader }: NodePlace): boolean {
   if (asked === 'follower') return leader !== null && node !== leader
   if (/^\d+$/.test(asked)) return Number(asked) === node
   throw new BackupError('usage', `--from-node ${asked} names no node`, {
-    hint: '--from-node leader, follower or a number of hyperbyte cluster status',
+    hint: '--from-node leader, follower or a node ID from hyperbyte cluster status',
   })
 }
 

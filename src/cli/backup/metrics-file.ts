@@ -25,12 +25,12 @@ export interface BackupFigures {
 const PREFIX = 'hyperbyte_backup_'
 
 const HELP: Readonly<Record<string, string>> = {
-  last_attempt_timestamp_seconds: 'When the last backup ended, with or without success.',
+  last_attempt_timestamp_seconds: 'When the last backup ended, successfully or not.',
   last_exit_code: 'Exit code of the last backup; 0 = success.',
   last_success_timestamp_seconds: 'When the last successful backup ended.',
   last_full_timestamp_seconds: 'When the last successful full backup ended.',
   last_failure_timestamp_seconds: 'When the last failed backup ended.',
-  last_set_timestamp_seconds: 'The time of the data in the last successful set.',
+  last_set_timestamp_seconds: 'Snapshot time of the last successful set.',
   duration_seconds: 'How long the last successful backup took.',
   size_bytes: 'Bytes of all data in the last successful set.',
   added_bytes: 'Bytes that the last successful backup added to the repository.',

@@ -30,7 +30,7 @@ export async function withBackupSource<T>(
 ): Promise<T> {
   const { 'data-dir': dataDir, 'from-node': node } = flags
   if (dataDir !== undefined) {
-    if (node !== undefined && !isAsked(node, SINGLE_NODE)) throw noSuchNode(node, `${dataDir} is that of a single node`)
+    if (node !== undefined && !isAsked(node, SINGLE_NODE)) throw noSuchNode(node, `${dataDir} belongs to a single node`)
     return await withDirectory(dataDir, ({ engine }) =>
       run({
         openCheckpoint: () => engine.checkpoint(),
@@ -57,7 +57,7 @@ async function sourceOf(clients: readonly HttpClient[]): Promise<BackupSource> {
           return await RemoteCheckpoint.open(client)
         } catch (error) {
           if (!(error instanceof ClientError) || error.kind !== 'unreachable') throw error
-          talk.trouble(`warning: ${client.name} gives no backup, asking ${next.name}: ${error.message}`)
+          talk.trouble(`warning: ${client.name} cannot be backed up, trying ${next.name}: ${error.message}`)
           client = next
         }
       }

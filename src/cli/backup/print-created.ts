@@ -24,7 +24,7 @@ export function describeCreated({ created, pruned }: Created, flags: PrintFlags)
     `  WAL          ${formatBytes(newLogBytes)}   (${log.records} records, through ${log.lastSequence})`,
     `  parquet      new ${newFiles} of ${files.length} files   ${formatBytes(newFileBytes)} of ${formatBytes(allBytes)}`,
     isDryRun
-      ? `would write ${formatBytes(manifest.added.bytes)} before packing`
+      ? `would write ${formatBytes(manifest.added.bytes)} before compression`
       : `done in ${formatSeconds(elapsedMs / 1000)} · ${formatBytes(manifest.added.bytes)} written · verify: ${verifyText[flags.verify]}`,
   ]
   for (const { path, reason } of manifest.missing ?? []) lines.push(`lacks ${path}, which ${reason}`)

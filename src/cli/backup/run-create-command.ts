@@ -84,7 +84,7 @@ async function create(flags: CreateFlags, program: string): Promise<Created> {
   const progress = ProgressReporter.fromFlags(flags)
   try {
     return await runInterruptible(
-      () => 'run the same command again; it uses what is copied already',
+      () => 'run the same command again to resume',
       async (signal) => {
         const pace = new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal })
         const created = await withBackupSource(flags, async (source) => {
@@ -134,7 +134,7 @@ async function leaveNote(source: BackupSource, { manifest, isFirstSet }: CreateO
     addedByteCount: added.bytes,
   } as const
   const known = await source.noteBackup(note).catch((error: Error) => {
-    pace.warn(`the database has no note of this backup: ${error.message}`)
+    pace.warn(`the server could not record this backup: ${error.message}`)
     return []
   })
   const earlier = known.find((other) => other.repository === note.repository && other.id !== id)

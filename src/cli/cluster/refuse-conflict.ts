@@ -4,5 +4,8 @@ import { OperationError } from '../failure/operation-error.js'
 /** For a request about nodes, which the server refuses when one of them is away. */
 export function refuseConflict(error: unknown): never {
   if (!(error instanceof ClientError) || error.status !== 409) throw error
-  throw new OperationError(error.message, { exit: 'conflict', hint: 'hyperbyte cluster status shows who is there' })
+  throw new OperationError(error.message, {
+    exit: 'conflict',
+    hint: 'hyperbyte cluster status shows which nodes are up',
+  })
 }

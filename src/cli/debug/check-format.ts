@@ -22,7 +22,7 @@ export interface CheckMetric {
 }
 
 export const checkFlags = {
-  check: Flags.boolean({ summary: 'End with 8 when something is wrong.' }),
+  check: Flags.boolean({ summary: 'Exit with code 8 if something is wrong.' }),
   'check-format': Flags.option({ options: ['nagios', 'prometheus'] as const })({
     summary: 'Print for a monitoring system; nagios also uses its own exit codes 0, 1, 2, 3.',
   }),

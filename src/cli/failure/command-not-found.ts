@@ -27,7 +27,7 @@ function wordsOf(id: string, args: readonly string[]): string | null {
 /** `commands`: names such as `backup list`. */
 export function explainUnknownCommand(typed: string, commands: readonly string[]): { message: string; hint: string } {
   if (typed.startsWith('-')) {
-    return { message: `${typed} stands before the command`, hint: `flags follow it: hyperbyte COMMAND ${typed}` }
+    return { message: `${typed} comes before the command`, hint: `flags follow it: hyperbyte COMMAND ${typed}` }
   }
   const addresses = typed.split(' ').filter((word) => /^https?:\/\//.test(word))
   if (/^backfill (run |plan )?https?:/.test(typed)) {

@@ -77,7 +77,7 @@ const HINT_OF_MISSING_DATABASE =
 const HINT_OF_NO_USER = 'the server has no user yet: hyperbyte user create NAME --admin, with its address as --host'
 
 const HINT_OF_TIMEOUT =
-  'ask for less time at once (export: --partition day), or raise coordinator.query-timeout on the server; the time of reading counts'
+  'query a shorter time range (export: --partition day), or raise coordinator.query-timeout on the server; the time spent reading counts too'
 
 const HINT_OF_ENGINE_ERROR: Partial<Record<ErrorCode, string>> = {
   'database-not-found': HINT_OF_MISSING_DATABASE,
@@ -90,12 +90,12 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (NO_QUORUM.test(message)) return `start the nodes that hyperbyte cluster status shows as away; ${WITHOUT_MAJORITY}`
   if (message.includes('create admin user first')) return HINT_OF_NO_USER
   if (message.includes('requires admin privilege')) return 'this needs an admin: give the name of one with --username'
-  if (message === NO_CLUSTER) return 'a cluster begins with hyperbyte serve --cluster HOST:PORT'
+  if (message === NO_CLUSTER) return 'start a cluster with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
   if (message.includes('query-timeout limit exceeded')) return HINT_OF_TIMEOUT
-  if (/ file system is read-only/.test(message)) return 'repair the disk of the server, or mount it again for writing'
-  if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} tells what is wrong`
+  if (/ file system is read-only/.test(message)) return 'repair the disk of the server, or remount it read-write'
+  if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} shows what is wrong`
   if (kind === 'unreachable') return `is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
   return null
 }
@@ -105,7 +105,7 @@ const NEXT = {
   missing: 'list what exists: hyperbyte db list, hyperbyte backup list, ls',
   conflict: 'name another target, or see the flags of the command for an existing one: hyperbyte help errors',
   denied: 'give --username and HYPERBYTE_PASSWORD or --password-file',
-  locked: 'stop the process that holds it, or use --host instead of --data-dir to ask the server',
+  locked: 'stop the process that holds it, or use --host instead of --data-dir to go through the server',
   'no-space': 'free disk space there, then run the same command again',
 } as const satisfies Partial<Record<ExitName, string>>
 
@@ -128,7 +128,7 @@ export function describeFailure(error: unknown): Failure {
     return isSystemError(error.cause) ? { ...failure, isElsewhere: true } : failure
   }
   if (error instanceof Interruption) {
-    const hint = error.resume === null ? null : `to go on: ${error.resume}`
+    const hint = error.resume === null ? null : `to continue: ${error.resume}`
     const exit = error.signal === 'SIGINT' ? 130 : 143
     return { exit, code: 'interrupted', message: error.message, hint, isExpected: true }
   }

@@ -33,7 +33,7 @@ export const FAILURE_CODES = {
   'unknown-command': { exit: 127, meaning: 'there is no such command', next: 'hyperbyte help' },
   unreachable: {
     exit: 'unreachable',
-    meaning: 'no connection, no answer in time, or the server is busy',
+    meaning: 'no connection, no response in time, or the server is busy',
     next: 'hyperbyte ping --ready --wait 30s; several --host name other servers to try',
   },
   unavailable: {
@@ -44,7 +44,7 @@ export const FAILURE_CODES = {
   'no-leader': { exit: 'no-leader', meaning: 'no quorum or no leader', next: SAME_AGAIN },
   denied: {
     exit: 'denied',
-    meaning: 'user, password or token are missing or wrong, or lack a right',
+    meaning: 'user, password or token are missing or wrong, or lack a privilege',
     next: '--username with HYPERBYTE_PASSWORD or --password-file; hyperbyte user grant',
   },
   forbidden: { exit: 'denied', meaning: 'the user may not do this', next: 'hyperbyte user grant' },
@@ -62,7 +62,7 @@ export const FAILURE_CODES = {
   },
   'too-new': { exit: 'conflict', meaning: 'a newer version wrote it', next: 'use that version, or a newer one' },
   unsupported: { exit: 'conflict', meaning: 'a newer version wrote it', next: 'use that version, or a newer one' },
-  mismatch: { exit: 'mismatch', meaning: 'a check answered "no"', next: 'see the list of the check' },
+  mismatch: { exit: 'mismatch', meaning: 'a check failed', next: 'see the output of the check' },
   damaged: {
     exit: 'mismatch',
     meaning: 'stored bytes have changed since they were written',
@@ -95,13 +95,13 @@ export const FAILURE_CODES = {
   },
   rejected: {
     exit: 'failed',
-    meaning: 'the server refuses the request, and would again',
+    meaning: 'the server rejects the request, and a retry would not help',
     next: 'correct the statement or the lines',
   },
   invalid: { exit: 'failed', meaning: 'a statement or a line is wrong', next: 'correct the statement or the lines' },
   'body-too-large': {
     exit: 'failed',
-    meaning: 'one request is too long',
+    meaning: 'one request is too large',
     next: 'use a smaller --batch; see http.max-body-size',
   },
   'query-timeout': {
@@ -114,17 +114,21 @@ export const FAILURE_CODES = {
     meaning: 'too few nodes of the cluster have confirmed a write',
     next: 'check the other nodes; writing the same points again does no harm',
   },
-  'query-interrupted': { exit: 'failed', meaning: 'somebody ended the query', next: SAME_AGAIN },
+  'query-interrupted': { exit: 'failed', meaning: 'the query was killed', next: SAME_AGAIN },
   'limit-exceeded': {
     exit: 'failed',
     meaning: 'a limit of the configuration is exceeded',
     next: 'hyperbyte config show',
   },
-  unexpected: { exit: 'failed', meaning: 'the program that answers is no time-series server', next: 'check --host' },
+  unexpected: {
+    exit: 'failed',
+    meaning: 'the program at this address is not a time-series server',
+    next: 'check --host',
+  },
   failed: { exit: 'failed', meaning: 'any other failure', next: 'the first line says what failed; -vv prints more' },
   internal: {
     exit: 'failed',
-    meaning: 'a fault in the program',
-    next: 'report it with a file of hyperbyte debug bundle',
+    meaning: 'a bug in the program',
+    next: 'report it with the output of hyperbyte debug bundle',
   },
 } as const satisfies Record<FailureCode, FailureText>

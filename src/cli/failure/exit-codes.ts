@@ -5,14 +5,14 @@
 
 export const EXIT_CODES = {
   ok: { code: 0, text: 'done, nothing skipped' },
-  failed: { code: 1, text: 'any failure without a number of its own' },
+  failed: { code: 1, text: 'any other failure' },
   usage: { code: 2, text: 'wrong flag, argument or configuration file' },
   partial: { code: 3, text: 'finished, but something was skipped, rejected or unreadable' },
   unreachable: { code: 4, text: 'cannot connect, or timed out' },
-  denied: { code: 5, text: 'credentials missing, wrong, or not enough' },
+  denied: { code: 5, text: 'credentials missing, wrong, or without the privilege' },
   missing: { code: 6, text: 'database, backup set, node or file does not exist' },
   conflict: { code: 7, text: 'target exists or is not empty; type conflict; source changed under the plan' },
-  mismatch: { code: 8, text: 'a check answered "no"' },
+  mismatch: { code: 8, text: 'a check failed' },
   locked: { code: 9, text: 'another process holds the data directory, repository or job' },
   'no-leader': { code: 10, text: 'no quorum or no leader; try again later' },
   'no-space': { code: 11, text: 'disk full on either side' },

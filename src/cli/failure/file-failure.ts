@@ -20,14 +20,15 @@ const REASONS: ReadonlyMap<string, Reason> = new Map<string, Reason>([
   ['EACCES', { exit: 'failed', text: 'this user may not do that' }],
   ['EPERM', { exit: 'failed', text: 'this user may not do that' }],
   ['ENOSPC', { exit: 'no-space', text: 'no space left on device' }],
-  ['EDQUOT', { exit: 'no-space', text: 'the quota of this user is used up' }],
+  ['EDQUOT', { exit: 'no-space', text: "the user's disk quota is exceeded" }],
 ])
 
 /** `verb`: read or write. */
 export function fileFailure(verb: 'read' | 'write', path: string, cause: unknown): OperationError {
   const { code, message } = cause as NodeJS.ErrnoException
   const { exit, text, hint } = REASONS.get(code ?? '') ?? { exit: 'failed' as const, text: null, hint: undefined }
-  const missingHint = verb === 'read' ? `does it exist? ls -ld ${path}` : `make its folder: mkdir -p ${dirname(path)}`
+  const missingHint =
+    verb === 'read' ? `does it exist? ls -ld ${path}` : `create its directory: mkdir -p ${dirname(path)}`
   const advice = hint ?? (exit === 'missing' ? missingHint : undefined)
   return new OperationError(`cannot ${verb} ${path}: ${text ?? message}`, {
     exit,

@@ -28,7 +28,7 @@ export function hostFlag(aliases: string[]) {
     multipleNonGreedy: true,
     helpGroup: GROUP,
     helpValue: 'URL',
-    summary: `Server address, also http://NAME:PASSWORD@HOST:8086 [default: ${HOST_DEFAULT}] [env: HYPERBYTE_HOST]; repeat it to name other servers to try when one cannot be reached.`,
+    summary: `Server address, also http://NAME:PASSWORD@HOST:8086 [default: ${HOST_DEFAULT}] [env: HYPERBYTE_HOST]; repeat it to add fallback servers.`,
   })
 }
 
@@ -64,15 +64,15 @@ export const serverFlags = {
     defaultHelp: async () => '30s',
     helpGroup: GROUP,
     helpValue: 'DURATION',
-    summary: 'Longest wait for the server.',
+    summary: 'How long to wait for the server.',
   }),
   'ca-file': Flags.string({
     aliases: ['ca'],
     helpGroup: GROUP,
     helpValue: 'FILE',
-    summary: 'PEM file of the certificate authority to trust [env: HYPERBYTE_CA_FILE].',
+    summary: 'PEM file of the CA to trust [env: HYPERBYTE_CA_FILE].',
   }),
-  insecure: Flags.boolean({ helpGroup: GROUP, summary: "Do not check the server's certificate." }),
+  insecure: Flags.boolean({ helpGroup: GROUP, summary: "Do not verify the server's certificate." }),
   'unix-socket': Flags.string({ helpGroup: GROUP, helpValue: 'PATH', summary: 'Connect through this socket.' }),
 }
 
@@ -91,7 +91,7 @@ const readConsistencyFlag = Flags.option({
   options: ['one', 'quorum', 'all'] as const,
   helpGroup: GROUP,
   summary:
-    'What a node of a cluster reads: one = what it has, quorum = all that a quorum has confirmed, all = also the rest of all nodes that answer.',
+    "Read consistency in a cluster: one = this node's data, quorum = every write that a quorum has acknowledged, all = also the other writes on all reachable nodes.",
 })
 
 /** For queries of the user; without the flag, the cluster's setting applies. */
@@ -202,7 +202,7 @@ function readAuthority(path: string): string {
   if (text.includes('-----BEGIN CERTIFICATE-----')) return text
   throw new OperationError(`${path} has no certificate in PEM format`, {
     exit: 'usage',
-    hint: `a certificate in DER format becomes one with: openssl x509 -inform der -in ${path} -out ${path}.pem`,
+    hint: `convert a DER certificate with: openssl x509 -inform der -in ${path} -out ${path}.pem`,
   })
 }
 

@@ -7,12 +7,15 @@ import { OperationError } from '../failure/operation-error.js'
 import { type TargetFlagValues, withTarget } from '../open-target.js'
 
 export const grantFlags = {
-  database: Flags.string({ char: 'd', helpValue: 'NAME', summary: 'The database for which the right holds.' }),
+  database: Flags.string({ char: 'd', helpValue: 'NAME', summary: 'Database that the privilege applies to.' }),
   privilege: Flags.option({ options: ['read', 'write', 'all'] as const })({
     default: 'all' as const,
-    summary: 'The right: read, write, or both.',
+    summary: 'The privilege: read, write, or both.',
   }),
-  admin: Flags.boolean({ default: false, summary: 'All rights on all databases, instead of a right on one.' }),
+  admin: Flags.boolean({
+    default: false,
+    summary: 'All privileges on all databases, instead of one privilege on one database.',
+  }),
 }
 
 interface GrantFlagValues extends TargetFlagValues {

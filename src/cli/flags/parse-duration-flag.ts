@@ -17,6 +17,6 @@ export function waitDurationFlag() {
     default: 0,
     defaultHelp: async () => '0s',
     helpValue: 'DURATION',
-    summary: 'Ask again for this long until the server answers.',
+    summary: 'Retry for this long until the server responds.',
   })
 }

@@ -38,14 +38,14 @@ export const sourceFlags = {
     defaultHelp: async () => '60s',
     helpGroup: GROUP,
     helpValue: 'DURATION',
-    summary: 'Longest wait for the source; after it a slice is halved.',
+    summary: 'Timeout for the source; a slice that times out is split in half.',
   }),
   'source-ca-file': Flags.string({
     helpGroup: GROUP,
     helpValue: 'FILE',
-    summary: 'PEM file of the certificate authority to trust for the source.',
+    summary: 'PEM file of the CA to trust for the source.',
   }),
-  'source-insecure': Flags.boolean({ helpGroup: GROUP, summary: "Do not check the source's certificate." }),
+  'source-insecure': Flags.boolean({ helpGroup: GROUP, summary: "Do not verify the source's certificate." }),
 }
 
 /** Limit a backfill to a part of the source. */
@@ -82,13 +82,13 @@ export const paceFlags = {
     default: 5_000_000,
     min: 1000,
     helpValue: 'N',
-    summary: 'Most field values in a slice; larger slices are made shorter.',
+    summary: 'Maximum field values per slice; larger slices are split.',
   }),
   rate: Flags.integer({ min: 1, helpValue: 'VALUES', summary: 'Read at most this many field values per second.' }),
   'max-source-load': Flags.string({
     default: '0',
     helpValue: 'FACTOR',
-    summary: 'Pause while the source answers this many times slower than at the start, for example 2; 0 never pauses.',
+    summary: 'Pause while the source responds this many times slower than at the start, for example 2; 0 never pauses.',
   }),
   'quiet-hours': Flags.string({ helpValue: 'HH:MM-HH:MM', summary: 'Do not read between these local times.' }),
 }

@@ -111,6 +111,6 @@ export function summaryOfFlag(flag: {
   readonly summary?: string
   readonly description?: string
 }): string {
-  if (flag.name === 'json') return 'Print one JSON document instead of text; its key `schema` names its form.'
+  if (flag.name === 'json') return 'Print one JSON document instead of text; its key `schema` names its format.'
   return flag.summary ?? flag.description ?? ''
 }

@@ -68,7 +68,7 @@ function topicPage(
   return page([
     ...pageHead(program, topic, description),
     ...section('SYNOPSIS', [synopsisOf(`${program.bin} ${topic}`)]),
-    ...section('DESCRIPTION', paragraphs(`${description}. Each command has a page of its own.`)),
+    ...section('DESCRIPTION', paragraphs(`${description}. Each command has its own page.`)),
     ...section('COMMANDS', commandLines(commands, program)),
     ...section('SEE ALSO', [seeAlso([''], program)]),
   ])
@@ -92,13 +92,13 @@ function exitLines(): string[] {
   ]
 }
 
-const CONVENTIONS = `The server and its tools. Commands talk to a running server, or with \`--data-dir\` work on the data directory of a stopped one.
+const CONVENTIONS = `The server and its tools. Commands connect to a running server, or with \`--data-dir\` work on the data directory of a stopped one.
 
-Answers go to stdout, everything else to stderr. With \`--json\` a command prints one document; its key \`schema\` names its form.
+Results go to stdout, everything else to stderr. With \`--json\` a command prints one document; its key \`schema\` names its format.
 Times are written 2026-11-01, 2026-11-01T12:00:00Z, 1700000000s (or ms, us, ns), -7d, now-1h; durations 500ms, 30s, 1h30m, 7d;
 sizes 50MiB.
 
-Commands that destroy data first say what would be lost, and do it only with \`--yes\` or after a yes on a terminal.`
+Commands that destroy data first show what would be lost, and need \`--yes\` or a confirmation on a terminal.`
 
 const EXAMPLES = [
   ['Try it out with data that is removed on exit:', '$ hyperbyte serve --dev'],

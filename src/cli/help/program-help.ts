@@ -17,8 +17,8 @@ type FlagsOfHelp = Parameters<CommandHelp['groupFlags']>[0]
 
 const GUIDES = [
   ['help exit-codes', 'What the exit codes mean'],
-  ['help errors', 'What failures mean and what to do about them'],
-  ['help config', 'Where settings come from and which of them wins'],
+  ['help errors', 'What errors mean and what to do about them'],
+  ['help config', 'Where settings come from, and their precedence'],
 ] as const
 
 class CommandPage extends CommandHelp {

@@ -41,7 +41,7 @@ export const VARIABLES: readonly Surrounding[] = [
   { name: 'HYPERBYTE_TOKEN_FILE', meaning: 'A file with the token, instead of --token-file.', isFor: connects },
   {
     name: 'HYPERBYTE_CA_FILE',
-    meaning: 'A file with the certificate authority to trust, instead of --ca-file.',
+    meaning: 'A file with the CA to trust, instead of --ca-file.',
     isFor: withFlag('ca-file'),
   },
   {
@@ -61,18 +61,18 @@ export const VARIABLES: readonly Surrounding[] = [
   {
     name: 'HYPERBYTE_SECTION_KEY',
     meaning:
-      'An option of the configuration, such as HYPERBYTE_HTTP_BIND_ADDRESS. With _FILE at its end, it names a file with the value.',
+      'A configuration option, such as HYPERBYTE_HTTP_BIND_ADDRESS. With the suffix _FILE, it names a file with the value.',
     isFor: isConfigured,
   },
   { name: 'HYPERBYTE_HISTORY_FILE', meaning: 'The file with the history of the shell.', isFor: only('shell') },
-  { name: 'PAGER', meaning: 'The program that shows answers longer than the screen.', isFor: only('shell') },
+  { name: 'PAGER', meaning: 'The pager for results that are longer than the screen.', isFor: only('shell') },
   {
     name: 'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_PROFILE, AWS_REGION, AWS_ENDPOINT_URL',
     meaning: 'Credentials, region and address for a repository in an S3 bucket.',
     isFor: withFlag('repo'),
   },
   { name: 'AWS_CA_BUNDLE', meaning: 'A PEM file with the CAs to trust for S3.', isFor: withFlag('repo') },
-  { name: 'HYPERBYTE_S3_TIMEOUT', meaning: 'How long S3 may be silent; 10s by default.', isFor: withFlag('repo') },
+  { name: 'HYPERBYTE_S3_TIMEOUT', meaning: 'Timeout of S3 requests; 10s by default.', isFor: withFlag('repo') },
   { name: 'NO_COLOR, FORCE_COLOR', meaning: 'Turn colours off, or on also for pipes.', isFor: always },
 ]
 

@@ -239,7 +239,7 @@ async function translateFaults<T>(run: () => Promise<T>): Promise<T> {
     // DuckDB names its errors in the text: `Invalid Input Error: No magic bytes found …`.
     const { message } = cause as Error
     const hint = isDamage(cause)
-      ? 'the file is damaged, cut short or no Parquet file: import another copy of it'
+      ? 'the file is damaged, truncated or not a Parquet file: import another copy of it'
       : isUnsupported(cause)
         ? 'write the file again with Snappy or Zstandard, the default encodings and no encryption'
         : undefined

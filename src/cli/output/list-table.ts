@@ -41,7 +41,7 @@ export const listFlags = {
   'no-header': Flags.boolean({
     default: false,
     helpGroup: 'OUTPUT',
-    summary: 'Leave out the line with the column names.',
+    summary: 'Omit the header line.',
   }),
   wide: Flags.boolean({ default: false, helpGroup: 'OUTPUT', summary: 'Show every column, however wide.' }),
 }

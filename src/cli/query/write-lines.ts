@@ -65,7 +65,7 @@ function notField(name: string): OperationError {
 
 function ambiguous(name: string, stored: ReadonlySet<FieldType>, answered: FieldType): OperationError {
   const types = [...new Set([...stored, answered])]
-  return new OperationError(`the field "${name}" has several types (${types.join(', ')}), but an answer has one`, {
+  return new OperationError(`the field "${name}" has several types (${types.join(', ')}), but a result has one`, {
     exit: 'conflict',
     hint: `select from one measurement at a time, or name the type: "${name}"::${answered}`,
   })

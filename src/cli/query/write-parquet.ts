@@ -58,7 +58,7 @@ async function writeRows(rows: AsyncIterable<PointColumns>, output: ParquetOutpu
   for await (const points of rows) {
     measurement ??= points.measurement
     if (points.measurement !== measurement) {
-      throw new OperationError(`the answer has several measurements, ${measurement} and ${points.measurement}`, {
+      throw new OperationError(`the result has several measurements, ${measurement} and ${points.measurement}`, {
         exit: 'usage',
         hint: 'a Parquet file holds one measurement; select from one, or use hyperbyte export --format parquet --out DIR',
       })

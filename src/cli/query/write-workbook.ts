@@ -16,7 +16,7 @@ const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:Z|[+-]\d\d:\d\
 
 export async function writeWorkbook(target: Target, call: QueryCall, { sink, limit }: Omit<AnswerOutput, 'format'>) {
   const counts = { textNumberCount: 0, cutTimeCount: 0 }
-  const workbook = new Workbook(counts, 'ask for a shorter time range, or add GROUP BY time(…) or --max-rows')
+  const workbook = new Workbook(counts, 'query a shorter time range, or add GROUP BY time(…) or --max-rows')
   let sheetKey: string | null = null
   for await (const { series } of readSeries(target, call, limit)) {
     const { name = null, tags = {}, columns, values = [] } = series

@@ -120,7 +120,7 @@ export class InteractiveShell implements TerminalPorts {
       return
     }
     this.#isEndAsked = isLineEmpty
-    this.#screen.write(isLineEmpty ? '^C\n(press Ctrl-C again or type exit to end the shell)\n' : '^C\n')
+    this.#screen.write(isLineEmpty ? '^C\n(press Ctrl-C again or type exit to quit the shell)\n' : '^C\n')
     this.#pending = []
     this.#readline.write(null, { ctrl: true, name: 'e' })
     this.#readline.write(null, { ctrl: true, name: 'u' })

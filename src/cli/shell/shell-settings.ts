@@ -59,17 +59,17 @@ export const SHELL_HELP = `Usage:
         auth                  prompts for username and password
         use <db_name>         sets current database; use <db_name>.<rp_name> the retention policy as well
         insert <point>        writes a point in line protocol; insert into <rp_name> <point>
-        format <format>       json, csv, column or vertical; \\G after a statement prints this answer vertically
-        precision <format>    unit of times in answers and points: rfc3339, h, m, s, ms, u or ns
+        format <format>       json, csv, column or vertical; \\G after a statement prints this result vertically
+        precision <format>    unit of times in results and points: rfc3339, h, m, s, ms, u or ns
         pretty                toggles indentation of the json format
-        chunked               toggles whether answers come in pieces
-        chunk size <size>     rows in a piece; 0 is the server's default
+        chunked               toggles chunked responses
+        chunk size <size>     rows per chunk; 0 is the server's default
         consistency <level>   any, one, quorum or all
         timing                toggles printing the time that a statement took
         history               shows the lines typed so far
         settings              shows all settings
         clear                 clears the current database or retention policy; type 'clear' for help
-        exit/quit/ctrl+d      ends the shell
+        exit/quit/ctrl+d      quits the shell
 
         show databases        show measurements        show series
         show tag keys         show field keys          show retention policies

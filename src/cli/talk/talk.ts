@@ -40,7 +40,7 @@ export class Talk {
     if (logFile === null && verbosity === 0) return
     const startedMs = performance.now()
     process.once('exit', (code) =>
-      this.detail(1, `ended with ${code} after ${((performance.now() - startedMs) / 1000).toFixed(2)} s`),
+      this.detail(1, `exited with code ${code} after ${((performance.now() - startedMs) / 1000).toFixed(2)} s`),
     )
   }
 

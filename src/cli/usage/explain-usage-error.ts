@@ -71,7 +71,7 @@ function explainMissingArguments(args: readonly Argument[]): string {
 }
 
 function explainSpareArguments(args: readonly string[]): string {
-  return `${args.map((arg) => JSON.stringify(arg)).join(', ')} ${args.length === 1 ? 'is' : 'are'} too much; put text with spaces in quotes`
+  return `${args.map((arg) => JSON.stringify(arg)).join(', ')} ${args.length === 1 ? 'is' : 'are'} unexpected; put an argument with spaces in quotes`
 }
 
 /** `Expected --format=cvs to be one of: table, csv` */

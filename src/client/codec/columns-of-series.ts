@@ -40,5 +40,5 @@ function setValue(target: ColumnBuilder, row: number, value: Exclude<AnswerValue
   else if (target.type === 'boolean' && typeof value === 'boolean') target.booleans[row] = value ? 1 : 0
   else if (target.type === 'string' && typeof value === 'string') target.setString(row, value)
   else if ((target.type === 'integer' || target.type === 'unsigned') && isNumber) target.setBigint(row, BigInt(value))
-  else throw new ClientError('unexpected', `the answer is not as expected: "${target.name}" is no ${target.type}`)
+  else throw new ClientError('unexpected', `unexpected response: "${target.name}" is not of type ${target.type}`)
 }

@@ -63,7 +63,7 @@ export class MsgpackColumnReader {
     for (;;) {
       const { value, done } = this.#run.next()
       if (done === true) return
-      if (value === MORE) throw new ClientError('unreachable', 'the answer stopped in the middle')
+      if (value === MORE) throw new ClientError('unreachable', 'the response is truncated')
       yield value
     }
   }
@@ -174,7 +174,7 @@ export class MsgpackColumnReader {
     for (let count = 0; count < rowCountMax; count++) {
       const start = this.#pos
       try {
-        if (readArrayLength(this) !== columnCount) throw unexpected('a row has another number of values than columns')
+        if (readArrayLength(this) !== columnCount) throw unexpected("a row's value count differs from the column count")
         const timestamp = this.#readTimestamp()
         if (builder.rowCount === builder.rowCapacity) builder.resize(builder.rowCapacity * 4)
         for (let i = 1; i < columnCount; i++) this.#readCell(i, builder.rowCount)
@@ -272,7 +272,7 @@ export class MsgpackColumnReader {
       return
     }
     const byteCount = code >= 0xcc && code <= 0xd3 ? 1 << (code & 3) : 0
-    if (byteCount === 0) throw unexpected(`0x${code.toString(16)} is no integer`)
+    if (byteCount === 0) throw unexpected(`0x${code.toString(16)} is not an integer`)
     if (at + byteCount > this.#bytes.length) throw INCOMPLETE
     const isSigned = code >= 0xd0
     if (byteCount === 8) {
@@ -359,20 +359,20 @@ function readMapLength(reader: MsgpackColumnReader): number {
   const code = readByte(reader)
   if (code >= 0x80 && code <= 0x8f) return code & 0x0f
   if (code === 0xde || code === 0xdf) return readSize(reader, code === 0xde ? 2 : 4)
-  throw unexpected(`0x${code.toString(16)} is no map`)
+  throw unexpected(`0x${code.toString(16)} is not a map`)
 }
 
 function readArrayLength(reader: MsgpackColumnReader): number {
   const code = readByte(reader)
   if (code >= 0x90 && code <= 0x9f) return code & 0x0f
   if (code === 0xdc || code === 0xdd) return readSize(reader, code === 0xdc ? 2 : 4)
-  throw unexpected(`0x${code.toString(16)} is no array`)
+  throw unexpected(`0x${code.toString(16)} is not an array`)
 }
 
 function readText(reader: MsgpackColumnReader): string {
   const code = readByte(reader)
   const isShort = code >= 0xa0 && code <= 0xbf
-  if (!isShort && (code < 0xd9 || code > 0xdb)) throw unexpected(`0x${code.toString(16)} is no text`)
+  if (!isShort && (code < 0xd9 || code > 0xdb)) throw unexpected(`0x${code.toString(16)} is not a string`)
   const length = isShort ? code & 0x1f : readSize(reader, 1 << (code - 0xd9))
   const start = reader.take(length)
   return reader.bytes.toString('utf8', start, start + length)
@@ -422,5 +422,5 @@ function failure(text: string): ClientError {
 }
 
 function unexpected(reason: string): ClientError {
-  return new ClientError('unexpected', `the answer is not as expected: ${reason}`)
+  return new ClientError('unexpected', `unexpected response: ${reason}`)
 }

@@ -18,6 +18,6 @@ function parseAnswer(text: string): QueryAnswer {
   try {
     return parseExactJson(text) as QueryAnswer
   } catch (cause) {
-    throw new ClientError('unexpected', `the answer is not JSON: ${text.slice(0, 80)}`, { cause })
+    throw new ClientError('unexpected', `the response is not JSON: ${text.slice(0, 80)}`, { cause })
   }
 }

@@ -1,11 +1,11 @@
-/** Says when a certificate ends, from two weeks before. */
+/** Says when a certificate expires, from two weeks before. */
 
 const WARNING_MS = 14 * 86_400_000
 
 export const RENEWAL_HINT = 'renew it, then send the server SIGHUP'
 
-/** `ends on 2027-01-31`; null unless that is soon. */
+/** `expires on 2027-01-31`; null unless that is soon. */
 export function describeEnd(endsAtMs: number, nowMs: number): string | null {
   if (endsAtMs - nowMs > WARNING_MS) return null
-  return `${endsAtMs > nowMs ? 'ends' : 'ended'} on ${new Date(endsAtMs).toISOString().slice(0, 10)}`
+  return `${endsAtMs > nowMs ? 'expires' : 'expired'} on ${new Date(endsAtMs).toISOString().slice(0, 10)}`
 }

@@ -16,7 +16,7 @@ export const REFUSAL_CAUSES = {
   unsupported: 'let the client use /write, /api/v2/write or /query',
   tls: "check the client's URL scheme, CA and TLS version",
   storage: 'check the disk: hyperbyte debug health',
-  unavailable: 'most clients retry; if this stays, run hyperbyte debug health',
+  unavailable: 'most clients retry; if this persists, run hyperbyte debug health',
   internal: 'the server log has the stack trace; please report it',
 } as const satisfies Record<string, string>
 

@@ -22,24 +22,24 @@ export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
   const away = nodes.filter(takesPart).filter((node) => node.state === 'away' && !isCutOff(node))
   const reasons = away.map((node): StatusReason => {
     const { id, silent_s: silent, refusal } = node
-    const silence = silent === null ? '' : ` for ${formatSeconds(silent)}`
-    const text = `node ${id} is away${silence}${refusal === undefined ? '' : `: ${refusal}`}`
+    const silence = silent === null ? 'is unreachable' : `has been unreachable for ${formatSeconds(silent)}`
+    const text = `node ${id} ${silence}${refusal === undefined ? '' : `: ${refusal}`}`
     return { code: 'node_away', severity: 'warning', node: id, text, hint: hintOfAway(node, nodes) }
   })
   if (cluster.removed.includes(cluster.node) || nodes.some(({ state }) => state === 'removed')) {
     const text = `node ${cluster.node} was removed from the cluster`
-    const hint = 'stop it; to come back, it starts with an empty directory and --join'
+    const hint = 'stop it; to rejoin, start it with an empty directory and --join'
     return [{ code: 'removed', severity: 'critical', node: cluster.node, text, hint }]
   }
   // An excluded node does not talk to the others, so it takes running nodes for away.
   if (excluded.some(({ node }) => node === cluster.node)) return excluded
   for (const { node, text } of closed) {
-    const hint = `check the firewall and the network before node ${node}, and its cluster.advertise-address`
+    const hint = `check the firewall and the network path to node ${node}, and its cluster.advertise-address`
     reasons.push({ code: 'link_closed', severity: 'warning', node, text, hint })
   }
   for (const { id, copied_percent: copied, state } of membersOf(cluster).filter(takesPart)) {
     if (copied !== undefined) {
-      const hint = 'wait: it takes no writes and queries until it has all data'
+      const hint = 'wait: it accepts no writes or queries until it has all data'
       reasons.push({
         code: 'joining',
         severity: 'warning',
@@ -48,8 +48,8 @@ export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
         hint,
       })
     } else if (state === 'needs-files') {
-      const text = `node ${id} needs files: the logs of the others no longer have what it lacks`
-      const hint = 'it copies them by itself; when that does not begin within a minute, its log says why'
+      const text = `node ${id} needs files: the WALs of the others no longer have the records that it lacks`
+      const hint = 'it copies them automatically; when that does not begin within a minute, its log says why'
       reasons.push({ code: 'needs_files', severity: 'critical', node: id, text, hint })
     }
   }
@@ -71,7 +71,7 @@ function exclusionReasons({ views, nodes }: ClusterDocument): StatusReason[] {
     // An emptied node that has founded its own cluster is number 1 there, whichever number the others know it by.
     const hint =
       nodes.length === 1
-        ? `${replacementHint('NUMBER')}; hyperbyte cluster status on another node shows its number`
+        ? `${replacementHint('NUMBER')}; hyperbyte cluster status on another node shows its ID`
         : replacementHint(node)
     return [{ code: 'excluded', severity: 'critical', node, text: `node ${node} takes no part: ${fault}`, hint }]
   })
@@ -87,16 +87,16 @@ function quorumReasons(
   const present = running.filter(({ state }) => state === 'active').length
   const hasMajority = running.length > voters.length / 2
   const first = voters.some(({ state, refusal }) => state === 'away' && refusal === undefined)
-    ? 'start the nodes that are away'
+    ? 'start the nodes that are unreachable'
     : 'follow the hints for the other nodes'
   const withNodes = hasMajority ? first : `${first}; ${WITHOUT_MAJORITY}`
-  const wayOut = hasClosedLinks ? 'open the links between the nodes' : withNodes
+  const wayOut = hasClosedLinks ? 'restore the network links between the nodes' : withNodes
   if (present < write_needs) {
     const text = `writes need ${write_needs} of ${voters.length} nodes, ${present} in contact`
     return [{ code: 'no_quorum', severity: 'critical', node: 0, text, hint: wayOut }]
   }
   if (leader !== null) return []
-  const hint = hasMajority && !hasClosedLinks ? 'wait some seconds: the nodes elect one' : wayOut
+  const hint = hasMajority && !hasClosedLinks ? 'wait a few seconds: the nodes are electing one' : wayOut
   return [{ code: 'no_leader', severity: 'warning', node: 0, text: 'the cluster has no leader', hint }]
 }
 
@@ -109,8 +109,8 @@ function hintOfAway({ id, address, refusal }: ClusterNodeDocument, nodes: readon
     return `start it with its own directory; if that is lost or was emptied: ${replacementHint(id)}`
   }
   if (refusal?.includes('takes no part')) return replacementHint(id)
-  if (refusal !== undefined) return 'the nodes come together by themselves once that is corrected'
-  return `start it again${address === null ? '' : `, or check the way to ${address}`}`
+  if (refusal !== undefined) return 'the nodes reconnect automatically once that is corrected'
+  return `start it again${address === null ? '' : `, or check the network path to ${address}`}`
 }
 
 /** Each of the nodes has found the same. */
@@ -124,7 +124,7 @@ function differenceReason(views: readonly ClusterNodeView[]): StatusReason {
     severity: 'warning',
     node: 0,
     text: `nodes have different points of ${database}.${retention_policy}.${measurement} on ${day}: ${counts}${more}`,
-    hint: 'say which node is right: hyperbyte cluster repair --node WRONG --from RIGHT',
+    hint: 'choose the correct node: hyperbyte cluster repair --node WRONG --from RIGHT',
   }
 }
 

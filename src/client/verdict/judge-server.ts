@@ -27,7 +27,7 @@ export function judgeServer(
   const ofCluster = cluster === null ? [] : clusterReasons(cluster)
   // What has no other reason: the node has not joined yet, or is behind.
   if (refusal !== null && ofCluster.length === 0) {
-    const hint = 'it tries again by itself'
+    const hint = 'it retries automatically'
     ofCluster.push({ code: 'not_ready', severity: 'critical', node: cluster?.node ?? 0, text: refusal, hint })
   }
   const queries = (server.failed_continuous_queries ?? []).map(readContinuousQuery)

@@ -30,7 +30,7 @@ const FULL_IN_SECONDS_WARNED = 86_400
 const BEHIND_SECONDS_MAX = 10
 
 export const MEMBER_DAMAGE_HINT =
-  'the node gets lost rows from the others by itself; if this stays, run hyperbyte debug damage on that node'
+  'the node gets lost rows from the others automatically; if this persists, run hyperbyte debug damage on that node'
 const ASK_THERE = 'hyperbyte debug status on that node says more'
 
 /** By the name of the probe that fails. */
@@ -97,6 +97,6 @@ export function diskTroubles({ freeBytes, totalBytes, fullInSeconds, flushErrorC
 
 function lagTroubles(seconds: number): Trouble[] {
   if (seconds <= BEHIND_SECONDS_MAX) return []
-  const hint = `it catches up by itself; if this stays, ${ASK_THERE}`
+  const hint = `it catches up automatically; if this persists, ${ASK_THERE}`
   return [{ code: 'node_behind', severity: 'warning', text: `${formatSeconds(seconds)} behind the others`, hint }]
 }

@@ -46,7 +46,7 @@ function engineReasons(server: VerdictFacts): StatusReason[] {
   if (held_shard_groups > 0) {
     const groups =
       held_shard_groups === 1 ? '1 expired shard group is' : `${held_shard_groups} expired shard groups are`
-    const hint = 'if the clock is right: hyperbyte debug retention --accept-clock'
+    const hint = 'if the clock is correct: hyperbyte debug retention --accept-clock'
     add('clock_jumped', 'warning', `the clock has jumped ahead; ${groups} kept for now`, hint)
   }
   const ofDisk = diskTroubles({

@@ -1,7 +1,7 @@
 /** Hints for a cluster that cannot help itself. Several commands give the same ones. */
 
 export const WITHOUT_MAJORITY =
-  'if half of the nodes or more are lost for good, stop one that is left and make a single node of it: hyperbyte cluster forget --data-dir DIR'
+  'if half of the nodes or more are permanently lost, stop a remaining one and turn it into a single server: hyperbyte cluster forget --data-dir DIR'
 
 /** For a node whose directory is of no use to the cluster any more. */
 export function replacementHint(node: number | 'NUMBER'): string {

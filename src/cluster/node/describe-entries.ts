@@ -8,7 +8,7 @@ import type { Entry, Members } from '../raft/messages.js'
 export function describeEntry(entry: Entry): RaftEntryDocument {
   const place = { index: String(entry.index), term: entry.term }
   if (entry.kind === 'members') return { ...place, kind: entry.kind, text: describeMembers(entry.members) }
-  if (entry.kind === 'empty') return { ...place, kind: entry.kind, text: 'a new leader begins' }
+  if (entry.kind === 'empty') return { ...place, kind: entry.kind, text: 'a new leader starts its term' }
   const command = parseJson(entry.data) as MetaCommand
   return { ...place, kind: command.kind, text: namesIn(command).join('.') }
 }

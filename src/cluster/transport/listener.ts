@@ -168,7 +168,7 @@ async function answer(
     case 'GET /view':
       return sendJson(res, 200, await requests.view())
     default:
-      throw new HyperbyteError('invalid', `nodes do not answer ${req.method} ${url.pathname}`)
+      throw new HyperbyteError('invalid', `nodes do not serve ${req.method} ${url.pathname}`)
   }
 }
 
@@ -202,7 +202,7 @@ function readHeaders({ headers }: IncomingMessage): { sender: Sender; to: NodeId
   const level = Number(text('protocol'))
   const version = Number(headers['hyperbyte-version'] ?? level)
   if (!(level <= PROTOCOL_VERSION && version >= OLDEST_VERSION)) {
-    const text = `the asked node speaks versions ${OLDEST_VERSION} to ${PROTOCOL_VERSION} of the cluster's protocol, the asking one ${level}`
+    const text = `the receiving node supports versions ${OLDEST_VERSION} to ${PROTOCOL_VERSION} of the cluster's protocol, the sending one uses ${level}`
     throw new HyperbyteError('unsupported', `${text}: run the same version of hyperbyte on both`)
   }
   const clock = BigInt(text('clock'))
@@ -231,7 +231,7 @@ async function readBody(req: IncomingMessage, byteCountMax = BODY_BYTES_MAX): Pr
   let byteCount = 0
   for await (const piece of req as AsyncIterable<Buffer>) {
     byteCount += piece.length
-    if (byteCount > byteCountMax) throw new HyperbyteError('body-too-large', 'the message is too long')
+    if (byteCount > byteCountMax) throw new HyperbyteError('body-too-large', 'the message is too large')
     pieces.push(piece)
   }
   return Buffer.concat(pieces)

@@ -233,6 +233,6 @@ function readFault(body: Buffer): { code: ErrorCode; message: string } {
   try {
     return JSON.parse(body.toString()) as { code: ErrorCode; message: string }
   } catch {
-    return { code: 'internal', message: 'something that is no node of a cluster answers at this address' }
+    return { code: 'internal', message: 'the program at this address is not a cluster node' }
   }
 }

@@ -52,7 +52,7 @@ export function tlsOfClient({ secret, secondSecret }: Secrets): ConnectionOption
 
 const ONE_SECRET = 'only one of the two nodes has a cluster.secret: set the same on both'
 const TWO_SECRETS = 'the two nodes have different values of cluster.secret: set the same on both'
-const NO_NODE = 'the other end is no node of a cluster; --join takes the address of --cluster, not that of --bind'
+const NO_NODE = 'the other end is not a cluster node; --join takes the address of --cluster, not that of --bind'
 
 /**
  * Each failure has one code on the client and another on the server. Only the suffixes are the same in all versions of OpenSSL:

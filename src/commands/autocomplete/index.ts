@@ -12,7 +12,7 @@ import {
 
 export default class Autocomplete extends BaseCommand {
   static override enableJsonFlag = false
-  static override summary = 'Show how to set up completion with Tab for commands, flags and names'
+  static override summary = 'Show how to set up tab completion for commands, flags and names'
   static override description = `Without an argument the command takes the shell from $SHELL.
 
 EXIT CODES
@@ -23,7 +23,7 @@ EXIT CODES
     'refresh-cache': Flags.boolean({
       char: 'r',
       hidden: true,
-      summary: 'Print nothing: there is no cache, because the shell asks the program on each Tab.',
+      summary: 'Print nothing; completion has no cache to refresh.',
     }),
   }
 

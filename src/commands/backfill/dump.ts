@@ -7,11 +7,10 @@ import { paceFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
 
 export default class BackfillDump extends BaseCommand {
-  static override summary = 'Write a database of an InfluxDB 1.x to files'
+  static override summary = 'Dump an InfluxDB 1.x database to files'
   static override description =
-    `Use it when source and target cannot reach each other. Writes line protocol with gzip, one file for each measurement and shard group,
-and a plan and a journal beside them. The same command continues after a stop. \`backfill load --from-dir\` reads them, and so does
-\`influx -import\`.
+    `Use this when source and target cannot reach each other. It writes gzipped line protocol, one file per measurement and shard group,
+plus a plan and a journal. Run the same command again to resume. Load the files with \`backfill load --from-dir\` or \`influx -import\`.
 
 EXIT CODES
   0 done   2 wrong flag   3 done, but line protocol cannot hold some points   4 source unreachable   5 not allowed

@@ -11,10 +11,10 @@ import { refuseInfluxFiles } from '../../cli/refuse-influx-files.js'
 import { resumeCommand } from '../../cli/resume-command.js'
 
 export default class BackfillLoad extends BaseCommand {
-  static override summary = 'Load a dump or an export of an InfluxDB 1.x'
+  static override summary = 'Load a dump or an InfluxDB 1.x export'
   static override description =
-    `Reads what \`backfill dump\` wrote (--from-dir) or what \`influx_inspect export\` wrote (--from-export, gzip or not, - is
-stdin). Creates databases and policies, and from a dump also continuous queries. With --state the same command continues after a stop.
+    `Reads the output of \`backfill dump\` (--from-dir) or of \`influx_inspect export\` (--from-export, plain or gzipped; - is stdin).
+Creates databases and retention policies, and from a dump also continuous queries. With --state, the same command resumes after an interruption.
 
 EXIT CODES
   0 done   2 wrong flag   3 done, some points were refused   4 target unreachable   5 not allowed   6 no such file
@@ -30,11 +30,11 @@ EXIT CODES
       exactlyOne: ['from-dir', 'from-export'],
       summary: 'Directory of a dump.',
     }),
-    'from-export': Flags.string({ helpValue: 'FILE', summary: 'File of an export; - is stdin.' }),
+    'from-export': Flags.string({ helpValue: 'FILE', summary: 'Export file; - is stdin.' }),
     ...targetFlags,
     host: hostFlag(['to']),
     'to-database': Flags.string({ helpValue: 'NAME', summary: 'Database to write [default: the same name].' }),
-    state: Flags.string({ helpValue: 'FILE', summary: 'Keep the progress in this file, and continue from there.' }),
+    state: Flags.string({ helpValue: 'FILE', summary: 'Save the progress in this file, and resume from it.' }),
     ...importFlags,
   }
 
@@ -81,7 +81,7 @@ async function prepareDump(directory: string, flags: LoadFlags, onWarning: (text
     refuseInfluxFiles(directory, 'missing')
     throw new OperationError(`there is no dump in ${directory}`, {
       exit: 'missing',
-      hint: 'hyperbyte backfill dump --out DIR makes one',
+      hint: 'create one with hyperbyte backfill dump --out DIR',
     })
   }
   const plan = dump.readPlan()

@@ -11,10 +11,10 @@ import { connectionFlagsOf, resumeCommand } from '../../cli/resume-command.js'
 import { type BackfillPlan as Plan, planDocument, sliceCountOf } from '../../operations/backfill/backfill-plan.js'
 
 export default class BackfillPlan extends BaseCommand {
-  static override summary = 'Show what a backfill from an InfluxDB 1.x would copy'
+  static override summary = 'Show what a backfill from InfluxDB 1.x would copy'
   static override description =
-    `Asks the source for policies, shard groups, measurements, fields, continuous queries and users, and estimates the amount
-by counting for some seconds. Writes nothing but the file of --save.
+    `Lists the source's retention policies, shard groups, measurements, fields, continuous queries and users. Estimates the amount of data
+by counting for a few seconds. Writes nothing except the --save file.
 
 EXIT CODES
   0 done   2 wrong flag   4 source unreachable   5 not allowed   6 no such database`

@@ -11,16 +11,16 @@ import { progressFlags } from '../../cli/progress/progress-reporter.js'
 import { TYPE_CHOICES } from '../../operations/backfill/settle-types.js'
 
 export default class BackfillRun extends BaseCommand {
-  static override summary = 'Copy the databases of an InfluxDB 1.x'
+  static override summary = 'Copy databases from InfluxDB 1.x'
   static override description =
-    `Copies every database of the source, or those of --database, with retention policies and continuous queries. Reads
-one measurement and shard group at a time, and smaller slices when the source cannot answer. The progress is kept in --state: the
-same command, run again, continues where the last one stopped, and then copies points that arrived since. You may stop it at any
-time: points that are written twice are still the same points, so nothing is lost or doubled.
+    `Copies all databases of the source, or those in --database, with their retention policies and continuous queries. Reads one
+measurement and shard group at a time, and smaller slices if the source times out. The progress is saved in --state: run the same
+command again to resume, and to copy points that have arrived since. You can interrupt it at any time. Writing a point twice changes
+nothing, so no point is lost or duplicated.
 
 EXIT CODES
   0 done   2 wrong flag   3 done, some points were rejected or left out   4 source or target unreachable   5 not allowed
-  6 no such database   7 source and target seem to be mixed up, or the state belongs to another target   9 the state or the data directory is
+  6 no such database   7 source and target seem to be swapped, or the state belongs to another target   9 the state or the data directory is
   in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --database telegraf --to http://new:8086',
@@ -49,13 +49,17 @@ EXIT CODES
     }),
     yes: Flags.boolean({
       char: 'y',
-      summary: 'Copy also from a server into itself, or from a HyperbyteDB back into an InfluxDB.',
+      summary: 'Allow a copy from a server to itself, or from HyperbyteDB back to InfluxDB.',
     }),
-    state: Flags.string({ default: './hyperbyte-backfill', helpValue: 'DIR', summary: 'Directory for the progress.' }),
+    state: Flags.string({
+      default: './hyperbyte-backfill',
+      helpValue: 'DIR',
+      summary: 'State directory for the progress.',
+    }),
     'on-type-conflict': Flags.option({ options: TYPE_CHOICES })({
       default: 'fail' as const,
       summary:
-        'What to do with a field of several types: leave its measurement out and end with 3, keep the type of each shard group, make numbers float, add a suffix to the names of other types, or skip them.',
+        "How to handle a field with several types: skip its measurement and exit with code 3, keep each shard group's type, convert numbers to float, add a suffix to the other types, or skip them.",
     }),
     'errors-file': Flags.string({
       helpValue: 'FILE',
@@ -64,13 +68,14 @@ EXIT CODES
     ...paceFlags,
     gzip: Flags.boolean({ summary: 'Compress the requests to the target.' }),
     users: Flags.boolean({
-      summary: 'Create the users with their rights and new passwords, and write the passwords to STATE/new-passwords.',
+      summary:
+        'Create the users with their privileges and new passwords, and write the passwords to STATE/new-passwords.',
     }),
     redo: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'MEASUREMENT[@START..END]',
-      summary: 'Copy this measurement, or this span of time of it, again.',
+      summary: 'Copy this measurement, or this time range of it, again.',
     }),
     follow: Flags.boolean({
       exclusive: ['end'],
@@ -80,7 +85,7 @@ EXIT CODES
       default: 30_000,
       defaultHelp: async () => '30s',
       helpValue: 'DURATION',
-      summary: 'With --follow: time between two looks for new points.',
+      summary: 'With --follow: interval between checks for new points.',
     }),
     overlap: Flags.custom<number>({ parse: parseDurationFlag })({
       default: 600_000,

@@ -12,7 +12,7 @@ const WATCH_MS = 2000
 
 export default class BackfillStatus extends BaseCommand {
   static override summary = 'Show the progress of a backfill'
-  static override description = `Reads only the state directory, and asks neither source nor target.
+  static override description = `Reads only the state directory, and contacts neither source nor target.
 
 EXIT CODES
   0 done   2 wrong flag   6 no backfill in that directory`

@@ -18,9 +18,9 @@ import type { Verification } from '../../operations/backfill/verify-backfill.js'
 export default class BackfillVerify extends BaseCommand {
   static override summary = 'Compare source and target of a backfill'
   static override description =
-    `Compares both as they are now: policies, measurements and fields that one of them lacks, and in every slice the times and values
-of every field. Rejected points, and points that arrived since the last run, are differences too; \`backfill run\` with the same
---state copies missing points. --sample 10% reads a tenth of the slices and only counts the values of the others.
+    `Compares the current state of both: missing policies, measurements and fields, and the timestamps and values of every field.
+Rejected points count as differences, and so do points that arrived since the last run. \`backfill run\` with the same --state copies
+missing points. --sample 10% compares the values in a tenth of the slices, and only the counts in the others.
 
 EXIT CODES
   0 no difference   2 wrong flag   4 source or target unreachable   5 not allowed   6 no such backfill or database
@@ -38,7 +38,7 @@ EXIT CODES
     sample: Flags.string({
       default: '100%',
       helpValue: 'P%',
-      summary: 'Share of the slices to compare value by value; in the others only the number of values is compared.',
+      summary: 'Fraction of the slices to compare value by value; the others are compared by count.',
     }),
     start: scopeFlags.start,
     end: scopeFlags.end,

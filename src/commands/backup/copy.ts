@@ -11,7 +11,7 @@ import { runInterruptible } from '../../cli/run-interruptible.js'
 export default class BackupCopy extends BaseCommand {
   static override summary = 'Copy backup sets to another repository'
   static override description =
-    `Copies only blobs that the other repository lacks, and checks each of them. Copies the oldest set first and completes each set before the next; after a stop the same command continues. Skips a damaged set and copies the others. Does not copy pins.
+    `Copies and verifies only the blobs that the target lacks. Copies one set at a time, oldest first; run the same command again to resume. Skips damaged sets. Does not copy pins.
 
 EXIT CODES
   0 done   4 a repository is unreachable   5 not allowed   6 no such repository or set   7 --to holds something else
@@ -54,7 +54,7 @@ EXIT CODES
     const progress = ProgressReporter.fromFlags(flags)
     try {
       const { copied, present, damaged, blobs, bytes } = await runInterruptible(
-        () => 'run the same command again; it uses what is copied already',
+        () => 'run the same command again to resume',
         (signal) =>
           copySets({
             from,

@@ -9,16 +9,16 @@ import { targetFlags } from '../../cli/open-target.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
 
 const EXIT_TEXT = `EXIT CODES
-  0 done   2 wrong flags   3 the set lacks files that the server cannot read   4 server unreachable, or it lacks what other nodes have   5 not allowed   6 no such database, policy, node or repository   7 --repo holds something else
+  0 done   2 wrong flags   3 the set lacks files that the server cannot read   4 server unreachable, or behind the other nodes   5 not allowed   6 no such database, policy, node or repository   7 --repo holds something else
   8 stored bytes differ from what was written; no set was made   9 another process uses the repository or the data directory
   11 repository full`
 
 export default class BackupCreate extends BaseCommand {
   static override summary = 'Copy a consistent snapshot of the database to a repository'
   static override description =
-    `A set holds the database at one moment, while writes go on. The repository stores each file once, so a backup copies only new files, but every set restores alone. On the machine of the server the command reads the files itself, at a low priority. An interrupted backup leaves no set; the same command, run again, uses what is copied already.
+    `A set is a consistent snapshot, taken while writes continue. The repository stores each file once, so a backup copies only new files. Every set can still be restored independently. On the server's machine, the command reads the files directly, at low priority. An interrupted backup leaves no set; run the same command again to resume.
 
-Any node of a cluster gives the whole database. It first gets the points and changes that the others have, and the command names nodes that do not answer.
+Any node of a cluster has all data. It first catches up with the other nodes, and the command warns about unreachable ones.
 
 A full backup (the first one, and then one every --full-every) reads stored files again. An incremental one does so only for files that the last \`verify\` reported as damaged.
 
@@ -59,7 +59,7 @@ ${EXIT_TEXT}`
       helpGroup: 'WHERE',
       helpValue: 'leader|follower|ID',
       summary:
-        'Which node of a cluster to back up, of those that --host names or a load balancer leads to [default: the first that answers].',
+        'Cluster node to back up, among those that --host or a load balancer reaches [default: the first that responds].',
     }),
     label: Flags.string({
       multiple: true,

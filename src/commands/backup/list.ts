@@ -14,7 +14,7 @@ const NOTHING = '–'
 export default class BackupList extends BaseCommand {
   static override summary = 'List the backup sets of a repository'
   static override description =
-    `The set that was made last comes first. An AGE such as \`in 3 d\` means that a clock was wrong: the set has a time in the future. STATE is verified (stored files were read back, by the backup or by \`verify\`), written (not read back yet), damaged, running, or partial (the backup did not finish). DATA is the size of the set, NEW is how much of it the repository did not have before. --wide adds FILES, CHECKED and LABELS.
+    `The newest set comes first. An AGE such as \`in 3 d\` means that a clock was wrong: the set is dated in the future. STATE is verified (stored files were read back, by the backup or by \`verify\`), written (not read back yet), damaged, running, or partial (the backup did not finish). DATA is the size of the set, NEW is how much of it the repository did not have before. --wide adds FILES, CHECKED and LABELS.
 
 EXIT CODES
   0 done   2 no such column   4 repository unreachable   5 not allowed   6 no such repository`

@@ -11,9 +11,9 @@ import { runInterruptible } from '../../cli/run-interruptible.js'
 import type { PruneOutcome } from '../../operations/backup/prune-repository.js'
 
 export default class BackupPrune extends BaseCommand {
-  static override summary = 'Remove old backup sets by rules, or named ones'
+  static override summary = 'Remove backup sets by retention rules or by ID'
   static override description =
-    `Shows what would be removed, and removes it with --yes. A set stays when any rule keeps it; pinned sets and the one that was made last always stay. The rules count separately for each database, and for each selection of one. As with restic's forget, a rule that finds fewer sets than its number also keeps the oldest set. Unfinished backups and blobs that no set uses are removed too; with --partial only these. --set removes the named set instead, for example one that was made with a wrong clock.
+    `Shows what would be removed, and removes it with --yes. A set is kept if any rule matches it. Pinned sets and the newest set are always kept. The rules apply separately to each server, and to each selection of its data. As in restic forget, a rule that matches fewer sets than its count also keeps the oldest set. Unfinished backups and unused blobs are removed too; --partial removes only those. --set removes the named set instead, such as one taken with a wrong clock.
 
 EXIT CODES
   0 done, or shown   2 no rule given   6 no such repository or set   7 the named set is pinned   8 the manifest of a set to keep is damaged   9 another process uses the repository`
@@ -31,7 +31,7 @@ EXIT CODES
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'ID',
-      summary: 'Remove this set, whatever its age; may be repeated.',
+      summary: 'Remove this set, regardless of its age; may be repeated.',
       exclusive: ['partial', ...Object.keys(keepFlags)],
     }),
     ...progressFlags,

@@ -20,9 +20,9 @@ const COLUMNS: readonly TableColumn[] = [
 ]
 
 export default class BackupShow extends BaseCommand {
-  static override summary = 'Show the content of a backup set'
+  static override summary = 'Show the contents of a backup set'
   static override description =
-    `Shows when and how the set was made, and the files, rows and bytes of each measurement. Rows include those in the WAL. An overwritten, repaired or deleted point counts for each time that it is stored; \`restore\` counts the points that remain.
+    `Shows when and how the set was made, and the files, rows and bytes of each measurement. Rows include those in the WAL. An overwritten, repaired or deleted point counts once per stored copy; \`restore\` counts the points that remain.
 
 EXIT CODES
   0 done   6 no such repository or set   7 a set of a newer format   8 the set's manifest is damaged`
@@ -73,7 +73,7 @@ function headOf({ manifest, check, isPinned }: ShownSet): string[] {
     `registry   ${formatBytes(registry.unpackedSize)}`,
     `WAL        ${log.records} records after ${log.flushedSequence}, ${formatBytes(log.unpackedSize)}`,
     `check      ${checkText}`,
-    ...(manifest.silentNodes ?? []).map((node) => `lacks      points that only node ${node} had: it did not answer`),
+    ...(manifest.silentNodes ?? []).map((node) => `lacks      points that only node ${node} had: it was unreachable`),
     ...(manifest.missing ?? []).map(({ path, reason }) => `lacks      ${path}, which ${reason}`),
     ...(labelText.length === 0 ? [] : [`labels     ${labelText.join('  ')}`]),
   ]

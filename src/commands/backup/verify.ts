@@ -11,12 +11,12 @@ import { runInterruptible } from '../../cli/run-interruptible.js'
 import type { Fault, SetReport, VerifyOutcome } from '../../operations/backup/verify-repository.js'
 
 export default class BackupVerify extends BaseCommand {
-  static override summary = 'Check that backup sets are complete and undamaged'
+  static override summary = 'Check that backup sets are complete and intact'
   static override description =
-    `Checks in four stages: the checksum of the manifest, the list of files, the hash of every file (or of a share of them, another one each time), and the content: the registry, the WAL to its end, and the footer of every Parquet file. Lists the faults.
+    `Checks four things: the manifest's checksum, the list of files, the hash of every file, and the content (the registry, the whole WAL, and every Parquet footer). With --read-data, each run hashes a different part of the files. Lists all damage.
 
 EXIT CODES
-  0 no fault   4 repository unreachable   6 no such repository or set   8 some faults   9 another process prunes the repository`
+  0 intact   4 repository unreachable   6 no such repository or set   8 damaged   9 another process prunes the repository`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --all',
     'Weekly from cron, a tenth of the newest set:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --set latest --read-data 1/10 --quiet',
@@ -39,7 +39,7 @@ EXIT CODES
       defaultHelp: async () => '100%',
       helpGroup: 'HOW',
       helpValue: 'SHARE',
-      summary: 'Share of the data to read and check: 10% or 1/10.',
+      summary: 'Fraction of the data to read and check: 10% or 1/10.',
     }),
     ...paceFlags,
     ...progressFlags,
@@ -102,7 +102,7 @@ function describe({ sets, faults }: VerifyOutcome): string {
 }
 
 function describeSet({ id, files, checkedBytes, faults }: SetReport): string[] {
-  const word = faults.length === 0 ? 'good' : `BAD, ${faults.length} faults`
+  const word = faults.length === 0 ? 'good' : `BAD, ${faults.length} errors`
   return [`${id}  ${word}  (${files} files, ${formatBytes(checkedBytes)} read)`, ...faults.map(describeFault)]
 }
 

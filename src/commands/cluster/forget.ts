@@ -5,10 +5,10 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { checkDataDirectory } from '../../cli/check-data-directory.js'
 
 export default class ClusterForget extends BaseCommand {
-  static override summary = 'Make a single node of a stopped member of a cluster'
+  static override summary = 'Turn a stopped cluster node into a single server'
   static override description =
-    `For a cluster that has lost more than half of its nodes for good, and to go back to a single node. Nothing that this
-node has is lost. Start it without --cluster afterwards.
+    `Use this to go back to a single server, or when half of the nodes or more are permanently lost. The node keeps all its data.
+Start it without --cluster afterwards.
 
 EXIT CODES
   0 done   6 no data directory   7 it belongs to no cluster   9 a server holds the data directory   11 disk full`
@@ -21,7 +21,7 @@ EXIT CODES
       required: true,
       helpGroup: 'CONNECTION',
       helpValue: 'DIR',
-      summary: 'The data directory of the member; its server must be stopped.',
+      summary: 'Data directory of the node; its server must be stopped.',
     }),
   }
 

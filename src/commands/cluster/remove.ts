@@ -14,23 +14,23 @@ import type { ClusterDocument, ClusterNodeDocument } from '../../client/document
 const REMOVE_MS_MAX = 60_000
 
 export default class ClusterRemove extends BaseCommand {
-  static override summary = 'Take a node out of a cluster'
+  static override summary = 'Remove a node from a cluster'
   static override description =
-    `The node refuses writes, waits until the others have its records, and leaves. Its server then answers 503 until you stop it.
-A removed node cannot come back with its data. Ask any node with --host. On a terminal the command asks first.
-More than half of the nodes must run, also with --force. When too many are lost for good, use hyperbyte cluster forget.
+    `The node rejects writes, waits until the others have its records, and leaves. It then responds with 503 until you stop it.
+A removed node cannot rejoin with its data. --host can be any node. On a terminal, the command asks for confirmation.
+More than half of the nodes must be up, even with --force. If too many are permanently lost, use hyperbyte cluster forget.
 
 EXIT CODES
   0 removed   1 not confirmed   4 server unreachable   5 not an admin   6 no such node, or a single node
-  7 the node is away and --force is missing, or too few others would be left   10 no leader`
+  7 the node is unreachable and --force is missing, or too few others would be left   10 no leader`
   static override aliases = ['cluster:drain']
   static override examples = ['<%= config.bin %> <%= command.id %> 3', '<%= config.bin %> <%= command.id %> 3 --force']
   static override args = {
-    node: Args.integer({ required: true, min: 1, description: 'Number of the node, as cluster status shows it.' }),
+    node: Args.integer({ required: true, min: 1, description: 'Node ID, as shown by cluster status.' }),
   }
   static override flags = {
     ...serverFlags,
-    force: Flags.boolean({ summary: 'Remove a node that is away, too. Records that only it has are given up.' }),
+    force: Flags.boolean({ summary: 'Remove the node even if it is unreachable. Records that only it has are lost.' }),
     ...yesFlag,
   }
 
@@ -47,7 +47,7 @@ EXIT CODES
         })
       }
       const loss = silence === null ? '' : ', and give up records that only it has'
-      await confirmOnTerminal(`remove node ${node.id} (${node.address ?? 'no address'}) for good${loss}`, flags.yes)
+      await confirmOnTerminal(`remove node ${node.id} (${node.address ?? 'no address'}) permanently${loss}`, flags.yes)
       const search = { remove: String(args.node), ...(flags.force && { force: 'true' }) }
       const answer = client.postJson('/api/v1/cluster', { search, timeoutMsMin: REMOVE_MS_MAX })
       const after = (await answer.catch(refuseConflict)) as ClusterDocument
@@ -77,5 +77,7 @@ function findNode({ nodes, removed }: ClusterDocument, id: number): ClusterNodeD
 /** Null for a node that can hand over its records. */
 function silenceOf({ state, silent_s: silent }: ClusterNodeDocument): string | null {
   if (state !== 'away') return null
-  return silent === null ? 'has not been heard of since this server started' : `is away for ${formatSeconds(silent)}`
+  return silent === null
+    ? 'has not been seen since this server started'
+    : `has been unreachable for ${formatSeconds(silent)}`
 }

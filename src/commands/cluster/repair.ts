@@ -18,26 +18,26 @@ interface RepairDocument {
 }
 
 export default class ClusterRepair extends BaseCommand {
-  static override summary = 'Compare the points of all nodes, and correct those that differ'
+  static override summary = 'Compare the data of all nodes, and repair those that differ'
   static override description =
-    `Nodes do this by themselves every ten minutes (cluster.compare-interval), for files that no longer change. This command does it at
-once and for all points, which takes about 0.4 s for a million. A node that has other points than more than half of the members takes theirs.
-Where no majority agrees, as with two nodes, say which one is right with --node and --from. Replaced files stay in the folder "replaced" of
-the data directory for a week.
+    `Nodes do this automatically every ten minutes (cluster.compare-interval), for files that no longer change. This command does it now
+and for all points, which takes about 0.4 s per million. A node that differs from the majority copies the majority's data.
+If no majority agrees, as with two nodes, choose the correct node with --node and --from. Replaced files stay in DATA_DIR/replaced
+for a week.
 
 EXIT CODES
-  0 all nodes have the same   4 server unreachable   5 not an admin   6 a single node   7 a node is away   8 nodes still differ`
+  0 all nodes agree   4 server unreachable   5 not an admin   6 a single node   7 a node is unreachable   8 nodes still differ`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --node 2 --from 1',
   ]
   static override flags = {
     ...serverFlags,
-    node: Flags.integer({ min: 1, helpValue: 'N', summary: 'Correct this node only.' }),
+    node: Flags.integer({ min: 1, helpValue: 'N', summary: 'Repair only this node.' }),
     from: Flags.integer({
       min: 1,
       helpValue: 'N',
-      summary: 'Take what this node has, whatever the others have.',
+      summary: "Copy this node's data, regardless of the majority.",
       dependsOn: ['node'],
     }),
   }
@@ -59,7 +59,7 @@ EXIT CODES
       const undecided = new Set(document.nodes.flatMap((outcome) => outcome.undecided.map(describeDifference)))
       for (const text of undecided) this.log(`nodes differ: ${text}`)
       if (undecided.size > 0) {
-        this.log('say which node is right: hyperbyte cluster repair --node WRONG --from RIGHT')
+        this.log('choose the correct node: hyperbyte cluster repair --node WRONG --from RIGHT')
         process.exitCode = exitCode('mismatch')
       } else if (document.nodes.every(({ repaired }) => repaired.length === 0))
         this.log('all nodes have the same points')

@@ -9,7 +9,7 @@ import type { ClusterDocument } from '../../client/documents/cluster-documents.j
 export default class ClusterStatus extends BaseCommand {
   static override summary = 'Show the nodes of a cluster'
   static override description = `EXIT CODES
-  0 answered   4 server unreachable, or it still joins   5 not an admin   6 the server is a single node`
+  0 done   4 server unreachable, or still joining   5 not an admin   6 the server is a single node`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --host http://db1:8086 --json',

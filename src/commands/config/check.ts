@@ -8,10 +8,10 @@ import { configFlags, readServerConfig } from '../../cli/flags/config-flags.js'
 export default class ConfigCheck extends BaseCommand {
   static override summary = 'Check the configuration that `serve` would use'
   static override description =
-    `Reads the same files, environment variables and flags as \`serve\` and lists every fault, not only the first.
+    `Reads the same files, environment variables and flags as \`serve\` and lists all errors.
 
 EXIT CODES
-  0 no fault   2 some faults`
+  0 valid   2 invalid`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> /etc/hyperbyte/hyperbyte.toml --profile production',
@@ -26,7 +26,7 @@ EXIT CODES
     const { faults, warnings } = await check({ ...flags, config: args.file ?? flags.config })
     for (const warning of warnings) this.log(`! ${warning}`)
     for (const fault of faults) this.log(`✗ ${fault}`)
-    if (faults.length === 0) this.log('✓ the configuration is right')
+    if (faults.length === 0) this.log('✓ the configuration is valid')
     else process.exitCode = exitCode('usage')
     return { schema: 'hyperbyte.config.check/1', valid: faults.length === 0, faults, warnings }
   }

@@ -7,10 +7,10 @@ import { configFlags, readConfigFromFlags } from '../../cli/flags/config-flags.j
 export default class ConfigShow extends BaseCommand {
   static override summary = 'Print the configuration that `serve` would use'
   static override description =
-    `Reads the same files, environment variables and flags as \`serve\`. The output is a configuration file. Secrets are left out.
+    `Reads the same files, environment variables and flags as \`serve\`. The output is a configuration file. Secrets are redacted.
 
 EXIT CODES
-  0 done   2 the configuration has faults`
+  0 done   2 the configuration is invalid`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --origin',
     '<%= config.bin %> <%= command.id %> --defaults > hyperbyte.toml',

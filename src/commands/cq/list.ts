@@ -11,7 +11,7 @@ import { toSnakeNames } from '../../client/documents/read-shape.js'
 export default class CqList extends BaseCommand {
   static override summary = 'List continuous queries with their last runs'
   static override description =
-    `Below the table it prints why a query fails, and the intervals that failed runs have left empty. Users who are not admins see the queries of their own databases.
+    `Also prints why a query fails, and the intervals that failed runs left empty. Non-admin users see the queries of their own databases.
 
 EXIT CODES
   0 done   4 server unreachable   5 not allowed   6 no such database`

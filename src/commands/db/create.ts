@@ -24,12 +24,12 @@ EXIT CODES
     ...targetFlags,
     'rp-duration': Flags.string({
       helpValue: 'DURATION',
-      summary: 'How long points are kept, such as 30d; INF keeps them for ever.',
+      summary: 'How long points are kept, such as 30d; INF keeps them forever.',
     }),
     'rp-name': Flags.string({ helpValue: 'NAME', summary: 'Name of the retention policy [default: autogen].' }),
     'shard-duration': Flags.string({
       helpValue: 'DURATION',
-      summary: 'Length of a shard group: points of this span are stored together and expire together.',
+      summary: 'Shard group duration: points in this time range are stored together and expire together.',
     }),
   }
 

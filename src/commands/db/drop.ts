@@ -11,8 +11,7 @@ import { quoteName } from '../../client/text/quote-influxql.js'
 
 export default class DbDrop extends BaseCommand {
   static override summary = 'Drop a database and all its data'
-  static override description =
-    `Shows how much would be lost. Asks before it drops the database, or does it at once with --yes.
+  static override description = `Shows how much would be lost. Asks for confirmation, unless you pass --yes.
 
 EXIT CODES
   0 dropped   2 not confirmed   4 server unreachable   5 not allowed   6 no such database

@@ -30,7 +30,7 @@ export default class DbList extends BaseCommand {
       policies.map(({ name: policy, duration, shard_duration, default: isDefault }) => [
         name,
         policy,
-        duration === '0s' ? 'for ever' : duration,
+        duration === '0s' ? 'forever' : duration,
         shard_duration,
         isDefault ? 'yes' : '',
       ]),

@@ -16,11 +16,11 @@ import { parseDurationMs } from '../../config/option-parsers.js'
 import { writeTar } from '../../operations/bundle/write-tar.js'
 
 export default class DebugBundle extends BaseCommand {
-  static override summary = 'Pack configuration, versions, metrics and plans into one file for a bug report'
+  static override summary = 'Collect configuration, versions, metrics and plans into one file for a bug report'
   static override description =
-    `Lists the parts of the file before it writes them. The file holds the names of databases, measurements and tags, the texts of statements that run now, and the server log. It holds no secrets and no stored values.
+    `Lists the parts of the file before it writes them. The file holds the names of databases, measurements and tags, the running statements, and the server log. It holds no secrets and no stored values.
 
-Of the server log it holds the part that the server keeps in memory, at most a megabyte.
+The server log is limited to the last megabyte, which the server keeps in memory.
 
 EXIT CODES
   0 written   3 written, but some parts are missing   4 server unreachable   5 not an admin   7 the file exists`
@@ -34,7 +34,7 @@ EXIT CODES
       default: async () => parseSince('1h'),
       defaultHelp: async () => '1h',
       helpValue: 'DURATION|TIME',
-      summary: 'Take the server log from this time on.',
+      summary: 'Include the server log from this time on.',
     }),
     out: Flags.string({ helpValue: 'FILE', summary: 'The file to write [default: hyperbyte-bundle-TIME.tar.gz].' }),
     'dry-run': Flags.boolean({ summary: 'List the parts, but write no file.' }),

@@ -40,7 +40,7 @@ EXIT CODES
     }),
     sort: Flags.option({ options: ['series', 'new'] as const })({
       default: 'series' as const,
-      summary: 'Which measurements come first: those with the most series, or with the most new ones.',
+      summary: 'Sort by the number of series, or of new series.',
     }),
     ...listShapeFlags,
     'simulate-limit': Flags.integer({

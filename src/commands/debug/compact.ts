@@ -32,18 +32,18 @@ const REASON = {
 } as const satisfies Record<DebugMerge['reason'], string>
 
 export default class DebugCompact extends BaseCommand {
-  static override summary = 'Show which files would be merged, and merge them with --yes'
+  static override summary = 'Show which files would be compacted, and compact them with --yes'
   static override description =
-    `A merge makes one Parquet file of several files of one measurement and shard group. The column BUCKET shows the start of the shard group.
+    `A compaction merges several Parquet files of one measurement and shard group into one. The column BUCKET shows the start of the shard group.
 
 The command shows the next merge of each shard group that needs one. With --yes it first writes rows in memory to files, which frees the disk space of the WAL, and then merges until no chosen shard group needs it. --since and --until choose a shard group when a file to be merged has rows in that time.
 
-A server merges in the background, as a job that \`hyperbyte top --view jobs\` shows. With --wait the command waits for the job, or without --yes for the merges that run already. Ctrl-C then ends the job after its running merges. With --data-dir the command always waits.
+A server merges in the background, as a job that \`hyperbyte top --view jobs\` shows. With --wait the command waits for the job, or without --yes for the merges that run already. Ctrl-C then cancels the job after its running merges. With --data-dir the command always waits.
 
---explain lists every shard group and the reason why its files are merged or not. While a shard group receives writes, a server merges four neighbouring files of one level. Later it merges everything that fits into one file. Files of millions of rows that follow each other in time stay apart, because queries are faster so.
+--explain lists every shard group and the reason why its files are merged or not. While a shard group receives writes, a server merges four neighbouring files of one level. Later it merges everything that fits into one file. Files of millions of rows that follow each other in time stay separate, because that makes queries faster.
 
 EXIT CODES
-  0 done, or with --yes alone begun   3 some merges failed   4 server unreachable   5 not an admin   6 no such database
+  0 done, or started without --wait   3 some merges failed   4 server unreachable   5 not an admin   6 no such database
   9 a server holds the data directory   11 disk full   130 stopped by Ctrl-C: finished merges stay`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --database telegraf',

@@ -18,9 +18,9 @@ const ACCEPTED_AT_A_TIME_MAX = 500
 export default class ListDamage extends BaseCommand {
   static override summary = 'List stored rows that are lost or unreadable, and accept their loss'
   static override description =
-    `A query that needs a missing or damaged file fails until you put the file back or accept its loss. Put the file back under its old name; a running server finds it within ten seconds. A node of a cluster gets the rows from another node by itself, so accept a loss there only when no other node has them.
+    `A query that needs a missing or damaged file fails until you put the file back or accept its loss. Put the file back under its old name; a running server finds it within ten seconds. A node of a cluster gets the rows from another node automatically, so accept a loss there only when no other node has them.
 
---accept shows how many rows would be lost, and with --yes it accepts that. The server then moves a damaged file to the folder "damaged" beside the data, so that you can still read what is left of it.
+--accept shows how many rows would be lost, and with --yes it accepts that. The server then moves a damaged file to DATA_DIR/damaged, so that you can still read what is left of it.
 
 EXIT CODES
   0 listed, or accepted   2 not confirmed   4 server unreachable   5 not an admin   6 no damage with this ID
@@ -32,7 +32,7 @@ EXIT CODES
   ]
   static override flags = {
     ...targetFlags,
-    accept: Flags.string({ helpValue: 'ID,…|all', summary: 'Accept that the rows of these damages are lost.' }),
+    accept: Flags.string({ helpValue: 'ID,…|all', summary: 'Accept these data losses.' }),
     ...yesFlag,
     ...listFlags,
   }
@@ -52,7 +52,7 @@ EXIT CODES
     const { data_dir: dataDir, last_backup: backup } = await source.ask('server')
     const places = { repository: backup?.repository ?? null, filesIn: join(dataDir, 'data') }
     for (const line of copyCommands(damages, places)) this.note(line)
-    this.note('to go on without the rows: hyperbyte debug damage --accept ID,…')
+    this.note('to continue without the rows: hyperbyte debug damage --accept ID,…')
   }
 
   async #accept(source: DebugSource, chosen: readonly DebugDamage[], isAgreed: boolean) {
@@ -83,8 +83,8 @@ function describeLoss(damages: readonly DebugDamage[]): string {
   const [first] = damages
   const what =
     damages.length === 1
-      ? (first.path ?? (first.kind === 'unknown-files' ? 'files in the folder "damaged"' : 'records of the WAL'))
-      : `${damages.length} damages`
+      ? (first.path ?? (first.kind === 'unknown-files' ? 'files in the directory "damaged"' : 'records of the WAL'))
+      : `${damages.length} data losses`
   return `${rows} rows${more} of ${what}`
 }
 

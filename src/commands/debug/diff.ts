@@ -22,15 +22,15 @@ export default class DebugDiff extends BaseCommand {
   static override description =
     `Compares databases, policies, measurements and field types, then the number and a hash of the rows of each day of each measurement, then single rows. Each side is the address of a server, which may be an InfluxDB and may name a login (http://NAME:PASSWORD@HOST:8086), or the data directory of a stopped server. Reads everything once on both sides unless --since and --until limit it.
 
-The command reads both sides in pieces, with one query at a time on each. When a server stops a query, the command asks again for two halves; when a server is busy, it asks again later. The result does not depend on that.
+The command reads both sides in parts, with one query at a time on each. If a server aborts a query, the command retries it in two halves. If a server is busy, it retries later. The result does not depend on that.
 
 --level file also lists the Parquet files that only one side has. Two databases may hold the same rows in different files, because they flush and merge at different times. The command mentions such files but does not count them as a difference.
 
---fix takes the first side as right. For days that differ, and for measurements that the second side lacks, it writes every row of the first side to the second, then compares again. It keeps rows that only the second side has, and creates no databases or policies.
+--fix treats the first side as correct. For days that differ, and for measurements that the second side lacks, it writes every row of the first side to the second, then compares again. It keeps rows that only the second side has, and creates no databases or policies.
 
 EXIT CODES
   0 no difference, or --fix --yes has removed them all   1 a side failed   4 a server is unreachable   5 not allowed
-  6 no such database or directory   7 one of --nodes is away   8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
+  6 no such database or directory   7 one of --nodes is unreachable   8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> http://old:8086 http://new:8086 --database telegraf --since -7d',
     '<%= config.bin %> <%= command.id %> http://db1:8086 /restored/hyperbyte --level row',
@@ -42,7 +42,7 @@ EXIT CODES
   ]
   static override args = {
     a: Args.string({ required: true, description: 'Address or data directory.' }),
-    b: Args.string({ description: 'The other one; absent with --nodes.' }),
+    b: Args.string({ description: 'The second address or data directory; omit it with --nodes.' }),
   }
   static override flags = {
     profile: serverFlags.profile,
@@ -66,7 +66,7 @@ EXIT CODES
       helpValue: 'NAME',
       summary: 'Only these databases.',
     }),
-    as: Flags.string({ helpValue: 'NAME', summary: 'Name of the --database on the second side, when it is another.' }),
+    as: Flags.string({ helpValue: 'NAME', summary: 'Name of the --database on the second side, if it differs.' }),
     'b-username': Flags.string({
       helpGroup: 'CONNECTION',
       helpValue: 'NAME',
@@ -89,7 +89,7 @@ EXIT CODES
     fix: Flags.boolean({
       summary: 'Show which rows of the first side would be written to the second; with --yes, do it.',
     }),
-    yes: Flags.boolean({ char: 'y', dependsOn: ['fix'], summary: 'Do it without asking.' }),
+    yes: Flags.boolean({ char: 'y', dependsOn: ['fix'], summary: 'Do not ask for confirmation.' }),
     ...progressFlags,
   }
 
@@ -106,7 +106,7 @@ EXIT CODES
 
   async #diffNodes(address: string, nodes: string, flags: ServerFlagValues) {
     if (!/^\d+(, ?\d+)+$/.test(nodes)) {
-      throw new OperationError('--nodes needs the numbers of at least two nodes, as in 1,3', { exit: 'usage' })
+      throw new OperationError('--nodes needs the IDs of at least two nodes, as in 1,3', { exit: 'usage' })
     }
     const asked = withClient(flagsOfSide(address, flags), (client) =>
       client.getJson('/api/v1/cluster', { search: { diff: nodes }, timeoutMsMin: DIGEST_MS_MAX }),

@@ -30,9 +30,9 @@ export default class DebugFault extends BaseCommand {
   static override hidden = true
   static override summary = 'Inject a fault into a development server for a while, for drills'
   static override description =
-    `Only a server that was started with --dev, or with debug.fault-injection-enabled, accepts faults; others answer 404. Without KIND the command lists the active faults. A fault ends by itself and never loses acknowledged writes.
+    `Only a server that was started with --dev, or with debug.fault-injection-enabled, accepts faults; others respond with 404. Without KIND the command lists the active faults. A fault ends automatically and never loses acknowledged writes.
 
-delay-writes, delay-queries: a --share of the requests waits for --delay. drop-writes, drop-queries: the server closes the connection without an answer and does not run the request. disk-full: the server answers writes as on a full disk (507), and flushes fail. flush-fails: rows stay in memory and in the WAL.
+delay-writes, delay-queries: a --share of the requests waits for --delay. drop-writes, drop-queries: the server closes the connection without a response and does not run the request. disk-full: the server responds to writes as on a full disk (507), and flushes fail. flush-fails: rows stay in memory and in the WAL.
 
 EXIT CODES
   0 done   4 server unreachable   5 the server accepts no faults, or not an admin   6 no such fault`
@@ -62,7 +62,7 @@ EXIT CODES
       default: 1,
       defaultHelp: async () => '100%',
       helpValue: 'P%',
-      summary: 'Share of the requests that the fault affects, spread evenly: 50% or 1/2.',
+      summary: 'Fraction of the requests that the fault affects, spread evenly: 50% or 1/2.',
     }),
     clear: Flags.string({ helpValue: 'ID|all', summary: 'End this fault, or all faults, now.' }),
   }

@@ -29,10 +29,10 @@ interface Probe {
 export default class DebugHealth extends BaseCommand {
   static override summary = 'Probe each part of the server and show how long it took'
   static override description =
-    `With --check-format nagios it ends with 0 ok or 2 critical instead, also when the server is unreachable.
+    `With --check-format nagios it exits with 0 (ok) or 2 (critical) instead, even if the server is unreachable.
 
 EXIT CODES
-  0 all well   4 server unreachable   5 not an admin   6 no such node   8 a probe failed, or the backup is overdue
+  0 healthy   4 server unreachable   5 not an admin   6 no such node   8 a probe failed, or the backup is overdue
   9 a server holds the data directory`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
@@ -89,7 +89,7 @@ async function runProbes(source: DebugSource): Promise<Probe[]> {
     // When the server cannot be reached at all, the command fails, not a probe.
     await target.ping()
     await run('ping', async () => `version ${(await target.ping()).version}`)
-    await run('ready', async () => target.checkReady().then(() => 'takes writes and queries'))
+    await run('ready', async () => target.checkReady().then(() => 'accepts writes and queries'))
   }
   await run('query', async () => {
     const { length } = columnOf(await runStatement(target, 'SHOW DATABASES'), 'name')

@@ -8,7 +8,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { listFlags } from '../../cli/output/list-table.js'
 
 export default class DebugMetrics extends BaseCommand {
-  static override summary = 'Print the counters of the server'
+  static override summary = "Print the server's metrics"
   static override description = `For monitoring, scrape /metrics of the server instead.
 
 EXIT CODES

@@ -10,7 +10,7 @@ import { formatBytes } from '../../cli/progress/format-quantity.js'
 export default class DebugParquet extends BaseCommand {
   static override summary = 'Show schema, row groups, statistics and encodings of a Parquet file'
   static override description =
-    `Reads any Parquet file. It uses another library than the server does, so it also checks what the server wrote.
+    `Reads any Parquet file. It uses a different library than the server, so it also checks what the server wrote.
 
 EXIT CODES
   0 done   6 no such file   8 not a Parquet file, or with --verify: some values cannot be read`

@@ -25,7 +25,7 @@ export default class DebugRaft extends BaseCommand {
     log: Flags.integer({
       min: 1,
       helpValue: 'N',
-      summary: 'List the last N entries of the Raft log: what the nodes have agreed to change.',
+      summary: 'List the last N entries of the Raft log.',
     }),
   }
 
@@ -40,7 +40,7 @@ export default class DebugRaft extends BaseCommand {
       }
       requireNode(flags)
       this.log(`single node: no elections; the WAL is at record ${sequence}, flushed up to ${flushed}`)
-      if (flags.log !== undefined) this.log('no Raft log: a single node applies changes of metadata at once')
+      if (flags.log !== undefined) this.log('no Raft log: a single node applies changes of metadata immediately')
       return {
         schema: 'hyperbyte.debug.raft/1',
         term: null,
@@ -83,7 +83,7 @@ export default class DebugRaft extends BaseCommand {
     }
     const silent = wanted.filter((id) => !nodes.some((node) => node.id === id))
     if (silent.length > 0) {
-      this.log(`no answer from ${silent.map((id) => `node ${id}`).join(', ')}`)
+      this.log(`no response from ${silent.map((id) => `node ${id}`).join(', ')}`)
       process.exitCode = exitCode('mismatch')
     }
     return { schema: 'hyperbyte.debug.raft/1', term, leader: leader ?? 0, nodes, elections_24h: elections, log }

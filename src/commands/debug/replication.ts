@@ -12,7 +12,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import type { ClusterDocument, ClusterNodeDocument } from '../../client/documents/cluster-documents.js'
 
 export default class DebugReplication extends BaseCommand {
-  static override summary = 'Show how far replicas are behind each other'
+  static override summary = 'Show the replication lag between nodes'
   static override description = COMPARISON_EXITS
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
@@ -25,13 +25,13 @@ export default class DebugReplication extends BaseCommand {
       default: 10_000,
       defaultHelp: async () => '10s',
       helpValue: 'DURATION',
-      summary: 'From this lag on a replica counts as lagging.',
+      summary: 'Lag at which a replica counts as lagging.',
     }),
     crit: Flags.custom<number>({ parse: parseDurationFlag })({
       default: 60_000,
       defaultHelp: async () => '60s',
       helpValue: 'DURATION',
-      summary: 'From this lag on a replica counts as stalled.',
+      summary: 'Lag at which a replica counts as stalled.',
     }),
   }
 

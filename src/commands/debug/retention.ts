@@ -12,9 +12,9 @@ import type { DebugShardGroup } from '../../client/documents/debug-documents.js'
 export default class ShowRetention extends BaseCommand {
   static override summary = 'List expired shard groups that are kept because the clock jumped'
   static override description =
-    `A server drops a shard group when it has expired by the clock. The clock may jump ahead because it is wrong or because the machine was off. The server then keeps the shard groups that expired by the jump. It drops them when as much time has passed as their policy keeps rows, or keeps them if somebody corrects the clock. You do not have to do anything.
+    `A server drops a shard group when it expires. If the clock jumps ahead, because it is wrong or the machine was off, the server keeps the shard groups that the jump expired. It drops them after one more retention duration, unless the clock is corrected first. You do not have to do anything.
 
---accept-clock confirms that the clock is right and drops the listed shard groups.
+--accept-clock confirms that the clock is correct, and drops the listed shard groups.
 
 EXIT CODES
   0 listed, or dropped   2 not confirmed   4 server unreachable   5 not an admin   9 a server holds the data directory`
@@ -24,7 +24,7 @@ EXIT CODES
   ]
   static override flags = {
     ...targetFlags,
-    'accept-clock': Flags.boolean({ summary: 'Confirm that the clock is right, and drop the listed shard groups.' }),
+    'accept-clock': Flags.boolean({ summary: 'Confirm that the clock is correct, and drop the listed shard groups.' }),
     ...yesFlag,
     ...listFlags,
   }

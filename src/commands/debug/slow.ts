@@ -42,9 +42,9 @@ interface StatementCosts {
 }
 
 export default class DebugSlow extends BaseCommand {
-  static override summary = 'List running statements and the most expensive ones, and end one with --kill'
+  static override summary = 'List running statements and the most expensive ones, and kill one with --kill'
   static override description =
-    `The server counts statements together that differ only in their numbers and texts. It counts since its start or the last --reset.
+    `The server groups statements that differ only in their literals. It counts since its start or the last --reset.
 
 EXIT CODES
   0 done   1 --kill: no such statement   4 server unreachable   5 not an admin`
@@ -55,10 +55,10 @@ EXIT CODES
   ]
   static override flags = {
     ...serverFlags,
-    kill: Flags.integer({ min: 1, helpValue: 'ID', summary: 'End this statement.' }),
+    kill: Flags.integer({ min: 1, helpValue: 'ID', summary: 'Kill this statement.' }),
     sort: Flags.option({ options: Object.keys(SORTS) as (keyof typeof SORTS)[] })({
       default: 'p99' as const,
-      summary: 'Which statements come first.',
+      summary: 'Sort order of the statements.',
     }),
     reset: Flags.boolean({ default: false, summary: 'Print the counts, then set them to zero.' }),
     top: Flags.integer({ default: 20, min: 1, helpValue: 'N', summary: 'Print at most this many statements.' }),

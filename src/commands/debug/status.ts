@@ -22,10 +22,10 @@ const WATCH_MS_MIN = 100
 export default class DebugStatus extends BaseCommand {
   static override summary = 'Show whether the server is healthy, and if not, why'
   static override description =
-    `Refused clients are notices: they change neither the state nor the exit code. With --check-format nagios it ends with 0 ok, 1 warning, 2 critical, 3 unknown instead.
+    `Refused clients are notices: they change neither the state nor the exit code. With --check-format nagios it exits with 0 (ok), 1 (warning), 2 (critical) or 3 (unknown) instead.
 
 EXIT CODES
-  0 answered   4 server unreachable   5 not an admin   8 with --check: something is wrong`
+  0 done   4 server unreachable   5 not an admin   8 with --check: something is wrong`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --host http://db1:8086 --check-format nagios',
@@ -42,7 +42,7 @@ EXIT CODES
     }),
     watch: Flags.custom<number>({ parse: parseDurationFlag })({
       helpValue: 'DURATION',
-      summary: 'Print it again after each DURATION until Ctrl-C; with --json one document a line.',
+      summary: 'Repeat every DURATION until Ctrl-C; with --json, one document per line.',
       exclusive: ['check', 'check-format'],
     }),
   }

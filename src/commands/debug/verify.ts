@@ -20,7 +20,7 @@ export default class DebugVerify extends BaseCommand {
 
 EXIT CODES
   0 all files are good   4 server unreachable   5 not an admin   6 no such database
-  8 some files are damaged: they are listed   9 a server holds the data directory   130 ended with Ctrl-C`
+  8 some files are damaged: they are listed   9 a server holds the data directory   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --rate 50MiB',
     '<%= config.bin %> <%= command.id %> --data-dir /var/lib/hyperbyte --sample 10%',
@@ -32,7 +32,7 @@ EXIT CODES
       default: 1,
       defaultHelp: async () => '100%',
       helpValue: 'P%',
-      summary: 'Read this part of the files, chosen evenly: 10% or 1/10.',
+      summary: 'Read this fraction of the files, chosen evenly: 10% or 1/10.',
     }),
     rate: Flags.custom<number>({ parse: parseSizeFlag })({
       helpValue: 'SIZE',

@@ -17,7 +17,7 @@ export default class DebugWal extends BaseCommand {
   static override summary = 'List the records of the WAL, find damage, and repair it'
   static override description = `With --data-dir the command also reads a WAL that the server refuses to open.
 
---repair makes a data directory usable again when its WAL or registry is damaged or lacks files. It copies everything that is still good to new files, keeps the old ones beside them, and lists what is lost.
+--repair makes a data directory usable again when its WAL or registry is damaged or lacks files. It copies everything that is still good to new files, keeps the old files, and lists what is lost.
 
 EXIT CODES
   0 the WAL is good, or was repaired   4 server unreachable   5 not an admin   6 no such data directory   8 it is damaged

@@ -16,7 +16,7 @@ const LAYERS = [
   ['default', 'hyperbyte config show --defaults'],
 ] as const
 
-const EXAMPLE = `For example, a profile for commands that talk to a server:
+const EXAMPLE = `For example, a profile for commands that connect to a server:
 
   [profile.production.connection]
   host = "https://db.example.com:8086"
@@ -27,10 +27,10 @@ const EXAMPLE = `For example, a profile for commands that talk to a server:
 
 Show each value and where it comes from:   $ hyperbyte config show --origin
 Write a file with every option:            $ hyperbyte config init
-List all faults of a file:                 $ hyperbyte config check FILE`
+List all errors in a file:                 $ hyperbyte config check FILE`
 
 export default class HelpConfig extends BaseCommand {
-  static override summary = 'Explain where settings come from and which of them wins'
+  static override summary = 'Explain where settings come from, and their precedence'
   static override description = `The first place in the list wins. \`hyperbyte config --help\` lists the commands.
 
 EXIT CODES

@@ -13,7 +13,7 @@ const COLUMNS = [
   { name: 'NEXT', align: 'left' },
 ] as const
 
-const SHAPE = `A command prints a failure to stderr:
+const SHAPE = `A command prints an error to stderr:
 
   hyperbyte query: database not found: telegraf     what failed, and why
     where: http://db1:8086                          which server, when the first line does not say
@@ -24,7 +24,7 @@ With --json it is {"schema": "hyperbyte.error/1", "error": {"code", "message", "
 `
 
 export default class HelpErrors extends BaseCommand {
-  static override summary = 'Explain what failures mean and what to do about them'
+  static override summary = 'Explain what errors mean and what to do about them'
   static override description = `CODE is "code" under --json; EXIT is the exit code.
 
 EXIT CODES

@@ -25,7 +25,7 @@ EXIT CODES
     ...newPasswordFlags,
     admin: Flags.boolean({
       default: false,
-      summary: 'Make the user an administrator, with all rights on all databases.',
+      summary: 'Make the user an administrator, with all privileges on all databases.',
     }),
   }
 

@@ -6,7 +6,7 @@ import { changeRight, grantFlags } from '../../cli/flags/grant-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
 
 export default class UserGrant extends BaseCommand {
-  static override summary = 'Give a user a right'
+  static override summary = 'Grant a privilege to a user'
   static override description = `EXIT CODES
   0 granted   2 no database named   4 server unreachable   5 not allowed   6 no such user or database
   10 the cluster has no leader`

@@ -15,7 +15,7 @@ const COLUMNS = [
 ] as const
 
 export default class UserList extends BaseCommand {
-  static override summary = 'List users and their grants'
+  static override summary = 'List users and their privileges'
   static override description = `EXIT CODES
   0 done   4 server unreachable   5 not allowed`
   static override examples = [

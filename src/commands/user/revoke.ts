@@ -6,7 +6,7 @@ import { changeRight, grantFlags } from '../../cli/flags/grant-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
 
 export default class UserRevoke extends BaseCommand {
-  static override summary = 'Take a right from a user'
+  static override summary = 'Revoke a privilege from a user'
   static override description = `EXIT CODES
   0 revoked   2 no database named   4 server unreachable   5 not allowed   6 no such user or database
   10 the cluster has no leader`

@@ -23,7 +23,7 @@ export async function makeAccept(
   { id = '' }: DebugParams,
 ): Promise<DebugDocuments['accept']> {
   if (!/^\d{1,15}(,\d{1,15})*$/.test(id)) {
-    throw new HyperbyteError('invalid', 'id names the damages whose loss is accepted, such as 3 or 3,4')
+    throw new HyperbyteError('invalid', 'id lists the data losses to accept, such as 3 or 3,4')
   }
   const ids = new Set(id.split(',').map(Number))
   // Read before accepting: afterwards the registry no longer has their files.

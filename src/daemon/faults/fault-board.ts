@@ -64,7 +64,7 @@ export class FaultBoard implements EngineFaults {
   add(order: FaultOrder): Fault {
     const { log, nowMs } = this.#options
     const id = String(++this.#lastId)
-    const timer = setTimeout(() => this.#end(id, 'its time is over'), order.lastsMs)
+    const timer = setTimeout(() => this.#end(id, 'it has expired'), order.lastsMs)
     timer.unref()
     const entry: Entry = { ...order, id, startedMs: nowMs(), timer, metCount: 0, owed: 0 }
     this.#entries.set(id, entry)

@@ -96,7 +96,7 @@ export class CheckpointSessions {
     )
     const [longest] = silent.sort(([, a], [, b]) => a.heardAtMs - b.heardAtMs)
     if (longest === undefined) return
-    this.#log.warn('released a checkpoint of a silent client to make room for another', { checkpoint: longest[0] })
+    this.#log.warn('released a checkpoint of an idle client, to open another', { checkpoint: longest[0] })
     await this.release(longest[0])
   }
 

@@ -55,10 +55,10 @@ export function clientOf(socket: Socket & { readonly _parent?: Socket }): string
 
 /** By the end of the code, because its start differs between versions of OpenSSL: `SSLV3_ALERT_…`, `SSL/TLS_ALERT_…`. */
 const REASON_OF_ENDING = [
-  ['_ALERT_UNKNOWN_CA', 'the client does not trust the authority that signed the certificate'],
+  ['_ALERT_UNKNOWN_CA', 'the client does not trust the CA that signed the certificate'],
   ['_ALERT_BAD_CERTIFICATE', 'the client does not accept the certificate'],
-  ['_ALERT_CERTIFICATE_EXPIRED', 'the client finds that the certificate has ended'],
-  ['_UNSUPPORTED_PROTOCOL', 'the client only speaks versions of TLS older than tls.min-version'],
+  ['_ALERT_CERTIFICATE_EXPIRED', 'the client finds that the certificate has expired'],
+  ['_UNSUPPORTED_PROTOCOL', 'the client only supports TLS versions older than tls.min-version'],
 ] as const
 
 /** Why a connection with TLS failed; null for other errors. */

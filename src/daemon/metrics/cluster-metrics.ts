@@ -5,11 +5,11 @@ import type { ClusterControl } from '../http/http-settings.js'
 
 /** By their names after `hyperbyte_cluster_`. */
 export const CLUSTER_METRICS = {
-  behind_seconds: 'How long records of this node have been waiting for the node `node`; none while it has never asked.',
-  nodes_away: 'Nodes that this one has not heard of for three seconds, or that need files.',
-  differing_days: 'Days of a measurement on which nodes have different points, and this one could not repair that.',
+  behind_seconds: 'Replication lag of the node `node` behind this node; absent until its first request.',
+  nodes_away: 'Nodes that have been unreachable for three seconds, or that need files.',
+  differing_days: 'Days of a measurement on which the nodes differ, and which this node could not repair.',
   log_kept_bytes: 'WAL that this node keeps only for other nodes.',
-  term: 'Grows with each election.',
+  term: 'Raft term; it grows with each election.',
 }
 
 /** Returns a function that updates them. */

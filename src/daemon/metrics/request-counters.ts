@@ -25,7 +25,7 @@ export const REQUEST_COUNTERS = {
     unit: 'requests',
     metric: 'http_write_requests_total',
     statsKey: 'writeReq',
-    text: 'Writes answered.',
+    text: 'Write requests completed.',
   },
   activeWriteCount: {
     kind: 'gauge',
@@ -39,7 +39,7 @@ export const REQUEST_COUNTERS = {
     unit: 'bytes',
     metric: 'http_write_bytes_total',
     statsKey: 'writeReqBytes',
-    text: 'Bytes of write bodies, unpacked.',
+    text: 'Bytes of write bodies, decompressed.',
   },
   pointCount: {
     kind: 'counter',
@@ -53,21 +53,21 @@ export const REQUEST_COUNTERS = {
     unit: 'points',
     metric: 'http_points_rejected_total',
     statsKey: 'pointsWrittenDropped',
-    text: 'Points that requests had rejected.',
+    text: 'Points rejected.',
   },
   failedWriteCount: {
     kind: 'counter',
     unit: 'requests',
     metric: 'http_write_failures_total',
     statsKey: 'pointsWrittenFail',
-    text: 'Writes that stored nothing: no such database, or the engine could not take them.',
+    text: 'Writes that stored nothing: no such database, or the engine could not accept them.',
   },
   queryCount: {
     kind: 'counter',
     unit: 'requests',
     metric: 'http_query_requests_total',
     statsKey: 'queryReq',
-    text: 'Queries answered.',
+    text: 'Query requests completed.',
   },
   activeQueryCount: {
     kind: 'gauge',
@@ -81,7 +81,7 @@ export const REQUEST_COUNTERS = {
     unit: 'bytes',
     metric: 'http_query_bytes_total',
     statsKey: 'queryRespBytes',
-    text: 'Bytes of query answers before packing.',
+    text: 'Bytes of query responses, before compression.',
   },
   pingCount: {
     kind: 'counter',
@@ -109,21 +109,21 @@ export const REQUEST_COUNTERS = {
     unit: 'requests',
     metric: 'http_client_errors_total',
     statsKey: 'clientError',
-    text: 'Answers with a 4xx status.',
+    text: 'Responses with a 4xx status.',
   },
   serverErrorCount: {
     kind: 'counter',
     unit: 'requests',
     metric: 'http_server_errors_total',
     statsKey: 'serverError',
-    text: 'Answers with a 5xx status.',
+    text: 'Responses with a 5xx status.',
   },
   certificateEndSeconds: {
     kind: 'gauge',
     unit: 'seconds since 1970',
     metric: 'http_certificate_end_timestamp_seconds',
     statsKey: 'certificateEnd',
-    text: 'When the certificate of the HTTP API ends; 0 when it speaks plain HTTP.',
+    text: 'When the HTTPS certificate expires; 0 without TLS.',
   },
 } as const satisfies Record<string, CounterRow>
 

@@ -12,8 +12,8 @@ const WAITING_COUNT_MAX = 128
 
 /** Durations on `/metrics`, after `hyperbyte_`. */
 export const LATENCIES = {
-  http_write_duration_seconds: 'Time from the header of a write to its answer.',
-  http_query_duration_seconds: 'Time from the header of a query to the last byte of its answer.',
+  http_write_duration_seconds: 'Time from the header of a write to its response.',
+  http_query_duration_seconds: 'Time from the header of a query to the last byte of its response.',
 }
 
 export class RequestMetrics {

@@ -129,7 +129,7 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight): NodeSa
       {
         name: 'ready',
         isPassing: !stats.isReadOnly,
-        message: stats.isReadOnly ? `refuses writes: ${facts.observe.writeRefusal()}` : 'takes writes and queries',
+        message: stats.isReadOnly ? `refuses writes: ${facts.observe.writeRefusal()}` : 'accepts writes and queries',
       },
       {
         name: 'stored data',
@@ -139,7 +139,7 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight): NodeSa
       ...certificateProbes(requests.counts.certificateEndSeconds * 1000, nowMs),
       ...(refusal === undefined
         ? []
-        : [{ name: 'cluster', isPassing: refusal === null, message: refusal ?? 'enough nodes are there for writes' }]),
+        : [{ name: 'cluster', isPassing: refusal === null, message: refusal ?? 'enough nodes are up for writes' }]),
     ],
     clients: clientSamples(facts.clients, nowMs),
     clientCount: facts.clients.servedCount,
@@ -151,7 +151,7 @@ function certificateProbes(endsAtMs: number, nowMs: number): NodeSample['probes'
   if (endsAtMs === 0) return []
   const end = describeEnd(endsAtMs, nowMs)
   const message =
-    end === null ? `it ends on ${new Date(endsAtMs).toISOString().slice(0, 10)}` : `it ${end}; ${RENEWAL_HINT}`
+    end === null ? `it expires on ${new Date(endsAtMs).toISOString().slice(0, 10)}` : `it ${end}; ${RENEWAL_HINT}`
   return [{ name: 'certificate', isPassing: end === null, message }]
 }
 

@@ -25,7 +25,7 @@ export const RESTORE_STATE = 'restore.json'
 export function unfinishedRestore(dataDir: string): string | null {
   const isUnfinished = existsSync(path.join(dataDir, RESTORE_STAGE, RESTORE_STATE))
   if (!isUnfinished || existsSync(path.join(dataDir, 'meta/CURRENT'))) return null
-  return `a restore into ${dataDir} was not finished: run the same command again with --resume, and it goes on`
+  return `a restore into ${dataDir} was not finished: run the same command again with --resume`
 }
 
 export interface DirectoryContent {

@@ -130,7 +130,7 @@ export class DamageBook {
     for (const { id, text, rowCount } of added.slice(0, LOGGED_COUNT_MAX))
       log.error(text, { damage: id, rows: rowCount })
     const more = added.length - LOGGED_COUNT_MAX
-    if (more > 0) log.error(`${more} more damages were found`, { command: 'hyperbyte debug damage' })
+    if (more > 0) log.error(`${more} more data losses were found`, { command: 'hyperbyte debug damage' })
   }
 }
 

@@ -34,7 +34,7 @@ function wayBack(dataDir: string, names: readonly string[]): string {
   const { database, retentionPolicy } = tableOfPath(name) ?? { database: 'NAME', retentionPolicy: 'NAME' }
   const words = ['-d', database, '--rp', retentionPolicy, path.join(setAsideDirectory(dataDir), folder)]
   const command = `hyperbyte import --create-database ${words.map(quoteWord).join(' ')}`
-  const more = folders.size === 1 ? '' : `, and the same for ${folders.size - 1} more of its folders`
+  const more = folders.size === 1 ? '' : `, and the same for ${folders.size - 1} more of its directories`
   return `to bring the rows back, run ${command}${more}`
 }
 

@@ -74,7 +74,7 @@ export class MessagePackReader {
     if (head >= STR_8 && head < ARRAY_16) return 'string'
     if (head === ARRAY_16 || head === ARRAY_16 + 1) return 'array'
     if (head >= MAP_16) return 'map'
-    throw new MessagePackFault(`byte 0x${head.toString(16)} at offset ${this.#pos} is no type of MessagePack`)
+    throw new MessagePackFault(`byte 0x${head.toString(16)} at offset ${this.#pos} is not a MessagePack type`)
   }
 
   /** Goes to a position that `position` has returned. */

@@ -39,5 +39,5 @@ function readInstant(reader: MessagePackReader): bigint {
         return data.readBigInt64BE(4) * NS_PER_SECOND + BigInt(data.readUInt32BE(0))
     }
   }
-  throw new MessagePackFault(`extension of type ${type} with ${data.length} bytes is no timestamp`)
+  throw new MessagePackFault(`extension of type ${type} with ${data.length} bytes is not a timestamp`)
 }

@@ -42,14 +42,14 @@ export const ENGINE_COUNTERS = {
     kind: 'counter',
     unit: 'rows',
     metric: 'late_rows_kept_total',
-    text: 'Rows that a node of a cluster accepted without knowing of a DELETE or DROP, and has written again.',
+    text: 'Rows that a cluster node accepted before it learned of a DELETE or DROP, and kept.',
     read: ({ lateRows }) => lateRows.keptCount,
   },
   lateRemovedRowCount: {
     kind: 'counter',
     unit: 'rows',
     metric: 'late_rows_removed_total',
-    text: 'Rows that a node of a cluster accepted without knowing of a DELETE or DROP, and that this has taken.',
+    text: 'Rows that a cluster node accepted before it learned of a DELETE or DROP, and that the statement removed.',
     read: ({ lateRows }) => lateRows.removedCount,
   },
   walBytes: {
@@ -71,7 +71,7 @@ export const ENGINE_COUNTERS = {
     kind: 'gauge',
     unit: 'bytes',
     metric: 'memtable_bytes',
-    text: 'Rows in memory, in bytes.',
+    text: 'Size of the rows in memory.',
     read: ({ state }) => state.storage.memoryByteCount,
   },
   memtableRowCount: {
@@ -99,7 +99,7 @@ export const ENGINE_COUNTERS = {
     kind: 'counter',
     unit: 'merges',
     metric: 'compactions_total',
-    text: 'Merges of files.',
+    text: 'Compactions.',
     read: ({ housekeeping }) => housekeeping.merges.compactionCount,
   },
   parquetFileCount: {
@@ -122,7 +122,7 @@ export const ENGINE_COUNTERS = {
     kind: 'gauge',
     unit: 'losses',
     metric: 'damages',
-    text: 'Damages that no operator has accepted: missing or damaged files, and records that the WAL has lost.',
+    text: 'Data losses that no operator has accepted: missing or damaged files, and lost WAL records.',
     read: ({ state }) => state.damages.list().length,
   },
   seriesCount: {

@@ -257,7 +257,7 @@ export class DiskRecovery {
   async #freeInodes(): Promise<void> {
     if (this.#state.stores.reserve.refusal !== 'no-inodes') return
     const removed = this.#flusher.holdBack(() => removeEmptyFolders(dataFolderOf(this.#state.options.dataDir)))
-    await removed.catch((error) => this.#state.logFault('remove empty folders', error))
+    await removed.catch((error) => this.#state.logFault('remove empty directories', error))
   }
 
   async #forgetRecords(sequence: bigint): Promise<void> {
@@ -266,9 +266,10 @@ export class DiskRecovery {
   }
 }
 
-const MAKE_ROOM = 'queries, DROP and DELETE still work; after you free disk space, the server accepts writes by itself'
+const MAKE_ROOM =
+  'queries, DROP and DELETE still work; after you free disk space, the server accepts writes automatically'
 const MEND_DISK =
-  'queries still work; when the disk works again, the server accepts writes by itself or after a restart'
+  'queries still work; when the disk works again, the server accepts writes automatically or after a restart'
 const WAYS_OUT = {
   full: MAKE_ROOM,
   'no-inodes': MAKE_ROOM,
@@ -281,7 +282,7 @@ const WAYS_OUT = {
 function refusedError(refusal: DiskRefusal, cause?: unknown, isUnwritten = false): HyperbyteError {
   const text = `the disk refuses this change: ${REFUSAL_TEXTS[refusal]}`
   // These statements remove whole files before anything is recorded, so they need no space.
-  const drops = `${isUnwritten ? '' : 'DROP MEASUREMENT, DROP SHARD, '}DROP RETENTION POLICY and DROP DATABASE remove whole files and make room`
+  const drops = `${isUnwritten ? '' : 'DROP MEASUREMENT, DROP SHARD, '}DROP RETENTION POLICY and DROP DATABASE remove whole files and free space`
   return new HyperbyteError('no-space', WAYS_OUT[refusal] === MAKE_ROOM ? `${text}. ${drops}` : text, { cause })
 }
 

@@ -66,7 +66,7 @@ async function repair(dataDir: string, now: Date): Promise<RepairOutcome | null>
   if (existsSync(raftDirectoryOf(dataDir))) {
     const text = `${dataDir} belongs to a node of a cluster, whose other nodes need its whole log`
     throw new HyperbyteError('conflict', `${text}: start it with an empty directory and --join instead`, {
-      hint: 'then remove its old number through another node: hyperbyte cluster remove NUMBER --force',
+      hint: 'then remove its old ID through another node: hyperbyte cluster remove NUMBER --force',
     })
   }
   const [wal, registry] = [path.join(dataDir, 'wal'), path.join(dataDir, 'meta')]

@@ -33,7 +33,7 @@ const WAL_WAIT_MS = 10
 const NO_ROWS: PointBatch = { measurements: [], rowCount: 0 }
 
 export const LATE_WRITES_CUT =
-  'a removal has arrived late, and the WAL no longer has all that this node wrote meanwhile'
+  'a delete arrived late, and the WAL no longer has everything that this node wrote meanwhile'
 
 /** A removal has come between the choice of a record's rows and their write. */
 const OVERTAKEN = new HyperbyteError('unavailable', 'another removal has come')
@@ -161,7 +161,7 @@ export class LateWrites {
   }
 
   async #rewriteAll(records: readonly Uint8Array[], isStopped: () => boolean): Promise<void> {
-    if (isStopped()) throw new HyperbyteError('unavailable', 'this node stops')
+    if (isStopped()) throw new HyperbyteError('unavailable', 'this node is shutting down')
     const outcomes = await Promise.allSettled(records.map((record) => this.#rewriteRecord(record)))
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
   }

@@ -196,7 +196,7 @@ export class LocalReplica implements Replica {
         for (const record of splitRecords(group)) {
           const sequence = checkRecord(record)
           if (sequence === null) {
-            throw new HyperbyteError('corrupt', `the record behind ${through} of the WAL is damaged`)
+            throw new HyperbyteError('corrupt', `the record after ${through} of the WAL is damaged`)
           }
           if (sequence <= after) continue
           // Records were cut or lost. The reader gets those before the gap first.

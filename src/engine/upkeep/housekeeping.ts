@@ -166,10 +166,10 @@ export class Housekeeping {
     const { options, stores } = this.#state
     this.#flusher.flushIfDue()
     if (this.#state.isReadOnly) {
-      this.#disk.recover().catch((error) => this.#state.logFault('make the disk take writes again', error))
+      this.#disk.recover().catch((error) => this.#state.logFault('make the disk accept writes again', error))
     } else {
-      this.#begin('look at the free space', stores.reserve.look())
-      this.#begin('give up old records of the WAL', stores.wal.shareRoom())
+      this.#begin('check the free space', stores.reserve.look())
+      this.#begin('truncate the WAL', stores.wal.shareRoom())
     }
     if (this.#isRetentionDue()) {
       this.#retentionCheckedAtMs = options.monotonicMs()

@@ -124,7 +124,7 @@ export class Retention implements RetentionControl {
     if (held.length > 0 && this.#held.length === 0) {
       log.warn('the clock has jumped ahead; expired shard groups are kept until as much time has really passed', {
         shardGroups: held.length,
-        hint: 'if the clock is right: hyperbyte debug retention --accept-clock',
+        hint: 'if the clock is correct: hyperbyte debug retention --accept-clock',
       })
     }
     this.#held = held

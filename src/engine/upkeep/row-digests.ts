@@ -145,7 +145,7 @@ export class RowDigests {
       if (contentOf(table, files, range) === entry.content) entry.digest = digest
     } catch (error) {
       // A damaged file is in the list of damages.
-      if (!this.#waits.isStopped) this.#state.logFault(`digest the points of ${measurement}`, error)
+      if (!this.#waits.isStopped) this.#state.logFault(`compute the digests of ${measurement}`, error)
     }
   }
 

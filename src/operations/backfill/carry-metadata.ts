@@ -42,7 +42,7 @@ export async function carryPolicies(
     const duration = known.get(policy.name)
     if (duration !== undefined && isLonger(duration, policy.duration)) {
       onWarning(
-        `the policy ${policy.name} of ${database} keeps points for ${wordsOf(duration)}, at the source for ` +
+        `the policy ${policy.name} of ${database} keeps points ${wordsOf(duration)}, at the source ` +
           `${wordsOf(policy.duration)}; it stays as it is. To keep them no longer than the source: ` +
           `ALTER RETENTION POLICY ${place} DURATION ${toDuration(policy.duration)}`,
       )
@@ -93,7 +93,7 @@ function isLonger(duration: string, other: string): boolean {
 
 function wordsOf(duration: string): string {
   const text = toDuration(duration)
-  return text === 'INF' ? 'ever' : text
+  return text === 'INF' ? 'forever' : `for ${text}`
 }
 
 /**
@@ -129,7 +129,7 @@ async function carryUsers(target: Target, plan: BackfillPlan, options: CarryOpti
       !isThere && (await warnIfRefused(`user ${user.name}`, onWarning, () => createUser(target, user, password)))
     if (isCreated) users.push({ name: user.name, password })
     if (isThere || isCreated) {
-      await warnIfRefused(`a right of user ${user.name}`, onWarning, () => grantRights(target, user, database))
+      await warnIfRefused(`a privilege of user ${user.name}`, onWarning, () => grantRights(target, user, database))
     }
   }
   return users

@@ -71,7 +71,7 @@ export async function discoverSource(source: Target, options: DiscoverOptions): 
     const again = /\bRESAMPLE\b[^(]*?\bFOR\s+(\w+)/i.exec(text)?.[1]
     if (again === undefined) continue
     warnings.push(
-      `the continuous query ${name} computes the last ${again} anew each time (RESAMPLE FOR): the target will replace the copied ` +
+      `the continuous query ${name} computes the last ${again} again each time (RESAMPLE FOR): the target will replace the copied ` +
         'results of that time, so copy the measurements that it reads as well',
     )
   }
@@ -206,7 +206,7 @@ function text(value: AnswerValue | undefined): string {
 /** Parses `2023-11-13T00:00:00Z`. The year may be negative: a shard group of infinite length begins that early. */
 export function parseTime(value: AnswerValue | undefined): bigint {
   const match = /^(-?\d+)-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d+))?Z$/.exec(text(value))
-  if (match === null) throw new ClientError('unexpected', `"${value}" is no time`)
+  if (match === null) throw new ClientError('unexpected', `"${value}" is not a time`)
   const [, year, month, day, hour, minute, second, fraction = ''] = match
   const date = new Date(0)
   date.setUTCFullYear(Number(year), Number(month) - 1, Number(day))

@@ -45,7 +45,7 @@ export class DumpSink implements SliceSink {
   async write(columns: PointColumns): Promise<void> {
     const gzip = await this.#open()
     const { lines, unspelledCount } = encodeLines(columns)
-    this.#options.rejected.addCount('a name that line protocol cannot spell', unspelledCount)
+    this.#options.rejected.addCount('a name that line protocol cannot represent', unspelledCount)
     if (lines.length === 0 || gzip.write(lines.join('\n') + '\n')) return
     // Also wait for `#written`: after a failure `drain` would never come.
     await Promise.race([once(gzip, 'drain'), this.#written])

@@ -56,7 +56,7 @@ export class SourceGuard {
     if (this.#options.loadMax === 0) return
     await this.#probeIfDue()
     if (this.#p95Ms() <= this.#limitMs) return
-    this.#options.onWait(`the source answers in ${Math.round(this.#p95Ms())} ms, waiting`)
+    this.#options.onWait(`the source responds in ${Math.round(this.#p95Ms())} ms, waiting`)
     let fastCount = 0
     for (let waitedMs = 0; fastCount < FAST_PROBES && waitedMs < PAUSE_MS_MAX; waitedMs += PAUSE_MS) {
       await this.#options.clock.sleep(PAUSE_MS, signal)

@@ -122,7 +122,7 @@ class Creation {
     const checkpoint = await openCheckpoint()
     try {
       for (const node of checkpoint.info.silentNodes) {
-        pace.warn(`node ${node} did not answer: if it has points that no other node has, the set lacks them`)
+        pace.warn(`node ${node} was unreachable: if it has points that no other node has, the set lacks them`)
       }
       return isDryRun ? await this.#preview(checkpoint) : await this.#copy(checkpoint)
     } finally {

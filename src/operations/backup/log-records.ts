@@ -55,7 +55,7 @@ export class LogReader {
     for await (const piece of pieces) {
       for (const record of splitRecords(piece)) {
         const sequence = checkRecord(record)
-        if (sequence === null) throw new BackupError('damaged', `the WAL is damaged behind record ${expected - 1n}`)
+        if (sequence === null) throw new BackupError('damaged', `the WAL is damaged after record ${expected - 1n}`)
         if (sequence <= flushedSequence) continue
         if (sequence !== expected) {
           throw new BackupError('damaged', `the WAL has lost the records ${expected} to ${sequence - 1n}`)

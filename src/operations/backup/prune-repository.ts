@@ -183,7 +183,7 @@ async function findUnneeded(
         'damaged',
         `${found.message}; prune removes nothing, because it cannot tell which blobs that set needs`,
         {
-          hint: `look at it with hyperbyte backup verify --repo ${repository.store.location}`,
+          hint: `check it with hyperbyte backup verify --repo ${repository.store.location}`,
           cause: found,
         },
       )

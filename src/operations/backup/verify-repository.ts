@@ -269,7 +269,7 @@ class Verification {
     const check = { time: new Date(nowMs).toISOString(), isGood: faults.length === 0, readShare, bad }
     await this.#repository
       .writeCheck(id, check)
-      .catch((error) => pace.warn(`the outcome could not be noted: ${reasonOf(error)}`))
+      .catch((error) => pace.warn(`the outcome could not be recorded: ${reasonOf(error)}`))
   }
 }
 

@@ -44,7 +44,7 @@ export function checkPermissions(dataDir: string): Finding {
     accessSync(place, constants.W_OK | constants.X_OK)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EROFS') {
-      const advice = 'the log of the kernel (dmesg) says why; repair the disk and mount it again'
+      const advice = 'the kernel log (dmesg) says why; repair the disk and remount it'
       return fail('permissions', `the file system of ${place} is read-only`, advice)
     }
     return fail(
@@ -61,7 +61,7 @@ export function checkPermissions(dataDir: string): Finding {
   if ((statSync(place).mode & 0o002) !== 0) {
     return warn('permissions', `${place} can be written to by everybody`, `chmod o-w ${place}`)
   }
-  if (process.getuid?.() === 0) return warn('permissions', 'running as root', 'run the server as a user of its own')
+  if (process.getuid?.() === 0) return warn('permissions', 'running as root', 'run the server as a dedicated user')
   return ok('permissions', `${place} can be written to`)
 }
 
@@ -97,7 +97,7 @@ export function checkFreeSpace(dataDir: string): Finding {
 
 export function judgeFreeSpace(freeBytes: number, totalBytes: number): Finding {
   const text = `${(freeBytes / GIB).toFixed(1)} GiB of ${(totalBytes / GIB).toFixed(1)} GiB free`
-  const hint = 'make room, or put the data on another disk with --data-dir'
+  const hint = 'free some space, or put the data on another disk with --data-dir'
   if (freeBytes < FREE_MIN) return fail('disk space', text, hint)
   const isTight = freeBytes < FREE_WANTED && freeBytes < totalBytes * FREE_SHARE_WANTED
   return isTight ? warn('disk space', text, hint) : ok('disk space', text)
@@ -131,7 +131,7 @@ const NETWORK_TYPES = /^(nfs4?|cifs|smb3?|9p|afs|ceph|glusterfs|fuse\.(sshfs|s3f
 const MEMORY_TYPES = /^(tmpfs|ramfs|devtmpfs)$/
 
 export function judgeDiskType({ type, place }: Mount, isRotating: boolean | null): Finding {
-  const text = `${type} on ${place}${isRotating === null ? '' : isRotating ? ', a turning disk' : ', solid state'}`
+  const text = `${type} on ${place}${isRotating === null ? '' : isRotating ? ', a spinning disk' : ', solid state'}`
   if (NETWORK_TYPES.test(type))
     return warn('disk type', text, 'locks and syncs are not reliable over a network; use a local disk')
   if (MEMORY_TYPES.test(type)) return warn('disk type', text, 'a restart deletes the data; use a disk')
@@ -183,7 +183,7 @@ export function checkSync(dataDir: string, monotonicMs: () => number): Finding {
     ? warn(
         'disk sync',
         text,
-        'each acknowledged write waits so long; use a faster disk, or data.durability = "periodic"',
+        'each acknowledged write waits this long; use a faster disk, or data.durability = "periodic"',
       )
     : ok('disk sync', text)
 }

@@ -34,7 +34,7 @@ export function checkNode(version: string, nowMs: number): Finding {
 
 export function checkKernel(platform: string, release: string): Finding {
   if (platform === 'darwin')
-    return warn('kernel', `macOS ${release}`, 'a loss of power can lose acknowledged writes; run servers on Linux')
+    return warn('kernel', `macOS ${release}`, 'a power loss can lose acknowledged writes; run servers on Linux')
   if (platform !== 'linux') return fail('kernel', `${platform} ${release} is not supported`, 'run the server on Linux')
   if (/microsoft/i.test(release))
     return warn('kernel', `Linux ${release}`, 'disks of Windows sync slowly; keep the data inside WSL')

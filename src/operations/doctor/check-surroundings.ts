@@ -32,7 +32,7 @@ export interface Address {
 /** `version`: version of the HyperbyteDB that answered at the address; null when another program answered, or none. */
 export function judgeListener(shown: string, version: string | null): Finding {
   if (version !== null) return ok('port', `HyperbyteDB ${version} listens on ${shown} already`)
-  return warn('port', `another program listens on ${shown}`, 'end it, or choose another address with --bind')
+  return warn('port', `another program listens on ${shown}`, 'stop it, or choose another address with --bind')
 }
 
 const ANSWER_MS_MAX = 2000

@@ -266,7 +266,7 @@ class DirectoryRestore {
     const hashes = files.map(({ sha256 }) => sha256)
     await this.#repository
       .noteDamage(id, hashes)
-      .catch((error: Error) => this.#options.pace.warn(`the damage could not be noted: ${error.message}`))
+      .catch((error: Error) => this.#options.pace.warn(`the damage could not be recorded: ${error.message}`))
   }
 
   #restored(files: readonly ManifestFile[]): ManifestFile[] {
@@ -426,7 +426,7 @@ class DirectoryRestore {
     const { bavail, bsize } = await statfs(await nearestDirectory(this.#into))
     const room = bavail * bsize + (await bytesBelow(this.#stage))
     if (room >= needed) return
-    throw new HyperbyteError('no-space', `${this.#into} has room for ${room} bytes; files and WAL need ${needed}`)
+    throw new HyperbyteError('no-space', `${this.#into} has ${room} bytes free; files and WAL need ${needed}`)
   }
 
   /**

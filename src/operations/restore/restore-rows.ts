@@ -132,7 +132,7 @@ async function putTogether(staged: RestoreDirectoryOptions): Promise<RestoreOutc
     return await restoreDirectory(staged)
   } catch (error) {
     if (!(error instanceof HyperbyteError && error.code === 'no-space')) throw error
-    throw new HyperbyteError('no-space', `${error.message}; --temp-dir names another place`, { cause: error })
+    throw new HyperbyteError('no-space', `${error.message}; --temp-dir names another directory`, { cause: error })
   }
 }
 
@@ -140,7 +140,7 @@ async function writeRows(options: RestoreRowsOptions, stage: string, dataDir: st
   try {
     return await options.withEngine(dataDir, (engine) => new RowRestore(options, engine, stage).run())
   } catch (error) {
-    options.pace.warn(`the set stays in ${stage}: run the same restore again to go on, or remove the folder`)
+    options.pace.warn(`the set stays in ${stage}: run the same restore again to resume, or remove that directory`)
     const copy = (await readBegun(stage))?.copy ?? null
     if (copy !== null) options.pace.warn(`the replaced databases are backed up as the set ${copy}`)
     throw error
@@ -374,7 +374,7 @@ class RowRefusals implements RefusalHandler {
   }
 
   onUnspelled(rowCount: number): void {
-    const reason = `${this.#place} takes line protocol only, which cannot spell names in ${rowCount} of these rows`
+    const reason = `${this.#place} takes line protocol only, which cannot represent names in ${rowCount} of these rows`
     throw new BackupError('conflict', `${reason}: ${this.#name}`)
   }
 }

@@ -152,7 +152,7 @@ function isNotOurs(error: unknown): boolean {
 async function within<T>(waitMs: number, host: string, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_resolve, reject) => {
-    const text = `no answer from ${host} within ${waitMs / 1000} s`
+    const text = `no response from ${host} within ${waitMs / 1000} s`
     timer = setTimeout(() => reject(new ClientError('unreachable', text)), waitMs)
   })
   try {

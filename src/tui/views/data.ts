@@ -149,7 +149,7 @@ function policyCells(policy: PolicySample): Record<string, Cell> {
   return {
     policy: textCell(policy.name, 'bold'),
     default: textCell(policy.isDefault ? 'yes' : 'no'),
-    duration: numberCell(policy.durationSeconds, (seconds) => (seconds === 0 ? 'for ever' : formatSpan(seconds))),
+    duration: numberCell(policy.durationSeconds, (seconds) => (seconds === 0 ? 'forever' : formatSpan(seconds))),
     shard: numberCell(policy.shardGroupSeconds, formatSpan),
     ...storedCells(policy, true),
   }

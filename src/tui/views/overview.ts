@@ -62,7 +62,7 @@ export function nodeTable(state: TopState): Table {
       numberColumn('up', 'UP', 6, 6),
     ],
     rows: (state.sample?.nodes ?? []).map((node) => ({ id: node.id, cells: nodeCells(node, state) })),
-    emptyText: 'no node answers',
+    emptyText: 'no node responds',
     isText: false,
   }
 }

@@ -31,7 +31,7 @@ test('a node that no server is fails with what each of them is', async () => {
   const failure = { kind: 'missing', message: expect.stringContaining('no given server is node 3') }
   await expect(findNodes(SERVERS, '3')).rejects.toMatchObject(failure)
   await expect(findNodes(SERVERS, '3')).rejects.toThrow(
-    'a does not say: cannot reach a; b is node 1, the leader; c is node 2',
+    'a does not report its role: cannot reach a; b is node 1, the leader; c is node 2',
   )
   await expect(findNodes(SERVERS, 'nearest')).rejects.toMatchObject({ kind: 'usage' })
 })

@@ -59,8 +59,8 @@ test('a certificate that ends soon is a warning, and one that has ended is criti
     return statusOf(server({ requests }), 'db1', TIME).reasons.map(({ severity, text }) => `${severity}: ${text}`)
   }
   expect(endingAfter(15)).toEqual([])
-  expect(endingAfter(13)).toEqual(['warning: the certificate ends on 2026-12-03'])
-  expect(endingAfter(-1)).toEqual(['critical: the certificate ended on 2026-11-19'])
+  expect(endingAfter(13)).toEqual(['warning: the certificate expires on 2026-12-03'])
+  expect(endingAfter(-1)).toEqual(['critical: the certificate expired on 2026-11-19'])
   expect(statusOf(server({ requests: { certificate_end_seconds: 0 } }), 'db1', TIME).reasons).toEqual([])
 })
 
@@ -197,13 +197,13 @@ test('a node that runs and does not talk to this one is away for a reason', () =
   const refusal = 'only one of the two nodes has a cluster.secret: set the same on both'
   const nodes = [node(1, 'active'), node(2, 'active'), { ...node(3, 'away'), refusal }]
   const [reason] = statusOf(server({ cluster: { ...cluster, nodes } }), 'db1', TIME).reasons
-  expect(reason.text).toBe(`node 3 is away for 1m14s: ${refusal}`)
-  expect(reason.hint).toBe('the nodes come together by themselves once that is corrected')
+  expect(reason.text).toBe(`node 3 has been unreachable for 1m14s: ${refusal}`)
+  expect(reason.hint).toBe('the nodes reconnect automatically once that is corrected')
 })
 
 test('a node that was removed says so, and nothing else of the cluster', () => {
   const text = 'node 1 was removed from the cluster'
-  const hint = 'stop it; to come back, it starts with an empty directory and --join'
+  const hint = 'stop it; to rejoin, start it with an empty directory and --join'
   const reasonsIn = (changes: Partial<ClusterDocument>) =>
     statusOf(server({ cluster: { ...cluster, nodes: [], ...changes } }), 'db1', TIME).reasons
   // One that led knows it from the log, the others from those that do not talk to them any more.
@@ -217,7 +217,7 @@ test('a cluster is degraded while a node is away, and critical when writes are r
   expect(status).toMatchObject({ cluster: 'c', state: 'degraded', leader: { node: 2, term: 7 }, members: oneAway })
   expect(status.nodes).toMatchObject([{ id: 1, role: 'follower' }])
   expect(status.reasons).toMatchObject([
-    { code: 'node_away', severity: 'warning', node: 3, text: 'node 3 is away for 1m14s' },
+    { code: 'node_away', severity: 'warning', node: 3, text: 'node 3 has been unreachable for 1m14s' },
   ])
 
   const twoAway = [node(1, 'active'), node(2, 'away'), node(3, 'away')]

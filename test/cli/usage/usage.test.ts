@@ -35,7 +35,7 @@ test.each([
   ['', '--repo is missing'],
   ['--repo', 'flag --repo expects a value'],
   ['--repo x y', 'expected y to be one of: -'],
-  ['--repo x - - z', '"-", "z" are too much; put text with spaces in quotes'],
+  ['--repo x - - z', '"-", "z" are unexpected; put an argument with spaces in quotes'],
   ['--repo x --format cvs', '--format cvs is none of table, csv; did you mean csv?'],
   ['--repo x --jobs 0', '--jobs: expected an integer greater than or equal to 1 but received: 0'],
   ['--repo x --jobs 1 --quiet', '--jobs=1 cannot also be provided when using --quiet'],
@@ -86,7 +86,7 @@ test.each([
   ['bakcup', 'there is no command "bakcup"; did you mean "backup"?', 'hyperbyte backup --help'],
   ['backup lst', 'there is no command "backup lst"; did you mean "backup list"?', 'hyperbyte backup list --help'],
   ['ping db1', '"ping" has no argument or command "db1"', 'hyperbyte ping --help'],
-  ['--json query', '--json query stands before the command', 'flags follow it: hyperbyte COMMAND --json query'],
+  ['--json query', '--json query comes before the command', 'flags follow it: hyperbyte COMMAND --json query'],
   ['nonsense', 'there is no command "nonsense"', 'hyperbyte help'],
   [
     'backfill http://ada:x@a:1 http://b:2',

@@ -68,8 +68,8 @@ test('long series are cut', () => {
 
 test('a failure inside the answer is an error, and so is an answer that stops', () => {
   expect(() => read(answer({ statement_id: 0, error: 'database not found: x' }), 10)).toThrow('database not found')
-  expect(() => read(BYTES.subarray(0, BYTES.length - 3), 10)).toThrow('stopped in the middle')
+  expect(() => read(BYTES.subarray(0, BYTES.length - 3), 10)).toThrow('is truncated')
   expect(() => read(answer(series({}, [[1, 'text', null, null, null, null]])), 10, [['f', ['float']]])).toThrow(
-    'not as expected',
+    'unexpected response',
   )
 })

@@ -18,7 +18,7 @@ test('an entry of the Raft log is shown with what it changes, and without passwo
     change({ kind: 'grant', user: 'ann', database: 'db' }),
     change({ kind: 'forget-removals', index: 4 }),
   ]).toEqual([
-    '7 2 empty: a new leader begins',
+    '7 2 empty: a new leader starts its term',
     '7 2 members: voters 1, 2; learners 4; removed 3',
     '7 2 create-database: db',
     '7 2 alter-retention-policy: db.week',

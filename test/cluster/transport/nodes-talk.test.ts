@@ -156,7 +156,7 @@ test('messages, records and changes arrive as they were sent', async () => {
   })
 })
 
-test('an error of the asked node reaches the asking one with its code', async () => {
+test('an error of the asked node reaches the sending one uses with its code', async () => {
   const { address, client } = await connect({
     propose: async () => {
       throw new HyperbyteError('conflict', 'database already exists: x')
@@ -219,7 +219,7 @@ test('a node speaks all versions since the first release, and refuses others', a
   for (const protocol of ['3', '6']) {
     const reason = await refusalOf(address, 'leave', { protocol })
     expect(reason).toMatch(
-      `the asked node speaks versions 4 to 5 of the cluster's protocol, the asking one ${protocol}`,
+      `the receiving node supports versions 4 to 5 of the cluster's protocol, the sending one uses ${protocol}`,
     )
     expect(refused.pop()).toBe(reason)
   }
@@ -270,10 +270,7 @@ test('what is no node gets no answer', async () => {
   const { heard, refused, address } = await connect()
   await expect(fetch(`http://${address}/cluster/v1/state`)).rejects.toThrow('fetch failed')
   await expect(fetch(`https://${address}/cluster/v1/state`)).rejects.toThrow('fetch failed')
-  expect(refused).toEqual([
-    expect.stringMatching('no node of a cluster'),
-    expect.stringMatching('no node of a cluster'),
-  ])
+  expect(refused).toEqual([expect.stringMatching('not a cluster node'), expect.stringMatching('not a cluster node')])
   expect(heard).toEqual([])
 })
 

@@ -32,7 +32,7 @@ test('a fault ends by itself, and its beginning and end are logged', () => {
   expect([board.isDiskFull, board.refusesWrite(), board.failsFlush()]).toEqual([true, true, true])
   vi.advanceTimersByTime(1000)
   expect([board.isDiskFull, board.refusesWrite(), board.failsFlush()]).toEqual([false, false, false])
-  expect(logged).toEqual(['FAULT INJECTED disk-full', 'injected fault ended disk-full its time is over'])
+  expect(logged).toEqual(['FAULT INJECTED disk-full', 'injected fault ended disk-full it has expired'])
 })
 
 test('a fault that is cleared is gone at once, one or all', () => {

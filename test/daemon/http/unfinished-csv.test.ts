@@ -37,7 +37,7 @@ test('the connection breaks off when rows were sent already', async () => {
   const { send, logged } = await openLimited(19_500)
   await expect(send('GET', TARGET, { headers })).rejects.toMatchObject({ code: 'ECONNRESET' })
   await expect(send('GET', `${TARGET}&chunked=true`, { headers })).rejects.toMatchObject({ code: 'ECONNRESET' })
-  expect(logged[0]).toMatch(/^answer cut off .*max-select-point/)
+  expect(logged[0]).toMatch(/^response aborted .*max-select-point/)
 })
 
 test.each(['the query fails', 'the server stops'])('a client of HTTP/1.0 sees the break when %s', async (cause) => {

@@ -138,7 +138,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real i
     child.stderr?.once('data', () => child.kill('SIGINT'))
     const { exit, stderr } = await ended
     expect(exit, stderr).toBe(130)
-    expect(stderr).toContain(`to go on: hyperbyte ${args.join(' ')}`)
+    expect(stderr).toContain(`to continue: hyperbyte ${args.join(' ')}`)
   })
 
   test('a dump loads into another place as the same', async () => {

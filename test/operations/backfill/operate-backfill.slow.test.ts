@@ -66,7 +66,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands 
     await until(async () => (await countIn('followed', 'live')) === 2)
     first.child.kill('SIGINT')
     expect(await first.exit).toBe(130)
-    expect(first.stderr).toContain(`to go on: hyperbyte ${args.join(' ')}`)
+    expect(first.stderr).toContain(`to continue: hyperbyte ${args.join(' ')}`)
 
     await pointNow('live', 3)
     // Longer than the overlap: only the journal knows from when on.

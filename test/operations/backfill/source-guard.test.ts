@@ -43,7 +43,7 @@ test('a source that became slow is waited for', async () => {
   state.latencyMs = 200
   state.ms += 5000
   await guard.pass(NEVER)
-  expect(state.waits).toEqual(['the source answers in 200 ms, waiting'])
+  expect(state.waits).toEqual(['the source responds in 200 ms, waiting'])
   expect(guard.waitedMs).toBeGreaterThan(10_000)
 })
 
@@ -55,7 +55,7 @@ test('several jobs wait together, and the user is told once', async () => {
   state.latencyMs = 200
   state.ms += 5000
   await passAll()
-  expect(state.waits).toEqual(['the source answers in 200 ms, waiting'])
+  expect(state.waits).toEqual(['the source responds in 200 ms, waiting'])
 })
 
 test('one slow answer is chance', async () => {

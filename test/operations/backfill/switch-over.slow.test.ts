@@ -154,7 +154,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a switch from influxd', 
     await write(target, 'autogen', ['sale v=1 1500000000000000000'], 'shop')
     const { exit, stderr } = await run('backfill', 'run', '--state', 'all')
     expect(exit, stderr).toBe(0)
-    expect(stderr).toContain('the policy month of a b keeps points for ever, at the source for 720h; it stays as it is')
+    expect(stderr).toContain('the policy month of a b keeps points forever, at the source for 720h; it stays as it is')
     expect(stderr).toContain('ALTER RETENTION POLICY "autogen" ON "shop" DURATION 168h')
     expect(stderr).toContain('the default policy of shop is short, at the source autogen; it stays as it is')
     const shown = await query(target, 'SHOW RETENTION POLICIES ON shop; SELECT v FROM shop.autogen.sale')

@@ -55,7 +55,7 @@ test('a gap, a changed byte, an early end and half a record are refused', async 
   await expect(read(gap, [64])).rejects.toThrow('the WAL has lost the records 4 to 4')
   const changed = Buffer.from(LOG)
   changed[30] ^= 1
-  await expect(read(changed, [64])).rejects.toThrow('the WAL is damaged behind record 0')
+  await expect(read(changed, [64])).rejects.toThrow('the WAL is damaged after record 0')
   await expect(read(Buffer.concat(RECORDS.slice(0, 19)), [64])).rejects.toThrow('ends at record 19 instead of 20')
   await expect(read(LOG.subarray(0, LOG.length - 3), [64])).rejects.toThrow('in the middle of a record')
 })

@@ -23,7 +23,7 @@ test('the mount of a place is the longest one above it, and of two the later', (
 
 test.each([
   ['a network disk', judgeDiskType({ type: 'nfs4', place: '/x', device: '0:1' }, null), 'warn'],
-  ['a turning disk', judgeDiskType({ type: 'ext4', place: '/', device: '8:1' }, true), 'warn'],
+  ['a spinning disk', judgeDiskType({ type: 'ext4', place: '/', device: '8:1' }, true), 'warn'],
   ['a solid state disk', judgeDiskType({ type: 'ext4', place: '/', device: '8:1' }, false), 'ok'],
   ['a full disk', judgeFreeSpace(GIB / 8, 100 * GIB), 'fail'],
   ['a disk that is nearly full', judgeFreeSpace(4 * GIB, 100 * GIB), 'warn'],

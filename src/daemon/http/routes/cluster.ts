@@ -17,7 +17,7 @@ export async function serveCluster({ settings, activity }: ServerContext, exchan
   if (exchange.req.method === 'POST' && exchange.param('repair') === 'true') return await repair(cluster, exchange)
   if (exchange.req.method === 'POST') {
     const node = Number(exchange.param('remove'))
-    if (!Number.isInteger(node) || node < 1) return exchange.error(400, 'remove is the number of a node')
+    if (!Number.isInteger(node) || node < 1) return exchange.error(400, 'remove must be a node ID')
     try {
       await cluster.remove(node, exchange.param('force') === 'true')
     } catch (error) {
@@ -34,7 +34,7 @@ export async function serveCluster({ settings, activity }: ServerContext, exchan
 async function diff(cluster: ClusterControl, exchange: Exchange): Promise<void> {
   const nodes = exchange.param('diff').split(',').map(Number)
   if (nodes.length < 2 || !nodes.every(Number.isInteger)) {
-    return exchange.error(400, 'diff has the numbers of at least two nodes, with commas between them')
+    return exchange.error(400, 'diff must have at least two comma-separated node IDs')
   }
   await answer(exchange, async () => ({ schema: 'hyperbyte.cluster.diff/1', differences: await cluster.diff(nodes) }))
 }
@@ -45,7 +45,7 @@ async function repair(cluster: ClusterControl, exchange: Exchange): Promise<void
   )
   for (const number of [node, from]) {
     if (number !== null && !(Number.isInteger(number) && number > 0)) {
-      return exchange.error(400, 'node and from are numbers of nodes')
+      return exchange.error(400, 'node and from must be node IDs')
     }
   }
   if (from !== null && (node === null || node === from)) return exchange.error(400, 'from needs another node as node')

@@ -21,7 +21,7 @@ export const DEBUG_PATH = '/api/v1/debug/'
 
 export async function serveDebug(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
-  if (!isAdmin) return exchange.error(403, 'only an admin may look into the server')
+  if (!isAdmin) return exchange.error(403, 'only an admin may inspect the server')
   const name = exchange.path.slice(DEBUG_PATH.length)
   if (!isDebugName(name)) return exchange.plain(404, '404 page not found\n')
   const method = isChange(name) ? 'POST' : 'GET'

@@ -194,8 +194,8 @@ async function sendEvents(
 }
 
 function logCutOff({ log }: ServerContext, { requestId: request }: Exchange, error: unknown): void {
-  if (error instanceof HyperbyteError) log.warn('answer cut off', { error: error.message, request })
-  else log.error('answer cut off', { error, request })
+  if (error instanceof HyperbyteError) log.warn('response aborted', { error: error.message, request })
+  else log.error('response aborted', { error, request })
 }
 
 /** A node that is out of touch with its cluster says how old its answer may be. A read at quorum has caught up. */

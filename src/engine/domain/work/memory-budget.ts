@@ -27,7 +27,7 @@ export class MemoryBudget {
     if (byteCount > 0 && this.#heldBytes + byteCount > this.byteCountMax) {
       const all = Math.floor(this.byteCountMax / 2 ** 20)
       const text =
-        `the query needs more memory than is left of the ${all} MiB that all queries share: ask for less time, ` +
+        `the query needs more memory than is left of the ${all} MiB that all queries share: query a shorter time range, ` +
         'fewer series or longer GROUP BY time() buckets, or raise memory.limit'
       throw new HyperbyteError('limit-exceeded', text)
     }

@@ -100,9 +100,9 @@ export class RepositoryLock {
     if (isFresh && !this.#isLost && (await this.#store.size(this.#key)) !== null) return
     throw new BackupError(
       'locked',
-      `another process removed the lock on ${this.#store.location} while this one stood still`,
+      `another process removed the lock on ${this.#store.location} while this one was stalled`,
       {
-        hint: 'run the same command again; it uses what is copied already',
+        hint: 'run the same command again to resume',
       },
     )
   }

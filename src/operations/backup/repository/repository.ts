@@ -58,7 +58,7 @@ export class Repository {
     const found = await Repository.#find(store)
     if (found !== null) return found
     throw new BackupError('missing', `${store.location} is not a backup repository`, {
-      hint: 'hyperbyte backup --repo makes one with the first set',
+      hint: 'hyperbyte backup --repo creates one with the first set',
     })
   }
 
@@ -73,7 +73,7 @@ export class Repository {
     if (found !== null) return found
     for await (const { key } of store.list('')) {
       throw new BackupError('conflict', `${store.location} holds ${key} and is not a backup repository`, {
-        hint: 'name an empty place with --repo',
+        hint: 'name an empty location with --repo',
       })
     }
     const repository = new Repository(store, randomUUID())

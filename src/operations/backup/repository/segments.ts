@@ -83,7 +83,8 @@ export async function* readSegments(
     const parts: Uint8Array[] = []
     for await (const piece of repository.readBlob(sha256, size)) parts.push(piece)
     const bytes = await unpackSegment(segment, Buffer.concat(parts))
-    if (bytes.length !== unpackedSize) throw new BackupError('damaged', `the blob ${sha256} unpacks to a wrong length`)
+    if (bytes.length !== unpackedSize)
+      throw new BackupError('damaged', `the blob ${sha256} decompresses to the wrong length`)
     yield bytes
   }
 }
@@ -97,7 +98,7 @@ async function unpackSegment({ unpackedSize, packing = 'gzip' }: Segment, stored
     default:
       throw new BackupError(
         'too-new',
-        `a segment is packed with ${String(packing)}, which this program does not know`,
+        `a segment is compressed with ${String(packing)}, which this program does not know`,
         {
           hint: 'use the version of hyperbyte that wrote it, or a later one',
         },

@@ -35,7 +35,7 @@ async function openBucket(location: string, environment: Environment, retryMs: n
   const match = /^s3:\/\/([a-z0-9][a-z0-9.-]+)(?:\/(.*))?$/.exec(location)
   if (match === null) {
     throw new BackupError('usage', `${location} names no bucket`, {
-      hint: '--repo s3://bucket/prefix; a bucket has small letters, digits, dots and dashes',
+      hint: '--repo s3://bucket/prefix; a bucket name has lower-case letters, digits, dots and dashes',
     })
   }
   const [, bucket, path = ''] = match

@@ -20,7 +20,7 @@ const EXPLANATIONS: Readonly<Record<string, Explanation>> = {
   AccessDenied: {
     kind: 'denied',
     text: 'access is denied',
-    hint: 'the key needs s3:ListBucket of the bucket, and s3:GetObject, PutObject, DeleteObject and AbortMultipartUpload of what is in it',
+    hint: 'the key needs s3:ListBucket on the bucket, and s3:GetObject, PutObject, DeleteObject and AbortMultipartUpload on its objects',
   },
   InvalidAccessKeyId: {
     kind: 'denied',
@@ -29,18 +29,18 @@ const EXPLANATIONS: Readonly<Record<string, Explanation>> = {
   },
   SignatureDoesNotMatch: {
     kind: 'denied',
-    text: 'the secret key does not fit the access key',
+    text: 'the secret key does not match the access key',
     hint: 'check AWS_SECRET_ACCESS_KEY (or AWS_PROFILE)',
   },
   ExpiredToken: {
     kind: 'denied',
     text: 'the session has expired',
-    hint: 'get new credentials and run the same command again; it uses what is copied already',
+    hint: 'get new credentials and run the same command again to resume',
   },
   InvalidToken: {
     kind: 'denied',
     text: 'the session token does not belong to the access key',
-    hint: 'take AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN from one place; a lasting key has no token',
+    hint: 'take AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN from one place; a long-term key has no token',
   },
   RequestTimeTooSkewed: {
     kind: 'denied',
@@ -59,11 +59,11 @@ const EXPLANATIONS: Readonly<Record<string, Explanation>> = {
   },
   InvalidObjectState: {
     kind: 'rejected',
-    text: 'the object lies in an archive and cannot be read at once',
-    hint: 'bring it back first: aws s3api restore-object, or a batch job for all; lifecycle rules should leave a repository in a class that answers at once',
+    text: 'the object is archived and must be restored first',
+    hint: 'run aws s3api restore-object, or a batch job for all objects; keep a repository in a storage class with immediate access',
   },
-  QuotaExceeded: { kind: 'no-space', text: 'the quota is used up', hint: 'hyperbyte backup prune makes room' },
-  XMinioStorageFull: { kind: 'no-space', text: 'the server is full', hint: 'hyperbyte backup prune makes room' },
+  QuotaExceeded: { kind: 'no-space', text: 'the quota is exceeded', hint: 'hyperbyte backup prune frees space' },
+  XMinioStorageFull: { kind: 'no-space', text: 'the server is full', hint: 'hyperbyte backup prune frees space' },
 }
 
 /** For answers without a code, such as those of proxies and small servers. */
@@ -93,7 +93,7 @@ export function translateError(error: unknown, { location, bucket, endpoint }: S
   const known = EXPLANATIONS[code ?? CODE_OF_STATUS.get(status) ?? '']
   if (known === undefined) {
     const text =
-      said === null ? `the server answers with status ${status}, and not as S3 does` : `${said} (${status} ${code})`
+      said === null ? `the server responds with status ${status}, and not as S3 does` : `${said} (${status} ${code})`
     const hint = `check the S3 server at ${endpoint}; AWS_ENDPOINT_URL_S3 names another one`
     return new ClientError(status === 403 ? 'denied' : 'unexpected', `${location}: ${text}`, {
       status,
@@ -126,10 +126,10 @@ export function credentialsError(error: Error, { source, hint }: { source: strin
 function connectionError(error: unknown, place: string): ClientError | null {
   const failure = (reason: string, hint: string) =>
     new ClientError('unreachable', `cannot reach ${place}: ${reason}`, { hint, cause: error })
-  const again = 'run the same command again; it uses what is copied already'
+  const again = 'run the same command again to resume'
   if (isSilence(error)) {
     const hint = `check the network and AWS_ENDPOINT_URL_S3, or give a slow server more time with HYPERBYTE_S3_TIMEOUT=1m, and ${again}`
-    return failure('the server did not answer in time', hint)
+    return failure('the server did not respond in time', hint)
   }
   if (hasCode(error, CERTIFICATE_CODE)) {
     const hint = 'set AWS_CA_BUNDLE to the PEM file of its CA; the certificate must be valid, and name the host'
@@ -148,7 +148,7 @@ function regionOf(error: unknown): string | null {
 function noSuchBucket(location: string, bucket: string, cause: unknown): ClientError {
   return new ClientError('missing', `${location}: there is no bucket ${bucket}`, {
     status: 404,
-    hint: `make it, for instance with: aws s3 mb s3://${bucket}; or check AWS_REGION and AWS_ENDPOINT_URL_S3`,
+    hint: `create it, for example with: aws s3 mb s3://${bucket}; or check AWS_REGION and AWS_ENDPOINT_URL_S3`,
     cause,
   })
 }

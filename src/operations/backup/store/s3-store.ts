@@ -219,7 +219,9 @@ export class S3Store implements BlobStore {
         // Joining the parts takes long, so S3 sends status 200 before it knows the result. Only the body tells it.
         const { ETag } = await this.#client.send(new CompleteMultipartUploadCommand(input))
         if (ETag !== undefined) return
-        throw Object.assign(new Error('the parts could not be put together'), { $metadata: { httpStatusCode: 500 } })
+        throw Object.assign(new Error('the multipart upload could not be completed'), {
+          $metadata: { httpStatusCode: 500 },
+        })
       })
     } catch (error) {
       if (codeOf(error) !== 'NoSuchUpload' || (await this.size(key)) !== byteCount) throw this.#translate(error)

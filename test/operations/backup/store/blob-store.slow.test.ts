@@ -268,7 +268,7 @@ describe('an S3 bucket', () => {
 
   test.each([
     ['a wrong key', { AWS_ACCESS_KEY_ID: 'other' }, 'denied', /access key is not known/, /AWS_ACCESS_KEY_ID/],
-    ['a wrong secret', { AWS_SECRET_ACCESS_KEY: 'other' }, 'denied', /does not fit/, /AWS_SECRET_ACCESS_KEY/],
+    ['a wrong secret', { AWS_SECRET_ACCESS_KEY: 'other' }, 'denied', /does not match/, /AWS_SECRET_ACCESS_KEY/],
     ['a wrong token', { AWS_SESSION_TOKEN: 'x' }, 'denied', /session token does not belong/, /AWS_SESSION_TOKEN/],
   ])('says what to do about %s', async (_name, change, kind, message, hint) => {
     const store = await openStore('s3://bucket', { ...environment(), ...change })
@@ -278,7 +278,7 @@ describe('an S3 bucket', () => {
   })
 
   test.each([
-    ['ExpiredToken', 400, '', 'denied', /it uses what is copied already/],
+    ['ExpiredToken', 400, '', 'denied', /again to resume/],
     ['AccessDenied', 403, '', 'denied', /s3:ListBucket/],
     ['RequestTimeTooSkewed', 403, '', 'denied', /clock/],
     ['AuthorizationHeaderMalformed', 400, '<Region>eu-west-1</Region>', 'rejected', /^AWS_REGION=eu-west-1$/],

@@ -151,7 +151,7 @@ test.each([
 
 test.each([
   ['refusal', 'denied', `the role ${ROLE} gives no credentials: Not authorized`],
-  ['silence', 'unreachable', `cannot reach the token service for the role ${ROLE}: the server did not answer in time`],
+  ['silence', 'unreachable', `cannot reach the token service for the role ${ROLE}: the server did not respond in time`],
 ] as const)('the %s of the token service is named', async (answer, kind, message) => {
   tokens.answer = answer
   const timeout = answer === 'silence' ? '100ms' : '1m'

@@ -13,7 +13,7 @@ import { openStore } from '../../../../src/operations/backup/store/open-store.js
 import { listen } from '../../../support/listen.js'
 import { makeCertificate } from '../../../support/make-certificate.js'
 
-const SILENT = { kind: 'unreachable', message: 'cannot reach s3://bucket: the server did not answer in time' }
+const SILENT = { kind: 'unreachable', message: 'cannot reach s3://bucket: the server did not respond in time' }
 /** Another name of this machine that is not known to be one, so that a proxy is used for it. */
 const FAR = '0.0.0.0'
 
