@@ -12,6 +12,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { QUICK_BIN, requireBuild, runBin } from '../support/built-bin.js'
 import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 
 const NOBODY = 'http://127.0.0.1:1'
 const POLICIES = [
@@ -103,7 +104,7 @@ describe('what is told', () => {
   })
 
   test('a password on the command line is taken, with a warning', async () => {
-    const { exit, stderr } = await runBin(write('-u', 'ada', '--password', 'x', '-q'))
+    const { exit, stderr } = await runHere(write('-u', 'ada', '--password', 'x', '-q'))
     expect(exit).toBe(0)
     expect(stderr).toMatch(/^warning: a password on the command line/)
   })
@@ -140,21 +141,21 @@ describe('progress of long work', () => {
 
 describe('servers', () => {
   test('of several hosts the first that answers is taken', async () => {
-    const { exit, stdout } = await runBin(['ping', '-H', NOBODY, '-H', host])
+    const { exit, stdout } = await runHere(['ping', '-H', NOBODY, '-H', host])
     expect({ exit, stdout }).toEqual({ exit: 0, stdout: expect.stringContaining(host) })
   })
 
   test.each(['HYPERBYTE_HOST', 'INFLUX_HOST'])('%s names one', async (name) => {
-    expect((await runBin(['ping'], { environment: { [name]: host } })).stdout).toContain(host)
+    expect((await runHere(['ping'], { environment: { [name]: host } })).stdout).toContain(host)
   })
 
   test('a server behind a socket is reached', async () => {
     const place = path.join(folder, 'server.sock')
     const behind = createServer(answer)
     await listen(behind, place)
-    expect(await runBin(['ping', '--unix-socket', place])).toMatchObject({ exit: 0 })
+    expect(await runHere(['ping', '--unix-socket', place])).toMatchObject({ exit: 0 })
     behind.close()
-    expect(await runBin(['ping', '--unix-socket', `${place}.not`])).toMatchObject({ exit: 4 })
+    expect(await runHere(['ping', '--unix-socket', `${place}.not`])).toMatchObject({ exit: 4 })
   })
 
   const isOpensslThere = spawnSync('openssl', ['version']).status === 0
@@ -166,12 +167,12 @@ describe('servers', () => {
     expect(spawnSync('openssl', [...made, ...names, '-keyout', key, '-out', cert]).status).toBe(0)
     const secure = createSecureServer({ key: readFileSync(key), cert: readFileSync(cert) }, answer)
     const url = `https://127.0.0.1:${await listen(secure)}`
-    const refused = await runBin(['ping', '-H', url])
+    const refused = await runHere(['ping', '-H', url])
     expect(refused, refused.stderr).toMatchObject({ exit: 4 })
     expect(refused.stderr).toContain('certificate')
-    expect(await runBin(['ping', '-H', url, '--ca-file', cert])).toMatchObject({ exit: 0 })
-    expect(await runBin(['ping', '-H', url, '--insecure'])).toMatchObject({ exit: 0 })
-    expect(await runBin(['ping', '-H', url, '--ca-file', '/nonexistent'])).toMatchObject({ exit: 6 })
+    expect(await runHere(['ping', '-H', url, '--ca-file', cert])).toMatchObject({ exit: 0 })
+    expect(await runHere(['ping', '-H', url, '--insecure'])).toMatchObject({ exit: 0 })
+    expect(await runHere(['ping', '-H', url, '--ca-file', '/nonexistent'])).toMatchObject({ exit: 6 })
     secure.close()
   })
 
@@ -185,7 +186,7 @@ describe('servers', () => {
     await listen(late, port)
     expect(await waiting).toMatchObject({ exit: 0 })
     late.close()
-    expect(await runBin(['health', '-H', NOBODY, '--ready', '--wait', '300ms'])).toMatchObject({ exit: 4 })
+    expect(await runHere(['health', '-H', NOBODY, '--ready', '--wait', '300ms'])).toMatchObject({ exit: 4 })
   })
 })
 
@@ -196,13 +197,13 @@ describe('without a terminal', () => {
     [['user', 'create', 'ada'], '--password-stdin'],
     [['user', 'password', 'ada'], '--password-stdin'],
   ])('%j asks nothing, ends with 2 and names %s', async (args, flag) => {
-    const { exit, stderr } = await runBin([...args, '-H', host])
+    const { exit, stderr } = await runHere([...args, '-H', host])
     expect(exit, stderr).toBe(2)
     expect(stderr.trimEnd().split('\n').at(-1)).toContain(flag)
   })
 
   test('a table has all of its columns', async () => {
-    const { stdout } = await runBin(['db', 'list', '-H', host, '--sort', '-kept', '--columns', 'database,policy,kept'])
+    const { stdout } = await runHere(['db', 'list', '-H', host, '--sort', '-kept', '--columns', 'database,policy,kept'])
     expect(stdout.split('\n')[0]).toMatch(/^DATABASE +POLICY +KEPT$/)
   })
 })
@@ -272,7 +273,7 @@ describe('colour', () => {
 test('times may be days, RFC 3339, counts since 1970 with a unit, or distances from now', async () => {
   for (const start of ['2026-11-01', '2026-11-01T12:00:00Z', '1700000000s', '1700000000000ms', '-7d', 'now-1h']) {
     const args = ['debug', 'diff', NOBODY, NOBODY, '--since', start]
-    expect(await runBin(args), start).toMatchObject({ exit: 4 })
+    expect(await runHere(args), start).toMatchObject({ exit: 4 })
   }
-  expect(await runBin(['debug', 'diff', NOBODY, NOBODY, '--since', '1700000000'])).toMatchObject({ exit: 2 })
+  expect(await runHere(['debug', 'diff', NOBODY, NOBODY, '--since', '1700000000'])).toMatchObject({ exit: 2 })
 })

@@ -5,8 +5,9 @@
  */
 
 import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
-import { ownsConnection } from '../bench/process-files.js'
+import { socketInodes } from '../conformance/harness/listening-ports.js'
 
 export interface LinkedNode {
   /** Where the node listens. */
@@ -64,17 +65,25 @@ export class NodeLinks {
     for (const { ends } of this.#connections) for (const end of ends) end.destroy()
   }
 
-  #accept(client: Socket, to: number, port: number): void {
-    const own = { localPort: client.remotePort!, remotePort: client.localPort! }
-    const from = [...this.#nodes].find(([, node]) => ownsConnection(node.pid() ?? 0, own))?.[0]
+  async #accept(client: Socket, to: number, port: number): Promise<void> {
+    client.on('error', () => {})
+    const from = await this.#callerOf(client).catch(() => undefined)
     // The node is gone, or has just started and tries again.
-    if (from === undefined) return void client.destroy()
+    if (from === undefined || client.destroyed) return void client.destroy()
     const server = connect(port, '127.0.0.1').pause()
     const connection: Connection = { from, to, ends: [client, server] }
     this.#connections.add(connection)
     this.#join(connection, client, server)
     this.#join(connection, server, client)
     if (!this.#isCut(from, to)) for (const end of connection.ends) end.resume()
+  }
+
+  /** The system's table of sockets takes many milliseconds to read. The other connections must flow meanwhile. */
+  async #callerOf({ remotePort, localPort }: Socket): Promise<number | undefined> {
+    const [from, to] = [remotePort!, localPort!].map((port) => port.toString(16).toUpperCase().padStart(4, '0'))
+    const line = new RegExp(`:${from} \\w+:${to} 01 .*`).exec(await readFile('/proc/net/tcp', 'utf8'))?.[0]
+    const inode = line?.split(/\s+/)[8] ?? ''
+    return [...this.#nodes].find(([, { pid }]) => hasSocket(pid(), inode))?.[0]
   }
 
   #join(connection: Connection, source: Socket, target: Socket): void {
@@ -89,5 +98,14 @@ export class NodeLinks {
       target.destroy()
       this.#connections.delete(connection)
     })
+  }
+}
+
+function hasSocket(pid: number | undefined, inode: string): boolean {
+  try {
+    return pid !== undefined && socketInodes(pid).has(inode)
+  } catch {
+    // The process has just ended.
+    return false
   }
 }

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { QUICK_BIN } from '../support/built-bin.js'
+import { BIN, QUICK_BIN } from '../support/built-bin.js'
 import { type ServerProcess, startServer } from './harness/server-process.js'
 
 /** `npm run build` has been run. */
@@ -14,6 +14,8 @@ export interface HyperbyteOptions {
   readonly folder?: string
   /** Default: any that is free. */
   readonly port?: number
+  /** The test measures its memory, so it runs from `dist`, with the server's own settings of V8. */
+  readonly isMeasured?: boolean
   readonly flags?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
 }
@@ -26,7 +28,7 @@ export function startHyperbyte(options: HyperbyteOptions = {}): Promise<ServerPr
     name: 'hyperbyte',
     command: process.execPath,
     args: [
-      QUICK_BIN,
+      options.isMeasured ? BIN : QUICK_BIN,
       'serve',
       '--data-dir',
       dataDir,

@@ -10,6 +10,8 @@ const LISTEN = '0A'
 
 export function listeningPorts(pid: number): number[] {
   const inodes = socketInodes(pid)
+  // Reading the tables takes many milliseconds.
+  if (inodes.size === 0) return []
   const ports = new Set<number>()
   for (const table of ['tcp', 'tcp6']) {
     for (const line of readFileSync(`/proc/${pid}/net/${table}`, 'utf8').split('\n').slice(1)) {
@@ -20,7 +22,7 @@ export function listeningPorts(pid: number): number[] {
   return [...ports].sort((a, b) => a - b)
 }
 
-function socketInodes(pid: number): Set<string> {
+export function socketInodes(pid: number): Set<string> {
   const inodes = new Set<string>()
   for (const fd of readdirSync(`/proc/${pid}/fd`)) {
     const match = /^socket:\[(\d+)\]$/.exec(linkTarget(`/proc/${pid}/fd/${fd}`))
