@@ -28,7 +28,7 @@ export interface SpawnOptions {
   readonly stdin?: string
   readonly environment?: Readonly<Record<string, string>>
   readonly cwd?: string
-  /** The entry of the program. Default: `QUICK_BIN`, but `BIN` for the dashboard. */
+  /** The entry of the program. Default: `QUICK_BIN`. */
   readonly bin?: string | undefined
 }
 
@@ -39,7 +39,7 @@ export function requireBuild(): void {
 
 export function spawnBin(
   args: readonly string[],
-  { environment = {}, cwd, bin = args[0] === 'top' ? BIN : QUICK_BIN }: SpawnOptions = {},
+  { environment = {}, cwd, bin = QUICK_BIN }: SpawnOptions = {},
 ): ChildProcess {
   return spawn(process.execPath, [bin, ...args], { cwd, env: { ...cleanEnvironment(), ...environment } })
 }

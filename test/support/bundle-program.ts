@@ -14,7 +14,7 @@ import { requireBuild } from './built-bin.js'
 import { isLongTest } from './repetitions.js'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-/** Native libraries, and large ones that few commands load. Ink cannot be CommonJS, so the bundle has no dashboard. */
+/** Native libraries, and large ones that few commands load. Ink cannot be CommonJS, so the dashboard needs `BIN` on a terminal. */
 const EXTERNAL =
   /^(@duckdb\/node-bindings|@aws-sdk\/|@smithy\/|@kubernetes\/|classic-level$|ink$|react($|\/)|typescript$)/
 /** oclif finds these by the names in package.json. */
