@@ -48,7 +48,8 @@ export interface ColumnChunk {
 export class Duckdb {
   readonly memoryBytesMax: number
   readonly threadCount: number
-  readonly #instance: DuckDBInstance
+  readonly #options: DuckdbOptions
+  #instance: Promise<DuckDBInstance> | null = null
   readonly #idle: DuckDBConnection[] = []
   readonly #busy = new Set<DuckDBConnection>()
   #connectingCount = 0
@@ -57,47 +58,16 @@ export class Duckdb {
   /** The key is the signal that ends the query. */
   readonly #listeners = new WeakMap<EndSignal, SqlListener>()
 
-  private constructor(instance: DuckDBInstance, memoryBytesMax: number, threadCount: number) {
-    this.memoryBytesMax = memoryBytesMax
-    this.threadCount = threadCount
-    this.#instance = instance
+  private constructor(options: DuckdbOptions) {
+    this.memoryBytesMax = Math.max(64, Math.floor(options.memoryBytesMax / 2 ** 20)) * 2 ** 20
+    this.threadCount = options.threads
+    this.#options = options
   }
 
-  /**
-   * Throws `internal` when DuckDB cannot start. The order of the settings matters, because nothing can be set after the
-   * last one.
-   */
+  /** Throws when DuckDB's library cannot be loaded. The first statement creates the instance, which takes 20 ms. */
   static async open(options: DuckdbOptions): Promise<Duckdb> {
-    const { DuckDBInstance } = duckdbLibrary()
-    const memoryMib = Math.max(64, Math.floor(options.memoryBytesMax / 2 ** 20))
-    const instance = await DuckDBInstance.create(':memory:', { threads: String(options.threads) })
-    const duckdb = new Duckdb(instance, memoryMib * 2 ** 20, options.threads)
-    await duckdb.#use(async (connection) => {
-      for (const setting of [
-        `SET memory_limit = '${memoryMib}MiB'`,
-        `SET temp_directory = ${quoteString(options.tempDir)}`,
-        ...(options.tempBytesMax === undefined
-          ? []
-          : [`SET max_temp_directory_size = '${Math.floor(options.tempBytesMax / 2 ** 20)}MiB'`]),
-        'SET autoinstall_known_extensions = false',
-        'SET autoload_known_extensions = false',
-        'SET preserve_insertion_order = true',
-        // DuckDB would keep a copy of all bytes that it has read from files. The system's cache has them already.
-        'SET enable_external_file_cache = false',
-        // Returns memory to the system seconds after a query, not only with the next large one. Works where DuckDB has
-        // its own allocator.
-        'SET allocator_background_threads = true',
-        // DuckDB gives freed memory back in pieces of 128 and 512 MiB. On a small server that is more than it may use.
-        `SET allocator_flush_threshold = '${Math.min(128, Math.ceil(memoryMib / 16))}MiB'`,
-        `SET allocator_bulk_deallocation_flush_threshold = '${Math.min(512, Math.ceil(memoryMib / 8))}MiB'`,
-        `SET allowed_directories = [${quoteString(options.dataDir)}, ${quoteString(literalPath(options.dataDir))}]`,
-        'SET enable_external_access = false',
-        'SET lock_configuration = true',
-      ]) {
-        await connection.run(setting)
-      }
-    })
-    return duckdb
+    duckdbLibrary()
+    return new Duckdb(options)
   }
 
   /** Runs one statement and drops its result. */
@@ -151,6 +121,7 @@ export class Duckdb {
     let prepared: DuckDBPreparedStatement | null = null
     let isAtEnd = false
     try {
+      if (signal?.aborted) throw interrupted()
       prepared = await connection.prepare(sql)
       bindValues(prepared, values)
       const result = await prepared.stream()
@@ -269,7 +240,8 @@ export class Duckdb {
     while (this.#busy.size + this.#connectingCount > 0)
       await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
     for (const connection of this.#idle.splice(0)) connection.closeSync()
-    this.#instance.closeSync()
+    const instance = await this.#instance
+    instance?.closeSync()
   }
 
   /** Closes the connection after a failure. That ends its transaction, also when there is no memory for a ROLLBACK. */
@@ -287,25 +259,73 @@ export class Duckdb {
 
   async #take(): Promise<DuckDBConnection> {
     if (this.#isClosed) throw new HyperbyteError('unavailable', 'the database is closing')
-    const connection = this.#idle.pop() ?? (await this.#connect())
-    this.#busy.add(connection)
-    return connection
+    this.#connectingCount++
+    try {
+      const connection = this.#idle.pop() ?? (await this.#connect())
+      this.#busy.add(connection)
+      return connection
+    } finally {
+      this.#connectingCount--
+      this.#wakeIfIdle()
+    }
   }
 
   async #connect(): Promise<DuckDBConnection> {
-    this.#connectingCount++
-    try {
-      return await this.#instance.connect()
-    } finally {
-      this.#connectingCount--
-    }
+    this.#instance ??= createInstance(this.#options, this.memoryBytesMax / 2 ** 20).catch((error) => {
+      // The next statement tries again.
+      this.#instance = null
+      throw error
+    })
+    return await (await this.#instance).connect()
   }
 
   #give(connection: DuckDBConnection, isReusable: boolean): void {
     this.#busy.delete(connection)
     if (isReusable) this.#idle.push(connection)
     else connection.closeSync()
+    this.#wakeIfIdle()
+  }
+
+  #wakeIfIdle(): void {
     if (this.#busy.size + this.#connectingCount === 0) for (const wake of this.#idleWaiters.splice(0)) wake()
+  }
+}
+
+/** The order of the settings matters, because nothing can be set after the last one. */
+async function createInstance(options: DuckdbOptions, memoryMib: number): Promise<DuckDBInstance> {
+  const settings = [
+    `SET memory_limit = '${memoryMib}MiB'`,
+    `SET temp_directory = ${quoteString(options.tempDir)}`,
+    ...(options.tempBytesMax === undefined
+      ? []
+      : [`SET max_temp_directory_size = '${Math.floor(options.tempBytesMax / 2 ** 20)}MiB'`]),
+    'SET autoinstall_known_extensions = false',
+    'SET autoload_known_extensions = false',
+    'SET preserve_insertion_order = true',
+    // DuckDB would keep a copy of all bytes that it has read from files. The system's cache has them already.
+    'SET enable_external_file_cache = false',
+    // Returns memory to the system seconds after a query, not only with the next large one. Works where DuckDB has
+    // its own allocator.
+    'SET allocator_background_threads = true',
+    // DuckDB gives freed memory back in pieces of 128 and 512 MiB. On a small server that is more than it may use.
+    `SET allocator_flush_threshold = '${Math.min(128, Math.ceil(memoryMib / 16))}MiB'`,
+    `SET allocator_bulk_deallocation_flush_threshold = '${Math.min(512, Math.ceil(memoryMib / 8))}MiB'`,
+    `SET allowed_directories = [${quoteString(options.dataDir)}, ${quoteString(literalPath(options.dataDir))}]`,
+    'SET enable_external_access = false',
+    'SET lock_configuration = true',
+  ]
+  const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', { threads: String(options.threads) })
+  try {
+    const connection = await instance.connect()
+    try {
+      for (const setting of settings) await connection.run(setting)
+    } finally {
+      connection.closeSync()
+    }
+    return instance
+  } catch (error) {
+    instance.closeSync()
+    throw error
   }
 }
 
