@@ -1,6 +1,6 @@
 /**
  * How fast statements parse, print and fail:
- *   npx tsc --outDir /tmp/bench --noEmit false --rootDir . && node /tmp/bench/test/bench/parse-influxql.bench.js
+ *   npx tsc -p test --noCheck --outDir build --noEmit false --rootDir . && node build/test/bench/parse-influxql.bench.js
  */
 
 import { parseQuery } from '../../src/engine/influxql/parse-query.js'

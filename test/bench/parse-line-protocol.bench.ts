@@ -1,6 +1,6 @@
 /**
  * Rows from line protocol to columns per second of processor time (garbage collection included), and in the best batch.
- * Run: `npx tsc --noEmit false --outDir build && node build/test/bench/parse-line-protocol.bench.js [seconds] [name]`.
+ * Run: `npx tsc -p test --noCheck --noEmit false --rootDir . --outDir build && node build/test/bench/parse-line-protocol.bench.js [seconds] [name]`.
  */
 
 import { parseLineProtocol } from '../../src/engine/line-protocol/line-protocol-parser.js'

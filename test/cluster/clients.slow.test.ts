@@ -88,10 +88,10 @@ test('Telegraf loses nothing while the nodes of its urls restart, fail and are r
   await removeLost(urls[0])
   // Telegraf asks it from the first moment on.
   await begin(cluster.replaceNode(3), 3)
+  await expect.poll(() => count).toBeGreaterThan(10)
   isOver = true
   await writing
   expect(output.lost).toEqual([])
-  expect(count).toBeGreaterThan(10)
   for (const node of NODES) await cluster.waitForCount(node, count)
 }, 400_000)
 

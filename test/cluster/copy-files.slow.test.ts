@@ -6,6 +6,7 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { repetitions } from '../support/repetitions.js'
 import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
@@ -13,6 +14,9 @@ const NODES = [1, 2, 3]
 const SHORT_LOGS = { HYPERBYTE_CLUSTER_LOG_SIZE: '16m', HYPERBYTE_DATA_FLUSH_AGE_MAX: '1s' }
 /** Of random letters, which do not get shorter on disk. */
 const PADDING = randomBytes(100_000).toString('base64')
+
+/** More points than a log keeps. */
+const MANY = repetitions({ short: 200, long: 300 })
 
 beforeAll(requireBuild)
 
@@ -108,11 +112,11 @@ test('an emptied node and one that was away for too long get all data from the o
   const cluster = await TestCluster.start(SHORT_LOGS)
   await cluster.ask(1, 'CREATE DATABASE db')
   const load = new Load(cluster, [1, 2])
-  await load.waitForCount(50)
+  await load.waitForCount(20)
 
   // Away for longer than logs reach.
   await cluster.stop(3, 'SIGKILL')
-  await load.waitForCount(300)
+  await load.waitForCount(20 + MANY)
   await sleep(2000)
   await cluster.startNode(3)
   await waitForCopy(cluster, 3)
@@ -135,7 +139,7 @@ test('two nodes that each have points that logs no longer have end with all of t
   for (const node of NODES) await cluster.waitForCount(node, 1)
   /** More than the log keeps, on a node that is alone. */
   const writeAlone = async (node: number): Promise<void> => {
-    for (let i = 0; i < 300; i++) {
+    for (let i = 0; i < MANY; i++) {
       const line = `m,host=${i} v=${node}i,s="${PADDING.slice(i)}" ${1000 * node + i}`
       expect(await cluster.write(node, line, 'one')).toBe('204')
     }
@@ -150,7 +154,7 @@ test('two nodes that each have points that logs no longer have end with all of t
   for (const node of NODES) await cluster.startNode(node)
   for (const node of NODES) {
     await cluster.waitForReady(node)
-    await cluster.waitForCount(node, 601)
+    await cluster.waitForCount(node, 2 * MANY + 1)
     expect(cluster.logOf(node)).toContain('copied files of another node')
   }
 }, 600_000)

@@ -34,7 +34,7 @@ interface StartNodeOptions {
 const NODES = [1, 2, 3]
 
 /** Between two writes of a client that writes throughout a test. Without it, the client would take all cores. */
-export const WRITER_REST_MS = repetitions({ short: 40, long: 0 })
+export const WRITER_REST_MS = repetitions({ short: 100, long: 0 })
 
 /** Its nodes are 1, 2 and 3 here. The last two join at the same time, so the cluster may call them 3 and 2. */
 export class TestCluster {

@@ -12,6 +12,7 @@ import { requireBuild, runBin } from '../support/built-bin.js'
 import { type DocumentShape, faultsOf, type JsonType, learnShape, parseShape } from '../support/json-shape.js'
 import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
 
 const PAGE = new URL('../../docs/json-output.md', import.meta.url)
@@ -186,7 +187,9 @@ function parquetFile(): string {
 test.each(
   STEPS.map(([args, name, stdin], index) => ({ index, args, schema: name.includes('/') ? name : `${name}/1`, stdin })),
 )('$index: hyperbyte.$schema is as it is documented', async ({ args, schema, stdin }) => {
-  const { stdout, stderr } = await runBin([...args(), '--json'], {
+  // Each command is a real process once.
+  const run = printed.has(`hyperbyte.${schema}`) ? runHere : runBin
+  const { stdout, stderr } = await run([...args(), '--json'], {
     cwd: folder,
     ...(stdin !== undefined && { stdin }),
   })

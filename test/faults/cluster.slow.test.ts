@@ -30,7 +30,7 @@ const PAUSE_MS_MAX = 7000
 const FULL_DISK_MS_MAX = 4000
 const DISK_SIZE = '512m'
 const SHARED_POINTS = 20
-const REST_MS = countOf('CLUSTER_REST_MS', { short: 50, long: 5 })
+const REST_MS = countOf('CLUSTER_REST_MS', { short: 150, long: 5 })
 const REFUSED_MS = Math.max(200, REST_MS)
 /** After the last fault, all nodes have the same points within this time. */
 const EQUAL_MS_MAX = 60_000

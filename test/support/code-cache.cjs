@@ -9,6 +9,8 @@ const { Script } = require('node:vm')
 // Optimizing the HTTP parser of undici would take 0.2 s in each command. WebAssembly that runs for long is still optimized.
 const { setFlagsFromString } = v8
 setFlagsFromString('--wasm-tiering-budget=200000000')
+// Most processes end before optimized code pays for its compilation. Other versions of V8 have other flags.
+if (process.versions.v8.startsWith('11.3.')) setFlagsFromString('--interrupt-budget=500000')
 // A server tunes V8 for a long life, which costs a short one much CPU time. V8 also refuses code that was cached with other flags.
 v8.setFlagsFromString = (flag) => (flag === '--expose-gc' ? setFlagsFromString(flag) : undefined)
 const tag = v8.cachedDataVersionTag()

@@ -245,11 +245,14 @@ const isFine = (exit: number) => [EXIT_CODES.ok.code, EXIT_CODES.partial.code].s
 /** Those that end so tell it in their answer rather than as a failure. */
 const ANSWERS_WITH_CHECK = ['health']
 
-describe.each(CASES)('%s', (_, exit, args) => {
+describe.each(CASES)('%s', (name, exit, args) => {
+  // Each exit code comes from a real process once.
+  const run = CASES.find(([, code]) => code === exit)![0] === name ? runBin : runHere
+
   test(`ends with ${exit}, for people and with --json`, async () => {
     const isAnswer = isFine(exit) || (ANSWERS_WITH_CHECK.includes(args()[0]!) && exit === EXIT_CODES.mismatch.code)
     const [human, machine] = await Promise.all([
-      runBin(args(), { cwd: folders[0] }),
+      run(args(), { cwd: folders[0] }),
       runHere([...args(), '--json'], { cwd: folders[1] }),
     ])
     expect(human, human.stderr).toMatchObject({ exit })

@@ -7,6 +7,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { encodeLines } from '../../../../src/client/codec/encode-line-protocol.js'
 import type { PointColumns } from '../../../../src/engine/index.js'
+import { repetitions } from '../../../support/repetitions.js'
 import { readTables, refusalOf } from './read-tables.js'
 
 interface Row {
@@ -130,7 +131,7 @@ function linesOf(rows: readonly Row[], decimals: number): readonly string[] {
 
 test('a table is read right in every dialect, or refused with the flag that decides', async () => {
   let refusedCount = 0
-  const runs = 120
+  const runs = repetitions({ short: 40, long: 120 })
   await fc.assert(
     fc.asyncProperty(fc.array(ROW, { minLength: 2, maxLength: 12 }), DIALECT, async (random, dialect) => {
       // One text is no number, or the column would rightly be one; what a code page lacks is left out.
