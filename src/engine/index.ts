@@ -9,18 +9,11 @@ export {
   RESTORE_STATE,
   unfinishedRestore,
 } from './backup/inspect-data-directory.js'
-export {
-  type DataDirectoryParts,
-  openRestored,
-  type RestoredDirectory,
-  restoreDataDirectory,
-  rewriteRegistry,
-} from './backup/restore-data-directory.js'
+export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
 export { type Damage, isFileDamage } from './damage/damage.js'
-export type { AcceptedDamage } from './damage/file-damages.js'
 export type { ScrubProgress } from './damage/file-scrub.js'
 export { type Bucket, bucketKey } from './domain/bucket.js'
-export type { Column, ColumnType, ColumnValues } from './domain/columns/column.js'
+export type { Column } from './domain/columns/column.js'
 export { isValid, setValid, validityWordCount } from './domain/columns/column.js'
 export type { AskedConsistency, Consistency } from './domain/consistency.js'
 export type { CounterRow, CounterValues } from './domain/counter-row.js'
@@ -44,76 +37,43 @@ export { literalPath, readParquetSql } from './duckdb/literal-path.js'
 export { quoteIdentifier, quoteString } from './duckdb/quote-sql.js'
 export { SQL_TYPE } from './duckdb/sql-type.js'
 export type {
-  ColumnWriteRequest,
   ContinuousQueryRunner,
   Damages,
   Engine,
-  StoredListener,
   StoredPoints,
   WriteFormat,
   WriteOutcome,
   WriteRequest,
 } from './engine.js'
 export type { EngineFaults, EngineLog, EngineOptions } from './engine-options.js'
-export type { Privilege, Statement } from './influxql/ast.js'
+export type { Statement } from './influxql/ast.js'
 export type { BindValue, BindValues } from './influxql/bind-value.js'
 export { formatGoDuration } from './influxql/duration.js'
 export { parseQuery } from './influxql/parse-query.js'
 export { formatTime } from './influxql/print-expr.js'
 export { printStatement } from './influxql/print-statement.js'
 export { type RequiredPrivilege, requiredPrivileges } from './influxql/required-privileges.js'
-export type { LinePiece } from './line-protocol/print-lines.js'
 export { openColumnCollector, openEngine } from './load-engine.js'
 export type { BackupNote } from './metadata/backup-note.js'
-export type { ContinuousRun } from './metadata/continuous-run.js'
-export type {
-  Database,
-  GrantedPrivilege,
-  MetaCommand,
-  MetaState,
-  RetentionPolicy,
-  Subscription,
-  User,
-} from './metadata/meta-state.js'
-export { AGREED_TYPES_LEVEL, applyMetaCommand, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
+export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
+export { AGREED_TYPES_LEVEL, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
 export { hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
 export { type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
-export type { MeasurementOrigins, SeriesWriter } from './metadata/series/series-origins.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { EngineEvent } from './observe/engine-event.js'
-export type {
-  ColumnsInsight,
-  DatabaseInsight,
-  EngineInsight,
-  MeasurementInsight,
-  MergeGroup,
-  StorageInsight,
-  StoredTotals,
-} from './observe/engine-insight.js'
-export type {
-  FieldTypeFact,
-  FileFacts,
-  Inspection,
-  LogFacts,
-  MeasurementCardinality,
-  QueryPlanFacts,
-} from './observe/inspection.js'
+export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'
+export type { FileFacts, Inspection, LogFacts } from './observe/inspection.js'
 export { parseColumnMetadata } from './parquet/column-metadata.js'
 export { tableOfPath } from './parquet/file-path.js'
 export { SERIES_COLUMN } from './parquet/name-columns.js'
 export type { Catalog, QueryAuthorizer, QueryLimits, QueryRequest } from './query/catalog.js'
-export type { FrameDelivery, QueryEvent, ResultColumn, ResultMessage, SeriesFrame } from './query/result.js'
+export type { QueryEvent, ResultColumn, ResultMessage, SeriesFrame } from './query/result.js'
 export type { QueryInfo } from './query/running-queries.js'
 export type { ScanRequest } from './query/scan.js'
-export { type Diagnostic, type SelfReport, SelfReports, type Statistic } from './query/self-report.js'
+export { type Diagnostic, SelfReports, type Statistic } from './query/self-report.js'
 export type { StatementInfo } from './query/statement-statistics.js'
 export { becomeMember } from './recovery/become-member.js'
-export {
-  inspectWal,
-  type WalDamage,
-  type WalRecordFacts,
-  type WalReport,
-} from './recovery/inspect-wal.js'
+export { inspectWal } from './recovery/inspect-wal.js'
 export { leaveCluster } from './recovery/leave-cluster.js'
 export { missingRegistry } from './recovery/missing-stores.js'
 export { checkWritable } from './recovery/owners.js'
@@ -121,7 +81,7 @@ export { type RepairOutcome, repairStores } from './recovery/repair-stores.js'
 export { addDatabases, type StoredDatabase, storedDatabasesOf } from './registry/add-databases.js'
 export type { FileEntry } from './registry/file-entry.js'
 export { pastRestoresOf, withPastRestores } from './registry/past-restores.js'
-export { databaseNamesOf, fileEntryOf, type RegistryEntry } from './registry/registry.js'
+export { databaseNamesOf, fileEntryOf } from './registry/registry.js'
 export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
 export { type RegistrySelection, selectEntries } from './registry/select-entries.js'
 export { type Agreement, type CatchUpScope, type QueryNeeds, raftDirectoryOf } from './replica/agreement.js'
@@ -131,16 +91,13 @@ export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 export type { ShardGroupFacts } from './upkeep/housekeeping.js'
 export type { RunningMerge } from './upkeep/merge-runner.js'
 export { type DoneMerge, type PlannedMerge, reasonOf } from './upkeep/planned-merge.js'
-export type { HeldShardGroup, RetentionControl } from './upkeep/retention.js'
+export type { HeldShardGroup } from './upkeep/retention.js'
 export type { DayDigest, DayDigests } from './upkeep/row-digests.js'
-export type { Durability } from './wal/wal.js'
 export {
   checkRecord,
   decodeRecord,
   NO_SERIES,
   placeholderRecord,
-  type RecordHead,
-  type RecordKind,
   readRecordHead,
   splitRecords,
 } from './wal/wal-record.js'

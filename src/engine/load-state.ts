@@ -63,7 +63,7 @@ async function loadFiles(state: EngineState): Promise<FileEntry[]> {
   if (droppedFiles.length > 0) await state.stores.registry.apply(changesOfFiles([], droppedFiles))
   await state.fileDamages.forgetOthers(files)
   // A missing file stays in the list: a query that needs its rows has to fail.
-  const missing = await state.storage.findMissing(files)
+  const missing = await state.storage.files.findMissing(files)
   await state.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
   return files
 }

@@ -96,7 +96,7 @@ async function lookAgain(state: EngineState, ids: ReadonlySet<number>): Promise<
   for (const { files } of state.storage.tables()) {
     for (const file of files) {
       if (!fileIds.has(file.id)) continue
-      await state.storage.isIntact(file)
+      await state.storage.files.isIntact(file)
       await new Promise((resolve) => setImmediate(resolve))
     }
   }

@@ -28,7 +28,7 @@ export class FileWatch {
     this.#scrub = new FileScrub({
       intervalMs: scrubIntervalMs,
       files: () => this.#files(),
-      read: (file, pause) => state.storage.scrub(file, pause),
+      read: (file, pause) => state.storage.files.scrub(file, pause),
       isBusy,
       monotonicMs,
       nowNs,
@@ -74,7 +74,7 @@ export class FileWatch {
       const first = Math.max(0, this.#position - passedCount)
       passedCount += files.length
       for (const file of files.slice(first, first + remainingCount)) {
-        storage.checkForChange(file)
+        storage.files.checkForChange(file)
         this.#position++
         remainingCount--
       }
@@ -87,7 +87,7 @@ export class FileWatch {
     const { storage, damages, fileDamages } = this.#state
     if (damages.list().length === 0) return
     for (const file of [...this.#files()].filter(fileDamages.isFaulty)) {
-      await storage.isIntact(file)
+      await storage.files.isIntact(file)
       // Let the event loop run: a thousand missing files in a row would block it.
       await new Promise((resolve) => setImmediate(resolve))
     }

@@ -131,7 +131,7 @@ export class PartAppender {
 }
 
 /** Copies bits `[from, from + count)` of `source` to the start of `target`. */
-export function copyBits(source: Uint32Array, from: number, target: Uint32Array, count: number): void {
+function copyBits(source: Uint32Array, from: number, target: Uint32Array, count: number): void {
   const shift = from & 31
   const first = from >>> 5
   const wordCount = validityWordCount(count)

@@ -72,7 +72,7 @@ function isRegexOperator(operator: BinaryOperator): boolean {
   return operator === '=~' || operator === '!~'
 }
 
-function parseRegexOperand(cursor: TokenCursor): Expr {
+export function parseRegexOperand(cursor: TokenCursor): Expr {
   const source = parseRegex(cursor)
   if (source === null) throw cursor.unexpected(cursor.next(), ['regex'])
   return { kind: 'regex', source }

@@ -2,9 +2,9 @@
  * Parses SHOW statements. Most have the same clauses in the same order.
  */
 
-import type { CardinalityClauses, Expr, MeasurementRef, ShowClauses, Statement, TagKeyFilter } from './ast.js'
+import type { CardinalityClauses, MeasurementRef, ShowClauses, Statement, TagKeyFilter } from './ast.js'
 import { parseError } from './parse-error.js'
-import { parseIdent, parseRegex } from './parse-expr.js'
+import { parseIdent, parseRegexOperand } from './parse-expr.js'
 import {
   parseCondition,
   parseCount,
@@ -165,16 +165,10 @@ function parseKeyFilter(cursor: TokenCursor): TagKeyFilter {
       return { op: token.kind, expr: { kind: 'string', value: parseIdent(cursor) } }
     case '=~':
     case '!~':
-      return { op: token.kind, expr: parseKeyRegex(cursor) }
+      return { op: token.kind, expr: parseRegexOperand(cursor) }
     default:
       throw cursor.unexpected(token, ['IN', '=', '=~'])
   }
-}
-
-function parseKeyRegex(cursor: TokenCursor): Expr {
-  const source = parseRegex(cursor)
-  if (source === null) throw cursor.unexpected(cursor.next(), ['regex'])
-  return { kind: 'regex', source }
 }
 
 function parseKeyList(cursor: TokenCursor): string[] {

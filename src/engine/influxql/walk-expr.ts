@@ -70,9 +70,13 @@ export function varRefsOf(expr: Expr): VarRef[] {
 }
 
 export function hasCall(expr: Expr): boolean {
+  return hasNode(expr, ({ kind }) => kind === 'call')
+}
+
+export function hasNode(expr: Expr, isMeant: (node: Expr) => boolean): boolean {
   let isFound = false
   walkExpr(expr, (node) => {
-    if (node.kind === 'call') isFound = true
+    if (isMeant(node)) isFound = true
     return !isFound
   })
   return isFound

@@ -260,7 +260,7 @@ function checkNotOvertaken(state: MetaState, command: MetaCommand): void {
   }
 }
 
-function requireDatabase(databases: ReadonlyMap<string, Database>, name: string): Database {
+export function requireDatabase(databases: ReadonlyMap<string, Database>, name: string): Database {
   const database = databases.get(name)
   if (database === undefined) throw new HyperbyteError('database-not-found', `database not found: ${name}`)
   return database

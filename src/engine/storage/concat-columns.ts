@@ -42,3 +42,12 @@ function concatValidity(pieces: readonly ColumnPiece[], index: number, rowCount:
   }
   return validity
 }
+
+/** Returns the end of the equal keys that begin at `from`. The keys are sorted. */
+export function endOfRun(keys: BigUint64Array | BigInt64Array, from: number, end: number): number {
+  const key = keys[from]
+  if (keys[end - 1] === key) return end
+  let to = from + 1
+  while (keys[to] === key) to++
+  return to
+}

@@ -74,6 +74,10 @@ export class Storage {
     this.#openFiles.close()
   }
 
+  get files(): Pick<StoredFiles, 'checkForChange' | 'findMissing' | 'isIntact' | 'scrub'> {
+    return this.#parts.files
+  }
+
   get current(): Memtable {
     return this.#parts.generations.current
   }
@@ -294,16 +298,6 @@ export class Storage {
     return adoptFiles(this.#parts, { ...adoption, tombstones })
   }
 
-  /** See `StoredFiles`. */
-  isIntact(file: FileEntry): Promise<boolean> {
-    return this.#parts.files.isIntact(file)
-  }
-
-  /** See `StoredFiles`. */
-  findMissing(files: readonly FileEntry[]): Promise<FileEntry[]> {
-    return this.#parts.files.findMissing(files)
-  }
-
   /** See `FileReader`. Throws when the file is merged or dropped meanwhile, because it stays on the disk until then. */
   async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
     const isGone = (): boolean => !this.filesOf(file.table).includes(file)
@@ -314,16 +308,6 @@ export class Storage {
         if (isGone()) throw new Error('the file is no longer needed')
       }),
     )
-  }
-
-  /** See `StoredFiles`. */
-  checkForChange(file: FileEntry): void {
-    this.#parts.files.checkForChange(file)
-  }
-
-  /** See `StoredFiles`. */
-  scrub(file: FileEntry, pause: () => Promise<void>): Promise<void> {
-    return this.#parts.files.scrub(file, pause)
   }
 
   /** Until the hold is released, no file is removed that is in the registry now or is about to be. */

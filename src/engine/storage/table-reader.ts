@@ -8,6 +8,7 @@ import { type TableName, tableKey } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { rowGroupRowsOf } from '../parquet/write-parquet-file.js'
+import type { TableFacts } from '../query/catalog.js'
 import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
 import type { FileEntry } from '../registry/file-entry.js'
@@ -33,18 +34,10 @@ import { aggregateBySql } from './sql/aggregate-by-sql.js'
 import type { RelationField } from './sql/compile-field.js'
 import { digestRows } from './sql/digest-rows.js'
 import { findDisorder } from './sql/find-disorder.js'
-import type { SqlScanContext } from './sql/scan-by-sql.js'
 import { scanInParts } from './sql/scan-in-parts.js'
+import type { SelectionContext } from './sql/series-selection.js'
 import type { StorageParts } from './storage-parts.js'
 import type { TableState } from './table-state.js'
-
-export interface SourceCounts {
-  readonly memoryRowCount: number
-  readonly fileCount: number
-  readonly fileRowCount: number
-  readonly rowGroupCount: number
-  readonly fileByteCount: number
-}
 
 /** A read whose sources are acquired. */
 interface OpenRead {
@@ -79,7 +72,7 @@ export class TableReader implements Scanner {
   }
 
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */
-  sourceCounts(name: TableName, range: TimeRange): SourceCounts {
+  sourceCounts(name: TableName, range: TimeRange): Omit<TableFacts, 'shardGroupCount'> {
     const counts = { memoryRowCount: 0, fileCount: 0, fileRowCount: 0, rowGroupCount: 0, fileByteCount: 0 }
     for (const source of this.#select(name, range).sources) {
       if (source.kind === 'memtable') counts.memoryRowCount += source.rowCount
@@ -286,10 +279,10 @@ export class TableReader implements Scanner {
   }
 
   /** Copies memtable rows to DuckDB. Only reads by SQL need this. */
-  async #stage({ set, context: { seriesTable, pause } }: OpenRead): Promise<SqlScanContext> {
+  async #stage({ set, context: { seriesTable, pause } }: OpenRead): Promise<SelectionContext> {
     for (const source of set.sources) if (source.kind === 'memtable') await source.staged.stage(source.rowCount)
     const { options, nextTableName } = this.#parts
-    return { duckdb: options.duckdb, seriesTable, nextTableName, pause, memory: options.queryMemory }
+    return { duckdb: options.duckdb, seriesTable, nextTableName, pause }
   }
 
   /** Returns the sources of a table, acquired. Throws `corrupt` for a damaged file. */

@@ -6,7 +6,8 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
-import type { Database, MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
+import type { MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
+import { requireDatabase } from '../../metadata/meta-state.js'
 import { checkName } from './check-name.js'
 import { checkCompatible, checkDuration, shardGroupDurationNs, writeLimits } from './policy-durations.js'
 
@@ -26,7 +27,7 @@ export function planCreatePolicy(statement: CreatePolicy, state: MetaState): Met
     ...writeLimits(statement),
   }
   checkCompatible(policy)
-  const database = findDatabase(state, statement.database)
+  const database = requireDatabase(state.databases, statement.database)
   const existing = database.retentionPolicies.find(({ name }) => name === policy.name)
   if (existing === undefined) {
     return { kind: 'create-retention-policy', database: database.name, policy, isDefault: statement.isDefault }
@@ -39,7 +40,7 @@ export function planCreatePolicy(statement: CreatePolicy, state: MetaState): Met
 }
 
 export function planAlterPolicy(statement: AlterPolicy, state: MetaState): MetaCommand {
-  const database = findDatabase(state, statement.database)
+  const database = requireDatabase(state.databases, statement.database)
   const existing = database.retentionPolicies.find(({ name }) => name === statement.name)
   if (existing === undefined) {
     throw new HyperbyteError('retention-policy-not-found', `retention policy not found: ${statement.name}`)
@@ -64,12 +65,6 @@ export function planDropPolicy(statement: DropPolicy, state: MetaState): MetaCom
   const database = state.databases.get(statement.database)
   const isThere = database?.retentionPolicies.some(({ name }) => name === statement.name) ?? false
   return isThere ? { kind: 'drop-retention-policy', database: statement.database, name: statement.name } : null
-}
-
-function findDatabase(state: MetaState, name: string): Database {
-  const database = state.databases.get(name)
-  if (database === undefined) throw new HyperbyteError('database-not-found', `database not found: ${name}`)
-  return database
 }
 
 function isSamePolicy(a: RetentionPolicy, b: RetentionPolicy): boolean {

@@ -6,6 +6,7 @@
  * descending order, it ends at the last one.
  */
 
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { Series } from './rows.js'
@@ -123,9 +124,8 @@ function* zonedGrid(times: BigInt64Array, starts: ZonedStarts): Steps<BucketGrid
     firstNs: starts.firstNs,
     intervalNs: starts.stepNs < 0n ? -starts.stepNs : starts.stepNs,
     timeAt: (index) => {
-      const point = searchPosition(positions, index)
-      if (point >= 0) return times[point]
-      return startAt(starts, index)
+      const point = firstNotBelow((each) => positions[each], 0, positions.length, index)
+      return positions[point] === index ? times[point] : startAt(starts, index)
     },
     indexOf: (point) => positions[point],
   }
@@ -143,17 +143,6 @@ function firstNotBefore({ pieces, stepNs }: ZonedStarts, timeNs: bigint): number
   if (sinceNs <= 0n) return piece.index
   const lengthNs = stepNs < 0n ? -stepNs : stepNs
   return piece.index + Math.min(Number((sinceNs + lengthNs - 1n) / lengthNs), piece.count)
-}
-
-function searchPosition(positions: Float64Array, index: number): number {
-  let low = 0
-  let high = positions.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (positions[middle] < index) low = middle + 1
-    else high = middle
-  }
-  return positions[low] === index ? low : -1
 }
 
 /**
@@ -188,12 +177,5 @@ function* stepsInZone(
 
 /** Returns the last piece for which `isMeant` is true, or the first piece when there is none. */
 function lastPiece(pieces: readonly GridPiece[], isMeant: (piece: GridPiece) => boolean): GridPiece {
-  let low = 0
-  let high = pieces.length
-  while (low + 1 < high) {
-    const middle = (low + high) >>> 1
-    if (isMeant(pieces[middle])) low = middle
-    else high = middle
-  }
-  return pieces[low]
+  return pieces[firstNotBelow((i): number => (isMeant(pieces[i]) ? 0 : 1), 1, pieces.length, 1) - 1]
 }

@@ -39,8 +39,13 @@ export function betterOf(name: SelectorName, column: Column): IsBetter {
 }
 
 /** Returns the chosen row among `[from, to)` by the values of `column`, or -1. */
-export function chooseRow(name: SelectorName, column: Column, rows: Rows, from: number, to: number): number {
-  const { times } = rows
+export function chooseRow(
+  name: SelectorName,
+  column: Column,
+  { times }: Pick<Rows, 'times'>,
+  from: number,
+  to: number,
+): number {
   if (name === 'first' || name === 'last') {
     const isAtFront = (name === 'first') === times[from] <= times[to - 1]
     const edge = isAtFront ? frontRow(column, from, to) : backRow(column, from, to)

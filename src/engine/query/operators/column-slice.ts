@@ -11,22 +11,12 @@ import { emptyColumn, missingColumn } from '../../domain/columns/empty-column.js
  * a word; else it is a shifted copy.
  */
 export function sliceColumn(column: Column, start: number, end: number): Column {
-  const validity = column.validity === null ? null : sliceValidity(column.validity, start, end)
-  switch (column.type) {
-    case 'string':
-      return { type: 'string', values: column.values.slice(start, end), validity }
-    case 'float':
-      return { type: 'float', values: column.values.subarray(start, end), validity }
-    case 'boolean':
-      return { type: 'boolean', values: column.values.subarray(start, end), validity }
-    case 'unsigned':
-      return { type: 'unsigned', values: column.values.subarray(start, end), validity }
-    default:
-      return { type: column.type, values: column.values.subarray(start, end), validity }
-  }
+  const values = column.type === 'string' ? column.values.slice(start, end) : column.values.subarray(start, end)
+  return { type: column.type, values, validity: sliceValidity(column.validity, start, end) } as Column
 }
 
-function sliceValidity(validity: Uint32Array, start: number, end: number): Uint32Array {
+export function sliceValidity(validity: Uint32Array | null, start: number, end: number): Uint32Array | null {
+  if (validity === null) return null
   const firstWord = start >>> 5
   const wordCount = validityWordCount(end - start)
   const shift = start & 31

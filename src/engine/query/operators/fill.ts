@@ -4,6 +4,7 @@
  * by frame. Where other functions fill with null, count fills with 0, as in influxd 1.6.7.
  */
 
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { toInteger } from '../../domain/columns/cast-column.js'
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyColumn } from '../../domain/columns/empty-column.js'
@@ -138,14 +139,7 @@ function fillPrevious(series: Series, { grid, from, points }: GridStretch): Colu
 
 /** Returns the point in the latest bucket before grid index `from`, or -1. */
 function lastPointBefore(times: BigInt64Array, grid: BucketGrid, from: number): number {
-  let low = 0
-  let high = times.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (grid.indexOf(middle) < from) low = middle + 1
-    else high = middle
-  }
-  return low - 1
+  return firstNotBelow((point) => grid.indexOf(point), 0, times.length, from) - 1
 }
 
 /** Only numbers are interpolated. Next to a null point, the gap stays null. */

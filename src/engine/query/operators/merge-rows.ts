@@ -1,5 +1,6 @@
 /** Merges the rows of several inputs into one sequence, and returns it in pieces. */
 
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyColumn } from '../../domain/columns/empty-column.js'
 import { countUp, sortInSteps } from '../../domain/work/sort-in-steps.js'
@@ -69,12 +70,5 @@ function gatherRows(inputs: readonly Rows[], starts: Int32Array, numbers: Int32A
 }
 
 function inputAt(starts: Int32Array, number: number): number {
-  let low = 0
-  let high = starts.length - 1
-  while (low + 1 < high) {
-    const middle = (low + high) >>> 1
-    if (starts[middle] <= number) low = middle
-    else high = middle
-  }
-  return low
+  return firstNotBelow((input) => starts[input], 1, starts.length - 1, number + 1) - 1
 }

@@ -11,7 +11,7 @@ import type { FieldType } from '../../domain/field-type.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Expr, SelectField } from '../../influxql/ast.js'
 import { printExpr } from '../../influxql/print-expr.js'
-import { type Call, walkExpr } from '../../influxql/walk-expr.js'
+import { type Call, hasNode, walkExpr } from '../../influxql/walk-expr.js'
 import type { ColumnKinds } from './column-kinds.js'
 import { exprName } from './column-names.js'
 
@@ -35,7 +35,7 @@ export function* expandWildcards(
   const isGroupedByPattern = dimensions.some(isPattern)
   const named = namesOf(dimensions)
   const grouped = isGroupedByPattern ? patternNames(dimensions, kinds) : named
-  if (!fields.some(({ expr }) => hasPattern(expr))) return { fields, dimensions: grouped }
+  if (!fields.some(({ expr }) => hasNode(expr, isPattern))) return { fields, dimensions: grouped }
   const columns = columnsOf(kinds, isGroupedByPattern ? null : new Set(named))
   const expanded: SelectField[] = []
   for (const field of fields) {
@@ -53,15 +53,6 @@ const COLUMN_COUNT_MAX = 100_000
 
 function isPattern(expr: Expr): boolean {
   return expr.kind === 'wildcard' || expr.kind === 'regex'
-}
-
-function hasPattern(expr: Expr): boolean {
-  let isFound = false
-  walkExpr(expr, (node) => {
-    if (isPattern(node)) isFound = true
-    return !isFound
-  })
-  return isFound
 }
 
 function namesOf(dimensions: readonly Expr[]): string[] {
@@ -104,7 +95,7 @@ function expandField(field: SelectField, columns: readonly NamedColumn[]): reado
     case 'call':
       return expandCall(field, expr, columns)
     case 'binary':
-      if (hasPattern(expr)) throw unsupportedPattern(expr)
+      if (hasNode(expr, isPattern)) throw unsupportedPattern(expr)
       return [field]
     default:
       return [field]

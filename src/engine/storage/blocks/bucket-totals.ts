@@ -6,10 +6,10 @@
 import { type Column, validityWordCount } from '../../domain/columns/column.js'
 import type { Steps } from '../../domain/work/steps.js'
 import { KERNEL_START, kernel, kernelBytes, place, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
+import { sliceValidity } from '../../query/operators/column-slice.js'
 import { reducedType } from '../../query/operators/reduce.js'
 import type { AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
 import { placeTimes } from './block-times.js'
-import { sliceValidity } from './compact-column.js'
 import { columnOf, type RowSlice } from './row-slice.js'
 
 /** In the order of the kernel's numbers. */

@@ -3,11 +3,11 @@
  * small numbers, so a block of percentages takes an eighth of its int64 size.
  */
 
-import { type Column, validityWordCount } from '../../domain/columns/column.js'
+import type { Column } from '../../domain/columns/column.js'
 import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
-import { copyBits } from '../../duckdb/column-appender.js'
 import type { CollectedColumn } from '../../duckdb/column-collector.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
+import { sliceValidity } from '../../query/operators/column-slice.js'
 
 export interface CompactColumn extends CollectedColumn {
   readonly byteCount: number
@@ -81,12 +81,4 @@ function widen(values: Int8Array | Int16Array | Int32Array, from: number, to: nu
   placeAfter(target, count * 8)
   kernel.widen(KERNEL_START, values.BYTES_PER_ELEMENT, count, target)
   return new BigInt64Array(kernelBytes().buffer, target, count).slice()
-}
-
-/** Returns the bits of the rows `[from, to)`. */
-export function sliceValidity(validity: Uint32Array | null, from: number, to: number): Uint32Array | null {
-  if (validity === null) return null
-  const slice = new Uint32Array(validityWordCount(to - from))
-  copyBits(validity, from, slice, to - from)
-  return slice
 }

@@ -3,12 +3,10 @@
  * first field is searched, series by series. Other fields and tags are read for the chosen rows alone.
  */
 
-import { type Column, isValid } from '../../domain/columns/column.js'
-import { type Candidate, IS_BETTER } from '../../query/operators/choose-row.js'
+import { type Candidate, chooseRow, IS_BETTER } from '../../query/operators/choose-row.js'
 import type { GroupRows, Peak, ScanField, ScanRequest } from '../../query/scan.js'
 import type { SourceSet } from '../source-set.js'
-import { timeReader } from './block-times.js'
-import { columnOf, type RowSlice } from './row-slice.js'
+import { columnOf, type RowSlice, timesIn } from './row-slice.js'
 import { type BlockContext, SeriesReader } from './series-reader.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
 
@@ -54,16 +52,7 @@ async function* findPeaks(
 
 function peakOf(slice: RowSlice, field: ScanField, peak: Peak): Candidate | null {
   const column = columnOf(slice, 0, field)
-  const row = firstPeakRow(column, slice.to - slice.from, peak === 'max')
-  return row < 0 ? null : { value: column.values[row], timeNs: timeReader(slice.times)(slice.from + row) }
-}
-
-/** -1 when no row has a value. */
-function firstPeakRow({ values, validity }: Column, rowCount: number, isMax: boolean): number {
-  let best = -1
-  for (let row = 0; row < rowCount; row++) {
-    if (!isValid(validity, row)) continue
-    if (best < 0 || (isMax ? values[row] > values[best] : values[row] < values[best])) best = row
-  }
-  return best
+  const times = timesIn(slice)
+  const row = chooseRow(peak, column, { times }, 0, times.length)
+  return row < 0 ? null : { value: column.values[row], timeNs: times[row] }
 }

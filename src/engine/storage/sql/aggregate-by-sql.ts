@@ -9,24 +9,13 @@ import { isNumeric } from '../../domain/field-type.js'
 import { floorToInterval } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import type { ColumnChunk, SqlValue } from '../../duckdb/duckdb.js'
-import type { SeriesTable } from '../../metadata/series/series-table.js'
-import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction, ScanGroup } from '../../query/scan.js'
-import { type ColumnPiece, concatColumns } from '../concat-columns.js'
+import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
+import { type ColumnPiece, concatColumns, endOfRun } from '../concat-columns.js'
 import type { GroupSurvey } from '../plan/read-facts.js'
 import { clipToSources, type SourceSet } from '../source-set.js'
 import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
-import type { SqlScanContext } from './scan-by-sql.js'
-import { joinSelection, seriesPredicate, withSelection } from './series-selection.js'
-
-/** How SQL tells the groups apart. */
-type Grouping =
-  /** One group with all series of the table, which needs no key. */
-  | { readonly kind: 'single' }
-  /** Each group is one series, and the series is the key. */
-  | { readonly kind: 'series' }
-  /** A table maps series to groups. */
-  | { readonly kind: 'selection'; readonly table: string }
+import { joinSelection, type SelectionContext, seriesPredicate, withSelection } from './series-selection.js'
 
 /** Whether DuckDB computes this request as the operators would. */
 export function isPushable(request: AggregateRequest, { filter }: GroupSurvey): boolean {
@@ -60,27 +49,22 @@ function isCallPushable(call: AggregateCall, request: AggregateRequest): boolean
   }
 }
 
-/** `allSeriesCount` is the number of series in the measurement. A request for all of them needs no selection. */
+/** `allSeriesCount` is the number of series in the measurement. One group with all of them needs no table of series. */
 export function aggregateBySql(
-  context: SqlScanContext,
+  context: SelectionContext,
   set: SourceSet,
   request: AggregateRequest,
   survey: GroupSurvey,
   allSeriesCount: number,
   signal: EndSignal,
 ): AsyncGenerator<GroupAggregates> {
-  const aggregate = (grouping: Grouping): AsyncGenerator<GroupAggregates> => {
-    const { sql, values, types, baseNs } = compileAggregate(context, set, request, survey, grouping)
-    const chunks = context.duckdb.stream(sql, values, types, signal)
-    const read = { request, baseNs, pause: context.pause }
-    return grouping.kind === 'series' ? groupsBySeries(chunks, read, context) : groupsInOrder(chunks, read)
+  const aggregate = (selection: string | null): AsyncGenerator<GroupAggregates> => {
+    const { sql, values, types, baseNs } = compileAggregate(context, set, request, survey, selection)
+    return groupsInOrder(context.duckdb.stream(sql, values, types, signal), { request, baseNs, pause: context.pause })
   }
   const { groups } = request
-  const { seriesCount: count } = survey
-  const isNarrowed = count < allSeriesCount && seriesPredicate(groups, survey, context.seriesTable) === ''
-  if (!isNarrowed && groups.length === 1) return aggregate({ kind: 'single' })
-  if (!isNarrowed && groups.length === count) return aggregate({ kind: 'series' })
-  return withSelection(context, groups, (table) => aggregate({ kind: 'selection', table }))
+  const isSelected = survey.seriesCount >= allSeriesCount || seriesPredicate(groups, survey, context.seriesTable) !== ''
+  return isSelected && groups.length === 1 ? aggregate(null) : withSelection(context, groups, aggregate)
 }
 
 interface CompiledAggregate {
@@ -92,11 +76,11 @@ interface CompiledAggregate {
 }
 
 function compileAggregate(
-  context: SqlScanContext,
+  context: SelectionContext,
   set: SourceSet,
   request: AggregateRequest,
   survey: GroupSurvey,
-  grouping: Grouping,
+  selection: string | null,
 ): CompiledAggregate {
   const { fields, calls, window, range } = request
   const relation = compileRelation(set, fields, range, seriesPredicate(request.groups, survey, context.seriesTable))
@@ -107,21 +91,16 @@ function compileAggregate(
     window === null
       ? range.startNs
       : floorToInterval(stored.startNs - window.offsetNs, window.intervalNs) + window.offsetNs
-  const keys = {
-    single: { column: '0::UBIGINT', type: 'unsigned' },
-    series: { column: 'r._series', type: 'unsigned' },
-    selection: { column: 's.grp::UBIGINT', type: 'unsigned' },
-  } as const
   const bucket = window === null ? '0::BIGINT' : `(epoch_ns(r."time") - (${baseNs})::BIGINT) // ${window.intervalNs}`
   const columns = calls.flatMap((call) => callColumns(call, fields[call.field].type, request.needsTimes))
-  const from = grouping.kind === 'selection' ? joinSelection(relation) : `(${relation}) AS r`
+  const from = selection === null ? `(${relation}) AS r` : joinSelection(relation)
   const where = compiled === null ? '' : ` WHERE ${compiled.sql}`
   const sql =
-    `SELECT ${keys[grouping.kind].column} AS k, ${bucket} AS b, ${columns.map(({ sql }) => sql).join(', ')} ` +
+    `SELECT ${selection === null ? '0' : 's.grp'}::UBIGINT AS k, ${bucket} AS b, ${columns.map(({ sql }) => sql).join(', ')} ` +
     `FROM ${from}${where} GROUP BY k, b HAVING ${hasAnyValue(calls)} ORDER BY k, b`
   return {
     sql,
-    values: [...(grouping.kind === 'selection' ? [grouping.table] : []), ...(compiled?.values ?? [])],
+    values: [...(selection === null ? [] : [selection]), ...(compiled?.values ?? [])],
     types: ['unsigned', 'integer', ...columns.map(({ type }) => type)],
     baseNs,
   }
@@ -282,74 +261,6 @@ async function* groupsInOrder(chunks: AsyncGenerator<ColumnChunk>, read: ReadOpt
     await read.pause()
   }
   if (pieces.length > 0) yield await makeAggregates(group, pieces, read)
-}
-
-function endOfRun(keys: BigUint64Array, from: number, end: number): number {
-  const key = keys[from]
-  if (keys[end - 1] === key) return end
-  let to = from + 1
-  while (keys[to] === key) to++
-  return to
-}
-
-/** The memory of a short run of rows, besides its values. */
-const PIECE_BYTES = 100
-
-/**
- * Returns groups in ascending order. SQL orders them by the id of their series, so all of them are kept until the last
- * one has come.
- */
-async function* groupsBySeries(
-  chunks: AsyncGenerator<ColumnChunk>,
-  read: ReadOptions,
-  { seriesTable, memory }: SqlScanContext,
-): AsyncGenerator<GroupAggregates> {
-  const { groups } = read.request
-  const groupOf = await groupsBySeriesOrdinal(groups, seriesTable, read.pause)
-  const held = memory.open()
-  try {
-    // Not a Map: with a million entries, it blocks the event loop each time it grows.
-    const pieces: (ColumnPiece[] | undefined)[] = new Array(groups.length)
-    for await (const { rowCount, columns } of chunks) {
-      held.take(rowCount * (columns.length * 8 + PIECE_BYTES))
-      const keys = columns[0].values as BigUint64Array
-      for (let from = 0; from < rowCount; ) {
-        const to = endOfRun(keys, from, rowCount)
-        const group = groupOf[seriesTable.findId(keys[from])] - 1
-        if (group >= 0) {
-          const known = pieces[group]
-          if (known === undefined) pieces[group] = [{ columns, from, to }]
-          else known.push({ columns, from, to })
-        }
-        from = to
-      }
-      await read.pause()
-    }
-    for (let group = 0; group < groups.length; group++) {
-      const found = pieces[group]
-      if (found !== undefined) yield await makeAggregates(group, found, read)
-    }
-  } finally {
-    held.release()
-  }
-}
-
-const GROUPS_PER_PAUSE = 8192
-
-/**
- * Returns the number of each series' group, plus 1; 0 = no group. Series that are created later have no group either.
- */
-async function groupsBySeriesOrdinal(
-  groups: readonly ScanGroup[],
-  seriesTable: SeriesTable,
-  pause: () => Promise<void>,
-): Promise<Uint32Array> {
-  const groupOf = new Uint32Array(seriesTable.capacity)
-  for (let group = 0; group < groups.length; group++) {
-    groupOf[groups[group].parts[0].series[0]] = group + 1
-    if (group % GROUPS_PER_PAUSE === GROUPS_PER_PAUSE - 1) await pause()
-  }
-  return groupOf
 }
 
 const HAS_TIME: ReadonlySet<PushableFunction> = new Set(['min', 'max', 'first', 'last', 'percentile'])

@@ -6,11 +6,10 @@
 import type { Column } from '../../domain/columns/column.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
-import type { MemoryBudget } from '../../domain/work/memory-budget.js'
 import { finish } from '../../domain/work/steps.js'
 import type { ColumnChunk, SqlValue } from '../../duckdb/duckdb.js'
 import { decidingFieldCount, type GroupRows, type ScanGroup, type ScanRequest } from '../../query/scan.js'
-import { type ColumnPiece, concatColumns } from '../concat-columns.js'
+import { type ColumnPiece, concatColumns, endOfRun } from '../concat-columns.js'
 import { filterRows } from '../filter-rows.js'
 import type { GroupSurvey } from '../plan/read-facts.js'
 import type { SourceSet } from '../source-set.js'
@@ -29,13 +28,8 @@ const FILTERED_PIECE_ROWS = 8192
 /** The greatest limit for which the first rows of a group are searched by time alone. */
 const FIRST_ROWS_MAX = 16
 
-export interface SqlScanContext extends SelectionContext {
-  /** For results that must be kept in memory before they can be returned. */
-  readonly memory: MemoryBudget
-}
-
 export function scanBySql(
-  context: SqlScanContext,
+  context: SelectionContext,
   set: SourceSet,
   request: ScanRequest,
   survey: GroupSurvey,
@@ -52,7 +46,7 @@ export function scanBySql(
 
 /** Whether DuckDB has to sort at least so many rows for a scan without a limit. Reads only the fields of the filter. */
 export async function hasRowsToSort(
-  context: SqlScanContext,
+  context: SelectionContext,
   set: SourceSet,
   request: ScanRequest,
   survey: GroupSurvey,
@@ -76,7 +70,7 @@ interface CompiledScan {
 }
 
 function compileScan(
-  context: SqlScanContext,
+  context: SelectionContext,
   set: SourceSet,
   request: ScanRequest,
   survey: GroupSurvey,
@@ -99,7 +93,7 @@ function compileScan(
 
 /** The clauses FROM and WHERE, with the rows as `r` and the selection as `s`. */
 function compileRows(
-  context: SqlScanContext,
+  context: SelectionContext,
   set: SourceSet,
   request: ScanRequest,
   survey: GroupSurvey,
@@ -128,7 +122,7 @@ function compileRows(
  * rows of a series are n rows of the answer.
  */
 async function narrowToFirstRows(
-  context: SqlScanContext,
+  context: SelectionContext,
   set: SourceSet,
   request: ScanRequest,
   survey: GroupSurvey,
@@ -155,7 +149,7 @@ async function narrowToFirstRows(
 
 /** Whether a row in the range has none of the deciding fields. Such a row is not in the answer. */
 async function hasEmptyRows(
-  context: SqlScanContext,
+  context: SelectionContext,
   set: SourceSet,
   request: ScanRequest,
   range: TimeRange,
@@ -214,14 +208,6 @@ async function* groupChunks(
   }
   const rows = take()
   if (rows !== null) yield rows
-}
-
-function endOfRun(values: BigInt64Array, from: number, end: number): number {
-  const value = values[from]
-  if (values[end - 1] === value) return end
-  let to = from + 1
-  while (to < end && values[to] === value) to++
-  return to
 }
 
 function makeRows(group: number, pieces: readonly ColumnPiece[], rowCount: number, request: ScanRequest): GroupRows {

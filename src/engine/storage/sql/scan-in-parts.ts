@@ -9,7 +9,8 @@ import type { EndSignal } from '../../domain/work/ending.js'
 import { type GroupRows, type ScanGroup, type ScanRequest, seriesCountOf } from '../../query/scan.js'
 import { type GroupSurvey, surveyGroups } from '../plan/read-facts.js'
 import { clipToSources, estimateRows, type Source, type SourceSet, selectSources } from '../source-set.js'
-import { hasRowsToSort, type SqlScanContext, scanBySql } from './scan-by-sql.js'
+import { hasRowsToSort, scanBySql } from './scan-by-sql.js'
+import type { SelectionContext } from './series-selection.js'
 
 /** A scan that has fewer of the smallest parts is not cut. */
 const PART_COUNT_MIN = 64
@@ -21,7 +22,7 @@ const GROWTH_MAX = 32
 /** Parts grow when the reader has waited for so many in a row. Fewer fit into the buffers of a connection, so every reader seems fast. */
 const WAITED_PARTS = 4
 
-export interface PartsContext extends SqlScanContext {
+export interface PartsContext extends SelectionContext {
   /** Of the whole measurement. */
   readonly seriesCount: number
   /** Of the requested strings in an average row. */
