@@ -93,7 +93,7 @@ EXIT CODES
       helpGroup: TABLE,
       helpValue: 'NAME',
       summary:
-        'Column with the time, or two with date and time: Date,Time [default: time, timestamp, …, or the only column with times].',
+        'Column with the time, or several with its parts: Date,Time [default: time, timestamp, …, or the only column with times].',
     }),
     'timestamp-unit': Flags.option({ options: TIME_UNITS })({
       default: 'auto' as const,

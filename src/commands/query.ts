@@ -1,6 +1,6 @@
 /** Runs InfluxQL on a server or a data directory. The answer goes to stdout or to a file. */
 
-import { resolve } from 'node:path'
+import { extname, resolve } from 'node:path'
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
@@ -19,6 +19,11 @@ import type { Target } from '../client/target.js'
 
 const FORMATS = ['table', 'vertical', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
 type Format = (typeof FORMATS)[number]
+
+const FORMAT_OF_ENDING = new Map([
+  ...['csv', 'json', 'jsonl', 'parquet', 'xlsx'].map((format) => [`.${format}`, format] as const),
+  ['.lp', 'line'],
+])
 
 function copyCutOff(cause: unknown): ClientError {
   const hint = 'run it again with --timeout 0; points that are written twice do no harm'
@@ -92,6 +97,10 @@ EXIT CODES
   async run() {
     const { flags, args, metadata } = await this.parse(Query)
     checkOutput(flags, this.jsonEnabled())
+    const named = FORMAT_OF_ENDING.get(extname(flags.out).toLowerCase())
+    if (named !== undefined && metadata.flags['format']?.setFromDefault === true) {
+      this.trouble(`warning: ${flags.out} gets a text table, whatever its name; add --format ${named}`)
+    }
     const call = {
       text: (flags.explain ? 'EXPLAIN ' : '') + (await readStatements(flags, args.statements)),
       database: flags.database ?? '',

@@ -45,6 +45,15 @@ function queryAs(file: string, text: string, ...more: string[]) {
   return runInProcess(Query, ...place, '-e', text, '--format', path.extname(file).slice(1), '-o', at(file), ...more)
 }
 
+test('query warns when only the name of its file asks for a format, and the flag of the warning makes it', async () => {
+  const run = (...more: string[]) =>
+    runInProcess(Query, ...place, '-e', 'SELECT v FROM plain', '-o', at('named.xlsx'), ...more)
+  const [flag] = /--format \w+/.exec((await run()).stderr)!
+  expect(await run(...flag.split(' '))).toMatchObject({ exit: 0, stderr: '' })
+  expect(readFileSync(at('named.xlsx'), 'latin1')).toMatch(/^PK/)
+  expect((await run('--format', 'table')).stderr).toBe('')
+})
+
 test('CSV keeps its bytes, and a warning counts the cells that look like formulas', async () => {
   const warned = { exit: 0, stderr: expect.stringMatching(/^warning: .* 3 cells .*--format xlsx[^\n]*\n$/) }
   expect(await exportAs('csv', 'meter')).toMatchObject(warned)
