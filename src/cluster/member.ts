@@ -1,7 +1,4 @@
-/**
- * A node that belongs to a cluster: brings changes of metadata to the leader, waits until enough nodes have a write, and
- * answers what other members ask.
- */
+/** A cluster member. It forwards metadata changes to the leader, waits for writes to replicate, and serves its peers' requests. */
 
 import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import { HyperbyteError } from '../engine/domain/errors.js'
@@ -46,18 +43,18 @@ import { SettledChanges } from './settled-changes.js'
 import type { NodeClient } from './transport/node-client.js'
 import { OLDEST_VERSION, type Peer, PROTOCOL_VERSION, type Sender } from './transport/requests.js'
 
-/** Telegraf gives up after 5 s. */
+/** Telegraf times out after 5 s. */
 const WRITE_MS_MAX = 4000
-/** A stopping node waits this long until the others have its log. Docker kills a process after 10 s. */
+/** On shutdown, a node waits this long for its peers to replicate its WAL. Docker kills a process after 10 s. */
 const STOP_MS_MAX = 5000
 const WITNESS_MS = 60_000
 const REWRITE_RETRY_MS = 1000
 const INTRODUCE_MS = 1000
 
 export interface MemberSettings extends GateSettings {
-  /** Of queries that name none. */
+  /** The default for queries. */
   readonly readConsistency: Consistency
-  /** Between two comparisons with the others; 0 = none. */
+  /** The time between comparisons with the peers; 0 = none. */
   readonly intervalMs: number
   readonly isSelfRepairing: boolean
 }
@@ -67,21 +64,21 @@ export interface MemberParts extends MemberSettings {
   readonly stored: StoredNode
   readonly store: Pick<RaftStore, 'save' | 'saveAddresses'>
   readonly replica: Replica
-  /** Where other nodes reach this one. */
+  /** This node's advertised address. */
   readonly address: string
-  /** Makes what asks other nodes. Each request has what `sender` returns. */
+  /** Creates the client for peers. Each request carries the result of `sender`. */
   readonly connect: (sender: () => Sender) => NodeClient
   readonly version: string
-  /** The newest version of the protocol that this node speaks; absent: that of this program. */
+  /** The newest protocol version that this node supports. It defaults to `PROTOCOL_VERSION`. */
   readonly protocolVersion?: number
   readonly dataDir: string
-  /** Free bytes of the disk. */
+  /** Returns the free disk space in bytes. */
   readonly readRoom: () => Promise<number>
-  /** Of the Raft log before the state replaces it; absent: 4 MiB. */
+  /** The size at which the Raft log is compacted. It defaults to 4 MiB. */
   readonly raftLogBytesMax?: number
-  /** Between two times that the cluster forgets what was deleted. */
+  /** The minimum time between garbage collections of removals. */
   readonly forgettingMs: number
-  /** What the HTTP server says of itself. */
+  /** Returns the HTTP server's status. */
   readonly server: () => Promise<unknown>
   readonly log: EngineLog
   readonly nowMs: () => number
@@ -89,7 +86,7 @@ export interface MemberParts extends MemberSettings {
 }
 
 export class Member implements Agreement {
-  /** For the other nodes. */
+  /** Handles the peers' requests. */
   readonly answers: NodeAnswers
   readonly settled: SettledChanges
   readonly #parts: MemberParts
@@ -160,7 +157,7 @@ export class Member implements Agreement {
     this.#gate = this.#makeGate()
     const sources = {
       voters: () => core.members.voters,
-      // Two nodes may each have what the other one lacks.
+      // Peers that wait for files count too: two nodes may each have what the other lacks.
       peers: () =>
         core.members.voters.filter((node) => node !== this.#id && this.#acks.isHeard(node, nowMs())).map(peerOf),
       members: () => core.members,
@@ -294,8 +291,8 @@ export class Member implements Agreement {
   }
 
   /**
-   * A new node knows no members until the leader sends it the first entries. The one that has taken it in may not lead any more, and the
-   * next one may not know where the new node is. So it tells all nodes that it has heard of.
+   * A new node knows no configuration until the leader sends it entries. The leader that admitted it may have stepped down, and the
+   * next may not know its address. So the node announces itself to every peer that it knows.
    */
   async #introduce(): Promise<void> {
     const isKnown = (): boolean => this.#members.voters.length > 0
@@ -306,8 +303,8 @@ export class Member implements Agreement {
   }
 
   /**
-   * An older copy of this node's directory has forgotten for whom it voted. Those who have read its log know how far it was, and
-   * tell it when it lacks something. So it votes when more than half of the voters, itself included, have read on.
+   * A node whose directory was rolled back has forgotten its votes. Peers that replicated its WAL know how long it was, and report a
+   * shorter one. So the node votes only after a majority, including itself, has requested its WAL.
    */
   async #waitForWitnesses(): Promise<void> {
     const isWitness = (node: NodeId): boolean => node === this.#id || this.#acks.positionOf(node) !== null
@@ -321,8 +318,8 @@ export class Member implements Agreement {
   }
 
   /**
-   * An older copy of this node's directory shows by a log that is shorter than the others remember. Received records make the log longer,
-   * and would hide that. So they wait until another voter has read on.
+   * Peers detect a rolled-back directory by a WAL that is shorter than they remember. Received records would lengthen the WAL and hide
+   * that. So the node stores none until another voter has requested its WAL.
    */
   #mayStore(): boolean {
     if (this.#gate.fault !== null) return false
@@ -330,7 +327,7 @@ export class Member implements Agreement {
     return others.length === 0 || others.some((node) => this.#acks.positionOf(node) !== null)
   }
 
-  /** Waits until the nodes in contact have this node's log, so that nothing is only here while it is down. */
+  /** Waits until the nodes in contact have this node's WAL, so that no write is unavailable while it is down. */
   async close(): Promise<void> {
     await this.#handOver(STOP_MS_MAX)
     this.#forgetting.close()
@@ -350,7 +347,7 @@ export class Member implements Agreement {
     await promotion
   }
 
-  /** Resolves to true when the nodes in contact have this node's whole log, to false after `timeoutMs`. */
+  /** Resolves to true when the nodes in contact have this node's whole WAL, and to false after `timeoutMs`. */
   #handOver(timeoutMs: number): Promise<boolean> {
     const { replica } = this.#parts
     const hasLog = (id: NodeId): boolean => (this.#acks.positionOf(id) ?? 0n) >= replica.sharedEnd
@@ -367,7 +364,7 @@ export class Member implements Agreement {
     return this.#acks.isInContact(node, this.#parts.nowMs())
   }
 
-  // What the engine asks.
+  // The engine calls these methods.
 
   get node(): NodeId {
     return this.#id
@@ -408,7 +405,7 @@ export class Member implements Agreement {
     this.#gate.checkQuery(needs)
   }
 
-  /** Throws why load balancers should ask other nodes. */
+  /** Throws the reason why this node is not ready. */
   checkReady(use: 'writes' | 'queries'): void {
     if (use === 'writes') this.#gate.checkWrite()
     else this.#gate.checkQuery()
@@ -416,7 +413,7 @@ export class Member implements Agreement {
     if (use === 'writes') this.#gate.checkLeader()
   }
 
-  /** How old the oldest change or row may be that this node lacks. Before its first leader, it counts from its start. */
+  /** The maximum age of a change or row that this node may lack. Before the first leader, it counts from the node's start. */
   get msStale(): number {
     return Math.min(this.#gate.msStale, this.#parts.nowMs() - this.#startedMs)
   }
@@ -430,13 +427,13 @@ export class Member implements Agreement {
     throw new HyperbyteError('unavailable', `node ${this.#id} does not get the changes that the others have made`)
   }
 
-  /** Whether this node has in time what others have told it of until now. */
+  /** Waits for the highest applied index that any peer has reported so far; false on timeout. */
   async #hasLearned(): Promise<boolean> {
     const index = this.#peers.highestApplied
     return await this.#condition.wait(() => this.#raft.appliedIndex >= index, WRITE_MS_MAX)
   }
 
-  /** Resolves when this node has the cluster's databases, users and grants. */
+  /** Resolves when this node has the cluster's databases, users and privileges. */
   async learnNames(): Promise<void> {
     const isRemoved = (): boolean => this.#gate.exclusion === 'removed'
     if (this.#members.voters.includes(this.#id) && !isRemoved() && this.#gate.fault === null) {
@@ -460,7 +457,7 @@ export class Member implements Agreement {
     )
   }
 
-  // What operators ask.
+  // Operators call these methods.
 
   get view(): ClusterView {
     return this.#view
@@ -470,13 +467,14 @@ export class Member implements Agreement {
     return this.#departures.remove(node, isForced)
   }
 
-  /** Compares `node` with the others, or all nodes one after the other, and corrects them. */
+  /** Compares and repairs `node`, or all nodes in turn. */
   async repair(node: NodeId | null, from: NodeId | null): Promise<readonly RepairOutcome[]> {
     const outcomes: RepairOutcome[] = []
     for (const each of node === null ? this.#members.voters : [node]) {
       const peer = this.#peers.peerOf(each)
       if (each === this.#id) outcomes.push(await this.#comparison.repair(from))
-      else if (peer === null || !this.#isInContact(each)) throw new HyperbyteError('conflict', `node ${each} is away`)
+      else if (peer === null || !this.#isInContact(each))
+        throw new HyperbyteError('conflict', `node ${each} is unreachable`)
       else outcomes.push(await this.#client.repair(peer, { from }))
     }
     return outcomes
@@ -501,14 +499,14 @@ export class Member implements Agreement {
     }
   }
 
-  // What this node does by itself.
+  // The node runs these in the background.
 
   async #apply(entry: Entry): Promise<void> {
     if (entry.kind !== 'change') return
     await this.#parts.replica.applyChange(parseJson(entry.data) as MetaCommand, entry.index)
   }
 
-  /** Every request names what this node has applied. The leader waits for that before it answers, so one goes out at once. */
+  /** The leader waits for this node's applied index before it responds. Every request carries it, so this sends one immediately. */
   #tellApplied(): void {
     const { leader } = this.#raft.core
     if (leader === null || this.#toldIndex >= this.#raft.appliedIndex) return
@@ -526,8 +524,8 @@ export class Member implements Agreement {
   }
 
   /**
-   * A node may have joined while this one was away. It votes only when enough others read its log, and without its vote there may be no
-   * leader to tell this node of it.
+   * A node may have joined while this one was down. It votes only once enough peers replicate its WAL, and without its vote there may be
+   * no leader to send this node the new configuration.
    */
   #membersAndNewcomers(): Members {
     const members = this.#members
@@ -557,7 +555,7 @@ export class Member implements Agreement {
   }
 
   #logFault(action: string, error: unknown): void {
-    // Only nodes that have removed this one say so.
+    // Peers respond with `forbidden` only to a removed node.
     if (error instanceof HyperbyteError && error.code === 'forbidden') {
       this.#gate.noteRemoval()
       this.#condition.changed()
