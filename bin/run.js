@@ -22,7 +22,7 @@ if (fault !== null) {
   if (isServing) process.exit(1)
 } else if (isServing && process.platform === 'darwin') {
   // LevelDB calls fsync, which on macOS leaves the data in the cache of the drive.
-  process.stderr.write('warning: on macOS a loss of power can lose acknowledged writes; keep real data on Linux\n')
+  process.stderr.write('warning: on macOS a power loss can lose acknowledged writes; keep real data on Linux\n')
 }
 
 // The write-ahead log, DuckDB's files, gzip and the file system share this pool; four threads wait for each other.

@@ -19,8 +19,8 @@ const REASON_OF_CODE: ReadonlyMap<string, string> = new Map([
   ['ECONNRESET', 'the connection was closed'],
   ['UND_ERR_SOCKET', 'the connection was closed'],
   ['UND_ERR_CONNECT_TIMEOUT', 'no connection within the time limit'],
-  ['UND_ERR_HEADERS_TIMEOUT', 'no answer within the time limit'],
-  ['UND_ERR_BODY_TIMEOUT', 'the answer stopped in the middle'],
+  ['UND_ERR_HEADERS_TIMEOUT', 'no response within the time limit'],
+  ['UND_ERR_BODY_TIMEOUT', 'the response is truncated'],
 ])
 
 interface TlsFailure {
@@ -30,8 +30,8 @@ interface TlsFailure {
 }
 
 const UNKNOWN_AUTHORITY: TlsFailure = {
-  reason: 'an unknown authority has signed its certificate',
-  hint: 'name the PEM file of the authority with FLAG-ca-file; FLAG-insecure accepts any certificate',
+  reason: 'its certificate is signed by an unknown CA',
+  hint: "pass the CA's PEM file with FLAG-ca-file; FLAG-insecure accepts any certificate",
 }
 const NO_TLS: TlsFailure = { reason: 'it does not use TLS', hint: 'use an address with http://' }
 
@@ -45,11 +45,11 @@ const TLS_FAILURES: ReadonlyMap<string, TlsFailure> = new Map([
   ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', UNKNOWN_AUTHORITY],
   [
     'CERT_HAS_EXPIRED',
-    { reason: 'its certificate has ended', hint: 'renew it on the server; until then FLAG-insecure accepts it' },
+    { reason: 'its certificate has expired', hint: 'renew it on the server; until then FLAG-insecure accepts it' },
   ],
   [
     'CERT_NOT_YET_VALID',
-    { reason: 'its certificate is for a later time', hint: 'compare the clocks of this machine and the server' },
+    { reason: 'its certificate is not valid yet', hint: 'compare the clocks of this machine and the server' },
   ],
   [
     'ERR_TLS_CERT_ALTNAME_INVALID',

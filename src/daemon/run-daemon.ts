@@ -71,7 +71,7 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
   const reloads: Reloads = new Set([(next) => log.setLevel(next['logging.level'])])
   const configurationText = renderConfig({ ...config, values }, { isOriginShown: true, areSecretsShown: false })
   for (const warning of config.warnings) log.warn(warning)
-  const signals = listenForStop((signal) => log.warn('stopped at once by a second signal', { signal }))
+  const signals = listenForStop((signal) => log.warn('stopped immediately by a second signal', { signal }))
   const stopListening = listenForTrouble(log, options.reloadConfig, reloads)
   try {
     const isBannerShown = format === 'pretty'
@@ -205,7 +205,7 @@ async function serveHttp(
     log.info('listening', { url: server.url })
     const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
     if (isBannerShown) process.stderr.write(renderBanner({ version, url: server.url, dataDir, isDev, isAuthEnabled }))
-    log.info('stopping; a second signal stops at once', { signal: await signals.first })
+    log.info('stopping; a second signal stops immediately', { signal: await signals.first })
   } finally {
     if (renewal !== null) reloads.delete(renewal.reload)
     renewal?.close()
@@ -246,14 +246,14 @@ function withAbsoluteDirectory(values: ConfigValues): ConfigValues {
  */
 function listenForTrouble(log: DaemonLog, reloadConfig: () => Promise<LoadedConfig>, reloads: Reloads): () => void {
   const crash = (error: unknown) => {
-    log.error('uncaught error, ending', { error })
+    log.error('uncaught error, exiting', { error })
     process.exit(1)
   }
   const reload = async () => {
     try {
       const { values } = await reloadConfig()
       for (const reload of reloads) reload(values)
-      log.info('configuration read again', { level: values['logging.level'] })
+      log.info('configuration reloaded', { level: values['logging.level'] })
     } catch (error) {
       log.error('configuration not changed', { reason: (error as Error).message })
     }

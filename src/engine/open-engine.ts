@@ -135,7 +135,7 @@ async function openStores(
 ): Promise<Pick<EngineStores, 'registry' | 'wal' | 'reserve'>> {
   const directory = path.join(dataDir, 'wal')
   const loss = await missingRegistry(dataDir)
-  if (loss !== null) throw new HyperbyteError('corrupt', `${loss}; put its folder back, or restore a backup`)
+  if (loss !== null) throw new HyperbyteError('corrupt', `${loss}; put its directory back, or restore a backup`)
   const missing = missingWal(dataDir)
   await withRoom(dataDir, () => makeDirectory(directory))
   const reserve = new Reserve(dataDir)

@@ -136,7 +136,7 @@ test('no host at all is unreachable, with the reason', async () => {
 test('a server that says nothing is unreachable after the time limit', async () => {
   answer = () => {}
   const hasty = await openTestClient(url, { timeoutMs: 50 })
-  await expect(hasty.ping()).rejects.toThrow('no answer within the time limit')
+  await expect(hasty.ping()).rejects.toThrow('no response within the time limit')
   await hasty.close()
 })
 

@@ -48,11 +48,11 @@ test('every failure of TLS says what is wrong and what to do', async () => {
   ]).toMatchInlineSnapshot(`
     [
       "1.8.10",
-      "cannot reach URL: an unknown authority has signed its certificate; name the PEM file of the authority with --ca-file; --insecure accepts any certificate",
-      "cannot reach URL: an unknown authority has signed its certificate; name the PEM file of the authority with --source-ca-file; --source-insecure accepts any certificate",
+      "cannot reach URL: its certificate is signed by an unknown CA; pass the CA's PEM file with --ca-file; --insecure accepts any certificate",
+      "cannot reach URL: its certificate is signed by an unknown CA; pass the CA's PEM file with --source-ca-file; --source-insecure accepts any certificate",
       "1.8.10",
       "cannot reach URL: its certificate is for db.example.com; use a name from the certificate in the address",
-      "cannot reach URL: its certificate has ended; renew it on the server; until then --insecure accepts it",
+      "cannot reach URL: its certificate has expired; renew it on the server; until then --insecure accepts it",
       "1.8.10",
       "cannot reach URL: it does not use TLS; use an address with http://",
     ]

@@ -92,6 +92,6 @@ test('outside of development mode a write to an unknown database is refused', as
 test('SIGHUP reads the log level again', async () => {
   const server = await start(['--data-dir', join(folder, 'hup')])
   server.child.kill('SIGHUP')
-  await pollUntil(() => server.log().includes('configuration read again'), server.log)
+  await pollUntil(() => server.log().includes('configuration reloaded'), server.log)
   expect(await stopServed(server)).toMatchObject({ exit: 0 })
 })

@@ -47,7 +47,7 @@ EXIT CODES
 
 function renderPlan({ text, statement, reads }: Plan, isTreeShown: boolean): string {
   const tree = isTreeShown ? [`tree\n${indent(JSON.stringify(statement, null, 2))}`] : []
-  const body = reads === null ? ['no SELECT: answered from metadata'] : reads.map(renderRead)
+  const body = reads === null ? ['no SELECT: served from metadata'] : reads.map(renderRead)
   return [text, ...tree, ...(body.length === 0 ? ['nothing to read'] : body)].join('\n')
 }
 

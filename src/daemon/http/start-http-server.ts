@@ -202,7 +202,7 @@ function refusalOfConnection(error: NodeJS.ErrnoException & { rawPacket?: Buffer
   const { code = '', message, rawPacket } = error
   if (!code.startsWith('HPE_') || code === 'HPE_INVALID_EOF_STATE') return null
   if (rawPacket?.subarray(0, TLS_START.length).equals(TLS_START)) {
-    return { cause: 'tls', reason: 'the client speaks TLS, and http.https-enabled is off' }
+    return { cause: 'tls', reason: 'the client uses TLS, and http.https-enabled is off' }
   }
   return { cause: 'syntax', reason: `invalid HTTP: ${message}` }
 }

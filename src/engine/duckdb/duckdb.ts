@@ -401,10 +401,10 @@ const LONG_TEXTS_MIB_MIN = 256
 function memoryAdvice(otherCount: number, memoryBytesMax: number): string {
   const lack = 'it needs more memory than the query engine has'
   const texts =
-    memoryBytesMax < LONG_TEXTS_MIB_MIN * 2 ** 20 ? ` (texts of many kilobytes need ${LONG_TEXTS_MIB_MIN}m)` : ''
+    memoryBytesMax < LONG_TEXTS_MIB_MIN * 2 ** 20 ? ` (strings of many kilobytes need ${LONG_TEXTS_MIB_MIN}m)` : ''
   const raise = `or raise duckdb.memory-limit${texts}`
-  if (otherCount === 0) return `${lack}: ask for less time or fewer series, ${raise}`
-  return `${lack} beside other queries (see SHOW QUERIES): try again later, ask for less time or fewer series, ${raise}`
+  if (otherCount === 0) return `${lack}: query a shorter time range or fewer series, ${raise}`
+  return `${lack} left next to other queries (see SHOW QUERIES): try again later, query a shorter time range or fewer series, ${raise}`
 }
 
 function interrupted(cause?: unknown): HyperbyteError {

@@ -94,7 +94,7 @@ export function unpackPage(chunk: Uint8Array, position: number, unpack: Unpack):
   if (kind !== DATA_PAGE && kind !== DICTIONARY_PAGE) throw new Error(`a Parquet page has the kind ${kind}`)
   const next = start + packedByteCount
   const bytes = unpack(chunk.subarray(start, next), byteCount)
-  if (bytes.length !== byteCount) throw new Error('a Parquet page cannot be unpacked')
+  if (bytes.length !== byteCount) throw new Error('a Parquet page cannot be decompressed')
   return { isDictionary: kind === DICTIONARY_PAGE, bytes, rowCount, encoding, next }
 }
 

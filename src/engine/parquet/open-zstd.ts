@@ -32,7 +32,7 @@ function unpackWith(zstd: Zstd): Unpack {
       zstd._free(at)
       roomBytes = packed.length + byteCount
       at = zstd._malloc(roomBytes)
-      if (at === 0) throw new Error('a Parquet page is too large to unpack')
+      if (at === 0) throw new Error('a Parquet page is too large to decompress')
     }
     const target = at + packed.length
     zstd.HEAPU8.set(packed, at)

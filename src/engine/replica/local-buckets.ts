@@ -179,10 +179,7 @@ export class LocalBuckets implements ReplicaBuckets {
       return storage.discardCopies(copies)
     }
     if ((state.meta.forgottenIndex ?? 0) > appliedIndex) {
-      throw new HyperbyteError(
-        'unavailable',
-        'the nodes have forgotten meanwhile what was deleted; the copy begins anew',
-      )
+      throw new HyperbyteError('unavailable', 'the nodes have discarded old deletes meanwhile; the copy starts again')
     }
     // All rows are from nodes that did not know of these.
     const later = removalsAfter(state.meta, BigInt(appliedIndex), database, retentionPolicy)

@@ -15,5 +15,5 @@ const ARCHIVES = [
 export function archiveOf(head: Buffer): { readonly what: string; readonly hint: string } | null {
   const hex = head.toString('hex', 0, 265)
   const [, what, tool] = ARCHIVES.find(([mark]) => mark.test(hex)) ?? []
-  return what === undefined ? null : { what, hint: `unpack it first, with ${tool}` }
+  return what === undefined ? null : { what, hint: `extract it first, with ${tool}` }
 }

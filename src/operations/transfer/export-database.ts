@@ -73,7 +73,7 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
   const { tables, leftOutPolicies } = await chooseTables(options)
   const totals: ExportTotals = { ...counts, formulaCount: 0, textNumberCount: 0, cutTimeCount: 0, leftOutPolicies }
   if (options.directory === null && options.format === 'csv' && tables.length > 1) {
-    throw new ClientError('rejected', `CSV has one heading, and there are ${tables.length} measurements`, {
+    throw new ClientError('rejected', `CSV has one header, and there are ${tables.length} measurements`, {
       hint: 'name one with --measurement, or a directory with --out',
     })
   }
@@ -87,7 +87,7 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
   }
   if (totals.brokenCount > 0) {
     options.progress.warn(
-      `${totals.brokenCount} rows have texts with line ends, which \`influx -import\` changes; \`hyperbyte import\` does not`,
+      `${totals.brokenCount} rows have strings with newlines, which \`influx -import\` changes; \`hyperbyte import\` does not`,
     )
   }
   if (totals.formulaCount > 0) options.progress.warn(formulaWarning(totals.formulaCount))

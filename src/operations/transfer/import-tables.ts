@@ -66,7 +66,7 @@ export async function importTables(options: ImportTablesOptions): Promise<TableT
   const tables = opened.filter(({ path }) => !state.isDone(path))
   sayRemarks(tables, progress)
   if (options.keyColumn !== '' && place === null) {
-    progress.warn('a dry run does not look at the target, so --skip-existing leaves out only what the files repeat')
+    progress.warn('a dry run does not read the target, so --skip-existing leaves out only what the files repeat')
   }
   const fates = await planRows(opened, { ...options, place, damaged })
   const tally = new Tally(options, tables)

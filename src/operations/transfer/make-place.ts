@@ -45,7 +45,7 @@ export async function makePlace(
   }
   if (settings === null && duration === 'INF' && policy !== USUAL_POLICY) {
     warn(
-      `the policy ${policy} of ${database} now keeps points for ever, because the export does not tell its duration. ` +
+      `the policy ${policy} of ${database} now keeps points forever, because the export does not include its duration. ` +
         `SHOW RETENTION POLICIES ON ${quoteName(database)} shows it on the old server; then set it here: ` +
         `ALTER RETENTION POLICY ${name} DURATION <duration>, and DEFAULT at the end if it is the default`,
     )

@@ -82,7 +82,7 @@ async function* unpackIfGzip(pieces: AsyncGenerator<Buffer>, path: string): Asyn
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException
     if (!code.startsWith('Z_')) throw cause
-    const hint = 'the file is damaged or not whole: copy it again, and test it with gzip -t'
+    const hint = 'the file is damaged or truncated: copy it again, and test it with gzip -t'
     throw new ClientError('rejected', `cannot read ${path}: ${message}`, { hint, cause })
   }
   await feeding

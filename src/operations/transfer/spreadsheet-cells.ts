@@ -70,7 +70,7 @@ export function cellWarnings({ textNumberCount, cutTimeCount }: CellCounts): str
     warnings.push(`numbers that a spreadsheet cannot hold, as with more than 15 digits, are text: ${textNumberCount}`)
   }
   if (cutTimeCount > 0) {
-    warnings.push(`times that are cut to whole milliseconds: ${cutTimeCount}; --format csv keeps nanoseconds`)
+    warnings.push(`times that are truncated to whole milliseconds: ${cutTimeCount}; --format csv keeps nanoseconds`)
   }
   return warnings
 }

@@ -67,7 +67,7 @@ export class Workbook {
   addRow(cells: readonly Cell[]): void {
     const row = ++this.#rowCount
     if (row > ROW_COUNT_MAX) {
-      throw refusal(`a sheet holds ${ROW_COUNT_MAX - 1} rows below its heading, and there are more`, this.#fewerHint)
+      throw refusal(`a sheet holds ${ROW_COUNT_MAX - 1} rows below its header, and there are more`, this.#fewerHint)
     }
     this.#xml += `<row r="${row}">`
     for (const [i, cell] of cells.entries()) {

@@ -100,7 +100,7 @@ const CASES: readonly Case[] = [
   { what: 'days since 1900', files: csv('time,v\n45778.3333333,1\n'), points: [`m v=1i ${A}`] },
   { what: 'a small count', files: csv('time,v\n5,1\n'), points: ['m v=1i 5000000000'] },
   { what: 'a point that may part thousands', files: csv(`time;v\n${ISO_A};1.250\n`), points: [`m v=1250i ${A}`] },
-  { what: 'another separator', files: csv(`time~v\n${ISO_A}~1\n`), fill: ['SIGN', '~'], points: [`m v=1i ${A}`] },
+  { what: 'another separator', files: csv(`time~v\n${ISO_A}~1\n`), fill: ['CHAR', '~'], points: [`m v=1i ${A}`] },
   {
     what: 'Cyrillic letters',
     files: csv(Buffer.from(`time,s\n${ISO_A},\xcc\xee\xf1\xf2\n`, 'latin1')),

@@ -213,7 +213,7 @@ test.each(
 
 test.each([
   ['m.export', `# DML\rm v=1 ${A}\r`, 'end with a carriage return alone'],
-  ['m.csv', `tag,#datatype double,dateTime\nhost,v,time\na,1,${ISO_A}\n`, '#datatype must stand at the beginning'],
+  ['m.csv', `tag,#datatype double,dateTime\nhost,v,time\na,1,${ISO_A}\n`, '#datatype must be at the start'],
 ])('%s is refused when it would be read as something else', async (name, text, cause) => {
   const place = await open({ [name]: text })
   expect((await place.run(name)).stderr).toContain(cause)
@@ -228,7 +228,7 @@ test.each(['m.zip', 'm.zip --format csv', 'm.zip --format line'])(
     const place = await open({ 'm.zip': ZIP })
     const { exit, stderr } = await place.run(words)
     expect(exit).not.toBe(0)
-    expect(stderr).toMatch(/m.zip is a zip archive[\s\S]*hint: unpack it first, with unzip/)
+    expect(stderr).toMatch(/m.zip is a zip archive[\s\S]*hint: extract it first, with unzip/)
     expect(await place.points()).toEqual([])
   },
 )

@@ -132,7 +132,7 @@ test('faults of the server and of the protocol are recorded, and health checks a
   ).toEqual([
     'internal: bug',
     'storage: full',
-    'tls: the client speaks TLS, and http.https-enabled is off',
+    'tls: the client uses TLS, and http.https-enabled is off',
     'unavailable: busy',
   ])
 })

@@ -34,7 +34,7 @@ test('a query that needs a missing file fails and names it, and others answer', 
   await rm(files[0])
   db = await db.reopen()
   await expect(db.ask('SELECT v FROM m')).rejects.toThrow(
-    /the Parquet file db\/autogen\/m\/.* is missing; restore it, or go on without its 1 rows: hyperbyte debug damage/,
+    /the Parquet file db\/autogen\/m\/.* is missing; restore it, or continue without its 1 rows: hyperbyte debug damage/,
   )
   await expect(db.ask('SELECT mean(v) FROM m')).rejects.toThrow('is missing')
   expect(await db.ask("SELECT v FROM m WHERE time > '1970-01-08'")).toHaveLength(1)

@@ -116,7 +116,10 @@ it('nothing stays behind of what failed while other statements held all memory',
     },
   )
   const error = await created.catch((cause) => duckdb.explain(cause))
-  expect(error).toMatchObject({ code: 'limit-exceeded', message: expect.stringContaining('beside other queries') })
+  expect(error).toMatchObject({
+    code: 'limit-exceeded',
+    message: expect.stringContaining('left next to other queries'),
+  })
   for (const holder of holders) await holder.return(undefined)
 
   // As many at once as there were connections.

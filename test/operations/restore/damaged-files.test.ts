@@ -31,7 +31,7 @@ test('a file that is damaged in the repository is named with its rows and the wa
   expect([files, rows]).toEqual([1, 1])
   expect(missingFiles).toEqual([expect.stringContaining('2 rows of db.autogen.lost')])
   expect(await repo.askRestored('copy', 'SELECT v FROM good')).toEqual(['good | time=1 v=1'])
-  await expect(repo.askRestored('copy', 'SELECT v FROM lost')).rejects.toThrow('go on without its 2 rows')
+  await expect(repo.askRestored('copy', 'SELECT v FROM lost')).rejects.toThrow('continue without its 2 rows')
 })
 
 test('after a restore has found a damaged file, the next backup repairs all sets', async () => {

@@ -129,7 +129,7 @@ test('texts for a float of the target end the import before it writes', async ()
   const before = await pointsIn(target, 'mill')
   const files = [file('hall.csv', ['3']), file('room.csv', ['2', 'defekt', '2.5'])]
   await expect(importInto('mill', files)).rejects.toThrow(
-    /temp is a float in the target, but 1 of its 3 cells is no number, such as "defekt" in line 3; --map temp=field:temp:float/,
+    /temp is a float in the target, but 1 of its 3 cells is not a number, such as "defekt" in line 3; --map temp=field:temp:float/,
   )
   expect(await pointsIn(target, 'mill')).toEqual(before)
 })

@@ -68,7 +68,7 @@ test('rows in the hour that clocks show twice are told as such', async () => {
   const rows = ['02:00:00,1', '02:10:00,2', '02:10:00,3', '02:20:00,4'].map((row) => `2024-10-27 ${row}`)
   const warnings = await warningsOf([`time,v\n${rows.join('\n')}\n`], { zone: 'Europe/Zurich' })
   expect(warnings).toEqual([
-    expect.stringContaining('1 of them is in the hour that clocks show twice'),
+    expect.stringContaining('1 of them is in the hour that repeats'),
     expect.stringContaining('that hour only once'),
   ])
 })

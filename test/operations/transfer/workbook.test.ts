@@ -48,7 +48,7 @@ test('a sheet takes the rows and columns that Excel does, and refuses one more',
   workbook.addRow(['x'.repeat(32_767)])
   for (let row = 3; row <= 1_048_576; row++) workbook.addRow([])
   expect(workbook.take().length).toBeGreaterThan(2 ** 20)
-  expect(() => workbook.addRow([])).toThrow('a sheet holds 1048575 rows below its heading')
+  expect(() => workbook.addRow([])).toThrow('a sheet holds 1048575 rows below its header')
 })
 
 test('a workbook without rows has one empty sheet', () => {

@@ -340,8 +340,8 @@ export class StoredFiles {
     }
     if (!this.#leaving.has(file.id)) faults.found(file, fault)
     const wayOut = isMember
-      ? 'this node gets the rows from another one by itself: try again soon, or ask another node. If no other node has them: hyperbyte debug damage'
-      : `restore it, or go on without its ${file.rowCount} rows: hyperbyte debug damage`
+      ? 'this node gets the rows from another one automatically: try again soon, or use another node. If no other node has them: hyperbyte debug damage'
+      : `restore it, or continue without its ${file.rowCount} rows: hyperbyte debug damage`
     throw new HyperbyteError('corrupt', `${fault.text}; ${wayOut}`, cause === undefined ? {} : { cause })
   }
 
@@ -378,7 +378,7 @@ async function* readWhole(file: string): AsyncGenerator<Uint8Array> {
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     const what = code === 'ENOENT' ? 'it is missing' : message
-    throw new HyperbyteError('corrupt', `${what}; restore it, or go on without its rows: hyperbyte debug damage`, {
+    throw new HyperbyteError('corrupt', `${what}; restore it, or continue without its rows: hyperbyte debug damage`, {
       cause,
     })
   }

@@ -103,7 +103,7 @@ export class Losses {
     const isMidnight = (ns + zoneOffsetOf(zone || 'UTC')(ns)) % 86_400_000_000_000n === 0n
     return [
       twice > 0 &&
-        `${twice} of them ${twice === 1 ? 'is' : 'are'} in the hour that clocks show twice when summer ends: only one file with both hours in order, or times with an offset such as +01:00, keep both`,
+        `${twice} of them ${twice === 1 ? 'is' : 'are'} in the hour that repeats when daylight saving time ends: only one file with both hours in order, or times with an offset such as +01:00, keep both`,
       times.length === 1 &&
         isMidnight &&
         `if a column has the time of day, name it too: --timestamp-column ${quoteForShell(`${times[0].column},COLUMN`)}`,

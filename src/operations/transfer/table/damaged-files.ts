@@ -23,7 +23,9 @@ export class DamagedFiles {
     if (isDamage(error) && this.paths.has(path)) return
     if (!isDamage(error) || this.paths.size + 1 === this.#fileCount) throw error
     this.paths.add(path)
-    this.#progress.warn(`${path} is damaged, the import goes on with the other files: ${error.message.split('\n')[0]}`)
+    this.#progress.warn(
+      `${path} is damaged, the import continues with the other files: ${error.message.split('\n')[0]}`,
+    )
   }
 
   /** Ends at the damage. Errors of the caller's loop do not count as damage. */

@@ -64,7 +64,7 @@ function refuseTwice(wanted: readonly string[], what: string, names: readonly st
   if (twice === undefined) return
   const isOneName = names.filter((name) => name === twice).length > 1
   const advice = isOneName
-    ? `; the second is ${twice}_1 here: --map ${twice}_1=${what}:NAME. If these are not the names of the columns, --heading-line N tells where they are`
+    ? `; the second is ${twice}_1 here: --map ${twice}_1=${what}:NAME. If these are not the names of the columns, --header-line N says where they are`
     : ''
   const answers = isOneName ? [`--map ${quoteForShell(`${twice}_1=${what}:${twice}_1`)}`] : []
   throw new TableFault(`two columns are the ${what} ${twice}${advice}`, { answers })

@@ -42,5 +42,5 @@ test('a small query engine that lacks memory says how much long texts need', asy
   db = await openTestEngine({ readLimits: BY_SQL, duckdbMemoryBytesMax: 2 ** 26 })
   await db.write('m v=1 1')
   failNextAppend()
-  await expect(db.ask('SELECT sum(v) FROM m')).rejects.toThrow('memory-limit (texts of many kilobytes need 256m)')
+  await expect(db.ask('SELECT sum(v) FROM m')).rejects.toThrow('memory-limit (strings of many kilobytes need 256m)')
 })

@@ -294,7 +294,7 @@ test('a number that is a thousand only because of other columns is told', async 
 test('with blanks between the cells, a row that lacks one is refused', async () => {
   const { lines, refused } = await readTables({ 'm.txt': 'time a b\n1704067200 1 2\n1704067201 1\n' })
   expect(lines).toEqual([`m a=1i,b=2i ${at(0)}`])
-  expect(refused).toEqual(['3: fewer cells than the heading has columns (3)'])
+  expect(refused).toEqual(['3: fewer cells than the header has columns (3)'])
 })
 
 test('rows of the influx shell below a string with a line break are refused, because their columns have moved', async () => {

@@ -172,7 +172,7 @@ test('members of structs are fields, and lists and maps are JSON', async () => {
     expect(rows).toEqual([
       { ns: NS, 'p.a.n': BigInt(n), 'p.s': text, l: `[${list}]`, m, x: `{"n":${n}}`, i: '30:00:00', g: 'POINT (1 2)' },
     ])
-    expect(warnings).toContain('l is text, because it has lists or maps; they are stored as JSON')
+    expect(warnings).toContain('l is a string, because it has lists or maps; they are stored as JSON')
   })
   await fc.assert(check, { seed: 24, numRuns: 4, endOnFailure: true })
 })

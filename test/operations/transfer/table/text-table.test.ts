@@ -61,7 +61,7 @@ test('rows with too many cells are refused, and one that the end of the file cut
   const text = 'time,v,w\n1700000000,1,2\n1700000001,1,2,3\n1700000002,1\n1700000003,1'
   const { lines, refused } = await readTables({ 'm.csv': text })
   expect(lines).toEqual([`m v=1i ${'1700000002000000000'}`, `m v=1i,w=2i ${NS}`].sort())
-  expect(refused).toEqual(['3: more cells than the heading has columns (3)', '5: the file ends within the row'])
+  expect(refused).toEqual(['3: more cells than the header has columns (3)', '5: the file ends within the row'])
 })
 
 test('blocks are as long as was asked for, and no row is lost between them', async () => {
@@ -76,7 +76,7 @@ test('a column that became text because of a few cells is told, with the first o
   expect(lines).toHaveLength(3)
   expect(refused).toEqual([])
   expect(warnings).toEqual([
-    'v is text, because 1 of its 3 cells is no number, such as "about 2" in line 3; --map v=field:v:float leaves such cells out',
+    'v is a string, because 1 of its 3 cells is not a number, such as "about 2" in line 3; --map v=field:v:float leaves such cells out',
   ])
 })
 
@@ -85,7 +85,7 @@ test('numbers of JSON that have quotes stay texts, which is told; a word for no 
   const { lines, warnings } = await readTables({ 'm.jsonl': text })
   expect(lines).toEqual([`m v="1.5",n=2.5 ${NS}`, 'm v="2" 1700000001000000000'])
   expect(warnings).toEqual([
-    'v is text, because its numbers are texts in the file, such as "1.5" in line 1; --map v=field:v:float makes them numbers',
+    'v is a string, because its numbers are strings in the file, such as "1.5" in line 1; --map v=field:v:float makes them numbers',
   ])
 })
 

@@ -11,7 +11,7 @@ test('seconds among milliseconds are refused, and their rows named', async () =>
 })
 
 test('a time without a zone is read as UTC, which is said once', async () => {
-  const remark = 'times without a zone are read as UTC; --timezone Europe/Zurich reads them as those of a place'
+  const remark = 'times without a zone are read as UTC; --timezone Europe/Zurich reads them as local times'
   const warnings = async (time: string, zone = '') =>
     (await readTables({ 'm.csv': `time,v\n${time},1\n` }, { zone })).warnings
   expect(await warnings('2024-01-01 12:00:00')).toEqual([remark])

@@ -20,45 +20,45 @@ export function oddityOf(
   const number = profile.type(sign)
   const code = profile.code(sign)
   if (number !== null && number !== 'string' && number !== 'boolean') {
-    if (known.includes('string')) return `${field} is a string in the target, so its numbers become text`
+    if (known.includes('string')) return `${field} is a string in the target, so its numbers become strings`
     if (code === null) return null
-    return `${field} is text, because ${shown(code)} may be a code; ${mapAs(number)} makes it a number`
+    return `${field} is a string, because ${shown(code)} may be a code; ${mapAs(number)} makes it a number`
   }
   const texts = profile.textCount(sign)
   const [numeral, nested, quantity] = (['numeral', 'nested', 'quantity'] as const).map((kind) => profile.special(kind))
   if (numeral !== null && numeral.count === texts) {
-    return `${field} is text, because its numbers are texts in the file, such as ${shown(numeral.first)}; ${mapAs('float')} makes them numbers`
+    return `${field} is a string, because its numbers are strings in the file, such as ${shown(numeral.first)}; ${mapAs('float')} makes them numbers`
   }
   if (nested !== null) {
     const way = nested.first.text.startsWith('[{')
-      ? `; in JSON, --rows ${quoteForShell(field)} reads the objects of the list as rows`
+      ? `; in JSON, --rows ${quoteForShell(field)} reads the objects of the array as rows`
       : ''
-    return `${field} is text, because it has objects or lists in ${nested.count} of its cells, the first in line ${nested.first.line}${way}`
+    return `${field} is a string, because it has objects or arrays in ${nested.count} of its cells, the first in line ${nested.first.line}${way}`
   }
   const { numberCount, booleanCount } = profile
   const total = texts + numberCount + booleanCount
   if (quantity !== null && quantity.count >= texts / 2) {
-    return `${field} is text, because ${quantity.count} of its ${total} cells ${quantity.count === 1 ? 'has' : 'have'} more than a number, such as ${shown(quantity.first)}; without units and currencies they are numbers`
+    return `${field} is a string, because ${quantity.count} of its ${total} cells ${quantity.count === 1 ? 'has' : 'have'} more than a number, such as ${shown(quantity.first)}; without units and currencies they are numbers`
   }
   if (numberCount > 0 && booleanCount > 0 && texts === 0) {
-    return `${field} is text, because it has numbers and booleans; ${mapAs('boolean')} makes them booleans`
+    return `${field} is a string, because it has numbers and booleans; ${mapAs('boolean')} makes them booleans`
   }
   const odd = profile.firstText(sign)
   if (odd === null || Math.max(numberCount, booleanCount) < total * NUMBER_SHARE) return null
   return booleanCount > numberCount
-    ? `${field} is text, because not all cells are true or false, such as ${shown(odd)}; ${mapAs('boolean')} leaves such cells out`
-    : `${field} is text, because ${noNumbers(texts, total)}, such as ${shown(odd)}; ${mapAs('float')} leaves such cells out`
+    ? `${field} is a string, because not all cells are true or false, such as ${shown(odd)}; ${mapAs('boolean')} leaves such cells out`
+    : `${field} is a string, because ${noNumbers(texts, total)}, such as ${shown(odd)}; ${mapAs('float')} leaves such cells out`
 }
 
 /** Says why a column without any value is left out; null when all its cells are empty. */
 export function emptinessOf(question: FieldQuestion, { firstMark }: ColumnProfile): string | null {
   if (firstMark === null) return null
   const { field } = question
-  return `${field} is left out, because it has no value, only cells such as ${JSON.stringify(firstMark.text)}; ${mapTo(question, field, 'string')} stores them as text`
+  return `${field} is left out, because it has no value, only cells such as ${JSON.stringify(firstMark.text)}; ${mapTo(question, field, 'string')} stores them as strings`
 }
 
 export function noNumbers(count: number, total: number): string {
-  return `${count} of its ${total} cells ${count === 1 ? 'is no number' : 'are no numbers'}`
+  return `${count} of its ${total} cells ${count === 1 ? 'is not a number' : 'are not numbers'}`
 }
 
 function shown({ text, line }: OddCell): string {

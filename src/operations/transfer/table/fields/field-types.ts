@@ -137,7 +137,7 @@ function asKnown(question: FieldQuestion, told: FieldType, known: readonly Field
   const { measurement, field } = question
   const other = mapTo(question, `${field}_${told}`, told)
   throw new TableFault(
-    `${field} is ${nameOf(known[0])} in the target, so it cannot be ${nameOf(told)}; ${other} stores it beside the old values, and DROP MEASUREMENT "${measurement}" removes those`,
+    `${field} is ${nameOf(known[0])} in the target, so it cannot be ${nameOf(told)}; ${other} stores it next to the old values, and DROP MEASUREMENT "${measurement}" removes those`,
     { answers: [other] },
   )
 }

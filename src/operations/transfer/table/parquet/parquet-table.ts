@@ -156,7 +156,7 @@ export class ParquetTable implements PointTable {
       const { type, ...decision } = fields.decide(question, known)
       if (decision.oddity !== null) this.remarks.push(decision.oddity)
       if (column.isNested && told === null && type !== null) {
-        this.remarks.push(`${name} is text, because it has lists or maps; they are stored as JSON`)
+        this.remarks.push(`${name} is a string, because it has lists or maps; they are stored as JSON`)
       }
       if (type === 'float' && this.#rounded.has(index)) {
         const [text, float] = [
@@ -164,7 +164,7 @@ export class ParquetTable implements PointTable {
           mapTo(question, name, 'float'),
         ]
         throw new TableFault(
-          `${column.name} has more digits than a float keeps, such as ${this.#rounded.get(index)}; ${text} keeps them as text, ${float} rounds them`,
+          `${column.name} has more digits than a float keeps, such as ${this.#rounded.get(index)}; ${text} keeps them as strings, ${float} rounds them`,
           { answers: [text, float] },
         )
       }

@@ -121,7 +121,7 @@ export class CsvCutter {
     if (newline === -1 && !isEnd) return -1
     const end = newline === -1 ? text.length : newline + 1
     row.length = 0
-    this.#refuse(this.#line, text.slice(start, end).trimEnd(), 'text behind a closing quote')
+    this.#refuse(this.#line, text.slice(start, end).trimEnd(), 'text after a closing quote')
     return end
   }
 

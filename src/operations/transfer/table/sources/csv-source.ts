@@ -81,7 +81,7 @@ export class CsvSource implements TableSource {
       return
     }
     if (headingLine === null && rows[0].some((cell) => /^#datatype\b/i.test(String(cell)))) {
-      throw new TableFault('its annotation #datatype must stand at the beginning of the line, in lower case')
+      throw new TableFault('its annotation #datatype must be at the start of the line, in lower case')
     }
     const { index, names, unnamed } =
       headingLine === null ? findHeading(rows, isTimeName) : headingIn(rows, lines.indexOf(headingLine))
@@ -248,7 +248,7 @@ class TableRows {
     if (filled > width || isCutOff || isShifted) {
       const reason = isCutOff
         ? 'the file ends within the row'
-        : `${isShifted ? 'fewer' : 'more'} cells than the heading has columns (${width})`
+        : `${isShifted ? 'fewer' : 'more'} cells than the header has columns (${width})`
       this.#refuse(line, row.map((cell) => cell ?? '').join(' | '), reason)
       return false
     }

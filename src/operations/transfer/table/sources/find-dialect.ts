@@ -33,9 +33,9 @@ export function findDialect(start: string, isWhole: boolean, separator: string):
   if (found.rows.length === 0) throw new TableFault('it has no rows')
   if (found.score <= 0 && !isAsked) {
     throw new TableFault(
-      'nothing separates its cells: no comma, semicolon, tab, | or blank; name the sign with --separator',
+      'nothing separates its cells: no comma, semicolon, tab, | or space; name the character with --separator',
       {
-        answers: ['--separator SIGN'],
+        answers: ['--separator CHAR'],
       },
     )
   }

@@ -40,7 +40,7 @@ export function findHeading(rows: readonly (readonly Cell[])[], isTimeName: (nam
 
 /** Throws when there is no such row. */
 export function headingIn(rows: readonly (readonly Cell[])[], index: number): FoundHeading {
-  if (rows[index] === undefined) throw new TableFault('the line of --heading-line is empty, or too far down')
+  if (rows[index] === undefined) throw new TableFault('the line of --header-line is empty, or too far down')
   const names = namesOf(rows[index])
   return { index, names, unnamed: names.filter((_, column) => isBlank(rows[index][column])) }
 }

@@ -33,7 +33,7 @@ type Reader = (object: JsonObject) => Iterable<AnswerRow>
 export function answerRows(object: JsonObject): Iterable<AnswerRow> | null {
   const { error } = object
   if (typeof error === 'string' && ('statement_id' in object || Object.keys(object).length === 1)) {
-    throw new TableFault(`it is the answer of a query that failed: ${error}`)
+    throw new TableFault(`it is the response of a query that failed: ${error}`)
   }
   const read = readerOf(object)
   if (read !== null) return read(object)

@@ -97,7 +97,7 @@ export class JsonBlock {
     if (names.size <= NESTED_KEYS_MAX) return
     const whole = `--map ${quoteForShell(`${outermost}=field:${outermost}:string`)}`
     throw new TableFault(
-      `the objects in ${outermost} have more than ${NESTED_KEYS_MAX} different keys, and each would be a field; ${whole} stores them as JSON text`,
+      `the objects in ${outermost} have more than ${NESTED_KEYS_MAX} different keys, and each would be a field; ${whole} stores them as a JSON string`,
       { answers: [whole] },
     )
   }

@@ -92,7 +92,7 @@ export class JsonSource implements TableSource {
     const hasOwnTime = Object.values(object).some((value) => typeof value === 'string' && parseTime(value) !== null)
     if (hasOwnTime || isNamed(path) || !Object.keys(rows[0]).some(isTimeName)) return [object]
     this.#remarks.add(
-      `the rows are those of the list ${path}; what stands beside it is left out, unless --tags or --map names it`,
+      `the rows are those of the array ${path}; the rest of the object is left out, unless --tags or --map names it`,
     )
     return this.#withNamed(object, rows)
   }
@@ -146,7 +146,7 @@ function namedList(object: JsonObject, wanted: string, line: number): readonly J
   const rows = rowsOfColumns(columns)
   if (rows !== null) return rows
   throw new TableFault(
-    `the object in line ${line} has no list of objects ${wanted}, and no lists of one length there`,
+    `the object in line ${line} has no array of objects ${wanted}, and no arrays of equal length there`,
     {
       answers: lists.slice(0, 3).map(({ path }) => `--rows ${quoteForShell(path)}`),
     },

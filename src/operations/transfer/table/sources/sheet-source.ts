@@ -97,10 +97,10 @@ async function openSheet({ path, sheet: wanted }: SheetSourceOptions): Promise<S
   }
   const sheet = await readSheet(bytes, wanted).catch((cause: Error) => {
     if (cause instanceof TableFault) throw cause
-    throw new TableFault(`it is no workbook that can be read: ${cause.message}`, { cause })
+    throw new TableFault(`it is not a readable workbook: ${cause.message}`, { cause })
   })
   if (sheet.rows.some(({ cells }) => cells.length > 1)) return sheet
   const advice =
     sheet.others.length === 0 ? '' : `; name another one with --sheet (there are ${sheet.others.join(', ')})`
-  throw new TableFault(`the sheet ${sheet.name} is no table${advice}`, { answers: sheetFlags(sheet.others) })
+  throw new TableFault(`the sheet ${sheet.name} is not a table${advice}`, { answers: sheetFlags(sheet.others) })
 }

@@ -94,7 +94,7 @@ export class ShellSource implements TableSource {
         tags = text.slice('tags: '.length).replace(/, (?=[^,=]+=)/g, ',')
       } else if (titles === null) titles = text
       else if (/^-[- ]*$/.test(text)) table = tableOf(titles, text, name, tags)
-      else refuse(line, text, 'no table of the influx shell')
+      else refuse(line, text, 'not a table of the influx shell')
     }
     if (table !== null && rows.length > 0) yield { heading: table.heading, rows, lines }
   }

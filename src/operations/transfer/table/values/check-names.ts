@@ -6,7 +6,7 @@ export function checkTimeZone(name: string): string {
   try {
     return new Intl.DateTimeFormat('en-US', { timeZone: name }).resolvedOptions().timeZone
   } catch (cause) {
-    throw new TableFault(`there is no time zone ${name}; names are such as Europe/Zurich and UTC`, {
+    throw new TableFault(`there is no time zone ${name}; examples are Europe/Zurich and UTC`, {
       answers: ['--timezone Europe/Zurich'],
       cause,
     })
@@ -17,7 +17,7 @@ export function checkEncoding(name: string): string {
   try {
     return new TextDecoder(name).encoding
   } catch (cause) {
-    throw new TableFault(`there is no encoding ${name}; names are such as windows-1252, utf-16le, shift_jis`, {
+    throw new TableFault(`there is no encoding ${name}; examples are windows-1252, utf-16le, shift_jis`, {
       answers: ['--encoding windows-1252'],
       cause,
     })

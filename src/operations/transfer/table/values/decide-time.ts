@@ -30,8 +30,7 @@ export interface TimeWishes {
 
 const NUMBER = /^\s*[-+]?\d+(?:[.,]\d*)?\s*$/
 
-export const UTC_ASSUMED =
-  'times without a zone are read as UTC; --timezone Europe/Zurich reads them as those of a place'
+export const UTC_ASSUMED = 'times without a zone are read as UTC; --timezone Europe/Zurich reads them as local times'
 
 /** Dates of digits only, by their length. Some of them are also likely times since 1970. */
 const COMPACT_DATES = (
@@ -78,7 +77,7 @@ export class TimeProfile {
   #isLocal = false
   /** The first cell that is no time. */
   #other: { readonly text: string; readonly line: number } | null = null
-  /** The greatest number beside a date that is no hour of a clock: 25, or 2345. */
+  /** The greatest number beside a date that is not an hour of the day: 25, or 2345. */
   #count: { readonly text: string; readonly date: WrittenDate } | null = null
   /** The first time that ends in an abbreviation whose offset is not known. */
   #abbreviated: string | null = null
@@ -206,7 +205,7 @@ export class TimeProfile {
     const day = [...letters].map((letter) => (letter === 'y' && !isYearShort ? '%Y' : `%${letter}`)).join(sign)
     const [code, meaning] = count === '25' ? ['%K', 'counts hours since midnight'] : ['%H%M', 'reads 130 as 01:30']
     return new TableFault(
-      `${name}: ${count} is no hour of a clock; add --timestamp-format with a pattern that ends in ${code}, which ${meaning}`,
+      `${name}: ${count} is not an hour of the day; add --timestamp-format with a pattern that ends in ${code}, which ${meaning}`,
       { answers: [sign === ' ' ? PATTERN_FLAG : `--timestamp-format ${quoteForShell(`${day} ${code}`)}`] },
     )
   }
@@ -257,7 +256,7 @@ export class TimeProfile {
       const more = count > lines.length && lines.length > 0 ? ` and ${count - lines.length} more` : ''
       const place = lines.length === 0 ? '' : ` in line ${lines.join(', ')}${more}`
       throw new TableFault(
-        `${name}: most numbers are times in ${unit}, but ${least}${place} is one in ${other}; write all in one unit, or import the rows apart`,
+        `${name}: most numbers are times in ${unit}, but ${least}${place} is one in ${other}; write all in one unit, or import the rows separately`,
       )
     }
   }

@@ -52,7 +52,7 @@ export async function walkPart(zip: Buffer, part: string, visitor: XmlVisitor): 
   for await (const piece of decodeText(piecesOf(bytes), encodingOfStart(bytes)))
     parser.write(piece.replace(/^\uFEFF(?=<)/, ''))
   parser.end()
-  if (open.length > 0) throw new Error(`${part} is cut short`)
+  if (open.length > 0) throw new Error(`${part} is truncated`)
 }
 
 /** saxen cuts character references to 16 bits, which breaks emoji. */

@@ -78,7 +78,7 @@ test('a column that the user calls a float is read with its own decimal sign', a
 })
 
 test.each([
-  ['"defekt" in half the cells', ['1.5', 'defekt', '2.5', 'defekt'], '2 of its 4 cells are no numbers'],
+  ['"defekt" in half the cells', ['1.5', 'defekt', '2.5', 'defekt'], '2 of its 4 cells are not numbers'],
   ['currencies', ['1.234,50 €', '$1.50'], '2 of its 2 cells have more than a number'],
   ['units', ['850 ms', '3kW', 'off'], '2 of its 3 cells have more than a number'],
   ['numbers and booleans', ['TRUE', '0'], 'it has numbers and booleans'],
@@ -89,7 +89,7 @@ test.each([
   ],
 ])('%s: the column is text, which is said', async (_, cells, what) => {
   const { warnings } = await valuesOf(cells)
-  expect(warnings).toEqual([expect.stringContaining(`v is text, because ${what}`)])
+  expect(warnings).toEqual([expect.stringContaining(`v is a string, because ${what}`)])
 })
 
 test('plain texts need no remark', async () => {
@@ -98,7 +98,9 @@ test('plain texts need no remark', async () => {
 
 test('lists within JSON are text, which is said', async () => {
   const { warnings } = await readTables({ 'm.json': '{"time":1700000000,"n":1,"a":[1]}' })
-  expect(warnings).toEqual([expect.stringContaining('a is text, because it has objects or lists in 1 of its cells')])
+  expect(warnings).toEqual([
+    expect.stringContaining('a is a string, because it has objects or arrays in 1 of its cells'),
+  ])
 })
 
 function decide(cells: readonly string[], known: readonly FieldType[], told: FieldType | null = null) {
@@ -125,7 +127,7 @@ test('the type in the target wins when it can hold the cells', () => {
 test('otherwise the import stops, names the cells, and the flags that help', () => {
   const fault = (...args: Parameters<typeof decide>) => decide(...args) as TableFault
   const texts = fault(['1.5', 'defekt', '2', 'defekt'], ['float'])
-  expect(texts.message).toContain('2 of its 4 cells are no numbers, such as "defekt" in line 3')
+  expect(texts.message).toContain('2 of its 4 cells are not numbers, such as "defekt" in line 3')
   expect(texts.answers).toEqual(['--map V=field:v:float', '--map V=field:v_string:string'])
   expect(fault(['1', '2.5'], ['integer']).message).toContain('such as "2.5" in line 3')
   expect(fault(['true', 'x'], ['boolean']).message).toContain(

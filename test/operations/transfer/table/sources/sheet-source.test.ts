@@ -37,7 +37,7 @@ test('another sheet is read by its name or number', async () => {
 })
 
 test('what is no workbook is told', async () => {
-  expect(await refusalOf({ 'm.xlsx': 'time,v\n1,2\n' })).toContain('no workbook that can be read')
+  expect(await refusalOf({ 'm.xlsx': 'time,v\n1,2\n' })).toContain('not a readable workbook')
 })
 
 const read = async (rows: readonly (readonly SheetCell[])[], options: WorkbookOptions = {}, wishes = {}) =>
@@ -206,7 +206,7 @@ test('a sheet that is cut short is refused', async () => {
     },
     { rewrite: (xml) => xml.replace(/<\/sheetData>.*/, '') },
   )
-  expect(await refusalOf({ 'm.xlsx': book })).toContain('no workbook that can be read')
+  expect(await refusalOf({ 'm.xlsx': book })).toContain('not a readable workbook')
 })
 
 test('--header-line counts the lines of a sheet', async () => {
