@@ -61,3 +61,8 @@ export function formatSeconds(seconds: number): string {
 function pad(value: number): string {
   return String(value).padStart(2, '0')
 }
+
+/** The day in UTC, such as `2024-03-01`. */
+export function formatDay(timeNs: bigint): string {
+  return new Date(Number(timeNs / 1_000_000n)).toISOString().slice(0, 10)
+}

@@ -5,6 +5,7 @@ import { repoFlag } from '../../cli/backup/backup-flags.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { type ListColumn, listFlags, renderList, terminalWidth } from '../../cli/output/list-table.js'
 import { formatAge, formatBytes } from '../../cli/progress/format-quantity.js'
+import { formatDay } from '../../client/text/format-number.js'
 import { isFrom, isSameHistory } from '../../operations/backup/history.js'
 import type { ListedSet, SetHead } from '../../operations/backup/list-sets.js'
 import { CLOCK_TOLERANCE_MS, formatTimeNs } from '../../operations/backup/set-id.js'
@@ -155,8 +156,4 @@ function toDocument({ id, timeMs, state, isPinned, type, head, check, range, dat
     min_time: range === null ? null : formatTimeNs(range.minNs),
     max_time: range === null ? null : formatTimeNs(range.maxNs),
   }
-}
-
-function formatDay(timeNs: bigint): string {
-  return new Date(Number(timeNs / 1_000_000n)).toISOString().slice(0, 10)
 }

@@ -26,7 +26,7 @@ import { verdictFactsOf } from '../status/verdict-facts.js'
 import { type DocumentContext, numberParam, tableFilter, timeParam } from './document-context.js'
 import { makeCardinality } from './make-cardinality.js'
 import { makeAccept, makeDamage, toScrub } from './make-damage.js'
-import { makeBuckets, makeCompact, makeCompaction, makeMerges } from './make-merges.js'
+import { makeBuckets, makeCompact, makeCompaction, makeMerges, sum } from './make-merges.js'
 import { makePlan } from './make-plan.js'
 import { toFile, toTable } from './table-documents.js'
 
@@ -196,8 +196,4 @@ function toRecord(record: Uint8Array, sequence: bigint, flushedSequence: bigint)
 function isWanted(params: DebugParams): (facts: FileFacts) => boolean {
   const isWantedTable = tableFilter(params)
   return ({ file: { table } }) => isWantedTable(table)
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0)
 }

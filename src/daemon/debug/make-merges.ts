@@ -157,6 +157,6 @@ function seconds(ms: number): number {
   return Math.round(ms) / 1000
 }
 
-function sum(numbers: readonly number[]): number {
+export function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0)
 }

@@ -11,6 +11,6 @@ export type FieldType = 'float' | 'integer' | 'unsigned' | 'string' | 'boolean'
  */
 export const FIELD_TYPE_PRECEDENCE: readonly FieldType[] = ['float', 'integer', 'unsigned', 'string', 'boolean']
 
-export function isNumeric(type: FieldType): boolean {
+export function isNumeric(type: FieldType | 'time'): boolean {
   return type === 'float' || type === 'integer' || type === 'unsigned'
 }

@@ -144,6 +144,6 @@ function numberOf(field: FieldColumn): ((row: number) => number) | null {
   }
 }
 
-function hex(half: number): string {
+export function hex(half: number): string {
   return (half >>> 0).toString(16).padStart(8, '0')
 }

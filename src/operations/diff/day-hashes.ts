@@ -5,6 +5,7 @@
  */
 
 import { isValid, type PointColumns } from '../../engine/index.js'
+import { hex } from '../backfill/digest.js'
 import { HASH_SEED, hasherOf, hashSeries, hashText, mix } from '../hash-values.js'
 
 const DAY_NS = 86_400_000_000_000n
@@ -109,8 +110,4 @@ function hashPoints({ series, seriesOfRow, rowCount, timestamps }: PointColumns,
     hashes[row] = mix(mix(ofTags, halves[2 * row]), halves[2 * row + 1])
   }
   return hashes
-}
-
-function hex(half: number): string {
-  return (half >>> 0).toString(16).padStart(8, '0')
 }

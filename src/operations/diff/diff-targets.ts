@@ -7,6 +7,7 @@
 import { ClientError } from '../../client/client-error.js'
 import type { DebugFile } from '../../client/documents/debug-documents.js'
 import type { Target } from '../../client/target.js'
+import { formatDay } from '../../client/text/format-number.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
 import type { FieldType, PointColumns } from '../../engine/index.js'
 import type { AnswerRow } from '../ask.js'
@@ -240,7 +241,7 @@ class Diff {
     for (const day of [...new Set([...daysA.keys(), ...daysB.keys()])].sort((x, y) => (x < y ? -1 : 1))) {
       const [a, b] = [daysA.get(day), daysB.get(day)]
       if (a?.rowCount === b?.rowCount && a?.hash === b?.hash) continue
-      this.#note('bucket', `${nameOf(table)} ${dateOf(day)}`, printFacts(a), printFacts(b))
+      this.#note('bucket', `${nameOf(table)} ${formatDay(day)}`, printFacts(a), printFacts(b))
       this.#days.push({ table, dayNs: day })
       const range = this.#clipped({ startNs: day, endNs: endOfDay(day) })
       if (a !== undefined) this.#addPart(table, range, a.rowCount, fields[0])
@@ -393,8 +394,4 @@ function printTypes(fields: FieldTypesByName): Map<string, string> {
 
 function textsOf(rows: readonly AnswerRow[], column: string): string[] {
   return rows.map(({ values }) => String(values[column]))
-}
-
-function dateOf(dayNs: bigint): string {
-  return new Date(Number(dayNs / 1_000_000n)).toISOString().slice(0, 10)
 }

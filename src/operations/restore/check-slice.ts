@@ -4,6 +4,7 @@
  */
 
 import type { Target } from '../../client/target.js'
+import { formatDay } from '../../client/text/format-number.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
 import type { FieldColumn, PointColumns } from '../../engine/index.js'
 import { ask } from '../ask.js'
@@ -37,7 +38,7 @@ export async function checkSlice(
       const expectedCount = expected.get(dayNs)?.[i] ?? 0
       const count = found.get(dayNs)?.[i] ?? 0
       if (isMerged ? count >= expectedCount : count === expectedCount) continue
-      const place = `${slice.database}.${slice.retentionPolicy}.${slice.measurement} on ${dateOf(dayNs)}`
+      const place = `${slice.database}.${slice.retentionPolicy}.${slice.measurement} on ${formatDay(dayNs)}`
       return `${target.name} has ${count} values of ${field} in ${place}, the set has ${expectedCount}`
     }
   }
@@ -62,7 +63,7 @@ export async function compareSlice(
   ])
   const [difference] = compareDigests(expected.fields(), found.fields())
   if (difference === undefined) return null
-  const place = `${database}.${retentionPolicy}.${measurement} in the shard group from ${dateOf(slice.startNs)} on`
+  const place = `${database}.${retentionPolicy}.${measurement} in the shard group from ${formatDay(slice.startNs)} on`
   const { field, what: kind, source, target: there } = difference
   return `${target.name} differs in ${place}: ${field}, ${kind} ${there}, in the set ${source}`
 }
@@ -91,8 +92,4 @@ async function askCounts(target: Target, { database }: Slice, text: string, fiel
     counts.set(BigInt(values['time'] as number | bigint), row)
   }
   return counts
-}
-
-function dateOf(dayNs: bigint): string {
-  return new Date(Number(dayNs / 1_000_000n)).toISOString().slice(0, 10)
 }

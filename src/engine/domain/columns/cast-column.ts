@@ -3,13 +3,14 @@
  * `compile-relation.ts` has the same rules in SQL.
  */
 
+import { isNumeric } from '../field-type.js'
 import type { Column, ColumnType } from './column.js'
 import { emptyColumn, missingColumn } from './empty-column.js'
 
 /** Pass `rowCount` when the arrays are longer than the rows. */
 export function castColumn(column: Column, type: ColumnType, rowCount = column.values.length): Column {
   if (column.type === type) return column
-  if (!isNumber(column.type) || !isNumber(type)) return missingColumn(type, rowCount)
+  if (!isNumeric(column.type) || !isNumeric(type)) return missingColumn(type, rowCount)
   const out = emptyColumn(type, rowCount)
   const cast = type === 'float' ? Number : type === 'integer' ? toInteger : toUnsigned
   for (let row = 0; row < rowCount; row++) out.values[row] = cast(column.values[row] as number | bigint)
@@ -29,8 +30,4 @@ export function toInteger(value: number | bigint): bigint {
 function toUnsigned(value: number | bigint): bigint {
   if (typeof value === 'bigint' || value < HALF_RANGE) return BigInt.asUintN(64, toInteger(value))
   return value < 2 * HALF_RANGE ? BigInt(value) : 0n
-}
-
-function isNumber(type: ColumnType): boolean {
-  return type === 'float' || type === 'integer' || type === 'unsigned'
 }

@@ -5,6 +5,7 @@
 
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyColumn, missingColumn } from '../../domain/columns/empty-column.js'
+import { isNumeric } from '../../domain/field-type.js'
 
 export type MathFunction = keyof typeof FLOAT_FUNCTIONS
 
@@ -31,10 +32,6 @@ const FLOAT_FUNCTIONS = {
 
 export function isMathFunction(name: string): name is MathFunction {
   return Object.hasOwn(FLOAT_FUNCTIONS, name)
-}
-
-export function isNumeric(type: ColumnType): boolean {
-  return type === 'float' || type === 'integer' || type === 'unsigned'
 }
 
 /** These functions return integers for integers, because they can change only the sign. */

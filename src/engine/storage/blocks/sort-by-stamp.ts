@@ -4,9 +4,9 @@
  */
 
 import { isValid } from '../../domain/columns/column.js'
-import { takeTimes } from '../../domain/columns/take-values.js'
+import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
-import { gather, joinSegments, type SeriesSegment } from './series-segment.js'
+import { joinSegments, type SeriesSegment } from './series-segment.js'
 
 /** The last column of `segments`, the oldest source first, has the stamps. The result is without it. */
 export function* sortByStamp(segments: readonly SeriesSegment[]): Steps<SeriesSegment> {
@@ -24,9 +24,7 @@ export function* sortByStamp(segments: readonly SeriesSegment[]): Steps<SeriesSe
   })
   return {
     times: takeTimes(times, rows),
-    columns: yield* mapColumnsInSteps(columns, rows.length, (column) =>
-      gather(column.type, rows.length, (k) => [column, rows[k]]),
-    ),
+    columns: yield* mapColumnsInSteps(columns, rows.length, (column) => takeValues(column, rows)),
   }
 }
 
