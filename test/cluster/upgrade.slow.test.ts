@@ -8,8 +8,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { BIN, requireBuild, runBin } from '../support/built-bin.js'
+import { BIN, requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
@@ -84,7 +85,7 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   const folder = await mkdtemp(path.join(tmpdir(), 'hyperbyte-upgrade-'))
   onTestFinished(() => rm(folder, { recursive: true, force: true }))
   const backup = (node: number) =>
-    runBin(['backup', '--repo', path.join(folder, 'repo'), '--host', cluster.urlOf(node)])
+    runHere(['backup', '--repo', path.join(folder, 'repo'), '--host', cluster.urlOf(node)])
   const upgrade = async (node: number, version: Partial<typeof OLDER> = NEWER): Promise<void> => {
     await cluster.stop(node, 'SIGTERM')
     await cluster.startNode(node, version)
@@ -107,7 +108,9 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   await pollUntil(
     async () => {
       await cluster.writeSurely(3, `new f${Date.now()}=1 1`)
-      return (await runBin(['debug', 'raft', '--host', cluster.urlOf(3), '--log', '20'])).stdout.includes('claim-types')
+      return (await runHere(['debug', 'raft', '--host', cluster.urlOf(3), '--log', '20'])).stdout.includes(
+        'claim-types',
+      )
     },
     () => 'the nodes claim the types of new fields',
   )

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { afterEach, expect, test } from 'vitest'
+import { repetitions } from '../support/repetitions.js'
 import { openTestEngine, type TestEngine } from './open-test-engine.js'
 
-const TOTAL_BYTES = 112 * 2 ** 20
+/** More than one flush takes. */
+const TOTAL_BYTES = repetitions({ short: 72, long: 112 }) * 2 ** 20
 const REQUEST_BYTES = 8 * 2 ** 20
 
 let opened: TestEngine | null = null

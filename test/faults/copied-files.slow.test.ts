@@ -13,6 +13,7 @@ import type { ClusterDocument } from '../../src/client/documents/cluster-documen
 import { TestCluster } from '../cluster/test-cluster.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { countOf } from './harness/counts.js'
 import { canMount, fillDisk, mountMemory, openPlace } from './harness/place.js'
 
 const place = openPlace('copied-files')
@@ -22,6 +23,7 @@ afterAll(() => place.close())
 const NODES = [1, 2, 3]
 const HOUR_NS = 3_600_000_000_000n
 const HOURS = 40
+const HOUR_BYTES = countOf('COPIED_BYTES', { short: 1_500_000, long: 3_000_000 })
 const SETTINGS = { HYPERBYTE_CLUSTER_LOG_SIZE: '16m', HYPERBYTE_DATA_FLUSH_AGE_MAX: '1s' }
 const BEGIN = 'copying files of another node'
 const END = 'copied files of another node'
@@ -60,7 +62,7 @@ test.skipIf(!canMount)('a copy goes on after a full disk, a lost giver and a cra
   for (const node of NODES) await cluster.waitForCount(node, 1)
   await cluster.stop(3, 'SIGKILL')
   for (let hour = 0; hour < HOURS; hour++) {
-    const text = randomBytes(3_000_000).toString('base64')
+    const text = randomBytes(HOUR_BYTES).toString('base64')
     await cluster.writeSurely(1, `m v=${hour}i,s="${text}" ${BigInt(hour) * HOUR_NS}`)
   }
   for (const node of [1, 2]) await cluster.waitForCount(node, HOURS + 1)

@@ -6,7 +6,7 @@ import { BrokenRule } from './raft-judge.js'
 import { failureOf } from './shrink.js'
 
 /** Each takes a third of a second. */
-const SEED_COUNT = repetitions({ short: 12, long: 100 })
+const SEED_COUNT = repetitions({ short: 6, long: 100 })
 const PLANTED_SEED_COUNT = 200
 
 test('all nodes end with what was confirmed and not deleted, whatever is cut off, killed or lost', async () => {

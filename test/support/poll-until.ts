@@ -4,13 +4,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Much more than anything takes on a busy machine, and less than a test may take. */
 const WAIT_MS_MAX = 200_000
-const STEP_MS = 50
+const STEP_MS_MIN = 50
+const STEP_MS_MAX = 500
 
 /** Fails with `complaint()` when it does not come to that. */
 export async function pollUntil(isSo: () => boolean | Promise<boolean>, complaint: () => string): Promise<void> {
   const deadlineMs = performance.now() + WAIT_MS_MAX
-  while (!(await isSo())) {
+  for (;;) {
+    const startMs = performance.now()
+    if (await isSo()) return
     if (performance.now() > deadlineMs) throw new Error(`it did not come to that in time: ${complaint()}`)
-    await sleep(STEP_MS)
+    // A check that asks a server must leave it time for the work that is awaited.
+    await sleep(Math.min(STEP_MS_MAX, STEP_MS_MIN + 10 * (performance.now() - startMs)))
   }
 }

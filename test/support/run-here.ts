@@ -9,11 +9,12 @@ import { fileURLToPath } from 'node:url'
 import { format } from 'node:util'
 import { Config, run, settings } from '@oclif/core'
 import { vi } from 'vitest'
+import { rewriteInfluxFlags } from '../../src/cli/rewrite-influx-flags.js'
 import { cleanEnvironment, type Outcome, runBin, type SpawnOptions } from './built-bin.js'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** These own their process. */
-const SPAWNED = ['serve', 'shell', 'top']
+const SPAWNED = ['serve', 'top']
 
 let config: Promise<Config> | undefined
 let last: Promise<unknown> = Promise.resolve()
@@ -37,7 +38,7 @@ async function runAlone(args: readonly string[], { stdin = '', environment, cwd 
   process.env = { ...cleanEnvironment(), ...environment }
   try {
     process.chdir(cwd ?? folder)
-    await run([...args], loaded).catch((error) => {
+    await run(rewriteInfluxFlags([...args]), loaded).catch((error) => {
       if (error.code !== 'EEXIT') throw error
       process.exitCode = error.oclif.exit
     })

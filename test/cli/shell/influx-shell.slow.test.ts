@@ -5,6 +5,7 @@ import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { QUICK_BIN, requireBuild, runBin } from '../../support/built-bin.js'
+import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
 const isInstalled = spawnSync('influx', ['-version']).status === 0
@@ -58,7 +59,7 @@ describe.skipIf(!isInstalled)('what the shell prints is what the influx shell pr
   test.each(STATEMENTS)('%s', async (statement) => {
     for (const format of [['column'], ['csv'], ['json'], ['json', '-pretty'], ['column', '-precision', 'rfc3339']]) {
       const args = ['-port', url.port, '-database', 'telegraf', '-format', ...format, '-execute', statement]
-      const { stdout } = await runBin(['shell', '-host', '127.0.0.1', ...args])
+      const { stdout } = await runHere(['shell', '-host', '127.0.0.1', ...args])
       expect(stdout).toBe(execFileSync('influx', ['-host', '127.0.0.1', ...args], { encoding: 'utf8' }))
     }
   })
