@@ -14,7 +14,7 @@ const CHECKS = [
 ]
 const SLOWEST_COUNT = 20
 /** Tests that compute give way to the servers of the waiting tests, which have timeouts. */
-const COMPUTING_NICENESS = 5
+const COMPUTING_NICENESS = 2
 
 const manifest = readManifest()
 prepare()

@@ -35,7 +35,8 @@ async function runAlone(args: readonly string[], { stdin = '', environment, cwd 
   const input = vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(stdin)]) as never)
   const [argv, env, folder] = [process.argv, process.env, process.cwd()]
   process.argv = ['node', 'hyperbyte', ...args]
-  process.env = { ...cleanEnvironment(), ...environment }
+  // With NODE_ENV=test, oclif emits warnings, which would reach the stderr of the next command.
+  process.env = { ...cleanEnvironment(), NODE_ENV: 'production', ...environment }
   try {
     process.chdir(cwd ?? folder)
     await run(rewriteInfluxFlags([...args]), loaded).catch((error) => {

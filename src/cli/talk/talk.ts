@@ -36,7 +36,8 @@ export class Talk {
     this.#isJson = isJson
     this.#verbosity = verbosity
     this.#traceId = traceId
-    if (logFile !== null) this.#logFile = LogFile.open(logFile, commandLine)
+    this.#answeredBy = null
+    this.#logFile = logFile === null ? null : LogFile.open(logFile, commandLine)
     if (logFile === null && verbosity === 0) return
     const startedMs = performance.now()
     process.once('exit', (code) =>

@@ -3,9 +3,12 @@ import http from 'node:http'
 
 const BUSY_MS = 700
 
+/** The check counts CPU time, of which a busy machine gives little. */
+const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000
+
 const server = http.createServer((request, response) => {
   const isQuery = request.url.startsWith('/query')
-  if (isQuery) for (const end = performance.now() + BUSY_MS; performance.now() < end; );
+  if (isQuery) for (const end = cpuMs() + BUSY_MS; cpuMs() < end; );
   // The rest comes later, so that pings have gone out meanwhile.
   setTimeout(() => response.end('{}'), isQuery ? 100 : 0)
 })
