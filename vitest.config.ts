@@ -46,7 +46,7 @@ function project(name: string, test: TestProjectInlineConfiguration['test']): Te
       experimental: { fsModuleCache: mode !== 'built' },
       server: { deps: { external: [new RegExp(`^${BUILT.replace(/\W/g, '\\$&')}`)] } },
       // A machine that does other things as well makes a test slow, not wrong.
-      testTimeout: isSlowIncluded ? 300_000 : 60_000,
+      testTimeout: isSlowIncluded ? 300_000 : 120_000,
       hookTimeout: 300_000,
       expect: { poll: { timeout: isSlowIncluded ? 90_000 : 30_000, interval: name === 'waiting' ? 200 : 50 } },
       ...test,
