@@ -8,7 +8,7 @@ import { HyperbyteError } from '../../domain/errors.js'
 import type { FieldType } from '../../domain/field-type.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
-import { localToUtcOf } from '../../domain/zone-offset.js'
+import { localToUtcOf, zoneOffsetOf } from '../../domain/zone-offset.js'
 import type { Expr, MeasurementRef, SelectStatement, Source, SubQuery } from '../../influxql/ast.js'
 import { splitTime } from '../../influxql/split-time.js'
 import { varRefsOf } from '../../influxql/walk-expr.js'
@@ -37,7 +37,9 @@ export function* normaliseSelect(
   const { nowNs, limits } = request
   const isDescending = directionOf(statement, outer)
   const ownWindow = groupWindow(statement.dimensions, nowNs, statement.timeZone)
-  const window = ownWindow ?? outer?.window ?? null
+  // As in InfluxDB, a subquery inherits the interval, but not the time zone.
+  const zoneOffset = statement.timeZone === null ? null : zoneOffsetOf(statement.timeZone)
+  const window = ownWindow ?? (outer?.window ? { ...outer.window, zoneOffset } : null)
   const { condition, range: ownRange } = timeOf(statement, ownWindow, nowNs)
   const range = outer === null ? ownRange : intersection(ownRange, outer.range)
   const typeRange = outer?.typeRange ?? range
