@@ -1,6 +1,6 @@
 import type { TestEngine } from '../open-test-engine.js'
 
-/** A limit of points makes the query stage read all rows. */
+/** Runs a statement about `m` over a subquery, so that the operators get all rows. */
 export function askAllRows(db: TestEngine, text: string): Promise<string[]> {
-  return db.ask(text, 'db', { maxSelectPoint: 1_000_000 })
+  return db.ask(text.replace('FROM m', 'FROM (SELECT * FROM m GROUP BY *)'))
 }

@@ -8,7 +8,7 @@ import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { Series } from '../operators/rows.js'
-import type { CallInput, SelectPlan } from '../plan/select-plan.js'
+import type { CallInput, PlanCall, SelectPlan } from '../plan/select-plan.js'
 import type { TableScan } from '../plan/table-scan.js'
 import {
   type AggregateCall,
@@ -36,17 +36,21 @@ export async function pushedAggregates(
 }
 
 /**
- * With max-select-point, rows must pass through the query stage, because they are counted there. All calls must read
- * the same range.
+ * With max-select-point, rows must pass through the query stage, because they are counted there. As in InfluxDB, the
+ * rows between the ends of a series do not count for `first` and `last`. All calls must read the same range.
  */
 function isPushable(plan: SelectPlan, scan: TableScan, context: SelectContext): boolean {
   return (
-    context.request.limits.maxSelectPoint === 0 &&
+    (context.request.limits.maxSelectPoint === 0 || (plan.window === null && plan.calls.every(isEnd))) &&
     plan.auxiliary.length === 0 &&
     (plan.window === null || plan.window.zoneOffset === null) &&
     plan.calls.every(({ input }) => isPushableInput(input) && isScannedAsIs(plan, scan, input.ref)) &&
     new Set(plan.calls.map(({ lookBack }) => lookBack)).size === 1
   )
+}
+
+function isEnd({ input }: PlanCall): boolean {
+  return input.kind === 'reduce' && (input.function === 'first' || input.function === 'last')
 }
 
 function isPushableInput(input: CallInput): boolean {

@@ -15,7 +15,7 @@ import { type GroupPiece, tablePieces } from './group-pieces.js'
 /** The rows of a group's end are kept in memory. */
 const GROUP_SERIES_MAX = 10_000
 
-/** Returns null when the plan needs all rows. With max-select-point it does, because they are counted. */
+/** Returns null when the plan needs all rows. */
 export function selectedPieces(
   plan: SelectPlan,
   scan: TableScan,
@@ -24,9 +24,10 @@ export function selectedPieces(
   const { calls, auxiliary, window } = plan
   if (calls.length !== 1 || auxiliary.length === 0 || window !== null) return null
   const [{ input }] = calls
-  if (input.kind !== 'reduce' || scan.scanColumns[input.ref] !== 0 || context.request.limits.maxSelectPoint > 0)
-    return null
+  if (input.kind !== 'reduce' || scan.scanColumns[input.ref] !== 0) return null
   if (input.function === 'first' || input.function === 'last') return endPieces(plan, scan, input.function, context)
+  // A peak is found among all rows, so all of them count towards max-select-point.
+  if (context.request.limits.maxSelectPoint > 0) return null
   if ((input.function !== 'min' && input.function !== 'max') || !isNumeric(scan.request.fields[0].type)) return null
   return tablePieces(plan.refs, { ...scan, request: { ...scan.request, peak: input.function } }, context)
 }

@@ -48,3 +48,15 @@ test.each([{}, BY_SQL])('a first or last with other columns reads only the ends 
     }
   }
 })
+
+test('only the ends of series count towards max-select-point', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: 50 }, (_, time) => `m,host=a v=${time},w=1 ${time}`).join('\n'))
+  const ask = (text: string) => db.ask(text, 'db', { maxSelectPoint: 10 })
+  expect(await ask('SELECT first(v), last(v) FROM m')).toEqual(['m | time=0 first=0 last=49'])
+  expect(await ask('SELECT last(v), w FROM m')).toEqual(['m | time=49 last=49 w=1'])
+  for (const text of ['max(v) FROM m', 'max(v), w FROM m', 'last(v) FROM m WHERE time < 1s GROUP BY time(1s)']) {
+    await expect(ask(`SELECT ${text}`)).rejects.toThrow('max-select-point limit')
+  }
+})
