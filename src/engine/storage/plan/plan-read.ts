@@ -61,11 +61,11 @@ export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLim
   const { peak, rowLimitPerGroup, fields } = request
   if (facts.sources.hasMixedTypes) return { kind: 'sql', reason: MIXED_TYPES }
   if (rowLimitPerGroup > 0 && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
-    return { kind: 'first-rows', reason: 'only the first rows of each series can be in the result' }
+    return { kind: 'first-rows', reason: 'only the oldest or newest rows of each series are needed' }
   }
   if (hasManyLookups(limits.fewLookups, facts, limits)) return { kind: 'sql', reason: MANY_LOOKUPS }
   if (peak !== undefined && canReadPeaks(request, facts, limits)) {
-    return { kind: 'peaks', peak, reason: 'the first field alone selects one row of each group' }
+    return { kind: 'peaks', peak, reason: `only the row with the ${peak} of each group is needed` }
   }
   return planAllRows(request, facts, limits)
 }
@@ -81,7 +81,7 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   const buckets = bucketsOf(request, facts)
   const objection = objectToCalls(request, facts, limits) ?? objectToKernel(request, buckets, facts, limits)
   if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
-  return { kind: 'kernel', buckets, reason: 'the kernel has these functions, and the blocks fit into the cache' }
+  return { kind: 'kernel', buckets, reason: 'the functions are simple, and the data fits into the column cache' }
 }
 
 /** Whether storage should compute the aggregates. If not, it returns rows, and the operators compute them one group at a time. */
@@ -153,8 +153,8 @@ function objectToCalls(request: AggregateRequest, { groups }: ReadFacts, limits:
   if (calls.length > limits.kernelCallsMax) return 'there are many calls'
   for (const { field, function: name } of calls) {
     const { type } = fields[field]
-    if (!FOLDED_FUNCTIONS.includes(name)) return `the kernel has no ${name}`
-    if (type !== 'integer' && type !== 'float') return `the kernel has no ${type} values`
+    if (!FOLDED_FUNCTIONS.includes(name)) return `only DuckDB computes ${name}`
+    if (type !== 'integer' && type !== 'float') return `only DuckDB aggregates ${type} values`
     // InfluxDB adds floats in the order of the result, and the last digits show that.
     if (isDescending && type === 'float' && (name === 'sum' || name === 'mean')) return 'floats are added backwards'
   }
