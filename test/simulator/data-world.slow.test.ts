@@ -18,7 +18,7 @@ test('all nodes end with what was confirmed and not deleted, whatever is cut off
     const again = `npm run simulate -- --world data --seed ${seed}`
     if (failure !== null) throw new Error(`${again}: ${failure.message}`, { cause: failure })
   }
-  expect(confirmedCount).toBeGreaterThan(50 * SEED_COUNT)
+  expect(confirmedCount).toBeGreaterThan(repetitions({ short: 30, long: 50 }) * SEED_COUNT)
 })
 
 /** Each of them has found a fault of the program. */

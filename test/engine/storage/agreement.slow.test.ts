@@ -10,6 +10,7 @@ import path from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import type { PlannedRead } from '../../../src/engine/query/scan.js'
+import { repetitions } from '../../support/repetitions.js'
 import { BY_SQL, openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
 import { ask, encodeEvents, requestOf } from '../query/ask.js'
 import { MemoryDatabase } from '../query/memory-database.js'
@@ -127,7 +128,7 @@ for (const [way, seriesCount, readLimits, seeds, statements, kinds] of [
         oracle.write('db', lines)
         if (random() < 0.3) await db.engine.flush()
         if (random() < 0.15) await db.engine.compact()
-        if (batch % 6 === 5) await compareAll(db, oracle, statements)
+        if ((batch + 1) % repetitions({ short: 12, long: 6 }) === 0) await compareAll(db, oracle, statements)
       }
       await db.engine.compact()
       await compareAll(db, oracle, statements)

@@ -12,4 +12,6 @@ const server = http.createServer((request, response) => {
   // The rest comes later, so that pings have gone out meanwhile.
   setTimeout(() => response.end('{}'), isQuery ? 100 : 0)
 })
+// Under load the busy loop outlasts Node's 5 s, which would then close the connection of a waiting ping.
+server.keepAliveTimeout = 0
 server.listen(0, '127.0.0.1', () => process.send(server.address().port))
