@@ -29,19 +29,21 @@ async function chooseByGroup(
 ): Promise<(Candidate | undefined)[]> {
   const name = call.function as 'first' | 'last'
   const ofField = { fields: [fields[call.field]], outputFieldCount: 1, isDescending: name === 'last' }
-  const ends = await new SeriesReader(context, set, {
+  const readFirst = await new SeriesReader(context, set, {
     table,
     groups,
     range,
     rowLimitPerGroup: 1,
     ...ofField,
-  }).readFirstRows()
-  return groups.map(({ parts }) => {
+  }).openFirstRows()
+  const chosen: (Candidate | undefined)[] = []
+  for (const { parts } of groups) {
     let best: Candidate | undefined
     for (const { series } of parts) {
       for (const ordinal of series) {
-        const end = ends.get(ordinal)
-        if (end === undefined) continue
+        const end = await readFirst(ordinal)
+        await context.pause()
+        if (end === null) continue
         const [column] = end.columns
         const hasValue = (_: bigint, row: number): boolean => isValid(column.validity, row)
         const row = name === 'last' ? end.times.findLastIndex(hasValue) : end.times.findIndex(hasValue)
@@ -50,8 +52,9 @@ async function chooseByGroup(
         if (best === undefined || betterOf(name, column)(found, best)) best = found
       }
     }
-    return best
-  })
+    chosen.push(best)
+  }
+  return chosen
 }
 
 function oneRow(

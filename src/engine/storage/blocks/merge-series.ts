@@ -20,7 +20,7 @@ import { columnOf, type RowSlice, segmentOf, timesIn } from './row-slice.js'
  */
 const SPAN_ROWS_PER_SERIES = 250
 const SPAN_VALUES_MIN = 2 ** 17
-const SPAN_VALUES_MAX = 2 ** 20
+const SPAN_VALUES_MAX = 2 ** 19
 
 export function* mergeSeries(group: number, all: readonly SeriesSlices[], request: ScanRequest): Pieces<GroupRows> {
   const outputs = request.fields.slice(0, request.outputFieldCount)

@@ -25,8 +25,10 @@ export function sliceOf({ times, columns }: SeriesSegment): RowSlice {
 
 /** Copies the rows, unless they are a copy already. */
 export function segmentOf(slice: RowSlice, fields: readonly ScanField[]): SeriesSegment {
+  const times = timesIn(slice)
+  if (times === slice.times.values) return { times, columns: slice.columns.slice(0, fields.length) as Column[] }
   return {
-    times: timesIn(slice),
+    times,
     columns: fields.map((field, i) => columnOf(slice, i, field)),
   }
 }

@@ -43,14 +43,17 @@ export async function* scanFirstRows(
   if (decidingFieldCount(request) < request.outputFieldCount) {
     return yield* withAllFields(scanFirstRows(context, set, ofFirstField(request)), context, set, request)
   }
-  const ends = await new SeriesReader(context, set, request).readFirstRows()
-  yield* scanGroups(request, context, (series) => (ends.has(series) ? [sliceOf(ends.get(series)!)] : []))
+  const readFirst = await new SeriesReader(context, set, request).openFirstRows()
+  yield* scanGroups(request, context, async (series) => {
+    const end = await readFirst(series)
+    return end === null ? [] : [sliceOf(end)]
+  })
 }
 
 async function* scanGroups(
   request: ScanRequest,
   { pause }: BlockContext,
-  read: (series: number, filter: Expr | null) => RowSlice[] | Promise<RowSlice[]>,
+  read: (series: number, filter: Expr | null) => Promise<RowSlice[]>,
 ): AsyncGenerator<GroupRows> {
   for (let group = 0; group < request.groups.length; group++) {
     const all: SeriesSlices[] = []

@@ -9,7 +9,7 @@ import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { FileLayout } from '../../parquet/read-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
-import { type FileSource, isRanked, type MemtableSource, type SourceSet } from '../source-set.js'
+import { type FileSource, isRanked, type MemtableSource, rowCountOf, type SourceSet } from '../source-set.js'
 import type { BlockPlace } from './block-loader.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import { type Block, blocksOf, type FileReader } from './file-reader.js'
@@ -99,17 +99,21 @@ export class SeriesReader {
   }
 
   /**
-   * Returns the first rows of each series that has rows: at least as many with a value as the request's limit, if there are that many.
-   * Reads only the sources that it needs, and the series in the order of the files, so that it decodes each block once. The sources must
-   * not be ranked.
+   * Returns a function that gives the first rows of a series: at least as many with a value as the request's limit, if there are that
+   * many. It reads only the sources that it needs. They must not be ranked.
    */
-  async readFirstRows(): Promise<ReadonlyMap<number, SeriesSegment>> {
-    const { seriesTable, pause } = this.#context
-    const { groups, outputFieldCount } = this.#request
+  async openFirstRows(): Promise<(ordinal: number) => Promise<SeriesSegment | null> | SeriesSegment | null> {
+    const { seriesTable, heldBytes, pause } = this.#context
+    const { fields, groups, outputFieldCount } = this.#request
     const nearestFirst = sortByNearEnd(this.#set, this.#request).filter(({ age }) => {
       const source = this.#sources[age]
       return source.kind === 'memtable' || outputFieldCount === 0 || source.columns.some((column) => column !== null)
     })
+    const rowCount = this.#set.sources.reduce((sum, source) => sum + rowCountOf(source), 0)
+    if (rowCount * (fields.length + 1) * 8 <= heldBytes && fields.every(({ type }) => type !== 'string')) {
+      return (ordinal) => this.#readFirst(ordinal, nearestFirst)
+    }
+    // The blocks may be too large to hold. In the order of the files, each is needed only once.
     const all: { readonly ordinal: number; readonly id: number }[] = []
     for (const { parts } of groups) {
       for (const { series } of parts)
@@ -124,7 +128,7 @@ export class SeriesReader {
       if (end !== null) ends.set(ordinal, end)
       await pause()
     }
-    return ends
+    return (ordinal) => ends.get(ordinal) ?? null
   }
 
   async #readFirst(ordinal: number, nearestFirst: readonly NearSource[]): Promise<SeriesSegment | null> {
