@@ -6,7 +6,7 @@
 import type { Column } from '../../domain/columns/column.js'
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { countUp } from '../../domain/work/sort-in-steps.js'
-import { mapInSteps, type Pieces, pieceRows, type Steps } from '../../domain/work/steps.js'
+import { mapInSteps, type Pieces, type Steps } from '../../domain/work/steps.js'
 import { decidingFieldCount, type GroupRows, type ScanField, type ScanRequest } from '../../query/scan.js'
 import { concatColumns } from '../concat-columns.js'
 import { cutSpans, type SeriesSlices } from './cut-spans.js'
@@ -21,6 +21,8 @@ import { columnOf, type RowSlice, segmentOf, timesIn } from './row-slice.js'
 const SPAN_ROWS_PER_SERIES = 250
 const SPAN_VALUES_MIN = 2 ** 17
 const SPAN_VALUES_MAX = 2 ** 19
+/** A slow client keeps a piece in memory, with its tags and its JSON. */
+const PIECE_VALUES = 16_384
 
 export function* mergeSeries(group: number, all: readonly SeriesSlices[], request: ScanRequest): Pieces<GroupRows> {
   const outputs = request.fields.slice(0, request.outputFieldCount)
@@ -79,7 +81,7 @@ function* orderRows(rows: GroupRows, seriesCount: number, request: ScanRequest):
 }
 
 function* takeRows({ group, timestamps, series, columns }: GroupRows, order: Int32Array): Pieces<GroupRows> {
-  const rowCountMax = pieceRows(columns.length + 2)
+  const rowCountMax = Math.ceil(PIECE_VALUES / Math.max(2, columns.length))
   for (let from = 0; from < order.length; from += rowCountMax) {
     if (from > 0) yield null
     const rows = order.subarray(from, from + rowCountMax)
