@@ -13,13 +13,13 @@ import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { pollUntil } from '../support/poll-until.js'
 import { runHere } from '../support/run-here.js'
 import { canMount, mountMemory, openPlace } from './harness/place.js'
-import { ask, post, rowsOf, serve } from './harness/server.js'
+import { ask, post, rowsOf, SMALL_LIMITS, serve } from './harness/server.js'
 
 const DISK_SIZE = '48m'
 const FILE_COUNT = 6
 const TEXT_BYTES = 2 ** 20
-/** Nothing is flushed or merged by itself. */
-const QUIET = { clockSpeed: 1 }
+/** No merge runs in the background, where it could end just after the disk has filled. */
+const QUIET = { clockSpeed: 1, engine: { ...SMALL_LIMITS, hasHousekeeping: false } }
 
 describe.runIf(canMount)('with a full data disk', () => {
   const place = openPlace('full-disk-commands')

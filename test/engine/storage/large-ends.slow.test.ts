@@ -4,7 +4,7 @@ import { openTestEngine } from '../open-test-engine.js'
 
 const HOSTS = Array.from({ length: 100 }, (_, i) => 100 + i)
 const FIELDS = [...'abcdefghij']
-const TIMES = 2500
+const TIMES = 4000
 
 test('the last points of a file that is too large for the cache come from one pass over its row groups', async () => {
   const db = await openTestEngine({ flushBytesMax: 2 ** 27 })
@@ -29,7 +29,7 @@ test('the last points of a file that is too large for the cache come from one pa
   const [cached, passing] = reads.map(({ mock }) =>
     mock.calls.flatMap(([{ block }, fields]) => (fields.length > 0 ? block : [])),
   )
-  expect([...cached, ...passing]).toEqual([...Array(21).keys()])
+  expect([...cached, ...passing]).toEqual([...Array(33).keys()])
   // The read has not filled the cache.
   expect(passing).not.toEqual([])
 })
