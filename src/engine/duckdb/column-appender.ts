@@ -9,17 +9,9 @@
 import type { DuckDBAppender, DuckDBDataChunk } from '@duckdb/node-api'
 import { type Column, type ColumnType, validityWordCount } from '../domain/columns/column.js'
 import { duckdbBindings, duckdbLibrary } from './duckdb-library.js'
+import { SQL_TYPE } from './sql-type.js'
 
 export const VECTOR_ROWS = 2048
-
-const DUCKDB_TYPE = {
-  float: 'DOUBLE',
-  integer: 'BIGINT',
-  unsigned: 'UBIGINT',
-  string: 'VARCHAR',
-  boolean: 'BOOLEAN',
-  time: 'TIMESTAMP_NS',
-} as const satisfies Record<ColumnType, string>
 
 /** The rows of `column` from `start` on. Null = all these rows are null. */
 export interface ColumnSlice {
@@ -76,7 +68,7 @@ export class PartAppender {
     this.columnCount = types.length
     this.#appender = appender
     const library = duckdbLibrary()
-    this.#chunk = library.DuckDBDataChunk.create(types.map((type) => library[DUCKDB_TYPE[type]]))
+    this.#chunk = library.DuckDBDataChunk.create(types.map((type) => library[SQL_TYPE[type]]))
   }
 
   append(slices: readonly ColumnSlice[], rowCount: number): void {

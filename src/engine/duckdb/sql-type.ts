@@ -2,7 +2,7 @@
 
 import type { ColumnType } from '../domain/columns/column.js'
 
-/** The type of a column in CREATE TABLE and CAST. */
+/** The type of a column in CREATE TABLE and CAST. DuckDB's library exports its types under the same names. */
 export const SQL_TYPE = {
   float: 'DOUBLE',
   integer: 'BIGINT',
@@ -10,4 +10,4 @@ export const SQL_TYPE = {
   string: 'VARCHAR',
   boolean: 'BOOLEAN',
   time: 'TIMESTAMP_NS',
-} satisfies Record<ColumnType, string>
+} as const satisfies Record<ColumnType, string>

@@ -56,7 +56,7 @@ export class TableReader implements Scanner {
   }
 
   scan(request: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncGenerator<GroupRows> {
-    return this.#read(request, signal, onPlan, (read) => this.#scan(request, read))
+    return this.#read(request, null, signal, onPlan, (read) => this.#scan(request, read))
   }
 
   async aggregate(
@@ -68,7 +68,7 @@ export class TableReader implements Scanner {
     const groups = await surveyGroups(request.groups, this.#pauseOf(signal))
     const facts = this.#factsOf(request, this.#select(request.table, request.range), groups)
     if (!isWorthAggregating(request, facts, this.#parts.options.readLimits)) return null
-    return this.#read(request, signal, onPlan, (read) => this.#aggregate(request, read))
+    return this.#read(request, groups, signal, onPlan, (read) => this.#aggregate(request, read))
   }
 
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */
@@ -173,8 +173,10 @@ export class TableReader implements Scanner {
     return undefined
   }
 
+  /** `survey` is null unless the caller has surveyed the groups already. */
   async *#read<T>(
     request: ScanRequest,
+    survey: GroupSurvey | null,
     signal: EndSignal,
     onPlan: OnPlan | undefined,
     run: (read: OpenRead) => AsyncIterable<T>,
@@ -186,7 +188,7 @@ export class TableReader implements Scanner {
       const pause = this.#pauseOf(signal)
       const seriesTable = options.seriesTableOf(request.table.database)
       const context = { reader, seriesTable, heldBytes: this.#heldBytes, pause }
-      yield* run({ set, groups: await surveyGroups(request.groups, pause), context, signal, onPlan })
+      yield* run({ set, groups: survey ?? (await surveyGroups(request.groups, pause)), context, signal, onPlan })
     } catch (error) {
       throw await files.explain(filesOf(set), options.duckdb.explain(error))
     } finally {

@@ -19,10 +19,14 @@ export function groupWindow(dimensions: readonly Expr[], nowNs: bigint, timeZone
     return {
       intervalNs: interval.ns,
       offsetNs: offset === undefined ? 0n : offsetOf(offset, interval.ns, nowNs),
-      zoneOffset: timeZone === null || timeZone === 'UTC' ? null : zoneOffsetOf(timeZone),
+      zoneOffset: windowZoneOf(timeZone),
     }
   }
   return null
+}
+
+export function windowZoneOf(timeZone: string | null): Window['zoneOffset'] {
+  return timeZone === null || timeZone === 'UTC' ? null : zoneOffsetOf(timeZone)
 }
 
 function offsetOf(offset: Expr, intervalNs: bigint, nowNs: bigint): bigint {

@@ -8,14 +8,14 @@ import { HyperbyteError } from '../../domain/errors.js'
 import type { FieldType } from '../../domain/field-type.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
-import { localToUtcOf, zoneOffsetOf } from '../../domain/zone-offset.js'
+import { localToUtcOf } from '../../domain/zone-offset.js'
 import type { Expr, MeasurementRef, SelectStatement, Source, SubQuery } from '../../influxql/ast.js'
 import { splitTime } from '../../influxql/split-time.js'
 import { varRefsOf } from '../../influxql/walk-expr.js'
 import type { Catalog, QueryRequest } from '../catalog.js'
 import { bucketStart, type Window } from '../operators/window.js'
 import { type ColumnKinds, type SourceColumns, subqueryColumns, tableColumns } from './column-kinds.js'
-import { groupWindow } from './group-window.js'
+import { groupWindow, windowZoneOf } from './group-window.js'
 import { lookingBack } from './looking-back.js'
 import { planColumns, recallColumns } from './plan-columns.js'
 import { resolveSources } from './resolve-sources.js'
@@ -38,8 +38,7 @@ export function* normaliseSelect(
   const isDescending = directionOf(statement, outer)
   const ownWindow = groupWindow(statement.dimensions, nowNs, statement.timeZone)
   // As in InfluxDB, a subquery inherits the interval, but not the time zone.
-  const zoneOffset = statement.timeZone === null ? null : zoneOffsetOf(statement.timeZone)
-  const window = ownWindow ?? (outer?.window ? { ...outer.window, zoneOffset } : null)
+  const window = ownWindow ?? (outer?.window ? { ...outer.window, zoneOffset: windowZoneOf(statement.timeZone) } : null)
   const { condition, range: ownRange } = timeOf(statement, ownWindow, nowNs)
   const range = outer === null ? ownRange : intersection(ownRange, outer.range)
   const typeRange = outer?.typeRange ?? range
