@@ -1,0 +1,15 @@
+/** The loads that people bring from InfluxDB 1.x, and the days of each that the benchmark writes by default. */
+import { devices } from './devices.js'
+import { events } from './events.js'
+import { fleet } from './fleet.js'
+import { home } from './home.js'
+import type { Load, LoadScale } from './load.js'
+
+export const REAL_LOADS = {
+  fleet: { create: fleet, days: 1 },
+  home: { create: home, days: 365 },
+  devices: { create: devices, days: 0.5 },
+  events: { create: events, days: 1 },
+} satisfies Record<string, { create(scale: LoadScale): Load; days: number }>
+
+export type RealLoadName = keyof typeof REAL_LOADS
