@@ -8,25 +8,19 @@
 
 import type { ParsedPoints, PointParser } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
-import { PointBatchBuilder } from '../domain/points/point-batch-builder.js'
 import { PointDrops } from '../domain/points/point-drops.js'
 import { NANOSECONDS_PER, type Precision } from '../domain/points/precision.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { HASH, NEWLINE, skipBlanks } from './bytes.js'
 import { decodeBytes } from './decode-bytes.js'
-import { LineContext, parseKnownLine } from './parse-known-line.js'
+import { LineContext } from './line-context.js'
+import { parseKnownLine } from './parse-known-line.js'
 import { parseLine } from './parse-line.js'
 import { scanLine } from './scan-line.js'
 import { LineFault } from './scan-point.js'
 
 /** Maximal text of errors for one body. It is more than any client shows, and small beside the largest body. */
 const ERROR_TEXT_MAX = 1 << 20
-
-/** Shortest typical line. It only determines the size of the first arrays. */
-const LINE_BYTES_MIN = 16
-const ROW_COUNT_HINT_MAX = 8192
-/** Room for an eighth more rows: it costs less than growing every column because the first line was longer than others. */
-const ROW_COUNT_SLACK = 1.125
 
 export interface LineProtocolOptions {
   readonly table: MemorySeriesTable
@@ -37,29 +31,25 @@ export interface LineProtocolOptions {
 
 export class LineProtocolParser implements PointParser {
   readonly #context: LineContext
-  readonly #batch = new PointBatchBuilder()
   readonly #drops = new PointDrops()
   readonly #errors: string[] = []
   #errorText = 0
   #faultyCount = 0
   #pos = 0
-  /** Lines that start before this position have a newline ahead. */
-  readonly #lastNewline: number
 
   constructor(body: Uint8Array, options: LineProtocolOptions) {
     const unitNs = NANOSECONDS_PER[options.precision]
     const bytes = Buffer.from(body.buffer, body.byteOffset, body.length)
     this.#context = new LineContext(bytes, options.table, unitNs, options.nowNs)
-    this.#lastNewline = body.lastIndexOf(NEWLINE)
   }
 
   /** Parses about `byteCount` more bytes, in whole lines. Returns true at the end of the body. */
   parseSlice(byteCount: number): boolean {
-    const { body } = this.#context
+    const { body, lastNewline } = this.#context
     const stop = Math.min(body.length, this.#pos + byteCount)
     let pos = this.#pos
     while (pos < stop) {
-      const next = pos < this.#lastNewline ? parseKnownLine(this.#context, pos) : -1
+      const next = pos < lastNewline ? parseKnownLine(this.#context, pos) : -1
       pos = next >= 0 ? next : this.#parseExactly(pos)
     }
     this.#pos = pos
@@ -72,16 +62,22 @@ export class LineProtocolParser implements PointParser {
    */
   parsePart(byteCount: number, nowNs: bigint): number {
     const end = this.#pos + byteCount
-    const { rowCount } = this.#batch
+    const { batch } = this.#context
+    const { rowCount } = batch
     this.#context.setNow(nowNs)
     this.parseSlice(byteCount)
-    return this.#pos === end && this.#faultyCount + this.#drops.count === 0 ? this.#batch.rowCount - rowCount : -1
+    return this.#pos === end && this.#faultyCount + this.#drops.count === 0 ? batch.rowCount - rowCount : -1
   }
 
   /** Call it once, at the end of the body. */
   finish(): ParsedPoints {
+    const batch = this.#context.batch.finish()
+    for (const { measurement, rowCount } of batch.measurements) {
+      const shape = this.#context.shapes.get(measurement)
+      if (shape !== undefined) shape.lastRowCount = rowCount
+    }
     return {
-      batch: this.#batch.finish(),
+      batch,
       errors: this.#errors,
       faultyCount: this.#faultyCount,
       droppedCount: this.#drops.count,
@@ -96,9 +92,7 @@ export class LineProtocolParser implements PointParser {
     const start = skipBlanks(body, lineStart, end)
     if (start < end && body[start] !== HASH) {
       try {
-        const rowCount = (body.length - lineStart) / Math.max(LINE_BYTES_MIN, end - lineStart)
-        const rowCountHint = Math.min(Math.ceil(rowCount * ROW_COUNT_SLACK), ROW_COUNT_HINT_MAX)
-        parseLine(this.#context, this.#batch, this.#drops, start, end, rowCountHint)
+        parseLine(this.#context, this.#drops, start, end)
       } catch (error) {
         if (!(error instanceof LineFault)) throw error
         this.#addError(start, end, error.reason)

@@ -1,104 +1,115 @@
 /**
- * The fast parser. It reads lines whose series key and fields were spelled the same way before, whose values have the types of
- * their columns, and which use only simple syntax. It writes values from bytes into columns and allocates only strings. For any
- * other line it clears what it has set and leaves the line to the exact parser, the only place that knows all of InfluxDB's
- * rules.
+ * The fast parser. It reads lines whose fields were spelled the same way before, whose values have the same types as before, and which use
+ * only simple syntax. It writes values from bytes into columns and allocates only strings. For any other line it clears what it has set
+ * and leaves the line to the exact parser, the only place that knows all of InfluxDB's rules.
  *
  * Every scan here stops at a newline, so a newline must follow somewhere in the body.
  */
 
 import { haveSameBytes } from '../domain/collections/have-same-bytes.js'
-import { splitInteger } from '../domain/columns/halves-of.js'
-import type { ColumnBuilder } from '../domain/points/point-batch-builder.js'
-import { floorToInterval } from '../domain/time-range.js'
-import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
-import { BodyStrings } from './body-strings.js'
-import { BACKSLASH, COMMA, LOWER_I, LOWER_U, MINUS, NEWLINE, NINE, QUOTE, SPACE, ZERO } from './bytes.js'
-import { isSpelled, type LineShape, type ShapeField, startsWith } from './line-shape.js'
-import { parseFloatSimple, parseInt64Halves } from './parse-decimal.js'
-import { scanSpelling } from './scan-spelling.js'
+import type { ColumnBuilder, MeasurementBuilder } from '../domain/points/point-batch-builder.js'
+import { decodeMeasurement, measurementEnd } from '../metadata/series/series-key.js'
+import { COMMA, HASH, LOWER_I, LOWER_U, MINUS, NEWLINE, SPACE, skipBlanks } from './bytes.js'
+import type { LineContext } from './line-context.js'
+import type { ShapeField } from './line-shape.js'
+import { parseFloat64 } from './parse-float.js'
+import { parseInt64Halves } from './parse-int64-halves.js'
+import { canonicalKey, checkKey, learnSpelling } from './parse-series-key.js'
+import { parseString } from './parse-string.js'
+import { type KeySpans, LineFault, scanKey } from './scan-point.js'
+import { isPlainSpelling, SPELLING_BYTES_MAX, scanSpelling } from './scan-spelling.js'
 
-/** The state that all lines of one body share. */
-export class LineContext {
-  readonly body: Buffer
-  readonly view: DataView
-  readonly table: MemorySeriesTable
-  readonly strings: BodyStrings
-  readonly nanosecondsPerUnit: bigint
-  #nowNs: bigint
-  #defaultTimestamp: Int32Array | null = null
-  /** By measurement number. */
-  readonly shapes = new Map<number, LineShape>()
-  lastShape: LineShape | null = null
-  lastMeasurement = -1
-  /** Result of `scanSpelling`. */
-  hash = 0
-  /** The timestamp of the previous line: the position of its text, with the newline, and its value. */
-  timeStart = 0
-  timeLength = 0
-  readonly timestamp = new Int32Array(2)
+/** Room for an eighth more rows than in the last request: it costs less than growing every column. */
+const ROW_COUNT_SLACK = 1.125
+/** `a=1,` */
+const FIELD_BYTES_MIN = 4
+const NO_FIELDS: readonly never[] = []
 
-  constructor(body: Buffer, table: MemorySeriesTable, nanosecondsPerUnit: bigint, nowNs: bigint) {
-    this.body = body
-    this.view = new DataView(body.buffer, body.byteOffset, body.length)
-    this.table = table
-    this.strings = new BodyStrings(body)
-    this.nanosecondsPerUnit = nanosecondsPerUnit
-    this.#nowNs = nowNs
+/**
+ * Commits the row and returns the start of the next line. -1: only the exact parser can read the line, and the batch has no part of it.
+ */
+export function parseKnownLine(context: LineContext, start: number): number {
+  const { body, view, table } = context
+  const { spellings } = table
+  let keyEnd = start + spellings.expectedLength
+  let series = keyEnd < body.length && body[keyEnd] === SPACE ? spellings.findExpected(view, start) : -1
+  if (series < 0) {
+    keyEnd = scanSpelling(context, body, view, start)
+    if (keyEnd < 0) return -1
+    series = spellings.find(context.hash, view, start, keyEnd - start)
+    if (series < 0) return parseLineWithNewKey(context, start, keyEnd)
   }
+  const builder = openRow(context, table.measurementOf(series), start)
+  return builder === null ? -1 : parseRow(context, builder, series, keyEnd + 1)
+}
 
-  /** For lines without a timestamp, as two 32-bit halves. */
-  get defaultTimestamp(): Int32Array {
-    this.#defaultTimestamp ??= splitInteger(floorToInterval(this.#nowNs, this.nanosecondsPerUnit))
-    return this.#defaultTimestamp
-  }
+/** The table gets the series only when the rest of the line is good. */
+function parseLineWithNewKey(context: LineContext, start: number, keyEnd: number): number {
+  const { body, table } = context
+  const spans = table.spellings.hasRoomFor(keyEnd - start) ? scanPlainKey(body, start, keyEnd) : null
+  if (spans === null) return -1
+  const key = canonicalKey(body, spans)
+  const builder = openRow(context, decodeMeasurement(key.subarray(0, measurementEnd(key))), start)
+  if (builder === null) return -1
+  const next = parseRow(context, builder, 0, keyEnd + 1)
+  if (next < 0) return -1
+  const series = table.internKey(key)
+  builder.series[builder.rowCount - 1] = series
+  learnSpelling(context, series, start, keyEnd)
+  return next
+}
 
-  setNow(nowNs: bigint): void {
-    this.#nowNs = nowNs
-    this.#defaultTimestamp = null
+/** Null when the key is wrong or unusual. */
+function scanPlainKey(body: Buffer, start: number, keyEnd: number): KeySpans | null {
+  if (skipBlanks(body, start, keyEnd + 1) > start || body[start] === HASH) return null
+  if (keyEnd - start > SPELLING_BYTES_MAX || !isPlainSpelling(body, start, keyEnd)) return null
+  try {
+    const spans = scanKey(body, start, keyEnd + 1)
+    return spans.keyEnd === keyEnd && checkKey(body, spans) === null ? spans : null
+  } catch (error) {
+    if (error instanceof LineFault) return null
+    throw error
   }
 }
 
-/**
- * Commits the row and returns the start of the next line. -1: only the exact parser can read the line, and nothing has
- * changed.
- */
-export function parseKnownLine(context: LineContext, start: number): number {
-  const { body, view } = context
-  const { spellings } = context.table
-  let keyEnd = start + spellings.expectedLength
-  let ordinal = keyEnd < body.length && body[keyEnd] === SPACE ? spellings.findExpected(view, start) : -1
-  if (ordinal < 0) {
-    keyEnd = scanSpelling(context, body, view, start)
-    if (keyEnd < 0) return -1
-    ordinal = spellings.find(context.hash, view, start, keyEnd - start)
-    if (ordinal < 0) return -1
-  }
-  const shape = shapeOf(context, ordinal)
-  if (shape === null || shape.builder.rowCount === shape.builder.rowCapacity) return -1
+/** Returns a builder with room for a row, and puts the measurement's shape into the context. Null when there is no shape. */
+function openRow(context: LineContext, measurement: string, start: number): MeasurementBuilder | null {
+  const last = context.builder
+  if (last !== null && last.measurement === measurement && last.rowCount < last.rowCapacity) return last
+  const shape = context.shapes.get(measurement)
+  if (shape === undefined) return null
+  const rowCountMax = (context.body.length - start) / (FIELD_BYTES_MIN * shape.fieldCount)
+  const rowCountHint = Math.ceil(Math.min(ROW_COUNT_SLACK * shape.lastRowCount, rowCountMax))
+  context.shape = shape
+  context.builder = context.batch.builderFor(measurement, rowCountHint, NO_FIELDS)
+  return context.builder
+}
 
-  const { builder, touched } = shape
-  const row = builder.rowCount
+/** Reads the fields from `start` on, and the timestamp. Returns as `parseKnownLine` does. */
+function parseRow(context: LineContext, builder: MeasurementBuilder, series: number, start: number): number {
+  const { body, view, touched } = context
+  const shape = context.shape!
+  const { id, columns, rowCount: row } = builder
   let touchedCount = 0
   let previous: ShapeField | null = null
-  let pos = keyEnd + 1
+  let pos = start
   for (;;) {
     let field: ShapeField | null = previous === null ? shape.first : previous.next
-    if (field === null || !isSpelled(body, view, pos, field)) {
-      field = shape.find(body, pos)
+    if (field === null || !shape.isSpelled(body, view, pos, field)) {
+      field = shape.find(body, view, pos)
       if (field === null) return giveUp(touched, touchedCount, row)
       if (previous === null) shape.first = field
       else previous.next = field
     }
-    const { column } = field
-    pos = parseValue(context, column, row, pos + field.spelling.length)
+    if (field.builderId !== id && !bindField(context, builder, field)) return giveUp(touched, touchedCount, row)
+    const column = columns[field.columnIndex]
+    pos = parseValue(context, column, row, pos + field.length)
     if (pos < 0) return giveUp(touched, touchedCount, row)
     if (column.validity === null && column.denseCount === row) column.denseCount = row + 1
     else column.markSparse(row, builder.rowCapacity)
     touched[touchedCount++] = column
     previous = field
-    const delimiter = body[pos]
-    if (delimiter !== COMMA) break
+    if (body[pos] !== COMMA) break
     pos++
   }
 
@@ -108,17 +119,17 @@ export function parseKnownLine(context: LineContext, start: number): number {
     if (pos < 0) return giveUp(touched, touchedCount, row)
   } else if (body[pos] === NEWLINE) timestamp = context.defaultTimestamp
   else return giveUp(touched, touchedCount, row)
-  builder.commitRow(ordinal, timestamp[0], timestamp[1])
+  builder.commitRow(series, timestamp[0], timestamp[1])
   return pos + 1
 }
 
-function shapeOf(context: LineContext, ordinal: number): LineShape | null {
-  const measurement = context.table.measurementNumberOf(ordinal)
-  if (measurement === context.lastMeasurement) return context.lastShape
-  const shape = context.shapes.get(measurement) ?? null
-  context.lastMeasurement = measurement
-  context.lastShape = shape
-  return shape
+/** Returns false when the batch has no room for another column. */
+function bindField(context: LineContext, builder: MeasurementBuilder, field: ShapeField): boolean {
+  const column = context.batch.columnFor(builder, field)
+  if (column === null) return false
+  field.builderId = builder.id
+  field.columnIndex = column.index
+  return true
 }
 
 function giveUp(touched: readonly ColumnBuilder[], count: number, row: number): -1 {
@@ -134,52 +145,18 @@ function parseValue(context: LineContext, column: ColumnBuilder, row: number, st
       const end = parseInt64Halves(column.halves, 2 * row, body, start)
       return end >= 0 && body[end] === LOWER_I ? end + 1 : -1
     }
-    case 'float': {
-      const end = parseFloatSimple(column.floats, row, body, start)
-      return end >= 0 ? end : parseFloatText(column.floats, row, body, start)
-    }
+    case 'float':
+      return parseFloat64(column.floats, row, body, start)
     case 'unsigned': {
       if (body[start] === MINUS) return -1
       const end = parseInt64Halves(column.halves, 2 * row, body, start)
       return end >= 0 && body[end] === LOWER_U ? end + 1 : -1
     }
     case 'string':
-      return parsePlainString(context, column, row, start)
+      return parseString(context, column, row, start)
     case 'boolean':
       return parseBoolean(column.booleans, row, body, start)
   }
-}
-
-/** Converts a float with `Number`, because it has too many digits for `parseFloatSimple`. */
-function parseFloatText(floats: Float64Array, row: number, body: Buffer, start: number): number {
-  let pos = start
-  if (body[pos] === MINUS) pos++
-  let digitCount = 0
-  let dotCount = 0
-  for (; ; pos++) {
-    const byte = body[pos]
-    if (byte >= ZERO && byte <= NINE) digitCount++
-    else if (byte === 0x2e) dotCount++
-    else break
-  }
-  if (digitCount === 0 || dotCount > 1) return -1
-  const value = Number(body.toString('latin1', start, pos))
-  if (!Number.isFinite(value)) return -1
-  floats[row] = value
-  return pos
-}
-
-function parsePlainString(context: LineContext, column: ColumnBuilder, row: number, start: number): number {
-  const { body } = context
-  if (body[start] !== QUOTE) return -1
-  let pos = start + 1
-  for (; ; pos++) {
-    const byte = body[pos]
-    if (byte === QUOTE) break
-    if (byte === BACKSLASH || byte === NEWLINE) return -1
-  }
-  column.setString(row, context.strings.read(start + 1, pos))
-  return pos + 1
 }
 
 const TRUE_TEXTS = ['true', 'True', 'TRUE', 't', 'T'].map((text) => Buffer.from(text))
@@ -199,6 +176,11 @@ function parseBoolean(booleans: Uint8Array, row: number, body: Uint8Array, start
   return -1
 }
 
+function startsWith(body: Uint8Array, pos: number, text: Uint8Array): boolean {
+  for (let i = 0; i < text.length; i++) if (body[pos + i] !== text[i]) return false
+  return true
+}
+
 /** Puts the timestamp into the context and returns the position of the newline after it; -1 for anything unusual. */
 function parseTimestampText(context: LineContext, start: number): number {
   const { body, view, timeStart, timeLength } = context
@@ -215,13 +197,19 @@ function parseTimestampText(context: LineContext, start: number): number {
   return end
 }
 
+const SCALED = new BigInt64Array(1)
+const SCALED_HALVES = new Int32Array(SCALED.buffer)
+
 /** Converts the timestamp to nanoseconds. Returns false when the result is outside InfluxDB's range or near its ends. */
 function scaleTimestamp(timestamp: Int32Array, nanosecondsPerUnit: bigint): boolean {
   const high = timestamp[1]
   if (nanosecondsPerUnit === 1n) return high !== 0x7fffffff && high !== -0x80000000
-  const value = new BigInt64Array(timestamp.buffer)
-  const scaled = value[0] * nanosecondsPerUnit
+  SCALED_HALVES[0] = timestamp[0]
+  SCALED_HALVES[1] = high
+  const scaled = SCALED[0] * nanosecondsPerUnit
   if (BigInt.asIntN(63, scaled) !== scaled) return false
-  value[0] = scaled
+  SCALED[0] = scaled
+  timestamp[0] = SCALED_HALVES[0]
+  timestamp[1] = SCALED_HALVES[1]
   return true
 }

@@ -4,17 +4,15 @@
  */
 
 import { splitInteger } from '../domain/columns/halves-of.js'
-import type { ColumnBuilder, MeasurementBuilder, PointBatchBuilder } from '../domain/points/point-batch-builder.js'
+import type { MeasurementBuilder } from '../domain/points/point-batch-builder.js'
 import type { PointDrops } from '../domain/points/point-drops.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
-import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
-import type { Tag } from '../metadata/series/series-table.js'
-import { BACKSLASH, COMMA } from './bytes.js'
+import { SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import { decodeBytes, isValidUtf8 } from './decode-bytes.js'
-import { LineShape } from './line-shape.js'
-import { type FieldSpan, parseFields, unescapeName, unescapeString } from './parse-fields.js'
+import type { LineContext } from './line-context.js'
+import { type FieldSpan, parseFields, unescapeString } from './parse-fields.js'
 import { parseInt64, parseUint64 } from './parse-integer-text.js'
-import type { LineContext } from './parse-known-line.js'
+import { canonicalKey, checkKey, learnSpelling } from './parse-series-key.js'
 import {
   checkRest,
   keyTooLong,
@@ -23,25 +21,16 @@ import {
   parseTimestamp,
   scanPoint,
   scanTimestamp,
-  sortTags,
 } from './scan-point.js'
-import { isPlainSpelling, SPELLING_BYTES_MAX, scanSpelling } from './scan-spelling.js'
+import { scanSpelling } from './scan-spelling.js'
 
 /** Length of the separator between series key and field name in InfluxDB's files. The limit of the key length includes it. */
 const FIELD_SEPARATOR_BYTES = 4
 
-const TAG_ESCAPES = /\\([,= ])/g
-
 /** `start` is the first byte that is not blank, `end` the end of the line. Throws `LineFault`. */
-export function parseLine(
-  context: LineContext,
-  batch: PointBatchBuilder,
-  drops: PointDrops,
-  start: number,
-  end: number,
-  rowCountHint: number,
-): void {
-  const { body } = context
+export function parseLine(context: LineContext, drops: PointDrops, start: number, end: number): void {
+  const { body, view, batch, shapes } = context
+  context.builder = null
   const spans = scanPoint(body, start, end, SERIES_KEY_BYTES_MAX)
   const fields = parseFields(body, spans.fieldsStart, spans.fieldsEnd, batch.columnCountMax)
   const keyBytes = spans.keyEnd - start
@@ -66,13 +55,11 @@ export function parseLine(
     drops.add('field', `key contains invalid unicode: "${invalid.name}"`)
     return
   }
-  const builder = batch.builderFor(measurement, rowCountHint, storable)
+  const builder = batch.builderFor(measurement, 0, storable)
   if (builder === null) throw new LineFault(`too many fields: more than ${batch.columnCountMax} in one request`)
-  const shape = shapeFor(context, series, builder)
-  const isLastLine = end + 1 >= body.length
   for (const field of storable) {
-    const column = setField(builder, body, field)
-    if (!isLastLine) shape.learn(body, field.nameStart, field.nameEnd, column)
+    setField(builder, body, field)
+    shapes.learn(measurement, body, view, field)
   }
   builder.commitRow(series, timestamp[0], timestamp[1])
 }
@@ -98,13 +85,9 @@ function seriesOf(context: LineContext, drops: PointDrops, spans: PointSpans): n
     const known = table.spellings.find(context.hash, context.view, keyStart, keyEnd - keyStart)
     if (known >= 0) return known
   }
-  if (!isValidUtf8(body, keyStart, keyEnd)) {
-    drops.add('key', `key contains invalid unicode: "${decodeBytes(body, keyStart, keyEnd)}"`)
-    return -1
-  }
-  if (spans.tags.some((tag) => decodeBytes(body, tag.keyStart, tag.keyEnd) === 'time')) {
-    const measurement = unescapeName(decodeBytes(body, keyStart, spans.measurementEnd))
-    drops.add('key', `invalid tag key: input tag "time" on measurement "${measurement}" is invalid`)
+  const reason = checkKey(body, spans)
+  if (reason !== null) {
+    drops.add('key', reason)
     return -1
   }
   const series = table.internKey(canonicalKey(body, spans))
@@ -112,51 +95,7 @@ function seriesOf(context: LineContext, drops: PointDrops, spans: PointSpans): n
   return series
 }
 
-function canonicalKey(body: Buffer, spans: PointSpans): Uint8Array {
-  const { keyStart, keyEnd, measurementEnd, tags } = spans
-  if (body.subarray(keyStart, keyEnd).includes(BACKSLASH)) return reencodedKey(body, spans)
-  const sorted = sortTags(body, tags)
-  if (sorted === tags) return body.subarray(keyStart, keyEnd)
-  const key = new Uint8Array(keyEnd - keyStart)
-  key.set(body.subarray(keyStart, measurementEnd))
-  let length = measurementEnd - keyStart
-  for (const tag of sorted) {
-    key[length++] = COMMA
-    key.set(body.subarray(tag.keyStart, tag.valueEnd), length)
-    length += tag.valueEnd - tag.keyStart
-  }
-  return key
-}
-
-function reencodedKey(body: Buffer, spans: PointSpans): Uint8Array {
-  const tags = spans.tags.map(({ keyStart, keyEnd, valueEnd }): Tag => {
-    const key = decodeBytes(body, keyStart, keyEnd).replace(TAG_ESCAPES, '$1')
-    return [key, decodeBytes(body, keyEnd + 1, valueEnd).replace(TAG_ESCAPES, '$1')]
-  })
-  return encodeSeriesKey(unescapeName(decodeBytes(body, spans.keyStart, spans.measurementEnd)), tags)
-}
-
-function learnSpelling(context: LineContext, series: number, start: number, end: number): void {
-  const { body, table } = context
-  if (end - start > SPELLING_BYTES_MAX || !isPlainSpelling(body, start, end)) return
-  if (scanSpelling(context, body, context.view, start) !== end) return
-  if (table.spellings.find(context.hash, context.view, start, end - start) < 0) {
-    table.addSpelling(series, context.hash, body, start, end)
-  }
-}
-
-function shapeFor(context: LineContext, series: number, builder: MeasurementBuilder): LineShape {
-  const measurement = context.table.measurementNumberOf(series)
-  let shape = context.shapes.get(measurement)
-  if (shape === undefined || shape.builder !== builder) {
-    shape = new LineShape(builder)
-    context.shapes.set(measurement, shape)
-    context.lastMeasurement = -1
-  }
-  return shape
-}
-
-function setField(builder: MeasurementBuilder, body: Buffer, field: FieldSpan): ColumnBuilder {
+function setField(builder: MeasurementBuilder, body: Buffer, field: FieldSpan): void {
   const row = builder.rowCount
   const column = builder.column(field.name, field.type)
   const text = decodeBytes(body, field.valueStart, field.valueEnd)
@@ -177,5 +116,4 @@ function setField(builder: MeasurementBuilder, body: Buffer, field: FieldSpan): 
       column.setString(row, unescapeString(text))
   }
   column.markValid(row, builder.rowCapacity)
-  return column
 }

@@ -33,12 +33,15 @@ export interface TagSpan {
 }
 
 /** Positions in the body; all ends are exclusive. */
-export interface PointSpans {
+export interface KeySpans {
   readonly keyStart: number
   readonly measurementEnd: number
   /** In the order of the line. Empty when there are none. */
   readonly tags: readonly TagSpan[]
   readonly keyEnd: number
+}
+
+export interface PointSpans extends KeySpans {
   readonly fieldsStart: number
   readonly fieldsEnd: number
 }
@@ -60,6 +63,17 @@ const FLOAT_DIGITS_UNCHECKED_MAX = 25
 
 /** `start` is after leading blanks, `end` the end of the line. Throws `LineFault`. */
 export function scanPoint(body: Buffer, start: number, end: number, keyBytesMax: number): PointSpans {
+  const { measurementEnd, tags, keyEnd } = scanKey(body, start, end)
+  if (keyEnd - start > keyBytesMax) throw keyTooLong(keyEnd - start, keyBytesMax)
+
+  const fieldsStart = skipBlanks(body, keyEnd, end)
+  const fieldsEnd = scanFields(body, fieldsStart, end)
+  if (fieldsEnd === fieldsStart) throw new LineFault('missing fields')
+  return { keyStart: start, measurementEnd, tags, keyEnd, fieldsStart, fieldsEnd }
+}
+
+/** The first part of `scanPoint`. */
+export function scanKey(body: Buffer, start: number, end: number): KeySpans {
   if (start >= end || body[start] === COMMA) throw new LineFault('missing measurement')
   let pos = scanMeasurement(body, start, end)
   const measurementEnd = pos
@@ -69,14 +83,8 @@ export function scanPoint(body: Buffer, start: number, end: number, keyBytesMax:
     tags.push(tag)
     pos = tag.valueEnd
   }
-  const keyEnd = pos
   checkUniqueTags(body, tags)
-  if (keyEnd - start > keyBytesMax) throw keyTooLong(keyEnd - start, keyBytesMax)
-
-  const fieldsStart = skipBlanks(body, keyEnd, end)
-  const fieldsEnd = scanFields(body, fieldsStart, end)
-  if (fieldsEnd === fieldsStart) throw new LineFault('missing fields')
-  return { keyStart: start, measurementEnd, tags, keyEnd, fieldsStart, fieldsEnd }
+  return { keyStart: start, measurementEnd, tags, keyEnd: pos }
 }
 
 export function keyTooLong(byteCount: number, keyBytesMax: number): LineFault {

@@ -69,7 +69,7 @@ export class MemtableTable {
   /** In order of the deletes. The array is replaced, never changed in place, because running queries use it. */
   hidden: readonly HiddenRows[] = []
 
-  readonly #fieldIndex = new Map<string, number>()
+  readonly #fieldIndexes = new Map<FieldType, Map<string, number>>()
   readonly #newestRow = new PagedInt32(-1)
   readonly #newest: NewestTimes
   readonly #generation: number
@@ -265,13 +265,14 @@ export class MemtableTable {
     return rowHigh !== high ? rowHigh - high : (chunk.timeHalves[at] >>> 0) - (low >>> 0)
   }
 
-  #indexOf(field: FieldColumn): number {
-    const key = `${field.type} ${field.name}`
-    let index = this.#fieldIndex.get(key)
+  #indexOf({ name, type }: FieldColumn): number {
+    let byName = this.#fieldIndexes.get(type)
+    if (byName === undefined) this.#fieldIndexes.set(type, (byName = new Map()))
+    let index = byName.get(name)
     if (index === undefined) {
       index = this.fields.length
-      this.fields.push({ name: field.name, type: field.type })
-      this.#fieldIndex.set(key, index)
+      this.fields.push({ name, type })
+      byName.set(name, index)
     }
     return index
   }

@@ -84,8 +84,8 @@ function copyPacked(packed: Buffer, row: number, column: ColumnBuilder, from: nu
     for (let i = 0; i < count; i++) column.booleans[from + i] = packed[row + i] === 0 ? 0 : 1
     return
   }
-  const { buffer } = column.type === 'float' ? column.floats : column.halves
-  new Uint8Array(buffer, 8 * from, 8 * count).set(packed.subarray(8 * row, 8 * (row + count)))
+  const { buffer, byteOffset } = column.type === 'float' ? column.floats : column.halves
+  new Uint8Array(buffer, byteOffset + 8 * from, 8 * count).set(packed.subarray(8 * row, 8 * (row + count)))
   if (column.type === 'float') checkFinite(column.floats, from, count)
 }
 

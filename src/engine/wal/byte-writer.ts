@@ -1,16 +1,17 @@
 /** A growing little-endian buffer for encoders. `finish` returns a view of the written bytes. */
 
-const UTF8 = new TextEncoder()
 const GROWTH = 2
 const KEPT_BYTES_MAX = 4 * 2 ** 20
+/** A loop copies so many characters in the time that a call of Node's encoder takes. */
+const LOOPED_LENGTH_MAX = 32
 
 export class ByteWriter {
-  #bytes: Uint8Array
+  #bytes: Buffer
   #view: DataView
   #at = 0
 
   constructor(capacity: number) {
-    this.#bytes = new Uint8Array(capacity)
+    this.#bytes = Buffer.alloc(capacity)
     this.#view = new DataView(this.#bytes.buffer)
   }
 
@@ -18,7 +19,7 @@ export class ByteWriter {
   clear(): void {
     this.#at = 0
     if (this.#bytes.length <= KEPT_BYTES_MAX) return
-    this.#bytes = new Uint8Array(KEPT_BYTES_MAX)
+    this.#bytes = Buffer.alloc(KEPT_BYTES_MAX)
     this.#view = new DataView(this.#bytes.buffer)
   }
 
@@ -32,7 +33,7 @@ export class ByteWriter {
    */
   reserve(byteCount: number): DataView {
     if (this.#at + byteCount > this.#bytes.length) {
-      const bytes = new Uint8Array(Math.max(this.#bytes.length * GROWTH, this.#at + byteCount))
+      const bytes = Buffer.alloc(Math.max(this.#bytes.length * GROWTH, this.#at + byteCount))
       bytes.set(this.#bytes.subarray(0, this.#at))
       this.#bytes = bytes
       this.#view = new DataView(bytes.buffer)
@@ -69,12 +70,25 @@ export class ByteWriter {
   text(text: string): void {
     // UTF-8 takes at most three bytes per UTF-16 unit.
     this.reserve(4 + 3 * text.length)
-    const { written } = UTF8.encodeInto(text, this.#bytes.subarray(this.#at + 4))
+    const start = this.#at + 4
+    const isCopied = text.length <= LOOPED_LENGTH_MAX && copyAscii(text, this.#bytes, start)
+    const written = isCopied ? text.length : this.#bytes.write(text, start)
     this.#view.setUint32(this.#at, written, true)
     this.#at += 4 + written
   }
 
   finish(): Uint8Array {
-    return this.#bytes.subarray(0, this.#at)
+    return new Uint8Array(this.#bytes.buffer, 0, this.#at)
   }
+}
+
+/** Returns false when the string has other characters. The bytes are wrong then. */
+function copyAscii(text: string, target: Uint8Array, start: number): boolean {
+  let bits = 0
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i)
+    bits |= code
+    target[start + i] = code
+  }
+  return bits < 0x80
 }

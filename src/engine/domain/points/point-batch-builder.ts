@@ -10,6 +10,7 @@
 import { setValid, validityWordCount } from '../columns/column.js'
 import { setBits } from '../columns/validity-bits.js'
 import type { FieldType } from '../field-type.js'
+import { allocateColumn } from './column-memory.js'
 import type { FieldColumn, MeasurementBatch, PointBatch } from './point-batch.js'
 
 const ROW_CAPACITY_MIN = 8
@@ -31,6 +32,8 @@ const NO_BOOLEANS = new Uint8Array(0)
 export class ColumnBuilder {
   readonly name: string
   readonly type: FieldType
+  /** Among the columns of its builder. */
+  readonly index: number
   floats: Float64Array = NO_FLOATS
   /** Integer and unsigned values as little-endian pairs: low word at `2 * row`, high word after it. */
   halves: Int32Array = NO_HALVES
@@ -40,31 +43,22 @@ export class ColumnBuilder {
   validity: Uint32Array | null = null
   denseCount = 0
 
-  constructor(name: string, type: FieldType, rowCapacity: number) {
+  constructor(name: string, type: FieldType, index: number, rowCapacity: number) {
     this.name = name
     this.type = type
+    this.index = index
     this.resize(rowCapacity)
   }
 
+  get hasValues(): boolean {
+    return this.validity === null ? this.denseCount > 0 : this.validity.some((word) => word !== 0)
+  }
+
   resize(rowCapacity: number): void {
-    if (this.type === 'float') {
-      const floats = new Float64Array(rowCapacity)
-      floats.set(this.floats)
-      this.floats = floats
-    } else if (this.type === 'boolean') {
-      const booleans = new Uint8Array(rowCapacity)
-      booleans.set(this.booleans)
-      this.booleans = booleans
-    } else if (this.type !== 'string') {
-      const halves = new Int32Array(rowCapacity * 2)
-      halves.set(this.halves)
-      this.halves = halves
-    }
-    if (this.validity !== null) {
-      const words = new Uint32Array(validityWordCount(rowCapacity))
-      words.set(this.validity)
-      this.validity = words
-    }
+    if (this.type === 'float') this.floats = filled(allocateColumn(Float64Array, rowCapacity), this.floats)
+    else if (this.type === 'boolean') this.booleans = filled(allocateColumn(Uint8Array, rowCapacity), this.booleans)
+    else if (this.type !== 'string') this.halves = filled(allocateColumn(Int32Array, 2 * rowCapacity), this.halves)
+    if (this.validity !== null) this.validity = filled(firstRowsValid(0, rowCapacity), this.validity)
   }
 
   setString(row: number, value: string): void {
@@ -115,16 +109,16 @@ export class ColumnBuilder {
   }
 
   finish(rowCount: number): FieldColumn {
-    const { name, type } = this
+    const { name, type, halves } = this
     const isDense = this.validity === null && this.denseCount === rowCount
     const validity = isDense ? null : (this.validity ?? firstRowsValid(this.denseCount, rowCount))
     switch (type) {
       case 'float':
         return { name, type, values: this.floats, validity }
       case 'integer':
-        return { name, type, values: new BigInt64Array(this.halves.buffer), validity }
+        return { name, type, values: new BigInt64Array(halves.buffer, halves.byteOffset, halves.length / 2), validity }
       case 'unsigned':
-        return { name, type, values: new BigUint64Array(this.halves.buffer), validity }
+        return { name, type, values: new BigUint64Array(halves.buffer, halves.byteOffset, halves.length / 2), validity }
       case 'boolean':
         return { name, type, values: this.booleans, validity }
       case 'string':
@@ -135,14 +129,26 @@ export class ColumnBuilder {
   }
 }
 
+function filled<Values extends Float64Array | Int32Array | Uint32Array | Uint8Array>(
+  target: Values,
+  source: Values,
+): Values {
+  if (source.length > 0) target.set(source)
+  return target
+}
+
 function firstRowsValid(count: number, rowCapacity: number): Uint32Array {
-  const words = new Uint32Array(validityWordCount(rowCapacity))
+  const words = allocateColumn(Uint32Array, validityWordCount(rowCapacity))
   words.fill(0xffffffff, 0, count >>> 5)
   if ((count & 31) !== 0) words[count >>> 5] = (1 << (count & 31)) - 1
   return words
 }
 
+let builderCount = 0
+
 export class MeasurementBuilder {
+  /** No other builder has it. */
+  readonly id = builderCount++
   readonly measurement: string
   rowCount = 0
   rowCapacity: number
@@ -155,13 +161,13 @@ export class MeasurementBuilder {
   constructor(measurement: string, rowCapacity: number) {
     this.measurement = measurement
     this.rowCapacity = rowCapacity
-    this.series = new Uint32Array(rowCapacity)
-    this.timestampHalves = new Int32Array(rowCapacity * 2)
+    this.series = allocateColumn(Uint32Array, rowCapacity)
+    this.timestampHalves = allocateColumn(Int32Array, 2 * rowCapacity)
   }
 
   /** The whole capacity. */
   get timestamps(): BigInt64Array {
-    return new BigInt64Array(this.timestampHalves.buffer)
+    return new BigInt64Array(this.timestampHalves.buffer, this.timestampHalves.byteOffset, this.rowCapacity)
   }
 
   has(name: string, type: FieldType): boolean {
@@ -174,7 +180,7 @@ export class MeasurementBuilder {
     if (byName === undefined) this.#columnsByType.set(type, (byName = new Map()))
     let column = byName.get(name)
     if (column === undefined) {
-      column = new ColumnBuilder(name, type, this.rowCapacity)
+      column = new ColumnBuilder(name, type, this.columns.length, this.rowCapacity)
       byName.set(name, column)
       this.columns.push(column)
     }
@@ -196,23 +202,19 @@ export class MeasurementBuilder {
   }
 
   resize(rowCapacity: number): void {
-    const series = new Uint32Array(rowCapacity)
-    series.set(this.series)
-    this.series = series
-    const halves = new Int32Array(rowCapacity * 2)
-    halves.set(this.timestampHalves)
-    this.timestampHalves = halves
+    this.series = filled(allocateColumn(Uint32Array, rowCapacity), this.series)
+    this.timestampHalves = filled(allocateColumn(Int32Array, 2 * rowCapacity), this.timestampHalves)
     for (const column of this.columns) column.resize(rowCapacity)
     this.rowCapacity = rowCapacity
   }
 
-  finish(): MeasurementBatch {
+  finish(columns: readonly ColumnBuilder[] = this.columns): MeasurementBatch {
     return {
       measurement: this.measurement,
       rowCount: this.rowCount,
       series: this.series,
       timestamps: this.timestamps,
-      fields: this.columns.map((column) => column.finish(this.rowCount)),
+      fields: columns.map((column) => column.finish(this.rowCount)),
     }
   }
 }
@@ -242,11 +244,30 @@ export class PointBatchBuilder {
    */
   builderFor(measurement: string, rowCountHint: number, fields: readonly NewField[]): MeasurementBuilder | null {
     const current = this.#builders.get(measurement)
+    if (current?.rowCount === 0) {
+      // Its first row was given up. Measurements stay in the order of their first committed rows.
+      this.#builders.delete(measurement)
+      this.#builders.set(measurement, current)
+    }
     const builder = current === undefined ? null : this.#withRoom(current, fields)
     if (builder !== null) return builder
     if (this.#columnCount + fields.length > this.columnCountMax) return null
-    if (current !== undefined) this.#finished.push(current.finish())
+    if (current !== undefined) finishInto(this.#finished, current)
     return this.#start(measurement, current === undefined ? rowCountHint : 0, fields.length)
+  }
+
+  /** Returns the column of a field in a builder of this batch. Returns null when a new column would exceed a limit. */
+  columnFor(builder: MeasurementBuilder, { name, type }: NewField): ColumnBuilder | null {
+    const isAtLimit =
+      this.#columnCount >= this.columnCountMax || this.#cellCount + builder.rowCapacity > this.#cellCountMax
+    if (isAtLimit && !builder.has(name, type)) return null
+    const { length } = builder.columns
+    const column = builder.column(name, type)
+    if (column.index === length) {
+      this.#columnCount++
+      this.#cellCount += builder.rowCapacity
+    }
+    return column
   }
 
   get rowCount(): number {
@@ -258,7 +279,7 @@ export class PointBatchBuilder {
 
   finish(): PointBatch {
     const measurements = [...this.#finished]
-    for (const builder of this.#builders.values()) measurements.push(builder.finish())
+    for (const builder of this.#builders.values()) finishInto(measurements, builder)
     return { measurements, rowCount: this.rowCount }
   }
 
@@ -288,6 +309,11 @@ export class PointBatchBuilder {
     this.#builders.set(measurement, builder)
     return builder
   }
+}
+
+/** A row that was given up may have left a column without values, or a builder without rows. The batch gets neither. */
+function finishInto(measurements: MeasurementBatch[], builder: MeasurementBuilder): void {
+  if (builder.rowCount > 0) measurements.push(builder.finish(builder.columns.filter((column) => column.hasValues)))
 }
 
 function countNew(builder: MeasurementBuilder, fields: readonly NewField[]): number {

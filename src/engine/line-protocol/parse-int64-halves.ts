@@ -1,26 +1,24 @@
 /**
- * Parses numbers from bytes directly into column arrays. Each parser returns the position after the number. It returns -1 when
- * the exact parser has to read it: for another syntax, or for more digits than it can hold exactly. All stop at the first byte
- * that is no digit, so the caller must only make sure that a newline follows somewhere in the body.
+ * Parses integers from bytes directly into column arrays. It stops at the first byte that is no digit, so the caller must only make sure
+ * that a newline follows somewhere in the body.
  */
 
-import { DOT, MINUS, ZERO } from './bytes.js'
+import { MINUS, ZERO } from './bytes.js'
 
-const POWERS_OF_TEN = Float64Array.from({ length: 23 }, (_, exponent) => 10 ** exponent)
+const POWERS_OF_TEN = Float64Array.from({ length: 11 }, (_, exponent) => 10 ** exponent)
 
 /** Digits that always fit into an int32, and digits of the second run. Together they are 19, the most that an int64 has. */
 const HEAD_DIGITS_MAX = 9
 const TAIL_DIGITS_MAX = 10
 
-/** Below this a double holds every integer, so appending digits did not round. */
-const EXACT_INTEGER_MAX = 2 ** 53
-const EXACT_EXPONENT_MAX = 22
-
 const TWO_15 = 2 ** 15
 const TWO_17 = 2 ** 17
 const TWO_32 = 2 ** 32
 
-/** Reads an optional sign and up to 19 digits. Writes two's complement to `halves[index]` (low) and `halves[index + 1]`. */
+/**
+ * Reads an optional sign and up to 19 digits. Writes two's complement to `halves[index]` (low) and `halves[index + 1]`. Returns the
+ * position after the number, or -1 when the exact parser has to read it.
+ */
 export function parseInt64Halves(halves: Int32Array, index: number, body: Uint8Array, start: number): number {
   let pos = start
   const isNegative = body[pos] === MINUS
@@ -74,37 +72,4 @@ function writeProductSum(
   halves[index] = isNegative ? -low : low
   halves[index + 1] = isNegative ? ~high + (low === 0 ? 1 : 0) : high
   return true
-}
-
-/**
- * Reads digits with an optional sign and point, without an exponent. The result is correctly rounded: mantissa and power of ten
- * are exact doubles, and only the division rounds (Clinger's fast path). Returns -1 when the mantissa is too long for that.
- */
-export function parseFloatSimple(floats: Float64Array, row: number, body: Uint8Array, start: number): number {
-  let pos = start
-  const isNegative = body[pos] === MINUS
-  if (isNegative) pos++
-  let digitsStart = pos
-  let mantissa = 0
-  let digit = body[pos] - ZERO
-  while (digit >= 0 && digit <= 9) {
-    mantissa = mantissa * 10 + digit
-    digit = body[++pos] - ZERO
-  }
-  let digitCount = pos - digitsStart
-  let fractionCount = 0
-  if (body[pos] === DOT) {
-    digitsStart = ++pos
-    digit = body[pos] - ZERO
-    while (digit >= 0 && digit <= 9) {
-      mantissa = mantissa * 10 + digit
-      digit = body[++pos] - ZERO
-    }
-    fractionCount = pos - digitsStart
-    digitCount += fractionCount
-  }
-  if (digitCount === 0 || mantissa >= EXACT_INTEGER_MAX || fractionCount > EXACT_EXPONENT_MAX) return -1
-  const value = mantissa / POWERS_OF_TEN[fractionCount]
-  floats[row] = isNegative ? -value : value
-  return pos
 }
