@@ -87,6 +87,24 @@ export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
 export { type RegistrySelection, selectEntries } from './registry/select-entries.js'
 export { type Agreement, type CatchUpScope, type QueryNeeds, raftDirectoryOf } from './replica/agreement.js'
 export type { BucketFiles, BucketSource, HeldBuckets, LogPiece, Replica } from './replica/replica.js'
+export {
+  type SqlAuthorizer,
+  type SqlChunk,
+  type SqlColumn,
+  type SqlDescription,
+  type SqlEngine,
+  SqlError,
+  type SqlInterval,
+  type SqlParameter,
+  type SqlRequest,
+  type SqlResult,
+  type SqlSandbox,
+  type SqlSchema,
+  type SqlTable,
+  type SqlType,
+  type SqlValues,
+  type SqlVector,
+} from './sql.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 export type { ShardGroupFacts } from './upkeep/housekeeping.js'

@@ -1,0 +1,151 @@
+/**
+ * SQL over the stored rows, for `/sql` and the PostgreSQL listener: DuckDB's SELECT, SHOW TABLES and DESCRIBE. A database is a
+ * catalog, a retention policy is a schema, and a measurement is a table. Types and error codes have PostgreSQL's names.
+ */
+
+import type { ErrorCode } from './domain/errors.js'
+import { HyperbyteError } from './domain/errors.js'
+import type { EndSignal } from './domain/work/ending.js'
+import type { QueryRequest } from './query/catalog.js'
+import type { ResultMessage } from './query/result.js'
+
+export interface SqlInterval {
+  readonly months: number
+  readonly days: number
+  readonly micros: bigint
+}
+
+/** The values of a column, by its type. Lists, structs and other types of DuckDB are `text`. */
+export interface SqlValues {
+  bool: Uint8Array
+  int2: Int16Array
+  int4: Int32Array
+  int8: BigInt64Array
+  float4: Float32Array
+  float8: Float64Array
+  /** Decimal digits, with a sign and a point where they are needed. No exponent. */
+  numeric: string[]
+  text: string[]
+  uuid: string[]
+  /** Microseconds since 1970. ±(2⁶³ − 1) is ±infinity. */
+  timestamptz: BigInt64Array
+  timestamp: BigInt64Array
+  /** Days since 1970. ±(2³¹ − 1) is ±infinity. */
+  date: Int32Array
+  interval: SqlInterval[]
+}
+
+export type SqlType = keyof SqlValues
+
+export interface SqlColumn {
+  readonly name: string
+  readonly type: SqlType
+}
+
+/** `validity` is as in domain/columns/column.ts. The value of a NULL is unspecified. */
+export type SqlVector = {
+  [T in SqlType]: { readonly type: T; readonly values: SqlValues[T]; readonly validity: Uint32Array | null }
+}[SqlType]
+
+/** From 1 to 2,048 rows. The arrays belong to the caller. */
+export interface SqlChunk {
+  readonly rowCount: number
+  readonly columns: readonly SqlVector[]
+}
+
+/** The value of `$1`, `$2`, … */
+export interface SqlParameter {
+  /** Null: the place in the statement decides, as for a string literal. */
+  readonly type: SqlType | null
+  /** As in a string literal: `42`, `true`, `2026-01-01 10:00:00+00`. Null is NULL. */
+  readonly text: string | null
+}
+
+/** The privileges of a user at the moment of each call. */
+export interface SqlAuthorizer {
+  /** Throws `forbidden` when the user may run no statement at all, for example after DROP USER. */
+  checkLogin(): void
+  mayRead(database: string): boolean
+}
+
+export interface SqlRequest
+  extends Pick<
+    QueryRequest,
+    'database' | 'retentionPolicy' | 'nowNs' | 'limits' | 'consistency' | 'user' | 'onSilentNodes' | 'signal'
+  > {
+  /** One statement. A semicolon may follow it. */
+  readonly text: string
+  readonly parameters: readonly SqlParameter[]
+  /** Null when authentication is off. */
+  readonly authorizer: SqlAuthorizer | null
+}
+
+export interface SqlDescription {
+  /** A run has other types when a field has another type in the time range that the parameters select. */
+  readonly columns: readonly SqlColumn[]
+  /** One for each parameter up to the highest. It is the declared type, or else the inferred one, or else `text`. */
+  readonly parameterTypes: readonly SqlType[]
+}
+
+/**
+ * A running statement. It makes rows only when the caller asks for them, and may stay suspended for any time. Until it ends, it
+ * holds its files and counts as a running query. It ends by itself after its last row, at an error, and when it is aborted,
+ * killed or timed out.
+ */
+export interface SqlResult {
+  readonly columns: readonly SqlColumn[]
+  readonly warnings: readonly ResultMessage[]
+  /** Returns null after the last row and after `close`. Throws `SqlError`. Call it again only after it has settled. */
+  next(): Promise<SqlChunk | null>
+  /** Ends the statement, also during `next`. Idempotent; never rejects. */
+  close(): Promise<void>
+}
+
+export interface SqlTable {
+  readonly retentionPolicy: string
+  readonly name: string
+  /** In the order of `SELECT *`: time, tags, fields. */
+  readonly columns: readonly (SqlColumn & { readonly kind: 'time' | 'tag' | 'field' })[]
+}
+
+export interface SqlSchema {
+  /** Two schemas of a database have the same version exactly when their tables are the same. */
+  readonly version: string
+  /** Sorted by policy and name. */
+  readonly tables: readonly SqlTable[]
+}
+
+export interface SqlEngine {
+  /** Plans the statement without reading rows. Only the types of `parameters` count, and some may be missing. Throws `SqlError`. */
+  describe(request: SqlRequest): Promise<SqlDescription>
+  /** Throws `SqlError`. The caller must close the result. */
+  run(request: SqlRequest): Promise<SqlResult>
+  /** Reads only memory. It has no tables when the database does not exist or the user may not read it. */
+  schema(database: string, authorizer: SqlAuthorizer | null): SqlSchema
+}
+
+/** A DuckDB of its own in memory, without access to files or stored rows. It runs any statement, so its caller decides which. */
+export interface SqlSandbox {
+  describe(text: string, parameters: readonly SqlParameter[]): Promise<SqlDescription>
+  run(text: string, parameters: readonly SqlParameter[], signal: EndSignal): Promise<SqlResult>
+  /** Waits until all results are closed. */
+  close(): Promise<void>
+}
+
+export class SqlError extends HyperbyteError {
+  /** PostgreSQL's SQLSTATE, such as `42P01`. */
+  readonly sqlState: string
+  /** The place in the statement in characters, from 1; null = unknown. */
+  readonly position: number | null
+
+  constructor(
+    code: ErrorCode,
+    sqlState: string,
+    message: string,
+    options?: { cause?: unknown; position?: number | null },
+  ) {
+    super(code, message, { cause: options?.cause })
+    this.sqlState = sqlState
+    this.position = options?.position ?? null
+  }
+}
