@@ -17,7 +17,7 @@ const RANK = {
   engine: 5,
 }
 
-const ENGINE_ROOMS = ['write', 'upkeep', 'observe', 'backup', 'recovery', 'damage', 'replica']
+const ENGINE_ROOMS = ['write', 'upkeep', 'observe', 'backup', 'recovery', 'damage', 'replica', 'sql-query']
 
 /** Which stages a stage may import, besides itself and `domain`. */
 const ENGINE_EDGES = {

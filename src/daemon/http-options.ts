@@ -20,8 +20,8 @@ export function toHttpSettings(
     concurrentWriteCountMax: values['http.max-concurrent-write-limit'],
     enqueuedWriteCountMax: values['http.max-enqueued-write-limit'],
     enqueuedWriteTimeoutMs: values['http.enqueued-write-timeout'],
-    concurrentQueryCountMax: values['coordinator.max-concurrent-queries'],
     limits: {
+      maxConcurrentQueries: values['coordinator.max-concurrent-queries'],
       maxSelectPoint: values['coordinator.max-select-point'],
       maxSelectSeries: values['coordinator.max-select-series'],
       maxSelectBuckets: values['coordinator.max-select-buckets'],

@@ -60,7 +60,7 @@ const SCOPE_OF_READ = {
   all: 'all-rows',
 } as const satisfies Record<Consistency, CatchUpScope | null>
 
-/** Throws `unavailable` and `forbidden`. The caller must call `finish`. */
+/** Throws `unavailable`, `forbidden`, and `limit-exceeded` when too many queries run. The caller must call `finish`. */
 export async function admitQuery(demands: QueryDemands, asked: Asked, parts: AdmissionParts): Promise<AdmittedQuery> {
   const { agreement, queries, statistics } = parts
   const { database, user = '' } = asked
@@ -71,6 +71,10 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
     if (agreement === undefined) throw error
     await agreement.catchUp('metadata', 'a check of privileges')
     demands.checkPrivileges()
+  }
+  const { maxConcurrentQueries: countMax = 0 } = asked.limits
+  if (countMax > 0 && queries.count >= countMax) {
+    throw new HyperbyteError('limit-exceeded', `max-concurrent-queries limit exceeded(${queries.count}, ${countMax})`)
   }
   const { id, ending, progress, finish: unlist } = queries.start({ printText: demands.printText, database, user })
   const { limit, stop } = watchForEnd(ending, asked.signal, asked.limits.timeoutMs)

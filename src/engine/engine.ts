@@ -17,6 +17,7 @@ import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import type { QueryInfo } from './query/running-queries.js'
 import type { Replica } from './replica/replica.js'
+import type { SqlEngine } from './sql.js'
 import type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
 import type { RetentionControl } from './upkeep/retention.js'
@@ -99,6 +100,7 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome>
   /** Throws `invalid` with `error parsing query: …` before the first event; statement errors are events. */
   query(request: QueryRequest): AsyncIterable<QueryEvent>
+  readonly sql: SqlEngine
   /** Calls `listener` for all points written from now on, by requests and by queries. The returned function ends this. */
   onStored(listener: StoredListener): () => void
   readonly continuousQueries: ContinuousQueryRunner

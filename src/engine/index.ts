@@ -28,6 +28,16 @@ export type { FieldColumn } from './domain/points/point-batch.js'
 export { ColumnBuilder, MeasurementBuilder } from './domain/points/point-batch-builder.js'
 export type { PointColumns, TagSet } from './domain/points/point-columns.js'
 export type { Precision } from './domain/points/precision.js'
+export type {
+  SqlChunk,
+  SqlColumn,
+  SqlDescription,
+  SqlInterval,
+  SqlParameter,
+  SqlType,
+  SqlValues,
+  SqlVector,
+} from './domain/sql-values.js'
 export { isStampField } from './domain/stamp-field.js'
 export type { TableName } from './domain/table-name.js'
 export { ALL_TIME, type TimeRange } from './domain/time-range.js'
@@ -54,7 +64,7 @@ export { parseQuery } from './influxql/parse-query.js'
 export { formatTime } from './influxql/print-expr.js'
 export { printStatement } from './influxql/print-statement.js'
 export { type RequiredPrivilege, requiredPrivileges } from './influxql/required-privileges.js'
-export { openColumnCollector, openEngine } from './load-engine.js'
+export { openColumnCollector, openEngine, openSqlSandbox } from './load-engine.js'
 export type { BackupNote } from './metadata/backup-note.js'
 export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
 export { AGREED_TYPES_LEVEL, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
@@ -89,21 +99,13 @@ export { type Agreement, type CatchUpScope, type QueryNeeds, raftDirectoryOf } f
 export type { BucketFiles, BucketSource, HeldBuckets, LogPiece, Replica } from './replica/replica.js'
 export {
   type SqlAuthorizer,
-  type SqlChunk,
-  type SqlColumn,
-  type SqlDescription,
   type SqlEngine,
   SqlError,
-  type SqlInterval,
-  type SqlParameter,
   type SqlRequest,
   type SqlResult,
   type SqlSandbox,
   type SqlSchema,
   type SqlTable,
-  type SqlType,
-  type SqlValues,
-  type SqlVector,
 } from './sql.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'

@@ -65,6 +65,7 @@ import { LocalReplica } from './replica/local-replica.js'
 import type { Replica } from './replica/replica.js'
 import { RowDeletions } from './row-deletions.js'
 import { runQuery } from './run-influxql.js'
+import { SqlRunner } from './run-sql.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
@@ -178,6 +179,7 @@ class LocalEngine implements Engine, WritePath {
   readonly #shapes = new QueryShapes()
   readonly #statistics: StatementStatistics
   readonly catalog: Catalog
+  readonly sql: SqlRunner
   readonly observe: EngineInsight
   readonly replica: Replica
   readonly continuousQueries: ContinuousQueries
@@ -230,6 +232,14 @@ class LocalEngine implements Engine, WritePath {
       scrubProgress: () => this.#fileWatch.scrubProgress(),
     }
     this.#statistics = new StatementStatistics(() => Number(state.options.nowNs() / 1_000_000n))
+    this.sql = new SqlRunner({
+      agreement,
+      queries: this.#queries,
+      statistics: this.#statistics,
+      catalog: this.catalog,
+      duckdb: state.stores.duckdb,
+      openRelation: (request, signal) => state.storage.reader.openRelation(request, signal),
+    })
     this.observe = new LocalInsight({
       state,
       flusher: this.#flusher,

@@ -4,7 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { type AdmissionParts, admitQuery, type QueryDemands } from './admit-query.js'
+import { type AdmissionParts, type AdmittedQuery, admitQuery, type QueryDemands } from './admit-query.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { EndSignal } from './domain/work/ending.js'
 import type { EngineLog } from './engine-options.js'
@@ -42,7 +42,15 @@ export interface QueryStage extends AdmissionParts {
 export async function* runQuery(request: QueryRequest, stage: QueryStage): AsyncGenerator<QueryEvent> {
   const statements = parse(request, stage.shapes)
   const { limits } = request
-  const query = await admitQuery(demandsOf(statements, request), request, stage)
+  let query: AdmittedQuery
+  try {
+    query = await admitQuery(demandsOf(statements, request), request, stage)
+  } catch (error) {
+    // As influxd does, reports too many queries in the result of the first statement.
+    if (!(error instanceof HyperbyteError) || error.code !== 'limit-exceeded') throw error
+    yield { kind: 'statement-end', statementId: 0, messages: [], error: error.message, errorCode: error.code }
+    return
+  }
   const { ending: signal, doubt, warnings } = query
   try {
     if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)

@@ -11,6 +11,7 @@ import {
   type QueryAuthorizer,
   type RequiredPrivilege,
   requiredPrivileges,
+  type SqlAuthorizer,
   type Statement,
   type User,
 } from '../../engine/index.js'
@@ -28,13 +29,37 @@ export function authorizerOf(identity: Identity, users: { readonly meta: MetaSta
   }
 }
 
+/** As `authorizerOf`, for SQL. */
+export function sqlAuthorizerOf(identity: Identity, users: { readonly meta: MetaState }): SqlAuthorizer | null {
+  if (identity.kind === 'unrestricted') return null
+  const current = (): User => {
+    if (identity.kind === 'anonymous') throw forbidden(NO_ADMIN)
+    return requireUser(identity.user, users.meta)
+  }
+  return {
+    checkLogin: current,
+    mayRead: (database) => {
+      const user = current()
+      return user.isAdmin || mayUse(user, 'READ', database)
+    },
+  }
+}
+
+const NO_ADMIN = 'create admin user first or disable authentication'
+
+function requireUser(loggedIn: User, meta: MetaState): User {
+  const user = currentUser(loggedIn, meta)
+  if (user === undefined) throw forbidden(`${loggedIn.name} was dropped or has another password`)
+  return user
+}
+
 /** While there is no admin, only a request that begins by creating one may run. */
 function bootstrapAuthorizer(users: { readonly meta: MetaState }): QueryAuthorizer {
   return {
     checkStatements: ([first]) => {
       if (hasAdmin(users.meta)) throw forbidden('another client has created the first admin: log in')
       if (first === undefined || (first.kind === 'create-user' && first.isAdmin)) return
-      throw forbidden('create admin user first or disable authentication')
+      throw forbidden(NO_ADMIN)
     },
     isDatabaseVisible: () => true,
     isBootstrap: true,
@@ -45,9 +70,7 @@ function userAuthorizer(loggedIn: User, users: { readonly meta: MetaState }): Qu
   let user = loggedIn
   return {
     checkStatements: (statements, database) => {
-      const current = currentUser(loggedIn, users.meta)
-      if (current === undefined) throw forbidden(`${loggedIn.name} was dropped or has another password`)
-      user = current
+      user = requireUser(loggedIn, users.meta)
       if (!user.isAdmin) for (const statement of statements) checkStatement(user, statement, database)
     },
     isDatabaseVisible: (database) => user.isAdmin || mayUse(user, 'READ', database) || mayUse(user, 'WRITE', database),

@@ -44,22 +44,36 @@ export interface EncodedError {
   readonly body: string | Uint8Array
 }
 
-export function encodeError(format: AnswerFormat, text: string, isPretty: boolean): EncodedError {
+export function encodeError(
+  format: AnswerFormat,
+  text: string,
+  isPretty: boolean,
+  details: ErrorDetails = {},
+): EncodedError {
   switch (format) {
     case 'application/csv':
     case 'text/csv':
       return { contentType: format, body: `error\n${csvField(text)}\n` }
     case 'application/x-msgpack':
-      return { contentType: format, body: encodeMsgpack({ error: text }) }
+      return { contentType: format, body: encodeMsgpack({ error: text, ...details }) }
     default:
-      return { contentType: 'application/json', body: errorJson(text, isPretty) }
+      return { contentType: 'application/json', body: errorJson(text, isPretty, details) }
   }
 }
 
-function errorJson(text: string, isPretty: boolean): Uint8Array {
+function errorJson(text: string, isPretty: boolean, details: ErrorDetails): Uint8Array {
   const writer = new ByteWriter()
   writer.ascii(isPretty ? '{\n    "error": ' : '{"error":')
   writeJsonString(writer, text)
+  for (const [key, value] of Object.entries(details)) {
+    writer.ascii(isPretty ? `,\n    "${key}": ${JSON.stringify(value)}` : `,"${key}":${JSON.stringify(value)}`)
+  }
   writer.ascii(isPretty ? '\n}\n' : '}\n')
   return writer.take()
+}
+
+/** What follows the message of an error of SQL: its SQLSTATE, and its place in the statement. */
+export interface ErrorDetails {
+  readonly code?: string
+  readonly position?: number
 }

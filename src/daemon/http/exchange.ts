@@ -5,7 +5,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Refusal } from '../clients/refusal.js'
-import { answerFormatOf, encodeError } from './answer-format.js'
+import { answerFormatOf, type ErrorDetails, encodeError } from './answer-format.js'
 import type { Params } from './parse-target.js'
 import { requestIdOf } from './request-id.js'
 import { causeOfStatus, RETRY_AFTER_SECONDS } from './status-of-error.js'
@@ -43,6 +43,7 @@ export class Exchange {
   silentNodes = ''
   /** Why the request is refused. `error` derives it from the status, unless a route has set a more exact one before. */
   refusal: Refusal | null = null
+  errorDetails: ErrorDetails | undefined
   #requestId: string | null = null
 
   constructor(req: IncomingMessage, res: ServerResponse, path: string, params: Params) {
@@ -110,7 +111,7 @@ export class Exchange {
     if (status === 401) extraHeaders.push('WWW-Authenticate', 'Basic realm="InfluxDB"')
     else extraHeaders.push('X-Influxdb-Error', headerText(text))
     if (status === 503 || status === 504) extraHeaders.push('Retry-After', RETRY_AFTER_SECONDS)
-    const { contentType, body } = encodeError(format, text, this.params.get('pretty') === 'true')
+    const { contentType, body } = encodeError(format, text, this.params.get('pretty') === 'true', this.errorDetails)
     this.body(status, contentType, body, ...extraHeaders)
   }
 

@@ -69,7 +69,6 @@ export interface HttpSettings extends ServiceSettings {
   /** Largest request body, before and after unpacking. */
   readonly bodyBytesMax: number
   readonly connectionCountMax: number
-  readonly concurrentQueryCountMax: number
   /** `timeoutMs` among them is the query timeout. */
   readonly limits: QueryLimits
   /** A write to an unknown database creates it; for development. */
@@ -107,7 +106,6 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   concurrentWriteCountMax: 0,
   enqueuedWriteCountMax: 0,
   enqueuedWriteTimeoutMs: 30_000,
-  concurrentQueryCountMax: 0,
   limits: { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 },
   isAuthEnabled: false,
   isDatabaseCreatedOnWrite: false,

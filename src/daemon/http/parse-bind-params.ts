@@ -7,11 +7,11 @@
 import { type BindValue, type BindValues, HyperbyteError } from '../../engine/index.js'
 
 /** The text of a number, because JSON.parse would round it. JSON.parse never returns this class. */
-class NumberText {
+export class NumberText {
   constructor(readonly text: string) {}
 }
 
-type Json = null | boolean | string | NumberText | Json[] | { readonly [key: string]: Json }
+export type Json = null | boolean | string | NumberText | Json[] | { readonly [key: string]: Json }
 
 /** null when there are no parameters. Throws `invalid` with InfluxDB's texts. */
 export function parseBindParams(text: string): BindValues | null {
@@ -94,7 +94,7 @@ function parseIntText(text: string): bigint | ErrorValue {
   return BigInt.asIntN(64, value) === value ? value : failure('value out of range')
 }
 
-function isObject(value: Json): value is { readonly [key: string]: Json } {
+export function isObject(value: Json): value is { readonly [key: string]: Json } {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof NumberText)
 }
 
@@ -112,7 +112,7 @@ const TOKEN =
   /\s*(?:("(?:[^"\\\x00-\x1f]|\\.)*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null)|([{}[\],:]))/y
 
 /** Reads one value; text after it is ignored, as Go's decoder leaves it. */
-function parseJson(text: string): Json {
+export function parseJson(text: string): Json {
   const reader = { text, position: 0 }
   return parseValue(reader, nextToken(reader, 'looking for beginning of value'), 0)
 }

@@ -16,6 +16,7 @@ import { serveHealth, serveReady } from './routes/health.js'
 import { serveDebugRequests, serveDebugVars, serveMetrics } from './routes/monitoring.js'
 import { servePing } from './routes/ping.js'
 import { serveQuery } from './routes/query.js'
+import { serveSql } from './routes/sql.js'
 import {
   forAdmins,
   serveCancelJob,
@@ -113,6 +114,7 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ],
   ['/api/v2/delete', { methods: ['POST', 'OPTIONS'], access: 'credentials', kind: 'other', serve: serveDelete }],
   ['/query', { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', kind: 'query', serve: serveQuery }],
+  ['/sql', { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', kind: 'query', serve: serveSql }],
   [
     '/api/v2/query',
     {

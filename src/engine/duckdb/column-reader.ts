@@ -19,8 +19,8 @@ const VALUE_BYTES = { float: 8, integer: 8, unsigned: 8, time: 8, boolean: 1, st
 
 const INLINE_STRING_BYTES_MAX = 12
 
-/** The values of a column. Those of TINYINT, SMALLINT and INTEGER columns go into the narrower arrays. */
-export type CollectedValues = ColumnValues[ColumnType] | Int8Array | Int16Array | Int32Array
+/** The values of a column. Those of TINYINT, SMALLINT, INTEGER and FLOAT columns go into the narrower arrays. */
+export type CollectedValues = ColumnValues[ColumnType] | Int8Array | Int16Array | Int32Array | Float32Array
 
 export class ColumnReader {
   readonly #types: readonly ColumnType[]
@@ -76,12 +76,19 @@ export class ColumnReader {
   #readStrings(bytes: Uint8Array, validity: Uint32Array | null, rowCount: number): string[] {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     const values = new Array<string>(rowCount)
+    let decodedRow = -1
     for (let row = 0; row < rowCount; row++) {
       if (validity !== null && (validity[row >>> 5] & (1 << (row & 31))) === 0) {
         values[row] = ''
         continue
       }
       const at = row * 16
+      // Tags come in runs, and comparing is much faster than decoding.
+      if (decodedRow >= 0 && isSameString(view, at, decodedRow * 16)) {
+        values[row] = values[decodedRow]
+        continue
+      }
+      decodedRow = row
       const length = view.getUint32(at, true)
       values[row] = this.#decoder.decode(
         length <= INLINE_STRING_BYTES_MAX
@@ -91,6 +98,11 @@ export class ColumnReader {
     }
     return values
   }
+}
+
+function isSameString(view: DataView, at: number, otherAt: number): boolean {
+  for (let i = 0; i < 16; i += 4) if (view.getInt32(at + i, true) !== view.getInt32(otherAt + i, true)) return false
+  return true
 }
 
 function copyBuffer(bytes: Uint8Array): ArrayBuffer {

@@ -1,10 +1,16 @@
 /**
  * DuckDB for storage: one in-memory instance that may use only the data directory, a pool of connections, and results
- * as typed arrays. SQL comes only from our compilers. quote-sql.ts quotes identifiers, and user values are bound. Every
- * statement goes through `prepare`, which refuses several statements in one text.
+ * as typed arrays. SQL comes from our compilers, or has passed the checks of ../sql-query. quote-sql.ts quotes identifiers, and
+ * user values are bound. Every statement goes through `prepare`, which refuses several statements in one text.
  */
 
-import type { DuckDBConnection, DuckDBDataChunk, DuckDBInstance, DuckDBPreparedStatement } from '@duckdb/node-api'
+import type {
+  DuckDBConnection,
+  DuckDBDataChunk,
+  DuckDBInstance,
+  DuckDBPreparedStatement,
+  DuckDBResult,
+} from '@duckdb/node-api'
 import type { Column, ColumnType } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
@@ -17,8 +23,9 @@ import { quoteString } from './quote-sql.js'
 import { SQL_TYPE } from './sql-type.js'
 
 export interface DuckdbOptions {
-  /** The only directory that SQL may touch. */
-  readonly dataDir: string
+  /** The only directory that SQL may touch; null = none. */
+  readonly dataDir: string | null
+  /** '' = nothing spills to disk. */
   readonly tempDir: string
   readonly memoryBytesMax: number
   /** Limits the data in `tempDir`, where DuckDB puts what does not fit into memory. Absent = DuckDB's own limit. */
@@ -44,6 +51,12 @@ export interface ColumnChunk {
   readonly rowCount: number
   readonly columns: readonly Column[]
 }
+
+/** Binds the values of a statement and starts it. */
+export type StartStatement = (prepared: DuckDBPreparedStatement, connection: DuckDBConnection) => Promise<DuckDBResult>
+
+/** A result has failed after its first rows. DuckDB does not report the reason. */
+export class EndedEarly extends HyperbyteError {}
 
 export class Duckdb {
   readonly memoryBytesMax: number
@@ -72,10 +85,15 @@ export class Duckdb {
 
   /** Runs one statement and drops its result. */
   async run(sql: string): Promise<void> {
-    await this.#use(async (connection) => {
+    await this.withPrepared(sql, (prepared) => prepared.run())
+  }
+
+  /** The statement is valid until `work` ends. */
+  withPrepared<T>(sql: string, work: (prepared: DuckDBPreparedStatement) => T | Promise<T>): Promise<T> {
+    return this.#use(async (connection) => {
       const prepared = await connection.prepare(sql)
       try {
-        await prepared.run()
+        return await work(prepared)
       } finally {
         prepared.destroySync()
       }
@@ -97,16 +115,16 @@ export class Duckdb {
     signal: EndSignal | null,
   ): AsyncGenerator<ColumnChunk> {
     const reader = new ColumnReader(types)
-    for await (const chunk of this.#chunks(sql, values, signal)) yield reader.read(chunk)
+    for await (const chunk of this.chunks(sql, startWith(values), signal)) yield reader.read(chunk)
   }
 
   /** Adds all rows of a query to the collector, which must have room for them. */
   async collect(sql: string, values: readonly SqlValue[], collector: ColumnCollector<CollectedColumn>): Promise<void> {
-    for await (const chunk of this.#chunks(sql, values, null)) collector.add(chunk)
+    for await (const chunk of this.chunks(sql, startWith(values), null)) collector.add(chunk)
   }
 
   /** Returns DuckDB's own chunks. The caller must copy what it needs from a chunk before it asks for the next one. */
-  async *#chunks(sql: string, values: readonly SqlValue[], signal: EndSignal | null): AsyncGenerator<DuckDBDataChunk> {
+  async *chunks(sql: string, start: StartStatement, signal: EndSignal | null): AsyncGenerator<DuckDBDataChunk> {
     if (signal?.aborted) throw interrupted()
     const tellEnd = signal === null ? undefined : this.#listeners.get(signal)?.(sql)
     let rowCount = 0
@@ -123,8 +141,7 @@ export class Duckdb {
     try {
       if (signal?.aborted) throw interrupted()
       prepared = await connection.prepare(sql)
-      bindValues(prepared, values)
-      const result = await prepared.stream()
+      const result = await start(prepared, connection)
       // A statement that writes is finished before its result begins.
       const { isStreaming } = result
       for (;;) {
@@ -219,10 +236,10 @@ export class Duckdb {
     })
   }
 
-  /** DuckDB does not report the reason. Files are checked before they are read, so it is most likely memory. */
+  /** Files are checked before they are read, so it is most likely memory. */
   #endedEarly(): HyperbyteError {
     const advice = memoryAdvice(this.#busy.size - 1, this.memoryBytesMax)
-    return new HyperbyteError('limit-exceeded', `the query ended before its last row, most likely because ${advice}`)
+    return new EndedEarly('limit-exceeded', `the query ended before its last row, most likely because ${advice}`)
   }
 
   /** Ends every running statement with an error. */
@@ -293,6 +310,7 @@ export class Duckdb {
 
 /** The order of the settings matters, because nothing can be set after the last one. */
 async function createInstance(options: DuckdbOptions, memoryMib: number): Promise<DuckDBInstance> {
+  const directories = options.dataDir === null ? [] : [options.dataDir, literalPath(options.dataDir)]
   const settings = [
     `SET memory_limit = '${memoryMib}MiB'`,
     `SET temp_directory = ${quoteString(options.tempDir)}`,
@@ -302,6 +320,9 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     'SET autoinstall_known_extensions = false',
     'SET autoload_known_extensions = false',
     'SET preserve_insertion_order = true',
+    // The defaults are those of the machine.
+    "SET GLOBAL TimeZone = 'UTC'",
+    "SET GLOBAL Calendar = 'gregorian'",
     // DuckDB would keep a copy of all bytes that it has read from files. The system's cache has them already.
     'SET enable_external_file_cache = false',
     // Returns memory to the system seconds after a query, not only with the next large one. Works where DuckDB has
@@ -310,7 +331,7 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     // DuckDB gives freed memory back in pieces of 128 and 512 MiB. On a small server that is more than it may use.
     `SET allocator_flush_threshold = '${Math.min(128, Math.ceil(memoryMib / 16))}MiB'`,
     `SET allocator_bulk_deallocation_flush_threshold = '${Math.min(512, Math.ceil(memoryMib / 8))}MiB'`,
-    `SET allowed_directories = [${quoteString(options.dataDir)}, ${quoteString(literalPath(options.dataDir))}]`,
+    `SET allowed_directories = [${directories.map(quoteString).join(', ')}]`,
     'SET enable_external_access = false',
     'SET lock_configuration = true',
   ]
@@ -381,6 +402,13 @@ const OUT_OF_MEMORY = /^Out of Memory Error|Failed to \w+: (could not|failed to)
 export function isOutOfMemory(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   return OUT_OF_MEMORY.test(error.message) || isOutOfMemory(error.cause)
+}
+
+function startWith(values: readonly SqlValue[]): StartStatement {
+  return (prepared) => {
+    bindValues(prepared, values)
+    return prepared.stream()
+  }
 }
 
 function bindValues(prepared: DuckDBPreparedStatement, values: readonly SqlValue[]): void {

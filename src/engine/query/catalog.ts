@@ -107,6 +107,8 @@ export interface QueryLimits {
   readonly maxSelectBuckets: number
   readonly maxRowLimit: number
   readonly timeoutMs: number
+  /** Counts the running queries of all languages and listeners. Absent = no limit. */
+  readonly maxConcurrentQueries?: number
   /** The time limit does not apply while a SELECT … INTO runs, which would leave half a copy. */
   readonly isIntoExempt?: boolean
 }

@@ -19,6 +19,8 @@ export interface SeriesFrame {
   readonly isPartial: boolean
   /** IANA name of the time zone in which times are printed; absent = UTC. */
   readonly timeZone?: string
+  /** The rows come from SQL, where the first column is not special. */
+  readonly isTable?: boolean
   /** How a chunked answer groups the frames of this statement; absent = 'rows'. */
   readonly delivery?: FrameDelivery
 }

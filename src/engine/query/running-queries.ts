@@ -93,6 +93,10 @@ export class RunningQueries implements QueryResources {
     return { id, progress, ending, finish }
   }
 
+  get count(): number {
+    return this.#entries.size
+  }
+
   /** Whether a query runs, or another is likely to follow at once: the panels of a dashboard ask one after the other. */
   get isBusy(): boolean {
     return this.#entries.size > 0 || this.#monotonicMs() - this.#lastStartedMs < BURST_GAP_MS

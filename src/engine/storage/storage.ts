@@ -22,6 +22,7 @@ import { makeReadAtOnce } from './files/read-bytes.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
 import { makePauses } from './pacer.js'
+import { OWN_TABLE_PREFIX } from './sql/open-relation.js'
 import { seriesInSource, tagsInFile } from './sql/series-in-files.js'
 import type { StorageOptions, StorageParts } from './storage-parts.js'
 import { TableReader } from './table-reader.js'
@@ -337,7 +338,7 @@ export class Storage {
     }
     const files = new StoredFiles({ dataDir, monotonicMs, faults: fileFaults, isMember, onRemoved, log, forget })
     let tableNumber = 0
-    const nextTableName = (): string => `t${tableNumber++}`
+    const nextTableName = (): string => `${OWN_TABLE_PREFIX}${tableNumber++}`
     const isFlushBehind = (): boolean => this.frozenCount > 1
     const { ofReads: pause, ofFlushes } = makePauses(monotonicMs, isFlushBehind)
     const fileReader = new FileReader(this.#cache, {

@@ -34,6 +34,7 @@ import { aggregateBySql } from './sql/aggregate-by-sql.js'
 import type { RelationField } from './sql/compile-field.js'
 import { digestRows } from './sql/digest-rows.js'
 import { findDisorder } from './sql/find-disorder.js'
+import { type OpenRelation, openRelation, type RelationRequest } from './sql/open-relation.js'
 import { scanInParts } from './sql/scan-in-parts.js'
 import type { SelectionContext } from './sql/series-selection.js'
 import type { StorageParts } from './storage-parts.js'
@@ -69,6 +70,12 @@ export class TableReader implements Scanner {
     const facts = this.#factsOf(request, this.#select(request.table, request.range), groups)
     if (!isWorthAggregating(request, facts, this.#parts.options.readLimits)) return null
     return this.#read(request, groups, signal, onPlan, (read) => this.#aggregate(request, read))
+  }
+
+  /** Returns SQL for the rows of a table, for a user's statement. The caller must release it. */
+  async openRelation(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
+    const sources = await this.#open(request.table, request.range, signal)
+    return await openRelation(this.#parts, sources, request, this.#pauseOf(signal))
   }
 
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */

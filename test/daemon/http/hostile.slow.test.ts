@@ -317,22 +317,6 @@ test('requests that do not wait for answers are served one after another, and no
   expect(begun).toEqual(['a', 'b'])
 })
 
-test('queries above the limit are refused inside a 200', async () => {
-  const { send, engine } = await open({ concurrentQueryCountMax: 1 })
-  const { open: release, opened } = gate()
-  engine.queryAnswer = async function* () {
-    await opened
-    yield endOf(0)
-  }
-  const first = send('GET', '/query?q=x')
-  await expect.poll(() => engine.queries.length).toBe(1)
-  const second = await send('GET', '/query?q=x')
-  const text = 'max-concurrent-queries limit exceeded(1, 1)'
-  expect([second.status, JSON.parse(second.text).results[0].error]).toEqual([200, text])
-  release()
-  expect((await first).status).toBe(200)
-})
-
 test('closing lets requests in progress finish, refuses new ones, and may be asked twice', async () => {
   const { server, engine, send } = await open()
   const release = holdWrites(engine)

@@ -41,12 +41,12 @@ const NO_BOOLEANS = new Uint8Array(0)
  */
 const INLINE_ROWS_MAX = 8
 
-/** `epochDivisor` applies to the first column when that is a time; other times stay times. */
+/** `epochDivisor` applies to the first column when that is a time; other times stay times, except in a table. */
 export function viewColumns(frame: SeriesFrame, epochDivisor: bigint | null): ColumnView[] {
   const { rowCount, columns } = frame
   const shared = rowCount > INLINE_ROWS_MAX ? null : new SharedWords(rowCount * columns.length)
   return columns.map(({ column, isList }, index) => {
-    if (index === 0 && column.type === 'time' && epochDivisor !== null) {
+    if ((index === 0 || frame.isTable === true) && column.type === 'time' && epochDivisor !== null) {
       return viewEpoch(column.values, column.validity, rowCount, epochDivisor)
     }
     const view = viewColumn(column, rowCount, shared)

@@ -9,7 +9,7 @@ import { parseBindParams } from '../parse-bind-params.js'
 import { parseMultipart } from '../parse-multipart.js'
 import { type Params, parseForm } from '../parse-target.js'
 
-export interface QueryParameters {
+export interface QueryParameters<P = BindValues | null> {
   readonly text: string
   readonly database: string
   readonly retentionPolicy: string
@@ -20,7 +20,7 @@ export interface QueryParameters {
   readonly isChunked: boolean
   readonly chunkSize: number
   readonly isAsync: boolean
-  readonly params: BindValues | null
+  readonly params: P
 }
 
 /** InfluxDB's default, in points of a series. */
@@ -28,6 +28,15 @@ const CHUNK_SIZE_DEFAULT = 10_000
 
 /** `body` is empty for a GET. Throws `invalid` when `params` is wrong. */
 export function readQueryParameters(exchange: Exchange, body: Uint8Array): QueryParameters {
+  return readParameters(exchange, body, parseBindParams)
+}
+
+/** As `readQueryParameters`, for a language that has its own `params`. */
+export function readParameters<P>(
+  exchange: Exchange,
+  body: Uint8Array,
+  parseParams: (text: string) => P,
+): QueryParameters<P> {
   const form = readForm(exchange.req.headers['content-type'] ?? '', body)
   // As in Go, a parameter in the body hides the one in the URL, even when it is empty.
   const value = (name: string) => form.fields.get(name) ?? exchange.param(name)
@@ -42,7 +51,7 @@ export function readQueryParameters(exchange: Exchange, body: Uint8Array): Query
     isChunked: value('chunked') === 'true',
     chunkSize: chunkSize > 0 ? chunkSize : CHUNK_SIZE_DEFAULT,
     isAsync: value('async') === 'true',
-    params: parseBindParams(value('params')),
+    params: parseParams(value('params')),
   }
 }
 

@@ -4,7 +4,14 @@
  * errors are part of an answer with status 200. When the client leaves, its query ends.
  */
 
-import { type Consistency, Ending, HyperbyteError, type QueryEvent, type QueryRequest } from '../../../engine/index.js'
+import {
+  type Consistency,
+  Ending,
+  HyperbyteError,
+  type QueryEvent,
+  type QueryRequest,
+  SqlError,
+} from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
 import { refusalOfBug, refusalOfError } from '../../clients/refusal.js'
@@ -33,22 +40,65 @@ const READ_CONSISTENCIES: ReadonlyMap<string, Consistency | undefined> = new Map
 /** Nodes hear of each other at least every 1.5 s. */
 const FRESH_MS_MAX = 3000
 
+/** What queries of all languages take from the request and the settings. */
+export type CommonRequest = Omit<QueryRequest, 'params' | 'isReadOnlyContext' | 'authorizer'>
+
 export async function serveQuery(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
+  const { engine } = context
+  await answerQuery(context, exchange, identity, readQueryParameters, ({ params }, common) =>
+    engine.query({
+      params,
+      isReadOnlyContext: exchange.req.method === 'GET',
+      authorizer: authorizerOf(identity, engine.catalog),
+      ...common,
+    }),
+  )
+}
+
+/** Answers a query in any language. `read` may throw `invalid`. */
+export async function answerQuery<P extends QueryParameters<unknown>>(
+  context: ServerContext,
+  exchange: Exchange,
+  identity: Identity,
+  read: (exchange: Exchange, body: Uint8Array) => P,
+  start: (parameters: P, common: CommonRequest) => AsyncIterable<QueryEvent>,
+): Promise<void> {
+  const { settings, runningQueries } = context
   const body = exchange.req.method === 'POST' ? await readQueryBody(context, exchange) : EMPTY_BODY
   if (body === null) return
-  const parameters = parametersOrRefuse(exchange, body)
-  if (parameters === null) return
+  let parameters: P
+  try {
+    parameters = read(exchange, body)
+  } catch (error) {
+    if (!(error instanceof HyperbyteError)) throw error
+    return exchange.error(STATUS_OF_ERROR[error.code], error.message)
+  }
   exchange.database = parameters.database
   if (parameters.text === '') return exchange.error(400, 'missing required parameter "q"')
-  const { concurrentQueryCountMax, cluster } = context.settings
-  if (cluster !== undefined && !READ_CONSISTENCIES.has(parameters.consistency)) {
+  if (settings.cluster !== undefined && !READ_CONSISTENCIES.has(parameters.consistency)) {
     return exchange.error(400, 'invalid consistency level (use one, quorum or all)')
   }
-  if (concurrentQueryCountMax > 0 && context.runningQueries.size >= concurrentQueryCountMax) {
-    const text = `max-concurrent-queries limit exceeded(${context.runningQueries.size}, ${concurrentQueryCountMax})`
-    return await sendEvents(context, exchange, parameters, refusedEvents(text), new Ending())
+  const ending = new Ending()
+  runningQueries.add(ending)
+  try {
+    const events = start(parameters, {
+      text: parameters.text,
+      database: parameters.database,
+      retentionPolicy: parameters.retentionPolicy,
+      nowNs: context.nowNs(),
+      limits: settings.limits,
+      consistency: READ_CONSISTENCIES.get(parameters.consistency),
+      user: identity.kind === 'user' ? identity.user.name : '',
+      onSilentNodes: (nodes) => {
+        exchange.silentNodes = nodes.join(', ')
+      },
+      signal: ending,
+    })
+    const answer = parameters.isAsync ? await runDetached(context, exchange, events) : events
+    if (answer !== null) await sendEvents(context, exchange, parameters, answer, ending)
+  } finally {
+    runningQueries.delete(ending)
   }
-  await runQuery(context, exchange, parameters, identity)
 }
 
 /** null when the body was refused or the client has left. */
@@ -76,67 +126,19 @@ export async function readQueryBody(context: ServerContext, exchange: Exchange):
   }
 }
 
-function parametersOrRefuse(exchange: Exchange, body: Uint8Array): QueryParameters | null {
-  try {
-    return readQueryParameters(exchange, body)
-  } catch (error) {
-    if (!(error instanceof HyperbyteError)) throw error
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
-    return null
-  }
-}
-
-/** As influxd does, reports the refusal in the result of the first statement. */
-async function* refusedEvents(text: string): AsyncIterable<QueryEvent> {
-  yield { kind: 'statement-end', statementId: 0, messages: [], error: text, errorCode: 'limit-exceeded' }
-}
-
-async function runQuery(
-  context: ServerContext,
-  exchange: Exchange,
-  parameters: QueryParameters,
-  identity: Identity,
-): Promise<void> {
-  const { engine, settings, runningQueries } = context
-  const ending = new Ending()
-  const request: QueryRequest = {
-    text: parameters.text,
-    database: parameters.database,
-    retentionPolicy: parameters.retentionPolicy,
-    params: parameters.params,
-    isReadOnlyContext: exchange.req.method === 'GET',
-    nowNs: context.nowNs(),
-    limits: settings.limits,
-    authorizer: authorizerOf(identity, engine.catalog),
-    consistency: READ_CONSISTENCIES.get(parameters.consistency),
-    user: identity.kind === 'user' ? identity.user.name : '',
-    onSilentNodes: (nodes) => {
-      exchange.silentNodes = nodes.join(', ')
-    },
-    signal: ending,
-  }
-  runningQueries.add(ending)
-  try {
-    const events = engine.query(request)
-    if (parameters.isAsync) await runDetached(context, exchange, events)
-    else await sendEvents(context, exchange, parameters, events, ending)
-  } finally {
-    runningQueries.delete(ending)
-  }
-}
-
 /**
  * For `async=true`: answers as soon as the statements are known to be valid. Results are discarded; errors go to the
- * server log.
+ * server log. Returns events that must still be sent when a limit has refused the query at once.
  */
 async function runDetached(
   context: ServerContext,
   exchange: Exchange,
   events: AsyncIterable<QueryEvent>,
-): Promise<void> {
+): Promise<AsyncIterable<QueryEvent> | null> {
   let isAnswered = false
   try {
     for await (const event of events) {
+      if (!isAnswered && event.kind === 'statement-end' && event.errorCode === 'limit-exceeded') return only(event)
       if (!isAnswered) exchange.noContent()
       isAnswered = true
       if (event.kind === 'statement-end' && event.error !== null) {
@@ -148,12 +150,17 @@ async function runDetached(
     if (isAnswered) context.log.warn('async query failed', { error })
     else refuseQuery(exchange, error)
   }
+  return null
+}
+
+async function* only(event: QueryEvent): AsyncIterable<QueryEvent> {
+  yield event
 }
 
 async function sendEvents(
   context: ServerContext,
   exchange: Exchange,
-  parameters: QueryParameters,
+  parameters: QueryParameters<unknown>,
   events: AsyncIterable<QueryEvent>,
   ending: Ending,
 ): Promise<void> {
@@ -199,7 +206,11 @@ function logCutOff({ log }: ServerContext, { requestId: request }: Exchange, err
 }
 
 /** A node that is out of touch with its cluster says how old its answer may be. A read at quorum has caught up. */
-function tellAge({ settings: { cluster } }: ServerContext, exchange: Exchange, { consistency }: QueryParameters): void {
+function tellAge(
+  { settings: { cluster } }: ServerContext,
+  exchange: Exchange,
+  { consistency }: QueryParameters<unknown>,
+): void {
   if (cluster === undefined || (READ_CONSISTENCIES.get(consistency) ?? cluster.readConsistency) !== 'one') return
   const { msStale } = cluster
   if (msStale > FRESH_MS_MAX) exchange.staleSeconds = Math.round(msStale / 1000)
@@ -215,6 +226,10 @@ function formatFor(exchange: Exchange, first: IteratorResult<QueryEvent>): Answe
 function refuseQuery(exchange: Exchange, error: unknown): void {
   const isExpected = error instanceof HyperbyteError
   exchange.refusal = isExpected ? refusalOfError(error) : refusalOfBug(error)
+  if (error instanceof SqlError) {
+    exchange.errorDetails = { code: error.sqlState, ...(error.position === null ? {} : { position: error.position }) }
+    if (error.code === 'internal') exchange.refusal = refusalOfBug(error.cause)
+  }
   if (isExpected) exchange.error(STATUS_OF_ERROR[error.code], error.message)
   else exchange.error(500, 'internal error')
 }

@@ -12,7 +12,7 @@ import { groupBy } from '../../domain/collections/group-by.js'
 import { isStampField, STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../../domain/time-range.js'
 import { readParquetSql } from '../../duckdb/literal-path.js'
-import { timeLiteral } from '../../duckdb/quote-sql.js'
+import { quoteIdentifier, timeLiteral } from '../../duckdb/quote-sql.js'
 import {
   estimateDirtyRows,
   estimateRows,
@@ -44,9 +44,20 @@ interface PlacedSource {
 /** One memtable part, or files that one SELECT reads. */
 interface Branch {
   readonly members: readonly PlacedSource[]
-  /** The fields, each behind a comma. */
+  /** The fields and tags, each behind a comma. */
   readonly columns: string
+  /** Gives the rows of a memtable their tags; '' = not needed. */
+  readonly join: string
 }
+
+/** The tags that follow the fields, as `t0`, `t1`, … Files have columns for them. */
+export interface RelationTags {
+  readonly keys: readonly string[]
+  /** A table from `writeSeriesDictionary` with these keys. Rows in memory are left out when it lacks their series. */
+  readonly dictionary: string
+}
+
+const NO_TAGS: RelationTags = { keys: [], dictionary: '' }
 
 /**
  * `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources. With the stamp among the `fields`, a point keeps a
@@ -57,8 +68,9 @@ export function compileRelation(
   fields: readonly RelationField[],
   range: TimeRange,
   seriesPredicate: string,
+  tags = NO_TAGS,
 ): string {
-  const select = ({ members, columns }: Branch, conditions: readonly string[], extra = ''): string => {
+  const select = ({ members, columns, join }: Branch, conditions: readonly string[], extra = ''): string => {
     const sources = members.map(({ source }) => source)
     const predicates = [
       ...new Set(sources.flatMap((source) => timePredicates(source, range))),
@@ -67,10 +79,10 @@ export function compileRelation(
       ...conditions,
     ]
     const where = predicates.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`
-    return `SELECT _series, "time"${columns}${extra} FROM ${fromClause(sources)}${where}`
+    return `SELECT _series, "time"${columns}${extra} FROM ${fromClause(sources)}${join}${where}`
   }
   const placed = set.sources.map((source, index) => ({ source, index }))
-  const branches = makeBranches(placed, fields)
+  const branches = makeBranches(placed, fields, tags)
   const rowsWhere = (conditions: readonly string[]): string =>
     unite(branches.map((branch) => select(branch, conditions)))
   if (set.dirtySpans.length === 0) return rowsWhere([])
@@ -78,15 +90,15 @@ export function compileRelation(
   const isDirty = insideSpans(set.dirtySpans)
   const dirty = unite(branches.map((branch) => select(branch, [isDirty], `, ${rankOf(branch)} AS rank`)))
   if (estimateDirtyRows(set) < DIRTY_SHARE_MAX * estimateRows(set.sources, range)) {
-    return unite([rowsWhere([`NOT ${isDirty}`]), compileNewest(dirty, fields)])
+    return unite([rowsWhere([`NOT ${isDirty}`]), compileNewest(dirty, fields, tags)])
   }
   const spans = placed.map(({ index }) => repeatingSpans(set.sources, index))
   const repeating = placed.filter(({ index }) => spans[index].length > 0)
-  const suspects = makeBranches(repeating, []).map((branch) =>
+  const suspects = makeBranches(repeating, [], NO_TAGS).map((branch) =>
     select(branch, [isDirty, insideOwnSpans(branch.members.map(({ index }) => spans[index]))]),
   )
   const join = (rows: string, kind: string): string => `FROM (${rows}) ${kind} JOIN suspects USING (_series, "time")`
-  const points = unite([join(rowsWhere([]), 'ANTI'), compileNewest(join(dirty, 'SEMI'), fields)])
+  const points = unite([join(rowsWhere([]), 'ANTI'), compileNewest(join(dirty, 'SEMI'), fields, tags)])
   return `WITH suspects AS MATERIALIZED (${unite(suspects)}) ${points}`
 }
 
@@ -95,26 +107,42 @@ function unite(selects: readonly string[]): string {
 }
 
 /** `rows` have a `rank`. */
-function compileNewest(rows: string, fields: readonly RelationField[]): string {
+function compileNewest(rows: string, fields: readonly RelationField[], { keys }: RelationTags): string {
   if (fields.some(isStampField)) return compileNewestValues(rows, fields)
   const newest = fields.map((_, i) => `, arg_max(f${i}, rank) AS f${i}`).join('')
-  return `SELECT _series, "time"${newest} FROM (${rows}) GROUP BY _series, "time"`
+  const tags = keys.map((_, i) => `, any_value(t${i}) AS t${i}`).join('')
+  return `SELECT _series, "time"${newest}${tags} FROM (${rows}) GROUP BY _series, "time"`
 }
 
-/** Files share a branch when they store the fields and the stamp alike. Those with hidden rows stay among themselves. */
-function makeBranches(placed: readonly PlacedSource[], fields: readonly RelationField[]): Branch[] {
+/** Files share a branch when they store the fields, the tags and the stamp alike. Those with hidden rows stay among themselves. */
+function makeBranches(placed: readonly PlacedSource[], fields: readonly RelationField[], tags: RelationTags): Branch[] {
   const isExact = fields.some(isStampField)
   const groups = groupBy(placed, ({ source, index }) => {
     if (source.kind === 'memtable' || source.file.columns.some(({ column }) => column.toLowerCase() === FILE_INDEX)) {
       return `${index}`
     }
     const stored = columnsByName(source)
-    return JSON.stringify([source.hidden.length > 0, [STAMP_FIELD, ...fields].map(({ name }) => stored.get(name))])
+    const layout = [STAMP_FIELD, ...fields].map(({ name }) => stored.get(name))
+    return JSON.stringify([source.hidden.length > 0, layout, compileTags(source, tags)])
   })
   return Array.from(groups.values(), (members) => {
-    const stored = columnsByName(members[0].source)
-    return { members, columns: fields.map((field, i) => `, ${compileField(stored, field, isExact)} AS f${i}`).join('') }
+    const [{ source }] = members
+    const stored = columnsByName(source)
+    const columns = fields.map((field, i) => `, ${compileField(stored, field, isExact)} AS f${i}`).join('')
+    // As a subquery, the dictionary has no `rowid` of its own.
+    const join =
+      source.kind === 'memtable' && tags.keys.length > 0 ? ` JOIN (FROM ${tags.dictionary}) USING (_series)` : ''
+    return { members, columns: columns + compileTags(source, tags), join }
   })
+}
+
+function compileTags(source: Source, { keys }: RelationTags): string {
+  const tagOf = (key: string, i: number): string => {
+    if (source.kind === 'memtable') return `t${i}`
+    const stored = source.file.columns.find(({ kind, name }) => kind === 'tag' && name === key)
+    return stored === undefined ? 'NULL::VARCHAR' : quoteIdentifier(stored.column)
+  }
+  return keys.map((key, i) => `, ${tagOf(key, i)} AS t${i}`).join('')
 }
 
 /** Returns SQL for the value that belongs to the source of a row. */

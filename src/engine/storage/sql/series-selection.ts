@@ -11,7 +11,7 @@ import type { ScanGroup } from '../../query/scan.js'
 import type { GroupSurvey } from '../plan/read-facts.js'
 
 /** The most series in an IN list. DuckDB can skip row groups with such a list, by their statistics. */
-const IN_LIST_MAX = 64
+export const IN_LIST_MAX = 64
 
 /** Returns SQL about `_series` that narrows the scan, or '' when it would not help. */
 export function seriesPredicate(

@@ -1,0 +1,249 @@
+/**
+ * Runs one SQL statement: parses and checks it, admits it like any query, opens the measurements that it names, puts their rows
+ * into its text, and lets DuckDB run that. No view is stored, because files and memtables change with every flush.
+ */
+
+import { type AdmissionParts, type AdmittedQuery, admitQuery } from './admit-query.js'
+import { HyperbyteError } from './domain/errors.js'
+import type { SqlChunk, SqlColumn, SqlDescription, SqlParameter } from './domain/sql-values.js'
+import {
+  describeColumns,
+  inferParameterTypes,
+  openRows,
+  type StatementRows,
+  type UserStatement,
+} from './duckdb/user-statement.js'
+import { reasonOfEnd } from './query/pace.js'
+import { type SqlAuthorizer, type SqlEngine, SqlError, type SqlRequest, type SqlResult, type SqlSchema } from './sql.js'
+import { requirePolicy, requireTable, schemaOf } from './sql-query/find-tables.js'
+import { compileListing, listingOf } from './sql-query/list-names.js'
+import { emptyTables, openTables, type TableParts, type TableReading } from './sql-query/open-tables.js'
+import { foldCase, parseSql, positionOf, type TableRef } from './sql-query/parse-sql.js'
+import { readStatement, type StatementFacts } from './sql-query/read-statement.js'
+import { checkSpliced, spliceRelations, withoutRelations } from './sql-query/splice-relations.js'
+import { toSqlError } from './sql-query/sql-errors.js'
+import { TIME_MACROS } from './sql-query/time-macros.js'
+import type { OpenRelation } from './storage/sql/open-relation.js'
+
+export interface SqlParts extends AdmissionParts, TableParts {}
+
+interface Admitted {
+  readonly request: SqlRequest
+  /** Null unless the statement lists names. */
+  readonly listing: TableRef | null
+  readonly facts: StatementFacts
+  readonly query: AdmittedQuery
+}
+
+export class SqlRunner implements SqlEngine {
+  readonly #parts: SqlParts
+  #macros: Promise<void> | null = null
+
+  constructor(parts: SqlParts) {
+    this.#parts = parts
+  }
+
+  schema(database: string, authorizer: SqlAuthorizer | null): SqlSchema {
+    return schemaOf(this.#parts.catalog, database, authorizer)
+  }
+
+  async describe(request: SqlRequest): Promise<SqlDescription> {
+    const { catalog, duckdb } = this.#parts
+    const admitted = await this.#admit(request, { hasRead: false })
+    const { listing, facts, query } = admitted
+    try {
+      if (listing !== null) {
+        const columns = await describeColumns(duckdb, compileListing(listing, catalog, request), [], query.ending)
+        return { columns, parameterTypes: request.parameters.map(({ type }) => type ?? 'text') }
+      }
+      const reading = this.#readingOf(admitted)
+      const selects = emptyTables(catalog, reading)
+      const text = await this.#splice(reading, Math.max(request.parameters.length, highestParameter(facts)))
+      // DuckDB infers no types behind a table that is a parameter.
+      const inlined = spliceRelations(
+        request.text,
+        facts,
+        reading.tables,
+        selects.map((select) => `(${select})`),
+      )
+      const parameterTypes = await inferParameterTypes(duckdb, { text: inlined, parameters: request.parameters })
+      const statement = { text, parameters: selects.map(asParameter), nowNs: request.nowNs }
+      const columns = await describeColumns(duckdb, statement, parameterTypes, query.ending)
+      return { columns: columns.map(renameColumn), parameterTypes }
+    } catch (error) {
+      throw await explain(duckdb.explain(error), admitted, [])
+    } finally {
+      query.finish()
+    }
+  }
+
+  async run(request: SqlRequest): Promise<SqlResult> {
+    const admitted = await this.#admit(request, { hasRead: true })
+    const running = new RunningStatement(admitted)
+    await running.start(async (relations) => {
+      const statement = await this.#compile(admitted, relations)
+      return await openRows(this.#parts.duckdb, statement, admitted.query.ending)
+    })
+    return running
+  }
+
+  async #admit(request: SqlRequest, { hasRead }: { hasRead: boolean }): Promise<Admitted> {
+    const { catalog, duckdb } = this.#parts
+    try {
+      await this.#createMacros()
+      const root = await parseSql(duckdb, request.text)
+      const listing = listingOf(root)
+      const facts = readStatement(listing === null ? root : (listing.query ?? { type: 'SELECT_NODE' }), request.text)
+      const checkPrivileges = (): void => {
+        request.authorizer?.checkLogin()
+        for (const use of facts.tables) requirePolicy(catalog, request, use)
+      }
+      const printText = (): string => request.text.trim()
+      const demands = { printText, checkPrivileges, hasRead, hasChange: false, hasCopy: false, needsRows: true }
+      return { request, listing, facts, query: await admitQuery(demands, request, this.#parts) }
+    } catch (error) {
+      throw toSqlError(duckdb.explain(error))
+    }
+  }
+
+  #createMacros(): Promise<void> {
+    const create = async (): Promise<void> => {
+      for (const macro of TIME_MACROS) await this.#parts.duckdb.run(macro)
+    }
+    this.#macros ??= create().catch((error) => {
+      // The next statement tries again.
+      this.#macros = null
+      throw error
+    })
+    return this.#macros
+  }
+
+  async #compile(admitted: Admitted, relations: OpenRelation[]): Promise<UserStatement> {
+    const { request, listing, facts } = admitted
+    const { parameters, nowNs } = request
+    if (listing !== null) return compileListing(listing, this.#parts.catalog, request)
+    if (highestParameter(facts) > parameters.length) {
+      throw new SqlError('invalid', '42P02', `there is no value for the parameter $${highestParameter(facts)}`)
+    }
+    const reading = this.#readingOf(admitted)
+    const text = await this.#splice(reading, parameters.length)
+    const selects = await openTables(this.#parts, reading, relations)
+    return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs }
+  }
+
+  #readingOf({ request, facts, query }: Admitted): TableReading {
+    return { request, facts, query, tables: facts.tables.map((use) => requireTable(this.#parts.catalog, request, use)) }
+  }
+
+  /** Returns the text with a parameter for each table. They follow the user's `ownCount` parameters. */
+  async #splice({ request, facts, tables }: TableReading, ownCount: number): Promise<string> {
+    if (tables.length === 0) return request.text
+    const text = spliceRelations(
+      request.text,
+      facts,
+      tables,
+      tables.map((_, i) => `query($${ownCount + i + 1})`),
+    )
+    checkSpliced(await parseSql(this.#parts.duckdb, text), text, ownCount, tables.length)
+    return text
+  }
+}
+
+/** Holds the relations and the place among the running queries until the statement ends, however it ends. */
+class RunningStatement implements SqlResult {
+  columns: readonly SqlColumn[] = []
+  readonly warnings: SqlResult['warnings']
+  readonly #admitted: Admitted
+  readonly #relations: OpenRelation[] = []
+  readonly #record: (isFailed: boolean) => void
+  #rows: StatementRows | null = null
+  #ended: Promise<void> | null = null
+  #isClosed = false
+
+  constructor(admitted: Admitted) {
+    this.#admitted = admitted
+    this.warnings = admitted.query.warnings
+    this.#record = admitted.query.measure(() => admitted.request.text.trim())
+  }
+
+  async start(open: (relations: OpenRelation[]) => Promise<StatementRows>): Promise<void> {
+    const { ending } = this.#admitted.query
+    try {
+      this.#rows = await open(this.#relations)
+      if (ending.aborted) throw reasonOfEnd(ending)
+    } catch (error) {
+      throw await this.#fail(error)
+    }
+    this.columns = this.#rows.columns.map(renameColumn)
+    // A client that has stopped reading may never ask again.
+    ending.addEventListener('abort', () => void this.#end(!this.#isClosed))
+  }
+
+  async next(): Promise<SqlChunk | null> {
+    const { ending, progress } = this.#admitted.query
+    try {
+      const chunk = this.#ended === null ? ((await this.#rows?.next()) ?? null) : null
+      if (this.#isClosed) return null
+      if (ending.aborted) throw reasonOfEnd(ending)
+      if (chunk === null) await this.close()
+      else progress.answeredRowCount += chunk.rowCount
+      return chunk
+    } catch (error) {
+      if (this.#isClosed) return null
+      throw await this.#fail(error)
+    }
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true
+    this.#admitted.query.ending.abort(new HyperbyteError('query-interrupted', 'query interrupted'))
+    return this.#end(false)
+  }
+
+  async #fail(cause: unknown): Promise<SqlError> {
+    const error = await explain(cause, this.#admitted, this.#ended === null ? this.#relations : [])
+    // `next` throws it again.
+    this.#admitted.query.ending.abort(error)
+    await this.#end(true)
+    return error
+  }
+
+  #end(isFailed: boolean): Promise<void> {
+    this.#ended ??= (async () => {
+      await this.#rows?.close()
+      for (const relation of this.#relations) await relation.release()
+      this.#record(isFailed)
+      this.#admitted.query.finish()
+    })()
+    return this.#ended
+  }
+}
+
+async function explain(
+  cause: unknown,
+  { request, facts, query }: Admitted,
+  relations: readonly OpenRelation[],
+): Promise<SqlError> {
+  // DuckDB knows only that it was interrupted; the signal knows why.
+  if (query.ending.aborted) return toSqlError(reasonOfEnd(query.ending))
+  let error = cause
+  for (const relation of relations) error = await relation.explain(error)
+  return toSqlError(error, (name) => {
+    const node = facts.columnRefs.find(
+      ({ column_names: names = [] }) => foldCase(names.at(-1) ?? '') === foldCase(name),
+    )
+    return node === undefined ? null : positionOf(request.text, node)
+  })
+}
+
+function highestParameter({ parameters }: StatementFacts): number {
+  return [...parameters].reduce((max, number) => Math.max(max, number), 0)
+}
+
+function asParameter(text: string): SqlParameter {
+  return { type: 'text', text }
+}
+
+function renameColumn({ name, type }: SqlColumn): SqlColumn {
+  return { name: withoutRelations(name), type }
+}

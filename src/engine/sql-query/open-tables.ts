@@ -1,0 +1,90 @@
+/** Opens the rows of the measurements that a statement reads, narrowed by its conditions and held to the limits of queries. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { TableName } from '../domain/table-name.js'
+import type { TimeRange } from '../domain/time-range.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import type { Duckdb } from '../duckdb/duckdb.js'
+import { readStrings } from '../duckdb/user-statement.js'
+import type { Catalog } from '../query/catalog.js'
+import type { RunningQuery } from '../query/running-queries.js'
+import type { FileColumn } from '../registry/file-entry.js'
+import type { SqlRequest } from '../sql.js'
+import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
+import { columnsOf } from './find-tables.js'
+import { foldCase } from './parse-sql.js'
+import { compileBounds, rangeOf, tagConditionOf, timeBoundsOf } from './read-bounds.js'
+import type { StatementFacts } from './read-statement.js'
+import { compileTable } from './splice-relations.js'
+
+export interface TableParts {
+  readonly catalog: Catalog
+  readonly duckdb: Duckdb
+  readonly openRelation: (request: RelationRequest, signal: EndSignal) => Promise<OpenRelation>
+}
+
+export interface TableReading {
+  readonly request: SqlRequest
+  readonly facts: StatementFacts
+  /** In the order of `facts.tables`. */
+  readonly tables: readonly TableName[]
+  readonly query: Pick<RunningQuery, 'ending' | 'progress'>
+}
+
+/** Returns a SELECT for each table. Adds each relation to `opened` at once, so that the caller can release it after an error. */
+export async function openTables(parts: TableParts, reading: TableReading, opened: OpenRelation[]): Promise<string[]> {
+  const { catalog } = parts
+  const { request, facts, tables, query } = reading
+  const { maxSelectSeries, maxSelectPoint } = request.limits
+  const ranges = await evaluateRanges(parts.duckdb, reading)
+  const selects: string[] = []
+  for (const [i, table] of tables.entries()) {
+    // It may have been dropped meanwhile.
+    if (catalog.database(table.database) === undefined) {
+      throw new HyperbyteError('database-not-found', `database not found: ${table.database}`)
+    }
+    const columns = neededColumns(columnsOf(catalog, table, ranges[i]), facts)
+    const condition = tagConditionOf(facts.tables[i], columns, request.parameters)
+    const index = catalog.seriesIndex(table.database)
+    const series = condition === null ? null : index.seriesByTags(table.measurement, condition, () => false)
+    const allCount = index.seriesCount(table.measurement)
+    const seriesCount = series?.length ?? allCount
+    checkLimit('max-select-series', seriesCount, maxSelectSeries)
+    const fields = columns.filter(({ kind }) => kind === 'field')
+    const tagKeys = columns.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
+    const relation = await parts.openRelation({ table, range: ranges[i], series, fields, tagKeys }, query.ending)
+    opened.push(relation)
+    // DuckDB does not tell how many rows it reads.
+    query.progress.readRowCount += Math.round((relation.estimatedRowCount * seriesCount) / Math.max(1, allCount))
+    checkLimit('max-select-point', query.progress.readRowCount, maxSelectPoint)
+    selects.push(compileTable(relation, columns, facts))
+  }
+  return selects
+}
+
+/** Returns a SELECT without rows for each table. */
+export function emptyTables(catalog: Catalog, { facts, tables }: TableReading): string[] {
+  return tables.map((table) => compileTable(null, neededColumns(columnsOf(catalog, table), facts), facts))
+}
+
+/** With hundreds of fields, planning all of them would take most of the time. */
+function neededColumns(columns: FileColumn[], { words }: StatementFacts): FileColumn[] {
+  return words === null ? columns : columns.filter(({ column }) => words.has(foldCase(column)))
+}
+
+async function evaluateRanges(duckdb: Duckdb, { request, facts, query }: TableReading): Promise<TimeRange[]> {
+  const bounds = facts.tables.map(timeBoundsOf)
+  let micros: string[] = []
+  if (bounds.some(({ length }) => length > 0)) {
+    const statement = { text: compileBounds(bounds.flat()), parameters: request.parameters, nowNs: request.nowNs }
+    // The statement itself has the same expression, and reports its error.
+    micros = (await readStrings(duckdb, statement, query.ending).catch(() => [])).flat()
+  }
+  return bounds.map((own) => rangeOf(own, micros.splice(0, own.length)))
+}
+
+function checkLimit(name: string, count: number, countMax: number): void {
+  if (countMax === 0 || count <= countMax) return
+  const advice = "narrow the WHERE with conditions such as time > now() - INTERVAL 1 HOUR AND host = 'a'"
+  throw new HyperbyteError('limit-exceeded', `${name} limit exceeded: (${count}/${countMax}): ${advice}`)
+}

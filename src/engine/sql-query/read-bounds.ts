@@ -1,0 +1,165 @@
+/**
+ * Narrows a table to the times and tag values that the WHERE of its SELECT allows, so that fewer files and row groups are read. Only
+ * the operands of the outermost AND count. They stay in the statement, so bounds may be too wide, but never too narrow.
+ */
+
+import type { SqlParameter } from '../domain/sql-values.js'
+import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
+import type { Expr } from '../influxql/ast.js'
+import type { FileColumn } from '../registry/file-entry.js'
+import { type Expression, foldCase } from './parse-sql.js'
+import { aliasOf, type TableUse } from './read-statement.js'
+
+/** A limit of the time, which belongs to the range. */
+export interface TimeBound {
+  readonly side: 'min' | 'max'
+  /** Has no columns. */
+  readonly sql: string
+}
+
+/** Which limits `time OPERATOR value` sets. */
+const SIDES: Readonly<Record<string, readonly TimeBound['side'][]>> = {
+  COMPARE_EQUAL: ['min', 'max'],
+  COMPARE_GREATERTHAN: ['min'],
+  COMPARE_GREATERTHANOREQUALTO: ['min'],
+  COMPARE_LESSTHAN: ['max'],
+  COMPARE_LESSTHANOREQUALTO: ['max'],
+}
+
+/** These give the same result each time within a statement. */
+const STABLE_FUNCTION =
+  /^(now|today|ago|trunc|timezone|date_(trunc|bin|add)|time_bucket|epoch_ms|to_[a-z]+|make_(date|timestamp\w*)|strptime)$/
+const CLOCK_KEYWORD = /^current_(timestamp|date)$/
+const PLAIN_TYPE = /^(TIMESTAMP\w*|TIMESTAMP WITH TIME ZONE|DATE|DATETIME|INTERVAL|VARCHAR|DOUBLE|BIGINT|INTEGER)$/
+/** A longer list seldom leaves out row groups. */
+const TAG_VALUE_COUNT_MAX = 256
+
+export function timeBoundsOf(use: TableUse): TimeBound[] {
+  const bounds: TimeBound[] = []
+  const add = (column: Expression | undefined, side: TimeBound['side'], value: Expression | undefined): void => {
+    const sql = columnOf(use, column) === 'time' ? printConstant(value) : null
+    if (sql !== null) bounds.push({ side, sql })
+  }
+  for (const { type, left, right, input, lower, upper } of conjunctsOf(use.where)) {
+    if (type === 'COMPARE_BETWEEN') {
+      add(input, 'min', lower)
+      add(input, 'max', upper)
+    }
+    for (const side of SIDES[type] ?? []) {
+      add(left, side, right)
+      add(right, side === 'min' ? 'max' : 'min', left)
+    }
+  }
+  return bounds
+}
+
+/** Returns a SELECT with the microseconds of each bound as a string. It is NULL for infinity. */
+export function compileBounds(bounds: readonly TimeBound[]): string {
+  return `SELECT ${bounds.map(({ sql }) => `epoch_us((${sql})::TIMESTAMPTZ)::VARCHAR`).join(', ')}`
+}
+
+/** `micros` has the values of `compileBounds`; '' = unknown. */
+export function rangeOf(bounds: readonly TimeBound[], micros: readonly string[]): TimeRange {
+  let { startNs, endNs } = ALL_TIME
+  for (const [i, { side }] of bounds.entries()) {
+    if (!micros[i]) continue
+    const timeNs = BigInt(micros[i]) * 1000n
+    if (side === 'min' && timeNs > startNs) startNs = timeNs
+    // `time` has all nanoseconds of this microsecond.
+    if (side === 'max' && timeNs + 1000n < endNs) endNs = timeNs + 1000n
+  }
+  return startNs < endNs ? { startNs, endNs } : { startNs: 0n, endNs: 0n }
+}
+
+/** Returns the conditions `tag = '…'` and `tag IN (…)` as InfluxQL, for the index of series; null = there are none. */
+export function tagConditionOf(
+  use: TableUse,
+  columns: readonly FileColumn[],
+  parameters: readonly SqlParameter[],
+): Expr | null {
+  // To the index, `_name` is the measurement.
+  const tags = columns.filter(({ kind, name }) => kind === 'tag' && name !== '_name')
+  const conditions: Expr[] = []
+  const add = ([column, ...list]: readonly (Expression | undefined)[]): void => {
+    const written = columnOf(use, column)
+    const name = tags.find((tag) => foldCase(tag.column) === written)?.name
+    const values = list.map((node) => stringOf(node, parameters)).filter((value) => value !== null)
+    if (name === undefined || values.length < list.length || values.length > TAG_VALUE_COUNT_MAX) return
+    const lhs: Expr = { kind: 'varref', name, type: 'tag' }
+    conditions.push(
+      join(
+        'OR',
+        values.map((value) => ({ kind: 'binary', op: '=', lhs, rhs: { kind: 'string', value } })),
+      ),
+    )
+  }
+  for (const { type, left, right, children = [] } of conjunctsOf(use.where)) {
+    if (type === 'COMPARE_IN') add(children)
+    if (type !== 'COMPARE_EQUAL') continue
+    add([left, right])
+    add([right, left])
+  }
+  return conditions.length === 0 ? null : join('AND', conditions.slice(0, TAG_VALUE_COUNT_MAX))
+}
+
+function join(op: 'AND' | 'OR', operands: readonly Expr[]): Expr {
+  return operands.reduce((lhs, rhs) => ({ kind: 'binary', op, lhs, rhs }))
+}
+
+function conjunctsOf(node: Expression | null): readonly Expression[] {
+  if (node === null) return []
+  return node.type === 'CONJUNCTION_AND' ? (node.children ?? []).flatMap(conjunctsOf) : [node]
+}
+
+/** Returns the name of a column in lower case, or null unless it is certainly one of this table. */
+function columnOf(use: TableUse, node: Expression | undefined): string | null {
+  const [column, table, ...qualifier] = (node?.column_names ?? []).map(foldCase).reverse()
+  if (column === undefined) return null
+  if (table === undefined) return use.isAlone ? column : null
+  return table === foldCase(aliasOf(use)) && (qualifier.length === 0 || use.isAlone) ? column : null
+}
+
+function stringOf(node: Expression | undefined, parameters: readonly SqlParameter[]): string | null {
+  if (node?.class === 'CAST') return node.cast_type?.id === 'VARCHAR' ? stringOf(node.child, parameters) : null
+  if (node?.class === 'PARAMETER') {
+    const { type, text } = parameters[Number(node.identifier) - 1]
+    return type === null || type === 'text' ? text : null
+  }
+  // The tree leaves out an empty string.
+  return node?.value?.type.id === 'VARCHAR' ? String(node.value.value ?? '') : null
+}
+
+/** Returns SQL for an expression that has one value for the whole statement, or null. */
+function printConstant(node: Expression | undefined): string | null {
+  switch (node?.class) {
+    case 'PARAMETER':
+      return `$${node.identifier}`
+    case 'CONSTANT': {
+      const { type, value } = node.value ?? {}
+      if (typeof value !== 'string') return null
+      if (type?.id === 'VARCHAR') return quoteString(value)
+      return type?.id === 'INTEGER' || type?.id === 'BIGINT' ? `(${value})` : null
+    }
+    case 'COLUMN_REF': {
+      const name = foldCase(node.column_names?.join('.') ?? '')
+      return CLOCK_KEYWORD.test(name) ? name : null
+    }
+    case 'CAST': {
+      const type = (node.cast_type?.type_info?.name ?? node.cast_type?.id ?? '').toUpperCase()
+      const child = printConstant(node.child)
+      // `TIMESTAMP(3)` has an argument.
+      const isPlain = PLAIN_TYPE.test(type) && Object.keys(node.cast_type?.type_info ?? {}).length <= 2
+      return child !== null && isPlain ? `CAST(${child} AS ${type})` : null
+    }
+    case 'FUNCTION': {
+      const { function_name: name = '', children = [], is_operator: isOperator, schema = 'main' } = node
+      const operands = children.map((child) => (child.alias === undefined ? printConstant(child) : null))
+      if (operands.includes(null) || schema !== 'main') return null
+      if (isOperator) return operands.length === 2 && /^[-+*/]$/.test(name) ? `(${operands.join(` ${name} `)})` : null
+      return STABLE_FUNCTION.test(name) ? `${quoteIdentifier(name)}(${operands.join(', ')})` : null
+    }
+    default:
+      return null
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Walks the tree of a statement once. It finds what the statement reads, and refuses what could reach anything else: DuckDB has the
+ * files and staged rows of all databases.
+ *
+ * A table name is a CTE where DuckDB's scopes say so. Every other table name is a measurement, and gets replaced. In case the two
+ * ever disagree, a CTE may not have a name that means something else to DuckDB. Unknown kinds of nodes are refused.
+ */
+
+import { SqlError } from '../sql.js'
+import { OWN_TABLE_PREFIX } from '../storage/sql/open-relation.js'
+import { isAllowedFunction } from './allowed-functions.js'
+import {
+  type Expression,
+  foldCase,
+  nameOf,
+  positionOf,
+  type QueryNode,
+  type SyntaxNode,
+  type TableRef,
+} from './parse-sql.js'
+
+export interface TableUse {
+  readonly node: TableRef
+  /** As written: up to three parts. */
+  readonly name: readonly string[]
+  /** A WHERE that every row of this table must pass to have any effect on the result. */
+  readonly where: Expression | null
+  /** Whether the FROM has no other relation, so that unqualified columns are those of this table. */
+  readonly isAlone: boolean
+}
+
+export interface StatementFacts {
+  readonly tables: readonly TableUse[]
+  readonly columnRefs: readonly Expression[]
+  /** Every string of the tree, in lower case. Null when the statement may use columns that it does not name. */
+  readonly words: ReadonlySet<string> | null
+  readonly parameters: ReadonlySet<number>
+  hasWord(word: string): boolean
+}
+
+/** PostgreSQL's limit. */
+const PARAMETER_COUNT_MAX = 65_535
+const TABLE_COUNT_MAX = 256
+
+const QUERY_NODES = new Set(['SELECT_NODE', 'SET_OPERATION_NODE', 'RECURSIVE_CTE_NODE'])
+const TABLE_REFS = new Set([
+  'BASE_TABLE',
+  'JOIN',
+  'SUBQUERY',
+  'TABLE_FUNCTION',
+  'EXPRESSION_LIST',
+  'EMPTY',
+  'PIVOT',
+  'SHOW_REF',
+])
+const OTHER_NODES = /^(\w+_MODIFIER|\w+_TYPE_INFO|ORDER_DEFAULT|ASCENDING|DESCENDING)$/
+const EXPRESSIONS = new Set([
+  ...['BETWEEN', 'CASE', 'CAST', 'COLLATE', 'COLUMN_REF', 'COMPARISON', 'CONJUNCTION', 'CONSTANT', 'FUNCTION'],
+  ...['LAMBDA', 'OPERATOR', 'PARAMETER', 'POSITIONAL_REFERENCE', 'STAR', 'SUBQUERY', 'TYPE', 'WINDOW'],
+])
+
+/** DuckDB takes such a name for a file, one of its own views, or a table of storage. */
+const RESERVED_NAME = new RegExp(`[./\\\\]|^(duckdb_|pragma_|sqlite_|pg_|${OWN_TABLE_PREFIX})`)
+
+/** `isRelation` tells the table functions that we have put into the text. Throws `SqlError`. */
+export function readStatement(
+  root: QueryNode,
+  text: string,
+  isRelation: (call: Expression) => boolean = () => false,
+): StatementFacts {
+  const walk = new TreeWalk(text, isRelation)
+  walk.visit(root, [])
+  const { tables, columnRefs, words, parameters } = walk
+  if (tables.length > TABLE_COUNT_MAX) {
+    throw new SqlError('invalid', '54000', `the statement reads more than ${TABLE_COUNT_MAX} tables`)
+  }
+  // A table as a value is a struct of all its columns.
+  const lastNames = new Set(columnRefs.map(({ column_names: names = [] }) => foldCase(names.at(-1) ?? '')))
+  const needsAll = walk.hasUnnamedColumns || tables.some((table) => lastNames.has(foldCase(aliasOf(table))))
+  return { tables, columnRefs, parameters, words: needsAll ? null : words, hasWord: (word) => words.has(word) }
+}
+
+export function aliasOf({ node }: TableUse): string {
+  return node.alias ?? node.table_name ?? ''
+}
+
+/** The names of the CTEs that are visible, in lower case. */
+type Scope = readonly string[]
+
+class TreeWalk {
+  readonly tables: TableUse[] = []
+  readonly columnRefs: Expression[] = []
+  readonly words = new Set<string>()
+  readonly parameters = new Set<number>()
+  hasUnnamedColumns = false
+  readonly #text: string
+  readonly #isRelation: (call: Expression) => boolean
+  readonly #filters = new Map<TableRef, Pick<TableUse, 'where' | 'isAlone'>>()
+  readonly #tableCalls = new Set<Expression>()
+
+  constructor(text: string, isRelation: (call: Expression) => boolean) {
+    this.#text = text
+    this.#isRelation = isRelation
+  }
+
+  visit(value: unknown, scope: Scope): void {
+    if (typeof value === 'string') this.words.add(foldCase(value))
+    if (typeof value !== 'object' || value === null) return
+    const node = value as SyntaxNode
+    if (QUERY_NODES.has(node.type)) {
+      this.#visitQuery(node, scope)
+      return
+    }
+    if ('class' in node) this.#readExpression(node as Expression)
+    else if (typeof node.type === 'string') {
+      if (TABLE_REFS.has(node.type)) this.#readTable(node, scope)
+      else if (!OTHER_NODES.test(node.type)) throw this.#unsupported(node, node.type)
+    }
+    for (const child of Object.values(node)) this.visit(child, scope)
+  }
+
+  #visitQuery({ cte_map: ctes, ...node }: QueryNode, outer: Scope): void {
+    const scope = [...outer]
+    for (const { key, value } of ctes?.map ?? []) {
+      if (RESERVED_NAME.test(foldCase(key))) {
+        throw new SqlError('invalid', '42939', `the name "${key}" is reserved: choose another name in WITH`)
+      }
+      this.visit(value, scope)
+      scope.push(foldCase(key))
+    }
+    const { from_table: from, where_clause: where } = node
+    // A sample is drawn before the WHERE.
+    if (from !== undefined && where !== undefined && node.sample === undefined) {
+      for (const table of filteredTables(from)) this.#filters.set(table, { where, isAlone: table === from })
+    }
+    for (const [key, child] of Object.entries(node)) {
+      const isRecursive = key === 'right' && node.cte_name !== undefined
+      this.visit(child, isRecursive ? [...scope, foldCase(node.cte_name ?? '')] : scope)
+    }
+  }
+
+  #readTable(node: TableRef, scope: Scope): void {
+    if (node.type === 'PIVOT' || node.ref_type === 'NATURAL') this.hasUnnamedColumns = true
+    if (node.type === 'SHOW_REF' && node.query === undefined) throw this.#unsupported(node, 'this use of SHOW')
+    if (node.function !== undefined) this.#tableCalls.add(node.function)
+    if (node.type !== 'BASE_TABLE') return
+    if (node.at_clause !== undefined) throw this.#unsupported(node, 'AT')
+    const name = nameOf(node)
+    if (name.length === 1 && scope.includes(foldCase(name[0]))) return
+    if (node.column_name_alias !== undefined) this.hasUnnamedColumns = true
+    this.tables.push({ node, name, where: null, isAlone: false, ...this.#filters.get(node) })
+  }
+
+  #readExpression(node: Expression): void {
+    if (!EXPRESSIONS.has(node.class)) throw this.#unsupported(node, node.class)
+    if (node.class === 'STAR' || node.class === 'POSITIONAL_REFERENCE') this.hasUnnamedColumns = true
+    if (node.class === 'COLUMN_REF') this.columnRefs.push(node)
+    if (node.class === 'PARAMETER') this.parameters.add(parameterNumberOf(node))
+    const place = this.#tableCalls.has(node) ? 'table' : 'value'
+    if (node.function_name === undefined && place === 'value') return
+    const name = foldCase(node.function_name ?? '')
+    if (isAllowedFunction(name, place) || (place === 'table' && this.#isRelation(node))) return
+    const message = `the ${place === 'table' ? 'table ' : ''}function ${name} is not allowed`
+    throw new SqlError('forbidden', '42501', message, { position: positionOf(this.#text, node) })
+  }
+
+  #unsupported(node: SyntaxNode, what: string): SqlError {
+    return new SqlError('unsupported', '0A000', `${what} is not supported`, { position: positionOf(this.#text, node) })
+  }
+}
+
+/**
+ * Returns the tables of a FROM whose rows may be left out when they fail a comparison in the WHERE. That holds in outer joins too,
+ * since the NULLs that take their place fail as well. It does not hold where another row would take their place.
+ */
+function filteredTables(node: TableRef | undefined): TableRef[] {
+  if (node === undefined || node.sample !== undefined || node.column_name_alias !== undefined) return []
+  if (node.type === 'BASE_TABLE') return [node]
+  if (node.type !== 'JOIN' || node.ref_type === 'POSITIONAL') return []
+  const isRightHidden = node.ref_type === 'ASOF' || node.join_type === 'SEMI' || node.join_type === 'ANTI'
+  return [...filteredTables(node.left), ...(isRightHidden ? [] : filteredTables(node.right))]
+}
+
+function parameterNumberOf({ identifier = '' }: Expression): number {
+  const number = /^[1-9]\d*$/.test(identifier) ? Number(identifier) : 0
+  if (number > 0 && number <= PARAMETER_COUNT_MAX) return number
+  throw new SqlError('invalid', '42P02', `there is no parameter $${identifier}: write $1, $2, …`)
+}

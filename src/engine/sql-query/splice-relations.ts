@@ -1,0 +1,115 @@
+/**
+ * Replaces each measurement in the text of a statement by SQL for its rows. All else stays the user's text, to the byte.
+ *
+ *   SELECT autogen.cpu.host FROM autogen.cpu WHERE usage > $1   →   SELECT "cpu"."host" FROM query($2) AS "cpu" WHERE usage > $1
+ *
+ * The rows come as a parameter. So DuckDB reads the footers of their files only once, and paths cannot appear in column names.
+ */
+
+import type { TableName } from '../domain/table-name.js'
+import { quoteIdentifier } from '../duckdb/quote-sql.js'
+import { SQL_TYPE } from '../duckdb/sql-type.js'
+import { SERIES_COLUMN } from '../parquet/name-columns.js'
+import type { FileColumn } from '../registry/file-entry.js'
+import { SqlError } from '../sql.js'
+import type { OpenRelation } from '../storage/sql/open-relation.js'
+import { TIME_NS_COLUMN } from './find-tables.js'
+import { type Expression, foldCase, type QueryNode, type SyntaxNode } from './parse-sql.js'
+import { aliasOf, readStatement, type StatementFacts } from './read-statement.js'
+
+/** Returns a SELECT with the columns as users see them. `columns` are those of the relation's request. */
+export function compileTable(
+  relation: Pick<OpenRelation, 'sql' | 'hasTimesBefore1970'> | null,
+  columns: readonly FileColumn[],
+  { hasWord }: StatementFacts,
+): string {
+  const { sql = null, hasTimesBefore1970 = false } = relation ?? {}
+  const counts = { tag: 0, field: 0 }
+  // Division rounds towards zero.
+  const rounding = hasTimesBefore1970 ? ' - (epoch_ns("time") % 1000 < 0)::BIGINT' : ''
+  const all = [
+    ['time', `make_timestamptz(epoch_ns("time") // 1000${rounding})`, 'TIMESTAMPTZ'],
+    ...columns.map(({ column, kind, type }) => [column, `${kind[0]}${counts[kind]++}`, SQL_TYPE[type]]),
+    ...(hasWord(TIME_NS_COLUMN) ? [[TIME_NS_COLUMN, 'epoch_ns("time")', 'BIGINT']] : []),
+    ...(hasWord(SERIES_COLUMN) ? [[SERIES_COLUMN, SERIES_COLUMN, 'UBIGINT']] : []),
+  ]
+  const list = all.map(([name, value, type]) => `${sql === null ? `NULL::${type}` : value} AS ${quoteIdentifier(name)}`)
+  return `SELECT ${list.join(', ')} ${sql === null ? 'WHERE false' : `FROM (${sql})`}`
+}
+
+interface Edit {
+  readonly node: SyntaxNode
+  /** The name at the node's place has so many parts. */
+  readonly partCount: number
+  readonly text: string
+}
+
+const GAP = String.raw`(?:\s|--[^\n]*\n|/\*(?:[^*]|\*(?!/))*\*/)*`
+const PART = String.raw`(?:"(?:[^"]|"")*"|'(?:[^']|'')*'|[\w$\u0080-\uffff]+)`
+/** After these keywords DuckDB expects a name or a whole SELECT. */
+const BEFORE_BARE_NAME = /(?<![\w$"])(?:table|(describe|desc|summarize|show))\s+$/i
+
+/** `tables` and `relations` are in the order of `facts.tables`. */
+export function spliceRelations(
+  text: string,
+  facts: StatementFacts,
+  tables: readonly TableName[],
+  relations: readonly string[],
+): string {
+  const edits = facts.tables.map((use, i): Edit => {
+    const alias = use.node.alias === undefined ? ` AS ${quoteIdentifier(aliasOf(use))}` : ''
+    return { node: use.node, partCount: use.name.length, text: ` ${relations[i]}${alias} ` }
+  })
+  const unaliased = tables.filter((_, i) => facts.tables[i].node.alias === undefined)
+  for (const node of facts.columnRefs) {
+    const names = node.column_names ?? []
+    if (!unaliased.some((table) => isQualifiedBy(names, table))) continue
+    edits.push({ node, partCount: names.length, text: ` ${names.slice(-2).map(quoteIdentifier).join('.')} ` })
+  }
+  const bytes = Buffer.from(text)
+  const offsetOf = ({ node }: Edit): number => Math.min(node.query_location ?? bytes.length, bytes.length)
+  // A part of the text may be in the tree twice.
+  const sorted = [...new Map(edits.map((edit) => [offsetOf(edit), edit]))].sort(([a], [b]) => a - b)
+  let spliced = bytes.toString('utf8', 0, sorted[0]?.[0])
+  for (const [i, [offset, { node, partCount, text: replacement }]] of sorted.entries()) {
+    const rest = bytes.toString('utf8', offset, sorted[i + 1]?.[0])
+    const name = new RegExp(`^${PART}(?:${GAP}\\.${GAP}${PART}){${partCount - 1}}`).exec(rest)
+    if (name === null) throw misplaced()
+    const keyword = node.type === 'BASE_TABLE' ? BEFORE_BARE_NAME.exec(spliced.slice(-64)) : null
+    if (keyword !== null) spliced = `${spliced.slice(0, -keyword[0].length)}${keyword[1] ?? ''} FROM`
+    spliced += replacement + rest.slice(name[0].length)
+  }
+  return spliced
+}
+
+/** Whether a column is written with its policy or database, as Metabase does. */
+function isQualifiedBy(names: readonly string[], table: TableName): boolean {
+  if (names.length < 3) return false
+  const [database, policy, measurement] = [table.database, table.retentionPolicy, table.measurement].map(foldCase)
+  const written = names.slice(0, -1).map(foldCase).join('\0')
+  return [[policy], [database], [database, policy]].some((prefix) => [...prefix, measurement].join('\0') === written)
+}
+
+/**
+ * Checks the tree of the text that will run, since DuckDB's offsets are wrong after some Unicode spaces. No measurement may be left,
+ * and `query` may take only the parameters behind the user's `ownCount`. Throws `SqlError`.
+ */
+export function checkSpliced(root: QueryNode, text: string, ownCount: number, relationCount: number): void {
+  const isRelation = ({ function_name: name, children = [] }: Expression): boolean =>
+    name === 'query' && children.length === 1 && Number(children[0].identifier) > ownCount
+  const { tables, parameters } = readStatement(root, text, isRelation)
+  if (tables.length > 0) throw misplaced()
+  if ([...parameters].some((number) => number > ownCount + relationCount)) {
+    throw new SqlError('invalid', '42P02', 'write parameters as $1, $2, …, not as ?')
+  }
+}
+
+/** A subquery without an alias is named by its text. */
+export function withoutRelations(columnName: string): string {
+  return columnName.replace(/query\(\$\d+\)(?: AS )?/g, '')
+}
+
+function misplaced(): SqlError {
+  const advice = 'write it as a plain or double-quoted name, and use only ASCII spaces'
+  return new SqlError('unsupported', '0A000', `cannot find a table name in the text of the statement: ${advice}`)
+}

@@ -1,0 +1,68 @@
+/** Gives every failure of a statement PostgreSQL's SQLSTATE, and a message without the text that we have put into the statement. */
+
+import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
+import { EndedEarly } from '../duckdb/duckdb.js'
+import { SqlError } from '../sql.js'
+
+const STATE_OF_CODE: Partial<Record<ErrorCode, string>> = {
+  invalid: '22023',
+  'database-not-found': '3D000',
+  'retention-policy-not-found': '3F000',
+  forbidden: '42501',
+  'query-timeout': '57014',
+  'query-interrupted': '57014',
+  'limit-exceeded': '53400',
+  unavailable: '57P03',
+  'no-space': '53100',
+  corrupt: 'XX001',
+  unsupported: '0A000',
+}
+
+/** For DuckDB's messages. The first match counts. */
+const STATES: readonly (readonly [RegExp, string])[] = [
+  [/^Parser Error/, '42601'],
+  [/^Binder Error: .*(Referenced column|does not have a column named|Column .* does not exist)/, '42703'],
+  [/^Binder Error: Referenced table|^Catalog Error: Table with/, '42P01'],
+  [/^Binder Error: Ambiguous/, '42702'],
+  [/^Binder Error: .*(GROUP BY|aggregate)/, '42803'],
+  [/^Binder Error: (No function matches|Macro)|^Catalog Error: [\w ]*Function/, '42883'],
+  [/^Catalog Error/, '42704'],
+  [/^(Binder|Syntax|Parameter Not \w+) Error/, '42000'],
+  [/^(Mismatch Type|Invalid type) Error/, '42804'],
+  [/^Conversion Error/, '22P02'],
+  [/^(Out of Range|Decimal) Error/, '22003'],
+  [/^Invalid Input Error/, '22023'],
+  [/^Not implemented Error/, '0A000'],
+  [/^Permission Error/, '42501'],
+]
+
+const ENDED_EARLY =
+  'the statement failed after its first rows: a value could not be converted, a number overflowed, or memory ran out; add ORDER BY to see the cause'
+
+/** `positionOfColumn` finds a column that the statement names. */
+export function toSqlError(cause: unknown, positionOfColumn: (name: string) => number | null = () => null): SqlError {
+  if (cause instanceof SqlError) return cause
+  if (cause instanceof EndedEarly) return new SqlError('invalid', '22000', ENDED_EARLY, { cause })
+  if (cause instanceof HyperbyteError) {
+    const isMemory = cause.code === 'limit-exceeded' && cause.cause !== undefined
+    return new SqlError(cause.code, isMemory ? '53200' : (STATE_OF_CODE[cause.code] ?? 'XX000'), cause.message, {
+      cause,
+    })
+  }
+  const full = (cause instanceof Error ? cause.message : '').replace(/^Failed to [\w ]+: /, '')
+  const state = STATES.find(([pattern]) => pattern.test(full))?.[1]
+  if (state === undefined) return new SqlError('internal', 'XX000', 'internal error', { cause })
+  const message = full
+    .replace(/^[\w ]+ Error: /, '')
+    .replace(/\n+LINE \d+:[\s\S]*$/, '')
+    .trim()
+  if (state !== '42703') return new SqlError('invalid', state, message, { cause })
+  // DuckDB's candidates are only the columns that the statement names.
+  const column = /(?:olumn|named) "(.*?)"(?: |$)/m.exec(message)?.[1]
+  if (column === undefined) return new SqlError('invalid', state, message, { cause })
+  const advice = 'DESCRIBE lists the columns of a table, and strings take single quotes'
+  return new SqlError('invalid', state, `column "${column}" does not exist: ${advice}`, {
+    cause,
+    position: positionOfColumn(column),
+  })
+}

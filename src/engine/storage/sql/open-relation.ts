@@ -1,0 +1,86 @@
+/**
+ * Makes the rows of a table readable for a user's SQL: stages the memtables, gives their series a dictionary of tags, and compiles
+ * the relation. The SQL is valid until the relation is released.
+ */
+
+import type { TableName } from '../../domain/table-name.js'
+import type { TimeRange } from '../../domain/time-range.js'
+import { writeSeriesDictionary } from '../../parquet/write-series-dictionary.js'
+import { estimateRows, type MemtableSource, type SourceSet, spanOf } from '../source-set.js'
+import type { StorageParts } from '../storage-parts.js'
+import type { RelationField } from './compile-field.js'
+import { compileRelation } from './compile-relation.js'
+import { IN_LIST_MAX } from './series-selection.js'
+
+/** Begins the name of each table that storage makes in DuckDB. Users' statements may not give such a name to a CTE. */
+export const OWN_TABLE_PREFIX = '_hyperbyte_'
+
+export interface RelationRequest {
+  readonly table: TableName
+  readonly range: TimeRange
+  /** Ordinals of the series that are needed; null = all. The relation may have other series too. */
+  readonly series: Uint32Array | null
+  readonly fields: readonly RelationField[]
+  readonly tagKeys: readonly string[]
+}
+
+export interface OpenRelation {
+  /** Has the columns `_series`, `time`, `f0`, `f1`, …, `t0`, `t1`, … Null when there are no rows. */
+  readonly sql: string | null
+  /** Of all series, as if rows were evenly spread over time. */
+  readonly estimatedRowCount: number
+  readonly hasTimesBefore1970: boolean
+  /** Returns the fault of a file that has changed since it was opened, else the error itself. */
+  explain(error: unknown): Promise<unknown>
+  /** Call it once, after the statement has ended. Never rejects. */
+  release(): Promise<void>
+}
+
+/** Takes over `acquired`, also when it throws. */
+export async function openRelation(
+  { options, files, nextTableName }: StorageParts,
+  acquired: { readonly set: SourceSet; release(): void },
+  { table, range, series, fields, tagKeys }: RelationRequest,
+  pause: () => Promise<void>,
+): Promise<OpenRelation> {
+  const { set } = acquired
+  const { duckdb } = options
+  const memtables = set.sources.filter((source) => source.kind === 'memtable')
+  const entries = set.sources.flatMap((source) => (source.kind === 'file' ? source.file : []))
+  let dictionary = ''
+  const release = async (): Promise<void> => {
+    acquired.release()
+    // It fails only while DuckDB closes.
+    if (dictionary !== '') await duckdb.dropTable(dictionary).catch(() => {})
+  }
+  try {
+    let sql: string | null = null
+    if (set.sources.length > 0 && series?.length !== 0) {
+      const seriesTable = options.seriesTableOf(table.database)
+      for (const { staged, rowCount } of memtables) await staged.stage(rowCount)
+      if (memtables.length > 0 && tagKeys.length > 0) {
+        const name = nextTableName()
+        await writeSeriesDictionary(duckdb, name, seriesIn(memtables, series), tagKeys, seriesTable, pause)
+        dictionary = name
+      }
+      const isFew = series !== null && series.length <= IN_LIST_MAX
+      const predicate = isFew ? `_series IN (${Array.from(series, (each) => seriesTable.idOf(each)).join(', ')})` : ''
+      sql = compileRelation(set, fields, range, predicate, { keys: tagKeys, dictionary })
+    }
+    return {
+      sql,
+      estimatedRowCount: estimateRows(set.sources, range),
+      hasTimesBefore1970: set.sources.some((source) => spanOf(source).minNs < 0n),
+      explain: (error) => files.explain(entries, error),
+      release,
+    }
+  } catch (error) {
+    await release()
+    throw duckdb.explain(error)
+  }
+}
+
+function seriesIn(memtables: readonly MemtableSource[], wanted: Uint32Array | null): number[] {
+  if (wanted === null) return [...new Set(memtables.flatMap(({ rows }) => rows.series()))]
+  return [...wanted].filter((series) => memtables.some(({ rows }) => rows.newestRowOf(series) >= 0))
+}
