@@ -19,8 +19,8 @@ export type Stalls = { count: number; p50Ms: number; p99Ms: number; maxMs: numbe
 /** `settle` lets a server compact soon what it would otherwise compact hours later; `keep-wal` delays every flush. */
 export type StartPurpose = 'serve' | 'settle' | 'keep-wal'
 
-const READY_TIMEOUT_MS = 120_000
-const STOP_TIMEOUT_MS = 120_000
+const READY_TIMEOUT_MS = 300_000
+const STOP_TIMEOUT_MS = 300_000
 
 export class BenchServer {
   readonly kind: ServerKind
@@ -31,7 +31,7 @@ export class BenchServer {
   readonly #child: ChildProcess
   readonly #stallPath: string
   #connection: HttpConnection | undefined
-  #usage: ProcessUsage = { rssBytes: 0, peakRssBytes: 0, cpuSeconds: 0 }
+  #usage: ProcessUsage = { rssBytes: 0, peakRssBytes: 0, cpuSeconds: 0, mainThreadSeconds: 0, writtenBytes: 0 }
   readonly #usageTimer: NodeJS.Timeout
 
   static async start(kind: ServerKind, folder: string, purpose: StartPurpose = 'serve'): Promise<BenchServer> {
@@ -108,7 +108,7 @@ export class BenchServer {
   }
 
   async write(lines: string): Promise<void> {
-    const answer = await this.request(postHead(`/write?db=${DATABASE}`, lines.length) + lines)
+    const answer = await this.request(postHead(`/write?db=${DATABASE}`, Buffer.byteLength(lines)) + lines)
     if (answer.status !== 204) throw new Error(`${this.kind.name}: write: ${answer.status} ${answer.body.toString()}`)
   }
 

@@ -16,8 +16,15 @@ export type LoadJob = {
   connectionCount: number
   /** Absent: as many as possible. */
   rowsPerSecond?: number
+  /** A request that gets a 5xx status is sent again, as Telegraf does it. influxd refuses writes when about 1000 wait for its WAL. */
+  isRetried?: boolean
 }
-export type LoadOutcome = { seconds: number; rowCount: number; latenciesMs: number[] } | { error: string }
+export type LoadOutcome =
+  | { seconds: number; rowCount: number; latenciesMs: number[]; retryCount: number }
+  | { error: string }
+
+const RETRY_COUNT_MAX = 200
+const RETRY_PAUSE_MS = 100
 
 process.once('message', (job: LoadJob) => {
   load(job)
@@ -32,6 +39,7 @@ async function load(job: LoadJob): Promise<LoadOutcome> {
   )
   const latenciesMs: number[] = []
   let next = 0
+  let retryCount = 0
   let sentRowCount = 0
   const sendBatches = async (connection: HttpConnection) => {
     let buffer = Buffer.alloc(0)
@@ -44,7 +52,13 @@ async function load(job: LoadJob): Promise<LoadOutcome> {
       const body = buffer.subarray(0, batch.length)
       readSync(file, body, 0, batch.length, batch.offset)
       const sentMs = performance.now()
-      const answer = await connection.send([postHead(`/write?db=${job.database}`, body.length), body])
+      const request = [postHead(`/write?db=${job.database}`, body.length), body]
+      let answer = await connection.send(request)
+      for (let left = job.isRetried ? RETRY_COUNT_MAX : 0; answer.status >= 500 && left > 0; left--) {
+        retryCount++
+        await sleep(RETRY_PAUSE_MS)
+        answer = await connection.send(request)
+      }
       latenciesMs.push(performance.now() - sentMs)
       if (answer.status !== 204) throw new Error(`write answered ${answer.status}: ${answer.body.toString()}`)
     }
@@ -53,5 +67,5 @@ async function load(job: LoadJob): Promise<LoadOutcome> {
   await Promise.all(connections.map(sendBatches))
   const seconds = (performance.now() - startMs) / 1000
   for (const connection of connections) connection.close()
-  return { seconds, rowCount: job.batches.reduce((sum, batch) => sum + batch.rowCount, 0), latenciesMs }
+  return { seconds, rowCount: job.batches.reduce((sum, batch) => sum + batch.rowCount, 0), latenciesMs, retryCount }
 }

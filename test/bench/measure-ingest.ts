@@ -20,6 +20,8 @@ export type IngestRound = {
   stopSeconds: number
   peakRssBytes: number
   cpuSeconds: number
+  mainThreadSeconds: number
+  writtenBytes: number
   writeMs: Spread
   pingMs: Spread
   stalls: Stalls | undefined
@@ -65,8 +67,14 @@ export async function startEmpty(kind: ServerKind, folder: string, purpose: Star
   return server
 }
 
-export async function sendLoad(server: BenchServer, load: LoadFile, connectionCount: number) {
+export async function sendLoad(
+  server: BenchServer,
+  load: LoadFile,
+  connectionCount: number,
+  manner: Pick<LoadJob, 'rowsPerSecond' | 'isRetried'> = {},
+) {
   return runClient<LoadJob, LoadOutcome>('loader', {
+    ...manner,
     ports: [server.port],
     database: DATABASE,
     path: load.path,
@@ -96,6 +104,8 @@ async function runRound(
     stopSeconds,
     peakRssBytes: usage.peakRssBytes,
     cpuSeconds: usage.cpuSeconds,
+    mainThreadSeconds: usage.mainThreadSeconds,
+    writtenBytes: usage.writtenBytes,
     writeMs: spreadOf(outcome.latenciesMs),
     pingMs: spreadOf(pingMs),
     stalls,

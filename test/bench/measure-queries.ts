@@ -12,8 +12,10 @@ import { BenchServer } from './bench-server.js'
 import { findDifference } from './compare-answers.js'
 import type { LoadShape } from './devops-load.js'
 import type { LoadFile } from './load-file.js'
+import type { Panel } from './loads/load.js'
 import { loadedFolder, sendLoad, startEmpty } from './measure-ingest.js'
 import { makeQueryFamilies, type QueryFamily } from './query-families.js'
+import { SeededRandom } from './seeded-random.js'
 import type { ServerKind } from './server-kinds.js'
 import { type Spread, spreadOf } from './statistics.js'
 
@@ -22,6 +24,10 @@ export type FamilyResult = {
   isSuiteFamily: boolean
   example: string
   answerBytes: number
+  /** At least one result had a series. */
+  hasRows: boolean
+  /** The first query of each server. */
+  firstMs: number[]
   /** One spread for each server, in the order of `kinds`. */
   ms: Spread[]
   /** Processor time a query took from each server: what stays comparable on a busy machine. */
@@ -31,6 +37,8 @@ export type FamilyResult = {
 
 const MIN_RUNS = 3
 const MAX_RUNS = 200
+/** More would find most of a small load in the caches. */
+const PANEL_RUNS = 10
 
 export type QueryOptions = {
   workDir: string
@@ -45,7 +53,7 @@ export type QueryOptions = {
 }
 export type QueryResult = { families: FamilyResult[]; peakRssBytes: number[] }
 
-type Samples = { ms: number[][]; cpuMs: number[]; answerBytes: number; differences: string[] }
+type Samples = { ms: number[][]; cpuMs: number[]; answerBytes: number; hasRows: boolean; differences: string[] }
 
 export async function measureFresh(kinds: readonly ServerKind[], options: QueryOptions): Promise<QueryResult> {
   const peakRssBytes = kinds.map(() => 0)
@@ -88,6 +96,23 @@ export async function measureRepeated(kinds: readonly ServerKind[], options: Que
   return { families, peakRssBytes: await stopAll(servers) }
 }
 
+/** Asks each panel of a real load with new hosts and times. */
+export async function measurePanels(
+  servers: readonly BenchServer[],
+  panels: readonly Panel[],
+  options: Pick<QueryOptions, 'familyBudgetMs' | 'familyNames'> & { seed: number },
+): Promise<FamilyResult[]> {
+  const random = new SeededRandom(options.seed)
+  const results: FamilyResult[] = []
+  for (const { name, query } of panels) {
+    const questions = Array.from({ length: PANEL_RUNS }, () => ({ text: query(random) }))
+    if (options.familyNames.length > 0 && !options.familyNames.includes(name)) continue
+    const family = { name, isSuiteFamily: false, questions }
+    results.push(resultOf(family, await askOnce(servers, family, options.familyBudgetMs)))
+  }
+  return results
+}
+
 async function measureFamilies(
   kinds: readonly ServerKind[],
   options: QueryOptions,
@@ -100,21 +125,23 @@ async function measureFamilies(
   for (const family of makeQueryFamilies(options.shape, count, draft)) {
     if (options.familyNames.length > 0 && !options.familyNames.includes(family.name)) continue
     if (kinds.some((kind) => kind.pathOf(family.questions[0]!) === undefined)) continue
-    const { ms, ...samples } = await measure(family)
-    const result = {
-      family: family.name,
-      isSuiteFamily: family.isSuiteFamily,
-      example: family.questions[0]!.text,
-      ms: ms.map(spreadOf),
-      ...samples,
-    }
-    results.push(result)
-    const medians = textOf(result.ms.map(({ median }) => median))
-    console.error(
-      `  ${family.name}: ${medians} ms, ${textOf(result.cpuMs)} ms of processor time, ${ms[0]!.length} runs`,
-    )
+    results.push(resultOf(family, await measure(family)))
   }
   return results
+}
+
+function resultOf(family: QueryFamily, { ms, ...samples }: Samples): FamilyResult {
+  const result = {
+    family: family.name,
+    isSuiteFamily: family.isSuiteFamily,
+    example: family.questions[0]!.text,
+    ms: ms.map(spreadOf),
+    firstMs: ms.map((times) => times[0]!),
+    ...samples,
+  }
+  const medians = textOf(result.ms.map(({ median }) => median))
+  console.error(`  ${family.name}: ${medians} ms, ${textOf(result.cpuMs)} ms of processor time, ${ms[0]!.length} runs`)
+  return result
 }
 
 async function startLoaded(kinds: readonly ServerKind[], workDir: string): Promise<BenchServer[]> {
@@ -134,6 +161,7 @@ async function askOnce(servers: readonly BenchServer[], family: QueryFamily, bud
   const cpuBefore = servers.map((server) => server.usage().cpuSeconds)
   const differences: string[] = []
   let answerBytes = 0
+  let hasRows = false
   const endMs = performance.now() + budgetMs
   for (const [run, question] of family.questions.entries()) {
     if (run >= MIN_RUNS && performance.now() > endMs) break
@@ -145,20 +173,23 @@ async function askOnce(servers: readonly BenchServer[], family: QueryFamily, bud
       ms[which]!.push(performance.now() - startMs)
     }
     answerBytes = Math.max(answerBytes, answers[0]!.length)
+    hasRows ||= answers[0]!.includes('"series"')
     const difference = compare(servers, answers)
     if (difference !== undefined) differences.push(`${question.text}\n    ${difference}`)
   }
-  return { ms, cpuMs: cpuSince(servers, cpuBefore, ms), answerBytes, differences }
+  return { ms, cpuMs: cpuSince(servers, cpuBefore, ms), answerBytes, hasRows, differences }
 }
 
 /** The first answers warm up and are compared; the later ones are timed to their last byte without looking at them. */
 async function askAgain(servers: readonly BenchServer[], family: QueryFamily, budgetMs: number): Promise<Samples> {
   const differences: string[] = []
   let answerBytes = 0
+  let hasRows = false
   for (const question of family.questions) {
     const answers: Buffer[] = []
     for (const server of servers) answers.push(await server.ask(question))
     answerBytes = Math.max(answerBytes, answers[0]!.length)
+    hasRows ||= answers[0]!.includes('"series"')
     const difference = compare(servers, answers)
     if (difference !== undefined) differences.push(`${question.text}\n    ${difference}`)
   }
@@ -174,7 +205,7 @@ async function askAgain(servers: readonly BenchServer[], family: QueryFamily, bu
       ms[which]!.push(performance.now() - startMs)
     }
   }
-  return { ms, cpuMs: cpuSince(servers, cpuBefore, ms), answerBytes, differences }
+  return { ms, cpuMs: cpuSince(servers, cpuBefore, ms), answerBytes, hasRows, differences }
 }
 
 /** Servers with another query language round and name in their own way. */

@@ -1,12 +1,15 @@
 /** The flags of `npm run bench`. */
 import { parseArgs } from 'node:util'
 import type { LoadShape } from './devops-load.js'
+import { REAL_LOADS, type RealLoadName } from './loads/real-loads.js'
 
-export const PARTS = [
-  'ingest',
+const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'busy'] as const
+const PARTS = [
+  ...DEFAULT_PARTS,
+  'history',
+  'trickle',
+  'small',
   'disk',
-  'fresh',
-  'recent',
   'repeated',
   'slow-reader',
   'growth',
@@ -24,13 +27,17 @@ export const PARTS = [
   'damage',
   'idle',
 ] as const
-/** Only on request: `victoria` needs another server, `cluster` and `idle` take many minutes, the others move whole databases. */
-const EXTRA_PARTS: readonly Part[] = ['victoria', 'backup', 'import', 'backfill', 'cluster', 'join', 'damage', 'idle']
+const LOADS = ['tsbs' as const, ...(Object.keys(REAL_LOADS) as RealLoadName[])]
 
 export type Part = (typeof PARTS)[number]
 
 export type BenchOptions = {
   parts: ReadonlySet<Part>
+  loads: readonly (typeof LOADS)[number][]
+  seed: number
+  /** Multiplies the days of the real loads. */
+  scale: number
+  /** Of TSBS. */
   shape: LoadShape
   batchRowCount: number
   connectionCount: number
@@ -40,6 +47,8 @@ export type BenchOptions = {
   familyBudgetMs: number
   /** Empty: all. */
   familyNames: string[]
+  busySeconds: number
+  trickleSeconds: number
   pointSeconds: number
   backupGibibytes: number
   importRowCount: number
@@ -57,22 +66,34 @@ export type BenchOptions = {
 
 export const HELP = `usage: npm run bench -- [flags]
 
-Prints a table, and leaves all figures in bench-results/. Takes about half an hour on two cores.
+Prints a table, and leaves all figures in bench-results/. Takes at most 15 minutes on two cores.
 
-  --only PART[,PART]   ingest, disk, restart; fresh, recent, repeated (queries); slow-reader (memory for a
-                       large answer); growth (of reads, with rows and fields); shapes (tz, top, max-select-point
-                       and the start, against their plain forms); writes (single points);
-                       visible (a point and its query); version (time of --version). Only on request:
-                       victoria (beside VictoriaMetrics), backup, import, backfill, and with three nodes:
-                       cluster, join, damage, idle
-  --hosts N            hosts in the load (1000)
-  --hours N            hours in the load, a row each ten seconds (12)
-  --quick              100 hosts, 2 hours, one round
-  --rounds N           fresh data folders per server (3)
+  --load NAME[,NAME]   tsbs, fleet, home, devices, events (all)
+  --only PART[,PART]   by default, for each load:
+                         ingest; recent (queries right after it); fresh (queries after a restart);
+                         busy (twenty panels at once beside writes; not for tsbs)
+                       on request, with the load home:
+                         history (ten years against one); trickle (100 points per second);
+                         small (one core and memory.limit = "512m")
+                       on request, with the load tsbs:
+                         repeated (queries); disk; restart; slow-reader (memory for a large result);
+                         victoria (queries beside VictoriaMetrics)
+                       on request, with data of their own:
+                         growth (of reads, with rows and fields); shapes (tz, top, max-select-point and the start,
+                         against their plain forms); writes (single points); visible (a point and its query);
+                         version (time of --version); backup; import; backfill;
+                         and with three nodes: cluster, join, damage, idle
+  --scale N            multiplies the days of fleet, home, devices and events (1)
+  --hosts N            hosts in tsbs (1000)
+  --hours N            hours in tsbs, a row each ten seconds (12)
+  --quick              100 hosts, 2 hours, --scale 0.1, and shorter times
+  --rounds N           fresh data folders per server (1)
   --instances N        different queries of a family when they are repeated (5)
-  --once N             queries of a family when each is asked once (50)
-  --family NAME        only this query family, as named in docs/speed.md; may be repeated
-  --family-seconds N   time for each query family (6)
+  --once N             queries of a family of tsbs when each is asked once (50)
+  --family NAME        only this query family or panel, as the table names it; may be repeated
+  --family-seconds N   time for each query family or panel (2)
+  --busy-seconds N     time for which each server gets twenty panels at once (8)
+  --trickle-minutes N  time for which the trickle runs (20)
   --point-seconds N    time for each round of single-point writes (5)
   --backup-gib N       size of the database that is backed up (1)
   --import-rows N      rows of the Parquet file that is imported (250000)
@@ -92,10 +113,14 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     args,
     options: {
       only: { type: 'string', multiple: true },
+      load: { type: 'string', multiple: true },
+      scale: { type: 'string' },
+      'busy-seconds': { type: 'string' },
+      'trickle-minutes': { type: 'string', default: '20' },
       hosts: { type: 'string' },
       hours: { type: 'string' },
       quick: { type: 'boolean', default: false },
-      rounds: { type: 'string' },
+      rounds: { type: 'string', default: '1' },
       instances: { type: 'string', default: '5' },
       once: { type: 'string', default: '50' },
       family: { type: 'string', multiple: true, default: [] },
@@ -117,19 +142,25 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
   })
   if (values.help) return undefined
   const isQuick = values.quick
+  const seed = parsePositive('seed', values.seed)
   return {
-    parts: parseParts(values.only ?? []),
+    parts: new Set(parseNames('only', values.only, PARTS) ?? DEFAULT_PARTS),
+    loads: parseNames('load', values.load, LOADS) ?? LOADS,
+    seed,
+    scale: parsePositive('scale', values.scale ?? (isQuick ? '0.1' : '1')),
+    busySeconds: parsePositive('busy-seconds', values['busy-seconds'] ?? (isQuick ? '2' : '8')),
+    trickleSeconds: 60 * parsePositive('trickle-minutes', values['trickle-minutes']),
     shape: {
       hostCount: parsePositive('hosts', values.hosts ?? (isQuick ? '100' : '1000')),
       hours: parsePositive('hours', values.hours ?? (isQuick ? '2' : '12')),
-      seed: parsePositive('seed', values.seed),
+      seed,
     },
     batchRowCount: 5000,
     connectionCount: 4,
-    roundCount: parsePositive('rounds', values.rounds ?? (isQuick ? '1' : '3')),
+    roundCount: parsePositive('rounds', values.rounds),
     instanceCount: parsePositive('instances', values.instances),
     onceCount: parsePositive('once', values.once),
-    familyBudgetMs: 1000 * parsePositive('family-seconds', values['family-seconds'] ?? (isQuick ? '2' : '6')),
+    familyBudgetMs: 1000 * parsePositive('family-seconds', values['family-seconds'] ?? (isQuick ? '1' : '2')),
     familyNames: values.family,
     pointSeconds: parsePositive('point-seconds', values['point-seconds'] ?? (isQuick ? '2' : '5')),
     backupGibibytes: parsePositive('backup-gib', values['backup-gib']),
@@ -145,16 +176,14 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
   }
 }
 
-function parseParts(only: string[]): ReadonlySet<Part> {
-  const names = only.flatMap((names) => names.split(','))
-  if (names.length === 0) return new Set(PARTS.filter((part) => !EXTRA_PARTS.includes(part)))
-  return new Set(
-    names.map((name) => {
-      const part = PARTS.find((part) => part === name)
-      if (part === undefined) throw new Error(`--only ${name}: not one of ${PARTS.join(', ')}`)
-      return part
-    }),
-  )
+function parseNames<Name>(flag: string, lists: string[] | undefined, known: readonly Name[]): Name[] | undefined {
+  return lists
+    ?.flatMap((list) => list.split(','))
+    .map((text) => {
+      const name = known.find((name) => name === text)
+      if (name === undefined) throw new Error(`--${flag} ${text}: not one of ${known.join(', ')}`)
+      return name
+    })
 }
 
 function parsePositive(flag: string, text: string): number {

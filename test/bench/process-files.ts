@@ -1,10 +1,17 @@
 /**
- * What Linux tells about a process through /proc: memory, processor time, and whether it owns the socket that listens on
+ * What Linux tells about a process through /proc: memory, processor time, bytes written, and whether it owns the socket that listens on
  * a port. A process that has ended gives undefined.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 
-export type ProcessUsage = { rssBytes: number; peakRssBytes: number; cpuSeconds: number }
+export type ProcessUsage = {
+  rssBytes: number
+  peakRssBytes: number
+  cpuSeconds: number
+  mainThreadSeconds: number
+  /** Whole pages that the process has sent to a disk. A file system in memory gives 0. */
+  writtenBytes: number
+}
 
 /** Linux counts processor time for user space in hundredths of a second on every architecture Node supports. */
 const TICKS_PER_SECOND = 100
@@ -12,18 +19,25 @@ const TICKS_PER_SECOND = 100
 export function readProcessUsage(pid: number): ProcessUsage | undefined {
   try {
     const memory = /VmHWM:\s+(\d+) kB\s+VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    // The second field is the command in parentheses and may hold spaces; user and system time are fields 14 and 15.
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+    const written = /^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))
     if (memory === null) return undefined
     return {
       rssBytes: Number(memory[2]) * 1024,
       peakRssBytes: Number(memory[1]) * 1024,
-      cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND,
+      cpuSeconds: readCpuSeconds(`/proc/${pid}/stat`),
+      mainThreadSeconds: readCpuSeconds(`/proc/${pid}/task/${pid}/stat`),
+      writtenBytes: Number(written?.[1]),
     }
   } catch {
     return undefined
   }
+}
+
+function readCpuSeconds(path: string): number {
+  const stat = readFileSync(path, 'utf8')
+  // The second field is the command in parentheses and may hold spaces; user and system time are fields 14 and 15.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
 }
 
 /** True when the socket listening on the TCP port belongs to this process. */

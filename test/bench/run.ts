@@ -1,5 +1,5 @@
 /**
- * `npm run bench`: our server against a real influxd 1.x on this machine, by turns, on the same load and questions. Prints
+ * `npm run bench`: our server against a real influxd 1.x on this machine, by turns, on the same loads and queries. Prints
  * one table and leaves every figure in bench-results/. Needs Linux and an installed `influxd`; only ever talks to servers
  * it has started itself.
  */
@@ -15,23 +15,38 @@ import { measureCluster } from './measure-cluster.js'
 import { measureDisk } from './measure-disk.js'
 import { measureGrowth } from './measure-growth.js'
 import { measureDamage, measureJoins } from './measure-healing.js'
+import { measureHistory } from './measure-history.js'
 import { measureIdle } from './measure-idle.js'
 import { measureImport } from './measure-import.js'
 import { measureIngest } from './measure-ingest.js'
+import { measureLoad } from './measure-load.js'
 import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
 import { measureRestart } from './measure-restart.js'
 import { measureShapes } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
+import { measureTrickle } from './measure-trickle.js'
 import { measureVersion } from './measure-version.js'
 import { type BenchOptions, HELP, type Part, parseOptions } from './options.js'
 import { killOwnChildren } from './own-children.js'
-import { listFailures, type Measurements, renderReport } from './report.js'
-import { hyperbyte, influxd, type ServerKind, victoriaMetrics } from './server-kinds.js'
+import { listFailures, type Measurements, renderReport } from './report/render-report.js'
+import {
+  hyperbyte,
+  influxd,
+  isVictoriaInstalled,
+  onSmallMachine,
+  type ServerKind,
+  VICTORIA_METRICS,
+  victoriaMetrics,
+  withoutStallProbe,
+} from './server-kinds.js'
 
 // Compiled, this file is bench-results/.compiled/run.js.
 const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url))
-const NEEDS_LOADED_DATA: readonly Part[] = ['ingest', 'disk', 'fresh', 'repeated', 'slow-reader', 'restart']
+const PARTS_OF_LOADS: readonly Part[] = ['ingest', 'recent', 'fresh', 'busy']
+const NEEDS_LOADED_TSBS: readonly Part[] = ['ingest', 'disk', 'fresh', 'repeated', 'slow-reader', 'restart']
+
+type Run = BenchOptions & { workDir: string; kinds: ServerKind[]; victoria: ServerKind | undefined }
 
 async function main(): Promise<number> {
   const options = parseOptions(process.argv.slice(2))
@@ -53,7 +68,10 @@ async function main(): Promise<number> {
   try {
     const measured: Measurements = {}
     try {
-      await measureParts(options, workDir, measured)
+      const run = { ...options, workDir, kinds: serverKinds(options), victoria: findVictoria(options) }
+      if (options.loads.includes('tsbs')) await measureTsbs(run, measured)
+      await measureRealLoads(run, measured)
+      await measureOtherParts(run, measured)
     } finally {
       saveResults(options, measured)
       process.stdout.write(`${renderReport(measured)}\n`)
@@ -66,14 +84,15 @@ async function main(): Promise<number> {
   }
 }
 
-async function measureParts(options: BenchOptions, workDir: string, measured: Measurements): Promise<void> {
-  const kinds = serverKinds(options)
-  const has = (part: Part) => options.parts.has(part)
-  const context = { ...options, workDir }
-  if (NEEDS_LOADED_DATA.some(has)) {
-    const load = writeLoad(options, workDir)
+async function measureTsbs(run: Run, measured: Measurements): Promise<void> {
+  const { kinds, workDir } = run
+  const has = (part: Part) => run.parts.has(part)
+  if (!NEEDS_LOADED_TSBS.some(has) && !has('recent') && !has('victoria')) return
+  const load = writeLoad(run, workDir)
+  if (NEEDS_LOADED_TSBS.some(has)) {
+    const writers = run.victoria === undefined ? kinds : [kinds[0]!, run.victoria, ...kinds.slice(1)]
     announce(`ingest of ${load.rowCount} rows`)
-    const ingest = await measureIngest(kinds, load, { ...context, roundCount: has('ingest') ? options.roundCount : 1 })
+    const ingest = await measureIngest(writers, load, { ...run, roundCount: has('ingest') ? run.roundCount : 1 })
     if (has('ingest')) measured.ingest = ingest
     if (has('disk')) {
       announce('disk')
@@ -81,55 +100,83 @@ async function measureParts(options: BenchOptions, workDir: string, measured: Me
     }
     if (has('restart')) {
       announce('restart')
-      measured.restart = await measureRestart(kinds, load, context)
+      measured.restart = await measureRestart(kinds, load, run)
     }
     if (has('fresh')) {
       announce('queries that nobody asked before, servers just started')
-      measured.fresh = await measureFresh(kinds, context)
+      measured.fresh = await measureFresh(kinds, run)
     }
     if (has('repeated')) {
       announce('queries again and again')
-      measured.repeated = await measureRepeated(kinds, context)
+      measured.repeated = await measureRepeated(kinds, run)
     }
     if (has('slow-reader')) {
       announce('a slow reader of a large answer')
-      measured.slowReader = await measureSlowReader(kinds.at(-1)!, context)
+      measured.slowReader = await measureSlowReader(kinds.at(-1)!, run)
     }
   }
   if (has('recent')) {
     announce('queries right after a load')
-    measured.recent = await measureRecent(kinds, writeLoad(options, workDir), context)
-  }
-  if (has('growth')) {
-    announce('reads of more rows and of more fields')
-    measured.growth = await measureGrowth(kinds.at(-1)!, workDir)
-  }
-  if (has('shapes') && !options.isSelfComparison) {
-    announce('queries that need all rows, and the start')
-    measured.shapes = await measureShapes(kinds.at(-1)!, workDir)
+    measured.recent = await measureRecent(kinds, load, run)
   }
   if (has('victoria')) {
     announce('beside VictoriaMetrics')
     const both = [victoriaMetrics(), kinds.at(-1)!]
-    const ingest = await measureIngest(both, writeLoad(options, workDir), context)
+    const ingest = await measureIngest(both, load, run)
     measured.victoria = {
       ingest,
-      fresh: await measureFresh(both, context),
-      repeated: await measureRepeated(both, context),
+      fresh: await measureFresh(both, run),
+      repeated: await measureRepeated(both, run),
     }
   }
+}
+
+async function measureRealLoads(run: Run, measured: Measurements): Promise<void> {
+  const kinds = run.kinds.map(withoutStallProbe)
+  const has = (part: Part) => run.parts.has(part)
+  for (const name of PARTS_OF_LOADS.some(has) ? run.loads : []) {
+    if (name === 'tsbs') continue
+    announce(name)
+    measured.loads = [...(measured.loads ?? []), await measureLoad(kinds, name, run)]
+  }
+  if (has('history')) {
+    announce('home with one year and with ten')
+    measured.history = await measureHistory(kinds.at(-1)!, run)
+  }
+  if (has('small')) {
+    announce('home on a small machine')
+    const options = { ...run, parts: new Set(PARTS_OF_LOADS), victoria: undefined }
+    measured.smallMachine = await measureLoad([onSmallMachine(kinds.at(-1)!)], 'home', options)
+  }
+  if (has('trickle')) {
+    announce(`a trickle for ${run.trickleSeconds} s`)
+    measured.trickle = await measureTrickle(kinds, run)
+  }
+}
+
+async function measureOtherParts(run: Run, measured: Measurements): Promise<void> {
+  const { kinds, workDir } = run
+  const has = (part: Part) => run.parts.has(part)
+  if (has('growth')) {
+    announce('reads of more rows and of more fields')
+    measured.growth = await measureGrowth(kinds.at(-1)!, workDir)
+  }
+  if (has('shapes') && !run.isSelfComparison) {
+    announce('queries that need all rows, and the start')
+    measured.shapes = await measureShapes(kinds.at(-1)!, workDir)
+  }
   if (has('backup')) {
-    announce(`backup of ${options.backupGibibytes} GiB`)
+    announce(`backup of ${run.backupGibibytes} GiB`)
     const ours = kinds.at(-1)!
-    measured.backup = await measureBackup(ours, { repository: REPOSITORY, workDir, gibibytes: options.backupGibibytes })
+    measured.backup = await measureBackup(ours, { repository: REPOSITORY, workDir, gibibytes: run.backupGibibytes })
   }
   if (has('cluster')) {
     announce('a cluster of three nodes')
-    measured.cluster = await measureCluster(kinds.at(-1)!, writeLoad(options, workDir), { ...context, announce })
+    measured.cluster = await measureCluster(kinds.at(-1)!, writeLoad(run, workDir), { ...run, announce })
   }
   if (has('join')) {
-    announce(`two nodes join one that has ${options.joinGigabytes} GB`)
-    measured.joins = await measureJoins(kinds.at(-1)!, workDir, options.joinGigabytes * 1e9)
+    announce(`two nodes join one that has ${run.joinGigabytes} GB`)
+    measured.joins = await measureJoins(kinds.at(-1)!, workDir, run.joinGigabytes * 1e9)
   }
   if (has('damage')) {
     announce('a node replaces a damaged file')
@@ -137,37 +184,45 @@ async function measureParts(options: BenchOptions, workDir: string, measured: Me
   }
   if (has('idle')) {
     announce('a cluster without clients')
-    measured.idle = await measureIdle(kinds.at(-1)!, workDir, options.idleSeconds)
+    measured.idle = await measureIdle(kinds.at(-1)!, workDir, run.idleSeconds)
   }
-  if (has('import') && !options.isSelfComparison) {
-    announce(`import of ${options.importRowCount} rows`)
+  if (has('import') && !run.isSelfComparison) {
+    announce(`import of ${run.importRowCount} rows`)
     measured.import = await measureImport(kinds, {
       repository: REPOSITORY,
       workDir,
-      rowCount: options.importRowCount,
-      roundCount: options.roundCount,
+      rowCount: run.importRowCount,
+      roundCount: run.roundCount,
     })
   }
-  if (has('backfill') && kinds.length > 1 && !options.isSelfComparison) {
-    announce(`backfill of ${options.backfillRowCount} rows`)
+  if (has('backfill') && kinds.length > 1 && !run.isSelfComparison) {
+    announce(`backfill of ${run.backfillRowCount} rows`)
     measured.backfill = await measureBackfill(kinds[0]!, kinds.at(-1)!, {
-      ...context,
+      ...run,
       repository: REPOSITORY,
-      rowCount: options.backfillRowCount,
+      rowCount: run.backfillRowCount,
     })
   }
   if (has('writes')) {
     announce('single-point writes')
-    measured.points = await measurePoints(kinds, context)
+    measured.points = await measurePoints(kinds, run)
   }
   if (has('visible')) {
     announce('visibility')
-    measured.visible = await measureVisible(kinds, context)
+    measured.visible = await measureVisible(kinds, run)
   }
-  if (has('version') && !options.isSelfComparison) {
+  if (has('version') && !run.isSelfComparison) {
     announce('version')
     measured.version = await measureVersion(REPOSITORY)
   }
+}
+
+/** VictoriaMetrics takes only the writes, and only beside influxd. */
+function findVictoria({ parts, isReferenceSkipped, isSelfComparison, otherDir }: BenchOptions): ServerKind | undefined {
+  if (!parts.has('ingest') || isReferenceSkipped || isSelfComparison || otherDir !== undefined) return undefined
+  if (isVictoriaInstalled()) return victoriaMetrics()
+  announce(`skipped: ${VICTORIA_METRICS} is not installed`)
+  return undefined
 }
 
 function serverKinds(options: BenchOptions): ServerKind[] {

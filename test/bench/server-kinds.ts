@@ -2,7 +2,8 @@
  * How each server is started and asked: the real influxd with its default limits and the tsi1 index, VictoriaMetrics with its
  * defaults (it takes influxd's writes and answers in PromQL), and ours.
  */
-import { writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { StartPurpose } from './bench-server.js'
 import { queryPath } from './http-connection.js'
@@ -10,6 +11,7 @@ import type { Question } from './query-families.js'
 import { timeCommand } from './time-command.js'
 
 export const DATABASE = 'benchmark'
+export const VICTORIA_METRICS = 'victoria-metrics'
 
 export type StartRequest = {
   folder: string
@@ -49,13 +51,17 @@ export function influxd(name: string): ServerKind {
   }
 }
 
+export function isVictoriaInstalled(): boolean {
+  return spawnSync(VICTORIA_METRICS, ['-version']).error === undefined
+}
+
 export function victoriaMetrics(): ServerKind {
   return {
-    name: 'victoria-metrics',
+    name: VICTORIA_METRICS,
     hasStallProbe: false,
     hasInfluxql: false,
     command: ({ dataDir, port }) => ({
-      file: 'victoria-metrics',
+      file: VICTORIA_METRICS,
       args: [`-storageDataPath=${dataDir}`, `-httpListenAddr=127.0.0.1:${port}`, '-retentionPeriod=100y'],
       env: {},
     }),
@@ -98,6 +104,18 @@ export function withoutStallProbe(kind: ServerKind): ServerKind {
     command(request) {
       const { args, ...rest } = kind.command(request)
       return { ...rest, args: args.filter((arg) => !arg.endsWith('stall-probe.js')) }
+    },
+  }
+}
+
+/** Ours on one core, with `memory.limit = "512m"`. Needs `taskset`. */
+export function onSmallMachine(kind: ServerKind): ServerKind {
+  const core = /Cpus_allowed_list:\s+(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!
+  return {
+    ...kind,
+    command(request) {
+      const { file, args, env } = kind.command(request)
+      return { file: 'taskset', args: ['-c', core, file, ...args], env: { ...env, HYPERBYTE_MEMORY_LIMIT: '512m' } }
     },
   }
 }

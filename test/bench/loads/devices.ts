@@ -98,7 +98,7 @@ function panelsOf(scale: LoadScale): Panel[] {
     'degraded reports': (r) =>
       `SELECT count("rssi") FROM "status" WHERE ("state" = 'degraded') AND ${hours(r, 12)} GROUP BY time(30m), "model" fill(0)`,
     'battery drain of a site': (r) =>
-      `SELECT mean("drain") FROM (SELECT derivative(mean("battery"), 1h) AS "drain" FROM "status" WHERE (${site(r)}) AND ${hours(r, 12)} GROUP BY time(1h), "device") GROUP BY "device"`,
+      `SELECT mean("drain") FROM (SELECT derivative(mean("battery"), 1h) AS "drain" FROM "status" WHERE (${site(r)}) AND ${hours(r, 12)} GROUP BY time(30m), "device") GROUP BY "device"`,
     'variable: devices of a site': (r) => `SHOW TAG VALUES FROM "environment" WITH KEY = "device" WHERE ${site(r)}`,
   }
   return Object.entries(queries).map(([name, query]) => ({ name, query }))

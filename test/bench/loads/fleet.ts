@@ -192,8 +192,10 @@ function panelsOf(scale: LoadScale): Panel[] {
       `SELECT non_negative_derivative(mean("read_bytes"), 1s) AS "read", non_negative_derivative(mean("write_bytes"), 1s) AS "write" FROM "diskio" WHERE (${host(r)} AND "name" =~ /^(sda|sdb)$/) AND ${hours(r, 6)} GROUP BY time(1m), * fill(null)`,
     'rate of raw values': (r) =>
       `SELECT non_negative_derivative("bytes_recv", 1s) * 8 AS "in" FROM "net" WHERE (${host(r)} AND "interface" = 'eth0') AND ${hours(r, 3)}`,
-    'sum of rates': (r) =>
-      `SELECT sum("rate") FROM (SELECT non_negative_derivative(max("bytes_sent"), 1s) AS "rate" FROM "net" WHERE ${hours(r, 6)} GROUP BY time(5m), "host", "interface") WHERE time <= ${scale.endS}s GROUP BY time(5m) fill(none)`,
+    'sum of rates': (r) => {
+      const time = hours(r, 6)
+      return `SELECT sum("rate") FROM (SELECT non_negative_derivative(max("bytes_sent"), 1s) AS "rate" FROM "net" WHERE ${time} GROUP BY time(5m), "host", "interface") WHERE ${time} GROUP BY time(5m) fill(none)`
+    },
     'last string by minute': (r) =>
       `SELECT last("uptime_format") AS "value" FROM "system" WHERE (${host(r)}) AND ${hours(r, 6)} GROUP BY time(1m) fill(null)`,
     'load by local hour': (r) =>

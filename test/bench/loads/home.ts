@@ -19,6 +19,8 @@ import {
 
 const ROWS_PER_DAY = 7400
 
+export const LAST_DAY_PANEL = 'last day of a sensor'
+
 const ROOMS = ['kitchen', 'living_room', 'bedroom', 'office', 'bathroom', 'hall', 'garage', 'garden', 'attic', 'cellar']
 
 /** `weight` is how often an entity reports, relative to the others. A meter only grows. */
@@ -149,8 +151,7 @@ function panelsOf(scale: LoadScale): Panel[] {
   const days = (random: SeededRandom, count: number) => timeFilter(scale, random, count * DAY_S)
   const queries: Record<string, Panel['query']> = {
     'last value of a sensor': (r) => `SELECT last("value") FROM ${sensor(r, r.choice(UNITS).unit)}`,
-    'last day of a sensor': (r) =>
-      `SELECT "value" FROM ${sensor(r, r.choice(UNITS).unit)} AND ${untilNow(scale, r, DAY_S)}`,
+    [LAST_DAY_PANEL]: (r) => `SELECT "value" FROM ${sensor(r, r.choice(UNITS).unit)} AND ${untilNow(scale, r, DAY_S)}`,
     'a week of all temperatures': (r) =>
       `SELECT mean("value") AS "temperature" FROM "°C" WHERE ${days(r, 7)} GROUP BY time(1h), "entity_id" fill(previous)`,
     "a month's mean": (r) =>
@@ -159,8 +160,10 @@ function panelsOf(scale: LoadScale): Panel[] {
       `SELECT integral("value", 1h) / 1000 AS "kWh" FROM ${sensor(r, 'W')} AND ${days(r, 30)} GROUP BY time(1d)`,
     'a year of energy by local day': (r) =>
       `SELECT non_negative_difference(last("value")) AS "used" FROM ${sensor(r, 'kWh')} AND ${days(r, 365)} GROUP BY time(1d) fill(none) tz('Europe/Berlin')`,
-    'a week of total power': (r) =>
-      `SELECT sum("power") FROM (SELECT mean("value") AS "power" FROM "W" WHERE ${days(r, 7)} GROUP BY time(1h), * fill(previous)) WHERE time <= ${scale.endS}s GROUP BY time(1h) fill(none)`,
+    'a week of total power': (r) => {
+      const time = days(r, 7)
+      return `SELECT sum("power") FROM (SELECT mean("value") AS "power" FROM "W" WHERE ${time} GROUP BY time(1h), "entity_id" fill(none)) WHERE ${time} GROUP BY time(1h) fill(none)`
+    },
     'a week of strings from ten measurements': (r) => {
       const { domain, suffix } = r.choice(DOMAINS)
       return `SELECT "state" FROM /^${domain}\\..*_${suffix}$/ WHERE ${days(r, 7)}`

@@ -6,7 +6,7 @@ import { home } from './home.js'
 import type { Load, LoadScale } from './load.js'
 
 export const REAL_LOADS = {
-  fleet: { create: fleet, days: 1 },
+  fleet: { create: fleet, days: 2 },
   home: { create: home, days: 365 },
   devices: { create: devices, days: 0.5 },
   events: { create: events, days: 1 },

@@ -1,0 +1,116 @@
+/** Turns measurements into the table people read: the figure that is asked for beside the figure that was measured. */
+import type { BackfillResult } from '../measure-backfill.js'
+import type { BackupResult } from '../measure-backup.js'
+import type { ClusterResult } from '../measure-cluster.js'
+import type { DiskResult } from '../measure-disk.js'
+import type { GrowthResult } from '../measure-growth.js'
+import type { DamageResult, JoinResult } from '../measure-healing.js'
+import type { HistoryResult } from '../measure-history.js'
+import type { IdleResult } from '../measure-idle.js'
+import type { ImportResult } from '../measure-import.js'
+import type { IngestResult } from '../measure-ingest.js'
+import type { LoadResult } from '../measure-load.js'
+import type { PointResult, VisibleResult } from '../measure-points.js'
+import type { QueryResult } from '../measure-queries.js'
+import type { RestartResult } from '../measure-restart.js'
+import type { ShapeResult } from '../measure-shapes.js'
+import type { SlowReaderResult } from '../measure-slow-reader.js'
+import type { TrickleResult } from '../measure-trickle.js'
+import type { VersionResult } from '../measure-version.js'
+import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
+import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-rows.js'
+import { diskRows, growthRows, pointRows, restartRows, shapeRows, slowReaderRows, versionRows } from './server-rows.js'
+import { backfillRows, backupRows, importRows } from './transfer-rows.js'
+import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
+
+/** Every list holds the reference first and ours last; with one server it holds ours alone. */
+export type Measurements = {
+  ingest?: IngestResult[]
+  disk?: DiskResult[]
+  fresh?: QueryResult
+  recent?: QueryResult
+  repeated?: QueryResult
+  victoria?: VictoriaResult
+  loads?: LoadResult[]
+  history?: HistoryResult[]
+  trickle?: TrickleResult[]
+  smallMachine?: LoadResult
+  slowReader?: SlowReaderResult
+  growth?: GrowthResult[]
+  shapes?: ShapeResult[]
+  restart?: RestartResult[]
+  points?: PointResult[]
+  visible?: VisibleResult[]
+  version?: VersionResult
+  backup?: BackupResult
+  import?: ImportResult
+  backfill?: BackfillResult
+  cluster?: ClusterResult
+  joins?: JoinResult[]
+  damage?: DamageResult
+  idle?: IdleResult
+}
+
+export function renderReport(measured: Measurements): string {
+  const rows = [
+    ...ingestRows(measured.ingest),
+    ...pointRows(measured.points, measured.visible),
+    ...queryRows(measured.fresh, 'fresh'),
+    ...queryRows(measured.recent, 'recent'),
+    ...queryRows(measured.repeated, 'repeated'),
+    ...(measured.loads ?? []).flatMap(loadRows),
+    ...historyRows(measured.history),
+    ...trickleRows(measured.trickle),
+    ...smallMachineRows(measured.smallMachine),
+    ...slowReaderRows(measured.slowReader),
+    ...growthRows(measured.growth),
+    ...shapeRows(measured.shapes),
+    ...diskRows(measured.disk),
+    ...restartRows(measured.restart),
+    ...versionRows(measured.version),
+    ...backupRows(measured.backup),
+    ...importRows(measured.import),
+    ...backfillRows(measured.backfill),
+    ...clusterRows(measured.cluster),
+    ...healingRows(measured.joins ?? [], measured.damage),
+    ...idleRows(measured.idle),
+    ...victoriaRows(measured.victoria),
+  ]
+  const cells = rows.map(({ what, reference, ours, ratio, asked }) => [
+    what,
+    reference,
+    ours,
+    ratio === undefined ? '' : `${ratio.toFixed(2)}x`,
+    asked?.text ?? '',
+    asked === undefined ? '' : asked.isMet ? 'yes' : 'NO',
+  ])
+  return markdownTable([['what', 'influxd', 'ours', 'ratio', 'asked for', 'met'], ...cells])
+}
+
+/** What must never happen in a benchmark run: answers that differ, panels without rows, points that are missing. */
+export function listFailures(measured: Measurements): string[] {
+  const families = [measured.fresh, measured.recent, measured.repeated].flatMap((queries) => queries?.families ?? [])
+  const panels = [...(measured.loads ?? []), measured.smallMachine].flatMap((load) => [
+    ...(load?.recent ?? []),
+    ...(load?.fresh ?? []),
+  ])
+  return [
+    ...panels
+      .filter(({ hasRows }) => !hasRows)
+      .map(({ family, example }) => `${family}: no query had rows\n    ${example}`),
+    ...[...families, ...panels].flatMap(({ family, differences }) =>
+      differences.map((difference) => `${family}: the answers differ\n    ${difference}`),
+    ),
+    ...(measured.visible ?? [])
+      .filter(({ visible, written }) => visible < written)
+      .map(({ server, visible, written }) => `${server}: ${written - visible} points were not visible after their 204`),
+  ]
+}
+
+function markdownTable(rows: string[][]): string {
+  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)))
+  const line = (row: string[]) =>
+    `| ${row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]!) : cell.padStart(widths[i]!))).join(' | ')} |`
+  const rule = `|${widths.map((width, i) => (i === 0 ? `:${'-'.repeat(width + 1)}` : `${'-'.repeat(width + 1)}:`)).join('|')}|`
+  return [line(rows[0]!), rule, ...rows.slice(1).map(line)].join('\n')
+}
