@@ -168,17 +168,19 @@ export class EngineState {
     if (runtime.fieldTypes.dormantCount > 0) wakeTypes(runtime.fieldTypes, policy.name, batch, checked.shardGroups)
     const { seriesIndex, origins, warnings } = runtime
     for (const part of batch.measurements) {
-      const { measurement, rowCount } = part
-      let createdCount = 0
-      for (let row = 0; row < rowCount; row++) {
-        if (seriesIndex.has(part.series[row])) continue
-        seriesIndex.add(part.series[row])
-        createdCount++
+      const { measurement, series } = part
+      const atMs = this.options.monotonicMs()
+      const countBefore = seriesIndex.count
+      let row = 0
+      for (const { client: writer, rowCount } of part.writers ?? [{ client, rowCount: part.rowCount }]) {
+        const { count } = seriesIndex
+        for (const end = row + rowCount; row < end; row++) seriesIndex.add(series[row])
+        if (writer !== null)
+          origins.add({ measurement, client: writer, rowCount, createdCount: seriesIndex.count - count, atMs })
       }
       const rows = this.hasStamps ? withStamp(part, timeNs) : part
       this.storage.append(runtime.name, retentionPolicy, rows, sequence)
-      const atMs = this.options.monotonicMs()
-      if (client !== null) origins.add({ measurement, client, rowCount, createdCount, atMs })
+      const createdCount = seriesIndex.count - countBefore
       if (createdCount === 0) continue
       for (const { text, fields } of warnings.afterGrowth(measurement, createdCount, atMs)) {
         this.options.log.warn(text, fields)

@@ -16,8 +16,10 @@ export class HttpConnection {
   #failure: Error | undefined
   #reader: AnswerReader | undefined
 
-  static async open(port: number): Promise<HttpConnection> {
-    const socket = connect({ port, host: '127.0.0.1', noDelay: true })
+  /** Linux has all of 127.0.0.0/8 on the loopback interface, so the server sees another address for each `client`. */
+  static async open(port: number, client = 0): Promise<HttpConnection> {
+    const localAddress = `127.0.${Math.floor(client / 250)}.${1 + (client % 250)}`
+    const socket = connect({ port, host: '127.0.0.1', localAddress, noDelay: true })
     await new Promise<void>((resolve, reject) => socket.once('connect', resolve).once('error', reject))
     return new HttpConnection(socket)
   }

@@ -35,7 +35,7 @@ process.once('message', (job: LoadJob) => {
 async function load(job: LoadJob): Promise<LoadOutcome> {
   const file = openSync(job.path, 'r')
   const connections = await Promise.all(
-    Array.from({ length: job.connectionCount }, (_, i) => HttpConnection.open(job.ports[i % job.ports.length]!)),
+    Array.from({ length: job.connectionCount }, (_, i) => HttpConnection.open(job.ports[i % job.ports.length]!, i)),
   )
   const latenciesMs: number[] = []
   let next = 0

@@ -1,7 +1,12 @@
 /** The state that all lines of one body share, in the fast parser and in the exact one. */
 
 import { splitInteger } from '../domain/columns/halves-of.js'
-import { type ColumnBuilder, type MeasurementBuilder, PointBatchBuilder } from '../domain/points/point-batch-builder.js'
+import {
+  type ColumnBuilder,
+  type MeasurementBuilder,
+  type NewField,
+  PointBatchBuilder,
+} from '../domain/points/point-batch-builder.js'
 import { floorToInterval } from '../domain/time-range.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { NEWLINE } from './bytes.js'
@@ -19,6 +24,7 @@ export class LineContext {
   readonly batch = new PointBatchBuilder()
   readonly nanosecondsPerUnit: bigint
   #nowNs: bigint
+  #buildersOfPart: MeasurementBuilder[] | null = null
   #defaultTimestamp: Int32Array | null = null
   /** Those of the last line that the fast parser has read. The exact parser may replace them, so it sets `builder` to null. */
   builder: MeasurementBuilder | null = null
@@ -49,8 +55,19 @@ export class LineContext {
     return this.#defaultTimestamp
   }
 
-  setNow(nowNs: bigint): void {
+  /** Returns a list, which gets the builders of the following lines. A builder may be in it several times. */
+  beginPart(nowNs: bigint): readonly MeasurementBuilder[] {
     this.#nowNs = nowNs
     this.#defaultTimestamp = null
+    this.builder = null
+    this.#buildersOfPart = []
+    return this.#buildersOfPart
+  }
+
+  /** As `PointBatchBuilder.builderFor`. */
+  builderFor(measurement: string, rowCountHint: number, fields: readonly NewField[]): MeasurementBuilder | null {
+    const builder = this.batch.builderFor(measurement, rowCountHint, fields)
+    if (builder !== null) this.#buildersOfPart?.push(builder)
+    return builder
   }
 }

@@ -7,11 +7,11 @@
  */
 
 import type { ParsedPoints, PointParser } from '../domain/points/parsed-points.js'
-import type { PointBatch } from '../domain/points/point-batch.js'
+import type { MeasurementBuilder } from '../domain/points/point-batch-builder.js'
 import { PointDrops } from '../domain/points/point-drops.js'
 import { NANOSECONDS_PER, type Precision } from '../domain/points/precision.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
-import { HASH, NEWLINE, skipBlanks } from './bytes.js'
+import { HASH, skipBlanks } from './bytes.js'
 import { decodeBytes } from './decode-bytes.js'
 import { LineContext } from './line-context.js'
 import { parseKnownLine } from './parse-known-line.js'
@@ -57,16 +57,14 @@ export class LineProtocolParser implements PointParser {
   }
 
   /**
-   * Parses the next `byteCount` bytes, whose lines without a timestamp get `nowNs`. Returns the number of rows. Returns -1 when a line
-   * is refused, or goes on behind these bytes.
+   * Parses the next `byteCount` bytes, whose lines without a timestamp get `nowNs`. Returns the builders that have got their rows. Returns
+   * null when a line is refused, or goes on behind these bytes.
    */
-  parsePart(byteCount: number, nowNs: bigint): number {
+  parsePart(byteCount: number, nowNs: bigint): readonly MeasurementBuilder[] | null {
     const end = this.#pos + byteCount
-    const { batch } = this.#context
-    const { rowCount } = batch
-    this.#context.setNow(nowNs)
+    const builders = this.#context.beginPart(nowNs)
     this.parseSlice(byteCount)
-    return this.#pos === end && this.#faultyCount + this.#drops.count === 0 ? batch.rowCount - rowCount : -1
+    return this.#pos === end && this.#faultyCount + this.#drops.count === 0 ? builders : null
   }
 
   /** Call it once, at the end of the body. */
@@ -110,29 +108,6 @@ export class LineProtocolParser implements PointParser {
     this.#errorText += text.length
     this.#errors.push(text)
   }
-}
-
-/** Parses several bodies into one batch, and counts the rows of each. Null when any line is refused. */
-export function parseBodies(
-  parts: readonly { readonly body: Uint8Array; readonly nowNs: bigint }[],
-  table: MemorySeriesTable,
-  precision: Precision,
-): { readonly batch: PointBatch; readonly rowCounts: readonly number[] } | null {
-  const joined = Buffer.allocUnsafe(parts.reduce((sum, { body }) => sum + body.length + 1, 0))
-  let end = 0
-  for (const { body } of parts) {
-    joined.set(body, end)
-    end += body.length
-    joined[end++] = NEWLINE
-  }
-  const parser = new LineProtocolParser(joined, { table, precision, nowNs: 0n })
-  const rowCounts: number[] = []
-  for (const { body, nowNs } of parts) {
-    const rowCount = parser.parsePart(body.length + 1, nowNs)
-    if (rowCount < 0) return null
-    rowCounts.push(rowCount)
-  }
-  return { batch: parser.finish().batch, rowCounts }
 }
 
 /** Parses a whole body at once. */

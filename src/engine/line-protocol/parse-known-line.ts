@@ -81,7 +81,7 @@ function openRow(context: LineContext, measurement: string, start: number): Meas
   const rowCountMax = (context.body.length - start) / (FIELD_BYTES_MIN * shape.fieldCount)
   const rowCountHint = Math.ceil(Math.min(ROW_COUNT_SLACK * shape.lastRowCount, rowCountMax))
   context.shape = shape
-  context.builder = context.batch.builderFor(measurement, rowCountHint, NO_FIELDS)
+  context.builder = context.builderFor(measurement, rowCountHint, NO_FIELDS)
   return context.builder
 }
 

@@ -55,7 +55,7 @@ export function parseLine(context: LineContext, drops: PointDrops, start: number
     drops.add('field', `key contains invalid unicode: "${invalid.name}"`)
     return
   }
-  const builder = batch.builderFor(measurement, 0, storable)
+  const builder = context.builderFor(measurement, 0, storable)
   if (builder === null) throw new LineFault(`too many fields: more than ${batch.columnCountMax} in one request`)
   for (const field of storable) {
     setField(builder, body, field)

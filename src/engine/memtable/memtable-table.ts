@@ -140,9 +140,7 @@ export class MemtableTable {
     const at = chunk.rowCount
     chunk.series.set(batch.series.subarray(from, from + count), at)
     chunk.timestamps.set(batch.timestamps.subarray(from, from + count), at)
-    const isGiven = new Uint8Array(this.fields.length)
     for (let i = 0; i < fieldAt.length; i++) {
-      isGiven[fieldAt[i]] = 1
       let column = chunk.columns[fieldAt[i]]
       if (column === undefined) {
         column = this.#makeColumn(batch.fields[i].type, chunk.capacity, at)
@@ -150,7 +148,10 @@ export class MemtableTable {
       }
       chunk.columns[fieldAt[i]] = this.#copyValues(column, chunk.capacity, at, batch.fields[i], from, count)
     }
+    if (fieldAt.length === this.fields.length) return
     // Fields that the batch does not have get null in these rows.
+    const isGiven = new Uint8Array(this.fields.length)
+    for (const index of fieldAt) isGiven[index] = 1
     for (let i = 0; i < chunk.columns.length; i++) {
       const column = chunk.columns[i]
       if (column === undefined || isGiven[i] === 1) continue
@@ -169,10 +170,13 @@ export class MemtableTable {
   #copyValues(column: Column, capacity: number, at: number, field: FieldColumn, from: number, count: number): Column {
     if (column.type === 'string') {
       const source = field.values as string[]
+      const target = column.values
+      let length = 0
       for (let i = from; i < from + count; i++) {
-        column.values.push(source[i])
-        this.byteCount += 2 * source[i].length
+        target.push(source[i])
+        length += source[i].length
       }
+      this.byteCount += 2 * length
     } else {
       const target = column.values as Float64Array
       target.set((field.values as Float64Array).subarray(from, from + count), at)

@@ -50,8 +50,23 @@ export function checkBatch(types: FieldTypes, policy: WritePolicy, batch: PointB
   )
 }
 
-/** Null when the rows have to be checked one by one. Otherwise each of them would also pass in a batch of its own. */
-export function checkPlainBatch(
+/** Null unless all rows pass, and each of them would also pass in a batch of its own. */
+export function checkWholeBatch(
+  types: FieldTypes,
+  policy: WritePolicy,
+  batch: PointBatch,
+  nowNs: bigint,
+): CheckedBatch | null {
+  const { oldestNs } = boundsOf(policy, nowNs)
+  const isOld = ({ timestamps, rowCount }: MeasurementBatch) =>
+    oldestNs !== null && timeBoundsOf(timestamps, rowCount).minNs < oldestNs
+  if (batch.measurements.some(isOld)) return null
+  const checked = checkBatch(types, policy, batch, nowNs)
+  return checked.batch === batch ? checked : null
+}
+
+/** Null when the rows have to be checked one by one. */
+function checkPlainBatch(
   types: FieldTypes,
   policy: WritePolicy,
   batch: PointBatch,

@@ -31,6 +31,7 @@ import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch
 import type { TimeRange } from '../domain/time-range.js'
 import { ByteReader } from './byte-reader.js'
 import { ByteWriter } from './byte-writer.js'
+import { numberSeries } from './number-series.js'
 import { packedWidth, readPacked, writePacked } from './packed-integers.js'
 
 const VERSION = 2
@@ -293,7 +294,7 @@ function readDelete(reader: ByteReader, keys: SeriesKeys): Omit<DeleteRecord, 'd
 
 function writeMeasurement(writer: ByteWriter, batch: MeasurementBatch, series: SeriesKeys): void {
   assert(batch.rowCount > 0, 'a measurement in a record has rows')
-  const { keys, indexHalves } = localSeries(batch)
+  const { keys, indexHalves } = numberSeries(batch)
   writer.text(batch.measurement)
   writer.u32(batch.rowCount)
   writer.u32(keys.length)
@@ -306,24 +307,6 @@ function writeMeasurement(writer: ByteWriter, batch: MeasurementBatch, series: S
   writeIntegers(writer, halvesOf(batch.timestamps), batch.rowCount)
   writer.u32(batch.fields.length)
   for (const field of batch.fields) writeField(writer, field, batch.rowCount)
-}
-
-/** The distinct ordinals of a batch in order of appearance, and each row's index among them. */
-function localSeries(batch: MeasurementBatch): { keys: number[]; indexHalves: Int32Array } {
-  const indexOf = new Map<number, number>()
-  const keys: number[] = []
-  const indexHalves = new Int32Array(2 * batch.rowCount)
-  for (let i = 0; i < batch.rowCount; i++) {
-    const ordinal = batch.series[i]
-    let index = indexOf.get(ordinal)
-    if (index === undefined) {
-      index = keys.length
-      indexOf.set(ordinal, index)
-      keys.push(ordinal)
-    }
-    indexHalves[2 * i] = index
-  }
-  return { keys, indexHalves }
 }
 
 function writeField(writer: ByteWriter, field: FieldColumn, rowCount: number): void {

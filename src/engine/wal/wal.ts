@@ -45,6 +45,8 @@ const PERIODIC_SYNC_MS = 1000
  * caller.
  */
 const BATCH_BYTES_MAX = 8 * 2 ** 20
+/** Parsing so many bytes of records takes about as long as a fast fsync. */
+const PROMPT_BYTES_MIN = 2 ** 14
 /** How much is read from LevelDB at once. */
 const READ_BYTES = 2 ** 20
 const PROBE_KEY = new Uint8Array([0])
@@ -472,8 +474,8 @@ export class Wal {
   async #writePending(): Promise<void> {
     while (this.#pending.length > 0) {
       // Lets the event loop read its sockets, so that more writes join the group. Otherwise the first of 64 writers
-      // would sync alone.
-      await new Promise((resolve) => setImmediate(resolve))
+      // would sync alone. Large records start at once, so that the disk works while the next requests are parsed.
+      if (this.#pendingByteCount < PROMPT_BYTES_MIN) await new Promise((resolve) => setImmediate(resolve))
       const group = this.#takeGroup()
       const isSynced = this.#options.durability === 'every_write'
       const last = group[group.length - 1].sequence

@@ -1,11 +1,11 @@
 /**
- * Joins small writes of one client that arrive in the same turn of the event loop. They are then parsed, checked, logged and stored
+ * Joins small writes to one database that arrive in the same turn of the event loop. They are then parsed, checked, logged and stored
  * as one batch; for a single point, these steps cost as much as for dozens. Each write gets the answer that it would get alone: when
  * anything is wrong with one of them, each goes the usual way.
  */
 
 import type { WriteOutcome, WriteRequest } from '../engine.js'
-import { parseBodies } from '../line-protocol/line-protocol-parser.js'
+import { parseBodies } from '../line-protocol/parse-bodies.js'
 import { findPolicy, storeIfPlain, type WritePath } from './store-points.js'
 import { findDatabase, writePoints } from './write-points.js'
 
@@ -21,8 +21,8 @@ interface WaitingWrite {
 
 export class SmallWrites {
   readonly #path: WritePath
-  /** By client. The writes of a group have the same target. */
-  readonly #groups = new Map<string | undefined, WaitingWrite[]>()
+  /** By database. The writes of a group have the same target. */
+  readonly #groups = new Map<string, WaitingWrite[]>()
   #waitingBytes = 0
   #runningCount = 0
 
@@ -32,16 +32,16 @@ export class SmallWrites {
 
   /** As `writePoints`. A write waits for others only while the WAL is busy anyway. */
   write(request: WriteRequest): Promise<WriteOutcome> {
-    const { body, format, client } = request
+    const { body, format, database } = request
     const isSmall = format === 'line-protocol' && body.length <= BODY_BYTES_MAX
-    const first = this.#groups.get(client)?.[0].request ?? request
+    const first = this.#groups.get(database)?.[0].request ?? request
     if (!isSmall || !haveSameTarget(first, request) || this.#waitingBytes > WAITING_BYTES_MAX) this.#startAll()
     if (!isSmall || (this.#runningCount === 0 && this.#groups.size === 0)) return this.#writeAlone(request)
     if (this.#groups.size === 0) setImmediate(() => this.#startAll())
     this.#waitingBytes += body.length
     return new Promise((resolve, reject) => {
-      const group = this.#groups.get(client)
-      if (group === undefined) this.#groups.set(client, [{ request, resolve, reject }])
+      const group = this.#groups.get(database)
+      if (group === undefined) this.#groups.set(database, [{ request, resolve, reject }])
       else group.push({ request, resolve, reject })
     })
   }
@@ -80,7 +80,7 @@ export class SmallWrites {
 }
 
 function haveSameTarget(a: WriteRequest, b: WriteRequest): boolean {
-  return a.database === b.database && a.retentionPolicy === b.retentionPolicy && a.precision === b.precision
+  return a.retentionPolicy === b.retentionPolicy && a.precision === b.precision
 }
 
 /** Returns how many rows each request had. Null: nothing was stored, because some point needs a closer look. */

@@ -17,7 +17,7 @@ import {
   type CheckedBatch,
   type ClaimLookup,
   checkBatch,
-  checkPlainBatch,
+  checkWholeBatch,
   type WritePolicy,
 } from '../metadata/check-batch.js'
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
@@ -155,7 +155,7 @@ export async function storeIfPlain(
 ): Promise<boolean> {
   const policy = currentPolicy(path, runtime, order.retentionPolicy)
   if (runtime.limits.check(batch).batch !== batch) return false
-  const checked = checkPlainBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), batch, order.nowNs)
+  const checked = checkWholeBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), batch, order.nowNs)
   if (checked === null || (path.proofs !== null && checked.newTypes.length > 0)) return false
   await runtime.holds.changes.during(() => storeChecked(path, runtime, policy, checked, order))
   return true

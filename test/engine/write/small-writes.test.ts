@@ -53,6 +53,22 @@ test('writes at the same time are stored as one batch, each with its own time', 
   expect(await db.ask('SELECT v FROM m')).toEqual([`m | time=${TEST_NOW_NS} v=1`, `m | time=${TEST_NOW_NS + 1n} v=2`])
 })
 
+test('writes of several clients and weeks are stored as one batch, and each client is counted for its own series', async () => {
+  const sizes: number[] = []
+  const db = await open()
+  db.engine.onStored(({ rowCount }) => sizes.push(rowCount))
+  await writeAtOnce(db, [
+    requestOf('m,t=a v=1 1\nm,t=b v=1', 0, { client: 'one' }),
+    requestOf('n v=1\nm,t=a v=2\nm,t=c v=2\nm,t=c v=2 1', 1, { client: 'two' }),
+  ])
+  expect(sizes).toEqual([1, 6])
+  const { origins } = db.engine.observe.inspection.cardinality().find(({ measurement }) => measurement === 'm')!
+  expect(origins.writers).toEqual([
+    { client: 'one', rowCount: 2, createdCount: 2 },
+    { client: 'two', rowCount: 3, createdCount: 1 },
+  ])
+})
+
 test('a point that is too old is not saved by a young one of another write', async () => {
   const db = await open()
   const aged = (minutes: bigint) =>

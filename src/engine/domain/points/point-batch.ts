@@ -29,6 +29,13 @@ export interface MeasurementBatch {
   /** Nanoseconds, at least `rowCount` long. */
   readonly timestamps: BigInt64Array
   readonly fields: readonly FieldColumn[]
+  /** When the writes of several clients were joined: who wrote the first rows, who the next ones, and so on. */
+  readonly writers?: readonly WrittenRows[]
+}
+
+export interface WrittenRows {
+  readonly client: string
+  readonly rowCount: number
 }
 
 export interface PointBatch {

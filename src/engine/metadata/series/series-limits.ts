@@ -81,7 +81,8 @@ export class SeriesLimits {
    * a pause after the index has got them.
    */
   reserve({ measurements }: PointBatch): () => void {
-    const series = measurements.flatMap((part) => this.#newSeriesOf(part))
+    const series: number[] = []
+    for (const part of measurements) this.#newSeriesOf(part, series)
     if (series.length === 0) return () => {}
     const names = measurements.map(({ measurement }) => measurement).filter((name) => this.#isNewMeasurement(name))
     for (const ordinal of series) this.#reservedSeries.add(ordinal)
@@ -92,10 +93,9 @@ export class SeriesLimits {
     }
   }
 
-  /** One entry for each row whose series is not in the index. */
-  #newSeriesOf({ series, rowCount }: MeasurementBatch): number[] {
+  /** Adds one entry to `found` for each row whose series is not in the index. */
+  #newSeriesOf({ series, rowCount }: MeasurementBatch, found: number[] = []): number[] {
     const index = this.#index
-    const found: number[] = []
     for (let row = 0; row < rowCount; row++) if (!index.has(series[row])) found.push(series[row])
     return found
   }

@@ -91,7 +91,13 @@ function openWriter({ writers }: Origin, client: string): { rowCount: number; cr
   const existing = writers.get(client)
   if (existing !== undefined) return existing
   if (writers.size === WRITER_COUNT_MAX) {
-    const [[least]] = [...writers].sort(([, a], [, b]) => byCounts(a, b))
+    let least = ''
+    let leastCounts: Counts | null = null
+    for (const [name, counts] of writers) {
+      if (leastCounts !== null && byCounts(counts, leastCounts) >= 0) continue
+      least = name
+      leastCounts = counts
+    }
     writers.delete(least)
   }
   const writer = { rowCount: 0, createdCount: 0 }
