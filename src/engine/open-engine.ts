@@ -246,6 +246,7 @@ class LocalEngine implements Engine, WritePath {
       housekeeping: this.#housekeeping,
       rows: this.#rows,
       lateRows: this.#lateWrites.counts,
+      sql: this.sql.counts,
       statistics: this.#statistics,
     })
     this.backups = new BackupNotes({

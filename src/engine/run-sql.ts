@@ -36,6 +36,8 @@ interface Admitted {
 }
 
 export class SqlRunner implements SqlEngine {
+  /** Of runs since the start. Errors include those before admission. */
+  readonly counts = { statementCount: 0, errorCount: 0 }
   readonly #parts: SqlParts
   #macros: Promise<void> | null = null
 
@@ -78,8 +80,13 @@ export class SqlRunner implements SqlEngine {
   }
 
   async run(request: SqlRequest): Promise<SqlResult> {
-    const admitted = await this.#admit(request, { hasRead: true })
-    const running = new RunningStatement(admitted)
+    const countError = (): void => void this.counts.errorCount++
+    this.counts.statementCount++
+    const admitted = await this.#admit(request, { hasRead: true }).catch((error) => {
+      countError()
+      throw error
+    })
+    const running = new RunningStatement(admitted, countError)
     await running.start(async (relations) => {
       const statement = await this.#compile(admitted, relations)
       return await openRows(this.#parts.duckdb, statement, admitted.query.ending)
@@ -98,10 +105,14 @@ export class SqlRunner implements SqlEngine {
         request.authorizer?.checkLogin()
         for (const use of facts.tables) requirePolicy(catalog, request, use)
       }
-      const printText = (): string => request.text.trim()
+      const printText = (): string => printSql(request)
       const demands = { printText, checkPrivileges, hasRead, hasChange: false, hasCopy: false, needsRows: true }
       return { request, listing, facts, query: await admitQuery(demands, request, this.#parts) }
     } catch (error) {
+      // Too many queries run. Unlike other limits, this one passes.
+      if (error instanceof HyperbyteError && error.code === 'limit-exceeded' && error.cause === undefined) {
+        throw new SqlError('unavailable', '53400', error.message)
+      }
       throw toSqlError(duckdb.explain(error))
     }
   }
@@ -160,10 +171,14 @@ class RunningStatement implements SqlResult {
   #ended: Promise<void> | null = null
   #isClosed = false
 
-  constructor(admitted: Admitted) {
+  constructor(admitted: Admitted, onError: () => void) {
     this.#admitted = admitted
     this.warnings = admitted.query.warnings
-    this.#record = admitted.query.measure(() => admitted.request.text.trim())
+    const record = admitted.query.measure(() => printSql(admitted.request))
+    this.#record = (isFailed) => {
+      record(isFailed)
+      if (isFailed) onError()
+    }
   }
 
   async start(open: (relations: OpenRelation[]) => Promise<StatementRows>): Promise<void> {
@@ -234,6 +249,11 @@ async function explain(
     )
     return node === undefined ? null : positionOf(request.text, node)
   })
+}
+
+/** For the lists of queries, which have both languages. */
+function printSql({ text }: SqlRequest): string {
+  return `/* SQL */ ${text.trim().replace(/\s+/g, ' ')}`
 }
 
 function highestParameter({ parameters }: StatementFacts): number {

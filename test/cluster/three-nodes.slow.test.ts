@@ -27,6 +27,11 @@ test('three nodes share databases and points, and one that was killed gets what 
 
   await cluster.startNode(1)
   for (const node of [1, 2, 3]) await cluster.waitForCount(node, 21)
+  for (const node of [1, 2, 3]) {
+    const body = 'SELECT host, sum(v) FROM m GROUP BY host ORDER BY host'
+    const answer = await fetch(`${cluster.urlOf(node)}/sql?db=db&consistency=quorum`, { method: 'POST', body })
+    expect(await answer.text()).toContain('"values":[["a",1],["b",209],["c",21]]')
+  }
   const { stdout } = await runBin(['debug', 'status', '--host', cluster.urlOf(2)])
   for (const node of [1, 2, 3]) expect(stdout).toMatch(new RegExp(`^ *${node} +127\\.0\\.0\\.1:\\d+ +active`, 'm'))
 

@@ -31,6 +31,8 @@ export interface DuckdbOptions {
   /** Limits the data in `tempDir`, where DuckDB puts what does not fit into memory. Absent = DuckDB's own limit. */
   readonly tempBytesMax?: number
   readonly threads: number
+  /** A user's statement may hit a bug of DuckDB. By default, all later statements would fail too. */
+  readonly runsUserSql?: boolean
 }
 
 const INTERRUPT_INTERVAL_MS = 50
@@ -335,7 +337,10 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     'SET enable_external_access = false',
     'SET lock_configuration = true',
   ]
-  const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', { threads: String(options.threads) })
+  const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', {
+    threads: String(options.threads),
+    disable_database_invalidation: String(options.runsUserSql === true),
+  })
   try {
     const connection = await instance.connect()
     try {

@@ -43,7 +43,7 @@ export async function openDuckdbs(settings: DuckdbSettings, onOpened: (duckdb: D
   }
   const tempBytesMax = await queryTempBytes(dataDir)
   const threads = Math.min(duckdbThreads, Math.ceil(memoryBytesMax / QUERY_THREAD_BYTES_MIN))
-  const duckdb = await open(SPILL_FOLDERS.queries, { memoryBytesMax, tempBytesMax, threads })
+  const duckdb = await open(SPILL_FOLDERS.queries, { memoryBytesMax, tempBytesMax, threads, runsUserSql: true })
   const writerBytesMax = writerThreads * Math.min(memoryBytesMax, WRITER_MEMORY_BYTES_PER_THREAD)
   const writer = await open(SPILL_FOLDERS.writer, { memoryBytesMax: writerBytesMax, threads: writerThreads })
   if (memoryBytesMax >= WRITER_MEMORY_BYTES_PER_THREAD) return { duckdb, writer, spare: duckdb }

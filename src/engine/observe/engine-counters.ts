@@ -6,6 +6,7 @@
 import type { CounterRow } from '../domain/counter-row.js'
 import type { EngineState } from '../engine-state.js'
 import type { LateWrites } from '../replica/late-writes.js'
+import type { SqlRunner } from '../run-sql.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { Housekeeping } from '../upkeep/housekeeping.js'
 
@@ -17,6 +18,7 @@ export interface CountingParts {
   /** Rows of all writes since the start. */
   readonly rows: { readonly writtenCount: number; readonly rejectedCount: number }
   readonly lateRows: LateWrites['counts']
+  readonly sql: SqlRunner['counts']
 }
 
 interface EngineCounterRow extends CounterRow {
@@ -37,6 +39,20 @@ export const ENGINE_COUNTERS = {
     metric: 'rows_rejected_total',
     text: 'Rows refused: type conflicts, retention, limits.',
     read: ({ rows }) => rows.rejectedCount,
+  },
+  sqlStatementCount: {
+    kind: 'counter',
+    unit: 'statements',
+    metric: 'sql_statements_total',
+    text: 'SQL statements begun, from all listeners.',
+    read: ({ sql }) => sql.statementCount,
+  },
+  sqlErrorCount: {
+    kind: 'counter',
+    unit: 'statements',
+    metric: 'sql_errors_total',
+    text: 'SQL statements that were refused, failed or were killed.',
+    read: ({ sql }) => sql.errorCount,
   },
   lateKeptRowCount: {
     kind: 'counter',

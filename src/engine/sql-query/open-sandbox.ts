@@ -8,7 +8,13 @@ import { toSqlError } from './sql-errors.js'
 const MEMORY_BYTES_MAX = 128 * 2 ** 20
 
 export async function openSandbox(setup: readonly string[]): Promise<SqlSandbox> {
-  const duckdb = await Duckdb.open({ dataDir: null, tempDir: '', memoryBytesMax: MEMORY_BYTES_MAX, threads: 1 })
+  const duckdb = await Duckdb.open({
+    dataDir: null,
+    tempDir: '',
+    memoryBytesMax: MEMORY_BYTES_MAX,
+    threads: 1,
+    runsUserSql: true,
+  })
   const fail = (error: unknown): never => {
     throw toSqlError(duckdb.explain(error))
   }

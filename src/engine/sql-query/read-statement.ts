@@ -41,6 +41,8 @@ export interface StatementFacts {
 /** PostgreSQL's limit. */
 const PARAMETER_COUNT_MAX = 65_535
 const TABLE_COUNT_MAX = 256
+/** DuckDB's time to plan an expression grows with the cube of its depth. */
+const EXPRESSION_DEPTH_MAX = 256
 
 const QUERY_NODES = new Set(['SELECT_NODE', 'SET_OPERATION_NODE', 'RECURSIVE_CTE_NODE'])
 const TABLE_REFS = new Set([
@@ -69,7 +71,7 @@ export function readStatement(
   isRelation: (call: Expression) => boolean = () => false,
 ): StatementFacts {
   const walk = new TreeWalk(text, isRelation)
-  walk.visit(root, [])
+  walk.visit(root, [], 0)
   const { tables, columnRefs, words, parameters } = walk
   if (tables.length > TABLE_COUNT_MAX) {
     throw new SqlError('invalid', '54000', `the statement reads more than ${TABLE_COUNT_MAX} tables`)
@@ -103,12 +105,13 @@ class TreeWalk {
     this.#isRelation = isRelation
   }
 
-  visit(value: unknown, scope: Scope): void {
+  /** `depth` counts the expressions around `value`. */
+  visit(value: unknown, scope: Scope, depth: number): void {
     if (typeof value === 'string') this.words.add(foldCase(value))
     if (typeof value !== 'object' || value === null) return
     const node = value as SyntaxNode
     if (QUERY_NODES.has(node.type)) {
-      this.#visitQuery(node, scope)
+      this.#visitQuery(node, scope, depth)
       return
     }
     if ('class' in node) this.#readExpression(node as Expression)
@@ -116,16 +119,19 @@ class TreeWalk {
       if (TABLE_REFS.has(node.type)) this.#readTable(node, scope)
       else if (!OTHER_NODES.test(node.type)) throw this.#unsupported(node, node.type)
     }
-    for (const child of Object.values(node)) this.visit(child, scope)
+    if (depth > EXPRESSION_DEPTH_MAX) {
+      throw new SqlError('invalid', '54001', `an expression is nested more than ${EXPRESSION_DEPTH_MAX} deep`)
+    }
+    for (const child of Object.values(node)) this.visit(child, scope, 'class' in node ? depth + 1 : depth)
   }
 
-  #visitQuery({ cte_map: ctes, ...node }: QueryNode, outer: Scope): void {
+  #visitQuery({ cte_map: ctes, ...node }: QueryNode, outer: Scope, depth: number): void {
     const scope = [...outer]
     for (const { key, value } of ctes?.map ?? []) {
       if (RESERVED_NAME.test(foldCase(key))) {
         throw new SqlError('invalid', '42939', `the name "${key}" is reserved: choose another name in WITH`)
       }
-      this.visit(value, scope)
+      this.visit(value, scope, depth)
       scope.push(foldCase(key))
     }
     const { from_table: from, where_clause: where } = node
@@ -135,7 +141,7 @@ class TreeWalk {
     }
     for (const [key, child] of Object.entries(node)) {
       const isRecursive = key === 'right' && node.cte_name !== undefined
-      this.visit(child, isRecursive ? [...scope, foldCase(node.cte_name ?? '')] : scope)
+      this.visit(child, isRecursive ? [...scope, foldCase(node.cte_name ?? '')] : scope, depth)
     }
   }
 

@@ -81,6 +81,11 @@ export async function openRelation(
 }
 
 function seriesIn(memtables: readonly MemtableSource[], wanted: Uint32Array | null): number[] {
-  if (wanted === null) return [...new Set(memtables.flatMap(({ rows }) => rows.series()))]
-  return [...wanted].filter((series) => memtables.some(({ rows }) => rows.newestRowOf(series) >= 0))
+  const isIn = (series: number, some: readonly MemtableSource[]): boolean =>
+    some.some(({ rows }) => rows.newestRowOf(series) >= 0)
+  if (wanted !== null) return [...wanted].filter((series) => isIn(series, memtables))
+  return memtables.flatMap(({ rows }, i) => {
+    const earlier = memtables.slice(0, i)
+    return rows.series().filter((series) => !isIn(series, earlier))
+  })
 }
