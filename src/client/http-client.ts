@@ -19,6 +19,7 @@ import { codeOf, isNotConnected, translateFailure } from './connection-failure.j
 import { NODE_HEADER, NodePin, type PinnedRequest } from './node-pin.js'
 import type { QueryAnswer } from './query-answer.js'
 import type { Exchanged, RequestTrace } from './request-trace.js'
+import { translateSqlAnswer } from './sql-failure.js'
 import type { ColumnWriteCall, ReadCall, Target } from './target.js'
 import { isFromTlsPort, kindOfStatementError, translateAnswer } from './translate-answer.js'
 
@@ -50,6 +51,8 @@ export type Credentials =
 
 export interface QueryCall {
   readonly text: string
+  /** The text is one statement of SQL, and `paramsJson` is an array. */
+  readonly isSql?: boolean
   readonly database: string
   readonly retentionPolicy: string
   /** Unit of times in the answer; '' = text in RFC 3339. */
@@ -372,7 +375,7 @@ export class HttpClient implements Target {
   }
 
   async #query(
-    { text, database, retentionPolicy, epoch, paramsJson, isPretty, chunkRowCount = 0, signal }: QueryCall,
+    { text, isSql, database, retentionPolicy, epoch, paramsJson, isPretty, chunkRowCount = 0, signal }: QueryCall,
     isChunked: boolean,
   ): Promise<Answer> {
     const search = new URLSearchParams(this.#consistency)
@@ -384,16 +387,19 @@ export class HttpClient implements Target {
     if (isPretty) search.set('pretty', 'true')
     const form = new URLSearchParams({ q: text })
     if (paramsJson !== '') form.set('params', paramsJson)
+    const path = isSql === true ? '/sql' : '/query'
     const answer = await this.#call({
       method: 'POST',
-      path: '/query',
+      path,
       search,
       headers: { 'content-type': 'application/x-www-form-urlencoded', accept: 'application/json' },
       body: form.toString(),
       ...(signal && { signal }),
     })
     if (answer.statusCode === 200) return answer
-    throw this.#refusal(answer, await readText(answer), `${this.#host}/query`)
+    const body = await readText(answer)
+    const failure = isSql === true ? translateSqlAnswer(answer.statusCode, body, text) : null
+    throw failure ?? this.#refusal(answer, body, this.#host + path)
   }
 
   /** Tries each host once, first the one that answered last. */

@@ -15,7 +15,7 @@ export interface Target {
   readonly kind: 'server' | 'directory'
   /** Address or path, for messages. */
   readonly name: string
-  /** Returns the answer in pieces of some thousand rows. Each piece is a complete document. Throws when the text is not InfluxQL. */
+  /** Returns the answer in pieces of some thousand rows. Each piece is a complete document. Throws when the text cannot be parsed. */
   query(call: QueryCall): AsyncIterable<QueryAnswer>
   /** The whole answer as JSON text. */
   queryText(call: QueryCall): Promise<string>

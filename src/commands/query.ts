@@ -1,4 +1,4 @@
-/** Runs InfluxQL on a server or a data directory. The answer goes to stdout or to a file. */
+/** Runs InfluxQL or SQL on a server or a data directory. The answer goes to stdout or to a file. */
 
 import { extname, resolve } from 'node:path'
 import { Args, Flags } from '@oclif/core'
@@ -6,7 +6,7 @@ import { BaseCommand } from '../cli/base-command.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { OperationError } from '../cli/failure/operation-error.js'
 import { databaseFlags, queryConsistencyFlag, TIMEOUT_MS_DEFAULT } from '../cli/flags/connection-flags.js'
-import { parseParams } from '../cli/flags/parse-param.js'
+import { parseParams, parseSqlParams } from '../cli/flags/parse-param.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { type AnswerSink, FileSink, StdoutSink } from '../cli/query/answer-sink.js'
 import { printAnswer } from '../cli/query/print-answer.js'
@@ -31,8 +31,9 @@ function copyCutOff(cause: unknown): ClientError {
 }
 
 export default class Query extends BaseCommand {
-  static override summary = 'Run InfluxQL statements'
+  static override summary = 'Run InfluxQL statements, or SQL'
   static override description = `Prints one table for each series. Several statements are separated by semicolons.
+With --sql, runs one SELECT, SHOW TABLES or DESCRIBE in SQL, and prints one table.
 
 Other formats, for programs and files:
   csv      name, tags and columns; a new header when the columns change
@@ -46,7 +47,7 @@ line protocol are nanoseconds. A Parquet file has \`time\`, a column for each ta
 
 EXIT CODES
   0 done   1 a statement failed   2 no or wrong arguments   3 there are more rows than --max-rows, or rows that line protocol cannot hold
-  4 server unreachable   5 not allowed   6 no such database   7 a field has several types, or a sheet is too small   9 another process holds the data directory   11 disk full`
+  4 server unreachable   5 not allowed   6 no such database or table   7 a field has several types, or a sheet is too small   9 another process holds the data directory   11 disk full`
   static override examples = [
     `<%= config.bin %> <%= command.id %> 'SHOW DATABASES'`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT mean(usage_idle) FROM cpu WHERE time > now() - 1h GROUP BY time(5m)'`,
@@ -55,6 +56,7 @@ EXIT CODES
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu WHERE time > now() - 1d GROUP BY *' --format line --out cpu.lp`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT max(*) FROM cpu GROUP BY time(1h), host' --format parquet --out cpu.parquet`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu WHERE time > now() - 1h' --format xlsx --out cpu.xlsx`,
+    `<%= config.bin %> <%= command.id %> -d telegraf --sql -e 'SELECT host, max(usage_user) FROM cpu GROUP BY host ORDER BY 2 DESC LIMIT 5'`,
     `echo 'SHOW DATABASES' | <%= config.bin %> <%= command.id %> -`,
   ]
   static override args = {
@@ -66,6 +68,7 @@ EXIT CODES
     ...queryConsistencyFlag,
     execute: Flags.string({ char: 'e', helpValue: 'TEXT', summary: 'The statements; the same as the argument.' }),
     file: Flags.string({ char: 'f', helpValue: 'FILE', summary: 'Read the statements from a file.' }),
+    sql: Flags.boolean({ summary: 'The statement is SQL, not InfluxQL. All formats but line and parquet work.' }),
     explain: Flags.boolean({ summary: 'Show how the server would run a SELECT, and do not run it.' }),
     format: Flags.option({ options: FORMATS })({ default: 'table' as const, summary: 'Output format.' }),
     out: Flags.string({
@@ -89,7 +92,7 @@ EXIT CODES
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'NAME=VALUE',
-      summary: 'Value of $NAME.',
+      summary: 'Value of $NAME. In SQL, the names are 1, 2, …',
     }),
     pretty: Flags.boolean({ summary: 'Indent the JSON.' }),
   }
@@ -103,17 +106,18 @@ EXIT CODES
     }
     const call = {
       text: (flags.explain ? 'EXPLAIN ' : '') + (await readStatements(flags, args.statements)),
+      isSql: flags.sql,
       database: flags.database ?? '',
       retentionPolicy: flags.rp ?? '',
       epoch: flags.epoch === 'rfc3339' ? '' : flags.epoch,
-      paramsJson: parseParams(flags.param ?? []),
+      paramsJson: (flags.sql ? parseSqlParams : parseParams)(flags.param ?? []),
       isPretty: flags.pretty,
     }
     const path = flags.out === '-' ? null : resolve(flags.out)
     const limit = flags['max-rows'] === undefined ? RowLimit.none() : new RowLimit(flags['max-rows'])
     // A copy answers only when it has ended, and a client that leaves would cut it off.
     const isDefaultTimeout = metadata.flags['timeout']?.setFromDefault === true && flags.timeout === TIMEOUT_MS_DEFAULT
-    const isCopy = /\binto\b/i.test(call.text)
+    const isCopy = !flags.sql && /\binto\b/i.test(call.text)
     const timeout = isDefaultTimeout && isCopy ? 0 : flags.timeout
     const document = await withTarget({ ...flags, timeout }, (target) =>
       this.#answer(target, call, { format: this.jsonEnabled() ? 'document' : flags.format, path, limit }),
@@ -177,9 +181,15 @@ interface OutputFlags {
   readonly out: string
   readonly epoch: string
   readonly explain: boolean
+  readonly sql: boolean
 }
 
-function checkOutput({ format, out, epoch, explain }: OutputFlags, isJson: boolean): void {
+function checkOutput({ format, out, epoch, explain, sql }: OutputFlags, isJson: boolean): void {
+  if (sql && explain) throw new OperationError('--explain is not available with --sql', { exit: 'usage' })
+  if (sql && (format === 'line' || format === 'parquet')) {
+    const hint = 'use --format csv, jsonl or xlsx'
+    throw new OperationError(`--format ${format} is not available with --sql`, { exit: 'usage', hint })
+  }
   if (isJson && out !== '-') {
     throw new OperationError('--json prints its document to stdout', {
       exit: 'usage',

@@ -1,4 +1,4 @@
-/** A shell for InfluxQL like `influx`: interactive on a terminal, and for scripts with stdin or `--execute`. */
+/** A shell for InfluxQL and SQL, like `influx`: interactive on a terminal, and for scripts with stdin or `--execute`. */
 
 import { Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
@@ -19,7 +19,7 @@ const LOCAL_HOST = '127.0.0.1'
 export default class Shell extends BaseCommand {
   // People and scripts written for the influx shell use this command. Programs use `query --json`.
   static override enableJsonFlag = false
-  static override summary = 'Open a shell for InfluxQL'
+  static override summary = 'Open a shell for InfluxQL and SQL'
   static override description =
     `Takes the commands of the \`influx\` shell (use, insert, format, precision, …) and its flags with one dash. Type help in it to see them. Reads statements from stdin when stdin is not a terminal.
 
@@ -28,6 +28,7 @@ EXIT CODES
   6 no such database   9 a server holds the data directory   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf',
+    '<%= config.bin %> <%= command.id %> -d telegraf --sql',
     `<%= config.bin %> <%= command.id %> -host db1 -database telegraf -execute 'SELECT last(usage_idle) FROM cpu' -precision rfc3339`,
     `echo 'SHOW DATABASES' | <%= config.bin %> <%= command.id %> --format csv`,
     '<%= config.bin %> <%= command.id %> -import -path telegraf.export -pps 100000',
@@ -43,6 +44,7 @@ EXIT CODES
       summary: 'How long to wait for the server.',
     }),
     execute: Flags.string({ char: 'e', helpValue: 'TEXT', summary: 'Run these statements and exit.' }),
+    sql: Flags.boolean({ summary: 'Begin in SQL, with times as rfc3339. The command `language` switches.' }),
     format: Flags.option({ options: FORMATS })({
       default: SHELL_DEFAULTS.format,
       summary: 'Output format.',
@@ -73,13 +75,13 @@ EXIT CODES
     'path-prefix': Flags.string({ hidden: true, summary: 'Path after host and port.' }),
     type: Flags.option({ options: ['influxql'] as const })({
       hidden: true,
-      summary: 'The query language; only InfluxQL.',
+      summary: 'Accepted for scripts written for the influx shell; has no effect.',
     }),
     version: Flags.boolean({ hidden: true, summary: 'Print the version and exit.' }),
   }
 
   async run() {
-    const { flags } = await this.parse(Shell)
+    const { flags, metadata } = await this.parse(Shell)
     if (flags.version) {
       this.log(shellVersion(this.config.version))
       return
@@ -98,10 +100,11 @@ EXIT CODES
       version: this.config.version,
       settings: {
         ...SHELL_DEFAULTS,
+        language: flags.sql ? 'sql' : 'influxql',
         database: flags.database ?? '',
         retentionPolicy: flags.rp ?? '',
         format: flags.format,
-        precision: flags.precision,
+        precision: flags.sql && metadata.flags['precision']?.setFromDefault === true ? 'rfc3339' : flags.precision,
         consistency: flags.consistency,
         isPretty: flags.pretty,
       },
@@ -111,7 +114,7 @@ EXIT CODES
       process.exitCode = await withTarget(connection, (target) => runShellOnTerminal(target, shell))
       return
     }
-    const inputs = splitScript(flags.execute ?? (await readWholeFile('-')))
+    const inputs = splitScript(flags.execute ?? (await readWholeFile('-')), shell.settings.language)
     await withTarget(connection, (target) => runShellScript(target, shell, inputs))
   }
 }

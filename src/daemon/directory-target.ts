@@ -9,6 +9,7 @@ import { columnsOfFrame } from '../client/codec/columns-of-frame.js'
 import { parseAnswers } from '../client/codec/parse-answers.js'
 import type { QueryCall, WriteCall } from '../client/http-client.js'
 import type { QueryAnswer } from '../client/query-answer.js'
+import { sqlFailure } from '../client/sql-failure.js'
 import type { ColumnWriteCall, ReadCall, Target } from '../client/target.js'
 import { kindOfStatementError, translateAnswer } from '../client/translate-answer.js'
 import {
@@ -19,11 +20,13 @@ import {
   type Precision,
   type QueryEvent,
   type QueryLimits,
+  SqlError,
 } from '../engine/index.js'
 import { refuseForeignDirectory } from './foreign-directory.js'
 import { encoderOf } from './http/encode/encoder-of.js'
 import type { ResultEncoder } from './http/encode/result-encoder.js'
 import { parseBindParams } from './http/parse-bind-params.js'
+import { parseSqlParameters, sqlEventsOf } from './http/sql-events.js'
 
 /** A user who may open the directory may run any query. */
 const NO_LIMITS: QueryLimits = {
@@ -118,18 +121,25 @@ export class DirectoryTarget implements Target {
     yield decoder.decode()
   }
 
-  #run({ text, database, retentionPolicy, paramsJson, signal }: QueryCall): AsyncIterable<QueryEvent> {
-    return this.engine.query({
+  async *#run({ text, isSql, database, retentionPolicy, paramsJson, signal }: QueryCall): AsyncIterable<QueryEvent> {
+    const request = {
       text,
       database,
       retentionPolicy,
-      params: parseBindParams(paramsJson),
-      isReadOnlyContext: false,
       nowNs: this.#nowNs(),
       limits: NO_LIMITS,
       authorizer: null,
       signal: signal === undefined ? this.#controller.signal : AbortSignal.any([signal, this.#controller.signal]),
-    })
+    }
+    if (isSql !== true) {
+      return yield* this.engine.query({ params: parseBindParams(paramsJson), isReadOnlyContext: false, ...request })
+    }
+    try {
+      yield* sqlEventsOf(this.engine.sql, { parameters: parseSqlParameters(paramsJson), ...request }, true)
+    } catch (error) {
+      if (!(error instanceof SqlError) || error.code !== 'invalid') throw error
+      throw sqlFailure({ error: error.message, code: error.sqlState, position: error.position }, text)
+    }
   }
 }
 

@@ -8,16 +8,31 @@ import { OperationError } from '../failure/operation-error.js'
 const JSON_SCALAR = /^(true|false|-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)$/
 
 export function parseParams(params: readonly string[]): string {
-  return params.length === 0 ? '' : `{${params.map(parseParam).join(',')}}`
+  const entries = params.map(parseParam).map(([name, json]) => `${JSON.stringify(name)}:${json}`)
+  return params.length === 0 ? '' : `{${entries.join(',')}}`
 }
 
-function parseParam(param: string): string {
+/** The parameters of SQL have the names 1, 2, …, and become an array. */
+export function parseSqlParams(params: readonly string[]): string {
+  const values = new Map(params.map(parseParam))
+  const list = Array.from({ length: values.size }, (_, i) => {
+    const json = values.get(String(i + 1))
+    if (json !== undefined) return json
+    throw new OperationError(`--param ${i + 1}=VALUE is missing`, {
+      exit: 'usage',
+      hint: 'in SQL, parameters are $1, $2, …',
+    })
+  })
+  return params.length === 0 ? '' : `[${list.join(',')}]`
+}
+
+function parseParam(param: string): [name: string, json: string] {
   const equals = param.indexOf('=')
   if (equals < 1) {
     const lack = equals === 0 ? 'name' : 'value'
     throw new OperationError(`--param ${param} has no ${lack}`, { exit: 'usage', hint: '--param host=server01' })
   }
-  return `${JSON.stringify(param.slice(0, equals))}:${toJson(param.slice(equals + 1))}`
+  return [param.slice(0, equals), toJson(param.slice(equals + 1))]
 }
 
 function toJson(raw: string): string {

@@ -15,6 +15,8 @@ export interface SeriesPiece {
   readonly previousColumns: string | null
   /** The statement to which the series belongs, counted from 0. */
   readonly statement: number
+  /** The result of SQL, which has no name and no tags. */
+  readonly isTable?: boolean
 }
 
 export type AnswerFormat = 'table' | 'vertical' | 'csv' | 'jsonl'
@@ -45,8 +47,9 @@ function formatVertical({ series, isContinued }: SeriesPiece): string {
 
 function formatCsv(piece: SeriesPiece): string {
   const { series } = piece
-  const lines = hasCsvHeading(piece) ? [['name', 'tags', ...series.columns].map(quoteCsv).join(',')] : []
-  const head = [quoteCsv(series.name ?? ''), quoteCsv(formatTags(series))]
+  const heading = piece.isTable === true ? series.columns : ['name', 'tags', ...series.columns]
+  const lines = hasCsvHeading(piece) ? [heading.map(quoteCsv).join(',')] : []
+  const head = piece.isTable === true ? [] : [quoteCsv(series.name ?? ''), quoteCsv(formatTags(series))]
   for (const row of series.values ?? []) lines.push([...head, ...row.map(csvCell)].join(','))
   return lines.map((line) => line + '\n').join('')
 }

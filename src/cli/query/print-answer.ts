@@ -80,7 +80,13 @@ export async function* readSeries(target: Target, call: QueryCall, limit: RowLim
     if (error !== undefined) throw failureOf(error)
     for (const result of results) {
       for (const series of result.series ?? []) {
-        yield { series, isContinued, previousColumns, statement: result.statement_id ?? 0 }
+        yield {
+          series,
+          isContinued,
+          previousColumns,
+          statement: result.statement_id ?? 0,
+          isTable: call.isSql === true,
+        }
         isContinued = series.partial === true
         previousColumns = series.columns.join()
       }

@@ -1,6 +1,6 @@
 /**
  * `--format xlsx`: writes an answer as a workbook while it arrives. A row has the name of its series, a column for each tag
- * of GROUP BY, and the selected columns. A new sheet begins where these columns change.
+ * of GROUP BY, and the selected columns. A new sheet begins where these columns change. SQL has only the selected columns.
  */
 
 import type { QueryCall } from '../../client/http-client.js'
@@ -18,15 +18,18 @@ export async function writeWorkbook(target: Target, call: QueryCall, { sink, lim
   const counts = { textNumberCount: 0, cutTimeCount: 0 }
   const workbook = new Workbook(counts, 'query a shorter time range, or add GROUP BY time(…) or --max-rows')
   let sheetKey: string | null = null
-  for await (const { series } of readSeries(target, call, limit)) {
+  for await (const { series, isTable = false } of readSeries(target, call, limit)) {
     const { name = null, tags = {}, columns, values = [] } = series
-    const heading = ['name', ...Object.keys(tags), ...columns]
+    const heading = isTable ? columns : ['name', ...Object.keys(tags), ...columns]
     const key = JSON.stringify(heading)
     if (key !== sheetKey) workbook.addSheet(heading)
     sheetKey = key
-    const head = [name, ...Object.values(tags).map((value) => value || null)]
+    const head = isTable ? [] : [name, ...Object.values(tags).map((value) => value || null)]
+    // In SQL any column may have times, always in UTC.
+    const isTime = (value: AnswerValue, i: number): boolean =>
+      isTable ? typeof value === 'string' && value.endsWith('Z') : i === 0 && columns[0] === 'time'
     for (const row of values) {
-      workbook.addRow([...head, ...row.map((value, i) => cellOf(value, i === 0 && columns[0] === 'time'))])
+      workbook.addRow([...head, ...row.map((value, i) => cellOf(value, isTime(value, i)))])
     }
     if (!(await sink.write(workbook.take()))) return undefined
   }

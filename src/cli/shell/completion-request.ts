@@ -3,7 +3,7 @@
  * src/cli/shell/schema-names.ts fetches the names, and src/cli/shell/complete-line.ts makes the candidates.
  */
 
-import { CONSISTENCIES, FORMATS, PRECISIONS } from './meta-command.js'
+import { CONSISTENCIES, FORMATS, LANGUAGES, PRECISIONS } from './meta-command.js'
 
 export type NameSource =
   | { readonly kind: 'databases' }
@@ -35,6 +35,7 @@ const META_WORDS = [
   'help',
   'history',
   'insert',
+  'language',
   'precision',
   'pretty',
   'quit',
@@ -163,6 +164,8 @@ function afterMetaWord(statement: string): Candidates | null {
   switch (statement.toLowerCase()) {
     case 'use':
       return { sources: [{ kind: 'databases' }] }
+    case 'language':
+      return { words: LANGUAGES }
     case 'format':
       return { words: FORMATS }
     case 'precision':

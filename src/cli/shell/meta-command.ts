@@ -1,6 +1,6 @@
 /**
- * Parses one line of the shell. The commands are those of the `influx` shell, with `timing` and the format `vertical` in
- * addition. Any other text is InfluxQL.
+ * Parses one line of the shell. The commands are those of the `influx` shell, with `language`, `timing` and the format
+ * `vertical` in addition. Any other text is a statement.
  */
 
 import type { ShellFormat } from './format-results.js'
@@ -8,7 +8,9 @@ import type { ShellFormat } from './format-results.js'
 export const PRECISIONS = ['rfc3339', 'h', 'm', 's', 'ms', 'u', 'ns'] as const
 export const FORMATS = ['json', 'csv', 'column', 'vertical'] as const satisfies readonly ShellFormat[]
 export const CONSISTENCIES = ['any', 'one', 'quorum', 'all'] as const
+export const LANGUAGES = ['influxql', 'sql'] as const
 
+export type Language = (typeof LANGUAGES)[number]
 export type Precision = (typeof PRECISIONS)[number]
 export type Consistency = (typeof CONSISTENCIES)[number]
 
@@ -21,6 +23,7 @@ export type MetaCommand =
   | { readonly kind: 'use'; readonly database: string; readonly retentionPolicy: string | null }
   | { readonly kind: 'insert'; readonly place: InsertPlace | null; readonly line: string }
   | { readonly kind: 'precision'; readonly precision: Precision }
+  | { readonly kind: 'language'; readonly language: Language }
   | { readonly kind: 'format'; readonly format: ShellFormat }
   | { readonly kind: 'consistency'; readonly consistency: Consistency }
   | { readonly kind: 'chunk-size'; readonly rowCount: number }
@@ -72,6 +75,8 @@ export function parseMetaCommand(line: string): MetaCommand {
       return parseInsert(rest)
     case 'precision':
       return choose('precision', PRECISIONS, argument, (precision) => ({ kind: 'precision', precision }))
+    case 'language':
+      return choose('language', LANGUAGES, argument, (language) => ({ kind: 'language', language }))
     case 'format':
       return choose('format', FORMATS, argument, (format) => ({ kind: 'format', format }))
     case 'consistency':

@@ -9,6 +9,7 @@ import { maskControls } from '../../client/text/mask-controls.js'
 import { describeFailure } from '../failure/describe-failure.js'
 import { type AskNames, completeLine } from './complete-line.js'
 import { type HistoryFile, isSecret } from './history-file.js'
+import type { Language } from './meta-command.js'
 import { PagedOutput } from './paged-output.js'
 import { Screen } from './screen.js'
 import type { ShellSession } from './shell-session.js'
@@ -26,7 +27,7 @@ export interface TerminalPorts {
   ask(question: string, isHidden: boolean): Promise<string>
 }
 
-const PROMPT = '> '
+const PROMPTS = { influxql: '> ', sql: 'sql> ' } satisfies Record<Language, string>
 const PROMPT_OPEN = '... '
 
 export class InteractiveShell implements TerminalPorts {
@@ -41,6 +42,7 @@ export class InteractiveShell implements TerminalPorts {
   #running: AbortController | null = null
   #isEndAsked = false
   #exitCode = 0
+  #language: Language = 'influxql'
   #output: PagedOutput | null = null
 
   constructor(terminal: Terminal, history: HistoryFile, askNames: AskNames) {
@@ -64,6 +66,7 @@ export class InteractiveShell implements TerminalPorts {
   /** Resolves with the exit code of the process. */
   async run(session: ShellSession): Promise<number> {
     while (!session.isEnded) {
+      this.#language = session.settings.language
       const input = await this.#readInput()
       if (input === null) break
       await this.#runInput(session, input)
@@ -137,7 +140,7 @@ export class InteractiveShell implements TerminalPorts {
       this.#pending.push(line)
       const input = joinLines(this.#pending)
       // An empty line runs an incomplete input, so that a user can always get out of it.
-      if (!isComplete(input) && line.trim() !== '') continue
+      if (!isComplete(input, this.#language) && line.trim() !== '') continue
       this.#pending = []
       this.#history.add(input)
       return input
@@ -156,7 +159,7 @@ export class InteractiveShell implements TerminalPorts {
 
   #prompt(): void {
     if (this.#isClosed) return
-    this.#readline.setPrompt(this.#pending.length === 0 ? PROMPT : PROMPT_OPEN)
+    this.#readline.setPrompt(this.#pending.length === 0 ? PROMPTS[this.#language] : PROMPT_OPEN)
     this.#readline.prompt()
   }
 

@@ -96,6 +96,11 @@ export class ShellSession {
       case 'precision':
         this.#change({ precision: command.precision })
         return
+      case 'language':
+        this.#change({ language: command.language })
+        return await this.#say(
+          command.language === 'sql' ? 'Using SQL; a statement ends with a semicolon\n' : 'Using InfluxQL\n',
+        )
       case 'format':
         this.#change({ format: command.format })
         return
@@ -142,6 +147,7 @@ export class ShellSession {
     const { database, retentionPolicy, precision, isChunked, chunkRowCount } = this.settings
     const call: QueryCall = {
       text,
+      isSql: this.settings.language === 'sql',
       database,
       retentionPolicy,
       epoch: precision === 'rfc3339' ? '' : precision,

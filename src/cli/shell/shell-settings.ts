@@ -2,9 +2,10 @@
 
 import { alignCells } from './align-cells.js'
 import type { ShellFormat } from './format-results.js'
-import type { Consistency, Precision } from './meta-command.js'
+import type { Consistency, Language, Precision } from './meta-command.js'
 
 export interface ShellSettings {
+  readonly language: Language
   readonly database: string
   /** '' = the database's default. */
   readonly retentionPolicy: string
@@ -19,6 +20,7 @@ export interface ShellSettings {
 }
 
 export const SHELL_DEFAULTS: ShellSettings = {
+  language: 'influxql',
   database: '',
   retentionPolicy: '',
   precision: 'ns',
@@ -58,6 +60,7 @@ export const SHELL_HELP = `Usage:
         connect <host:port>   connects to another server
         auth                  prompts for username and password
         use <db_name>         sets current database; use <db_name>.<rp_name> the retention policy as well
+        language <name>       influxql or sql
         insert <point>        writes a point in line protocol; insert into <rp_name> <point>
         format <format>       json, csv, column or vertical; \\G after a statement prints this result vertically
         precision <format>    unit of times in results and points: rfc3339, h, m, s, ms, u or ns
@@ -75,6 +78,6 @@ export const SHELL_HELP = `Usage:
         show tag keys         show field keys          show retention policies
 
         Enter runs a line. An input continues on the next line inside quotes or parentheses, or after a backslash at the
-        end of the line. An empty line ends it.
+        end of the line. An empty line ends it. In SQL, a statement continues until a semicolon or an empty line.
         Tab completes. Ctrl-C stops a running statement.
 `

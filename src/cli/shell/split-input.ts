@@ -1,12 +1,16 @@
 /**
  * Decides where an input of the shell ends. Enter runs a line, as in the `influx` shell. The input continues on the next
- * line inside quotes or parentheses, or after a backslash at the end of the line.
+ * line inside quotes or parentheses, or after a backslash at the end of the line. A statement of SQL continues until its semicolon.
  */
 
-export function isComplete(text: string): boolean {
+import { type Language, parseMetaCommand } from './meta-command.js'
+
+export function isComplete(text: string, language: Language = 'influxql'): boolean {
   if (/^\s*insert\b/i.test(text)) return true
   if (text.endsWith('\\')) return false
-  return scan(text).isClosed
+  const { isClosed, isEnded } = scan(text, language)
+  const command = parseMetaCommand(text)
+  return isClosed && (language === 'influxql' || isEnded || command.kind !== 'query' || command.isVertical)
 }
 
 /** Joins the lines of one input. Removes the backslashes at the ends of lines, which only say that the input continues. */
@@ -15,43 +19,56 @@ export function joinLines(lines: readonly string[]): string {
 }
 
 const COMMANDS =
-  /^\s*(exit|quit|help|history|settings|chunked|chunk|pretty|timing|auth|connect|use|insert|precision|format|consistency|clear)\b/i
+  /^\s*(exit|quit|help|history|settings|chunked|chunk|pretty|timing|auth|connect|use|insert|precision|format|consistency|clear)\b|^\s*language\s+(sql|influxql)\b/i
 
 /**
  * Splits a script into inputs. A command of the shell has a line of its own. A statement may have several lines; it ends
- * with `;` or before the next command.
+ * with `;`, and in InfluxQL also before the next command.
  */
-export function splitScript(text: string): string[] {
+export function splitScript(text: string, firstLanguage: Language = 'influxql'): string[] {
+  let language = firstLanguage
   const parts: string[] = []
   let open: string[] = []
   const flush = () => {
-    if (open.some((line) => line.trim() !== '')) parts.push(joinLines(open))
+    const isEmpty = language === 'sql' ? scan(open.join('\n'), language).isEmpty : open.join('').trim() === ''
+    if (!isEmpty) parts.push(joinLines(open))
     open = []
   }
   for (const line of text.split(/\r?\n/)) {
-    const isWithin = open.length > 0 && !scan(open.join('\n')).isClosed
+    // In SQL a line may begin with `format(…)`, or with a column that has the name of a command.
+    const before = scan(open.join('\n'), language)
+    const isWithin = !before.isClosed || (language === 'sql' && !before.isEmpty)
     if (!isWithin && COMMANDS.test(line)) {
       flush()
       parts.push(line)
+      const command = parseMetaCommand(line)
+      if (command.kind === 'language') language = command.language
       continue
     }
     open.push(line)
-    const { isClosed, isEnded } = scan(open.join('\n'))
+    const { isClosed, isEnded } = scan(open.join('\n'), language)
     if (isClosed && isEnded) flush()
   }
   flush()
   return parts
 }
 
-/** `isEnded`: the last character outside of comments and spaces is a semicolon. */
-function scan(text: string): { readonly isClosed: boolean; readonly isEnded: boolean } {
+interface Scanned {
+  readonly isClosed: boolean
+  /** The last character outside of comments and spaces is a semicolon. */
+  readonly isEnded: boolean
+  /** There are only comments and spaces. */
+  readonly isEmpty: boolean
+}
+
+function scan(text: string, language: Language): Scanned {
   let quote = ''
   let depth = 0
-  let isEnded = false
+  let last = ''
   for (let i = 0; i < text.length; i++) {
     const character = text[i]
     if (quote !== '') {
-      if (character === '\\') i++
+      if (character === '\\' && language === 'influxql') i++
       else if (character === quote) quote = ''
       continue
     }
@@ -60,10 +77,16 @@ function scan(text: string): { readonly isClosed: boolean; readonly isEnded: boo
       i = end === -1 ? text.length : end
       continue
     }
+    if (language === 'sql' && text.startsWith('/*', i)) {
+      const end = text.indexOf('*/', i + 2)
+      if (end === -1) return { isClosed: false, isEnded: false, isEmpty: last === '' }
+      i = end + 1
+      continue
+    }
     if (character === '"' || character === "'") quote = character
     else if (character === '(') depth++
     else if (character === ')') depth--
-    if (!/\s/.test(character)) isEnded = character === ';'
+    if (!/\s/.test(character)) last = character
   }
-  return { isClosed: quote === '' && depth <= 0, isEnded }
+  return { isClosed: quote === '' && depth <= 0, isEnded: last === ';', isEmpty: last === '' }
 }

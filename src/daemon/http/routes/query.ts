@@ -223,6 +223,12 @@ function formatFor(exchange: Exchange, first: IteratorResult<QueryEvent>): Answe
   return first.value.kind === 'statement-end' && first.value.error !== null ? 'application/json' : format
 }
 
+/** Proxies repeat a request that gets 503. A SQL statement that was killed, or is too large, must not run again. */
+function statusOf(error: HyperbyteError): number {
+  const status = STATUS_OF_ERROR[error.code]
+  return error instanceof SqlError && status === 503 && error.code !== 'unavailable' ? 400 : status
+}
+
 function refuseQuery(exchange: Exchange, error: unknown): void {
   const isExpected = error instanceof HyperbyteError
   exchange.refusal = isExpected ? refusalOfError(error) : refusalOfBug(error)
@@ -230,6 +236,6 @@ function refuseQuery(exchange: Exchange, error: unknown): void {
     exchange.errorDetails = { code: error.sqlState, ...(error.position === null ? {} : { position: error.position }) }
     if (error.code === 'internal') exchange.refusal = refusalOfBug(error.cause)
   }
-  if (isExpected) exchange.error(STATUS_OF_ERROR[error.code], error.message)
+  if (isExpected) exchange.error(statusOf(error), error.message)
   else exchange.error(500, 'internal error')
 }

@@ -1,0 +1,55 @@
+/** Runs SQL like a query of InfluxQL: parameters come as JSON, and the rows leave as the events of one series without a name. */
+
+import {
+  HyperbyteError,
+  type QueryEvent,
+  type SqlEngine,
+  SqlError,
+  type SqlParameter,
+  type SqlRequest,
+} from '../../engine/index.js'
+import { checkFinite, frameOfChunk } from './encode/frame-of-chunk.js'
+import { type Json, NumberText, parseJson } from './parse-bind-params.js'
+
+/** `text` is a JSON array, or ''. Throws `invalid`. */
+export function parseSqlParameters(text: string): SqlParameter[] {
+  return sqlParametersOf(text === '' ? null : parseJson(text))
+}
+
+export function sqlParametersOf(values: Json): SqlParameter[] {
+  if (values === null) return []
+  const invalid = new HyperbyteError('invalid', 'params must be a JSON array of strings, numbers, booleans and nulls')
+  if (!Array.isArray(values)) throw invalid
+  return values.map((value): SqlParameter => {
+    if (value === null || typeof value === 'string') return { type: null, text: value }
+    if (typeof value === 'boolean') return { type: 'bool', text: String(value) }
+    if (!(value instanceof NumberText)) throw invalid
+    const { text } = value
+    if (!/^-?\d+$/.test(text)) return { type: 'float8', text }
+    return { type: text.length < 30 && BigInt.asIntN(64, BigInt(text)) === BigInt(text) ? 'int8' : 'numeric', text }
+  })
+}
+
+/** Throws `SqlError` before the first event. `isJson`: NaN and infinity are errors. */
+export async function* sqlEventsOf(sql: SqlEngine, request: SqlRequest, isJson: boolean): AsyncGenerator<QueryEvent> {
+  const result = await sql.run(request)
+  let hasRows = false
+  try {
+    // A frame must say whether another follows.
+    let chunk = await result.next()
+    do {
+      const following = chunk === null ? null : await result.next()
+      const frame = frameOfChunk(result.columns, chunk, following !== null)
+      if (isJson) checkFinite(frame)
+      hasRows = true
+      yield { kind: 'frame', statementId: 0, frame }
+      chunk = following
+    } while (chunk !== null)
+    yield { kind: 'statement-end', statementId: 0, messages: result.warnings, error: null }
+  } catch (error) {
+    if (!hasRows || !(error instanceof SqlError) || error.code === 'internal') throw error
+    yield { kind: 'statement-end', statementId: 0, messages: [], error: error.message, errorCode: error.code }
+  } finally {
+    await result.close()
+  }
+}

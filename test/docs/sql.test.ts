@@ -1,0 +1,63 @@
+/** Each statement of docs/sql.md prints the table below it. */
+
+import { readFileSync } from 'node:fs'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { printAnswer } from '../../src/cli/query/print-answer.js'
+import { RowLimit } from '../../src/cli/query/row-limit.js'
+import { runStatement } from '../../src/client/run-statement.js'
+import { DirectoryTarget } from '../../src/daemon/directory-target.js'
+import { openTestEngine, type TestEngine, testEngineOptions } from '../engine/open-test-engine.js'
+
+const PAGE = readFileSync(new URL('../../docs/sql.md', import.meta.url), 'utf8')
+const RECIPES = [...PAGE.matchAll(/```sql\n(.*?)\n```\n(?:```text\n(.*?)```)?/gs)].map(([, sql, table]) => [sql, table])
+
+let db: TestEngine
+let target: DirectoryTarget
+
+beforeAll(async () => {
+  db = await openTestEngine()
+  await db.engine.close()
+  target = await DirectoryTarget.open(testEngineOptions(db.dataDir))
+  await runStatement(target, 'CREATE DATABASE telegraf')
+  const body = Buffer.from(/```lineprotocol\n(.*?)```/s.exec(PAGE)![1])
+  await target.write({ database: 'telegraf', retentionPolicy: '', precision: 's', body, isCompressed: false })
+})
+
+afterAll(async () => {
+  await target.close()
+  await db.remove()
+})
+
+/** As Grafana's PostgreSQL data source does. */
+function withoutMacros(sql: string): string {
+  return sql
+    .replace("$__timeGroupAlias(time, '5m')", 'floor(extract(epoch from time)/300)*300 AS "time"')
+    .replace('$__timeFilter(time)', "time BETWEEN '2026-01-01T00:00:00Z' AND '2026-01-01T06:00:00.123Z'")
+    .replace('$host', "'a','b'")
+}
+
+test('there are recipes', () => {
+  expect(RECIPES.length).toBeGreaterThan(5)
+})
+
+test.each(RECIPES)('recipe %#', async (sql, table) => {
+  let printed = ''
+  const write = async (piece: string | Uint8Array) => Boolean((printed += piece))
+  const call = {
+    text: withoutMacros(sql),
+    isSql: true,
+    database: 'telegraf',
+    retentionPolicy: '',
+    epoch: '',
+    paramsJson: '',
+    isPretty: false,
+  }
+  const sink = { write, finish: async () => {}, abandon: async () => {} }
+  await printAnswer(target, call, { format: 'table', sink, limit: RowLimit.none() })
+  const cellsOf = (text: string) =>
+    text
+      .trim()
+      .split('\n')
+      .map((line) => line.trim().split(/ +/))
+  expect(cellsOf(printed)).toEqual(cellsOf(table))
+})
