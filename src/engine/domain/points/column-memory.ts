@@ -4,8 +4,9 @@
  * a block with its last column. Code that uses the `buffer` of a column must respect its `byteOffset`.
  */
 
-const BLOCK_BYTES = 2 ** 17
-const SHARED_BYTES_MAX = BLOCK_BYTES / 8
+/** Small, because a batch that waits in the queue of a subscription keeps its whole block. */
+const BLOCK_BYTES = 2 ** 15
+const SHARED_BYTES_MAX = BLOCK_BYTES / 4
 
 interface ArrayKind<Values> {
   readonly BYTES_PER_ELEMENT: number
