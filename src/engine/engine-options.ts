@@ -14,6 +14,8 @@ export interface EngineOptions {
   readonly uptimeMs?: () => number
   /** Unpredictable bytes, for password salts. */
   readonly randomBytes: (byteCount: number) => Uint8Array
+  /** Passwords get a SCRAM verifier beside their hash, for logins over the PostgreSQL protocol. */
+  readonly isScramWanted?: boolean
   readonly durability: Durability
   /**
    * Identifies the current boot of the operating system. Until the next boot, written data is kept even without a sync.

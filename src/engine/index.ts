@@ -70,6 +70,12 @@ export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, U
 export { AGREED_TYPES_LEVEL, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
 export { hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
 export { type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
+export {
+  makeScramVerifier,
+  parseScramVerifier,
+  SCRAM_ITERATION_COUNT,
+  type ScramVerifier,
+} from './metadata/scram-verifier.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { EngineEvent } from './observe/engine-event.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'

@@ -1,6 +1,7 @@
 /** What queries may read of the engine's state. */
 
 import type { EngineState } from './engine-state.js'
+import { SCRAM_LEVEL } from './metadata/meta-state.js'
 import { withNumbers } from './metadata/shard-numbers.js'
 import type { Catalog } from './query/catalog.js'
 
@@ -8,6 +9,10 @@ export function makeCatalog(state: EngineState): Catalog {
   return {
     get meta() {
       return state.meta
+    },
+    get isScramStored() {
+      const { isScramWanted = false, agreement } = state.options
+      return isScramWanted && (agreement === undefined || (state.meta.level ?? 0) >= SCRAM_LEVEL)
     },
     database: (name) => state.database(name),
     seriesTable: (database) => state.runtime(database).seriesTable,

@@ -35,6 +35,8 @@ export interface AuthenticatorOptions {
   readonly meta: () => MetaState
   /** Whether the password matches a stored hash. Slow on purpose. */
   readonly verify: (password: string, storedHash: string) => Promise<boolean>
+  /** Called at each login with the right password. */
+  readonly onPassword?: (user: User, password: string) => void
 }
 
 export interface AuthenticationRequest {
@@ -95,6 +97,27 @@ export class Authenticator {
     }
   }
 
+  /**
+   * For a protocol in which the client proves that it knows the password. `isRight` checks the proof; it gets undefined for an unknown
+   * user. Wrong proofs and wrong passwords are throttled together.
+   */
+  async checkProof(
+    username: string,
+    address: string,
+    isRight: (user: User | undefined) => boolean,
+  ): Promise<Authentication> {
+    const startMs = performance.now()
+    for (;;) {
+      const waitMs = this.#throttle.waitMs(address, username, performance.now())
+      if (waitMs === 0) break
+      if (!(await waitPatiently(waitMs, startMs))) return UNCHECKED
+    }
+    const user = this.#userOf(username)
+    if (isRight(user) && user !== undefined) return { kind: 'user', user }
+    this.#throttle.fail(address, username, performance.now())
+    return FAILED
+  }
+
   #checkToken(token: string, meta: MetaState): Authentication {
     const secret = this.#options.sharedSecret
     if (Buffer.byteLength(secret) < SECRET_BYTES_MIN) return { kind: 'refused', text: 'bearer auth disabled' }
@@ -112,7 +135,7 @@ export class Authenticator {
   /** The result of an earlier request with the same credentials; null = none. */
   #known({ username, password }: Password): Authentication | null {
     const user = this.#userOf(username)
-    if (user !== undefined && this.#right.has(username, password, user.passwordHash)) return { kind: 'user', user }
+    if (user !== undefined && this.#right.has(username, password, user.passwordHash)) return this.#admit(user, password)
     return this.#wrong.has(username, password, hashOf(user)) ? FAILED : null
   }
 
@@ -133,8 +156,7 @@ export class Authenticator {
       } finally {
         this.#turns.give()
       }
-      if (performance.now() + waitMs - startMs > PATIENCE_MS) return UNCHECKED
-      await new Promise((resolve) => setTimeout(resolve, waitMs))
+      if (!(await waitPatiently(waitMs, startMs))) return UNCHECKED
     }
   }
 
@@ -152,6 +174,11 @@ export class Authenticator {
       return FAILED
     }
     this.#right.add(username, password, storedHash)
+    return this.#admit(user, password)
+  }
+
+  #admit(user: User, password: string): Identity {
+    this.#options.onPassword?.(user, password)
     return { kind: 'user', user }
   }
 }
@@ -160,6 +187,13 @@ export class Authenticator {
 export function currentUser({ name, passwordHash }: User, meta: MetaState): User | undefined {
   const user = meta.users.get(name)
   return user?.passwordHash === passwordHash ? user : undefined
+}
+
+/** Returns false at once when the login that began at `startMs` would take too long. */
+async function waitPatiently(waitMs: number, startMs: number): Promise<boolean> {
+  if (performance.now() + waitMs - startMs > PATIENCE_MS) return false
+  await new Promise((resolve) => setTimeout(resolve, waitMs))
+  return true
 }
 
 function hashOf(user: User | undefined): string {

@@ -69,6 +69,8 @@ export interface User {
   readonly name: string
   /** As made by `hashPassword`; never the password. */
   readonly passwordHash: string
+  /** Of the same password, as made by `makeScramVerifier`. Absent: the user cannot log in over the PostgreSQL protocol yet. */
+  readonly scram?: string
   readonly isAdmin: boolean
   /** By database. */
   readonly grants: ReadonlyMap<string, GrantedPrivilege>
@@ -101,6 +103,8 @@ export interface MetaState {
 export const FIRST_LEVEL = 3
 /** From this level on, nodes claim field types, removals have bounds, and the second of two equal changes is refused. */
 export const AGREED_TYPES_LEVEL = 5
+/** From this level on, nodes know `User.scram`. */
+export const SCRAM_LEVEL = 5
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 
@@ -158,12 +162,15 @@ export type UserCommand =
       readonly kind: 'create-user'
       readonly name: string
       readonly passwordHash: string
+      readonly scram?: string
       readonly isAdmin: boolean
       /** A client without a login has sent it. That is allowed only while there is no admin. */
       readonly isFirstAdmin?: true
     }
   | { readonly kind: 'drop-user'; readonly name: string }
-  | { readonly kind: 'set-password'; readonly name: string; readonly passwordHash: string }
+  | { readonly kind: 'set-password'; readonly name: string; readonly passwordHash: string; readonly scram?: string }
+  /** Does nothing when the user has got another password than that of `passwordHash` meanwhile. */
+  | { readonly kind: 'set-scram'; readonly name: string; readonly passwordHash: string; readonly scram: string }
   | { readonly kind: 'set-admin'; readonly name: string; readonly isAdmin: boolean }
   /** Replaces the user's privilege on this database. */
   | { readonly kind: 'grant'; readonly user: string; readonly database: string; readonly privilege: Privilege }
@@ -330,8 +337,8 @@ function withUserChange(users: Users, command: UserCommand): Users {
   const changed = new Map(users)
   if (command.kind === 'create-user') {
     if (users.has(command.name)) throw new HyperbyteError('conflict', 'user already exists')
-    const { name, passwordHash, isAdmin } = command
-    return changed.set(name, { name, passwordHash, isAdmin, grants: new Map() })
+    const { name, passwordHash, scram, isAdmin } = command
+    return changed.set(name, { name, passwordHash, ...(scram && { scram }), isAdmin, grants: new Map() })
   }
   const name = command.kind === 'grant' || command.kind === 'revoke' ? command.user : command.name
   const user = users.get(name)
@@ -340,8 +347,13 @@ function withUserChange(users: Users, command: UserCommand): Users {
     case 'drop-user':
       changed.delete(name)
       break
-    case 'set-password':
-      changed.set(name, { ...user, passwordHash: command.passwordHash })
+    case 'set-password': {
+      const { scram: _outdated, ...rest } = user
+      changed.set(name, { ...rest, passwordHash: command.passwordHash, ...(command.scram && { scram: command.scram }) })
+      break
+    }
+    case 'set-scram':
+      if (user.passwordHash === command.passwordHash) changed.set(name, { ...user, scram: command.scram })
       break
     case 'set-admin':
       changed.set(name, { ...user, isAdmin: command.isAdmin })

@@ -19,6 +19,8 @@ import type { OnPlan, Scanner, TableName } from './scan.js'
 
 export interface Catalog {
   readonly meta: MetaState
+  /** Whether passwords get a SCRAM verifier. A cluster waits until all its nodes know verifiers. */
+  readonly isScramStored: boolean
   database(name: string): Database | undefined
   /** `database` must exist. */
   seriesTable(database: string): SeriesTable

@@ -7,13 +7,14 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { Statement } from '../influxql/ast.js'
 import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
+import { makeScramVerifier } from '../metadata/scram-verifier.js'
 import type { CatalogWriter } from './catalog.js'
 import { planCreateContinuousQuery, planDropContinuousQuery } from './ddl/plan-continuous-query-change.js'
 import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change.js'
 import { type DeletionStatement, planDeletion, planRemoval, prepareDeletion } from './ddl/plan-deletion.js'
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
 import { planCreateSubscription, planDropSubscription } from './ddl/plan-subscription-change.js'
-import { planUserChange, type UserStatement } from './ddl/plan-user-change.js'
+import { type Passwords, planUserChange, type UserStatement } from './ddl/plan-user-change.js'
 import type { SeriesFrame } from './result.js'
 import type { RunningQueries } from './running-queries.js'
 import type { SelfReports } from './self-report.js'
@@ -203,9 +204,12 @@ async function dropMeasurement(measurement: string, context: MetaStatementContex
   await context.writer.dropMeasurement(database, measurement)
 }
 
-function passwordsOf({ randomBytes }: MetaStatementContext) {
+function passwordsOf({ randomBytes, catalog }: MetaStatementContext): Passwords {
   return {
-    hash: (password: string) => hashPassword(password, randomBytes(SALT_BYTES)),
+    hash: async (password) => ({
+      passwordHash: await hashPassword(password, randomBytes(SALT_BYTES)),
+      ...(catalog.isScramStored && { scram: await makeScramVerifier(password, randomBytes(SALT_BYTES)) }),
+    }),
     verify: verifyPassword,
   }
 }

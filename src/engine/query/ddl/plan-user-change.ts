@@ -13,7 +13,8 @@ export type UserStatement = Extract<
 >
 
 export interface Passwords {
-  hash(password: string): Promise<string>
+  /** What is stored in place of the password. */
+  hash(password: string): Promise<Pick<User, 'passwordHash' | 'scram'>>
   verify(password: string, hash: string): Promise<boolean>
 }
 
@@ -29,7 +30,7 @@ export async function planUserChange(
       return { kind: 'drop-user', name: findUser(state, statement.name).name }
     case 'set-password': {
       const { name } = findUser(state, statement.name)
-      return { kind: 'set-password', name, passwordHash: await passwords.hash(statement.password) }
+      return { kind: 'set-password', name, ...(await passwords.hash(statement.password)) }
     }
     case 'grant':
     case 'revoke': {
@@ -61,8 +62,7 @@ async function planCreateUser(
   const { name, password, isAdmin } = statement
   if (name === '') throw new HyperbyteError('invalid', 'username required')
   const existing = state.users.get(name)
-  if (existing === undefined)
-    return { kind: 'create-user', name, passwordHash: await passwords.hash(password), isAdmin }
+  if (existing === undefined) return { kind: 'create-user', name, ...(await passwords.hash(password)), isAdmin }
   const isSame = existing.isAdmin === isAdmin && (await passwords.verify(password, existing.passwordHash))
   if (!isSame) throw new HyperbyteError('conflict', 'user already exists')
   return null
