@@ -338,10 +338,11 @@ export const MEMORY_PARTS = [
 
 /** Checks rules between options. */
 function checkTogether(values: ConfigValues, origins: Record<ConfigKey, Origin>, { faults }: Findings): void {
-  const address = values['http.bind-address']
-  if (!isLoopback(address.host) && !values['http.auth-enabled'] && !values['http.insecure']) {
+  for (const key of ['http.bind-address', 'postgres.bind-address'] as const) {
+    const address = values[key]
+    if (address === null || isLoopback(address.host) || values['http.auth-enabled'] || values['http.insecure']) continue
     faults.push(
-      `http.bind-address ${printListenAddress(address)} can be reached from other machines while http.auth-enabled is false; ` +
+      `${key} ${printListenAddress(address)} can be reached from other machines while http.auth-enabled is false; ` +
         'turn authentication on, or set --insecure (http.insecure = true) if the network itself is protected',
     )
   }
@@ -350,6 +351,9 @@ function checkTogether(values: ConfigValues, origins: Record<ConfigKey, Origin>,
   }
   for (const key of ['http.shared-secret', 'cluster.secret', 'cluster.second-secret'] as const) {
     if (values[key] !== '' && Buffer.byteLength(values[key]) < 32) faults.push(`${key} is shorter than 32 bytes`)
+  }
+  if (values['postgres.private-key'] !== '' && values['postgres.certificate'] === '') {
+    faults.push('postgres.private-key needs postgres.certificate')
   }
   checkCluster(values, faults)
   const parts = MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)

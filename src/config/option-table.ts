@@ -213,6 +213,32 @@ export const OPTIONS = {
     text: 'How long a write may wait in the queue before it gets status 503. 0: no limit.',
   }),
 
+  'postgres.bind-address': option<ListenAddress | null>({
+    parser: optionalAddress,
+    default: null,
+    scope: 'start',
+    flag: 'postgres',
+    text: 'Address at which PostgreSQL clients can run read-only SQL. Empty: the server does not speak their protocol.',
+  }),
+  'postgres.max-connections': option<number>({
+    parser: integer({ min: 1, max: COUNT_MAX }),
+    default: 100,
+    scope: 'start',
+    text: 'Maximum sessions of PostgreSQL clients; further ones get SQLSTATE 53300.',
+  }),
+  'postgres.certificate': option<string>({
+    parser: text,
+    default: '',
+    scope: 'reload',
+    text: 'PEM file with the certificate for PostgreSQL clients. Empty: that of HTTPS, if it is enabled. With a certificate, clients on other machines must use TLS.',
+  }),
+  'postgres.private-key': option<string>({
+    parser: text,
+    default: '',
+    scope: 'reload',
+    text: 'PEM file with the private key of postgres.certificate. Empty: the key is in the certificate file.',
+  }),
+
   'tls.min-version': option<'TLSv1.2' | 'TLSv1.3'>({
     parser: tlsVersion,
     default: 'TLSv1.2',

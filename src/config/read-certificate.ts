@@ -1,5 +1,5 @@
 /**
- * Reads the certificate and the private key of the HTTP API, and checks that clients can use them. A fault names the file and says
+ * Reads the certificate and the private key of a listener, and checks that clients can use them. A fault names the file and says
  * what to do with it.
  */
 
@@ -23,24 +23,41 @@ const NO_KEY_NAMED = 'name the file with the private key here'
 
 /** Null when the server speaks plain HTTP. Throws `ConfigError`. */
 export function readCertificate(values: ConfigValues, nowMs: number): ServerCertificate | null {
-  if (!values['http.https-enabled']) return null
-  const path = values['http.https-certificate']
-  const keyPath = values['http.https-private-key'] || path
-  const cert = readPem('http.https-certificate', path, 'CERTIFICATE', PEM_NEEDED)
-  const key = readPem('http.https-private-key', keyPath, 'PRIVATE KEY', keyPath === path ? NO_KEY_NAMED : PEM_NEEDED)
-  const first = parse('http.https-certificate', path, () => new X509Certificate(cert))
+  return values['http.https-enabled']
+    ? readPair('http.https-certificate', 'http.https-private-key', values, nowMs)
+    : null
+}
+
+/** Null when the PostgreSQL listener is off, or has no TLS. Throws `ConfigError`. */
+export function readPostgresCertificate(values: ConfigValues, nowMs: number): ServerCertificate | null {
+  if (values['postgres.bind-address'] === null) return null
+  if (values['postgres.certificate'] === '') return readCertificate(values, nowMs)
+  return readPair('postgres.certificate', 'postgres.private-key', values, nowMs)
+}
+
+function readPair(
+  certOption: 'http.https-certificate' | 'postgres.certificate',
+  keyOption: 'http.https-private-key' | 'postgres.private-key',
+  values: ConfigValues,
+  nowMs: number,
+): ServerCertificate {
+  const path = values[certOption]
+  const keyPath = values[keyOption] || path
+  const cert = readPem(certOption, path, 'CERTIFICATE', PEM_NEEDED)
+  const key = readPem(keyOption, keyPath, 'PRIVATE KEY', keyPath === path ? NO_KEY_NAMED : PEM_NEEDED)
+  const first = parse(certOption, path, () => new X509Certificate(cert))
   const endsAtMs = Date.parse(first.validTo)
   if (endsAtMs <= nowMs) {
-    throw fault('http.https-certificate', `the certificate in ${path} expired on ${dayOf(endsAtMs)}; renew it`)
+    throw fault(certOption, `the certificate in ${path} expired on ${dayOf(endsAtMs)}; renew it`)
   }
-  if (!first.checkPrivateKey(parseKey(keyPath, key))) {
+  if (!first.checkPrivateKey(parseKey(keyOption, keyPath, key))) {
     const place = keyPath === path ? 'the same file' : path
     const text = `the key in ${keyPath} does not belong to the first certificate in ${place}`
-    throw fault('http.https-private-key', `${text}; use the matching key`)
+    throw fault(keyOption, `${text}; use the matching key`)
   }
   const secrets = { cert, key, minVersion: values['tls.min-version'] }
   // Finds what is left: a chain with a damaged certificate, a key that is too short.
-  parse('http.https-certificate', path, () => createSecureContext(secrets))
+  parse(certOption, path, () => createSecureContext(secrets))
   return { path, endsAtMs, secrets }
 }
 
@@ -52,9 +69,9 @@ export function warningOfEnd({ path, endsAtMs }: ServerCertificate, nowMs: numbe
 
 /** Adds a warning for a certificate that ends soon. Throws `ConfigError` when the server could not use it. */
 export function checkCertificate(config: LoadedConfig, nowMs: number): LoadedConfig {
-  const certificate = readCertificate(config.values, nowMs)
-  const warning = certificate === null ? null : warningOfEnd(certificate, nowMs)
-  return warning === null ? config : { ...config, warnings: [...config.warnings, warning] }
+  const certificates = [readCertificate, readPostgresCertificate].flatMap((read) => read(config.values, nowMs) ?? [])
+  const warnings = new Set(certificates.flatMap((certificate) => warningOfEnd(certificate, nowMs) ?? []))
+  return warnings.size === 0 ? config : { ...config, warnings: [...config.warnings, ...warnings] }
 }
 
 function readPem(option: string, path: string, kind: string, hint: string): string {
@@ -72,12 +89,12 @@ function readPem(option: string, path: string, kind: string, hint: string): stri
   throw fault(option, `${path} has no line "-----BEGIN ${kind}-----"; ${hint}`)
 }
 
-function parseKey(path: string, pem: string): KeyObject {
+function parseKey(option: string, path: string, pem: string): KeyObject {
   if (!/BEGIN ENCRYPTED|4,ENCRYPTED/.test(pem)) {
-    return parse('http.https-private-key', path, () => createPrivateKey(pem))
+    return parse(option, path, () => createPrivateKey(pem))
   }
   const way = `openssl pkey -in ${path} -out NEW-FILE`
-  throw fault('http.https-private-key', `the key in ${path} has a passphrase; create a file without one: ${way}`)
+  throw fault(option, `the key in ${path} has a passphrase; create a file without one: ${way}`)
 }
 
 function parse<T>(option: string, path: string, run: () => T): T {

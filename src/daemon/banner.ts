@@ -3,12 +3,14 @@
 export interface BannerFacts {
   readonly version: string
   readonly url: string
+  /** Absent: the PostgreSQL listener is off. */
+  readonly postgresUrl?: string | undefined
   readonly dataDir: string
   readonly isDev: boolean
   readonly isAuthEnabled: boolean
 }
 
-export function renderBanner({ version, url, dataDir, isDev, isAuthEnabled }: BannerFacts): string {
+export function renderBanner({ version, url, postgresUrl, dataDir, isDev, isAuthEnabled }: BannerFacts): string {
   const mode = isDev
     ? `DEVELOPMENT MODE: data in ${dataDir}, removed on exit; a write creates its database`
     : `data in ${dataDir}`
@@ -17,11 +19,13 @@ export function renderBanner({ version, url, dataDir, isDev, isAuthEnabled }: Ba
     ...(isDev ? [] : [`curl -XPOST '${url}/query' --data-urlencode 'q=CREATE DATABASE demo'`]),
     `curl -XPOST '${url}/write?db=demo' --data-binary 'cpu,host=a usage=42.5'`,
     `hyperbyte query --host ${url} -d demo -e 'SELECT * FROM cpu'`,
+    ...(postgresUrl === undefined ? [] : [`psql ${postgresUrl}/demo -c 'SELECT * FROM cpu'`]),
   ]
   return [
     '',
     `  hyperbyte ${version} · ${mode} · ${access}`,
     `  InfluxDB API   ${url}`,
+    ...(postgresUrl === undefined ? [] : [`  PostgreSQL     ${postgresUrl}`]),
     ...steps.map((step, index) => `  ${index === 0 ? 'try' : '   '}            ${step}`),
     '  stop           Ctrl-C',
     '',

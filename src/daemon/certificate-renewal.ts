@@ -1,26 +1,33 @@
-/** Gives the HTTP server its new certificate on SIGHUP, and logs each day that the present one ends soon. */
+/** Gives a listener its new certificate on SIGHUP, and logs each day that the present one ends soon. */
 
 import type { ConfigValues } from '../config/option-table.js'
-import { readCertificate, type ServerCertificate, warningOfEnd } from '../config/read-certificate.js'
+import { type readCertificate, type ServerCertificate, warningOfEnd } from '../config/read-certificate.js'
 import type { EngineLog } from '../engine/index.js'
 
 const DAY_MS = 86_400_000
 
 export class CertificateRenewal {
   #certificate: ServerCertificate
+  readonly #read: typeof readCertificate
   readonly #setCertificate: (certificate: ServerCertificate) => void
   readonly #log: EngineLog
   readonly #timer = setInterval(() => this.#warn(), DAY_MS).unref()
 
-  constructor(first: ServerCertificate, setCertificate: (certificate: ServerCertificate) => void, log: EngineLog) {
+  constructor(
+    first: ServerCertificate,
+    read: typeof readCertificate,
+    setCertificate: (certificate: ServerCertificate) => void,
+    log: EngineLog,
+  ) {
     this.#certificate = first
+    this.#read = read
     this.#setCertificate = setCertificate
     this.#log = log
   }
 
   /** Throws `ConfigError` when the new certificate cannot be used; the server then keeps the old one. */
   readonly reload = (values: ConfigValues): void => {
-    const certificate = readCertificate(values, Date.now())
+    const certificate = this.#read(values, Date.now())
     if (certificate === null) return
     this.#setCertificate(certificate)
     this.#certificate = certificate

@@ -10,5 +10,7 @@ export async function loadDaemonParts(): Promise<DaemonParts> {
     import('./http/start-http-server.js'),
     import('./services/start-services.js'),
   ])
-  return { openEngine, startHttpServer, startServices }
+  const startPostgresServer: DaemonParts['startPostgresServer'] = async (services, settings) =>
+    (await import('./postgres/start-postgres-server.js')).startPostgresServer(services, settings)
+  return { openEngine, startHttpServer, startPostgresServer, startServices }
 }

@@ -35,6 +35,7 @@ export function toEngineOptions(
     monotonicMs: () => performance.now(),
     uptimeMs: () => uptime() * 1000,
     randomBytes,
+    isScramWanted: values['postgres.bind-address'] !== null,
     durability: values['data.durability'],
     bootId: readBootId(),
     flushBytesMax: values['data.cache-snapshot-memory-size'],

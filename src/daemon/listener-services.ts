@@ -2,11 +2,13 @@
 
 import { type Engine, type EngineLog, verifyPassword } from '../engine/index.js'
 import type { ServerActivity } from './activity/server-activity.js'
+import { addMissingVerifiers } from './auth/add-missing-verifiers.js'
 import { Authenticator } from './auth/authenticator.js'
 import type { ClientRecords } from './clients/client-records.js'
 import type { FaultBoard } from './faults/fault-board.js'
 import { BodyBudget } from './limits/body-budget.js'
 import { WriteThrottle } from './limits/write-throttle.js'
+import { type PostgresCounts, zeroPostgresCounts } from './metrics/postgres-counters.js'
 
 export interface ServiceSettings {
   readonly isAuthEnabled: boolean
@@ -34,6 +36,7 @@ export interface ListenerServices extends ServerParts {
   readonly authenticator: Authenticator
   readonly bodyBudget: BodyBudget
   readonly writeThrottle: WriteThrottle
+  readonly postgresCounts: PostgresCounts
 }
 
 export function makeListenerServices(parts: ServerParts, settings: ServiceSettings): ListenerServices {
@@ -44,7 +47,9 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
       sharedSecret: settings.sharedSecret,
       meta: () => parts.engine.catalog.meta,
       verify: verifyPassword,
+      onPassword: addMissingVerifiers(parts.engine, parts.log),
     }),
+    postgresCounts: zeroPostgresCounts(),
     bodyBudget: new BodyBudget(settings.bodiesInFlightBytesMax),
     writeThrottle: new WriteThrottle({
       concurrentCountMax: settings.concurrentWriteCountMax,

@@ -12,7 +12,7 @@ import type { ClusterNode } from '../cluster/run-node.js'
 import type { LoadedConfig } from '../config/load-config.js'
 import { printListenAddress } from '../config/option-parsers.js'
 import type { ConfigValues } from '../config/option-table.js'
-import { readCertificate, type ServerCertificate } from '../config/read-certificate.js'
+import { readCertificate, readPostgresCertificate, type ServerCertificate } from '../config/read-certificate.js'
 import { renderConfig } from '../config/render-config.js'
 import { type Engine, type EngineOptions, makePrivateDirectory } from '../engine/index.js'
 import { ServerActivity } from './activity/server-activity.js'
@@ -29,6 +29,8 @@ import { NodeRefusalLog } from './node-refusal-log.js'
 import { type DaemonLog, openLog } from './open-log.js'
 import { paceCompiler } from './pace-compiler.js'
 import { paceGarbage } from './pace-garbage.js'
+import type { PostgresSettings } from './postgres/postgres-context.js'
+import { toPostgresSettings } from './postgres-options.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
 
@@ -45,6 +47,7 @@ export interface DaemonParts {
   openEngine(options: EngineOptions): Promise<Engine>
   startServices(engine: Engine, values: ConfigValues, log: DaemonLog): RunningService
   startHttpServer(services: ListenerServices, settings: HttpSettings): Promise<RunningServer>
+  startPostgresServer(services: ListenerServices, settings: PostgresSettings): Promise<RunningServer>
 }
 
 export interface DaemonOptions {
@@ -135,7 +138,7 @@ async function serve(
         { engine, log, activity, clients: new ClientRecords(log), faults },
         context.http,
       )
-      await serveHttp(services, cluster, values, options, parts, context)
+      await serveClients(services, cluster, values, options, parts, context)
     } finally {
       await background.close()
     }
@@ -180,7 +183,7 @@ function openFaults(values: ConfigValues, { isDev }: DaemonOptions, log: DaemonL
   return isAsked || isDev ? new FaultBoard({ log, nowMs: Date.now, sleep }) : null
 }
 
-async function serveHttp(
+async function serveClients(
   services: ListenerServices,
   cluster: ClusterNode | null,
   values: ConfigValues,
@@ -189,27 +192,40 @@ async function serveHttp(
   { log, activity, signals, reloads, http, isBannerShown }: ServeContext,
 ): Promise<void> {
   const certificate = readCertificate(values, Date.now())
+  const postgresSettings = toPostgresSettings(values, http)
   const accessLog = openAccessLog(values, log)
   if (accessLog !== null) reloads.add(accessLog.reopen)
-  const server = await parts.startHttpServer(services, {
-    ...http,
-    certificate,
-    accessLog,
-    cluster: cluster ?? undefined,
-  })
-  void services.engine.warmUp(values['data.warm-up-max'])
-  const renewal = certificate === null ? null : new CertificateRenewal(certificate, server.setCertificate, log)
-  if (renewal !== null) reloads.add(renewal.reload)
+  const servers: RunningServer[] = []
+  const renewals: CertificateRenewal[] = []
+  const keep = (server: RunningServer, first: ServerCertificate | null, read: typeof readCertificate): string => {
+    servers.push(server)
+    if (first !== null) renewals.push(new CertificateRenewal(first, read, server.setCertificate, log))
+    return server.url
+  }
   try {
-    activity.events.add('info', 'start', `server ${version} listens on ${server.url}`)
-    log.info('listening', { url: server.url })
+    const httpSettings = { ...http, certificate, accessLog, cluster: cluster ?? undefined }
+    const url = keep(await parts.startHttpServer(services, httpSettings), certificate, readCertificate)
+    const postgresUrl =
+      postgresSettings === null
+        ? undefined
+        : keep(
+            await parts.startPostgresServer(services, postgresSettings),
+            postgresSettings.certificate,
+            readPostgresCertificate,
+          )
+    void services.engine.warmUp(values['data.warm-up-max'])
+    for (const { reload } of renewals) reloads.add(reload)
+    activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)
+    log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })
     const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
-    if (isBannerShown) process.stderr.write(renderBanner({ version, url: server.url, dataDir, isDev, isAuthEnabled }))
+    if (isBannerShown) process.stderr.write(renderBanner({ version, url, postgresUrl, dataDir, isDev, isAuthEnabled }))
     log.info('stopping; a second signal stops immediately', { signal: await signals.first })
   } finally {
-    if (renewal !== null) reloads.delete(renewal.reload)
-    renewal?.close()
-    await server.close()
+    for (const renewal of renewals) {
+      reloads.delete(renewal.reload)
+      renewal.close()
+    }
+    await Promise.all(servers.map((server) => server.close()))
     if (accessLog !== null) reloads.delete(accessLog.reopen)
     accessLog?.close()
   }

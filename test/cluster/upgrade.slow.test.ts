@@ -17,7 +17,7 @@ const NODES = [1, 2, 3]
 const RELEASED_BIN = process.env['HYPERBYTE_RELEASED_BIN']
 const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
 const OLDER = { bin: RELEASED_BIN ?? BIN, environment: RELEASED_BIN === undefined ? SPEAK_OLDER : {} }
-const NEWER = { environment: {} }
+const NEWER = { environment: { HYPERBYTE_POSTGRES_BIND_ADDRESS: '127.0.0.1:0' } }
 
 beforeAll(requireBuild)
 
@@ -66,6 +66,7 @@ async function expectChangesThroughAll(cluster: TestCluster, step: string): Prom
   for (const node of NODES) {
     const name = `${step}_${node}`
     await change(cluster, node, `CREATE RETENTION POLICY ${name} ON db DURATION 0s REPLICATION 1`)
+    await change(cluster, node, `CREATE USER ${name} WITH PASSWORD 'secret'`)
     await cluster.writeSurely((node % 3) + 1, `${name} v=1 1\n${name} v=2 2`)
     await change(cluster, node, `DELETE FROM ${name} WHERE time = 1`)
     for (const each of NODES) {

@@ -153,6 +153,12 @@ describe('rules between options', () => {
     },
   )
 
+  test('the PostgreSQL listener needs authentication for other machines too', () => {
+    const flags = new Map<ConfigKey, string>([['postgres.bind-address', '0.0.0.0:5432']])
+    expect(faultsOf({ flags })[0]).toMatch(/^postgres.bind-address .*--insecure/)
+    expect(faultsOf({ flags, environment: { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' } })).toEqual([])
+  })
+
   test.each(['127.0.0.1:0', '127.8.9.1:1', 'localhost:8086', '[::1]:8086'])('%s needs no authentication', (address) => {
     expect(faultsOf({ flags: new Map<ConfigKey, string>([['http.bind-address', address]]) })).toEqual([])
   })

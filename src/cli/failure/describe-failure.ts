@@ -113,7 +113,10 @@ const NEXT_OF_ALL = 'hyperbyte help errors'
 
 /** Errors of the operating system. Their messages name the address or the path. */
 const SYSTEM_ERRORS: ReadonlyMap<string, { readonly exit: ExitName; readonly hint: string | null }> = new Map([
-  ['EADDRINUSE', { exit: 'failed', hint: 'another program listens there; choose another address with --bind' }],
+  [
+    'EADDRINUSE',
+    { exit: 'failed', hint: 'another program listens there; choose another address with --bind or --postgres' },
+  ],
   ['EADDRNOTAVAIL', { exit: 'failed', hint: 'this machine does not have that address; choose another with --bind' }],
   ['EACCES', { exit: 'failed', hint: 'this user may not do that' }],
   ['EPERM', { exit: 'failed', hint: 'this user may not do that' }],

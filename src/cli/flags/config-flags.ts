@@ -20,6 +20,7 @@ export const configFlags = {
   }),
   'data-dir': optionFlag('data.dir', 'DIR'),
   bind: optionFlag('http.bind-address', 'HOST:PORT'),
+  postgres: optionFlag('postgres.bind-address', 'HOST:PORT'),
   cluster: optionFlag('cluster.bind-address', 'HOST:PORT'),
   join: optionFlag('cluster.join', 'HOST:PORT,…'),
   insecure: Flags.boolean({ summary: optionRow('http.insecure').text }),

@@ -115,7 +115,7 @@ function createContext(services: ListenerServices, settings: HttpSettings): Serv
     settings,
     bodyBuffers: new BodyBuffers(),
     metrics,
-    metricsPage: new MetricsPage(metrics, engine, settings.cluster),
+    metricsPage: new MetricsPage(metrics, services, settings.cluster),
     checkpoints: new CheckpointSessions(engine, log),
     clientProfiles: new ClientProfiles(),
     mergeJobs: new MergeJobs({

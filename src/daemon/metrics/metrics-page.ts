@@ -5,9 +5,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
-import { type CounterRow, type CounterValues, ENGINE_COUNTERS, type Engine } from '../../engine/index.js'
+import { type CounterRow, type CounterValues, ENGINE_COUNTERS } from '../../engine/index.js'
 import type { ClusterControl } from '../http/http-settings.js'
+import type { ListenerServices } from '../listener-services.js'
 import { registerClusterMetrics } from './cluster-metrics.js'
+import { POSTGRES_COUNTERS } from './postgres-counters.js'
 import { REQUEST_COUNTERS } from './request-counters.js'
 import type { RequestMetrics } from './request-metrics.js'
 
@@ -20,11 +22,16 @@ export class MetricsPage {
   #isWatching = false
 
   /** `cluster`: absent on a single node. */
-  constructor(requests: RequestMetrics, { observe }: Engine, cluster?: ClusterControl) {
+  constructor(
+    requests: RequestMetrics,
+    { engine: { observe }, postgresCounts }: ListenerServices,
+    cluster?: ClusterControl,
+  ) {
     this.#registry.registerMetric(requests.writeLatency.histogram)
     this.#registry.registerMetric(requests.queryLatency.histogram)
     this.#tables = [
       this.#register(REQUEST_COUNTERS, () => requests.counts),
+      this.#register(POSTGRES_COUNTERS, () => postgresCounts),
       this.#register(ENGINE_COUNTERS, () => observe.stats()),
       ...(cluster === undefined ? [] : [registerClusterMetrics(this.#registry, cluster)]),
     ]

@@ -4,6 +4,7 @@ import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { type CounterRow, ENGINE_COUNTERS } from '../../engine/index.js'
 import { CLUSTER_METRICS } from './cluster-metrics.js'
 import { LABELLED_METRICS } from './labelled-metrics.js'
+import { POSTGRES_COUNTERS } from './postgres-counters.js'
 import { REQUEST_COUNTERS } from './request-counters.js'
 import { LATENCIES } from './request-metrics.js'
 
@@ -12,6 +13,14 @@ export function renderMetricsManual(): string {
   return [
     ...renderTable('Database', 'hyperbyte', ENGINE_COUNTERS),
     ...renderTable('HTTP', 'httpd', REQUEST_COUNTERS, 'http_'),
+    '## PostgreSQL clients',
+    '',
+    '| `/metrics` | Kind | Meaning |',
+    '|---|---|---|',
+    ...Object.values(POSTGRES_COUNTERS).map(
+      ({ metric, kind, text }) => `| \`hyperbyte_${metric}\` | ${kind} | ${text} |`,
+    ),
+    '',
     '## Durations',
     '',
     'Histograms, in seconds.',

@@ -1,0 +1,22 @@
+/** Turns the configuration into settings of the PostgreSQL listener. Logins and queries have the limits of HTTP. */
+
+import type { ConfigValues } from '../config/option-table.js'
+import { readPostgresCertificate } from '../config/read-certificate.js'
+import type { HttpSettings } from './http/http-settings.js'
+import type { PostgresSettings } from './postgres/postgres-context.js'
+
+/** Null when the listener is off. Throws `ConfigError` for a certificate that cannot be used. */
+export function toPostgresSettings(values: ConfigValues, http: HttpSettings): PostgresSettings | null {
+  const address = values['postgres.bind-address']
+  if (address === null) return null
+  return {
+    bindHost: address.host,
+    bindPort: address.port,
+    sessionCountMax: values['postgres.max-connections'],
+    certificate: readPostgresCertificate(values, Date.now()),
+    isAuthEnabled: http.isAuthEnabled,
+    limits: http.limits,
+    loginTimeoutMs: http.headersTimeoutMs,
+    closeTimeoutMs: http.closeTimeoutMs,
+  }
+}

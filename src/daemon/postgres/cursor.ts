@@ -1,0 +1,96 @@
+/**
+ * The rows of one SELECT on their way to the client. The statement starts when its columns or rows are first needed, and makes rows
+ * only as fast as the client takes them. Between two calls it stays suspended, with the rest of a chunk.
+ */
+
+import { Ending, type SqlChunk, type SqlColumn, type SqlResult } from '../../engine/index.js'
+import { PIECE_BYTES } from '../http/encode/byte-writer.js'
+import type { Wire } from './protocol/wire.js'
+import { writeReport } from './protocol/write-message.js'
+import { cancellation, SQL_STATE } from './sql-state.js'
+import type { RowWriter } from './values/row-writers.js'
+
+export class Cursor {
+  readonly #wire: Wire
+  readonly #start: (ending: Ending) => Promise<SqlResult>
+  readonly #ending = new Ending()
+  #result: Promise<SqlResult> | null = null
+  #chunk: SqlChunk | null = null
+  #row = 0
+  #isAtEnd = false
+
+  constructor(wire: Wire, start: (ending: Ending) => Promise<SqlResult>) {
+    this.#wire = wire
+    this.#start = start
+  }
+
+  async columns(): Promise<readonly SqlColumn[]> {
+    return (await this.#open()).columns
+  }
+
+  /** Returns the number of rows, which is below `rowCountMax` only at the end. A `writer` of null skips them. */
+  async send(rowCountMax: number, writer: RowWriter | null): Promise<number> {
+    const result = await this.#open()
+    const { out } = this.#wire
+    let rowCount = 0
+    while (rowCount < rowCountMax && !this.#isAtEnd) {
+      this.#throwIfEnded()
+      const chunk = this.#chunk ?? (await this.#next(result))
+      if (chunk === null) break
+      const from = this.#row
+      const to = Math.min(chunk.rowCount, from + rowCountMax - rowCount)
+      const writeRow = writer?.(chunk)
+      let row = from
+      while (row < to && out.length < PIECE_BYTES) {
+        writeRow?.(out, row)
+        row++
+      }
+      rowCount += row - from
+      this.#row = row < chunk.rowCount ? row : 0
+      this.#chunk = row < chunk.rowCount ? chunk : null
+      if (out.length >= PIECE_BYTES) await this.#wire.flush()
+    }
+    return rowCount
+  }
+
+  /** Ends the statement, also while it runs. Rows that are asked for afterwards give an error. */
+  async close(): Promise<void> {
+    this.#ending.abort(cancellation())
+    this.#chunk = null
+    await this.#result?.then(
+      (result) => result.close(),
+      () => {},
+    )
+  }
+
+  #open(): Promise<SqlResult> {
+    this.#result ??= this.#run()
+    return this.#result
+  }
+
+  async #run(): Promise<SqlResult> {
+    this.#throwIfEnded()
+    const result = await this.#start(this.#ending).catch(this.#fail)
+    for (const { text } of result.warnings)
+      writeReport(this.#wire.out, 'WARNING', { sqlState: SQL_STATE.warning, message: text })
+    return result
+  }
+
+  async #next(result: SqlResult): Promise<SqlChunk | null> {
+    const chunk = await result.next().catch(this.#fail)
+    // A closed result ends like a complete one.
+    this.#throwIfEnded()
+    this.#isAtEnd = chunk === null
+    if (chunk === null) await this.close()
+    return chunk
+  }
+
+  readonly #fail = (error: unknown): never => {
+    this.#ending.abort(error)
+    throw this.#ending.reason
+  }
+
+  #throwIfEnded(): void {
+    if (this.#ending.aborted) throw this.#ending.reason
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * Recognises queries that cannot have rows, because they read a catalog table that is always empty. Clients ask for indexes, keys,
+ * triggers and policies with functions and columns that DuckDB does not have, so such a query is replaced by its column names.
+ */
+
+import { quoteIdentifier } from '../../../engine/index.js'
+import { isIdentifier, keywordOf, splitAt, type Token } from '../statements/scan-tokens.js'
+import { clauseOf, implicitName, selectItems } from './select-list.js'
+
+/** Whether the name of an always empty table begins at `index`. */
+type EmptyTableTest = (tokens: readonly Token[], index: number) => boolean
+
+const AGGREGATE = /^(count|sum|avg|min|max|every|first|last|list|any_value|bool_\w+|\w+_agg)$/
+
+/** A query without rows that has the same columns; null when the query may have rows. */
+export function replaceEmptyQuery(tokens: readonly Token[], isEmptyTable: EmptyTableTest): string | null {
+  if (!isEmpty(tokens, isEmptyTable)) return null
+  const names = selectItems(tokens)?.map((item) => {
+    const last = item.at(-1)
+    return implicitName(item) ?? (isIdentifier(last) ? last.value : '?column?')
+  })
+  if (names === undefined || names.length === 0) return null
+  return `SELECT ${names.map((name) => `NULL AS ${quoteIdentifier(name)}`).join(', ')} WHERE false`
+}
+
+function isEmpty(tokens: readonly Token[], isEmptyTable: EmptyTableTest): boolean {
+  if (keywordOf(tokens[0]) !== 'select') return false
+  return splitAt(tokens, 'union').every((branch) => {
+    const from = clauseOf(branch, 'from')
+    // An aggregate makes a row of no rows, and these joins keep the rows of their right side.
+    if (hasAggregate(clauseOf(branch, 'select')) && clauseOf(branch, 'group').length === 0) return false
+    if (from.some((token) => ['right', 'full'].includes(keywordOf(token)))) return false
+    return from.some((token, index) => {
+      const before = keywordOf(from[index - 1])
+      const isInnerJoin = before === 'join' && !['left', 'outer', 'anti'].includes(keywordOf(from[index - 2]))
+      if (index > 0 && before !== ',' && !isInnerJoin) return false
+      return token.kind === 'group' ? isEmpty(token.items, isEmptyTable) : isEmptyTable(from, index)
+    })
+  })
+}
+
+function hasAggregate(tokens: readonly Token[]): boolean {
+  return tokens.some((token, index) => {
+    if (token.kind !== 'group' || keywordOf(token.items[0]) === 'select') return false
+    return AGGREGATE.test(keywordOf(tokens[index - 1])) || hasAggregate(token.items)
+  })
+}

@@ -1,0 +1,45 @@
+/**
+ * What one statement may learn about its session and its database. It has only what the user may read, so the catalog cannot show
+ * anything else. Measurements are listed only when the statement asks for them.
+ */
+
+import { crc32 } from 'node:zlib'
+import type { SqlTable } from '../../../engine/index.js'
+import type { SessionSettings } from '../session-settings.js'
+
+export interface SessionFacts {
+  readonly user: string
+  readonly database: string
+  readonly processId: number
+  readonly settings: SessionSettings
+  /** The retention policy of table names without one. */
+  readonly schema: string
+  readonly schemas: readonly string[]
+  readonly databases: readonly string[]
+  tables(): readonly CatalogTable[]
+}
+
+export interface CatalogTable extends SqlTable {
+  readonly oid: number
+}
+
+/** PostgreSQL's own numbers. */
+export const USER_OID = 10
+export const CATALOG_OID = 11
+const FIRST_FREE_OID = 16_384
+
+/** A hash of the name, so that all sessions and nodes have the same number. It fits an `int4`. */
+export function oidOf(...path: readonly string[]): number {
+  return FIRST_FREE_OID + (crc32(JSON.stringify(path)) >>> 2)
+}
+
+/** Of two tables with the same hash, the later one takes the next free number. */
+export function numberTables(tables: readonly SqlTable[]): CatalogTable[] {
+  const taken = new Set<number>()
+  return tables.map((table) => {
+    let oid = oidOf(table.retentionPolicy, table.name)
+    while (taken.has(oid)) oid++
+    taken.add(oid)
+    return { oid, ...table }
+  })
+}

@@ -1,0 +1,30 @@
+/** The parts of the server that connections of PostgreSQL clients use; one object, made when the listener starts. */
+
+import type { SecureContext } from 'node:tls'
+import type { ServerCertificate } from '../../config/read-certificate.js'
+import type { QueryLimits } from '../../engine/index.js'
+import type { ListenerServices } from '../listener-services.js'
+import type { Session } from './session.js'
+
+export interface PostgresSettings {
+  readonly bindHost: string
+  readonly bindPort: number
+  readonly sessionCountMax: number
+  /** Null: no TLS. */
+  readonly certificate: ServerCertificate | null
+  readonly isAuthEnabled: boolean
+  readonly limits: QueryLimits
+  /** From the connection to the end of the login. */
+  readonly loginTimeoutMs: number
+  /** How long running statements may go on when the server stops. */
+  readonly closeTimeoutMs: number
+}
+
+export interface PostgresContext extends ListenerServices {
+  readonly settings: PostgresSettings
+  /** By process ID, as PostgreSQL calls the number with which a client cancels a statement. */
+  readonly sessions: Map<number, Session>
+  readonly nowNs: () => bigint
+  secureContext: SecureContext | null
+  isClosing: boolean
+}

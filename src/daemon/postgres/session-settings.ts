@@ -1,0 +1,157 @@
+/**
+ * The settings of a session, for SET, SHOW and ParameterStatus. `search_path` and `statement_timeout` have an effect. Those that
+ * describe the format of values are fixed. Any other is kept for SHOW, because drivers set many that mean nothing here.
+ */
+
+import { statementError } from './sql-state.js'
+import { isIdentifier, scanTokens } from './statements/scan-tokens.js'
+
+export const SERVER_VERSION = '15.0'
+
+/** The client learns these at the start. */
+const FIXED_AND_REPORTED = {
+  server_version: SERVER_VERSION,
+  server_encoding: 'UTF8',
+  client_encoding: 'UTF8',
+  DateStyle: 'ISO, MDY',
+  IntervalStyle: 'postgres',
+  TimeZone: 'UTC',
+  integer_datetimes: 'on',
+  standard_conforming_strings: 'on',
+  is_superuser: 'off',
+}
+
+const FIXED: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    ...FIXED_AND_REPORTED,
+    server_version_num: '150000',
+    max_identifier_length: '255',
+    max_index_keys: '32',
+    transaction_isolation: 'read committed',
+    transaction_read_only: 'on',
+    lc_collate: 'C',
+    lc_ctype: 'C',
+  }).map(([name, value]) => [name.toLowerCase(), value]),
+)
+
+/** Other spellings of the fixed values. */
+const SYNONYMS: Readonly<Record<string, RegExp>> = {
+  timezone: /^(etc\/)?(utc|gmt|z|zulu|[+-]?0+(:00)?)$/i,
+  client_encoding: /^(utf-?8|unicode)$/i,
+  datestyle: /^iso\b/i,
+}
+
+const DEFAULTS = {
+  application_name: '',
+  statement_timeout: '0',
+  extra_float_digits: '1',
+  default_transaction_isolation: 'read committed',
+  default_transaction_read_only: 'on',
+}
+
+const MS_OF_UNIT: Readonly<Record<string, number>> = {
+  '': 1,
+  us: 0.001,
+  ms: 1,
+  s: 1000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+}
+/** That of PostgreSQL, and of Node's timers. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1
+const COUNT_MAX = 200
+const LENGTH_MAX = 1000
+
+export class SessionSettings {
+  /** What RESET goes back to. Names are in lower case. */
+  readonly #initial: ReadonlyMap<string, string>
+  #values: Map<string, string>
+  /** In a transaction: the values after a ROLLBACK, and those after a COMMIT, which lack what SET LOCAL has set. */
+  #afterEnd: Record<'rollback' | 'commit', Map<string, string>> | null = null
+
+  /** `given`: the settings of the startup message. */
+  constructor(own: Record<'session_authorization' | 'search_path', string>, given: ReadonlyMap<string, string>) {
+    this.#values = new Map(Object.entries({ ...DEFAULTS, ...own }))
+    for (const [name, value] of given) this.set(name.toLowerCase(), value, false)
+    this.#initial = new Map(this.#values)
+  }
+
+  get(name: string): string | undefined {
+    return FIXED.get(name) ?? this.#values.get(name)
+  }
+
+  all(): (readonly [name: string, value: string])[] {
+    return [...FIXED, ...this.#values]
+  }
+
+  reported(): (readonly [name: string, value: string])[] {
+    const own = ['application_name', 'session_authorization'].map((name) => [name, this.get(name) ?? ''] as const)
+    return [...Object.entries(FIXED_AND_REPORTED), ...own]
+  }
+
+  /** A `value` of null is the initial one. Returns a warning when the setting stays as it is, and otherwise null. */
+  set(name: string, value: string | null, isLocal: boolean): string | null {
+    const fixed = FIXED.get(name)
+    if (fixed !== undefined) {
+      const isSame = value === null || value.toLowerCase() === fixed.toLowerCase() || SYNONYMS[name]?.test(value)
+      return isSame ? null : `${name} is always ${fixed} on this server`
+    }
+    if (value !== null) this.#check(name, value)
+    if (isLocal && this.#afterEnd === null) return 'SET LOCAL can only be used in transaction blocks'
+    const next = value ?? this.#initial.get(name)
+    for (const values of [this.#values, isLocal ? undefined : this.#afterEnd?.commit]) {
+      if (next === undefined) values?.delete(name)
+      else values?.set(copyOf(name), copyOf(next))
+    }
+    return null
+  }
+
+  resetAll(): void {
+    for (const name of [...this.#values.keys()]) this.set(name, null, false)
+  }
+
+  beginTransaction(): void {
+    this.#afterEnd ??= { rollback: new Map(this.#values), commit: new Map(this.#values) }
+  }
+
+  endTransaction(outcome: 'commit' | 'rollback'): void {
+    this.#values = this.#afterEnd?.[outcome] ?? this.#values
+    this.#afterEnd = null
+  }
+
+  /** The names in `search_path`. */
+  get schemas(): string[] {
+    return scanTokens(this.get('search_path') ?? '').flatMap((token) => (isIdentifier(token) ? token.value : []))
+  }
+
+  /** 0 = none. */
+  get timeoutMs(): number {
+    return parseTimeout(this.get('statement_timeout') ?? '0')
+  }
+
+  #check(name: string, value: string): void {
+    if (name.length + value.length > LENGTH_MAX || (this.#values.size >= COUNT_MAX && !this.#values.has(name))) {
+      throw statementError('programLimit', `a session may have ${COUNT_MAX} settings of ${LENGTH_MAX} characters`)
+    }
+    if (name === 'statement_timeout' && !(parseTimeout(value) <= TIMEOUT_MS_MAX)) {
+      throw statementError('invalidParameterValue', `invalid value for parameter "statement_timeout": "${value}"`)
+    }
+    // The client would believe that it has fewer privileges from now on.
+    const isOtherUser = value !== 'none' && value !== this.get('session_authorization')
+    if ((name === 'role' || name === 'session_authorization') && isOtherUser) {
+      throw statementError('featureNotSupported', 'a session cannot change its user: log in as that user')
+    }
+  }
+}
+
+/** A slice of a string would keep the whole query in memory. */
+export function copyOf(text: string): string {
+  return Buffer.from(text).toString()
+}
+
+/** NaN for an invalid text. */
+function parseTimeout(text: string): number {
+  const [, count, unit] = /^(\d+(?:\.\d+)?) ?(us|ms|s|min|h|d|)$/.exec(text) ?? []
+  return Math.ceil(Number(count) * MS_OF_UNIT[unit])
+}
