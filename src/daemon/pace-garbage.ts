@@ -28,6 +28,9 @@ export function paceGarbage(memoryBytes: number): void {
   }).observe({ entryTypes: ['gc'] })
 }
 
+/** The columns of sent rows are freed after so many bytes of an answer. V8 would let 32 MiB of them pile up. */
+export const COLLECT_BYTES = 2 ** 20
+
 /** More collections would move the buffers of other requests among the old objects. */
 const COLLECT_GAP_MS = 500
 /** The buffers of a connection take the first megabytes of an answer at once, also for a slow reader. */

@@ -10,7 +10,7 @@ import { promisify } from 'node:util'
 import { createGzip, gzip, gzipSync, constants as zlibConstants } from 'node:zlib'
 import type { QueryEvent } from '../../engine/index.js'
 import { refusalOfStatement } from '../clients/refusal.js'
-import { collectYoung } from '../pace-garbage.js'
+import { COLLECT_BYTES, collectYoung } from '../pace-garbage.js'
 import { reuse } from './encode/byte-writer.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
 import type { Exchange } from './exchange.js'
@@ -22,8 +22,6 @@ const NOTHING: Buffer = Buffer.alloc(0)
 const GZIP = { level: zlibConstants.Z_BEST_SPEED }
 /** Packing so much takes less time than a trip to the thread pool. */
 const SYNC_BYTES_MAX = 16 * 1024
-/** The columns of sent rows are freed after so many bytes of an answer. V8 would let 32 MiB of them pile up. */
-const COLLECT_BYTES = 2 ** 20
 
 /** Resolves with the number of bytes before packing; rejects when the client has left. */
 export async function sendPieces(
