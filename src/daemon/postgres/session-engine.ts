@@ -99,7 +99,7 @@ export class SessionEngine {
     const fallback = path.length === 0 || path.includes('public') ? (database?.defaultRetentionPolicy ?? '') : path[0]
     // The first policy in the path has the tables. `public` stands for the default one.
     const schema = path.find((name) => schemas.includes(name)) ?? fallback
-    let tables: readonly CatalogTable[] | undefined
+    let tables: ReadonlyMap<string, CatalogTable> | undefined
     const facts: SessionFacts = {
       user: this.#startup.user,
       database: this.#startup.database,

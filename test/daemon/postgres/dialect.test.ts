@@ -43,6 +43,7 @@ test.each([
   ["SELECT 'web1' ~ '^web', 'web1' !~ 'b', 'WEB' ~* 'e', 'a' ~ ('x|' || 'a'), 'ab' ~~ 'a%', ~1", 't|f|t|t|t|-2'],
   ['SELECT \'pg_catalog.x ~ version()\', "current_user" FROM (SELECT 1 AS current_user)', 'pg_catalog.x ~ version()|1'],
   ["SELECT 2 = ANY('{1, 2}'::int[]), 'a,b' <> ALL('{\"a,b\",c}'), 1 = ANY('{}'), 3 = ANY(ARRAY[3])", 't|f|f|t'],
+  ["SELECT format('%L, %L', 'it''s', NULL)", "'it''s', NULL"],
   ['SELECT count(*), max(indrelid) FROM pg_index', '0|'],
   ['SELECT count(*) FROM (SELECT relname FROM pg_class LEFT JOIN pg_index ON indrelid = oid)', '3'],
   ['SELECT relname FROM pg_index RIGHT JOIN pg_class ON indrelid = oid ORDER BY 1 LIMIT 1', 'Disk IO'],
@@ -57,6 +58,11 @@ test.each([
 ])('%s means what it means in PostgreSQL', async (text, expected) => {
   expect((await textRows(await postgres.connect(), text)).map((row) => row.join('|'))).toEqual([expected])
 })
+
+test.each(["SELECT 'a' ~ 'a' || 'b'", "SELECT 'a' ~ 'ab'[1]", 'SELECT current_setting(name) FROM pg_settings'])(
+  '%s is refused, because its translation would mean something else',
+  async (text) => expect(await stateOf((await postgres.connect()).query(text))).toBe('0A000'),
+)
 
 test('parameters keep their places beside catalog tables, also when one is not needed', async () => {
   const text = 'SELECT obj_description($1), relname FROM pg_class WHERE relname = ANY($3) AND relkind = $2'

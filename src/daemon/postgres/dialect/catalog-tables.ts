@@ -14,10 +14,14 @@ export interface CatalogDefinition {
   readonly derived?: string
 }
 
+function tablesOf(facts: SessionFacts) {
+  return [...facts.tables().values()]
+}
+
 function columnsOf(facts: SessionFacts) {
-  return facts
-    .tables()
-    .flatMap((table) => table.columns.map((column, index) => ({ table, number: index + 1, ...column })))
+  return tablesOf(facts).flatMap((table) =>
+    table.columns.map((column, index) => ({ table, number: index + 1, ...column })),
+  )
 }
 
 const ROLES: CatalogDefinition = {
@@ -56,7 +60,7 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     pg_class: {
       columns: 'oid:int relname relnamespace:int relnatts:smallint',
       rows: (facts) =>
-        facts.tables().map((table) => [table.oid, table.name, oidOf(table.retentionPolicy), table.columns.length]),
+        tablesOf(facts).map((table) => [table.oid, table.name, oidOf(table.retentionPolicy), table.columns.length]),
       derived: `0 reltype, 0 reloftype, ${USER_OID} relowner, 0 relam, 0 relfilenode, 0 reltablespace, 0 relpages, -1::real reltuples,
         0 reltoastrelid, false relhasindex, false relisshared, 'p' relpersistence, 'r' relkind, 0::smallint relchecks, false relhasrules,
         false relhastriggers, false relhassubclass, false relrowsecurity, false relforcerowsecurity, true relispopulated,
@@ -85,7 +89,7 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     },
     pg_tables: {
       columns: 'schemaname tablename tableowner',
-      rows: (facts) => facts.tables().map((table) => [table.retentionPolicy, table.name, facts.user]),
+      rows: (facts) => tablesOf(facts).map((table) => [table.retentionPolicy, table.name, facts.user]),
       derived: 'NULL::text AS tablespace, false hasindexes, false hasrules, false hastriggers, false rowsecurity',
     },
     pg_settings: {
@@ -135,7 +139,7 @@ export const INFORMATION_SCHEMA: ReadonlyMap<string, CatalogDefinition> = new Ma
     },
     tables: {
       columns: TABLE_NAME,
-      rows: (facts) => facts.tables().map((table) => [facts.database, table.retentionPolicy, table.name]),
+      rows: (facts) => tablesOf(facts).map((table) => [facts.database, table.retentionPolicy, table.name]),
       derived: `'BASE TABLE' table_type, 'NO' is_insertable_into, 'NO' is_typed`,
     },
     columns: {

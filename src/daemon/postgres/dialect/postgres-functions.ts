@@ -10,7 +10,7 @@ import { statementError } from '../sql-state.js'
 import { isIdentifier, scanTokens } from '../statements/scan-tokens.js'
 import { TYPES } from '../values/types.js'
 import { PG_CATALOG } from './catalog-tables.js'
-import { oidOf, type SessionFacts } from './session-facts.js'
+import { oidOf, type SessionFacts, tableKey } from './session-facts.js'
 
 export interface Operand {
   readonly sql: string
@@ -70,7 +70,7 @@ export const FUNCTIONS: ReadonlyMap<string, Expansion> = new Map(
       return `CASE WHEN ${hasImplicit.sql} THEN ['pg_catalog', ${schema}] ELSE [${schema}] END`
     },
     current_setting: ([name, mayLack], { facts }) => {
-      const value = facts.settings.get(name.constant?.toLowerCase() ?? '')
+      const value = facts.settings.get(requireConstant(name).toLowerCase())
       if (value !== undefined) return quoteString(value)
       if (name.constant === null || mayLack?.sql.trim().toLowerCase() === 'true') return 'NULL::text'
       throw statementError('unknownObject', `unrecognized configuration parameter "${name.constant}"`)
@@ -80,7 +80,7 @@ export const FUNCTIONS: ReadonlyMap<string, Expansion> = new Map(
     pg_table_is_visible: ([oid], { facts, table }) =>
       `${oid.sql} IN (SELECT oid FROM ${table('pg_class')} WHERE relnamespace = ${oidOf(facts.schema)})`,
     format_type: formatType,
-    to_regclass: ([name], { facts }) => `${findTable(name.constant ?? '', facts) ?? 'NULL'}::int`,
+    to_regclass: ([name], { facts }) => `${findTable(requireConstant(name), facts) ?? 'NULL'}::int`,
     quote_ident: ([name]) => quoteIdent(name.sql),
     parse_ident: ([path]) =>
       `[CASE WHEN part LIKE '"%' THEN replace(part[2:-2], '""', '"') ELSE lower(part) END FOR part IN regexp_extract_all(${path.sql}, '"(?:[^"]|"")*"|[^.]+')]`,
@@ -131,13 +131,23 @@ export const CASTS: ReadonlyMap<string, Expansion> = new Map(
 
 /** `format('%I.%s', a, b)` */
 export function expandFormat([pattern, ...values]: readonly Operand[]): string {
-  const pieces = (pattern.constant ?? '').split(/(%[sI%])/).map((piece) => {
-    if (piece !== '%s' && piece !== '%I') return quoteString(piece === '%%' ? '%' : piece)
+  const pieces = (pattern.constant ?? '').split(/(%[sIL%])/).map((piece) => {
+    if (!/^%[sIL]$/.test(piece)) return quoteString(piece === '%%' ? '%' : piece)
     const { sql } = values.shift() ?? {}
     if (sql === undefined) throw statementError('invalidParameterValue', 'too few arguments for format()')
+    if (piece === '%L') return `coalesce('''' || replace((${sql})::text, '''', '''''') || '''', 'NULL')`
     return piece === '%I' ? quoteIdent(sql) : sql
   })
   return `concat(${pieces.join(', ')})`
+}
+
+/** '' for a parameter without a value. */
+function requireConstant({ sql, constant }: Operand): string {
+  if (constant !== null || /^\$\d+$/.test(sql)) return constant ?? ''
+  throw statementError(
+    'featureNotSupported',
+    'the name of a setting or table must be a string literal or a parameter here',
+  )
 }
 
 function findTable(path: string, facts: SessionFacts): number | undefined {
@@ -145,6 +155,6 @@ function findTable(path: string, facts: SessionFacts): number | undefined {
     .filter(isIdentifier)
     .map(({ value }) => value)
     .reverse()
-  const table = facts.tables().find((each) => each.name === name && each.retentionPolicy === schema)
+  const table = facts.tables().get(tableKey(schema, name))
   return table?.oid ?? (PG_CATALOG.has(name) ? oidOf('pg_catalog', name) : undefined)
 }

@@ -17,7 +17,7 @@ import {
   type Operand,
 } from './postgres-functions.js'
 import { clauseAt } from './select-list.js'
-import type { SessionFacts } from './session-facts.js'
+import { type SessionFacts, tableKey } from './session-facts.js'
 
 /** SQL that replaces the tokens from some index up to `end`. */
 interface Piece extends Operand {
@@ -111,9 +111,7 @@ export class Rewriter implements CallContext {
     const name = last.value
     const table = (isQualified ? CATALOGS.get(tokens[at].value) : PG_CATALOG)?.get(name)
     if (table === undefined) return null
-    const isHidden =
-      !isQualified &&
-      this.facts.tables().some((each) => each.name === name && each.retentionPolicy === this.facts.schema)
+    const isHidden = !isQualified && this.facts.tables().has(tableKey(this.facts.schema, name))
     return isHidden ? null : { name, table, end: at + (isQualified ? 3 : 1) }
   }
 
@@ -131,7 +129,7 @@ export class Rewriter implements CallContext {
       at > 0 && tokens[at - 1].kind !== 'symbol' && clauseAt(tokens, at - 1) === null && tokens[end]?.kind !== 'number'
     if (Object.hasOwn(FLAGS_OF_MATCH, operator) && isBinary && end < tokens.length) {
       const pattern = this.#operand(tokens, end)
-      if (keywordOf(tokens[pattern.end]) === '|') {
+      if (keywordOf(tokens[pattern.end]) === '|' || tokens[pattern.end]?.value === '[') {
         throw statementError('featureNotSupported', `put the pattern after ${operator} in parentheses`)
       }
       const whole = `('(?${FLAGS_OF_MATCH[operator]}).*(?:' || ${pattern.sql} || ').*')`
@@ -144,9 +142,10 @@ export class Rewriter implements CallContext {
   }
 
   /** The items of an array in PostgreSQL's text format, for IN. Null when the tokens are no literal or parameter, with or without a cast. */
-  #arrayItems([array, cast, type]: readonly Token[]): string | null {
-    if ((array?.kind !== 'string' && array?.kind !== 'parameter') || (cast !== undefined && keywordOf(cast) !== '::'))
-      return null
+  #arrayItems(tokens: readonly Token[]): string | null {
+    const [array, cast, type] = tokens
+    const isAlone = tokens.length === 1 || (tokens.length === 4 && keywordOf(cast) === '::')
+    if (!isAlone || (array.kind !== 'string' && array.kind !== 'parameter')) return null
     const text = this.#constantOf(array)
     if (text !== null && !/^\{.*\}$/s.test(text)) return null
     if (array.kind === 'parameter') this.arrayIndexes.add(Number(array.value) - 1)
@@ -188,7 +187,7 @@ export class Rewriter implements CallContext {
     }
     const { items } = group
     const cast = name === 'cast' && keywordOf(items.at(-2)) === 'as' ? castTo(items[items.length - 1]) : undefined
-    const isFormat = name === 'format' && items[0]?.kind === 'string' && /%[sI]/.test(items[0].value)
+    const isFormat = name === 'format' && items[0]?.kind === 'string' && /%[sIL]/.test(items[0].value)
     const expansion = cast ?? (isFormat ? expandFormat : FUNCTIONS.get(name))
     if (expansion === undefined) return null
     const lists = cast === undefined ? splitAt(items, ',') : [items.slice(0, -2)]

@@ -16,7 +16,8 @@ export interface SessionFacts {
   readonly schema: string
   readonly schemas: readonly string[]
   readonly databases: readonly string[]
-  tables(): readonly CatalogTable[]
+  /** By `tableKey`. */
+  tables(): ReadonlyMap<string, CatalogTable>
 }
 
 export interface CatalogTable extends SqlTable {
@@ -34,12 +35,18 @@ export function oidOf(...path: readonly string[]): number {
 }
 
 /** Of two tables with the same hash, the later one takes the next free number. */
-export function numberTables(tables: readonly SqlTable[]): CatalogTable[] {
+export function numberTables(tables: readonly SqlTable[]): Map<string, CatalogTable> {
   const taken = new Set<number>()
-  return tables.map((table) => {
+  const numbered = new Map<string, CatalogTable>()
+  for (const table of tables) {
     let oid = oidOf(table.retentionPolicy, table.name)
     while (taken.has(oid)) oid++
     taken.add(oid)
-    return { oid, ...table }
-  })
+    numbered.set(tableKey(table.retentionPolicy, table.name), { oid, ...table })
+  }
+  return numbered
+}
+
+export function tableKey(schema: string, name: string): string {
+  return JSON.stringify([schema, name])
 }
