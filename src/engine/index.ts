@@ -64,7 +64,7 @@ export { parseQuery } from './influxql/parse-query.js'
 export { formatTime } from './influxql/print-expr.js'
 export { printStatement } from './influxql/print-statement.js'
 export { type RequiredPrivilege, requiredPrivileges } from './influxql/required-privileges.js'
-export { openColumnCollector, openEngine, openSqlSandbox } from './load-engine.js'
+export { openColumnCollector, openEngine } from './load-engine.js'
 export type { BackupNote } from './metadata/backup-note.js'
 export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
 export { AGREED_TYPES_LEVEL, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
@@ -109,8 +109,6 @@ export {
   SqlError,
   type SqlRequest,
   type SqlResult,
-  type SqlSandbox,
-  type SqlSchema,
   type SqlTable,
 } from './sql.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'

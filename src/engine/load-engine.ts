@@ -7,7 +7,6 @@ import type { ColumnType } from './domain/columns/column.js'
 import type { ColumnCollector } from './duckdb/column-collector.js'
 import type { Engine } from './engine.js'
 import type { EngineOptions } from './engine-options.js'
-import type { SqlSandbox } from './sql.js'
 
 /** Throws `locked` when another process has the directory open, `corrupt` when its WAL or registry is damaged. */
 export async function openEngine(options: EngineOptions): Promise<Engine> {
@@ -19,10 +18,4 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
 export async function openColumnCollector(types: readonly ColumnType[], rowCountMax: number): Promise<ColumnCollector> {
   const { ColumnCollector: Collector } = await import('./duckdb/column-collector.js')
   return Collector.of(types, rowCountMax)
-}
-
-/** Runs the statements of `setup` in a new sandbox, in order. The caller must close it. */
-export async function openSqlSandbox(setup: readonly string[]): Promise<SqlSandbox> {
-  const { openSandbox } = await import('./sql-query/open-sandbox.js')
-  return await openSandbox(setup)
 }

@@ -14,8 +14,8 @@ import {
   type UserStatement,
 } from './duckdb/user-statement.js'
 import { reasonOfEnd } from './query/pace.js'
-import { type SqlAuthorizer, type SqlEngine, SqlError, type SqlRequest, type SqlResult, type SqlSchema } from './sql.js'
-import { requirePolicy, requireTable, schemaOf } from './sql-query/find-tables.js'
+import { type SqlAuthorizer, type SqlEngine, SqlError, type SqlRequest, type SqlResult, type SqlTable } from './sql.js'
+import { requirePolicy, requireTable, tablesOf } from './sql-query/find-tables.js'
 import { compileListing, listingOf } from './sql-query/list-names.js'
 import { emptyTables, openTables, type TableParts, type TableReading } from './sql-query/open-tables.js'
 import { foldCase, parseSql, positionOf, type TableRef } from './sql-query/parse-sql.js'
@@ -45,8 +45,8 @@ export class SqlRunner implements SqlEngine {
     this.#parts = parts
   }
 
-  schema(database: string, authorizer: SqlAuthorizer | null): SqlSchema {
-    return schemaOf(this.#parts.catalog, database, authorizer)
+  tables(database: string, authorizer: SqlAuthorizer | null): readonly SqlTable[] {
+    return tablesOf(this.#parts.catalog, database, authorizer)
   }
 
   async describe(request: SqlRequest): Promise<SqlDescription> {

@@ -6,7 +6,6 @@
 import type { ErrorCode } from './domain/errors.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { SqlChunk, SqlColumn, SqlDescription, SqlParameter } from './domain/sql-values.js'
-import type { EndSignal } from './domain/work/ending.js'
 import type { QueryRequest } from './query/catalog.js'
 import type { ResultMessage } from './query/result.js'
 
@@ -50,28 +49,13 @@ export interface SqlTable {
   readonly columns: readonly (SqlColumn & { readonly kind: 'time' | 'tag' | 'field' })[]
 }
 
-export interface SqlSchema {
-  /** Two schemas of a database have the same version exactly when their tables are the same. */
-  readonly version: string
-  /** Sorted by policy and name. */
-  readonly tables: readonly SqlTable[]
-}
-
 export interface SqlEngine {
   /** Plans the statement without reading rows. Only the types of `parameters` count, and some may be missing. Throws `SqlError`. */
   describe(request: SqlRequest): Promise<SqlDescription>
   /** Throws `SqlError`. The caller must close the result. */
   run(request: SqlRequest): Promise<SqlResult>
-  /** Reads only memory. It has no tables when the database does not exist or the user may not read it. */
-  schema(database: string, authorizer: SqlAuthorizer | null): SqlSchema
-}
-
-/** A DuckDB of its own in memory, without access to files or stored rows. It runs any statement, so its caller decides which. */
-export interface SqlSandbox {
-  describe(text: string, parameters: readonly SqlParameter[]): Promise<SqlDescription>
-  run(text: string, parameters: readonly SqlParameter[], signal: EndSignal): Promise<SqlResult>
-  /** Waits until all results are closed. */
-  close(): Promise<void>
+  /** Sorted by policy and name. Reads only memory. Empty when the database does not exist or the user may not read it. */
+  tables(database: string, authorizer: SqlAuthorizer | null): readonly SqlTable[]
 }
 
 export class SqlError extends HyperbyteError {

@@ -109,7 +109,7 @@ export class SessionEngine {
       schemas,
       databases: [...engine.catalog.meta.databases.keys()].filter(mayRead),
       tables: () => {
-        tables ??= numberTables(engine.sql.schema(this.#startup.database, authorizer).tables)
+        tables ??= numberTables(engine.sql.tables(this.#startup.database, authorizer))
         return tables
       },
     }

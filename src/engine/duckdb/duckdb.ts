@@ -23,9 +23,8 @@ import { quoteString } from './quote-sql.js'
 import { SQL_TYPE } from './sql-type.js'
 
 export interface DuckdbOptions {
-  /** The only directory that SQL may touch; null = none. */
-  readonly dataDir: string | null
-  /** '' = nothing spills to disk. */
+  /** The only directory that SQL may touch. */
+  readonly dataDir: string
   readonly tempDir: string
   readonly memoryBytesMax: number
   /** Limits the data in `tempDir`, where DuckDB puts what does not fit into memory. Absent = DuckDB's own limit. */
@@ -312,7 +311,7 @@ export class Duckdb {
 
 /** The order of the settings matters, because nothing can be set after the last one. */
 async function createInstance(options: DuckdbOptions, memoryMib: number): Promise<DuckDBInstance> {
-  const directories = options.dataDir === null ? [] : [options.dataDir, literalPath(options.dataDir)]
+  const directories = [options.dataDir, literalPath(options.dataDir)]
   const settings = [
     `SET memory_limit = '${memoryMib}MiB'`,
     `SET temp_directory = ${quoteString(options.tempDir)}`,

@@ -3,7 +3,6 @@
  * name is equal without regard to case. A table that the user may not read looks like one that does not exist.
  */
 
-import { createHash } from 'node:crypto'
 import type { FieldType } from '../domain/field-type.js'
 import type { SqlType } from '../domain/sql-values.js'
 import type { TableName } from '../domain/table-name.js'
@@ -13,7 +12,7 @@ import { nameColumns } from '../parquet/name-columns.js'
 import type { Catalog } from '../query/catalog.js'
 import { preferred, tableColumns } from '../query/plan/column-kinds.js'
 import type { FileColumn } from '../registry/file-entry.js'
-import { type SqlAuthorizer, SqlError, type SqlRequest, type SqlSchema, type SqlTable } from '../sql.js'
+import { type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from '../sql.js'
 import { foldCase, positionOf } from './parse-sql.js'
 import type { TableUse } from './read-statement.js'
 
@@ -86,9 +85,9 @@ export function columnsOf(catalog: Catalog, table: TableName, range: TimeRange =
   return nameColumns([TIME_NS_COLUMN, ...tagKeys()], fields).slice(1)
 }
 
-export function schemaOf(catalog: Catalog, database: string, authorizer: SqlAuthorizer | null): SqlSchema {
+export function tablesOf(catalog: Catalog, database: string, authorizer: SqlAuthorizer | null): SqlTable[] {
   const policies = authorizer?.mayRead(database) === false ? undefined : catalog.database(database)?.retentionPolicies
-  const tables = (policies ?? [])
+  return (policies ?? [])
     .map(({ name }) => name)
     .sort()
     .flatMap((retentionPolicy) =>
@@ -99,7 +98,6 @@ export function schemaOf(catalog: Catalog, database: string, authorizer: SqlAuth
         return { retentionPolicy, name, columns: [{ name: 'time', type: 'timestamptz', kind: 'time' }, ...columns] }
       }),
     )
-  return { version: createHash('sha256').update(JSON.stringify(tables)).digest('hex'), tables }
 }
 
 function exists(catalog: Catalog, table: TableName): boolean {

@@ -229,7 +229,9 @@ test('a closing server ends idle sessions at once, and cuts off a statement afte
   const own = await openOwn({ closeTimeoutMs: 200 })
   const [idle, busy] = [await RawClient.logIn(own.port), await RawClient.logIn(own.port)]
   const answer = busy.query(ENDLESS)
-  await expect.poll(() => data.engine.runningQueries().map(({ text }) => text)).toEqual([ENDLESS])
+  await expect
+    .poll(() => data.engine.runningQueries().map(({ text }) => text))
+    .toEqual([expect.stringContaining(ENDLESS)])
   const closing = own.close()
   expect(await idle.exchange()).toBe('E(57P01)')
   await closing

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { openSqlSandbox, type SqlParameter, type SqlRequest } from '../../../src/engine/index.js'
+import type { SqlParameter, SqlRequest } from '../../../src/engine/index.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 import { askSql, readRows, sqlRequestOf, untyped } from './ask-sql.js'
 
@@ -149,17 +149,12 @@ test('SHOW and DESCRIBE list what the user may read', async () => {
     ['host', 'VARCHAR', 'tag'],
     ['version', 'VARCHAR', 'field'],
   ])
-  expect(db.engine.sql.schema('db', authorizer).tables).toEqual([])
+  expect(db.engine.sql.tables('db', authorizer)).toEqual([])
 })
 
-test('the version of a schema changes with its columns, and not with its rows', async () => {
-  const version = () => db.engine.sql.schema('other', null).version
-  const before = version()
-  await db.write('cpu usage=200 1', 'other')
-  expect(version()).toBe(before)
+test('the list of tables has a new field at once', async () => {
   await db.write('cpu idle=1i 1', 'other')
-  expect(version()).not.toBe(before)
-  expect(db.engine.sql.schema('other', null).tables[0].columns.map(({ name, type }) => `${name} ${type}`)).toEqual([
+  expect(db.engine.sql.tables('other', null)[0].columns.map(({ name, type }) => `${name} ${type}`)).toEqual([
     'time timestamptz',
     'idle int8',
     'usage float8',
@@ -189,16 +184,4 @@ test.each([
 ])('error %#', async (text, sqlState, position, message) => {
   await expect(ask(text)).rejects.toMatchObject({ sqlState, position, message: expect.stringMatching(message) })
   expect(db.engine.runningQueries()).toEqual([])
-})
-
-test('a sandbox runs statements about its own tables, and reads no file', async () => {
-  const sandbox = await openSqlSandbox(['CREATE TABLE t AS SELECT 1 AS i'])
-  const { signal } = new AbortController()
-  expect(await readRows(await sandbox.run('FROM t WHERE i = $1', untyped('1'), signal))).toEqual([[1]])
-  expect(await sandbox.describe('FROM t WHERE i = $1', [])).toEqual({
-    columns: [{ name: 'i', type: 'int4' }],
-    parameterTypes: ['int4'],
-  })
-  await expect(sandbox.run(`FROM glob('${db.dataDir}/*')`, [], signal)).rejects.toMatchObject({ sqlState: '42501' })
-  await sandbox.close()
 })
