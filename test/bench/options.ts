@@ -22,6 +22,7 @@ const PARTS = [
   'backup',
   'import',
   'backfill',
+  'sql',
   'cluster',
   'join',
   'damage',
@@ -82,6 +83,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          growth (of reads, with rows and fields); shapes (tz, top, max-select-point and the start,
                          against their plain forms); writes (single points); visible (a point and its query);
                          version (time of --version); backup; import; backfill;
+                         sql (beside PostgreSQL 15; needs psycopg2; --scale multiplies its rows);
                          and with three nodes: cluster, join, damage, idle
   --scale N            multiplies the days of fleet, home, devices and events (1)
   --hosts N            hosts in tsbs (1000)

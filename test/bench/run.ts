@@ -25,6 +25,7 @@ import { measureFresh, measureRecent, measureRepeated } from './measure-queries.
 import { measureRestart } from './measure-restart.js'
 import { measureShapes } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
+import { measureSql } from './measure-sql.js'
 import { measureTrickle } from './measure-trickle.js'
 import { measureVersion } from './measure-version.js'
 import { type BenchOptions, HELP, type Part, parseOptions } from './options.js'
@@ -164,6 +165,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('shapes') && !run.isSelfComparison) {
     announce('queries that need all rows, and the start')
     measured.shapes = await measureShapes(kinds.at(-1)!, workDir)
+  }
+  if (has('sql') && !run.isSelfComparison) {
+    announce('SQL beside PostgreSQL')
+    measured.sql = await measureSql(kinds.at(-1)!, { repository: REPOSITORY, workDir, scale: run.scale })
   }
   if (has('backup')) {
     announce(`backup of ${run.backupGibibytes} GiB`)

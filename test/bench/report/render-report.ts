@@ -15,11 +15,13 @@ import type { QueryResult } from '../measure-queries.js'
 import type { RestartResult } from '../measure-restart.js'
 import type { ShapeResult } from '../measure-shapes.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
+import type { SqlResult } from '../measure-sql.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-rows.js'
 import { diskRows, growthRows, pointRows, restartRows, shapeRows, slowReaderRows, versionRows } from './server-rows.js'
+import { sqlRows } from './sql-rows.js'
 import { backfillRows, backupRows, importRows } from './transfer-rows.js'
 import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
 
@@ -38,6 +40,7 @@ export type Measurements = {
   slowReader?: SlowReaderResult
   growth?: GrowthResult[]
   shapes?: ShapeResult[]
+  sql?: SqlResult
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -65,6 +68,7 @@ export function renderReport(measured: Measurements): string {
     ...slowReaderRows(measured.slowReader),
     ...growthRows(measured.growth),
     ...shapeRows(measured.shapes),
+    ...sqlRows(measured.sql),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),
