@@ -54,7 +54,7 @@ export interface ColumnChunk {
 }
 
 /** Binds the values of a statement and starts it. */
-export type StartStatement = (prepared: DuckDBPreparedStatement, connection: DuckDBConnection) => Promise<DuckDBResult>
+export type StartStatement = (prepared: DuckDBPreparedStatement) => Promise<DuckDBResult>
 
 /** A result has failed after its first rows. DuckDB does not report the reason. */
 export class EndedEarly extends HyperbyteError {}
@@ -124,8 +124,16 @@ export class Duckdb {
     for await (const chunk of this.chunks(sql, startWith(values), null)) collector.add(chunk)
   }
 
-  /** Returns DuckDB's own chunks. The caller must copy what it needs from a chunk before it asks for the next one. */
-  async *chunks(sql: string, start: StartStatement, signal: EndSignal | null): AsyncGenerator<DuckDBDataChunk> {
+  /**
+   * Returns DuckDB's own chunks. The caller must copy what it needs from a chunk before it asks for the next one. `setting` is a
+   * SET VARIABLE for the same connection. It runs first, because DuckDB reads variables while it prepares a statement.
+   */
+  async *chunks(
+    sql: string,
+    start: StartStatement,
+    signal: EndSignal | null,
+    setting = '',
+  ): AsyncGenerator<DuckDBDataChunk> {
     if (signal?.aborted) throw interrupted()
     const tellEnd = signal === null ? undefined : this.#listeners.get(signal)?.(sql)
     let rowCount = 0
@@ -141,8 +149,9 @@ export class Duckdb {
     let isAtEnd = false
     try {
       if (signal?.aborted) throw interrupted()
+      if (setting !== '') await connection.run(setting)
       prepared = await connection.prepare(sql)
-      const result = await start(prepared, connection)
+      const result = await start(prepared)
       // A statement that writes is finished before its result begins.
       const { isStreaming } = result
       for (;;) {

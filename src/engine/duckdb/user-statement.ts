@@ -36,16 +36,15 @@ export async function openRows(
   const values = await convertParameters(duckdb, statement.parameters)
   let names: string[] = []
   let types: string[] = []
-  const start: StartStatement = async (prepared, connection) => {
-    if (statement.nowNs !== undefined)
-      await connection.run(`SET VARIABLE ${CLOCK_VARIABLE} = ${statement.nowNs / 1000n}`)
+  const start: StartStatement = async (prepared) => {
     bind(prepared, values)
     const result = await prepared.stream()
     names = result.columnNames()
     types = result.columnTypes().map(String)
     return result
   }
-  const chunks = duckdb.chunks(statement.text, start, signal)
+  const clock = statement.nowNs === undefined ? '' : `SET VARIABLE ${CLOCK_VARIABLE} = ${statement.nowNs / 1000n}`
+  const chunks = duckdb.chunks(statement.text, start, signal, clock)
   const fetch = async (): Promise<SqlChunk | null> => {
     const { done, value } = await chunks.next()
     return done ? null : readSqlChunk(value, types)

@@ -61,6 +61,17 @@ test.each([
   expect(await ask(text)).toEqual([[value]])
 })
 
+test('now() is the time of each request', async () => {
+  for (const nowNs of [1000n, 2000n, 3000n]) {
+    expect(await column('SELECT now(), current_timestamp', { nowNs })).toEqual([`${nowNs / 1000n}`, `${nowNs / 1000n}`])
+  }
+  for (const hours of [3, 2, 0]) {
+    expect(await column('SELECT DISTINCT _time_ns FROM cpu WHERE time = now()', { nowNs: ago(hours) })).toEqual([
+      `${ago(hours)}`,
+    ])
+  }
+})
+
 test('a condition does not narrow the right side of an ASOF join', async () => {
   const join = 'SELECT version FROM cpu ASOF JOIN deploys USING (host, time)'
   expect(await column(`${join} WHERE time > now() - INTERVAL 4 HOUR ORDER BY time`)).toEqual(['v1', 'v2'])
