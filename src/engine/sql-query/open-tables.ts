@@ -73,14 +73,18 @@ function neededColumns(columns: FileColumn[], { words }: StatementFacts): FileCo
 }
 
 async function evaluateRanges(duckdb: Duckdb, { request, facts, query }: TableReading): Promise<TimeRange[]> {
-  const bounds = facts.tables.map(timeBoundsOf)
-  let micros: string[] = []
-  if (bounds.some(({ length }) => length > 0)) {
-    const statement = { text: compileBounds(bounds.flat()), parameters: request.parameters, nowNs: request.nowNs }
-    // The statement itself has the same expression, and reports its error.
-    micros = (await readStrings(duckdb, statement, query.ending).catch(() => [])).flat()
-  }
-  return bounds.map((own) => rangeOf(own, micros.splice(0, own.length)))
+  const { parameters, nowNs } = request
+  const bounds = facts.tables.map((use) => timeBoundsOf(use, parameters))
+  const open = bounds.flat().filter(({ micros }) => micros === null)
+  if (open.length === 0) return bounds.map(rangeOf)
+  // The statement itself has the same expression, and reports its error.
+  const values = await readStrings(duckdb, { text: compileBounds(open), parameters, nowNs }, query.ending).catch(
+    () => [],
+  )
+  const found = new Map(values.map(([text], i) => [open[i], text === '' ? null : BigInt(text)]))
+  return bounds.map((own) =>
+    rangeOf(own.map((bound) => ({ ...bound, micros: bound.micros ?? found.get(bound) ?? null }))),
+  )
 }
 
 function checkLimit(name: string, count: number, countMax: number): void {

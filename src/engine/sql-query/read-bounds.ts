@@ -16,6 +16,8 @@ export interface TimeBound {
   readonly side: 'min' | 'max'
   /** Has no columns. */
   readonly sql: string
+  /** Null when DuckDB must evaluate `sql`, which takes a millisecond. */
+  readonly micros: bigint | null
 }
 
 /** Which limits `time OPERATOR value` sets. */
@@ -32,14 +34,15 @@ const STABLE_FUNCTION =
   /^(now|today|ago|trunc|timezone|date_(trunc|bin|add)|time_bucket|epoch_ms|to_[a-z]+|make_(date|timestamp\w*)|strptime)$/
 const CLOCK_KEYWORD = /^current_(timestamp|date)$/
 const PLAIN_TYPE = /^(TIMESTAMP\w*|TIMESTAMP WITH TIME ZONE|DATE|DATETIME|INTERVAL|VARCHAR|DOUBLE|BIGINT|INTEGER)$/
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(?:\.(\d{1,6}))?(?:Z|([+-]\d\d)(:\d\d)?)?)?$/
 /** A longer list seldom leaves out row groups. */
 const TAG_VALUE_COUNT_MAX = 256
 
-export function timeBoundsOf(use: TableUse): TimeBound[] {
+export function timeBoundsOf(use: TableUse, parameters: readonly SqlParameter[]): TimeBound[] {
   const bounds: TimeBound[] = []
   const add = (column: Expression | undefined, side: TimeBound['side'], value: Expression | undefined): void => {
     const sql = columnOf(use, column) === 'time' ? printConstant(value) : null
-    if (sql !== null) bounds.push({ side, sql })
+    if (sql !== null) bounds.push({ side, sql, micros: plainTimeOf(value, parameters) })
   }
   for (const { type, left, right, input, lower, upper } of conjunctsOf(use.where)) {
     if (type === 'COMPARE_BETWEEN') {
@@ -59,12 +62,12 @@ export function compileBounds(bounds: readonly TimeBound[]): string {
   return `SELECT ${bounds.map(({ sql }) => `epoch_us((${sql})::TIMESTAMPTZ)::VARCHAR`).join(', ')}`
 }
 
-/** `micros` has the values of `compileBounds`; '' = unknown. */
-export function rangeOf(bounds: readonly TimeBound[], micros: readonly string[]): TimeRange {
+/** Ignores bounds without `micros`. */
+export function rangeOf(bounds: readonly TimeBound[]): TimeRange {
   let { startNs, endNs } = ALL_TIME
-  for (const [i, { side }] of bounds.entries()) {
-    if (!micros[i]) continue
-    const timeNs = BigInt(micros[i]) * 1000n
+  for (const { side, micros } of bounds) {
+    if (micros === null) continue
+    const timeNs = micros * 1000n
     if (side === 'min' && timeNs > startNs) startNs = timeNs
     // `time` has all nanoseconds of this microsecond.
     if (side === 'max' && timeNs + 1000n < endNs) endNs = timeNs + 1000n
@@ -128,6 +131,17 @@ function stringOf(node: Expression | undefined, parameters: readonly SqlParamete
   }
   // The tree leaves out an empty string.
   return node?.value?.type.id === 'VARCHAR' ? String(node.value.value ?? '') : null
+}
+
+/** Returns the microseconds of a literal or parameter in the usual ISO 8601 forms, or null. */
+function plainTimeOf(node: Expression | undefined, parameters: readonly SqlParameter[]): bigint | null {
+  const parameter = node?.class === 'PARAMETER' ? parameters[Number(node.identifier) - 1] : undefined
+  const text = parameter?.type === 'timestamptz' ? parameter.text : stringOf(node, parameters)
+  const match = ISO_TIME.exec(text ?? '')
+  if (match === null) return null
+  const [, date, clock = '00:00:00', fraction = '', hours = '+00', minutes = ':00'] = match
+  const ms = Date.parse(`${date}T${clock}${hours}${minutes}`)
+  return Number.isNaN(ms) ? null : BigInt(ms) * 1000n + BigInt(fraction.padEnd(6, '0'))
 }
 
 /** Returns SQL for an expression that has one value for the whole statement, or null. */

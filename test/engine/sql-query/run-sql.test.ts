@@ -56,6 +56,7 @@ test.each([
   ['SELECT sum(usage) FROM cpu WHERE time > now() - INTERVAL 150 MINUTE AND time <= current_timestamp', 9],
   ["SELECT sum(usage) FROM cpu WHERE time BETWEEN '2023-11-14 21:13:20+02' AND TIMESTAMP '2023-11-14 19:13:20'", 3],
   ["SELECT sum(usage) FROM cpu WHERE time < now() - INTERVAL '1 hour' OR host = 'c'", 12],
+  ["SELECT sum(usage) FROM cpu WHERE time = '2023-11-14T15:43:20-03:30' AND time < 'infinity'", 3],
   ["SELECT sum(usage) FROM cpu WHERE host = 'nobody'", null],
 ])('%s gives %s', async (text, value) => {
   expect(await ask(text)).toEqual([[value]])
