@@ -35,6 +35,8 @@ export interface EngineOptions {
   readonly columnCacheBytesMax: number
   /** Replaces thresholds of the read plan. */
   readonly readLimits?: Partial<ReadLimits>
+  /** Replaces the number of values up to which a file is written without DuckDB. */
+  readonly fewValuesMax?: number
   readonly duckdbMemoryBytesMax: number
   /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
   readonly queryMemoryBytesMax?: number

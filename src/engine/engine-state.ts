@@ -35,6 +35,7 @@ import { ReceivedPositions } from './replica/received-positions.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { READ_LIMITS } from './storage/plan/read-limits.js'
 import { Storage } from './storage/storage.js'
+import { FEW_VALUES_MAX } from './storage/write/write-few-rows.js'
 import type { Wal } from './wal/wal.js'
 
 export interface EngineStores {
@@ -228,7 +229,7 @@ export class EngineState {
   }
 
   makeStorage(files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]): Storage {
-    const { columnCacheBytesMax, readLimits, monotonicMs, log } = this.options
+    const { columnCacheBytesMax, readLimits, fewValuesMax = FEW_VALUES_MAX, monotonicMs, log } = this.options
     const { duckdb, writer, spare } = this.stores
     return new Storage(
       {
@@ -239,6 +240,7 @@ export class EngineState {
         columnCacheBytesMax,
         queryMemory: this.queryMemory,
         readLimits: { ...READ_LIMITS, ...readLimits },
+        fewValuesMax,
         monotonicMs,
         log,
         fileFaults: this.fileDamages,

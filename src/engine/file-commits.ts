@@ -61,9 +61,9 @@ export class FileCommits {
     try {
       await this.record([...changesOfFiles(change.added, change.removed), ...tombstones, ...further])
     } catch (error) {
-      // `more` returns new series only once, so they must not get lost. Field types come again with the next attempt.
-      const series = further.filter(({ kind }) => kind === 'put-series')
-      this.owe([...change.undo(), ...series])
+      // `more` returns new series and field types only once, so they must not get lost.
+      const facts = further.filter(({ kind }) => kind === 'put-series' || kind === 'put-types')
+      this.owe([...change.undo(), ...facts])
       throw error
     }
     this.owe(changesOfFiles([], change.finish()))

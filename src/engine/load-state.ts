@@ -2,16 +2,15 @@
 
 import type { EngineState } from './engine-state.js'
 import { changesOfFiles } from './file-commits.js'
-import type { FieldTypeEntry } from './metadata/field-types.js'
 import type { MetaState } from './metadata/meta-state.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
 import type { FileEntry } from './registry/file-entry.js'
 import type { MetaChange } from './registry/registry.js'
 import type { TombstoneEntry } from './registry/tombstone-entry.js'
-import { missingFile } from './storage/files/stored-files.js'
 import { databaseOfTypesKey } from './stored-facts.js'
 
-export async function loadState(state: EngineState): Promise<void> {
+/** Returns the registered files. */
+export async function loadState(state: EngineState): Promise<readonly FileEntry[]> {
   const { registry } = state.stores
   await state.damages.load()
   state.received.load(await registry.positions(), await registry.flushedSequence())
@@ -20,12 +19,14 @@ export async function loadState(state: EngineState): Promise<void> {
   state.clock.hear(await registry.highestStamp())
   state.meta = ((await registry.metaState()) as MetaState | null) ?? state.meta
   for (const name of state.meta.databases.keys()) state.addRuntime(name)
-  await loadSeriesAndTypes(state)
+  // LevelDB reads the entries of both in its own threads.
+  const [registered] = await Promise.all([registry.allFiles(), loadSeriesAndTypes(state)])
   await loadShardGroups(state)
-  const files = await loadFiles(state)
+  const files = await withoutDropped(state, registered)
   // Files from an older version, which did not number groups, have none yet.
   for (const file of files) state.openShardGroup(file)
-  state.storage = state.makeStorage(files, await loadTombstones(state))
+  state.storage = state.makeStorage(files, await loadTombstones(state, files))
+  return files
 }
 
 /** Removes what a crash in the middle of a database's drop has left: the next database of that name would get it. */
@@ -44,27 +45,26 @@ async function loadSeriesAndTypes(state: EngineState): Promise<void> {
       runtime.setStored(ordinal, true)
     }
   }
-  for await (const { key, types } of registry.types()) {
-    const runtime = state.runtimes.get(databaseOfTypesKey(key))
-    if (runtime === undefined) left.push({ kind: 'remove-types', key })
-    else runtime.fieldTypes.record(types as FieldTypeEntry[])
+  for await (const entries of registry.types()) {
+    for (const { key, range, fields } of entries) {
+      const runtime = state.runtimes.get(databaseOfTypesKey(key))
+      if (runtime === undefined) left.push({ kind: 'remove-types', key })
+      else runtime.fieldTypes.load(range, fields)
+    }
   }
   await state.commits.record(left)
 }
 
-async function loadFiles(state: EngineState): Promise<FileEntry[]> {
+async function withoutDropped(state: EngineState, registered: readonly FileEntry[]): Promise<FileEntry[]> {
   const files: FileEntry[] = []
   const droppedFiles: FileEntry[] = []
-  for await (const file of state.stores.registry.files()) {
+  for (const file of registered) {
     const { database, retentionPolicy } = file.table
     if (state.policy(database, retentionPolicy) === undefined) droppedFiles.push(file)
     else files.push(file)
   }
   if (droppedFiles.length > 0) await state.stores.registry.apply(changesOfFiles([], droppedFiles))
   await state.fileDamages.forgetOthers(files)
-  // A missing file stays in the list: a query that needs its rows has to fail.
-  const missing = await state.storage.files.findMissing(files)
-  await state.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
   return files
 }
 
@@ -77,9 +77,8 @@ async function loadShardGroups(state: EngineState): Promise<void> {
   if (changes.length > 0) await state.commits.record(changes)
 }
 
-async function loadTombstones(state: EngineState): Promise<TombstoneEntry[]> {
-  const registeredIds = new Set<number>()
-  for await (const { id } of state.stores.registry.files()) registeredIds.add(id)
+async function loadTombstones(state: EngineState, files: readonly FileEntry[]): Promise<TombstoneEntry[]> {
+  const registeredIds = new Set(files.map(({ id }) => id))
   const tombstones: TombstoneEntry[] = []
   const obsolete: TombstoneEntry[] = []
   for await (const tombstone of state.stores.registry.tombstones()) {

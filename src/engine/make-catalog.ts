@@ -17,8 +17,7 @@ export function makeCatalog(state: EngineState): Catalog {
     database: (name) => state.database(name),
     seriesTable: (database) => state.runtime(database).seriesTable,
     seriesIndex: (database) => state.runtime(database).seriesIndex,
-    measurementsOf: (database, retentionPolicy) =>
-      [...state.runtime(database).fieldTypes.measurementsOf(retentionPolicy)].sort(),
+    measurementsOf: (database, retentionPolicy) => state.runtime(database).fieldTypes.measurementsOf(retentionPolicy),
     fieldTypes: (table, range) =>
       state.runtime(table.database).fieldTypes.typesIn(table.retentionPolicy, table.measurement, range),
     tableFacts: (table, range) => ({

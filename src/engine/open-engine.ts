@@ -51,7 +51,7 @@ import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import { type QueryInfo, RunningQueries } from './query/running-queries.js'
 import { StatementStatistics } from './query/statement-statistics.js'
-import { clearUnregistered } from './recovery/clear-unregistered.js'
+import { checkDataFolder } from './recovery/check-data-folder.js'
 import { DiskRecovery } from './recovery/disk-recovery.js'
 import { withRoom } from './recovery/make-room.js'
 import { missingRegistry, missingWal, olderWal } from './recovery/missing-stores.js'
@@ -266,10 +266,10 @@ class LocalEngine implements Engine, WritePath {
   }
 
   async start(): Promise<void> {
-    await loadState(this.#state)
+    const files = await loadState(this.#state)
     await this.#lateWrites.load()
     if (this.#isInCluster && !this.#state.hasStamps) await this.#beginStamps()
-    await clearUnregistered(this.#state)
+    await checkDataFolder(this.#state, files)
     await this.#changes.finishDrops()
     await replayLog(this.#state, this.#changes, this.#deletions, this.#flusher, this.#disk.pending)
     const { reserve, registry } = this.#state.stores
@@ -420,7 +420,7 @@ class LocalEngine implements Engine, WritePath {
     await this.#housekeeping.stop()
     await this.#flusher.flushLast()
     release()
-    this.#state.storage.close()
+    await this.#state.storage.close()
     const { duckdb, writer, spare, wal, registry } = this.#state.stores
     for (const store of [spare, writer, duckdb, wal, registry]) await store.close()
     await giveToOwner(this.#state.options.dataDir)

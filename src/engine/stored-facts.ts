@@ -38,7 +38,7 @@ export async function storeManySeries(
   }
 }
 
-/** The series of these measurements that the registry does not have yet, and all their field types, which are few. */
+/** The series and field types of these measurements that the registry does not have yet. Returns each of them only once. */
 export function rememberMeasurements(runtime: DatabaseRuntime, measurements: ReadonlySet<string>): MetaChange[] {
   const fresh: number[] = []
   const { name: database, seriesIndex } = runtime
@@ -49,14 +49,17 @@ export function rememberMeasurements(runtime: DatabaseRuntime, measurements: Rea
       fresh.push(ordinal)
     }
   }
-  const types = rememberTypes(runtime, ({ measurement }) => measurements.has(measurement))
+  const types = putTypes(database, runtime.fieldTypes.takeChanged(measurements))
   return fresh.length === 0 ? types : [{ kind: 'put-series', database, keys: keysOf(runtime, fresh) }, ...types]
 }
 
 /** The current types of the fields that `isMeant` chooses. */
 export function rememberTypes(runtime: DatabaseRuntime, isMeant: (entry: FieldTypeEntry) => boolean): MetaChange[] {
-  const entries = [...runtime.fieldTypes.entries()].filter(isMeant)
-  return [...groupBy(entries, (entry) => typesKey(runtime.name, entry))].map(([key, types]) => ({
+  return putTypes(runtime.name, [...runtime.fieldTypes.entries()].filter(isMeant))
+}
+
+function putTypes(database: string, entries: readonly FieldTypeEntry[]): MetaChange[] {
+  return [...groupBy(entries, (entry) => typesKey(database, entry))].map(([key, types]) => ({
     kind: 'put-types',
     key,
     types,

@@ -27,7 +27,7 @@ async function writeDays(cluster: TestCluster, dayCount: number): Promise<void> 
 /** Takes the files of the first day out of a stopped node, and out of its registry. */
 async function loseDay(dataDir: string): Promise<void> {
   const registry = await Registry.open(path.join(dataDir, 'meta'))
-  for await (const { id, sha256, bucketStartNs, path: name } of registry.files()) {
+  for (const { id, sha256, bucketStartNs, path: name } of await registry.allFiles()) {
     if (bucketStartNs !== BigInt(START_MS) * 1_000_000n) continue
     await registry.apply([{ kind: 'remove-file', id, sha256 }])
     await rm(path.join(dataDir, 'data', name))

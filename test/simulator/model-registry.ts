@@ -1,5 +1,7 @@
 /** The registry of a simulated engine: the changes of the real one on plain values. A batch is on disk as a whole or not at all. */
 
+import { printJson } from '../../src/engine/registry/json-with-bigint.js'
+import { EntryParser, type StoredTypes } from '../../src/engine/registry/parse-entries.js'
 import type { LateWritesDone, MetaChange, Registry } from '../../src/engine/registry/registry.js'
 import type { TombstoneEntry } from '../../src/engine/registry/tombstone-entry.js'
 import type { ModelDisk } from './model-disk.js'
@@ -166,7 +168,9 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   }
 
   /** The engine would look for them on a disk: the model's storage has its own way. */
-  async *files(): AsyncGenerator<never> {}
+  async allFiles(): Promise<never[]> {
+    return []
+  }
 
   async *tombstones(): AsyncGenerator<never> {}
 
@@ -174,8 +178,9 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
     return { groups: [...this.#shardGroups.values()], lastId: this.#lastGroupId }
   }
 
-  async *types(): AsyncGenerator<{ key: string; types: unknown }> {
-    for (const [key, types] of this.#types) yield { key, types }
+  async *types(): AsyncGenerator<readonly StoredTypes[]> {
+    const parser = new EntryParser()
+    yield Array.from(this.#types, ([key, types]) => parser.types(key, printJson(types)))
   }
 
   async *series(): AsyncGenerator<{ database: string; keys: readonly Uint8Array[] }> {

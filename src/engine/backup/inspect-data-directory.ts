@@ -62,7 +62,7 @@ async function readContent(metaDirectory: string): Promise<readonly DirectoryCon
     for (const database of state?.databases.keys() ?? []) {
       content.set(database, { database, fileCount: 0, rowCount: 0, byteCount: 0 })
     }
-    for await (const { table, rowCount, byteCount } of store.files()) {
+    for (const { table, rowCount, byteCount } of await store.allFiles()) {
       const counts = content.get(table.database)
       if (counts === undefined) continue
       content.set(table.database, {

@@ -22,6 +22,8 @@ const IDLE_MS = 10_000
 export interface ScrubOptions {
   /** From the start of one round to the start of the next; 0 = no scrub. */
   readonly intervalMs: number
+  /** False for a file that has been merged or removed. */
+  readonly isStored: (file: FileEntry) => boolean
   readonly files: () => Iterable<FileEntry>
   /** Reads a file and reports damage. Throws only errors of `pause`. */
   readonly read: (file: FileEntry, pause: () => Promise<void>) => Promise<void>
@@ -63,6 +65,8 @@ export class FileScrub {
   #round: ScrubRound | null = null
   #running: Promise<void> = Promise.resolve()
   readonly #waits = new StoppableWaits()
+  /** The files that the round has yet to read, the next one last. */
+  #waiting: FileEntry[] = []
   #pieceStartedMs = 0
   #savedMs = 0
   #saved: ScrubRound | null = null
@@ -129,11 +133,12 @@ export class FileScrub {
   }
 
   #nextFile({ readId, endId }: ScrubRound): FileEntry | null {
-    let next: FileEntry | null = null
-    for (const file of this.#options.files()) {
-      if (file.id > readId && file.id <= endId && (next === null || file.id < next.id)) next = file
+    const { files, isStored } = this.#options
+    for (let next = this.#waiting.pop(); next !== undefined; next = this.#waiting.pop()) {
+      if (isStored(next)) return next
     }
-    return next
+    this.#waiting = [...files()].filter(({ id }) => id > readId && id <= endId).sort((a, b) => b.id - a.id)
+    return this.#waiting.pop() ?? null
   }
 
   async #readFile(round: ScrubRound, file: FileEntry): Promise<void> {

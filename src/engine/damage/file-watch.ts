@@ -27,6 +27,7 @@ export class FileWatch {
     const { monotonicMs, nowNs, scrubIntervalMs = 0 } = state.options
     this.#scrub = new FileScrub({
       intervalMs: scrubIntervalMs,
+      isStored: (file) => state.storage.filesOf(file.table).includes(file),
       files: () => this.#files(),
       read: (file, pause) => state.storage.files.scrub(file, pause),
       isBusy,

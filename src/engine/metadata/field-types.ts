@@ -1,6 +1,6 @@
 /**
  * The type of each field, by retention policy, shard group and measurement. A field has one type within a shard group and
- * may have another in the next. Only `record` adds types.
+ * may have another in the next. Only `record` and `load` add types.
  *
  * Field types stay when their rows are deleted. A measurement is dormant in a shard group that has no row of it left. Its types
  * there still apply to new points, but queries and SHOW statements do not see them.
@@ -31,6 +31,8 @@ export interface ShardGroupTypes {
 interface MutableShardGroup extends ShardGroupTypes {
   readonly measurements: Map<string, Map<string, FieldType>>
   readonly dormant: Set<string>
+  /** Measurements whose types have changed since `takeChanged`. */
+  readonly changed: Set<string>
 }
 
 type Fields = ReadonlyMap<string, FieldType>
@@ -47,6 +49,8 @@ export class FieldTypes {
   readonly #typeSets = new WeakMap<Fields, TypeSets>()
   /** By measurement. Most of its shard groups have the same fields, and then share one answer. */
   readonly #lastTypeSets = new Map<string, TypeSets>()
+  /** The answers of `measurementsOf`, by policy. Every change of a policy removes its answer. */
+  readonly #names = new Map<string, readonly string[]>()
 
   /** The policies that have types. */
   policies(): string[] {
@@ -99,13 +103,15 @@ export class FieldTypes {
     return names
   }
 
-  /** Measurements with rows, in any order. */
-  measurementsOf(retentionPolicy: string): Set<string> {
-    const names = new Set<string>()
-    for (const group of this.#policies.get(retentionPolicy)?.values() ?? []) {
-      for (const name of group.measurements.keys()) if (!group.dormant.has(name)) names.add(name)
-    }
-    return names
+  /** Measurements with rows, sorted. */
+  measurementsOf(retentionPolicy: string): readonly string[] {
+    return getOrSet(this.#names, retentionPolicy, () => {
+      const names = new Set<string>()
+      for (const group of this.#policies.get(retentionPolicy)?.values() ?? []) {
+        for (const name of group.measurements.keys()) if (!group.dormant.has(name)) names.add(name)
+      }
+      return [...names].sort()
+    })
   }
 
   /** Shard groups that `range` touches and that have types of the measurement, dormant or not. */
@@ -115,11 +121,26 @@ export class FieldTypes {
   }
 
   setDormant(retentionPolicy: string, startNs: bigint, measurement: string, isDormant: boolean): void {
-    const dormant = this.#policies.get(retentionPolicy)?.get(startNs)?.dormant
-    if (dormant === undefined || dormant.has(measurement) === isDormant) return
+    const group = this.#policies.get(retentionPolicy)?.get(startNs)
+    if (group === undefined || group.dormant.has(measurement) === isDormant) return
     this.dormantCount += isDormant ? 1 : -1
-    if (isDormant) dormant.add(measurement)
-    else dormant.delete(measurement)
+    if (isDormant) group.dormant.add(measurement)
+    else group.dormant.delete(measurement)
+    group.changed.add(measurement)
+    this.#names.delete(retentionPolicy)
+  }
+
+  /** Adds what the registry has of one measurement in one shard group. That is no change. */
+  load(range: TimeRange, entries: readonly Omit<FieldTypeEntry, 'startNs' | 'endNs'>[]): void {
+    const [{ retentionPolicy, measurement, isDormant }] = entries
+    const group = this.#groupOf(retentionPolicy, range)
+    const fields = new Map<string, FieldType>()
+    for (const { field, type } of entries) fields.set(field, type)
+    group.measurements.set(measurement, fields)
+    this.#names.delete(retentionPolicy)
+    if (!isDormant) return
+    group.dormant.add(measurement)
+    this.dormantCount++
   }
 
   /**
@@ -129,11 +150,14 @@ export class FieldTypes {
   record(entries: Iterable<FieldTypeEntry>): boolean {
     let isChanged = false
     for (const entry of entries) {
-      const fields = this.#fieldsOf(entry)
+      const group = this.#groupOf(entry.retentionPolicy, entry)
+      const fields = getOrSet(group.measurements, entry.measurement, () => new Map<string, FieldType>())
       const known = fields.get(entry.field)
       if (known === undefined || isBefore(entry.type, known)) {
         fields.set(entry.field, entry.type)
         this.#typeSets.delete(fields)
+        group.changed.add(entry.measurement)
+        this.#names.delete(entry.retentionPolicy)
         isChanged = true
       }
       if (entry.isDormant) this.setDormant(entry.retentionPolicy, entry.startNs, entry.measurement, true)
@@ -143,23 +167,36 @@ export class FieldTypes {
 
   *entries(): Generator<FieldTypeEntry> {
     for (const [retentionPolicy, groups] of this.#policies) {
-      for (const { startNs, endNs, measurements, dormant } of groups.values()) {
-        for (const [measurement, fields] of measurements) {
-          const state = dormant.has(measurement) ? { isDormant: true } : {}
-          for (const [field, type] of fields)
-            yield { retentionPolicy, startNs, endNs, measurement, field, type, ...state }
+      for (const group of groups.values()) {
+        for (const measurement of group.measurements.keys()) yield* entriesOf(retentionPolicy, group, measurement)
+      }
+    }
+  }
+
+  /** Returns all types of these measurements in the shard groups where they have changed since the last call. */
+  takeChanged(measurements: ReadonlySet<string>): FieldTypeEntry[] {
+    const entries: FieldTypeEntry[] = []
+    for (const [retentionPolicy, groups] of this.#policies) {
+      for (const group of groups.values()) {
+        for (const measurement of group.changed) {
+          if (!measurements.has(measurement)) continue
+          group.changed.delete(measurement)
+          for (const entry of entriesOf(retentionPolicy, group, measurement)) entries.push(entry)
         }
       }
     }
+    return entries
   }
 
   /** Removes the measurement from all policies, for DROP MEASUREMENT. */
   removeMeasurement(measurement: string): void {
     this.#lastTypeSets.delete(measurement)
+    this.#names.clear()
     for (const [policy, groups] of this.#policies) {
       for (const [startNs, group] of groups) {
         this.setDormant(policy, startNs, measurement, false)
         group.measurements.delete(measurement)
+        group.changed.delete(measurement)
       }
     }
   }
@@ -167,6 +204,7 @@ export class FieldTypes {
   removePolicy(retentionPolicy: string): void {
     for (const { dormant } of this.#policies.get(retentionPolicy)?.values() ?? []) this.dormantCount -= dormant.size
     this.#policies.delete(retentionPolicy)
+    this.#names.delete(retentionPolicy)
   }
 
   /** Removes the shard groups that are completely inside the range. */
@@ -176,13 +214,28 @@ export class FieldTypes {
       if (!isWithin(group, range)) continue
       this.dormantCount -= group.dormant.size
       groups!.delete(startNs)
+      this.#names.delete(retentionPolicy)
     }
   }
 
-  #fieldsOf({ retentionPolicy, startNs, endNs, measurement }: FieldTypeEntry): Map<string, FieldType> {
+  #groupOf(retentionPolicy: string, { startNs, endNs }: TimeRange): MutableShardGroup {
     const groups = getOrSet(this.#policies, retentionPolicy, () => new Map<bigint, MutableShardGroup>())
-    const group = getOrSet(groups, startNs, () => ({ startNs, endNs, measurements: new Map(), dormant: new Set() }))
-    return getOrSet(group.measurements, measurement, () => new Map<string, FieldType>())
+    const make = () => ({
+      startNs,
+      endNs,
+      measurements: new Map(),
+      dormant: new Set<string>(),
+      changed: new Set<string>(),
+    })
+    return getOrSet(groups, startNs, make)
+  }
+}
+
+function* entriesOf(retentionPolicy: string, group: MutableShardGroup, measurement: string): Generator<FieldTypeEntry> {
+  const { startNs, endNs } = group
+  const state = group.dormant.has(measurement) ? { isDormant: true } : {}
+  for (const [field, type] of group.measurements.get(measurement) ?? []) {
+    yield { retentionPolicy, startNs, endNs, measurement, field, type, ...state }
   }
 }
 

@@ -1,11 +1,13 @@
 /**
  * Decodes numbers of a Parquet column chunk without DuckDB: for a few columns this takes less time than DuckDB needs to plan a
- * statement and hand over the result. It reads what `writeParquetFile` writes. `readLayout` tells which chunks those are.
+ * statement and hand over the result. It reads the files of every version of this program. `FileLayout` tells which chunks it knows.
  */
 
 import { validityWordCount } from '../domain/columns/column.js'
 import { orBits, setBits } from '../domain/columns/validity-bits.js'
+import { PAGE_KIND } from './format.js'
 import { KERNEL_START, kernel, place, placeAfter } from './kernel/kernel.js'
+import type { Unpack } from './open-codecs.js'
 
 /** Times and integers, floats, booleans. Integers may be in the narrowest array that holds them. */
 export type NumberValues =
@@ -17,21 +19,15 @@ export type NumberValues =
   | Float64Array
   | Uint8Array
 
-/** Unpacks a page of Zstandard that has so many bytes. A damaged one has fewer. They are valid until the next call. */
-export type Unpack = (packed: Uint8Array, byteCount: number) => Uint8Array
-
 export interface NumberColumn {
   readonly values: NumberValues
   /** Null until a value is missing. */
   validity: Uint32Array | null
 }
 
-const DATA_PAGE = 0
-const DICTIONARY_PAGE = 2
-
 /** Ours have less: DuckDB writes the smallest and the largest value only to the footer. */
 const HEADER_BYTES_MAX = 256
-const HEADER_FIELD_COUNT = 5
+const HEADER_FIELD_COUNT = 6
 
 /** An unpacked page in the kernel's memory. */
 export interface Page {
@@ -86,16 +82,26 @@ export interface UnpackedPage {
 export function unpackPage(chunk: Uint8Array, position: number, unpack: Unpack): UnpackedPage {
   const fields = place(chunk.subarray(position, position + HEADER_BYTES_MAX), KERNEL_START)
   const start = position + kernel.readPageHeader(KERNEL_START, fields) - KERNEL_START
-  const [kind, byteCount, packedByteCount, rowCount, encoding] = new Int32Array(
-    kernel.memory.buffer,
-    fields,
-    HEADER_FIELD_COUNT,
-  )
-  if (kind !== DATA_PAGE && kind !== DICTIONARY_PAGE) throw new Error(`a Parquet page has the kind ${kind}`)
-  const next = start + packedByteCount
-  const bytes = unpack(chunk.subarray(start, next), byteCount)
-  if (bytes.length !== byteCount) throw new Error('a Parquet page cannot be decompressed')
-  return { isDictionary: kind === DICTIONARY_PAGE, bytes, rowCount, encoding, next }
+  const header = new Int32Array(kernel.memory.buffer, fields, HEADER_FIELD_COUNT)
+  const kind = header[0]
+  const levelBytes = header[5]
+  const byteCount = header[1] - levelBytes
+  const next = start + header[2]
+  const isDictionary = kind === PAGE_KIND.dictionary
+  if (kind !== PAGE_KIND.data && kind !== PAGE_KIND.dataV2 && !isDictionary) {
+    throw new Error(`a Parquet page has the kind ${kind}`)
+  }
+  const unpacked = unpack(chunk.subarray(start + levelBytes, next), byteCount)
+  if (unpacked.length !== byteCount) throw new Error('a Parquet page cannot be decompressed')
+  const bytes = kind === PAGE_KIND.dataV2 ? asVersion1(chunk.subarray(start, start + levelBytes), unpacked) : unpacked
+  return { isDictionary, bytes, rowCount: header[3], encoding: header[4], next }
+}
+
+/** A page of version 2 has the length of its levels in the header, and does not compress them. */
+function asVersion1(levels: Uint8Array, values: Uint8Array): Uint8Array {
+  const length = Buffer.allocUnsafe(4)
+  length.writeUInt32LE(levels.length)
+  return Buffer.concat([length, levels, values])
 }
 
 /** The rows go to the column from row `row` on. */

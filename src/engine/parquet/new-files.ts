@@ -9,10 +9,10 @@ import { makeDirectory } from '../domain/disk/make-directory.js'
 import { syncPath } from '../domain/disk/sync-path.js'
 
 /**
- * A disk syncs several files in the time of one. Not more at once, so that WAL and queries still get threads of Node's
- * pool.
+ * A disk syncs several files in the time of one, and each step of a file takes a turn of the event loop, which is long during a load. With
+ * more at once, the WAL and queries would wait for several syncs until they get a thread of Node's pool.
  */
-const WRITES_AT_A_TIME_MAX = 8
+const WRITES_AT_A_TIME_MAX = 24
 
 export class NewFiles {
   readonly #folders = new Set<string>()

@@ -31,11 +31,21 @@ export interface KnownContent {
 export interface UnregisteredFiles {
   readonly leftovers: readonly string[]
   readonly unknown: readonly string[]
+  /** Registered files that the search has not met. They are missing, or behind a symbolic link. */
+  readonly unseen: readonly FileEntry[]
 }
 
+/** Most have a folder of their own. This many take a quarter of a millisecond. */
+const FILES_PER_PAUSE = 16
+
 /** The names are relative to `directory`. No flush or merge may be running. */
-export async function findUnregistered(directory: string, known: KnownContent): Promise<UnregisteredFiles> {
-  const registered = new Set(known.files.map((file) => file.path))
+export async function findUnregistered(
+  directory: string,
+  known: KnownContent,
+  pause: () => Promise<void> = async () => {},
+): Promise<UnregisteredFiles> {
+  const unseen = new Map<string, FileEntry>()
+  for (const file of known.files) unseen.set(file.path, file)
   const leftovers: string[] = []
   const unknown: string[] = []
   let lastReadable: Promise<bigint> | null = null
@@ -44,12 +54,14 @@ export async function findUnregistered(directory: string, known: KnownContent): 
     lastReadable ??= lastInSequence(known)
     return last <= (await lastReadable)
   }
+  let count = 0
   for (const name of filesBelow(directory)) {
-    if (!(isDataFile(name) || name.endsWith('.parquet.tmp')) || registered.has(name)) continue
+    if (++count % FILES_PER_PAUSE === 0) await pause()
+    if (unseen.delete(name) || !(isDataFile(name) || name.endsWith('.parquet.tmp'))) continue
     const isLeftover = name.endsWith('.tmp') || (await hasRowsElsewhere(directory, name, known, isInLog))
     ;(isLeftover ? leftovers : unknown).push(name)
   }
-  return { leftovers, unknown }
+  return { leftovers, unknown, unseen: [...unseen.values()] }
 }
 
 async function hasRowsElsewhere(

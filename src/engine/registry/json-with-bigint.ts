@@ -8,11 +8,16 @@ export function printJson(value: unknown): string {
   })
 }
 
+/** `JSON.parse` with a reviver takes five times as long. */
 export function parseJson(text: string): unknown {
-  return JSON.parse(text, (_key, item: unknown) => {
-    if (item === null || typeof item !== 'object') return item
-    if ('$bigint' in item) return BigInt(item.$bigint as string)
-    if ('$map' in item) return new Map(item.$map as [unknown, unknown][])
-    return item
-  })
+  return revive(JSON.parse(text))
+}
+
+function revive(value: unknown): unknown {
+  if (value === null || typeof value !== 'object') return value
+  const parts = value as Record<string, unknown>
+  if (parts.$bigint !== undefined) return BigInt(parts.$bigint as string)
+  if (Array.isArray(value)) return value.map(revive)
+  for (const key in parts) if (typeof parts[key] === 'object') parts[key] = revive(parts[key])
+  return parts.$map === undefined ? value : new Map(parts.$map as [unknown, unknown][])
 }

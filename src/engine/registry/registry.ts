@@ -41,6 +41,7 @@ import { Reserve } from '../leveldb/reserve.js'
 import type { Witness } from '../leveldb/witness.js'
 import type { FileEntry } from './file-entry.js'
 import { parseJson, printJson } from './json-with-bigint.js'
+import { EntryParser, type StoredTypes } from './parse-entries.js'
 import type { TombstoneChange, TombstoneEntry } from './tombstone-entry.js'
 
 const FORMAT = '1'
@@ -49,6 +50,7 @@ const FORMAT_WITH_STAMPS = '2'
 const SEPARATOR = '\0'
 /** Keys that one read from LevelDB fetches. */
 const READ_AHEAD = 1000
+const READ_AHEAD_BYTES = 2 ** 19
 /** Operations of a batch between two pauses. They take about 5 ms of the event loop. */
 const OPERATIONS_PER_TURN = 2048
 
@@ -294,8 +296,12 @@ export class Registry {
     return BigInt((await this.#text('stamp')) ?? '0')
   }
 
-  async *files(): AsyncGenerator<FileEntry> {
-    for await (const [, value] of this.#range('file')) yield parseJson(bytesText(value)) as FileEntry
+  /** In the order of their ids. */
+  async allFiles(): Promise<FileEntry[]> {
+    const parser = new EntryParser()
+    const files: FileEntry[] = []
+    for await (const entries of this.#texts('file')) for (const [, value] of entries) files.push(parser.file(value))
+    return files
   }
 
   /** Files that are no longer needed and may still be on the disk. */
@@ -314,9 +320,11 @@ export class Registry {
     return { groups, lastId: Number((await this.#text('last-shard-group')) ?? '0') }
   }
 
-  async *types(): AsyncGenerator<{ key: string; types: unknown }> {
-    for await (const [key, value] of this.#range('types')) {
-      yield { key: bytesText(key.subarray('types\0'.length)), types: parseJson(bytesText(value)) }
+  /** Some hundred at a time. */
+  async *types(): AsyncGenerator<readonly StoredTypes[]> {
+    const parser = new EntryParser()
+    for await (const entries of this.#texts('types')) {
+      yield entries.map(([key, value]) => parser.types(key.slice('types\0'.length), value))
     }
   }
 
@@ -469,6 +477,23 @@ export class Registry {
 
   #all(snapshot: Snapshot): AsyncGenerator<[Uint8Array, Uint8Array]> {
     return this.#read({ snapshot })
+  }
+
+  /** For many entries: LevelDB reads the next ones while the caller parses these. */
+  async *#texts(prefix: string): AsyncGenerator<readonly (readonly [string, string])[]> {
+    const range = { gt: `${prefix}\0`, lt: `${prefix}\x01`, highWaterMarkBytes: READ_AHEAD_BYTES }
+    const iterator = this.#store.iterator<string, string>({ ...range, keyEncoding: 'utf8', valueEncoding: 'utf8' })
+    try {
+      for (let entries = await iterator.nextv(READ_AHEAD); entries.length > 0; ) {
+        const next = iterator.nextv(READ_AHEAD)
+        // The error comes with the `await`, unless the caller stops before that.
+        next.catch(() => {})
+        yield entries
+        entries = await next
+      }
+    } finally {
+      await iterator.close()
+    }
   }
 
   async *#read(range: IteratorRange): AsyncGenerator<[Uint8Array, Uint8Array]> {

@@ -25,6 +25,7 @@ export interface StorageOptions {
   /** For results that must be kept in memory before they can be returned. */
   readonly queryMemory: MemoryBudget
   readonly readLimits: ReadLimits
+  readonly fewValuesMax: number
   readonly monotonicMs: () => number
   readonly seriesTableOf: (database: string) => SeriesTable
   /** Counts the series of a measurement in all policies. */

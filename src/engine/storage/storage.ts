@@ -18,7 +18,7 @@ import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entr
 import { ColumnCache, type WarmPart } from './blocks/column-cache.js'
 import { type CachedPiece, FileReader } from './blocks/file-reader.js'
 import { OpenFiles } from './files/open-files.js'
-import { makeReadAtOnce } from './files/read-bytes.js'
+import { QuickReads } from './files/read-bytes.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
 import { makePauses } from './pacer.js'
@@ -30,7 +30,7 @@ import { TableState } from './table-state.js'
 import { type Adoption, adoptFiles } from './write/adopt-files.js'
 import { type BucketCopy, copyBucket } from './write/copy-bucket.js'
 import type { FileChange, FileRemoval } from './write/file-change.js'
-import { FilesWriter } from './write/files-writer.js'
+import { FilesWriter, type Preparation } from './write/files-writer.js'
 import { type FlushResult, flushMemtable, type RowsOfTable } from './write/flush-memtable.js'
 import {
   type IsShardGroupAtRest,
@@ -62,7 +62,9 @@ export class Storage {
     this.#cache = new ColumnCache(options.columnCacheBytesMax)
     this.#parts = this.#makeParts(options, firstFreeId(files, tombstones))
     this.reader = new TableReader(this.#parts)
-    const byTable = groupBy(files, (file) => tableKey(file.table))
+    const keys = new Map<TableName, string>()
+    // Most files of a table share one name object.
+    const byTable = groupBy(files, ({ table }) => keys.get(table) ?? keys.set(table, tableKey(table)).get(table)!)
     const hidden = groupBy(tombstones, (tombstone) => tableKey(tombstone.table))
     for (const [key, tableFiles] of byTable) {
       this.#parts.tables.set(key, new TableState(tableFiles[0].table, key, tableFiles, hidden.get(key)))
@@ -71,7 +73,8 @@ export class Storage {
   }
 
   /** No query may run any more. */
-  close(): void {
+  async close(): Promise<void> {
+    await this.#parts.filesWriter.settle()
     this.#openFiles.close()
   }
 
@@ -166,6 +169,11 @@ export class Storage {
       flushes.push(await flushMemtable(this.#parts, memtable, isLeftOut, unregistered))
     }
     return flushes
+  }
+
+  /** See `FilesWriter.writeAfter`. */
+  writeAfter(prepare: Preparation): void {
+    this.#parts.filesWriter.writeAfter(prepare)
   }
 
   /** See `FilesWriter.stop`. */
@@ -303,12 +311,12 @@ export class Storage {
   async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
     const isGone = (): boolean => !this.filesOf(file.table).includes(file)
     if (isGone()) return true
-    return await this.#parts.files.withAcquired([file], () =>
-      this.#parts.fileReader.warm(file, part, async () => {
-        await pause()
-        if (isGone()) throw new Error('the file is no longer needed')
-      }),
-    )
+    const release = this.#parts.files.pin([file])
+    const pauseWhileNeeded = async (): Promise<void> => {
+      await pause()
+      if (isGone()) throw new Error('the file is no longer needed')
+    }
+    return await this.#parts.fileReader.warm(file, part, pauseWhileNeeded).finally(release)
   }
 
   /** Until the hold is released, no file is removed that is in the registry now or is about to be. */
@@ -336,18 +344,13 @@ export class Storage {
       this.#cache.forget(file)
       this.#openFiles.forget(files.pathOf(file))
     }
-    const files = new StoredFiles({ dataDir, monotonicMs, faults: fileFaults, isMember, onRemoved, log, forget })
+    const reads = new QuickReads(monotonicMs)
+    const files = new StoredFiles({ dataDir, monotonicMs, reads, faults: fileFaults, isMember, onRemoved, log, forget })
     let tableNumber = 0
     const nextTableName = (): string => `${OWN_TABLE_PREFIX}${tableNumber++}`
     const isFlushBehind = (): boolean => this.frozenCount > 1
     const { ofReads: pause, ofFlushes } = makePauses(monotonicMs, isFlushBehind)
-    const fileReader = new FileReader(this.#cache, {
-      duckdb,
-      openFiles: this.#openFiles,
-      readAtOnce: makeReadAtOnce(monotonicMs),
-      pathOf: (file) => files.pathOf(file),
-      pause,
-    })
+    const fileReader = new FileReader(this.#cache, { duckdb, files, openFiles: this.#openFiles, reads, pause })
     const logFault = (action: string, error: unknown): void =>
       log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
     return {
@@ -364,6 +367,7 @@ export class Storage {
         pause: ofFlushes,
         isFlushBehind,
         firstFileId,
+        fewValuesMax: options.fewValuesMax,
       }),
       nextTableName,
       pause,

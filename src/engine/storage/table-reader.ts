@@ -1,6 +1,6 @@
 /**
- * Reads stored rows from memtables and files together: acquires the sources, plans the read, and runs the plan. A read sees every
- * row that was stored before it began.
+ * Reads stored rows from memtables and files together: pins the sources, plans the read, and runs the plan. A read sees every
+ * row that was stored before it began. The block reader verifies each file that it opens. Reads by SQL verify all files first.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -40,7 +40,7 @@ import type { SelectionContext } from './sql/series-selection.js'
 import type { StorageParts } from './storage-parts.js'
 import type { TableState } from './table-state.js'
 
-/** A read whose sources are acquired. */
+/** A read whose sources are pinned. */
 interface OpenRead {
   readonly set: SourceSet
   readonly groups: GroupSurvey
@@ -74,7 +74,11 @@ export class TableReader implements Scanner {
 
   /** Returns SQL for the rows of a table, for a user's statement. The caller must release it. */
   async openRelation(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
-    const sources = await this.#open(request.table, request.range, signal)
+    const sources = this.#open(request.table, request.range)
+    await this.#parts.files.verify(filesOf(sources.set), signal).catch((error) => {
+      sources.release()
+      throw error
+    })
     return await openRelation(this.#parts, sources, request, this.#pauseOf(signal))
   }
 
@@ -100,8 +104,9 @@ export class TableReader implements Scanner {
     fields: readonly RelationField[],
     pause: () => Promise<void>,
   ): Promise<string> {
-    const { set, release } = await this.#open(name, range, null)
+    const { set, release } = this.#open(name, range)
     try {
+      await this.#parts.files.verify(filesOf(set))
       const files = set.sources.filter(({ kind }) => kind === 'file')
       return await digestRows(this.#parts.options.writer, selectSources(files, range), fields, range, pause)
     } finally {
@@ -189,7 +194,7 @@ export class TableReader implements Scanner {
     run: (read: OpenRead) => AsyncIterable<T>,
   ): AsyncGenerator<T> {
     const { fileReader: reader, files, options } = this.#parts
-    const { set, release } = await this.#open(request.table, request.range, signal)
+    const { set, release } = this.#open(request.table, request.range)
     try {
       if (set.sources.length === 0 || request.groups.length === 0) return
       const pause = this.#pauseOf(signal)
@@ -287,32 +292,24 @@ export class TableReader implements Scanner {
     return this.#parts.options.seriesCountOf(table.database, table.measurement)
   }
 
-  /** Copies memtable rows to DuckDB. Only reads by SQL need this. */
-  async #stage({ set, context: { seriesTable, pause } }: OpenRead): Promise<SelectionContext> {
+  /** Verifies the files, and copies memtable rows to DuckDB. Only reads by SQL need this. */
+  async #stage({ set, signal, context: { seriesTable, pause } }: OpenRead): Promise<SelectionContext> {
+    await this.#parts.files.verify(filesOf(set), signal)
     for (const source of set.sources) if (source.kind === 'memtable') await source.staged.stage(source.rowCount)
     const { options, nextTableName } = this.#parts
     return { duckdb: options.duckdb, seriesTable, nextTableName, pause }
   }
 
-  /** Returns the sources of a table, acquired. Throws `corrupt` for a damaged file. */
-  async #open(
-    name: TableName,
-    range: TimeRange,
-    signal: EndSignal | null,
-  ): Promise<{ set: SourceSet; release: () => void }> {
+  /** Returns the sources of a table, pinned. */
+  #open(name: TableName, range: TimeRange): { set: SourceSet; release: () => void } {
     const set = this.#select(name, range)
     const unpinMemtables = this.#parts.generations.pin(set.sources.filter((source) => source.kind === 'memtable'))
-    try {
-      const releaseFiles = await this.#parts.files.acquire(filesOf(set), signal)
-      const release = (): void => {
-        releaseFiles()
-        unpinMemtables()
-      }
-      return { set, release }
-    } catch (error) {
+    const unpinFiles = this.#parts.files.pin(filesOf(set))
+    const release = (): void => {
+      unpinFiles()
       unpinMemtables()
-      throw error
     }
+    return { set, release }
   }
 
   #select(name: TableName, range: TimeRange): SourceSet {

@@ -3,6 +3,7 @@
  */
 
 import { bySequence } from '../compaction/plan-compaction.js'
+import { groupBy } from '../domain/collections/group-by.js'
 import type { TableName } from '../domain/table-name.js'
 import { TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { subsumes } from '../domain/tombstone.js'
@@ -14,6 +15,12 @@ import { moveTombstones } from './write/move-tombstones.js'
 
 const NO_TOMBSTONES: readonly TombstoneEntry[] = []
 
+type FilesByShardGroup = Iterable<readonly [bucketStartNs: bigint, files: readonly FileEntry[]]>
+
+export function filesByShardGroup(files: readonly FileEntry[]): FilesByShardGroup {
+  return groupBy(files, (file) => file.bucketStartNs)
+}
+
 export class TableState {
   readonly name: TableName
   readonly key: string
@@ -22,9 +29,8 @@ export class TableState {
   files: readonly FileEntry[]
   #tombstones: readonly TombstoneEntry[] = NO_TOMBSTONES
   #byFile = new Map<number, readonly TombstoneEntry[]>()
-  #totals: TableTotals | null = null
-  /** The files from which `#totals` was computed. */
-  #counted: readonly FileEntry[] | null = null
+  /** What has been computed from `files`. */
+  #derived: { readonly files: readonly FileEntry[]; totals?: TableTotals; crowded?: FilesByShardGroup }
 
   constructor(
     name: TableName,
@@ -35,17 +41,24 @@ export class TableState {
     this.name = name
     this.key = key
     this.files = [...files].sort(bySequence)
+    this.#derived = { files: this.files }
     const newestNs = files.reduce((max, { maxNs }) => (maxNs > max ? maxNs : max), TIMESTAMP_NS_MIN - 1n)
     this.newest = new NewestTimes(newestNs)
     this.tombstones = tombstones
   }
 
   get totals(): TableTotals {
-    if (this.#totals === null || this.#counted !== this.files) {
-      this.#counted = this.files
-      this.#totals = totalsOf(this.files)
-    }
-    return this.#totals
+    return (this.#current.totals ??= totalsOf(this.files))
+  }
+
+  /** The shard groups with more than one file. */
+  get crowdedShardGroups(): FilesByShardGroup {
+    return (this.#current.crowded ??= [...filesByShardGroup(this.files)].filter(([, files]) => files.length > 1))
+  }
+
+  get #current() {
+    if (this.#derived.files !== this.files) this.#derived = { files: this.files }
+    return this.#derived
   }
 
   get tombstones(): readonly TombstoneEntry[] {
@@ -92,6 +105,7 @@ export class TableState {
   }
 
   replaceFiles(removed: readonly FileEntry[], added: readonly FileEntry[]): void {
-    this.files = [...this.files.filter((file) => !removed.includes(file)), ...added].sort(bySequence)
+    const gone = new Set(removed)
+    this.files = [...this.files.filter((file) => !gone.has(file)), ...added].sort(bySequence)
   }
 }

@@ -23,6 +23,7 @@
  */
 
 import { crc32 } from 'node:zlib'
+import { ByteWriter } from '../domain/collections/byte-writer.js'
 import { validityWordCount } from '../domain/columns/column.js'
 import { halvesOf } from '../domain/columns/halves-of.js'
 import { assert, HyperbyteError } from '../domain/errors.js'
@@ -30,7 +31,6 @@ import type { FieldType } from '../domain/field-type.js'
 import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { ByteReader } from './byte-reader.js'
-import { ByteWriter } from './byte-writer.js'
 import { numberSeries } from './number-series.js'
 import { packedWidth, readPacked, writePacked } from './packed-integers.js'
 

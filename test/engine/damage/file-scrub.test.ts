@@ -27,6 +27,7 @@ async function open(more: Partial<ScrubOptions> = {}): Promise<FileScrub> {
   const scrub = new FileScrub({
     intervalMs: HOUR_MS,
     files: () => files,
+    isStored: (file) => files.includes(file),
     read: async ({ id }, pause) => {
       for (let piece = 0; piece < 2; piece++) {
         workedMs++

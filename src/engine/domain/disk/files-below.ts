@@ -1,5 +1,5 @@
 /**
- * Lists files in a directory and below. It blocks the event loop, so it is only for a start: with 20,000 files in as many
+ * Lists files in a directory and below. Each step blocks the event loop, so it is only for a start: with 20,000 files in as many
  * directories it takes a tenth of the time of Node's asynchronous `readdir`.
  */
 

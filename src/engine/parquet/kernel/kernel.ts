@@ -21,6 +21,7 @@ interface Kernel {
     size: number,
     presence: number,
   ): number
+  packDeltas(values: number, count: number, target: number): number
   readPageHeader(header: number, target: number): number
   readFooter(footer: number, chunks: number): number
   findRuns(values: number, count: number, runs: number, starts: number): number

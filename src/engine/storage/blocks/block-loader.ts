@@ -1,4 +1,4 @@
-/** Reads columns of a row group of a file: most are decoded here. DuckDB reads long texts, and files that it did not write. */
+/** Reads columns of a row group of a file: most are decoded here. DuckDB reads chunks of long strings. */
 
 import type { ColumnType } from '../../domain/columns/column.js'
 import { assert } from '../../domain/errors.js'
@@ -6,14 +6,15 @@ import { type CollectedColumn, ColumnCollector, roomFor } from '../../duckdb/col
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import { literalPath } from '../../duckdb/literal-path.js'
 import { quoteIdentifier } from '../../duckdb/quote-sql.js'
-import { decodeChunk, type NumberValues, type Unpack } from '../../parquet/decode-chunk.js'
+import { decodeChunk, type NumberValues } from '../../parquet/decode-chunk.js'
 import { decodeTexts } from '../../parquet/decode-texts.js'
+import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
-import { openZstd } from '../../parquet/open-zstd.js'
-import type { FileLayout } from '../../parquet/read-layout.js'
+import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { OpenFiles } from '../files/open-files.js'
-import { type ReadAtOnce, readByPool } from '../files/read-bytes.js'
+import { type QuickReads, readByPool } from '../files/read-bytes.js'
+import type { StoredFiles } from '../files/stored-files.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
 import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
 import { type ChunkRead, decodeChunks } from './decode-chunks.js'
@@ -54,14 +55,14 @@ interface ColumnRead {
 export interface FileAccess {
   readonly duckdb: Duckdb
   readonly openFiles: OpenFiles
-  readonly readAtOnce: ReadAtOnce
-  readonly pathOf: (file: FileEntry) => string
+  readonly reads: QuickReads
+  readonly files: Pick<StoredFiles, 'pathOf' | 'verify' | 'readSmall'>
   readonly pause: () => Promise<void>
 }
 
 export class BlockLoader {
   readonly #access: FileAccess
-  #unpack: Unpack | null = null
+  #codecs: Codecs | null = null
 
   constructor(access: FileAccess) {
     this.#access = access
@@ -76,7 +77,7 @@ export class BlockLoader {
     const pieces: Piece[] = []
     for (const some of [ours, others]) {
       if (some.length === 0) continue
-      const loaded = await (some === ours ? this.#decode(place.file, some) : this.#collect(place, rowCount, some))
+      const loaded = await (some === ours ? this.#decode(place, some) : this.#collect(place, rowCount, some))
       for (let i = 0; i < some.length; i++) pieces[some[i].index] = loaded[i]
     }
     return pieces
@@ -84,14 +85,18 @@ export class BlockLoader {
 
   /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, or for DuckDB. */
   loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
-    const { openFiles, readAtOnce, pathOf } = this.#access
-    const path = pathOf(place.file)
-    const handle = openFiles.opened(path)
+    const { openFiles, reads, files } = this.#access
+    const { content } = place.layout
     const { chunk } = planRead(column, 0, place, rowCountOf(place))
-    if (handle === null || chunk === null || this.#unpack === null) return undefined
+    if (chunk === null || this.#codecs === null) return undefined
+    if (content !== null)
+      return chunk.decode(content.subarray(chunk.offset, chunk.offset + chunk.byteCount), this.#codecs)
+    const path = files.pathOf(place.file)
+    const handle = openFiles.opened(path)
+    if (handle === null) return undefined
     try {
-      const bytes = readAtOnce(handle, chunk.offset, chunk.byteCount)
-      return bytes === null ? undefined : chunk.decode(bytes, this.#unpack)
+      const bytes = reads.part(handle, chunk.offset, chunk.byteCount)
+      return bytes === null ? undefined : chunk.decode(bytes, this.#codecs)
     } catch (error) {
       // The next reader looks at the disk again.
       openFiles.forget(path)
@@ -99,11 +104,18 @@ export class BlockLoader {
     }
   }
 
-  async #decode(file: FileEntry, reads: readonly ColumnRead[]): Promise<Piece[]> {
-    const { openFiles, pathOf, pause } = this.#access
-    this.#unpack ??= await openZstd()
+  async #decode({ file, layout: { content } }: BlockPlace, reads: readonly ColumnRead[]): Promise<Piece[]> {
+    const { openFiles, files, pause } = this.#access
+    this.#codecs ??= await openCodecs()
     const chunks = reads.map(({ chunk }) => chunk!)
-    return await openFiles.use(pathOf(file), (handle) =>
+    if (content !== null) {
+      return await decodeChunks(
+        async (offset, byteCount) => content.subarray(offset, offset + byteCount),
+        chunks,
+        pause,
+      )
+    }
+    return await openFiles.use(files.pathOf(file), (handle) =>
       decodeChunks((offset, byteCount) => readByPool(handle, offset, byteCount), chunks, pause),
     )
   }
@@ -121,12 +133,12 @@ export class BlockLoader {
     const empty = () => reads.map(({ column, narrow }) => roomForRead(column, narrow, rowCount))
     const collector = new ColumnCollector(empty, rowCount)
     // A column of this name hides DuckDB's number of the row.
-    const isNumberHidden = [...layout.columns.keys()].some((name) => name.toLowerCase() === 'file_row_number')
+    const isNumberHidden = [...layout.names].some((name) => name.toLowerCase() === 'file_row_number')
     const rows = isNumberHidden
       ? `LIMIT ${rowCount} OFFSET ${first}`
       : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
     const sql = `SELECT ${names.join(', ')} FROM ${FILE_RELATION} ${rows}`
-    await this.#access.duckdb.collect(sql, [literalPath(this.#access.pathOf(file))], collector)
+    await this.#access.duckdb.collect(sql, [literalPath(this.#access.files.pathOf(file))], collector)
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
     return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
   }
@@ -137,11 +149,12 @@ function rowCountOf({ layout, block }: BlockPlace): number {
 }
 
 function planRead(column: StoredColumn, index: number, { layout, block }: BlockPlace, rowCount: number): ColumnRead {
-  const { isDecoded, offsets, byteCounts, bounds } = layout.columns.get(column.column)!
+  const { isDecoded, offsets, byteCounts, codecs, bounds } = layout.column(column.column)
   const isBounded = column.type === 'integer' && bounds !== null
   const narrow = isBounded ? narrowTypeOf(bounds.min[block], bounds.max[block]) : undefined
   if (!isDecoded) return { column, index, narrow, chunk: null }
-  const decode = (bytes: Uint8Array, unpack: Unpack): Piece => {
+  const decode = (bytes: Uint8Array, opened: Codecs): Piece => {
+    const unpack = opened.unpack[codecs[block]]
     if (column.type === 'string') return compactColumn(decodeTexts(bytes, unpack, rowCount))
     const runsIn = column === SERIES ? seriesRunsIn : column === TIME ? blockTimesIn : undefined
     const room = runsIn === undefined ? roomForRead(column, narrow, rowCount) : scratchFor(column, rowCount)

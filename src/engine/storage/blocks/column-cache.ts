@@ -6,7 +6,7 @@
  * it is loaded once.
  */
 
-import { type CachedFile, type CacheEntry, NewestEntries } from './newest-entries.js'
+import { type CachedFile, type CacheEntry, ENTRY_BYTES, NewestEntries } from './newest-entries.js'
 
 /** `index`: where the series of a file lie, and at what times. It is small and every query needs it, so it stays for many more files. */
 export type WarmPart = 'index' | 'fields'
@@ -16,6 +16,8 @@ export class ColumnCache<T extends CacheEntry> {
   readonly #warm: Record<WarmPart, NewestEntries<T>>
   /** Oldest first. */
   readonly #entries = new Map<string, { readonly entry: T; isUsed: boolean }>()
+  /** The keys of `#entries`, by file id. */
+  readonly #keys = new Map<number, Set<string>>()
   readonly #loading = new Map<string, Promise<T>>()
   /** Of `#entries`. */
   #byteCount = 0
@@ -60,10 +62,13 @@ export class ColumnCache<T extends CacheEntry> {
 
   put(key: string, entry: T): void {
     if (this.#entries.has(key) || this.#getWarm(key) !== undefined) return
-    if (entry.byteCount > this.byteCountMax - this.#warmByteCount) return
-    this.#byteCount += entry.byteCount
+    const byteCount = entry.byteCount + ENTRY_BYTES
+    if (byteCount > this.byteCountMax - this.#warmByteCount) return
+    this.#byteCount += byteCount
     this.#makeRoom()
     this.#entries.set(key, { entry, isUsed: false })
+    const fileId = Number.parseInt(key, 10)
+    this.#keys.set(fileId, (this.#keys.get(fileId) ?? new Set<string>()).add(key))
   }
 
   /** Keeps an entry until newer files need its room. Returns false when they have all of it already. */
@@ -78,8 +83,7 @@ export class ColumnCache<T extends CacheEntry> {
   forget(file: CachedFile): void {
     this.#warm.index.forget(file)
     this.#warm.fields.forget(file)
-    const prefix = `${file.id}/`
-    for (const key of this.#entries.keys()) if (key.startsWith(prefix)) this.#remove(key)
+    for (const key of this.#keys.get(file.id) ?? []) this.#remove(key)
   }
 
   get #warmByteCount(): number {
@@ -91,16 +95,24 @@ export class ColumnCache<T extends CacheEntry> {
   }
 
   #remove(key: string): void {
-    this.#byteCount -= this.#entries.get(key)?.entry.byteCount ?? 0
+    const kept = this.#entries.get(key)
+    if (kept === undefined) return
+    this.#byteCount -= kept.entry.byteCount + ENTRY_BYTES
     this.#entries.delete(key)
+    const fileId = Number.parseInt(key, 10)
+    const keys = this.#keys.get(fileId)!
+    keys.delete(key)
+    if (keys.size === 0) this.#keys.delete(fileId)
   }
 
   #makeRoom(): void {
+    if (this.byteCount <= this.byteCountMax) return
     for (const [key, { entry, isUsed }] of this.#entries) {
       if (this.byteCount <= this.byteCountMax) return
-      this.#entries.delete(key)
-      if (isUsed) this.#entries.set(key, { entry, isUsed: false })
-      else this.#byteCount -= entry.byteCount
+      if (isUsed) {
+        this.#entries.delete(key)
+        this.#entries.set(key, { entry, isUsed: false })
+      } else this.#remove(key)
     }
   }
 }

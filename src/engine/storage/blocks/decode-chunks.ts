@@ -1,13 +1,12 @@
 /** Reads column chunks of a file and decodes them, without DuckDB. */
 
-import type { Unpack } from '../../parquet/decode-chunk.js'
-import { openZstd } from '../../parquet/open-zstd.js'
+import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
 
 export interface ChunkRead<T> {
   /** First byte in the file. */
   readonly offset: number
   readonly byteCount: number
-  decode(bytes: Uint8Array, unpack: Unpack): T
+  decode(bytes: Uint8Array, codecs: Codecs): T
 }
 
 /** Chunks with less between them are read together. */
@@ -19,13 +18,13 @@ export async function decodeChunks<T>(
   chunks: readonly ChunkRead<T>[],
   pause: () => Promise<void>,
 ): Promise<T[]> {
-  const unpack = await openZstd()
+  const codecs = await openCodecs()
   const decoded: T[] = []
   for (const { offset, end, chunks: ofSpan } of spansOf(chunks)) {
     const bytes = await read(offset, end - offset)
     for (const chunk of ofSpan) {
       const start = chunk.offset - offset
-      decoded.push(chunk.decode(bytes.subarray(start, start + chunk.byteCount), unpack))
+      decoded.push(chunk.decode(bytes.subarray(start, start + chunk.byteCount), codecs))
       await pause()
     }
   }

@@ -4,14 +4,17 @@
  * decoded, and most queries need no SQL.
  */
 
+import type { FileHandle } from 'node:fs/promises'
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { assert } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { literalPath } from '../../duckdb/literal-path.js'
+import { FileLayout, footerBytesOf, TAIL_BYTES } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
-import { type FileLayout, readLayout } from '../../parquet/read-layout.js'
 import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
+import { readByPool } from '../files/read-bytes.js'
+import { isSmall } from '../files/stored-files.js'
 import {
   BlockLoader,
   type BlockPlace,
@@ -47,10 +50,10 @@ interface SeriesIds {
 export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout
 
 /** Returns the row groups that may have rows of a series in the range, the earliest first. */
-export function blocksOf({ columns, groupStarts }: FileLayout, seriesId: bigint, range: TimeRange): number[] {
-  const series = columns.get(SERIES_COLUMN)?.bounds ?? null
-  const times = columns.get(TIME_COLUMN)?.bounds ?? null
-  const groupCount = groupStarts.length - 1
+export function blocksOf(layout: FileLayout, seriesId: bigint, range: TimeRange): number[] {
+  const series = layout.column(SERIES_COLUMN).bounds
+  const times = layout.column(TIME_COLUMN).bounds
+  const groupCount = layout.groupStarts.length - 1
   const found: number[] = []
   const first =
     series === null ? 0 : firstNotBelow((block) => BigInt.asUintN(64, series.max[block]), 0, groupCount, seriesId)
@@ -78,23 +81,36 @@ export class FileReader {
     return Math.max(SCAN_BYTES_MIN, this.#cache.byteCountMax / 2)
   }
 
-  layout(file: FileEntry): Promise<FileLayout> {
-    return this.#cached(layoutKeyOf(file), async () => {
-      const { openFiles, pathOf } = this.#access
-      const layout = await openFiles.use(pathOf(file), (handle) => readLayout(handle, file.byteCount))
-      assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
-      return layout
-    })
+  /** Every read of a file begins here. The file must be pinned. Throws `corrupt` when it is missing or damaged. */
+  async layout(file: FileEntry): Promise<FileLayout> {
+    const key = layoutKeyOf(file)
+    // Loading a small file verifies it.
+    if (!isSmall(file) || this.#cache.peek(key) !== undefined) await this.#access.files.verify([file])
+    return await this.#cached(key, () => this.#loadLayout(file))
+  }
+
+  async #loadLayout(file: FileEntry): Promise<FileLayout> {
+    const { openFiles, files } = this.#access
+    const layout = isSmall(file)
+      ? new FileLayout(await files.readSmall(file), true)
+      : new FileLayout(await openFiles.use(files.pathOf(file), (handle) => readEnd(handle, file.byteCount)), false)
+    assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
+    return layout
   }
 
   /** All series of a file. */
   seriesIds(file: FileEntry): Promise<SeriesIds> {
     return this.#cached(`${file.id}/series`, async () => {
       const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${FILE_RELATION} ORDER BY 1`
-      const { duckdb, pathOf } = this.#access
+      const { duckdb, files } = this.#access
       const pieces: ColumnPiece[] = []
       let count = 0
-      for await (const { rowCount, columns } of duckdb.stream(sql, [literalPath(pathOf(file))], ['unsigned'], null)) {
+      for await (const { rowCount, columns } of duckdb.stream(
+        sql,
+        [literalPath(files.pathOf(file))],
+        ['unsigned'],
+        null,
+      )) {
         pieces.push({ columns, from: 0, to: rowCount })
         count += rowCount
       }
@@ -178,6 +194,12 @@ export class FileReader {
   #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {
     return Promise.resolve(this.#cache.peek(key) ?? this.#cache.load(key, load())) as Promise<T>
   }
+}
+
+/** Returns the footer and the tail. */
+async function readEnd(handle: FileHandle, byteCount: number): Promise<Uint8Array> {
+  const endBytes = footerBytesOf(await readByPool(handle, byteCount - TAIL_BYTES, TAIL_BYTES)) + TAIL_BYTES
+  return await readByPool(handle, byteCount - endBytes, endBytes)
 }
 
 function layoutKeyOf({ id }: FileEntry): string {

@@ -3,8 +3,8 @@
  * loop reads by itself as long as that is fast. When the disk makes it wait, the pool takes over for a while.
  */
 
-import { readSync } from 'node:fs'
-import type { FileHandle } from 'node:fs/promises'
+import { closeSync, openSync, readSync } from 'node:fs'
+import { type FileHandle, readFile } from 'node:fs/promises'
 
 const DIRECT_BYTES_MAX = 2 ** 20
 const SLOW_MS = 1
@@ -13,18 +13,44 @@ const POOL_FACTOR = 50
 
 const scratch = new Uint8Array(DIRECT_BYTES_MAX)
 
-/** Returns null when the pool must read. The bytes are valid until the next call. Throws when the file does not have all of them. */
-export type ReadAtOnce = (file: FileHandle, offset: number, byteCount: number) => Uint8Array | null
+export class QuickReads {
+  readonly #monotonicMs: () => number
+  #directFromMs = Number.NEGATIVE_INFINITY
 
-export function makeReadAtOnce(monotonicMs: () => number): ReadAtOnce {
-  let directFromMs = Number.NEGATIVE_INFINITY
-  return (file, offset, byteCount) => {
-    const startMs = monotonicMs()
-    if (startMs < directFromMs || byteCount > DIRECT_BYTES_MAX) return null
-    checkWhole(readSync(file.fd, scratch, 0, byteCount, offset), byteCount)
-    const elapsedMs = monotonicMs() - startMs
-    if (elapsedMs > SLOW_MS) directFromMs = startMs + elapsedMs * POOL_FACTOR
-    return scratch.subarray(0, byteCount)
+  constructor(monotonicMs: () => number) {
+    this.#monotonicMs = monotonicMs
+  }
+
+  /** Returns null when the pool must read. The bytes are valid until the next call. Throws when the file does not have all of them. */
+  part(file: FileHandle, offset: number, byteCount: number): Uint8Array | null {
+    if (byteCount > DIRECT_BYTES_MAX) return null
+    return this.#direct(() => {
+      checkWhole(readSync(file.fd, scratch, 0, byteCount, offset), byteCount)
+      return scratch.subarray(0, byteCount)
+    })
+  }
+
+  /** Reads a small file that should have `byteCount` bytes. The result has another length if the file does. */
+  async whole(path: string, byteCount: number): Promise<Uint8Array> {
+    return this.#direct(() => readWholeNow(path, byteCount)) ?? (await readFile(path))
+  }
+
+  #direct(read: () => Uint8Array): Uint8Array | null {
+    const startMs = this.#monotonicMs()
+    if (startMs < this.#directFromMs) return null
+    const bytes = read()
+    const elapsedMs = this.#monotonicMs() - startMs
+    if (elapsedMs > SLOW_MS) this.#directFromMs = startMs + elapsedMs * POOL_FACTOR
+    return bytes
+  }
+}
+
+function readWholeNow(path: string, byteCount: number): Uint8Array {
+  const fd = openSync(path, 'r')
+  try {
+    return scratch.slice(0, readSync(fd, scratch, 0, byteCount + 1, 0))
+  } finally {
+    closeSync(fd)
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * The Parquet files on disk: their paths, whether they have the bytes that were written, and when they may be removed.
- * A reader acquires its files first. A file that is no longer needed stays until its last reader has released it. It also
+ * A reader pins its files first, and verifies each before it reads it. A file that is no longer needed stays until its last reader has released it. It also
  * stays while all files are held.
  *
  * A flipped bit in a Parquet file can change an answer without any error. So a file is hashed before its first use.
@@ -8,6 +8,7 @@
  * Changes below the file system leave no such trace. The scrub finds them (file-scrub.ts).
  */
 
+import { createHash } from 'node:crypto'
 import { createReadStream, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -18,6 +19,7 @@ import { sha256OfFile } from '../../parquet/write-parquet-file.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { Pins } from '../pins.js'
+import type { QuickReads } from './read-bytes.js'
 
 /** While a file is in use, its size, modification time and inode are read this often. This takes 5 µs. */
 const STAT_AGE_MS_MAX = 1000
@@ -25,6 +27,13 @@ const STAT_AGE_MS_MAX = 1000
 const STATS_PER_TURN = 200
 
 const READ_BYTES = 2 ** 20
+/** Reading and hashing this many bytes takes less than 0.1 ms. */
+const SMALL_BYTES_MAX = 64 * 1024
+
+/** A small file is read in one piece, and is not kept open. */
+export function isSmall({ byteCount }: FileEntry): boolean {
+  return byteCount <= SMALL_BYTES_MAX
+}
 
 /** Keeps files on disk while they are copied. */
 export interface FileHold {
@@ -52,6 +61,7 @@ export interface FileFaults {
 export interface StoredFilesOptions {
   readonly dataDir: string
   readonly monotonicMs: () => number
+  readonly reads: QuickReads
   readonly faults: FileFaults
   /** A member of a cluster replaces faulty files by itself. */
   readonly isMember: boolean
@@ -75,6 +85,8 @@ interface FileCheck {
   /** Rejects when the file does not have the bytes that were written. */
   readonly result: Promise<void>
 }
+
+const INTACT = Promise.resolve()
 
 /** Errors of a process that lacks resources. They do not mean that the file is damaged. */
 const PASSING_ERRORS = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN'])
@@ -106,14 +118,31 @@ export class StoredFiles {
    * before it first waits, so a merge cannot remove a file between its selection and this call.
    */
   async acquire(files: readonly FileEntry[], signal: EndSignal | null = null): Promise<() => void> {
-    const release = this.#pin(files)
+    const release = this.pin(files)
     try {
-      await this.#verify(files, STAT_AGE_MS_MAX, signal)
+      await this.verify(files, signal)
     } catch (error) {
       release()
       throw error
     }
     return release
+  }
+
+  /** The first half of `acquire`, for a reader that may need only some of the files. */
+  pin(files: readonly FileEntry[]): () => void {
+    const ids = files.map(({ id }) => id)
+    this.#pins.pin(ids)
+    return () => this.#pins.unpin(ids)
+  }
+
+  /** The second half of `acquire`. */
+  verify(files: readonly FileEntry[], signal: EndSignal | null = null): Promise<void> {
+    return this.#verify(files, STAT_AGE_MS_MAX, signal)
+  }
+
+  /** Returns all bytes of a pinned file that `isSmall`, and verifies these very bytes. */
+  async readSmall(file: FileEntry): Promise<Uint8Array> {
+    return (await this.#rehash(file))!
   }
 
   /** Calls `work` with the files acquired. */
@@ -128,7 +157,7 @@ export class StoredFiles {
 
   /** Like `withAcquired`, but hashes the files again, whatever is known about them. */
   async withRehashed<T>(files: readonly FileEntry[], work: () => Promise<T>): Promise<T> {
-    const release = this.#pin(files)
+    const release = this.pin(files)
     try {
       for (const file of files) await this.#rehash(file)
       return await work()
@@ -139,10 +168,13 @@ export class StoredFiles {
 
   /** Whether the file has the bytes that were written. Hashes it if it has changed since the last check. */
   async isIntact(file: FileEntry): Promise<boolean> {
-    const release = this.#pin([file])
-    const fault = await this.explain([file], null)
-    release()
-    return fault === null
+    const release = this.pin([file])
+    return await this.#verify([file], 0, null)
+      .then(
+        () => true,
+        () => false,
+      )
+      .finally(release)
   }
 
   /** Returns the files that are not on the disk, without reading any. */
@@ -183,7 +215,7 @@ export class StoredFiles {
 
   /** Marks files as intact without reading them, because this process has hashed their bytes already. */
   trust(files: readonly FileEntry[]): void {
-    for (const file of files) this.#remember(file, this.#stat(file), Promise.resolve())
+    for (const file of files) this.#remember(file, this.#stat(file), INTACT)
   }
 
   /**
@@ -191,7 +223,7 @@ export class StoredFiles {
    * `pause`.
    */
   async scrub(file: FileEntry, pause: () => Promise<void>): Promise<void> {
-    const unpin = this.#pin([file])
+    const unpin = this.pin([file])
     let ended: unknown = null
     const pauseWhileWanted = async (): Promise<void> => {
       await pause().catch((error) => {
@@ -211,17 +243,18 @@ export class StoredFiles {
     const stat = this.#stat(file)
     const isAsWritten = stat?.byteCount === file.byteCount
     if (isAsWritten && (known === undefined || known.stat?.text === stat.text)) return
-    const unpin = this.#pin([file])
+    const unpin = this.pin([file])
     this.#checkAgain(file).result.then(unpin, unpin)
   }
 
   /**
    * Explains why a read of these files failed. Returns the fault of a file that is missing or has changed meanwhile,
-   * else the error itself.
+   * else the error itself. The read cannot have touched a file that was never verified.
    */
   async explain(files: readonly FileEntry[], error: unknown): Promise<unknown> {
     try {
-      await this.#verify(files, 0, null)
+      const verified = files.filter(({ id }) => this.#checks.has(id))
+      await this.#verify(verified, 0, null)
       return error
     } catch (cause) {
       return cause
@@ -231,7 +264,6 @@ export class StoredFiles {
   /** Removes files that no new query will use. Each file goes when the last query that uses it has ended. */
   retire(files: readonly FileEntry[]): void {
     for (const file of files) {
-      this.#checks.delete(file.id)
       this.#leaving.add(file.id)
       if (this.#options.faults.isFaulty(file)) this.#options.faults.over(file)
       if (this.#holdCount > 0) this.#heldBack.push(file)
@@ -251,12 +283,6 @@ export class StoredFiles {
     }
   }
 
-  #pin(files: readonly FileEntry[]): () => void {
-    const ids = files.map(({ id }) => id)
-    this.#pins.pin(ids)
-    return () => this.#pins.unpin(ids)
-  }
-
   /** Throws `corrupt` for a missing or damaged file. Repeats each stat that is older than `statAgeMsMax`. */
   async #verify(files: readonly FileEntry[], statAgeMsMax: number, signal: EndSignal | null): Promise<void> {
     const newestMs = this.#options.monotonicMs() - statAgeMsMax
@@ -273,23 +299,26 @@ export class StoredFiles {
   }
 
   /**
-   * Hashes the file, and remembers the result. Calls `pause` after each piece. An error of `pause` ends the reading.
+   * Hashes the file, and remembers the result. Returns the bytes of a small file. Calls `pause` after each piece. An error
+   * of `pause` ends the reading.
    */
-  async #rehash(file: FileEntry, pause?: () => Promise<void>): Promise<void> {
+  async #rehash(file: FileEntry, pause?: () => Promise<void>): Promise<Uint8Array | null> {
     const stat = this.#stat(file)
-    const result = this.#read(file, stat, pause)
-    const error = await result.then(
-      () => null,
-      (reason: unknown) => reason,
-    )
-    if (error === null || isVerdict(error)) this.#remember(file, stat, result)
-    else this.#checks.delete(file.id)
-    await result
+    try {
+      const bytes = await this.#read(file, stat, pause)
+      this.#remember(file, stat, INTACT)
+      return bytes
+    } catch (error) {
+      if (isVerdict(error)) this.#remember(file, stat, Promise.reject(error)).result.catch(() => {})
+      else this.#checks.delete(file.id)
+      throw error
+    }
   }
 
   #removeUnpinned(file: FileEntry): void {
     this.#pins.retire(file.id, () => {
       this.#leaving.delete(file.id)
+      this.#checks.delete(file.id)
       // Not earlier, because the last reader may have opened the file again, and filled the cache.
       this.#options.forget(file)
       void this.remove([file])
@@ -305,7 +334,9 @@ export class StoredFiles {
       return known
     }
     if (known !== undefined) this.#options.forget(file)
-    const check = this.#remember(file, stat, this.#read(file, stat))
+    // The check must not keep the bytes.
+    const result = this.#read(file, stat).then(() => {})
+    const check = this.#remember(file, stat, result)
     check.result.catch((error) => {
       // The next try may succeed.
       if (!isVerdict(error) && this.#checks.get(file.id) === check) this.#checks.delete(file.id)
@@ -315,7 +346,7 @@ export class StoredFiles {
 
   #remember(file: FileEntry, stat: FileStat | null, result: Promise<void>): FileCheck {
     const check = { stat, checkedAtMs: this.#options.monotonicMs(), result }
-    if (!this.#leaving.has(file.id)) this.#checks.set(file.id, check)
+    this.#checks.set(file.id, check)
     return check
   }
 
@@ -331,12 +362,12 @@ export class StoredFiles {
     }
   }
 
-  async #read(file: FileEntry, stat: FileStat | null, pause?: () => Promise<void>): Promise<void> {
+  async #read(file: FileEntry, stat: FileStat | null, pause?: () => Promise<void>): Promise<Uint8Array | null> {
     const { faults, isMember } = this.#options
-    const { fault, cause } = await this.#findFault(file, stat, pause)
+    const { fault, cause, bytes = null } = await this.#findFault(file, stat, pause)
     if (fault === null) {
       if (faults.isFaulty(file)) faults.over(file)
-      return
+      return bytes
     }
     if (!this.#leaving.has(file.id)) faults.found(file, fault)
     const wayOut = isMember
@@ -349,7 +380,7 @@ export class StoredFiles {
     file: FileEntry,
     stat: FileStat | null,
     pause?: () => Promise<void>,
-  ): Promise<{ fault: FileFault | null; cause?: unknown }> {
+  ): Promise<{ fault: FileFault | null; cause?: unknown; bytes?: Uint8Array | null }> {
     const name = `the Parquet file ${file.path}`
     if (stat === null) return { fault: missingFile(file) }
     if (stat.byteCount !== file.byteCount) {
@@ -357,9 +388,12 @@ export class StoredFiles {
       return { fault: { kind: 'damaged-file', text } }
     }
     try {
-      const isIntact = (await sha256OfFile(this.pathOf(file), pause)) === file.sha256
-      const text = `${name} is damaged: its SHA-256 is not what was written`
-      return { fault: isIntact ? null : { kind: 'damaged-file', text } }
+      const path = this.pathOf(file)
+      const bytes = isSmall(file) ? await this.#options.reads.whole(path, file.byteCount) : null
+      if (bytes !== null) await pause?.()
+      const sha256 = bytes === null ? await sha256OfFile(path, pause) : createHash('sha256').update(bytes).digest('hex')
+      if (sha256 === file.sha256) return { fault: null, bytes }
+      return { fault: { kind: 'damaged-file', text: `${name} is damaged: its SHA-256 is not what was written` } }
     } catch (cause) {
       const { code, message } = cause as NodeJS.ErrnoException
       // The error comes from `pause`, not from the file system.

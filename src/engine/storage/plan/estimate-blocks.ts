@@ -1,7 +1,7 @@
 /** Estimates from the footers of files which blocks a request needs, and how much memory they take when decoded. */
 
+import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
-import type { FileLayout } from '../../parquet/read-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { narrowTypeOf, STRING_BYTES } from '../blocks/compact-column.js'
@@ -41,12 +41,13 @@ export async function estimateBlocks(
   for (const source of sources) {
     if (source.kind !== 'file') continue
     const layout = await reader.layout(source.file)
-    const { groupStarts, columns } = layout
+    await pause()
+    const { groupStarts } = layout
     const rowBytes = TIME_BYTES + weigh(layout, columnsOf(source, fields))
     const firstFieldBytes = TIME_BYTES + weigh(layout, columnsOf(source, fields.slice(0, 1)))
     blockStringBytesMax = Math.max(blockStringBytesMax, weigh(layout, stringsOf(source, fields)) * groupStarts[1])
-    const ids = columns.get(SERIES_COLUMN)?.bounds ?? null
-    const times = columns.get(TIME_COLUMN)?.bounds ?? null
+    const ids = layout.column(SERIES_COLUMN).bounds
+    const times = layout.column(TIME_COLUMN).bounds
     const lastGroupOf = new Map<number, number>()
     const visit = (block: number, group: number): void => {
       const rowCount = groupStarts[block + 1] - groupStarts[block]
@@ -102,11 +103,11 @@ function stringsOf(source: FileSource, fields: readonly ScanField[]): FileColumn
 }
 
 /** Returns the decoded bytes of one row. The first block decides the width of integers. */
-function weigh({ columns, groupStarts }: FileLayout, stored: readonly FileColumn[]): number {
+function weigh(layout: FileLayout, stored: readonly FileColumn[]): number {
   let byteCount = 0
   for (const { column, type } of stored) {
-    const { bounds = null, unpackedByteCount = 0 } = columns.get(column) ?? {}
-    if (type === 'string') byteCount += STRING_BYTES + unpackedByteCount / groupStarts.at(-1)!
+    const { bounds, unpackedByteCount } = layout.column(column)
+    if (type === 'string') byteCount += STRING_BYTES + unpackedByteCount / layout.groupStarts.at(-1)!
     else if (type === 'integer' && bounds !== null)
       byteCount += (narrowTypeOf(bounds.min[0], bounds.max[0])?.bits ?? 64) / 8
     else byteCount += 8

@@ -1,6 +1,6 @@
 /**
- * Writes the files of flushes and merges. Each file gets a number that no file had before. A separate DuckDB does the
- * work.
+ * Writes the files of flushes and merges. Each file gets a number that no file had before. A separate DuckDB writes the
+ * large ones.
  */
 
 import { rm } from 'node:fs/promises'
@@ -18,6 +18,8 @@ export interface FilesWriterOptions {
   readonly writer: Duckdb
   readonly spare: Duckdb
   readonly firstFileId: number
+  /** Files with more values are written by DuckDB. */
+  readonly fewValuesMax: number
   /** Returns a name for a table inside DuckDB. */
   readonly nextTableName: () => string
   readonly pause: () => Promise<void>
@@ -33,7 +35,8 @@ export interface NewFile {
   readonly absolute: string
 }
 
-export interface WriteContext extends Pick<FilesWriterOptions, 'nextTableName' | 'pause' | 'isFlushBehind'> {
+export interface WriteContext
+  extends Pick<FilesWriterOptions, 'nextTableName' | 'pause' | 'isFlushBehind' | 'fewValuesMax'> {
   readonly newFiles: NewFiles
   /** Where the rows of the new files come from. */
   readonly origin: FileOrigin
@@ -42,10 +45,16 @@ export interface WriteContext extends Pick<FilesWriterOptions, 'nextTableName' |
   readonly withDuckdb: <T>(work: (duckdb: Duckdb) => Promise<T>) => Promise<T>
 }
 
+/** `isAwaited`: a flush, a merge or a stop waits for the end. */
+export type Preparation = (isAwaited: () => boolean) => Promise<void>
+
 export class FilesWriter {
   readonly #options: FilesWriterOptions
   #nextFileId: number
   #isStopped = false
+  #prepare: Preparation = async () => {}
+  #isAwaited = false
+  #prepared: Promise<void> = Promise.resolve()
 
   constructor(options: FilesWriterOptions) {
     this.#options = options
@@ -56,7 +65,9 @@ export class FilesWriter {
    * When this resolves, the files that `work` makes are complete and on disk. When it rejects, none of them is left.
    */
   async write<T>(origin: FileOrigin, work: (context: WriteContext) => Promise<T>): Promise<T> {
-    const { pathOf, nextTableName, isFlushBehind } = this.#options
+    const { pathOf, nextTableName, isFlushBehind, fewValuesMax } = this.#options
+    this.#isAwaited = true
+    await (this.#prepared = this.#prepared.catch(() => this.#prepare(() => true)))
     const pause = async (): Promise<void> => {
       this.#checkOpen()
       await this.#options.pause()
@@ -76,6 +87,7 @@ export class FilesWriter {
         nextTableName,
         pause,
         isFlushBehind,
+        fewValuesMax,
         newFiles,
         origin,
         nextFile,
@@ -87,6 +99,19 @@ export class FilesWriter {
       await newFiles.discard()
       throw error
     }
+  }
+
+  /** Calls `prepare` now. No file is written until it has succeeded. If it fails, the next write calls it again. */
+  writeAfter(prepare: Preparation): void {
+    this.#prepare = prepare
+    this.#prepared = prepare(() => this.#isAwaited)
+    this.#prepared.catch(() => {})
+  }
+
+  /** Resolves when the function of `writeAfter` has ended, whatever its result. */
+  async settle(): Promise<void> {
+    this.#isAwaited = true
+    await this.#prepared.catch(() => {})
   }
 
   /** Cancels running writes, and refuses new ones. Repeat it until they have ended, because DuckDB can miss a call. */

@@ -1,6 +1,6 @@
 /**
  * Writes a table of a frozen memtable to Parquet files with DuckDB, one file for each shard group. DuckDB gets the rows in a
- * temporary table, sorts them and adds their tags. This is cheaper than `write-few-rows.ts` from some thousand values on.
+ * temporary table, sorts them and adds their tags. This is cheaper than `write-few-rows.ts` for large files.
  */
 
 import { isStampField } from '../../domain/stamp-field.js'

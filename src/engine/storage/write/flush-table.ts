@@ -5,14 +5,16 @@
  */
 
 import { isStampField } from '../../domain/stamp-field.js'
+import { isInside } from '../../domain/time-range.js'
+import { hidesSeries } from '../../domain/tombstone.js'
 import { finishWith } from '../../domain/work/steps.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { copyVisibleRows } from './copy-visible-rows.js'
 import type { WriteContext } from './files-writer.js'
 import { flushManyRows } from './flush-many-rows.js'
 import { type FlushTask, newFileEntry } from './flush-task.js'
-import { sortFewRows } from './sort-few-rows.js'
-import { type ShardGroupRows, splitByShardGroup } from './split-by-shard-group.js'
+import type { RowPart } from './sort-rows.js'
+import { type ChunkRows, type ShardGroupRows, splitByShardGroup } from './split-by-shard-group.js'
 import { fewRowsMax, writeFewRows } from './write-few-rows.js'
 
 /** From so many hidden series on, a flush first copies the visible rows. */
@@ -29,7 +31,7 @@ async function flushRows(context: WriteContext, task: FlushTask): Promise<FileEn
   const { rows, hidden, shardGroups } = task
   // DuckDB compares the stamps.
   const needsStamps = rows.duplicates !== null && rows.fields.some(isStampField)
-  const fewMax = needsStamps ? 0 : fewRowsMax(rows.fields.length, bytesPerRow(task))
+  const fewMax = needsStamps ? 0 : fewRowsMax(context, rows.fields.length, bytesPerRow(task))
   const parts = await splitByShardGroup(rows, hidden, shardGroups, fewMax, context.pause)
   const added: FileEntry[] = []
   for (const part of parts) {
@@ -52,8 +54,22 @@ async function flushFewRows(
   task: FlushTask,
   { shardGroup, few }: ShardGroupRows,
 ): Promise<FileEntry | null> {
-  const sorted = few === null ? null : sortFewRows(task.rows, few, task.hidden, task.seriesTable)
-  if (sorted === null) return null
-  const { place, written } = await writeFewRows(context, task.table, shardGroup.startNs, sorted)
-  return newFileEntry(task, shardGroup, place, sorted.columns, written)
+  if (few === null) return null
+  const { table, rows, seriesTable } = task
+  const parts = few.map((indexes) => partOf(task, indexes))
+  const bucketStartNs = shardGroup.startNs
+  const file = await writeFewRows(context, { table, bucketStartNs, parts, fields: rows.fields, seriesTable })
+  return file === null ? null : newFileEntry(task, shardGroup, file.place, file.columns, file.written)
+}
+
+function partOf({ hidden, seriesTable }: FlushTask, { chunk, rows }: ChunkRows): RowPart {
+  const { firstRow, series, timestamps, columns } = chunk
+  const isVisible = (row: number): boolean =>
+    !hidden.some(
+      ({ rowCount, tombstone }) =>
+        firstRow + row < rowCount &&
+        isInside(tombstone.range, timestamps[row]) &&
+        hidesSeries(tombstone, seriesTable.idOf(series[row])),
+    )
+  return { rows: hidden.length === 0 ? rows : rows.filter(isVisible), series, timestamps, columns }
 }

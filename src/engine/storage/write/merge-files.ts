@@ -6,8 +6,7 @@
 
 import type { CompactionPlan } from '../../compaction/plan-compaction.js'
 import { assert } from '../../domain/errors.js'
-import { isStampField } from '../../domain/stamp-field.js'
-import { ALL_TIME, type TimeSpan } from '../../domain/time-range.js'
+import { ALL_TIME } from '../../domain/time-range.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import { pathListSql, readParquetSql } from '../../duckdb/literal-path.js'
 import { quoteIdentifier } from '../../duckdb/quote-sql.js'
@@ -16,31 +15,29 @@ import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { nameColumns } from '../../parquet/name-columns.js'
 import { hasManySeries, type ParquetRows, writeParquetFile } from '../../parquet/write-parquet-file.js'
 import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
-import { type ColumnPiece, concatColumns } from '../concat-columns.js'
-import { type FileSource, hasStamps, selectSources } from '../source-set.js'
+import type { FileReader } from '../blocks/file-reader.js'
+import { type FileSource, hasStamps, isRanked, type SourceSet, selectSources } from '../source-set.js'
 import { compileRelation } from '../sql/compile-relation.js'
 import { clipSpan, hullOf, spansOverlap, unionSpans } from '../time-span.js'
 import type { WriteContext } from './files-writer.js'
-import { type FewRowsFile, fewRowsMax, toFileRows, writeFewRows } from './write-few-rows.js'
+import { partsOfBlocks, readBlocks } from './parts-of-files.js'
+import { fewRowsMax, type PlacedFile, writeFewRows } from './write-few-rows.js'
 
-/** `olderFiles`: older files of the table that are not merged. Returns null when no row remains. */
-export async function mergeFiles(
-  context: WriteContext,
-  duckdb: Duckdb,
-  plan: CompactionPlan,
-  sourceOf: (file: FileEntry) => FileSource,
-  olderFiles: readonly FileEntry[],
-  seriesTable: SeriesTable,
-): Promise<FileEntry | null> {
+export interface MergeInputs {
+  readonly plan: CompactionPlan
+  readonly sourceOf: (file: FileEntry) => FileSource
+  /** Older files of the table that are not merged. */
+  readonly olderFiles: readonly FileEntry[]
+  readonly reader: FileReader
+  readonly seriesTable: SeriesTable
+}
+
+/** Returns null when no row remains. */
+export async function mergeFiles(context: WriteContext, inputs: MergeInputs): Promise<FileEntry | null> {
+  const { plan, sourceOf, olderFiles } = inputs
   const sources = plan.map(sourceOf)
   const set = selectSources(sources, ALL_TIME)
-  const columns = mergeColumns(plan)
-  const relation = compileRelation(set, columns.filter(isField), ALL_TIME, '')
-  const repeatsIn = hasStamps(set) ? hullOf(set.dirtySpans) : null
-  const task = { sources, relation, columns, repeatsIn }
-  const merged = isFew(plan, columns)
-    ? await mergeFewRows(context, duckdb, task, seriesTable)
-    : await mergeManyRows(context, duckdb, task)
+  const merged = await mergeRows(context, inputs, set)
   if (merged === null) return null
   const [first] = plan
   const { maxSequence, copyOrder } = plan[plan.length - 1]
@@ -65,59 +62,45 @@ export async function mergeFiles(
   }
 }
 
-interface MergeTask {
-  readonly sources: readonly FileSource[]
-  /** SQL of the remaining rows, each point once, without tags. */
-  readonly relation: string
-  readonly columns: readonly FileColumn[]
-  readonly repeatsIn: TimeSpan | null
-}
-
-interface MergedFile extends FewRowsFile {
-  readonly columns: readonly FileColumn[]
-}
-
-function isFew(plan: CompactionPlan, columns: readonly FileColumn[]): boolean {
-  const rowCount = plan.reduce((sum, file) => sum + file.rowCount, 0)
-  const byteCount = plan.reduce((sum, file) => sum + file.byteCount, 0)
-  return rowCount <= fewRowsMax(columns.filter(isField).length, byteCount / rowCount)
-}
-
-/** Takes the tags from the series in memory. */
-async function mergeFewRows(
+async function mergeRows(
   context: WriteContext,
-  duckdb: Duckdb,
-  task: MergeTask,
-  seriesTable: SeriesTable,
-): Promise<MergedFile | null> {
-  const { sources, relation, columns } = task
+  { plan, reader, seriesTable }: MergeInputs,
+  set: SourceSet,
+): Promise<PlacedFile | null> {
+  const columns = mergeColumns(plan)
   const fields = columns.filter(isField)
-  const names = fields.map((_, i) => `, f${i}`).join('')
-  const stamp = fields.findIndex(isStampField)
-  const order = stamp < 0 ? '' : `, f${stamp}`
-  const sql = `SELECT _series, "time"${names} FROM (${relation}) ORDER BY _series, "time"${order}`
-  const types = ['unsigned' as const, 'time' as const, ...fields.map(({ type }) => type)]
-  const pieces: ColumnPiece[] = []
-  let rowCount = 0
-  for await (const chunk of duckdb.stream(sql, [], types, null)) {
-    pieces.push({ columns: chunk.columns, from: 0, to: chunk.rowCount })
-    rowCount += chunk.rowCount
+  // DuckDB compares the stamps.
+  if (!isRanked(set) && (await isFew(context, plan, fields.length, reader))) {
+    const parts = partsOfBlocks(await readBlocks(reader, set.sources as FileSource[], fields), seriesTable)
+    const [{ table, bucketStartNs }] = plan
+    // Without parts, the tags have to come from the files.
+    if (parts !== null) return await writeFewRows(context, { table, bucketStartNs, parts, fields, seriesTable })
   }
-  if (rowCount === 0) return null
-  const [ids, times, ...values] = types.map((_, i) => concatColumns(pieces, i, rowCount))
-  const series = Array.from(ids.values as BigUint64Array, (id) => seriesTable.findId(id))
-  // The tags come from the files if the registry has lost a series, or if a series was dropped and freed during the merge.
-  if (series.includes(-1)) return await mergeManyRows(context, duckdb, task)
-  const rows = toFileRows(series, times.values as BigInt64Array, fields, values, seriesTable)
-  const [{ file }] = sources
-  return { ...(await writeFewRows(context, file.table, file.bucketStartNs, rows)), columns: rows.columns }
+  return await context.withDuckdb((duckdb) => mergeManyRows(context, duckdb, set, columns))
+}
+
+async function isFew(
+  context: WriteContext,
+  plan: CompactionPlan,
+  fieldCount: number,
+  reader: FileReader,
+): Promise<boolean> {
+  const rowCount = plan.reduce((sum, file) => sum + file.rowCount, 0)
+  if (rowCount > fewRowsMax(context, fieldCount, 1)) return false
+  let byteCount = 0
+  for (const file of plan) byteCount += (await reader.layout(file)).unpackedByteCount
+  return rowCount <= fewRowsMax(context, fieldCount, byteCount / rowCount)
 }
 
 async function mergeManyRows(
   context: WriteContext,
   duckdb: Duckdb,
-  { sources, relation, columns, repeatsIn }: MergeTask,
-): Promise<MergedFile | null> {
+  set: SourceSet,
+  columns: readonly FileColumn[],
+): Promise<PlacedFile | null> {
+  const sources = set.sources as FileSource[]
+  const relation = compileRelation(set, columns.filter(isField), ALL_TIME, '')
+  const repeatsIn = hasStamps(set) ? hullOf(set.dirtySpans) : null
   const dictionaryTable = context.nextTableName()
   await duckdb.run(`CREATE TABLE ${dictionaryTable} AS ${dictionaryQuery(sources, columns)}`)
   try {

@@ -11,14 +11,13 @@ import {
   planCompaction,
   weighHidden,
 } from '../../compaction/plan-compaction.js'
-import { groupBy } from '../../domain/collections/group-by.js'
 import { shortHash } from '../../parquet/column-metadata.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'
 import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
 import type { FileSource } from '../source-set.js'
 import type { StorageParts } from '../storage-parts.js'
-import type { TableState } from '../table-state.js'
+import { filesByShardGroup, type TableState } from '../table-state.js'
 import type { FileChange } from './file-change.js'
 import { mergeFiles } from './merge-files.js'
 import { moveTombstones } from './move-tombstones.js'
@@ -65,7 +64,7 @@ export function* plannedMerges(
   { tables, options }: Pick<StorageParts, 'tables' | 'options'>,
   isAtRest: IsShardGroupAtRest,
 ): Generator<ShardGroupMerge> {
-  for (const { table, bucketStartNs, files } of shardGroupsOf(tables)) {
+  for (const { table, bucketStartNs, files } of mergeCandidates(tables)) {
     const hiddenCount = (file: FileEntry): number => weighHidden(file, table.hiddenIn(file.id))
     const { isFaulty } = options.fileFaults
     const plan = planCompaction(files, isAtRest(table, bucketStartNs), limitsOf(options, table), hiddenCount, isFaulty)
@@ -80,13 +79,15 @@ export function limitsOf({ seriesCountOf }: StorageParts['options'], { name }: T
 /** The files of every table, by shard group. */
 export function* shardGroupsOf(tables: ReadonlyMap<string, TableState>): Generator<ShardGroupFiles> {
   for (const table of tables.values()) {
-    if (table.files.length === 1) {
-      yield { table, bucketStartNs: table.files[0].bucketStartNs, files: table.files }
-      continue
-    }
-    for (const [bucketStartNs, files] of groupBy(table.files, (file) => file.bucketStartNs)) {
-      yield { table, bucketStartNs, files }
-    }
+    for (const [bucketStartNs, files] of filesByShardGroup(table.files)) yield { table, bucketStartNs, files }
+  }
+}
+
+/** A single file without deletes needs no merge. Most of a long history is like that, and the background asks every second. */
+function* mergeCandidates(tables: ReadonlyMap<string, TableState>): Generator<ShardGroupFiles> {
+  for (const table of tables.values()) {
+    const groups = table.tombstones.length > 0 ? filesByShardGroup(table.files) : table.crowdedShardGroups
+    for (const [bucketStartNs, files] of groups) yield { table, bucketStartNs, files }
   }
 }
 
@@ -106,8 +107,9 @@ async function mergeShardGroup(
     hidden: table.hiddenIn(file.id),
   })
   const seriesTable = parts.options.seriesTableOf(table.name.database)
+  const inputs = { plan, sourceOf, olderFiles: older, reader: parts.fileReader, seriesTable }
   const merged = await parts.filesWriter.write({ merged: plan.map(shortHash) }, (context) =>
-    context.withDuckdb((duckdb) => mergeFiles(context, duckdb, plan, sourceOf, older, seriesTable)),
+    mergeFiles(context, inputs),
   )
   if (merged !== null) parts.files.trust([merged])
   return mergeChange(parts, table, plan, merged, tombstones)

@@ -4,13 +4,19 @@
 
 import { assert } from '../../domain/errors.js'
 import { isInside, type TimeRange } from '../../domain/time-range.js'
-import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
+import type { HiddenRows, MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
 import { firstAfter } from '../../metadata/shard-groups.js'
+
+export interface ChunkRows {
+  readonly chunk: MemtableChunk
+  /** Ascending, counted from the start of the chunk. */
+  readonly rows: Uint32Array
+}
 
 export interface ShardGroupRows {
   readonly shardGroup: TimeRange
-  /** The indexes of the shard group's rows, ascending. Null = there are more than `fewRowsMax`. */
-  readonly few: readonly number[] | null
+  /** In the order of the chunks. Null = the shard group has more than `fewRowsMax` rows. */
+  readonly few: readonly ChunkRows[] | null
 }
 
 /**
@@ -26,28 +32,47 @@ export async function splitByShardGroup(
 ): Promise<ShardGroupRows[]> {
   const { span } = rows
   if (span === null) return []
-  let group = groupAt(shardGroups, span.minNs)
-  if (group !== undefined && span.maxNs < group.endNs && rows.rowCount > fewRowsMax) {
-    return [{ shardGroup: group, few: null }]
+  const first = groupAt(shardGroups, span.minNs)
+  if (first !== undefined && span.maxNs < first.endNs && rows.rowCount > fewRowsMax) {
+    return [{ shardGroup: first, few: null }]
   }
-  const found = new Map<TimeRange, number[] | null>()
+  const found = new Map<TimeRange, { rowCount: number; few: ChunkRows[] }>()
   for (const chunk of rows.chunks) {
-    for (let i = 0; i < chunk.rowCount; i++) {
-      const timeNs = chunk.timestamps[i]
-      if (group === undefined || timeNs < group.startNs || timeNs >= group.endNs) group = groupAt(shardGroups, timeNs)
-      if (group === undefined) {
-        assert(isDropped(hidden, chunk.firstRow + i, timeNs), 'a visible row has a shard group')
-        continue
-      }
-      const few = found.get(group)
-      if (few === undefined) found.set(group, [chunk.firstRow + i])
-      else if (few !== null && few.push(chunk.firstRow + i) > fewRowsMax) found.set(group, null)
+    for (const [shardGroup, list] of splitChunk(chunk, hidden, shardGroups)) {
+      const known = found.get(shardGroup) ?? { rowCount: 0, few: [] }
+      found.set(shardGroup, known)
+      known.rowCount += list.length
+      if (known.rowCount <= fewRowsMax) known.few.push({ chunk, rows: Uint32Array.from(list) })
     }
     await pause()
   }
   return [...found]
-    .map(([shardGroup, few]) => ({ shardGroup, few }))
+    .map(([shardGroup, { rowCount, few }]) => ({ shardGroup, few: rowCount <= fewRowsMax ? few : null }))
     .sort((a, b) => (a.shardGroup.startNs < b.shardGroup.startNs ? -1 : 1))
+}
+
+function splitChunk(
+  { timestamps, rowCount, firstRow }: MemtableChunk,
+  hidden: readonly HiddenRows[],
+  shardGroups: readonly TimeRange[],
+): Map<TimeRange, number[]> {
+  const found = new Map<TimeRange, number[]>()
+  let group: TimeRange | undefined
+  let list: number[] = []
+  for (let row = 0; row < rowCount; row++) {
+    const timeNs = timestamps[row]
+    if (group === undefined || timeNs < group.startNs || timeNs >= group.endNs) {
+      group = groupAt(shardGroups, timeNs)
+      if (group === undefined) {
+        assert(isDropped(hidden, firstRow + row, timeNs), 'a visible row has a shard group')
+        continue
+      }
+      list = found.get(group) ?? []
+      found.set(group, list)
+    }
+    list.push(row)
+  }
+  return found
 }
 
 function isDropped(hidden: readonly HiddenRows[], row: number, timeNs: bigint): boolean {

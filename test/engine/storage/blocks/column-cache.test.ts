@@ -3,15 +3,16 @@ import { ColumnCache } from '../../../../src/engine/storage/blocks/column-cache.
 import { ENTRY_BYTES } from '../../../../src/engine/storage/blocks/newest-entries.js'
 
 test('the oldest entry that was not used goes first, and the cache keeps its limit', () => {
-  const cache = new ColumnCache(30)
-  const keys = () => [...'abcdef'].filter((key) => cache.get(key) !== undefined).join('')
-  for (const key of 'abcc') cache.put(key, { byteCount: 10 })
-  cache.get('a')
-  cache.put('d', { byteCount: 10 })
-  cache.put('e', { byteCount: 31 })
-  expect([keys(), cache.byteCount]).toEqual(['acd', 30])
-  cache.put('f', { byteCount: 25 })
-  expect([keys(), cache.byteCount]).toEqual(['f', 25])
+  const cache = new ColumnCache(3000)
+  const put = (key: string, byteCount: number) => cache.put(`1/${key}`, { byteCount: byteCount - ENTRY_BYTES })
+  const keys = () => [...'abcdef'].filter((key) => cache.get(`1/${key}`) !== undefined).join('')
+  for (const key of 'abcc') put(key, 1000)
+  cache.get('1/a')
+  put('d', 1000)
+  put('e', 3001)
+  expect([keys(), cache.byteCount]).toEqual(['acd', 3000])
+  put('f', 2500)
+  expect([keys(), cache.byteCount]).toEqual(['f', 2500])
 })
 
 const ENTRY = { byteCount: 1000 - ENTRY_BYTES }
@@ -50,7 +51,7 @@ test('fields do not push out the index of an older file', () => {
 test('a new file gets room in a cache that queries have filled, and no query pushes it out', () => {
   const { cache, warm, countOf } = openWarmCache()
   const ask = (id: number) => {
-    for (let i = 0; i < 20; i++) cache.put(`${id}/${i}`, { byteCount: 1000 })
+    for (let i = 0; i < 20; i++) cache.put(`${id}/${i}`, ENTRY)
   }
   ask(1)
   expect([countOf(1), warm(3, 7), countOf(1)]).toEqual([16, 7, 9])
@@ -66,7 +67,7 @@ test('an entry counts once when a query and the warm-up both load it, and not at
   cache.put('1/1', ENTRY)
   cache.put('1/2', ENTRY)
   cache.put('11/0', ENTRY)
-  expect(cache.byteCount).toBe(2000 + 2 * ENTRY.byteCount)
+  expect(cache.byteCount).toBe(4000)
   cache.forget(fileOf(1))
-  expect([countOf(1), cache.byteCount, warm(0, 9)]).toEqual([0, ENTRY.byteCount, 7])
+  expect([countOf(1), cache.byteCount, warm(0, 9)]).toEqual([0, 1000, 7])
 })

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -10,11 +10,11 @@ import {
   type NumberColumn,
   type NumberValues,
   type Page,
-  type Unpack,
 } from '../../../../src/engine/parquet/decode-chunk.js'
 import { decodeTexts } from '../../../../src/engine/parquet/decode-texts.js'
-import { openZstd } from '../../../../src/engine/parquet/open-zstd.js'
-import { type FileLayout, readLayout } from '../../../../src/engine/parquet/read-layout.js'
+import { FileLayout } from '../../../../src/engine/parquet/file-layout.js'
+import { CODEC } from '../../../../src/engine/parquet/format.js'
+import { type Codecs, openCodecs } from '../../../../src/engine/parquet/open-codecs.js'
 import { blockTimesIn, blockTimesOf } from '../../../../src/engine/storage/blocks/block-times.js'
 import { decodeChunks } from '../../../../src/engine/storage/blocks/decode-chunks.js'
 import { seriesRunsIn, seriesRunsOf } from '../../../../src/engine/storage/blocks/series-runs.js'
@@ -98,7 +98,7 @@ beforeAll(async () => {
   connection.closeSync()
   instance.closeSync()
   handle = await open(file)
-  layout = await readLayout(handle, statSync(file).size)
+  layout = new FileLayout(readFileSync(file), false)
 })
 
 afterAll(async () => {
@@ -107,13 +107,13 @@ afterAll(async () => {
 })
 
 test('a layout tells which columns are numbers or short texts, and where row groups begin', () => {
-  const decoded = [...layout.columns].filter(([, { isDecoded }]) => isDecoded).map(([name]) => name)
+  const decoded = [...layout.names].filter((name) => layout.column(name).isDecoded)
   expect(decoded.sort()).toEqual(ALL_COLUMNS.map(([name]) => name).sort())
   expect([...layout.groupStarts]).toEqual([0, 6144, 12_288, 18_432, ROWS])
 })
 
 test('a layout has the bounds of each row group', () => {
-  const wide = layout.columns.get('wide')!.bounds!
+  const wide = layout.column('wide').bounds!
   const values = expected.get('wide') as bigint[]
   for (let group = 0; group < 4; group++) {
     const sorted = values
@@ -121,7 +121,7 @@ test('a layout has the bounds of each row group', () => {
       .sort((a, b) => (a < b ? -1 : 1))
     expect([wide.min[group], wide.max[group]]).toEqual([sorted[0], sorted.at(-1)])
   }
-  expect(layout.columns.get('none')!.bounds).toBeNull()
+  expect(layout.column('none').bounds).toBeNull()
 })
 
 test.each([0, 1, 2, 3])('the numbers of row group %i are what DuckDB reads', async (group) => {
@@ -130,10 +130,10 @@ test.each([0, 1, 2, 3])('the numbers of row group %i are what DuckDB reads', asy
     arrays.map((make) => ({ name, values: make(to - from) })),
   )
   const chunks = wanted.map(({ name, values }) => {
-    const { offsets, byteCounts } = layout.columns.get(name)!
-    const decode = (bytes: Uint8Array, unpack: Unpack): NumberColumn => {
+    const { offsets, byteCounts } = layout.column(name)
+    const decode = (bytes: Uint8Array, { unpack }: Codecs): NumberColumn => {
       const column = { values, validity: null }
-      decodeChunk(bytes, unpack, column)
+      decodeChunk(bytes, unpack[CODEC.zstd], column)
       return column
     }
     return { offset: offsets[group], byteCount: byteCounts[group], decode }
@@ -158,9 +158,9 @@ test.each([0, 1, 2, 3])('the runs in the pages of row group %i are those of its 
   const valuesOf = (name: string) =>
     expected.get(name)!.slice(layout.groupStarts[group], layout.groupStarts[group + 1]) as bigint[]
   const runsOf = async <T>(name: string, readPage: (page: Page) => T | null): Promise<T | null> => {
-    const { offsets, byteCounts } = layout.columns.get(name)!
+    const { offsets, byteCounts } = layout.column(name)
     const column = { values: new BigInt64Array(valuesOf(name).length), validity: null }
-    const decode = (bytes: Uint8Array, unpack: Unpack) => decodeChunk(bytes, unpack, column, readPage)
+    const decode = (bytes: Uint8Array, { unpack }: Codecs) => decodeChunk(bytes, unpack[CODEC.zstd], column, readPage)
     const chunk = { offset: offsets[group], byteCount: byteCounts[group], decode }
     return (
       await decodeChunks(
@@ -183,9 +183,9 @@ test.each([0, 1, 2, 3])('the runs in the pages of row group %i are those of its 
 test.each([0, 1, 2, 3])('the texts of row group %i are what DuckDB reads', async (group) => {
   const [from, to] = [layout.groupStarts[group], layout.groupStarts[group + 1]]
   for (const name of Object.keys(TEXTS)) {
-    const { offsets, byteCounts } = layout.columns.get(name)!
+    const { offsets, byteCounts } = layout.column(name)
     const chunk = await readByPool(handle, offsets[group], byteCounts[group])
-    const { values, validity } = decodeTexts(chunk, await openZstd(), to - from)
+    const { values, validity } = decodeTexts(chunk, (await openCodecs()).unpack[CODEC.zstd], to - from)
     const found = values.map((text, row) =>
       isValid(validity, row) ? Buffer.from(text).toString('hex').toUpperCase() : null,
     )

@@ -1,17 +1,17 @@
 import { open } from 'node:fs/promises'
 import { expect, test } from 'vitest'
-import { makeReadAtOnce, readByPool } from '../../../../src/engine/storage/files/read-bytes.js'
+import { QuickReads, readByPool } from '../../../../src/engine/storage/files/read-bytes.js'
 
 test('the thread pool reads for a while after the disk has made the event loop wait', async () => {
   const file = await open(import.meta.filename)
   // The start and the end of a fast read and of a slow one, the start of one soon after, and one much later.
   const clock = [0, 0, 10, 20, 100, 1000, 1000]
-  const read = makeReadAtOnce(() => clock.shift() ?? 2000)
+  const reads = new QuickReads(() => clock.shift() ?? 2000)
   try {
     const port = new TextEncoder().encode('port')
-    for (const expected of [port, port, null, port]) expect(read(file, 2, 4)).toEqual(expected)
+    for (const expected of [port, port, null, port]) expect(reads.part(file, 2, 4)).toEqual(expected)
     expect(await readByPool(file, 2, 4)).toEqual(port)
-    expect(() => read(file, 0, 100_000)).toThrow('ends early')
+    expect(() => reads.part(file, 0, 100_000)).toThrow('ends early')
     await expect(readByPool(file, 0, 100_000)).rejects.toThrow('ends early')
   } finally {
     await file.close()

@@ -5,6 +5,7 @@ import { place, readInteger, readVarint, startAt } from './thrift'
 
 const PLAIN: i32 = 0
 const PLAIN_DICTIONARY: i32 = 2
+const RLE: i32 = 3
 export const DELTA_BINARY_PACKED: i32 = 5
 export const RLE_DICTIONARY: i32 = 8
 const BYTE_STREAM_SPLIT: i32 = 9
@@ -89,6 +90,7 @@ function decodeValues(
   size: i32,
 ): boolean {
   if (encoding === PLAIN && size === 0) unpackBits(start, count, target)
+  else if (encoding === RLE && size === 0) unpackBitRuns(start, count, target)
   else if (encoding === PLAIN) copyValues(start, count, target, size)
   else if (encoding === DELTA_BINARY_PACKED) unpackDeltas(start, count, target, size)
   else if (encoding === RLE_DICTIONARY || encoding === PLAIN_DICTIONARY) lookUp(start, dictionary, count, target, size)
@@ -100,6 +102,17 @@ function decodeValues(
 function unpackBits(start: usize, count: i32, target: usize): void {
   for (let i = 0; i < count; i++) {
     store<u8>(target + (i as usize), (load<u8>(start + ((i >>> 3) as usize)) >>> ((i & 7) as u8)) & 1)
+  }
+}
+
+/** The runs follow their length in four bytes. */
+function unpackBitRuns(start: usize, count: i32, target: usize): void {
+  startAt(start + 4)
+  for (let at: i32 = 0; at < count; at += runLength) {
+    const run = readRun(1)
+    const length = min(runLength, count - at)
+    if (isPacked) unpackBits(run, length, target + (at as usize))
+    else memory.fill(target + (at as usize), load<u8>(run), length)
   }
 }
 

@@ -66,15 +66,25 @@ export class ByteWriter {
     this.#at += bytes.length
   }
 
+  /** Seven bits in each byte, the lowest first. `value` is a safe integer, and not negative. */
+  varint(value: number): void {
+    for (; value >= 0x80; value = Math.floor(value / 0x80)) this.u8((value % 0x80) | 0x80)
+    this.u8(value)
+  }
+
+  utf8(text: string): void {
+    // UTF-8 takes at most three bytes per UTF-16 unit.
+    this.reserve(3 * text.length)
+    const isCopied = text.length <= LOOPED_LENGTH_MAX && copyAscii(text, this.#bytes, this.#at)
+    this.#at += isCopied ? text.length : this.#bytes.write(text, this.#at)
+  }
+
   /** `| length u32 | UTF-8 |` */
   text(text: string): void {
-    // UTF-8 takes at most three bytes per UTF-16 unit.
-    this.reserve(4 + 3 * text.length)
-    const start = this.#at + 4
-    const isCopied = text.length <= LOOPED_LENGTH_MAX && copyAscii(text, this.#bytes, start)
-    const written = isCopied ? text.length : this.#bytes.write(text, start)
-    this.#view.setUint32(this.#at, written, true)
-    this.#at += 4 + written
+    this.u32(0)
+    const start = this.#at
+    this.utf8(text)
+    this.#view.setUint32(start - 4, this.#at - start, true)
   }
 
   finish(): Uint8Array {

@@ -1,0 +1,134 @@
+/** Where the column chunks of one of our Parquet files are, which of them we can decode, and their bounds. It comes from the footer. */
+
+import { CODEC, ENCODING, PHYSICAL_TYPE } from './format.js'
+import { KERNEL_START, kernel, kernelBytes, place, placeAfter } from './kernel/kernel.js'
+
+/** The length of the footer, and the letters PAR1. */
+export const TAIL_BYTES = 8
+
+/** See `readFooter` in the kernel. A chunk takes at least `FOOTER_CHUNK_BYTES_MIN` in the footer. */
+const CHUNK_BYTES = 64
+const FOOTER_CHUNK_BYTES_MIN = 20
+/** A column's name, and its description once a query has asked for it. */
+const COLUMN_BYTES = 256
+
+const KNOWN_CODECS = maskOf(Object.values(CODEC))
+const NUMBER_TYPES = maskOf([PHYSICAL_TYPE.boolean, PHYSICAL_TYPE.int64, PHYSICAL_TYPE.double])
+const COMMON_ENCODINGS = [ENCODING.plain, ENCODING.plainDictionary, ENCODING.rle, ENCODING.rleDictionary]
+const NUMBER_ENCODINGS = maskOf([...COMMON_ENCODINGS, ENCODING.deltaBinaryPacked, ENCODING.byteStreamSplit])
+const TEXT_ENCODINGS = maskOf([...COMMON_ENCODINGS, ENCODING.deltaLengthByteArray])
+/** Longer chunks of strings would hold the event loop for more than a few milliseconds. */
+const TEXT_BYTES_MAX = 2 * 2 ** 20
+
+/** Each array has one entry for each row group. */
+export interface ColumnChunks {
+  /** Whether `decodeChunk` or `decodeTexts` can read all of them. */
+  readonly isDecoded: boolean
+  /** The first byte of each chunk. */
+  readonly offsets: readonly number[]
+  readonly byteCounts: readonly number[]
+  readonly codecs: readonly number[]
+  /** Of all chunks, before compression. */
+  readonly unpackedByteCount: number
+  /** The smallest and the largest value of each chunk, as 64 bits; null when one is not known. */
+  readonly bounds: { readonly min: readonly bigint[]; readonly max: readonly bigint[] } | null
+}
+
+/** `tail`: the last `TAIL_BYTES` of a file, or more. */
+export function footerBytesOf(tail: Uint8Array): number {
+  return new DataView(tail.buffer, tail.byteOffset).getUint32(tail.length - TAIL_BYTES, true)
+}
+
+export class FileLayout {
+  /** The memory that the layout takes. */
+  readonly byteCount: number
+  /** First row of each row group, and the file's row count at the end. */
+  readonly groupStarts: readonly number[]
+  /** All bytes of a small file. Null for a file whose chunks are read one by one. */
+  readonly content: Uint8Array | null
+  /** What the kernel has found in the footer. */
+  readonly #chunks: DataView
+  /** The place of each column, until a caller asks for it. */
+  readonly #columns = new Map<string, number | ColumnChunks>()
+
+  /** `end` is the end of the file: at least the footer and the tail. It is kept if it `isWhole`. */
+  constructor(end: Uint8Array, isWhole: boolean) {
+    const footer = end.subarray(end.length - TAIL_BYTES - footerBytesOf(end), end.length - TAIL_BYTES)
+    const chunksAt = place(footer, KERNEL_START)
+    placeAfter(chunksAt, (footer.length / FOOTER_CHUNK_BYTES_MIN) * CHUNK_BYTES)
+    const chunks = new DataView(kernelBytes().slice(chunksAt, kernel.readFooter(KERNEL_START, chunksAt)).buffer)
+    const memory = Buffer.from(kernel.memory.buffer, 0, chunksAt)
+    for (let at = 0; at < chunks.byteLength; at += CHUNK_BYTES) {
+      const nameAt = chunks.getInt32(at + 56, true)
+      const name = memory.toString('utf8', nameAt, nameAt + chunks.getInt32(at + 60, true))
+      // The next row group begins.
+      if (this.#columns.has(name)) break
+      this.#columns.set(name, this.#columns.size)
+    }
+    const groupStarts = [0]
+    for (let at = 0; at < chunks.byteLength; at += this.#columns.size * CHUNK_BYTES) {
+      groupStarts.push(groupStarts[groupStarts.length - 1] + chunks.getUint32(at + 16, true))
+    }
+    this.#chunks = chunks
+    this.groupStarts = groupStarts
+    this.content = isWhole ? end : null
+    this.byteCount = chunks.byteLength + this.#columns.size * COLUMN_BYTES + (this.content?.length ?? 0)
+  }
+
+  get names(): Iterable<string> {
+    return this.#columns.keys()
+  }
+
+  /** Of all chunks, before compression. */
+  get unpackedByteCount(): number {
+    let sum = 0
+    for (let at = 0; at < this.#chunks.byteLength; at += CHUNK_BYTES) sum += this.#chunks.getUint32(at + 12, true)
+    return sum
+  }
+
+  /** The file must have the column. */
+  column(name: string): ColumnChunks {
+    const known = this.#columns.get(name)!
+    if (typeof known !== 'number') return known
+    const column = readColumn(this.#chunks, known, this.#columns.size)
+    this.#columns.set(name, column)
+    return column
+  }
+}
+
+/** The chunks `first`, `first + step`, … */
+function readColumn(chunks: DataView, first: number, step: number): ColumnChunks {
+  const groupCount = chunks.byteLength / CHUNK_BYTES / step
+  const offsets = new Array<number>(groupCount)
+  const byteCounts = new Array<number>(groupCount)
+  const codecs = new Array<number>(groupCount)
+  const min = new Array<bigint>(groupCount)
+  const max = new Array<bigint>(groupCount)
+  let unpackedByteCount = 0
+  let isDecoded = true
+  let isBounded = true
+  for (let group = 0; group < groupCount; group++) {
+    const at = (first + group * step) * CHUNK_BYTES
+    offsets[group] = chunks.getUint32(at, true) + chunks.getUint32(at + 4, true) * 2 ** 32
+    byteCounts[group] = chunks.getUint32(at + 8, true)
+    min[group] = chunks.getBigInt64(at + 24, true)
+    max[group] = chunks.getBigInt64(at + 32, true)
+    codecs[group] = chunks.getInt32(at + 44, true)
+    const unpacked = chunks.getUint32(at + 12, true)
+    const type = chunks.getInt32(at + 40, true)
+    const isText = type === PHYSICAL_TYPE.byteArray && unpacked <= TEXT_BYTES_MAX
+    const unknownEncodings = chunks.getInt32(at + 48, true) & ~(isText ? TEXT_ENCODINGS : NUMBER_ENCODINGS)
+    unpackedByteCount += unpacked
+    isDecoded &&= isIn(KNOWN_CODECS, codecs[group]) && (isText || isIn(NUMBER_TYPES, type)) && unknownEncodings === 0
+    isBounded &&= chunks.getInt32(at + 52, true) === 1
+  }
+  return { isDecoded, offsets, byteCounts, codecs, unpackedByteCount, bounds: isBounded ? { min, max } : null }
+}
+
+function maskOf(numbers: readonly number[]): number {
+  return numbers.reduce((mask, number) => mask | (1 << number), 0)
+}
+
+function isIn(mask: number, number: number): boolean {
+  return (mask & (1 << number)) !== 0
+}

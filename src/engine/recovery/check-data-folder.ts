@@ -1,0 +1,64 @@
+/**
+ * Compares the files on the disk with the registry, at a start. It reports missing files, deletes what an unfinished flush, merge or drop
+ * has left over, and moves all other unregistered files out of the way. No file may be written before that, because new files get the
+ * next numbers after the registered ones, and would replace such files.
+ *
+ * With years of history the check takes seconds. So it goes on in the background while the server answers, if nothing has to be replayed.
+ */
+
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { unknownFiles } from '../damage/unknown-files.js'
+import type { EngineState } from '../engine-state.js'
+import type { FileEntry } from '../registry/file-entry.js'
+import type { RemovedFile } from '../registry/registry.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
+import { setAside } from '../storage/files/set-aside.js'
+import { missingFile } from '../storage/files/stored-files.js'
+import { findUnregistered, type KnownContent } from './unregistered-files.js'
+
+/** Checking this many files takes some ten milliseconds. */
+const FEW_FILES = 500
+/** In the background, the check takes about a tenth of the event loop. */
+const REST_MS = 3
+
+/** `files`: all registered ones. */
+export async function checkDataFolder(state: EngineState, files: readonly FileEntry[]): Promise<void> {
+  const { stores, storage, options } = state
+  const removed: RemovedFile[] = []
+  for await (const file of stores.registry.removedFiles()) removed.push(file)
+  const flushedSequence = await stores.registry.flushedSequence()
+  const hasRecords = stores.wal.acknowledgedSequence > flushedSequence
+  const known = { files, removed, flushedSequence }
+  if (hasRecords || files.length <= FEW_FILES || options.hasHousekeeping === false) {
+    return await check(state, { ...known, records: () => stores.wal.stored(flushedSequence) })
+  }
+  storage.writeAfter((isAwaited) => {
+    // A leftover of a merge is known by its sources, so they must not expire meanwhile. New records are in no file.
+    const hold = storage.holdFiles()
+    const pause = (): Promise<void> => (isAwaited() ? nextTurn() : sleep(REST_MS))
+    return check(state, { ...known, records: async function* () {} }, pause).finally(hold.release)
+  })
+}
+
+async function check(state: EngineState, known: KnownContent, pause?: () => Promise<void>): Promise<void> {
+  const { storage, options, stores } = state
+  const folder = dataFolderOf(options.dataDir)
+  const { leftovers, unknown, unseen } = await findUnregistered(folder, known, pause)
+  // A missing file stays in the list: a query that needs its rows has to fail.
+  const missing = (await storage.files.findMissing(unseen)).filter((file) => storage.filesOf(file.table).includes(file))
+  await state.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
+  for (const name of leftovers) await rm(path.join(folder, name), { force: true })
+  if (leftovers.length > 0)
+    options.log.info('removed files of unfinished flushes, merges and drops', { files: leftovers.length })
+  if (unknown.length > 0) await setUnknownAside(state, unknown)
+  if (known.removed.length > 0)
+    await stores.registry.apply(known.removed.map(({ id }) => ({ kind: 'forget-removed', id })))
+}
+
+async function setUnknownAside({ damages, options }: EngineState, names: readonly string[]): Promise<void> {
+  // First the report: after a crash in between, the next start reports the rest.
+  await damages.report([await unknownFiles(options.dataDir, names, options.nowNs())])
+  for (const name of names) await setAside(options.dataDir, name)
+}

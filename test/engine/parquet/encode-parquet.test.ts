@@ -1,0 +1,188 @@
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { DuckDBInstance } from '@duckdb/node-api'
+import fc from 'fast-check'
+import { parquetMetadata, parquetReadObjects } from 'hyparquet'
+import { compressors } from 'hyparquet-compressors'
+import { parquetWriteBuffer } from 'hyparquet-writer'
+import { expect, test } from 'vitest'
+import { type Column, isValid, setValid, validityWordCount } from '../../../src/engine/domain/columns/column.js'
+import { emptyValues } from '../../../src/engine/domain/columns/empty-column.js'
+import type { FieldType } from '../../../src/engine/domain/field-type.js'
+import { finish } from '../../../src/engine/domain/work/steps.js'
+import { decodeChunk, type NumberValues } from '../../../src/engine/parquet/decode-chunk.js'
+import { decodeTexts } from '../../../src/engine/parquet/decode-texts.js'
+import { encodeParquet } from '../../../src/engine/parquet/encode/encode-parquet.js'
+import { FileLayout } from '../../../src/engine/parquet/file-layout.js'
+import { nameColumns } from '../../../src/engine/parquet/name-columns.js'
+import { openCodecs } from '../../../src/engine/parquet/open-codecs.js'
+import { repetitions } from '../../support/repetitions.js'
+
+type Value = number | bigint | string | boolean | null
+
+const codecs = await openCodecs()
+const NOTES = { table: { database: 'd', retentionPolicy: 'r', measurement: 'm' }, origin: { merged: [] } }
+
+const INTEGERS = fc.oneof(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.constantFrom(-(2n ** 63n), 2n ** 63n - 1n, 0n))
+const VALUES: Record<FieldType, fc.Arbitrary<Value>> = {
+  float: fc.double({ noNaN: true, noDefaultInfinity: true }),
+  integer: fc.oneof(INTEGERS, fc.bigInt(-300n, 300n)),
+  unsigned: INTEGERS.map((value) => BigInt.asUintN(64, value)),
+  string: fc.string({ unit: 'grapheme' }),
+  boolean: fc.boolean(),
+}
+const TYPES = Object.keys(VALUES) as FieldType[]
+
+/** Rows repeat a few values in runs. Some columns make each string new, so that its dictionary is large. */
+const TABLES = fc.record({
+  rowCount: fc.oneof(fc.integer({ min: 1, max: 300 }), fc.constantFrom(129, 12_288, 12_289, 25_000)),
+  seriesRows: fc.constantFrom(1, 3, 50, 100_000),
+  fields: fc.array(
+    fc.constantFrom(...TYPES).chain((type) =>
+      fc.record({
+        type: fc.constant(type),
+        pool: fc.array(fc.option(VALUES[type], { freq: 8 }), { minLength: 1, maxLength: 40 }),
+        runLength: fc.constantFrom(1, 2, 9, 13_000),
+        isUnique: fc.boolean(),
+      }),
+    ),
+    { minLength: 1, maxLength: 18 },
+  ),
+})
+type Table = typeof TABLES extends fc.Arbitrary<infer T> ? T : never
+
+function valuesOf({ rowCount, fields }: Table): Value[][] {
+  return fields.map(({ pool, runLength, isUnique }) =>
+    Array.from({ length: rowCount }, (_, row) => {
+      const value = pool[Math.floor(row / runLength) % pool.length]
+      return isUnique && typeof value === 'string' ? `${value}${row}` : value
+    }),
+  )
+}
+
+function columnOf(type: FieldType, given: readonly Value[]): Column {
+  const values = emptyValues(type, given.length) as unknown[]
+  const validity = new Uint32Array(validityWordCount(given.length))
+  for (const [row, value] of given.entries()) {
+    if (value === null) continue
+    values[row] = value
+    setValid(validity, row)
+  }
+  return { type, values, validity: given.includes(null) ? validity : null } as Column
+}
+
+function encode(table: Table) {
+  const { rowCount, seriesRows, fields } = table
+  const columns = nameColumns(
+    [],
+    fields.map(({ type }, i) => ({ name: `fé${i}`, type })),
+  )
+  const times = BigInt64Array.from({ length: rowCount }, (_, row) => BigInt((row % seriesRows) ** 2) * 999_983n - 5n)
+  const seriesIds = BigUint64Array.from(times, (_, row) => 2n ** 63n - 9n + BigInt(Math.floor(row / seriesRows)))
+  const expected = valuesOf(table)
+  const values = fields.map(({ type }, i) => columnOf(type, expected[i]))
+  const bytes = finish(encodeParquet({ columns, times, seriesIds, values }, NOTES, codecs)).slice()
+  return { bytes, columns, expected, times: [...times], seriesIds: [...seriesIds] }
+}
+
+function decode(bytes: Uint8Array, name: string, type: FieldType): Value[] {
+  const layout = new FileLayout(bytes, true)
+  const chunks = layout.column(name)
+  expect(chunks.isDecoded).toBe(true)
+  return chunks.offsets.flatMap((offset, group) => {
+    const rowCount = layout.groupStarts[group + 1] - layout.groupStarts[group]
+    const chunk = bytes.subarray(offset, offset + chunks.byteCounts[group])
+    const unpack = codecs.unpack[chunks.codecs[group]]
+    const numbers = { values: emptyValues(type, rowCount) as NumberValues, validity: null }
+    if (type !== 'string') decodeChunk(chunk, unpack, numbers)
+    const { values, validity } = type === 'string' ? decodeTexts(chunk, unpack, rowCount) : numbers
+    return Array.from(values as ArrayLike<Value>, (value, row) => {
+      if (!isValid(validity, row)) return null
+      return type === 'boolean' ? value === 1 : value
+    })
+  })
+}
+
+/** `toEqual` takes a second for long arrays. */
+function expectSame(found: readonly unknown[], expected: readonly unknown[]): void {
+  const at = expected.findIndex((value, i) => !Object.is(value, found[i]))
+  expect({ length: found.length, at, value: found[at] }).toEqual({ length: expected.length, at: -1 })
+}
+
+const RUNS = { seed: 1, numRuns: repetitions({ short: 12, long: 300 }) }
+
+test('DuckDB, hyparquet and the block reader all read the values that were encoded', async () => {
+  const file = path.join(mkdtempSync(path.join(tmpdir(), 'encode-')), 'rows.parquet')
+  const instance = await DuckDBInstance.create(':memory:')
+  const connection = await instance.connect()
+  await fc.assert(
+    fc.asyncProperty(TABLES, async (table) => {
+      const { bytes, columns, expected, times, seriesIds } = encode(table)
+      writeFileSync(file, bytes)
+      const sql = `SELECT epoch_ns(time), * EXCLUDE (time) FROM '${file}'`
+      const [ownTimes, ownIds, ...ofDuckdb] = (await connection.runAndReadAll(sql)).getColumns()
+      const objects = await parquetReadObjects({ file: bytes.buffer, compressors })
+      for (const found of [ownTimes, decode(bytes, 'time', 'integer')]) expectSame(found, times)
+      for (const found of [ownIds, decode(bytes, '_series', 'unsigned')]) expectSame(found, seriesIds)
+      for (const [i, { column, type }] of columns.entries()) {
+        const ofHyparquet = objects.map((row) => row[column])
+        for (const found of [ofDuckdb[i], ofHyparquet, decode(bytes, column, type)]) expectSame(found, expected[i])
+      }
+    }),
+    RUNS,
+  )
+  connection.closeSync()
+  instance.closeSync()
+})
+
+test('the footer has the bounds and the number of nulls of each chunk of integers', () => {
+  fc.assert(
+    fc.property(TABLES, (table) => {
+      const { bytes, columns, expected } = encode(table)
+      let from = 0
+      for (const group of parquetMetadata(bytes.buffer).row_groups) {
+        const to = from + Number(group.num_rows)
+        for (const [i, { type }] of columns.entries()) {
+          if (type !== 'integer' && type !== 'unsigned') continue
+          const present = (expected[i].slice(from, to) as bigint[]).filter((value) => value !== null)
+          present.sort((a, b) => (a < b ? -1 : 1))
+          const { min_value, max_value, null_count } = group.columns[i + 2].meta_data!.statistics!
+          const bits = (value: unknown) => value && BigInt.asUintN(64, value as bigint)
+          expect([min_value, max_value].map(bits)).toEqual([present[0], present.at(-1)].map(bits))
+          expect(Number(null_count)).toBe(to - from - present.length)
+        }
+        from = to
+      }
+    }),
+    RUNS,
+  )
+})
+
+test('the block reader decodes the small files of earlier versions: Snappy, and pages of version 2', () => {
+  const written = {
+    float: 'DOUBLE',
+    integer: 'INT64',
+    unsigned: 'INT64',
+    string: 'STRING',
+    boolean: 'BOOLEAN',
+  } as const
+  const signed = (value: Value) => (typeof value === 'bigint' ? BigInt.asIntN(64, value) : value)
+  // Its dictionaries take -0 for 0.
+  const unsignedZero = (value: Value) => (value === 0 ? 0 : value)
+  fc.assert(
+    fc.property(TABLES, (table) => {
+      const expected = valuesOf({ ...table, rowCount: Math.min(table.rowCount, 3000) }).map((values) =>
+        values.map(unsignedZero),
+      )
+      const columnData = table.fields.map(({ type }, i) => ({
+        name: `f${i}`,
+        type: written[type],
+        data: expected[i].map(signed),
+      }))
+      const bytes = new Uint8Array(parquetWriteBuffer({ columnData, rowGroupSize: 3000 }))
+      for (const [i, { type }] of table.fields.entries()) expectSame(decode(bytes, `f${i}`, type), expected[i])
+    }),
+    { ...RUNS, numRuns: 3 * RUNS.numRuns },
+  )
+})
