@@ -11,35 +11,73 @@ import type { Unpack } from './open-codecs.js'
 
 const LENGTH_BYTES = 4
 
+/** Strings that so many rows share on average are made at once. */
+const SHARING_ROWS_MIN = 4
+
 export interface TextColumn {
   readonly type: 'string'
   /** '' where a value is missing. */
-  readonly values: string[]
+  readonly values: string[] | PackedTexts
   readonly validity: Uint32Array | null
+}
+
+/** Texts that stay UTF-8 until they are read. Most queries need few rows of a block, and the garbage collector skips bytes. */
+export class PackedTexts {
+  readonly #bytes: Buffer
+  /** The start and the end of each row in `#bytes`. */
+  readonly #bounds: Uint32Array
+
+  constructor(bytes: Buffer, bounds: Uint32Array) {
+    this.#bytes = bytes
+    this.#bounds = bounds
+  }
+
+  get length(): number {
+    return this.#bounds.length / 2
+  }
+
+  get byteLength(): number {
+    return this.#bytes.length + this.#bounds.byteLength
+  }
+
+  slice(from = 0, to = this.length): string[] {
+    const bounds = this.#bounds
+    const texts: string[] = []
+    for (let row = from; row < to; row++) texts.push(this.#bytes.toString('utf8', bounds[2 * row], bounds[2 * row + 1]))
+    return texts
+  }
 }
 
 /** Throws when the chunk is something else than expected. */
 export function decodeTexts(chunk: Uint8Array, unpack: Unpack, rowCount: number): TextColumn {
   const numbers = { values: new Int32Array(rowCount), validity: null as Uint32Array | null }
-  const values: string[] = []
-  let dictionary: string[] = []
-  for (let position = 0; values.length < rowCount; ) {
+  const bounds = new Uint32Array(2 * rowCount)
+  const pages: Buffer[] = []
+  let dictionary: number[] = []
+  let textCount = 0
+  for (let position = 0, row = 0, offset = 0; row < rowCount; offset += pages.at(-1)!.length) {
     const page = unpackPage(chunk, position, unpack)
-    const bytes = Buffer.from(page.bytes.buffer, page.bytes.byteOffset, page.bytes.length)
-    const from = values.length
+    // A copy, because the next page overwrites this one.
+    const bytes = Buffer.from(page.bytes)
+    pages.push(bytes)
     position = page.next
     if (page.isDictionary) {
-      dictionary = readPlain(bytes, 0)
+      dictionary = findPlain(bytes, 0, offset)
+      textCount += dictionary.length / 2
       continue
     }
     // A plain page is its own dictionary, in which each value is the next entry.
-    const entries =
-      page.encoding === ENCODING.plain ? readPlain(bytes, LENGTH_BYTES + bytes.readUInt32LE()) : dictionary
-    decodeNumbers(page, entries.length, numbers, from)
-    const ofPage = numbers.values.subarray(from, from + page.rowCount)
-    if (page.encoding === ENCODING.deltaLengthByteArray) cutTexts(bytes, ofPage, values)
-    else pickTexts(entries, ofPage, numbers.validity, values)
+    const isPlain = page.encoding === ENCODING.plain
+    const entries = isPlain ? findPlain(bytes, LENGTH_BYTES + bytes.readUInt32LE(), offset) : dictionary
+    decodeNumbers(page, entries.length / 2, numbers, row)
+    const isLengths = page.encoding === ENCODING.deltaLengthByteArray
+    if (isLengths) boundByLengths(numbers.values, row, row + page.rowCount, offset + bytes.length, bounds)
+    else boundByEntries(numbers, row, row + page.rowCount, entries, bounds)
+    if (isPlain || isLengths) textCount += page.rowCount
+    row += page.rowCount
   }
+  const bytes = pages.length === 1 ? pages[0] : Buffer.concat(pages)
+  const values = textCount * SHARING_ROWS_MIN <= rowCount ? shareTexts(bytes, bounds) : new PackedTexts(bytes, bounds)
   return { type: 'string', values, validity: numbers.validity }
 }
 
@@ -65,28 +103,48 @@ function withValues(page: Uint8Array, values: Uint32Array): Uint8Array {
   return Buffer.concat([page.subarray(0, levelsEnd), new Uint8Array(values.buffer)])
 }
 
-/** `| length u32 | UTF-8 |` for each string, from `at` on. */
-function readPlain(bytes: Buffer, at: number): string[] {
-  const texts: string[] = []
+/** `| length u32 | UTF-8 |` for each string, from `at` on. Returns the start and the end of each, plus `offset`. */
+function findPlain(bytes: Buffer, at: number, offset: number): number[] {
+  const bounds: number[] = []
   while (at < bytes.length) {
     const start = at + LENGTH_BYTES
     at = start + bytes.readUInt32LE(at)
-    texts.push(bytes.toString('utf8', start, at))
+    bounds.push(offset + start, offset + at)
+  }
+  return bounds
+}
+
+function boundByEntries(
+  { values, validity }: { values: Int32Array; validity: Uint32Array | null },
+  from: number,
+  to: number,
+  entries: readonly number[],
+  bounds: Uint32Array,
+): void {
+  for (let row = from; row < to; row++) {
+    if (!isValid(validity, row)) continue
+    bounds[2 * row] = entries[2 * values[row]]
+    bounds[2 * row + 1] = entries[2 * values[row] + 1]
+  }
+}
+
+/** The last text ends at `end`. A missing value has the length 0. */
+function boundByLengths(lengths: Int32Array, from: number, to: number, end: number, bounds: Uint32Array): void {
+  for (let row = to - 1; row >= from; row--) {
+    bounds[2 * row + 1] = end
+    bounds[2 * row] = end -= lengths[row]
+  }
+}
+
+/** Makes one string for all rows that have the same bytes. */
+function shareTexts(bytes: Buffer, bounds: Uint32Array): string[] {
+  const byStart = new Map<number, string>()
+  const texts: string[] = []
+  for (let i = 0; i < bounds.length; i += 2) {
+    const start = bounds[i]
+    let text = start === bounds[i + 1] ? '' : byStart.get(start)
+    if (text === undefined) byStart.set(start, (text = bytes.toString('utf8', start, bounds[i + 1])))
+    texts.push(text)
   }
   return texts
-}
-
-function pickTexts(
-  entries: readonly string[],
-  places: Int32Array,
-  validity: Uint32Array | null,
-  texts: string[],
-): void {
-  for (let i = 0; i < places.length; i++) texts.push(isValid(validity, texts.length) ? entries[places[i]] : '')
-}
-
-/** A missing value has the length 0. */
-function cutTexts(bytes: Buffer, lengths: Int32Array, texts: string[]): void {
-  let at = lengths.reduce((start, length) => start - length, bytes.length)
-  for (const length of lengths) texts.push(bytes.toString('utf8', at, (at += length)))
 }

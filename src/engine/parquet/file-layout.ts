@@ -17,8 +17,8 @@ const NUMBER_TYPES = maskOf([PHYSICAL_TYPE.boolean, PHYSICAL_TYPE.int64, PHYSICA
 const COMMON_ENCODINGS = [ENCODING.plain, ENCODING.plainDictionary, ENCODING.rle, ENCODING.rleDictionary]
 const NUMBER_ENCODINGS = maskOf([...COMMON_ENCODINGS, ENCODING.deltaBinaryPacked, ENCODING.byteStreamSplit])
 const TEXT_ENCODINGS = maskOf([...COMMON_ENCODINGS, ENCODING.deltaLengthByteArray])
-/** Longer chunks of strings would hold the event loop for more than a few milliseconds. */
-const TEXT_BYTES_MAX = 2 * 2 ** 20
+/** Longer chunks of strings would hold the event loop for more than about ten milliseconds. */
+const TEXT_BYTES_MAX = 6 * 2 ** 20
 
 /** Each array has one entry for each row group. */
 export interface ColumnChunks {

@@ -97,7 +97,7 @@ function decode(bytes: Uint8Array, name: string, type: FieldType): Value[] {
     const numbers = { values: emptyValues(type, rowCount) as NumberValues, validity: null }
     if (type !== 'string') decodeChunk(chunk, unpack, numbers)
     const { values, validity } = type === 'string' ? decodeTexts(chunk, unpack, rowCount) : numbers
-    return Array.from(values as ArrayLike<Value>, (value, row) => {
+    return Array.from(values.slice() as ArrayLike<Value>, (value, row) => {
       if (!isValid(validity, row)) return null
       return type === 'boolean' ? value === 1 : value
     })

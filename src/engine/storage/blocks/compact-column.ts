@@ -6,10 +6,15 @@
 import type { Column } from '../../domain/columns/column.js'
 import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
 import type { CollectedColumn } from '../../duckdb/column-collector.js'
+import type { PackedTexts } from '../../parquet/decode-texts.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 
-export interface CompactColumn extends CollectedColumn {
+export interface BlockColumn extends Omit<CollectedColumn, 'values'> {
+  readonly values: CollectedColumn['values'] | PackedTexts
+}
+
+export interface CompactColumn extends BlockColumn {
   readonly byteCount: number
 }
 
@@ -30,7 +35,7 @@ export function narrowTypeOf(min: bigint, max: bigint): NarrowType | undefined {
 /** A string's header and its slot in the array. This is a guess, because equal strings can share memory. */
 export const STRING_BYTES = 32
 
-export function compactColumn(column: CollectedColumn): CompactColumn {
+export function compactColumn(column: BlockColumn): CompactColumn {
   const { type, validity } = column
   const isWide = type === 'integer' && column.values instanceof BigInt64Array
   const values = isWide ? narrowest(column.values as BigInt64Array) : column.values
@@ -41,7 +46,7 @@ export function compactColumn(column: CollectedColumn): CompactColumn {
 }
 
 /** Returns rows `[from, to)` as a separate column. */
-export function expandColumn(column: CollectedColumn, from: number, to: number): Column {
+export function expandColumn(column: BlockColumn, from: number, to: number): Column {
   const { type, values } = column
   const validity = sliceValidity(column.validity, from, to)
   if (type === 'integer' && !(values instanceof BigInt64Array)) {

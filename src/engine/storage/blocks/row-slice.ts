@@ -3,17 +3,16 @@
 import { castColumn } from '../../domain/columns/cast-column.js'
 import type { Column } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
-import type { CollectedColumn } from '../../duckdb/column-collector.js'
 import type { ScanField } from '../../query/scan.js'
 import { type BlockTimes, timesOf } from './block-times.js'
-import { expandColumn } from './compact-column.js'
+import { type BlockColumn, expandColumn } from './compact-column.js'
 import type { SeriesSegment } from './series-segment.js'
 import type { RowRun } from './visible-runs.js'
 
 export interface RowSlice extends RowRun {
   readonly times: BlockTimes
   /** One for each field of the request, with the type that it is stored in; null = the source does not have the field. */
-  readonly columns: readonly (CollectedColumn | null)[]
+  readonly columns: readonly (BlockColumn | null)[]
   /** The arrays are those of a segment: they belong to this read, and have the requested types. */
   readonly isCopy?: true
 }

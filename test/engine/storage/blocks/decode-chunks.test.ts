@@ -84,7 +84,7 @@ beforeAll(async () => {
   const connection = await instance.connect()
   const columns = ALL_COLUMNS.map(([name, sql]) => `${sql} AS "${name}"`)
   await connection.run(
-    `COPY (SELECT ${columns.join(', ')}, repeat('x', 400) || i AS long FROM range(${ROWS}) AS t(i)) TO '${file}' (FORMAT parquet, ` +
+    `COPY (SELECT ${columns.join(', ')}, repeat('x', 1100) || i AS long FROM range(${ROWS}) AS t(i)) TO '${file}' (FORMAT parquet, ` +
       'PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 6144, DICTIONARY_SIZE_LIMIT 64)',
   )
   for (const [name] of ALL_COLUMNS) {
@@ -186,9 +186,9 @@ test.each([0, 1, 2, 3])('the texts of row group %i are what DuckDB reads', async
     const { offsets, byteCounts } = layout.column(name)
     const chunk = await readByPool(handle, offsets[group], byteCounts[group])
     const { values, validity } = decodeTexts(chunk, (await openCodecs()).unpack[CODEC.zstd], to - from)
-    const found = values.map((text, row) =>
-      isValid(validity, row) ? Buffer.from(text).toString('hex').toUpperCase() : null,
-    )
+    const found = values
+      .slice()
+      .map((text, row) => (isValid(validity, row) ? Buffer.from(text).toString('hex').toUpperCase() : null))
     expect(found, name).toEqual(expected.get(name)!.slice(from, to))
   }
 })
