@@ -73,30 +73,46 @@ interface CollectedGroup extends TagSetGroup {
   readonly members: number[]
 }
 
+/** A tree with one level for each tag. A key of several values would be a new string for each series. */
+interface GroupNode {
+  next: Map<string, GroupNode> | null
+  group: CollectedGroup | null
+}
+
 function* collect(
   selections: readonly SeriesSelection[],
   readers: readonly ((ordinal: number) => string)[],
 ): Steps<TagSetGroup[]> {
-  const groups = new Map<string, CollectedGroup>()
+  const groups: CollectedGroup[] = []
+  const root: GroupNode = { next: null, group: null }
+  const groupOf = (ordinal: number): CollectedGroup => {
+    let node = root
+    for (const read of readers) {
+      const value = read(ordinal)
+      let next = (node.next ??= new Map()).get(value)
+      if (next === undefined) node.next.set(value, (next = { next: null, group: null }))
+      node = next
+    }
+    if (node.group === null)
+      groups.push((node.group = { values: readers.map((read) => read(ordinal)), parts: [], members: [] }))
+    return node.group
+  }
   for (const { series, residual } of selections) {
     const touched: CollectedGroup[] = []
     for (let i = 0; i < series.length; i++) {
       if (i % SERIES_PER_STEP === SERIES_PER_STEP - 1) yield null
       const ordinal = series[i]
-      const values = readers.map((read) => read(ordinal))
-      const id = values.length === 1 ? values[0] : values.join('\0')
-      let group = groups.get(id)
-      if (group === undefined) groups.set(id, (group = { values, parts: [], members: [] }))
+      const group = groupOf(ordinal)
       if (group.members.push(ordinal) === 1) touched.push(group)
     }
     for (let i = 0; i < touched.length; i++) {
       const { parts, members } = touched[i]
-      parts.push({ series: Uint32Array.from(members), filter: residual })
+      parts.push({ series: new Uint32Array(members), filter: residual })
       members.length = 0
       if (i % SERIES_PER_STEP === SERIES_PER_STEP - 1) yield null
     }
   }
-  return [...groups.values()]
+  return groups
 }
 
 export function compareValues(a: readonly string[], b: readonly string[]): number {
