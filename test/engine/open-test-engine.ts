@@ -30,7 +30,13 @@ export interface TestEngine {
 }
 
 /** Limits with which the plan always chooses `sql` or `sql-aggregate`. */
-export const BY_SQL = { fewRows: 0, fewLookups: 0, fewEndLookups: 0, rowsPerLookupMin: Number.POSITIVE_INFINITY }
+export const BY_SQL = {
+  fewRows: 0,
+  fewLookups: 0,
+  fewEndLookups: 0,
+  rowsPerLookupMin: Number.POSITIVE_INFINITY,
+  locatedPlacesMax: 0,
+}
 
 export async function openTestEngine(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
   const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-test-'))

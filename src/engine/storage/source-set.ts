@@ -56,12 +56,17 @@ export function selectSources(sources: readonly Source[], range: TimeRange): Sou
 export function repeatingSpans(sources: readonly Source[], index: number): TimeSpan[] {
   const source = sources[index]
   const late = source.kind === 'file' ? source.file.late : source.rows.late
-  const repeated = source.kind === 'file' ? source.file.repeats : source.rows.duplicates
+  const repeated = repeatsOf(source)
   const spans = repeated ? [repeated] : []
   if (late === null) return spans
   const range = { startNs: late.minNs, endNs: late.maxNs + 1n }
   const shared = clipToSources(sources.slice(0, index), range)
   return shared === null ? spans : [...spans, { minNs: shared.startNs, maxNs: shared.endNs - 1n }]
+}
+
+/** The span in which a source may have a point twice. */
+export function repeatsOf(source: Source): TimeSpan | null {
+  return (source.kind === 'file' ? source.file.repeats : source.rows.duplicates) ?? null
 }
 
 /** Whether stamps decide which value of a point wins, and not the order of the sources. */

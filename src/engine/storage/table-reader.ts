@@ -14,6 +14,7 @@ import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, Sca
 import type { FileEntry } from '../registry/file-entry.js'
 import { aggregateEnds } from './blocks/aggregate-ends.js'
 import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
+import { locateSeries } from './blocks/locate-series.js'
 import { scanBlocks, scanFirstRows } from './blocks/scan-blocks.js'
 import { scanPeaks } from './blocks/scan-peaks.js'
 import type { BlockContext } from './blocks/series-reader.js'
@@ -22,6 +23,7 @@ import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import {
   isWorthAggregating,
   needsFooters,
+  needsPlaces,
   planAggregate,
   planScan,
   type ReadFacts,
@@ -199,7 +201,7 @@ export class TableReader implements Scanner {
       if (set.sources.length === 0 || request.groups.length === 0) return
       const pause = this.#pauseOf(signal)
       const seriesTable = options.seriesTableOf(request.table.database)
-      const context = { reader, seriesTable, heldBytes: this.#heldBytes, pause }
+      const context = { reader, seriesTable, heldBytes: this.#heldBytes, pause, places: null }
       yield* run({ set, groups: survey ?? (await surveyGroups(request.groups, pause)), context, signal, onPlan })
     } catch (error) {
       throw await files.explain(filesOf(set), options.duckdb.explain(error))
@@ -209,9 +211,9 @@ export class TableReader implements Scanner {
   }
 
   async *#scan(request: ScanRequest, read: OpenRead): AsyncGenerator<GroupRows> {
-    const { set, groups, context, signal } = read
+    const { set, groups, signal } = read
     const { queryMemory, readLimits, monotonicMs } = this.#parts.options
-    const plan = await this.#plan(request, read, planScan)
+    const { plan, context } = await this.#plan(request, read, planScan)
     switch (plan.kind) {
       case 'first-rows':
         return yield* scanFirstRows(context, set, request)
@@ -232,8 +234,8 @@ export class TableReader implements Scanner {
   }
 
   async *#aggregate(request: AggregateRequest, read: OpenRead): AsyncGenerator<GroupAggregates> {
-    const { set, groups, context, signal } = read
-    const plan = await this.#plan(request, read, planAggregate)
+    const { set, groups, signal } = read
+    const { plan, context } = await this.#plan(request, read, planAggregate)
     switch (plan.kind) {
       case 'ends':
         return yield* aggregateEnds(context, set, request)
@@ -255,16 +257,18 @@ export class TableReader implements Scanner {
     request: R,
     { set, groups, context, onPlan }: OpenRead,
     planRead: (request: R, facts: ReadFacts, limits: ReadLimits) => P,
-  ): Promise<P> {
+  ): Promise<{ plan: P; context: BlockContext }> {
     const { readLimits } = this.#parts.options
     const facts = this.#factsOf(request, set, groups)
     let plan = planRead(request, facts, readLimits)
+    if (needsPlaces(plan, facts, readLimits))
+      context = { ...context, places: await locateSeries(context, set, request) }
     if (needsFooters(plan)) {
       const blocks = await estimateBlocks(context, set, request)
       plan = planRead(request, { groups, sources: facts.sources, memory: this.#memoryFacts(), blocks }, readLimits)
     }
     onPlan?.({ table: request.table, kind: plan.kind, reason: plan.reason })
-    return plan
+    return { plan, context }
   }
 
   #factsOf(request: ScanRequest, set: SourceSet, groups: GroupSurvey): ReadFacts {

@@ -107,10 +107,12 @@ afterEach(async () => {
 const ALL = [...STATEMENTS, ...PUSHABLE]
 /** No aggregate is worth pushing down to SQL. */
 const SQL_ROWS = { ...BY_SQL, fewRows: Number.POSITIVE_INFINITY }
+const LOCATED = { locatedSeriesMin: 0, locatedShareMin: 0 }
 const WITHOUT_SQL = ['blocks', 'ends', 'first-rows', 'kernel', 'peaks']
 
 for (const [way, seriesCount, readLimits, seeds, statements, kinds] of [
   ['cached blocks', 6, {}, [1], ALL, WITHOUT_SQL],
+  ['located series', 40, LOCATED, [3], ALL, ['blocks', 'ends', 'kernel', 'peaks']],
   ['blocks that are not copied', 6, { fewRows: 0 }, [2], ALL, ['blocks', 'peaks', 'sql', 'sql-aggregate']],
   ['SQL scans', 300, SQL_ROWS, [4], STATEMENTS, ['sql']],
   ['SQL scans in parts', 8, { ...SQL_ROWS, sqlPartBytesMin: 16 }, [6], STATEMENTS, ['sql']],
@@ -167,8 +169,44 @@ test("the first and last rows are the oracle's when files follow each other in t
   expect([...takenWays]).toEqual(['first-rows'])
 })
 
+test("series that live for a short time give the oracle's answers", { timeout: TIMEOUT_MS }, async () => {
+  const db = await openTestEngine()
+  opened = db
+  const oracle = new MemoryDatabase()
+  const random = seededRandom(8)
+  // The first file has two blocks, and one series lies in both. The last rows stay in memory.
+  for (const [startNs, endNs] of [
+    [0, 13_000],
+    [13_000, 14_000],
+    [13_900, 15_000],
+  ]) {
+    if (startNs > 0) await db.engine.flush()
+    const lines = Array.from({ length: endNs - startNs }, (_, i) => {
+      const host = Math.floor((startNs + i) / 200) * 4 + (i % 4)
+      return `m,host=h${host},dc=d${host % 3} i=${Math.floor(random() * 1000)}i,s="é${random()}" ${startNs + i}`
+    }).join('\n')
+    await db.write(lines)
+    oracle.write('db', lines)
+  }
+  for (const range of [
+    'time >= 4150 AND time < 4500',
+    'time >= 12900 AND time <= 14100',
+    'time > 14700 AND time < 16000',
+  ]) {
+    await compareAll(db, oracle, [
+      `SELECT s, host FROM m WHERE ${range} AND dc != 'd1' ORDER BY time DESC LIMIT 20`,
+      `SELECT sum(i), count(i) FROM m WHERE ${range} GROUP BY time(100ns), dc`,
+      `SELECT last(s), first(i) FROM m WHERE ${range} GROUP BY host`,
+      `SELECT count(s) FROM m WHERE ${range} AND s =~ /77/`,
+    ])
+  }
+  await compareAll(db, oracle, ['SELECT sum(i), count(s), median(i) FROM m GROUP BY dc'])
+  expect([...takenWays].sort()).toEqual(['blocks', 'ends', 'kernel'])
+})
+
 for (const [way, seriesCount, readLimits, seeds, kinds] of [
   ['cached blocks', 6, {}, DELETE_SEEDS, ['blocks', 'first-rows', 'kernel']],
+  ['located series', 12, LOCATED, DELETE_SEEDS, ['blocks', 'kernel']],
   ['SQL scans', 12, SQL_ROWS, DELETE_SEEDS, ['sql']],
   ['SQL aggregates', 12, BY_SQL, DELETE_SEEDS, ['sql', 'sql-aggregate']],
 ] as const) {

@@ -17,11 +17,12 @@ export async function* aggregateInKernel(
   for (let group = 0; group < request.groups.length; group++) {
     const slices: RowSlice[] = []
     for (const { series } of request.groups[group].parts) {
-      for (const ordinal of series) {
+      for (const ordinal of reader.among(series)) {
         for (const slice of await reader.read(ordinal)) slices.push(slice)
         await context.pause()
       }
     }
+    if (slices.length === 0) continue
     const aggregates = await finishWith(foldSlices(group, slices, request, buckets), context.pause)
     if (aggregates.rowCount > 0) yield aggregates
   }

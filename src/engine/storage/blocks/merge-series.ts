@@ -6,13 +6,13 @@
 import type { Column } from '../../domain/columns/column.js'
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { countUp } from '../../domain/work/sort-in-steps.js'
-import { mapInSteps, type Pieces, type Steps } from '../../domain/work/steps.js'
+import type { Pieces, Steps } from '../../domain/work/steps.js'
 import { decidingFieldCount, type GroupRows, type ScanField, type ScanRequest } from '../../query/scan.js'
-import { concatColumns } from '../concat-columns.js'
 import { cutSpans, type SeriesSlices } from './cut-spans.js'
 import { isAnyValid } from './first-rows.js'
+import { joinField, joinTimes } from './join-slices.js'
 import { orderByTime } from './order-by-time.js'
-import { columnOf, type RowSlice, segmentOf, timesIn } from './row-slice.js'
+import { type RowSlice, segmentOf } from './row-slice.js'
 
 /**
  * A span costs some microseconds for each series. So it has this many rows of each, within the two bounds on its values.
@@ -45,7 +45,8 @@ export function* mergeSeries(group: number, all: readonly SeriesSlices[], reques
 
 /** Returns the rows of one series after the other. */
 function* copySpan(group: number, span: readonly SeriesSlices[], fields: readonly ScanField[]): Steps<GroupRows> {
-  const slices = span.flatMap((each) => each.slices)
+  const slices: RowSlice[] = []
+  for (const each of span) for (const slice of each.slices) slices.push(slice)
   const rowCount = slices.reduce((sum, { from, to }) => sum + to - from, 0)
   const series = new Uint32Array(rowCount)
   let row = 0
@@ -54,19 +55,10 @@ function* copySpan(group: number, span: readonly SeriesSlices[], fields: readonl
     const { times, columns } = segmentOf(slices[0], fields)
     return { group, rowCount, timestamps: times, series, columns }
   }
-  // One column at a time, so that the small copies of only one column exist at once.
-  const join = function* (copy: (slice: RowSlice) => Column): Steps<Column> {
-    const pieces = yield* mapInSteps(slices, (slice) => ({
-      columns: [copy(slice)],
-      from: 0,
-      to: slice.to - slice.from,
-    }))
-    return concatColumns(pieces, 0, rowCount)
-  }
-  const times = yield* join((slice) => ({ type: 'time', values: timesIn(slice), validity: null }))
+  const timestamps = yield* joinTimes(slices, rowCount)
   const columns: Column[] = []
-  for (const [i, field] of fields.entries()) columns.push(yield* join((slice) => columnOf(slice, i, field)))
-  return { group, rowCount, timestamps: times.values as BigInt64Array, series, columns }
+  for (const [i, field] of fields.entries()) columns.push(yield* joinField(slices, rowCount, i, field))
+  return { group, rowCount, timestamps, series, columns }
 }
 
 /** Returns the rows of the result in its order, or null when these are all rows as they are. */

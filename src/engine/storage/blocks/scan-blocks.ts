@@ -24,7 +24,7 @@ export async function* scanBlocks(
   const share = memory.open()
   try {
     share.take(reservedBytes)
-    yield* scanGroups(request, context, async (series, filter) => {
+    yield* scanGroups(request, context, reader, async (series, filter) => {
       const slices = await reader.read(series)
       // A slice keeps its whole block in memory. That needs a reservation.
       return reservedBytes > 0 ? slices : await finishWith(copySlices(slices, filter, request), context.pause)
@@ -43,8 +43,9 @@ export async function* scanFirstRows(
   if (decidingFieldCount(request) < request.outputFieldCount) {
     return yield* withAllFields(scanFirstRows(context, set, ofFirstField(request)), context, set, request)
   }
-  const readFirst = await new SeriesReader(context, set, request).openFirstRows()
-  yield* scanGroups(request, context, async (series) => {
+  const reader = new SeriesReader(context, set, request)
+  const readFirst = await reader.openFirstRows()
+  yield* scanGroups(request, context, reader, async (series) => {
     const end = await readFirst(series)
     return end === null ? [] : [sliceOf(end)]
   })
@@ -53,12 +54,13 @@ export async function* scanFirstRows(
 async function* scanGroups(
   request: ScanRequest,
   { pause }: BlockContext,
+  reader: SeriesReader,
   read: (series: number, filter: Expr | null) => Promise<RowSlice[]>,
 ): AsyncGenerator<GroupRows> {
   for (let group = 0; group < request.groups.length; group++) {
     const all: SeriesSlices[] = []
     for (const { series: ordinals, filter } of request.groups[group].parts) {
-      for (const series of ordinals) {
+      for (const series of reader.among(ordinals)) {
         const slices = await read(series, filter)
         if (slices.length > 0) all.push({ series, slices })
         await pause()

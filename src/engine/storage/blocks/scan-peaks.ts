@@ -34,7 +34,7 @@ async function* findPeaks(
   const isBetter = IS_BETTER[peak]
   for (let group = 0; group < groups.length; group++) {
     let best: SeriesPeak | null = null
-    for (const series of groups[group].parts.flatMap((part) => [...part.series])) {
+    for (const series of groups[group].parts.flatMap((part) => [...reader.among(part.series)])) {
       for (const slice of await reader.read(series)) {
         const found = peakOf(slice, fields[0], peak)
         await pause()

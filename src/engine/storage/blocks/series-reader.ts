@@ -1,5 +1,6 @@
 /** Reads single series without SQL: from cached blocks of the files, and by the links of the memtables. */
 
+import { keepNumbers } from '../../domain/collections/keep-numbers.js'
 import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { hiddenRanges } from '../../domain/tombstone.js'
@@ -9,12 +10,13 @@ import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
-import { type FileSource, isRanked, type MemtableSource, rowCountOf, type SourceSet } from '../source-set.js'
+import { type FileSource, isRanked, type MemtableSource, repeatsOf, rowCountOf, type SourceSet } from '../source-set.js'
 import type { BlockPlace } from './block-loader.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import { type Block, blocksOf, type FileReader } from './file-reader.js'
 import { findFields } from './find-fields.js'
 import { countPresent, dropUncertain, type NearSource, type SeriesRead, sortByNearEnd } from './first-rows.js'
+import type { SeriesPlace, SeriesPlaces } from './locate-series.js'
 import { orderSlices } from './order-slices.js'
 import { readMemtableSeries } from './read-memtable-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
@@ -30,6 +32,8 @@ export interface BlockContext {
   readonly heldBytes: number
   /** Called between steps; what it throws ends the read. */
   readonly pause: () => Promise<void>
+  /** Of the request's series and range. Null when each series is looked up by itself. */
+  readonly places: SeriesPlaces | null
 }
 
 interface OpenFile {
@@ -52,6 +56,8 @@ export class SeriesReader {
   /** Of the request, and after them the stamp when the sources are ranked. */
   readonly #fields: readonly ScanField[]
   readonly #request: ScanRequest
+  /** Whether one source may have a point twice. */
+  readonly #hasRepeats: boolean
   /** The held blocks, oldest first. */
   readonly #held = new Set<{ readonly file: OpenFile; readonly number: number }>()
   #heldByteCount = 0
@@ -61,6 +67,7 @@ export class SeriesReader {
     this.#context = context
     this.#set = set
     this.#request = request
+    this.#hasRepeats = set.dirtySpans.length > 0 && set.sources.some((source) => repeatsOf(source) !== null)
     this.#fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
     this.#sources = set.sources.map((source) => {
       if (source.kind === 'memtable') return source
@@ -69,10 +76,31 @@ export class SeriesReader {
     })
   }
 
+  /** Returns those of the series that may have rows in the range of the request. */
+  among(ordinals: Uint32Array): Uint32Array {
+    const { places } = this.#context
+    return places === null || ordinals.length === 1 ? ordinals : keepNumbers(ordinals, (each) => places.has(each))
+  }
+
   /** Returns all rows of a series in the range, in the order of time, each point once. */
   async read(ordinal: number, range = this.#request.range): Promise<RowSlice[]> {
-    const { seriesTable, pause } = this.#context
-    const seriesId = seriesTable.idOf(ordinal)
+    const { places, pause } = this.#context
+    const isLocated = places !== null && range === this.#request.range
+    const slices = await (isLocated ? this.#readPlaces(ordinal, places.of(ordinal)) : this.#lookUp(ordinal, range))
+    if (slices.length === 0 || this.#isInOrder(slices)) return slices
+    return await finishWith(
+      orderSlices(slices, this.#set.dirtySpans, (tangled) => this.#merge(tangled)),
+      pause,
+    )
+  }
+
+  #isInOrder(slices: readonly RowSlice[]): boolean {
+    return !this.#hasRepeats && (this.#sources.length === 1 || slices.length === 1)
+  }
+
+  /** Returns the slices of a series, those of the oldest source first. */
+  async #lookUp(ordinal: number, range: TimeRange): Promise<RowSlice[]> {
+    const seriesId = this.#context.seriesTable.idOf(ordinal)
     const slices: RowSlice[] = []
     for (const source of this.#sources) {
       if (source.kind === 'memtable') {
@@ -85,12 +113,29 @@ export class SeriesReader {
         for (const run of this.#visibleRuns(source, block, seriesId, range)) slices.push(cut(block, run))
       }
     }
-    const { dirtySpans } = this.#set
-    if (slices.length === 0 || (this.#sources.length === 1 && dirtySpans.length === 0)) return slices
-    return await finishWith(
-      orderSlices(slices, dirtySpans, (tangled) => this.#merge(tangled)),
-      pause,
-    )
+    return slices
+  }
+
+  /** As `#lookUp`, for a series that is located. */
+  async #readPlaces(ordinal: number, places: readonly SeriesPlace[]): Promise<RowSlice[]> {
+    const slices: RowSlice[] = []
+    for (const place of places) {
+      const source = this.#sources[place.age]
+      if (source.kind === 'memtable') {
+        const read = await this.#readMemtable(source, ordinal, this.#request.range, Number.POSITIVE_INFINITY)
+        if (read !== null) slices.push(sliceOf(read.segment))
+        continue
+      }
+      if (source.layout === null) await this.#readLayout(source)
+      const block = source.blocks.get(place.block) ?? (await this.#readBlock(source, place.block))
+      const { hidden } = source.source
+      if (hidden.length === 0) slices.push(cut(block, place))
+      else {
+        const ranges = hiddenRanges(hidden, this.#context.seriesTable.idOf(ordinal))
+        for (const run of cutHidden(place, timeReader(block.times), ranges)) slices.push(cut(block, run))
+      }
+    }
+    return slices
   }
 
   *#merge(slices: readonly RowSlice[]): Steps<SeriesSegment> {

@@ -6,6 +6,7 @@ import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { narrowTypeOf, STRING_BYTES } from '../blocks/compact-column.js'
 import { blocksOf, type FileReader } from '../blocks/file-reader.js'
+import type { SeriesPlaces } from '../blocks/locate-series.js'
 import type { BlockContext } from '../blocks/series-reader.js'
 import { coveredShare, type FileSource, type SourceSet } from '../source-set.js'
 
@@ -30,7 +31,7 @@ const TIME_BYTES = 4
 const LOOKUPS_PER_PAUSE = 2048
 
 export async function estimateBlocks(
-  { reader, seriesTable, pause }: BlockContext,
+  { reader, seriesTable, pause, places }: BlockContext,
   { sources }: SourceSet,
   { groups, fields, range }: ScanRequest,
 ): Promise<BlockEstimate> {
@@ -38,7 +39,9 @@ export async function estimateBlocks(
   const groupBytes = new Array<number>(groups.length).fill(0)
   let blockStringBytesMax = 0
   let lookupCount = 0
-  for (const source of sources) {
+  /** By the position of the file among the sources. */
+  const visitors: ((block: number, group: number) => void)[] = []
+  for (const [age, source] of sources.entries()) {
     if (source.kind !== 'file') continue
     const layout = await reader.layout(source.file)
     await pause()
@@ -63,6 +66,8 @@ export async function estimateBlocks(
       if (ids !== null && ids.min[block] !== ids.max[block]) return
       all.rowCount += rowCount * (times ? coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range) : 1)
     }
+    visitors[age] = visit
+    if (places !== null) continue
     for (let group = 0; group < groups.length; group++) {
       for (const { series } of groups[group].parts) {
         for (const ordinal of series) {
@@ -72,7 +77,18 @@ export async function estimateBlocks(
       }
     }
   }
+  for (let group = 0; places !== null && group < groups.length; group++) {
+    for (const { series } of groups[group].parts)
+      visitPlaces(places, series, (age, block) => visitors[age]?.(block, group))
+    if (group % LOOKUPS_PER_PAUSE === 0) await pause()
+  }
   return { blockStringBytesMax, groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0), ...all }
+}
+
+function visitPlaces(places: SeriesPlaces, series: Uint32Array, visit: (age: number, block: number) => void): void {
+  for (let i = 0; i < series.length; i++) {
+    if (places.has(series[i])) for (const { age, block } of places.of(series[i])) visit(age, block)
+  }
 }
 
 /** Returns the bytes of the requested strings in an average row of the files. Reads only footers of files that have them. */

@@ -50,6 +50,10 @@ type Objection = string | null
 const MIXED_TYPES = 'a file or memtable has a field in two types'
 const MANY_LOOKUPS = 'there are many series with few rows each'
 const MANY_DECODES = 'the blocks do not fit into memory, and many series share each block'
+/** The time of a row, and at worst a series of its own. */
+const INDEX_ROW_BYTES = 20
+/** Passing over so many series without rows takes as long as reading one place. */
+const ABSENT_SERIES_PER_PLACE = 8
 /** The kernel takes an unsigned interval. This one holds all times. */
 const ENDLESS_NS = 2n ** 64n - 1n
 
@@ -57,13 +61,20 @@ export function needsFooters({ kind }: ReadPlan): boolean {
   return kind === 'blocks' || kind === 'peaks' || kind === 'kernel'
 }
 
+/** Whether the read begins with `locateSeries`. */
+export function needsPlaces(plan: ReadPlan, facts: ReadFacts, limits: ReadLimits): boolean {
+  return plan.kind === 'ends' ? hasShortSeries(facts, limits) : needsFooters(plan) && canLocate(facts, limits)
+}
+
 export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
   const { peak, rowLimitPerGroup, fields } = request
   if (facts.sources.hasMixedTypes) return { kind: 'sql', reason: MIXED_TYPES }
-  if (rowLimitPerGroup > 0 && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
+  const skipsRows = rowLimitPerGroup > 0 && !hasShortSeries(facts, limits)
+  if (skipsRows && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
     return { kind: 'first-rows', reason: 'only the oldest or newest rows of each series are needed' }
   }
-  if (hasManyLookups(limits.fewLookups, facts, limits)) return { kind: 'sql', reason: MANY_LOOKUPS }
+  if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
+    return { kind: 'sql', reason: MANY_LOOKUPS }
   if (peak !== undefined && canReadPeaks(request, facts, limits)) {
     return { kind: 'peaks', peak, reason: `only the row with the ${peak} of each group is needed` }
   }
@@ -97,7 +108,10 @@ function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimi
   const { groups, sources, memory, blocks } = facts
   if (isFew(Math.max(sources.rowCount, blocks?.rowCount ?? 0), fields.length, limits)) {
     if (decodesTooOften(memory.heldBytes, facts, limits)) return { kind: 'sql', reason: MANY_DECODES }
-    return { kind: 'blocks', reservedBytes: 0, heldBytes: memory.heldBytes, reason: 'the rows are few' }
+    // A copy of each of many short slices would take longer than all the rest.
+    const keptBytes = groups.filter === null && canLocate(facts, limits) ? (blocks?.byteCount ?? 0) : 0
+    const reservedBytes = keptBytes <= Math.min(memory.heldBytes, memory.freeBytes) ? keptBytes : 0
+    return { kind: 'blocks', reservedBytes, heldBytes: memory.heldBytes, reason: 'the rows are few' }
   }
   if (groups.filter !== null) return { kind: 'sql', reason: 'a condition on fields filters many rows' }
   const heldBytes = Math.min(memory.heldBytes, memory.freeBytes)
@@ -121,6 +135,23 @@ function hasManyLookups(fewLookups: number, { groups, sources }: ReadFacts, limi
   return groups.seriesCount * sources.sourceCount > Math.max(fewLookups, sources.rowCount / limits.rowsPerLookupMin)
 }
 
+function canLocate({ groups: { seriesCount }, sources, memory }: ReadFacts, limits: ReadLimits): boolean {
+  const lookupCount = seriesCount * sources.sourceCount
+  return (
+    seriesCount >= limits.locatedSeriesMin &&
+    sources.share >= limits.locatedShareMin &&
+    sources.fileRowCount <=
+      Math.min(lookupCount * limits.locatedRowsPerLookupMax, memory.cacheBytes / INDEX_ROW_BYTES) &&
+    Math.max(seriesCount / ABSENT_SERIES_PER_PLACE, Math.min(lookupCount, sources.rowCount)) <= limits.locatedPlacesMax
+  )
+}
+
+function hasShortSeries(facts: ReadFacts, limits: ReadLimits): boolean {
+  const { groups, sources } = facts
+  const rowCountMax = Math.min(limits.fewRows, groups.seriesCount * limits.shortSeriesRowsMax)
+  return sources.rowCount < rowCountMax && canLocate(facts, limits)
+}
+
 /** If DuckDB has too little memory for a block of strings, a slow result is better than its refusal. */
 function decodesTooOften(heldBytes: number, { blocks, memory }: ReadFacts, limits: ReadLimits): boolean {
   if (blocks === null || blocks.byteCount <= heldBytes) return false
@@ -131,7 +162,8 @@ function decodesTooOften(heldBytes: number, { blocks, memory }: ReadFacts, limit
 /** The ends of all series are kept in memory. A filter or a stamp could put any row first. */
 function canReadEnds(rowsPerSeries: number, fieldCount: number, facts: ReadFacts, limits: ReadLimits): boolean {
   const { groups, sources } = facts
-  if (groups.filter !== null || sources.isRanked || hasManyLookups(limits.fewEndLookups, facts, limits)) return false
+  if (groups.filter !== null || sources.isRanked) return false
+  if (hasManyLookups(limits.fewEndLookups, facts, limits) && !hasShortSeries(facts, limits)) return false
   return isFew(groups.seriesCount * rowsPerSeries, fieldCount, limits)
 }
 
@@ -168,7 +200,8 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
     return 'there are many buckets'
   }
   if (request.window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return 'the first bucket begins before all times'
-  if (groups.seriesCount * sources.sourceCount > limits.fewLookups) return 'there are many series or files'
+  if (groups.seriesCount * sources.sourceCount > limits.fewLookups && !canLocate(facts, limits))
+    return 'there are many series or files'
   if (sources.copiedRowCount >= limits.fewRows) return 'many rows are in memory, or may repeat a point'
   if (blocks === null) return null
   if (blocks.decodedRowCount * (request.fields.length + 1) > limits.kernelValuesMax) return 'there are many values'

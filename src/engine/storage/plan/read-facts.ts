@@ -24,6 +24,10 @@ export interface GroupSurvey {
 export interface SourceFacts {
   readonly sourceCount: number
   readonly rowCount: number
+  /** All rows of the files, whatever their series and times. */
+  readonly fileRowCount: number
+  /** The part of the measurement's series that the request reads, from 0 to 1. */
+  readonly share: number
   /** The rows that must be copied one by one: those in memory, and those that may repeat a point. */
   readonly copiedRowCount: number
   /** All rows of the largest memtable. */
@@ -65,7 +69,6 @@ export async function surveyGroups(groups: readonly ScanGroup[], pause: () => Pr
   return { seriesCount, groupSeriesMax, filter }
 }
 
-/** `share` is the part of the measurement's series that the request reads, from 0 to 1. */
 export function surveySources(set: SourceSet, { range, fields }: ScanRequest, share: number): SourceFacts {
   const { sources, dirtySpans } = set
   const files = sources.filter((source) => source.kind === 'file')
@@ -74,6 +77,8 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
   return {
     sourceCount: sources.length,
     rowCount: (estimateRows(files, range) + inMemory) * share,
+    fileRowCount: files.reduce((sum, { file }) => sum + file.rowCount, 0),
+    share,
     copiedRowCount: (inMemory + estimateDirtyRows({ sources: files, dirtySpans })) * share,
     memtableRowsMax: memtables.reduce((max, { rowCount }) => Math.max(max, rowCount), 0),
     storedRange: clipToSources(sources, range) ?? range,

@@ -11,6 +11,16 @@ export const READ_LIMITS = {
   fewEndLookups: 65_536,
   /** More lookups must each find this many rows. Otherwise DuckDB is faster. */
   rowsPerLookupMin: 16,
+  /** From so many series on, a read may locate them all at once instead of looking each one up. */
+  locatedSeriesMin: 128,
+  /** Locating goes through all series of the files. The request must read this share of them. */
+  locatedShareMin: 1 / 32,
+  /** It decodes the times of all blocks: at most this many rows for each lookup that it saves. */
+  locatedRowsPerLookupMax: 256,
+  /** It finds at most this many places, and keeps them in memory. DuckDB is faster for more. */
+  locatedPlacesMax: 200_000,
+  /** When a series has no more rows in the range, reading all of them is faster than searching for its ends. */
+  shortSeriesRowsMax: 32,
   /** The memory that the result of a lookup takes until its group is merged. */
   lookupBytes: 256,
   /** A read that cannot hold its blocks decodes them again for each series. Beyond this many times, DuckDB is faster. */

@@ -39,7 +39,7 @@ function caseOf({ request, groups, sources, memory, blocks }: Changes): [Aggrega
     { ...scan, calls: callsOf('mean'), needsTimes: false, window: null, ...request },
     {
       groups: { seriesCount: 1000, groupSeriesMax: 1000, filter: null, ...groups },
-      sources: { ...stored, hasMixedTypes: false, isRanked: false, ...sources },
+      sources: { ...stored, fileRowCount: 2e6, share: 1, hasMixedTypes: false, isRanked: false, ...sources },
       memory: {
         cacheBytes: 64 * MIB,
         heldBytes: 128 * MIB,
@@ -60,6 +60,8 @@ function callsOf(name: PushableFunction): AggregateRequest['calls'] {
   return [{ function: name, field: 0, argument: 50 }]
 }
 
+/** Few of these series have rows in the range. */
+const SHORT_LIVED = { groups: { seriesCount: 50_000 }, sources: { rowCount: 15_000, fileRowCount: 300_000 } }
 const LARGE = { byteCount: 900 * MIB, groupBytesMax: MIB }
 const SHARED = { ...LARGE, visitCount: 5000 }
 
@@ -82,6 +84,13 @@ test.each<[string, Changes, string]>([
     'sql',
   ],
   ['a million short series', { groups: { seriesCount: 1e6 } }, 'sql'],
+  ['short-lived series', SHORT_LIVED, 'blocks'],
+  ['a limit on short-lived series', { ...SHORT_LIVED, request: { rowLimitPerGroup: 1 } }, 'blocks'],
+  [
+    'short-lived series in files too large to go through',
+    { ...SHORT_LIVED, sources: { rowCount: 15_000, fileRowCount: 1e8 } },
+    'sql',
+  ],
   ['a field with two types', { sources: { hasMixedTypes: true } }, 'sql'],
   ['a small limit', { request: { rowLimitPerGroup: 1 } }, 'first-rows'],
   ['a large limit', { request: { rowLimitPerGroup: 1000 } }, 'blocks'],
@@ -120,7 +129,8 @@ test.each<[string, Changes, string]>([
   ['a mode', { request: { calls: callsOf('mode') } }, 'operators'],
   ['floats that are added backwards', { request: { isDescending: true } }, 'sql-aggregate'],
   ['blocks beyond the cache', { blocks: { byteCount: 65 * MIB } }, 'sql-aggregate'],
-  ['many series', { groups: { seriesCount: 5000 } }, 'sql-aggregate'],
+  ['short-lived series', SHORT_LIVED, 'kernel'],
+  ['many series in large files', { groups: { seriesCount: 5000 }, sources: { fileRowCount: 4e6 } }, 'sql-aggregate'],
 ])('an aggregate with %s', (_, changes, kind) => {
   const [request, facts] = caseOf(changes)
   const isPushed = isWorthAggregating(request, facts, READ_LIMITS)
