@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
+import { ask } from '../engine/query/ask.js'
+import { MemoryDatabase } from '../engine/query/memory-database.js'
 
 const PAGE = readFileSync(new URL('../../docs/compatibility.md', import.meta.url), 'utf8')
 const SECTION = /## Every statement\n(.*?)(?=\n## |$)/s.exec(PAGE)?.[1] ?? ''
@@ -18,4 +20,16 @@ afterAll(() => db.remove())
 test('what docs/compatibility.md says of every statement is so', async () => {
   expect(STATEMENTS.length).toBeGreaterThan(10)
   for (const statement of STATEMENTS) await expect(db.ask(statement), statement).resolves.toBeInstanceOf(Array)
+})
+
+test('a sum over a filled subquery has each bucket once, with all series', async () => {
+  const database = new MemoryDatabase()
+  database.write('db', 'm,t=a f=1 70\nm,t=a f=2 190\nm,t=b f=10 130\nm,t=c f=100 80\nm,t=c f=200 140')
+  const inner = 'SELECT mean(f) AS x FROM m WHERE time >= 65 AND time < 240 GROUP BY time(60ns), * fill(previous)'
+  const answer = await ask(database, `SELECT sum(x) FROM (${inner}) WHERE time < 240 GROUP BY time(60ns) fill(none)`)
+  expect(JSON.parse(answer).results[0].series[0].values).toEqual([
+    [60, 101],
+    [120, 211],
+    [180, 212],
+  ])
 })
