@@ -34,8 +34,8 @@ export const IS_BETTER: Record<SelectorName, IsBetter> = {
 
 const isFirstBoolean: IsBetter = (a, b) => isEarlier(a, b) || (isEqualTime(a, b) && a.value < b.value)
 
-export function betterOf(name: SelectorName, column: Column): IsBetter {
-  return name === 'first' && column.type === 'boolean' ? isFirstBoolean : IS_BETTER[name]
+export function betterOf(name: SelectorName, { type }: Pick<Column, 'type'>): IsBetter {
+  return name === 'first' && type === 'boolean' ? isFirstBoolean : IS_BETTER[name]
 }
 
 /** Returns the chosen row among `[from, to)` by the values of `column`, or -1. */

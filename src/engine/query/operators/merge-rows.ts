@@ -12,7 +12,9 @@ export function* mergeRows(inputs: readonly Rows[], isDescending: boolean): Piec
   if (yield* areInOrder(inputs, isDescending)) return yield* inputs
   const starts = startsOf(inputs)
   const times = new BigInt64Array(starts[inputs.length])
-  for (let i = 0; i < inputs.length; i++) times.set(inputs[i].times.subarray(0, inputs[i].rowCount), starts[i])
+  // A view of a short array would move it out of V8's heap, which takes a microsecond.
+  for (const [i, { times: own, rowCount }] of inputs.entries())
+    times.set(own.length === rowCount ? own : own.subarray(0, rowCount), starts[i])
   const order = yield* sortInSteps(countUp(times.length), (a, b) => {
     const isBefore = isDescending ? times[a] > times[b] : times[a] < times[b]
     return isBefore ? -1 : times[a] === times[b] ? a - b : 1

@@ -1,13 +1,16 @@
 /** Computes `first` and `last` from the ends of the series: "the last value of every host", however many rows there are. */
 
+import { castColumn } from '../../domain/columns/cast-column.js'
 import { isValid } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'
-import { betterOf, type Candidate, candidate } from '../../query/operators/choose-row.js'
+import { PackedTexts } from '../../parquet/decode-texts.js'
+import { betterOf, type Candidate } from '../../query/operators/choose-row.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, ScanField } from '../../query/scan.js'
 import type { SourceSet } from '../source-set.js'
-import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
+import { timeReader } from './block-times.js'
+import { type BlockColumn, expandColumn } from './compact-column.js'
+import { type RowSlice, sliceOf } from './row-slice.js'
 import { type BlockContext, SeriesReader } from './series-reader.js'
-import type { SeriesSegment } from './series-segment.js'
 
 export async function* aggregateEnds(
   context: BlockContext,
@@ -33,18 +36,18 @@ async function chooseByGroup(
   const ofField = { fields: [fields[call.field]], outputFieldCount: 1, isDescending: name === 'last' }
   const reader = new SeriesReader(context, set, { table, groups, range, rowLimitPerGroup: 1, ...ofField })
   const readFirst = context.places === null ? await reader.openFirstRows() : null
+  const field = fields[call.field]
+  const isBetter = betterOf(name, field)
   const chosen: (Candidate | undefined)[] = []
   for (const { parts } of groups) {
     let best: Candidate | undefined
     for (const { series } of parts) {
       for (const ordinal of reader.among(series)) {
-        const slices = readFirst === null ? await reader.read(ordinal) : slicesOf(await readFirst(ordinal))
-        const end = endOf(slices, fields[call.field], name === 'last')
-        await context.pause()
-        if (end === null) continue
-        const [column] = end.columns
-        const found = candidate(column, end.times, 0)
-        if (best === undefined || betterOf(name, column)(found, best)) best = found
+        const read = await (readFirst === null ? reader.read(ordinal) : readFirst(ordinal))
+        if (readFirst !== null) await context.pause()
+        if (read === null) continue
+        const found = endOf(Array.isArray(read) ? read : [sliceOf(read)], field, name === 'last')
+        if (found !== null && (best === undefined || isBetter(found, best))) best = found
       }
     }
     chosen.push(best)
@@ -52,23 +55,28 @@ async function chooseByGroup(
   return chosen
 }
 
-function slicesOf(segment: SeriesSegment | null): RowSlice[] {
-  return segment === null ? [] : [sliceOf(segment)]
-}
-
-/** Returns the first or last row that has a value. */
-function endOf(slices: readonly RowSlice[], field: ScanField, isLast: boolean): SeriesSegment | null {
-  for (const { times, columns, from, to } of isLast ? slices.toReversed() : slices) {
-    if (columns[0] === null) continue
+/** Returns the first or last value. */
+function endOf(slices: readonly RowSlice[], field: ScanField, isLast: boolean): Candidate | null {
+  for (let k = 0; k < slices.length; k++) {
+    const { times, columns, from, to } = slices[isLast ? slices.length - 1 - k : k]
+    const [column] = columns
+    if (column === null) continue
     for (let i = 0; i < to - from; i++) {
       const row = isLast ? to - 1 - i : from + i
-      if (!isValid(columns[0].validity, row)) continue
-      const end = segmentOf({ times, columns, from: row, to: row + 1 }, [field])
-      // A value of another type may have no cast.
-      if (isValid(end.columns[0].validity, 0)) return end
+      const value = isValid(column.validity, row) ? valueAt(column, row, field) : null
+      if (value !== null) return { value, timeNs: timeReader(times)(row) }
     }
   }
   return null
+}
+
+/** Returns null when the value has another type and no cast. */
+function valueAt(column: BlockColumn, row: number, { type }: ScanField): Candidate['value'] | null {
+  if (column.type === type && !(column.values instanceof PackedTexts)) {
+    return type === 'integer' ? BigInt(column.values[row]) : column.values[row]
+  }
+  const { values, validity } = castColumn(expandColumn(column, row, row + 1), type)
+  return isValid(validity, 0) ? values[0] : null
 }
 
 function oneRow(

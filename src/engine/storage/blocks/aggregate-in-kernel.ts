@@ -19,7 +19,6 @@ export async function* aggregateInKernel(
     for (const { series } of request.groups[group].parts) {
       for (const ordinal of reader.among(series)) {
         for (const slice of await reader.read(ordinal)) slices.push(slice)
-        await context.pause()
       }
     }
     if (slices.length === 0) continue

@@ -83,7 +83,6 @@ export function firstRowFrom(times: BlockTimes, from: number, to: number, timeNs
 /** Returns the times of the rows `[from, to)`. */
 export function timesOf(times: BlockTimes, from: number, to: number): BigInt64Array {
   if (times.runs === null) return times.values.slice(from, to)
-  if (to === from + 1) return BigInt64Array.of(timeReader(times)(from))
   placeTimes(times, from, to, KERNEL_START)
   return new BigInt64Array(kernelBytes().buffer, KERNEL_START, to - from).slice()
 }

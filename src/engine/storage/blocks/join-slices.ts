@@ -7,7 +7,7 @@ import type { ScanField } from '../../query/scan.js'
 import { timeReader } from './block-times.js'
 import { columnOf, type RowSlice, timesIn } from './row-slice.js'
 
-const SHORT_ROWS_MAX = 32
+export const SHORT_ROWS_MAX = 32
 const SLICES_PER_STEP = 256
 
 /** The slices have `rowCount` rows together. */

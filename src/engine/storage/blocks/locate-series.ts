@@ -4,16 +4,18 @@
  */
 
 import type { TimeRange } from '../../domain/time-range.js'
+import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { ScanGroup, ScanRequest } from '../../query/scan.js'
 import type { MemtableSource, SourceSet } from '../source-set.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import type { Block } from './file-reader.js'
+import { findMemtableRows } from './read-memtable-series.js'
 import type { BlockContext } from './series-reader.js'
 import type { RowRun } from './visible-runs.js'
 
-/** The rows of a series in one block and in the range, with those that deletes hide. For a memtable, only `age` counts. */
+/** The rows of a series in one block and in the range. In a file, deletes may hide some of them. */
 export interface SeriesPlace extends RowRun {
   /** The position of the source in its set. */
   readonly age: number
@@ -23,9 +25,13 @@ export interface SeriesPlace extends RowRun {
 const NO_PLACES: readonly SeriesPlace[] = []
 const WANTED = 1
 const FOUND = 2
-const GROUPS_PER_PAUSE = 4096
+/** A block of a memtable ends with the series that brings it to this many rows. */
+const MEMTABLE_BLOCK_ROWS = 4096
+const SERIES_PER_STEP = 256
 
 export class SeriesPlaces {
+  /** The blocks of all memtables. Each lists the numbers of some series' rows, so that these are copied together. */
+  readonly memtableBlocks: number[][] = []
   /** By ordinal. Most series have no place, and this tells it faster than the map. */
   readonly #states: Uint8Array
   readonly #places = new Map<number, SeriesPlace[]>()
@@ -62,15 +68,13 @@ export class SeriesPlaces {
 export async function locateSeries(
   { reader, seriesTable, pause }: BlockContext,
   { sources }: SourceSet,
-  { groups, range }: ScanRequest,
+  request: ScanRequest,
 ): Promise<SeriesPlaces> {
+  const { groups, range } = request
   const places = new SeriesPlaces(groups, seriesTable.capacity)
   for (const [age, source] of sources.entries()) {
     if (source.kind === 'memtable') {
-      for (let group = 0; group < groups.length; group++) {
-        for (const { series } of groups[group].parts) locateInMemtable(source, age, series, range, places)
-        if (group % GROUPS_PER_PAUSE === 0) await pause()
-      }
+      await finishWith(locateInMemtable(source, age, request, seriesTable, places), pause)
       continue
     }
     const layout = await reader.layout(source.file)
@@ -104,18 +108,38 @@ function locateInBlock(
   }
 }
 
-/** Lists the series that may have a row in the range. */
-function locateInMemtable(
-  { rows }: MemtableSource,
+/** Fills the blocks in the order in which the request reads its series. */
+function* locateInMemtable(
+  source: MemtableSource,
   age: number,
-  ordinals: Uint32Array,
-  { startNs }: TimeRange,
+  { groups, range }: ScanRequest,
+  seriesTable: SeriesTable,
   places: SeriesPlaces,
-): void {
-  for (const ordinal of ordinals) {
-    const row = rows.newestRowOf(ordinal)
-    if (row < 0) continue
-    const { timestamps, firstRow } = rows.chunkOf(row)
-    if (!rows.isOrdered || timestamps[row - firstRow] >= startNs) places.add(ordinal, age, 0, 0, 0)
+): Steps<void> {
+  const blocks = places.memtableBlocks
+  let rows: number[] | null = null
+  let seriesCount = 0
+  for (const { parts } of groups) {
+    for (const { series } of parts) {
+      for (let i = 0; i < series.length; i++) {
+        if (++seriesCount % SERIES_PER_STEP === 0) yield null
+        const ordinal = series[i]
+        if (source.rows.newestRowOf(ordinal) < 0) continue
+        const { found } = yield* findMemtableRows(
+          source,
+          ordinal,
+          seriesTable.idOf(ordinal),
+          range,
+          Number.POSITIVE_INFINITY,
+        )
+        if (found.length === 0) continue
+        if (rows === null) blocks.push((rows = []))
+        places.add(ordinal, age, blocks.length - 1, rows.length, rows.length + found.length)
+        for (const row of found) rows.push(row)
+        if (rows.length < MEMTABLE_BLOCK_ROWS) continue
+        rows = null
+        yield null
+      }
+    }
   }
 }

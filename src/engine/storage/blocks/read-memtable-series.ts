@@ -29,19 +29,38 @@ const WALKED_PER_STEP = 16_384
  * in at most one column. Returns null when there are no rows.
  */
 export function* readMemtableSeries(
-  { rows, rowCount, hidden }: MemtableSource,
+  source: MemtableSource,
   series: number,
   seriesId: bigint,
   range: TimeRange,
   fields: readonly ScanField[],
   newestCountMax: number,
 ): Steps<MemtableRead | null> {
+  const { found, isCut } = yield* findMemtableRows(source, series, seriesId, range, newestCountMax)
+  return found.length === 0 ? null : { segment: yield* copyMemtableRows(source, found, fields), isCut }
+}
+
+/** As `readMemtableSeries`, but returns the numbers of the rows, in the order of time. */
+export function* findMemtableRows(
+  { rows, rowCount, hidden }: MemtableSource,
+  series: number,
+  seriesId: bigint,
+  range: TimeRange,
+  newestCountMax: number,
+): Steps<{ readonly found: number[]; readonly isCut: boolean }> {
   const hiding = hidden.filter(({ tombstone }) => hidesSeries(tombstone, seriesId))
   const walk = new SeriesWalk(rows, series, { rowCount, range, hiding, newestCountMax })
   while (!walk.goOn()) yield null
-  if (walk.found.length === 0) return null
-  const found = walk.found.reverse()
-  if (!rows.isOrdered) sortByTime(rows, found)
+  walk.found.reverse()
+  if (!rows.isOrdered) sortByTime(rows, walk.found)
+  return walk
+}
+
+export function* copyMemtableRows(
+  { rows }: MemtableSource,
+  found: readonly number[],
+  fields: readonly ScanField[],
+): Steps<SeriesSegment> {
   const parts = splitByChunk(rows, found)
   const times = readColumn(parts, 'time', ({ timestamps }) => ({ type: 'time', values: timestamps, validity: null }))
   const indexOf = indexByName(rows.fields)
@@ -54,7 +73,7 @@ export function* readMemtableSeries(
           field.type,
         )
   })
-  return { segment: { times: times.values as BigInt64Array, columns }, isCut: walk.isCut }
+  return { times: times.values as BigInt64Array, columns }
 }
 
 interface WantedRows {

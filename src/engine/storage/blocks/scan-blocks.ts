@@ -8,10 +8,13 @@ import type { BlocksPlan } from '../plan/plan-read.js'
 import type { SourceSet } from '../source-set.js'
 import type { SeriesSlices } from './cut-spans.js'
 import { filterSlice } from './filter-slice.js'
+import { SHORT_ROWS_MAX } from './join-slices.js'
 import { mergeSeries } from './merge-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
 import { type BlockContext, SeriesReader } from './series-reader.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
+
+type ReadSeries = (series: number, filter: Expr | null) => RowSlice[] | Promise<RowSlice[]>
 
 export async function* scanBlocks(
   context: BlockContext,
@@ -21,14 +24,13 @@ export async function* scanBlocks(
   memory: MemoryBudget,
 ): AsyncGenerator<GroupRows> {
   const reader = new SeriesReader({ ...context, heldBytes }, set, request)
+  const readCopies: ReadSeries = async (series, filter) =>
+    finishWith(copySlices(await reader.read(series), filter, request), context.pause)
   const share = memory.open()
   try {
     share.take(reservedBytes)
-    yield* scanGroups(request, context, reader, async (series, filter) => {
-      const slices = await reader.read(series)
-      // A slice keeps its whole block in memory. That needs a reservation.
-      return reservedBytes > 0 ? slices : await finishWith(copySlices(slices, filter, request), context.pause)
-    })
+    // A slice keeps its whole block in memory. That needs a reservation.
+    yield* scanGroups(request, context, reader, reservedBytes > 0 ? (series) => reader.read(series) : readCopies)
   } finally {
     share.release()
   }
@@ -47,6 +49,7 @@ export async function* scanFirstRows(
   const readFirst = await reader.openFirstRows()
   yield* scanGroups(request, context, reader, async (series) => {
     const end = await readFirst(series)
+    await context.pause()
     return end === null ? [] : [sliceOf(end)]
   })
 }
@@ -55,7 +58,7 @@ async function* scanGroups(
   request: ScanRequest,
   { pause }: BlockContext,
   reader: SeriesReader,
-  read: (series: number, filter: Expr | null) => Promise<RowSlice[]>,
+  read: ReadSeries,
 ): AsyncGenerator<GroupRows> {
   for (let group = 0; group < request.groups.length; group++) {
     const all: SeriesSlices[] = []
@@ -63,9 +66,9 @@ async function* scanGroups(
       for (const series of reader.among(ordinals)) {
         const slices = await read(series, filter)
         if (slices.length > 0) all.push({ series, slices })
-        await pause()
       }
     }
+    if (all.length === 0) continue
     for (const rows of mergeSeries(group, all, request)) {
       if (rows === null) await pause()
       else yield rows
@@ -78,6 +81,7 @@ function* copySlices(slices: readonly RowSlice[], filter: Expr | null, { fields 
   for (const slice of slices) {
     const segment = filter === null ? segmentOf(slice, fields) : yield* filterSlice(slice, filter, fields)
     if (segment !== null) copies.push(sliceOf(segment))
+    if (slice.to - slice.from > SHORT_ROWS_MAX) yield null
   }
   return copies
 }

@@ -42,7 +42,6 @@ async function* findPeaks(
         const isChosen: boolean = best === null || (isDescending ? !isBetter(best, found) : isBetter(found, best))
         if (isChosen) best = { ...found, series }
       }
-      await pause()
     }
     if (best === null) continue
     const [timestamps, series] = [BigInt64Array.of(best.timeNs), Uint32Array.of(best.series)]

@@ -18,7 +18,7 @@ import { findFields } from './find-fields.js'
 import { countPresent, dropUncertain, type NearSource, type SeriesRead, sortByNearEnd } from './first-rows.js'
 import type { SeriesPlace, SeriesPlaces } from './locate-series.js'
 import { orderSlices } from './order-slices.js'
-import { readMemtableSeries } from './read-memtable-series.js'
+import { copyMemtableRows, readMemtableSeries } from './read-memtable-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
 import { findSeries } from './series-runs.js'
 import { joinSegments, mergeSegments, type SeriesSegment } from './series-segment.js'
@@ -35,6 +35,10 @@ export interface BlockContext {
   /** Of the request's series and range. Null when each series is looked up by itself. */
   readonly places: SeriesPlaces | null
 }
+
+const SERIES_PER_PAUSE = 32
+
+type BlockRows = Pick<RowSlice, 'times' | 'columns'>
 
 interface OpenFile {
   readonly kind: 'file'
@@ -60,8 +64,11 @@ export class SeriesReader {
   readonly #hasRepeats: boolean
   /** The held blocks, oldest first. */
   readonly #held = new Set<{ readonly file: OpenFile; readonly number: number }>()
+  /** By age, the block of a memtable that was copied last. The series come in the order of these blocks. */
+  readonly #copied: ({ readonly block: number; readonly rows: BlockRows } | undefined)[] = []
   #heldByteCount = 0
   #readByteCount = 0
+  #readCount = 0
 
   constructor(context: BlockContext, set: SourceSet, request: ScanRequest) {
     this.#context = context
@@ -76,29 +83,29 @@ export class SeriesReader {
     })
   }
 
-  /** Returns those of the series that may have rows in the range of the request. */
+  /** Of a long list of series, returns those that may have rows in the range of the request. */
   among(ordinals: Uint32Array): Uint32Array {
     const { places } = this.#context
-    return places === null || ordinals.length === 1 ? ordinals : keepNumbers(ordinals, (each) => places.has(each))
+    return places === null || ordinals.length < SERIES_PER_PAUSE
+      ? ordinals
+      : keepNumbers(ordinals, (each) => places.has(each))
   }
 
-  /** Returns all rows of a series in the range, in the order of time, each point once. */
-  async read(ordinal: number, range = this.#request.range): Promise<RowSlice[]> {
-    const { places, pause } = this.#context
-    const isLocated = places !== null && range === this.#request.range
-    const slices = await (isLocated ? this.#readPlaces(ordinal, places.of(ordinal)) : this.#lookUp(ordinal, range))
-    if (slices.length === 0 || this.#isInOrder(slices)) return slices
-    return await finishWith(
-      orderSlices(slices, this.#set.dirtySpans, (tangled) => this.#merge(tangled)),
-      pause,
-    )
+  /** Returns all rows of a series in the range, in the order of time, each point once. Pauses when it is time to. */
+  read(ordinal: number, range = this.#request.range): RowSlice[] | Promise<RowSlice[]> {
+    const { places } = this.#context
+    if (places === null || range !== this.#request.range) return this.#lookUp(ordinal, range)
+    // A pause or a promise for each short series would take longer than its rows.
+    if (++this.#readCount % SERIES_PER_PAUSE === 0) return this.#loadPlaces(ordinal, places)
+    const slices: RowSlice[] = []
+    for (const place of places.of(ordinal)) {
+      const block = this.#heldAt(place)
+      if (block === undefined) return this.#loadPlaces(ordinal, places)
+      this.#addSlices(slices, block, place, ordinal)
+    }
+    return this.#isInOrder(slices) ? slices : this.#order(slices)
   }
 
-  #isInOrder(slices: readonly RowSlice[]): boolean {
-    return !this.#hasRepeats && (this.#sources.length === 1 || slices.length === 1)
-  }
-
-  /** Returns the slices of a series, those of the oldest source first. */
   async #lookUp(ordinal: number, range: TimeRange): Promise<RowSlice[]> {
     const seriesId = this.#context.seriesTable.idOf(ordinal)
     const slices: RowSlice[] = []
@@ -113,29 +120,60 @@ export class SeriesReader {
         for (const run of this.#visibleRuns(source, block, seriesId, range)) slices.push(cut(block, run))
       }
     }
-    return slices
+    return await this.#order(slices)
   }
 
-  /** As `#lookUp`, for a series that is located. */
-  async #readPlaces(ordinal: number, places: readonly SeriesPlace[]): Promise<RowSlice[]> {
+  async #loadPlaces(ordinal: number, places: SeriesPlaces): Promise<RowSlice[]> {
     const slices: RowSlice[] = []
-    for (const place of places) {
-      const source = this.#sources[place.age]
-      if (source.kind === 'memtable') {
-        const read = await this.#readMemtable(source, ordinal, this.#request.range, Number.POSITIVE_INFINITY)
-        if (read !== null) slices.push(sliceOf(read.segment))
-        continue
-      }
-      if (source.layout === null) await this.#readLayout(source)
-      const block = source.blocks.get(place.block) ?? (await this.#readBlock(source, place.block))
-      const { hidden } = source.source
-      if (hidden.length === 0) slices.push(cut(block, place))
-      else {
-        const ranges = hiddenRanges(hidden, this.#context.seriesTable.idOf(ordinal))
-        for (const run of cutHidden(place, timeReader(block.times), ranges)) slices.push(cut(block, run))
-      }
+    for (const place of places.of(ordinal)) {
+      const block = this.#heldAt(place) ?? (await this.#loadAt(place, places))
+      this.#addSlices(slices, block, place, ordinal)
     }
-    return slices
+    return await this.#order(slices)
+  }
+
+  #heldAt({ age, block }: SeriesPlace): BlockRows | undefined {
+    const source = this.#sources[age]
+    if (source.kind === 'file') return source.blocks.get(block)
+    const copied = this.#copied[age]
+    return copied?.block === block ? copied.rows : undefined
+  }
+
+  async #loadAt({ age, block }: SeriesPlace, { memtableBlocks }: SeriesPlaces): Promise<BlockRows> {
+    const source = this.#sources[age]
+    if (source.kind === 'file') {
+      if (source.layout === null) await this.#readLayout(source)
+      return await this.#readBlock(source, block)
+    }
+    const rows = sliceOf(
+      await finishWith(copyMemtableRows(source, memtableBlocks[block], this.#fields), this.#context.pause),
+    )
+    this.#copied[age] = { block, rows }
+    return rows
+  }
+
+  #addSlices(slices: RowSlice[], block: BlockRows, place: SeriesPlace, ordinal: number): void {
+    const source = this.#sources[place.age]
+    if (source.kind === 'memtable' || source.source.hidden.length === 0) slices.push(cut(block, place))
+    else {
+      const ranges = hiddenRanges(source.source.hidden, this.#context.seriesTable.idOf(ordinal))
+      for (const run of cutHidden(place, timeReader(block.times), ranges)) slices.push(cut(block, run))
+    }
+  }
+
+  #isInOrder({ length }: readonly RowSlice[]): boolean {
+    return length === 0 || (!this.#hasRepeats && (length === 1 || this.#sources.length === 1))
+  }
+
+  /** `slices` begin with the oldest source. */
+  async #order(slices: RowSlice[]): Promise<RowSlice[]> {
+    const { pause } = this.#context
+    await pause()
+    if (this.#isInOrder(slices)) return slices
+    return await finishWith(
+      orderSlices(slices, this.#set.dirtySpans, (tangled) => this.#merge(tangled)),
+      pause,
+    )
   }
 
   *#merge(slices: readonly RowSlice[]): Steps<SeriesSegment> {
@@ -291,6 +329,6 @@ function byteCountOf({ times, columns }: Block): number {
   return columns.reduce((sum, column) => sum + (column?.byteCount ?? 0), times.byteCount)
 }
 
-function cut({ times, columns }: Block, { from, to }: RowRun): RowSlice {
+function cut({ times, columns }: BlockRows, { from, to }: RowRun): RowSlice {
   return { times, columns, from, to }
 }

@@ -26,7 +26,6 @@ export async function* withAllFields(
       const startNs = rows.timestamps[row]
       const [slice] = await reader.read(rows.series[row], { startNs, endNs: startNs + 1n })
       points.push(segmentOf(slice, request.fields))
-      await context.pause()
     }
     const columns = outputs.map(({ type }, c) => gather(type, rows.rowCount, (row) => [points[row].columns[c], 0]))
     yield { ...rows, columns }
