@@ -6,7 +6,8 @@ import { emptyValues } from '../../domain/columns/empty-column.js'
 import { PackedTexts } from '../../parquet/decode-texts.js'
 import { betterOf, type Candidate } from '../../query/operators/choose-row.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, ScanField } from '../../query/scan.js'
-import type { SourceSet } from '../source-set.js'
+import { weighStrings } from '../plan/estimate-blocks.js'
+import { rowCountOf, type SourceSet } from '../source-set.js'
 import { timeReader } from './block-times.js'
 import { type BlockColumn, expandColumn } from './compact-column.js'
 import { type RowSlice, sliceOf } from './row-slice.js'
@@ -35,7 +36,8 @@ async function chooseByGroup(
   const name = call.function as 'first' | 'last'
   const ofField = { fields: [fields[call.field]], outputFieldCount: 1, isDescending: name === 'last' }
   const reader = new SeriesReader(context, set, { table, groups, range, rowLimitPerGroup: 1, ...ofField })
-  const readFirst = context.places === null ? await reader.openFirstRows() : null
+  const isByPlaces = context.places !== null && (await canHoldStrings(context, set, ofField.fields))
+  const readFirst = isByPlaces ? null : await reader.openFirstRows()
   const field = fields[call.field]
   const isBetter = betterOf(name, field)
   const chosen: (Candidate | undefined)[] = []
@@ -53,6 +55,16 @@ async function chooseByGroup(
     chosen.push(best)
   }
   return chosen
+}
+
+/** Places are read in the order of the groups. So a block that the read cannot hold would be decoded for each series. */
+async function canHoldStrings(
+  { reader, heldBytes }: BlockContext,
+  set: SourceSet,
+  fields: readonly ScanField[],
+): Promise<boolean> {
+  const rowCount = set.sources.reduce((sum, source) => sum + rowCountOf(source), 0)
+  return (await weighStrings(reader, set, fields)) * rowCount <= heldBytes / 2
 }
 
 /** Returns the first or last value. */

@@ -69,8 +69,8 @@ export function needsPlaces(plan: ReadPlan, facts: ReadFacts, limits: ReadLimits
 export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
   const { peak, rowLimitPerGroup, fields } = request
   if (facts.sources.hasMixedTypes) return { kind: 'sql', reason: MIXED_TYPES }
-  const skipsRows = rowLimitPerGroup > 0 && !hasShortSeries(facts, limits)
-  if (skipsRows && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
+  const isAllCheap = hasShortSeries(facts, limits) && (facts.blocks?.byteCount ?? 0) <= facts.memory.heldBytes
+  if (rowLimitPerGroup > 0 && !isAllCheap && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
     return { kind: 'first-rows', reason: 'only the oldest or newest rows of each series are needed' }
   }
   if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))

@@ -3,7 +3,7 @@ import { Duckdb } from '../../../../src/engine/duckdb/duckdb.js'
 import { openTestEngine, type TestEngine } from '../../open-test-engine.js'
 
 const ROWS = 8000
-const HOSTS = 20
+const HOSTS = 400
 /** 48 MB in two blocks. A read holds 32 MiB. */
 const textOf = (row: number): string => String(row).padEnd(6000, 'x')
 
@@ -29,10 +29,16 @@ test('the ends of many series decode each block of long texts once', async () =>
   expect(loads).toHaveBeenCalledTimes(2)
 })
 
+test('the last value of many series decodes each block of long texts once', async () => {
+  const loads = vi.spyOn(Duckdb.prototype, 'collect')
+  expect(await db.ask('SELECT last(s) FROM m')).toEqual([`m | time=${ROWS - 1} last=${textOf(ROWS - 1)}`])
+  expect(loads.mock.calls.length).toBeLessThanOrEqual(2)
+})
+
 test('all rows of many series do not decode a block of long texts for each series', async () => {
   const loads = vi.spyOn(Duckdb.prototype, 'collect')
   expect(await db.ask('SELECT s FROM m WHERE s =~ /^77x/ GROUP BY host')).toEqual([
-    `m host=17 | time=77 s=${textOf(77)}`,
+    `m host=77 | time=77 s=${textOf(77)}`,
   ])
   expect(loads.mock.calls.length).toBeLessThanOrEqual(2)
 })

@@ -91,6 +91,11 @@ test.each<[string, Changes, string]>([
     { ...SHORT_LIVED, sources: { rowCount: 15_000, fileRowCount: 1e8 } },
     'sql',
   ],
+  [
+    'a limit on short-lived series with long strings',
+    { ...SHORT_LIVED, request: { rowLimitPerGroup: 1 }, blocks: SHARED },
+    'first-rows',
+  ],
   ['a field with two types', { sources: { hasMixedTypes: true } }, 'sql'],
   ['a small limit', { request: { rowLimitPerGroup: 1 } }, 'first-rows'],
   ['a large limit', { request: { rowLimitPerGroup: 1000 } }, 'blocks'],
