@@ -111,6 +111,7 @@ export {
   type SqlResult,
   type SqlTable,
 } from './sql.js'
+export { refuseInfluxql } from './sql-query/sql-errors.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 export type { ShardGroupFacts } from './upkeep/housekeeping.js'

@@ -15,13 +15,14 @@ import {
 } from './duckdb/user-statement.js'
 import { reasonOfEnd } from './query/pace.js'
 import { type SqlAuthorizer, type SqlEngine, SqlError, type SqlRequest, type SqlResult, type SqlTable } from './sql.js'
+import { adaptText, NUMERIC_MACROS } from './sql-query/adapt-text.js'
 import { requirePolicy, requireTable, tablesOf } from './sql-query/find-tables.js'
 import { compileListing, listingOf } from './sql-query/list-names.js'
 import { emptyTables, openTables, type TableParts, type TableReading } from './sql-query/open-tables.js'
 import { foldCase, parseSql, positionOf, type TableRef } from './sql-query/parse-sql.js'
 import { readStatement, type StatementFacts } from './sql-query/read-statement.js'
 import { checkSpliced, spliceRelations, withoutRelations } from './sql-query/splice-relations.js'
-import { toSqlError } from './sql-query/sql-errors.js'
+import { refuseInfluxql, toSqlError } from './sql-query/sql-errors.js'
 import { TIME_MACROS } from './sql-query/time-macros.js'
 import type { OpenRelation } from './storage/sql/open-relation.js'
 
@@ -33,6 +34,7 @@ interface Admitted {
   readonly listing: TableRef | null
   readonly facts: StatementFacts
   readonly query: AdmittedQuery
+  checkPrivileges(): void
 }
 
 export class SqlRunner implements SqlEngine {
@@ -58,13 +60,13 @@ export class SqlRunner implements SqlEngine {
         const columns = await describeColumns(duckdb, compileListing(listing, catalog, request), [], query.ending)
         return { columns, parameterTypes: request.parameters.map(({ type }) => type ?? 'text') }
       }
-      const reading = this.#readingOf(admitted)
+      const reading = await this.#readingOf(admitted)
       const selects = emptyTables(catalog, reading)
       const text = await this.#splice(reading, Math.max(request.parameters.length, highestParameter(facts)))
       // DuckDB infers no types behind a table that is a parameter.
       const inlined = spliceRelations(
-        request.text,
-        facts,
+        reading.text,
+        reading.facts,
         reading.tables,
         selects.map((select) => `(${select})`),
       )
@@ -98,6 +100,7 @@ export class SqlRunner implements SqlEngine {
     const { catalog, duckdb } = this.#parts
     try {
       await this.#createMacros()
+      refuseInfluxql(request.text)
       const root = await parseSql(duckdb, request.text)
       const listing = listingOf(root)
       const facts = readStatement(listing === null ? root : (listing.query ?? { type: 'SELECT_NODE' }), request.text)
@@ -107,7 +110,7 @@ export class SqlRunner implements SqlEngine {
       }
       const printText = (): string => printSql(request)
       const demands = { printText, checkPrivileges, hasRead, hasChange: false, hasCopy: false, needsRows: true }
-      return { request, listing, facts, query: await admitQuery(demands, request, this.#parts) }
+      return { request, listing, facts, checkPrivileges, query: await admitQuery(demands, request, this.#parts) }
     } catch (error) {
       // Too many queries run. Unlike other limits, this one passes.
       if (error instanceof HyperbyteError && error.code === 'limit-exceeded' && error.cause === undefined) {
@@ -119,7 +122,7 @@ export class SqlRunner implements SqlEngine {
 
   #createMacros(): Promise<void> {
     const create = async (): Promise<void> => {
-      for (const macro of TIME_MACROS) await this.#parts.duckdb.run(macro)
+      for (const macro of [...TIME_MACROS, ...NUMERIC_MACROS]) await this.#parts.duckdb.run(macro)
     }
     this.#macros ??= create().catch((error) => {
       // The next statement tries again.
@@ -136,21 +139,33 @@ export class SqlRunner implements SqlEngine {
     if (highestParameter(facts) > parameters.length) {
       throw new SqlError('invalid', '42P02', `there is no value for the parameter $${highestParameter(facts)}`)
     }
-    const reading = this.#readingOf(admitted)
+    if (facts.parameters.size < highestParameter(facts)) {
+      throw new SqlError(
+        'invalid',
+        '42P18',
+        `the statement skips a parameter: use each of $1 to $${highestParameter(facts)}`,
+      )
+    }
+    const reading = await this.#readingOf(admitted)
     const text = await this.#splice(reading, parameters.length)
     const selects = await openTables(this.#parts, reading, relations)
     return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs }
   }
 
-  #readingOf({ request, facts, query }: Admitted): TableReading {
-    return { request, facts, query, tables: facts.tables.map((use) => requireTable(this.#parts.catalog, request, use)) }
+  async #readingOf({ request, facts: written, query }: Admitted): Promise<TableReading> {
+    const { catalog, duckdb } = this.#parts
+    // The positions in errors are those of the user's text.
+    for (const use of written.tables) requireTable(catalog, request, use)
+    const text = adaptText(request.text, written)
+    const facts = text === request.text ? written : readStatement(await parseSql(duckdb, text), text)
+    return { request, text, facts, query, tables: facts.tables.map((use) => requireTable(catalog, request, use)) }
   }
 
   /** Returns the text with a parameter for each table. They follow the user's `ownCount` parameters. */
-  async #splice({ request, facts, tables }: TableReading, ownCount: number): Promise<string> {
-    if (tables.length === 0) return request.text
+  async #splice({ text: adapted, facts, tables }: TableReading, ownCount: number): Promise<string> {
+    if (tables.length === 0) return adapted
     const text = spliceRelations(
-      request.text,
+      adapted,
       facts,
       tables,
       tables.map((_, i) => `query($${ownCount + i + 1})`),
@@ -206,6 +221,14 @@ class RunningStatement implements SqlResult {
     } catch (error) {
       if (this.#isClosed) return null
       throw await this.#fail(error)
+    }
+  }
+
+  checkPrivileges(): void {
+    try {
+      this.#admitted.checkPrivileges()
+    } catch (error) {
+      throw toSqlError(error)
     }
   }
 

@@ -38,6 +38,8 @@ export interface SqlResult {
   readonly warnings: readonly ResultMessage[]
   /** Returns null after the last row and after `close`. Throws `SqlError`. Call it again only after it has settled. */
   next(): Promise<SqlChunk | null>
+  /** Throws `SqlError` when the user may no longer read the tables of the statement. */
+  checkPrivileges(): void
   /** Ends the statement, also during `next`. Idempotent; never rejects. */
   close(): Promise<void>
 }

@@ -31,6 +31,11 @@ export class Cursor {
   /** Returns the number of rows, which is below `rowCountMax` only at the end. A `writer` of null skips them. */
   async send(rowCountMax: number, writer: RowWriter | null): Promise<number> {
     const result = await this.#open()
+    try {
+      result.checkPrivileges()
+    } catch (error) {
+      this.#fail(error)
+    }
     const { out } = this.#wire
     let rowCount = 0
     while (rowCount < rowCountMax && !this.#isAtEnd) {

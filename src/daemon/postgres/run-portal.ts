@@ -191,7 +191,7 @@ export class PortalRunner {
 /** Drivers prepare the statement again when they get this message. */
 export const CHANGED_COLUMNS = 'cached plan must not change result type'
 
-/** A measurement can get new fields, and a field can have another type in another time range. The client would misread such rows. */
+/** A measurement can get new fields, and a field can get another type. The client would misread such rows. */
 function checkColumns(columns: readonly SqlColumn[], { prepared: { toldColumns }, formats }: Portal): void {
   if (formats.length > 1 && formats.length !== columns.length) {
     throw statementError(

@@ -75,6 +75,7 @@ export class SessionEngine {
       columns: nameColumns(result.columns, translated),
       warnings: result.warnings,
       next: () => result.next(),
+      checkPrivileges: () => result.checkPrivileges(),
       close: () => result.close(),
     }
   }
@@ -118,7 +119,8 @@ export class SessionEngine {
     const request = {
       text: translated.text,
       parameters: translated.parameters,
-      database: database?.name ?? '',
+      database: this.#startup.database,
+      consistency: this.settings.consistency,
       retentionPolicy: schema,
       user: this.#identity.kind === 'user' ? this.#startup.user : '',
       limits: { ...settings.limits, timeoutMs: timeouts.length === 0 ? 0 : Math.min(...timeouts) },

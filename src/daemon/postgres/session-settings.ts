@@ -1,8 +1,9 @@
 /**
- * The settings of a session, for SET, SHOW and ParameterStatus. `search_path` and `statement_timeout` have an effect. Those that
- * describe the format of values are fixed. Any other is kept for SHOW, because drivers set many that mean nothing here.
+ * The settings of a session, for SET, SHOW and ParameterStatus. `search_path`, `statement_timeout` and `consistency` have an
+ * effect. Those that describe the format of values are fixed. Others that clients set are kept for SHOW, and mean nothing here.
  */
 
+import type { Consistency } from '../../engine/index.js'
 import { statementError } from './sql-state.js'
 import { isIdentifier, scanTokens } from './statements/scan-tokens.js'
 
@@ -49,6 +50,18 @@ const DEFAULTS = {
   default_transaction_read_only: 'on',
 }
 
+/** Settings of PostgreSQL that drivers and tools set. A name with a dot is the user's own, as in PostgreSQL. */
+const IGNORED = new RegExp(
+  `\\.|^(${`role (lock|transaction|idle_session|idle_in_transaction_session)_timeout client_min_messages client_connection_check_interval
+  bytea_output xmloption xmlbinary row_security check_function_bodies escape_string_warning backslash_quote array_nulls
+  quote_all_identifiers transform_null_equals synchronize_seqscans synchronous_commit constraint_exclusion plan_cache_mode
+  cursor_tuple_fraction (default_)?transaction_deferrable default_(tablespace|table_access_method|text_search_config|with_oids)
+  (maintenance_)?work_mem temp_buffers effective_cache_size (from|join)_collapse_limit timezone_abbreviations ssl_renegotiation_limit
+  lc_(messages|monetary|numeric|time) jit geqo \\w+_cost (enable|log|max_parallel|tcp)_\\w+`.replace(/\s+/g, '|')})$`,
+)
+
+const CONSISTENCIES: readonly Consistency[] = ['one', 'quorum', 'all']
+
 const MS_OF_UNIT: Readonly<Record<string, number>> = {
   '': 1,
   us: 0.001,
@@ -73,7 +86,11 @@ export class SessionSettings {
   /** `given`: the settings of the startup message. */
   constructor(own: Record<'session_authorization' | 'search_path', string>, given: ReadonlyMap<string, string>) {
     this.#values = new Map(Object.entries({ ...DEFAULTS, ...own }))
-    for (const [name, value] of given) this.set(name.toLowerCase(), value, false)
+    for (const [name, value] of given) {
+      // A driver must be able to connect, whatever it sends.
+      if (!this.#isKnown(name.toLowerCase()) && this.#values.size < COUNT_MAX) this.#values.set(name.toLowerCase(), '')
+      this.set(name.toLowerCase(), value, false)
+    }
     this.#initial = new Map(this.#values)
   }
 
@@ -97,6 +114,7 @@ export class SessionSettings {
       const isSame = value === null || value.toLowerCase() === fixed.toLowerCase() || SYNONYMS[name]?.test(value)
       return isSame ? null : `${name} is always ${fixed} on this server`
     }
+    if (!this.#isKnown(name)) throw statementError('unknownObject', `unrecognized configuration parameter "${name}"`)
     if (value !== null) this.#check(name, value)
     if (isLocal && this.#afterEnd === null) return 'SET LOCAL can only be used in transaction blocks'
     const next = value ?? this.#initial.get(name)
@@ -130,7 +148,19 @@ export class SessionSettings {
     return parseTimeout(this.get('statement_timeout') ?? '0')
   }
 
+  /** Undefined = that of the server. */
+  get consistency(): Consistency | undefined {
+    return CONSISTENCIES.find((level) => level === this.get('consistency')?.toLowerCase())
+  }
+
+  #isKnown(name: string): boolean {
+    return this.get(name) !== undefined || name === 'consistency' || IGNORED.test(name)
+  }
+
   #check(name: string, value: string): void {
+    if (name === 'consistency' && !CONSISTENCIES.some((level) => level === value.toLowerCase())) {
+      throw statementError('invalidParameterValue', `consistency is one of ${CONSISTENCIES.join(', ')}, not "${value}"`)
+    }
     if (name.length + value.length > LENGTH_MAX || (this.#values.size >= COUNT_MAX && !this.#values.has(name))) {
       throw statementError('programLimit', `a session may have ${COUNT_MAX} settings of ${LENGTH_MAX} characters`)
     }

@@ -3,18 +3,18 @@
  * name is equal without regard to case. A table that the user may not read looks like one that does not exist.
  */
 
-import type { FieldType } from '../domain/field-type.js'
+import { FIELD_TYPE_PRECEDENCE, type FieldType } from '../domain/field-type.js'
 import type { SqlType } from '../domain/sql-values.js'
 import type { TableName } from '../domain/table-name.js'
-import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME } from '../domain/time-range.js'
 import type { Database } from '../metadata/meta-state.js'
-import { nameColumns } from '../parquet/name-columns.js'
+import { nameColumns, SERIES_COLUMN } from '../parquet/name-columns.js'
 import type { Catalog } from '../query/catalog.js'
-import { preferred, tableColumns } from '../query/plan/column-kinds.js'
+import { canReadAs, preferred, tableColumns } from '../query/plan/column-kinds.js'
 import type { FileColumn } from '../registry/file-entry.js'
 import { type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from '../sql.js'
-import { foldCase, positionOf } from './parse-sql.js'
-import type { TableUse } from './read-statement.js'
+import { type Expression, foldCase, positionOf } from './parse-sql.js'
+import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
 
 /** The time in nanoseconds. Like `_series`, the column exists only in statements that name it. */
 export const TIME_NS_COLUMN = '_time_ns'
@@ -45,15 +45,17 @@ export function findPolicy(catalog: Catalog, request: SqlRequest, qualifier: rea
   const current = databases.find(({ name }) => name === request.database)
   const [first, second] = qualifier
   if (first === undefined) return policyIn(current, request.retentionPolicy)
-  return (
-    (second === undefined ? policyIn(current, first) : null) ?? policyIn(findByName(databases, first), second ?? '')
-  )
+  const named = findByName(databases, first)
+  // As in PostgreSQL, `public` is the default schema.
+  const isPublic = foldCase(second ?? first) === 'public'
+  if (second !== undefined) return policyIn(named, second) ?? (isPublic ? policyIn(named, '') : null)
+  return policyIn(current, first) ?? policyIn(named ?? (isPublic ? current : undefined), '')
 }
 
 /** Needs only the metadata that all nodes of a cluster agree on. Throws `SqlError`. */
 export function requirePolicy(catalog: Catalog, request: SqlRequest, use: TableUse): Policy {
   const policy = findPolicy(catalog, request, use.name.slice(0, -1))
-  if (policy === null) throw noSuchTable(request, use)
+  if (policy === null) throw noSuchTable(catalog, request, use)
   return policy
 }
 
@@ -66,7 +68,7 @@ export function requireTable(catalog: Catalog, request: SqlRequest, use: TableUs
     measurementsIn(catalog, policy).map((name) => ({ name })),
     written,
   )
-  if (found === undefined) throw noSuchTable(request, use)
+  if (found === undefined) throw noSuchTable(catalog, request, use)
   return { measurement: found.name, ...policy }
 }
 
@@ -75,14 +77,46 @@ export function measurementsIn(catalog: Catalog, policy: Policy): string[] {
   return names.filter((measurement) => exists(catalog, { measurement, ...policy }))
 }
 
-/** Returns the tags and fields of all times, so that names do not depend on `range`. A field has the type that InfluxQL gives it there. */
-export function columnsOf(catalog: Catalog, table: TableName, range: TimeRange = ALL_TIME): FileColumn[] {
+/**
+ * Returns the tags and fields of all times, so that no condition changes a name or a type. A field has the type that InfluxQL gives
+ * it. Values that cannot be read as that type get further columns, such as `v~string`.
+ */
+export function columnsOf(catalog: Catalog, table: TableName): FileColumn[] {
   const { fieldTypes, tagKeys } = tableColumns(catalog, table, ALL_TIME)
-  const typesInRange = catalog.fieldTypes(table, range)
-  const fields = [...fieldTypes]
-    .map(([name, types]) => ({ name, type: preferred(undefined, typesInRange.get(name) ?? types) ?? 'float' }))
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-  return nameColumns([TIME_NS_COLUMN, ...tagKeys()], fields).slice(1)
+  const sorted = [...fieldTypes].sort(([a], [b]) => compareNames(a, b))
+  const fields = sorted.map(([name, types]) => ({ name, type: preferred(undefined, types) ?? 'float' }))
+  const further = sorted.flatMap(([field, types], i) =>
+    FIELD_TYPE_PRECEDENCE.filter((type) => types.has(type) && !canReadAs(new Set([type]), fields[i].type)).map(
+      (type) => ({ field, name: `${field}~${type}`, type }),
+    ),
+  )
+  const columns = nameColumns([TIME_NS_COLUMN, ...tagKeys().toSorted(compareNames)], [...fields, ...further]).slice(1)
+  const ownCount = columns.length - further.length
+  return columns.map((column, i) => (i < ownCount ? column : { ...column, name: further[i - ownCount].field }))
+}
+
+/** Of names that differ only in case, the one in lower case comes first, and so keeps its name. */
+function compareNames(a: string, b: string): number {
+  const [foldedA, foldedB] = [foldCase(a), foldCase(b)]
+  return (foldedA === foldedB ? a > b : foldedA < foldedB) ? -1 : 1
+}
+
+/** Refuses the exact name of a tag or field where DuckDB, which ignores case, would read another column. Throws `SqlError`. */
+export function checkSpellings(columns: readonly FileColumn[], use: TableUse, facts: StatementFacts): void {
+  // Columns of other measurements.
+  const others = new Set(facts.tables.map((other) => foldCase(aliasOf(other))))
+  others.delete(foldCase(aliasOf(use)))
+  for (const { name, column, kind } of columns) {
+    if (name === column || name === 'time' || name === TIME_NS_COLUMN || name === SERIES_COLUMN) continue
+    if (columns.some((other) => other.name === name && other.column === name)) continue
+    const isWritten = ({ column_names: names = [] }: Expression): boolean =>
+      names.at(-1) === name && !others.has(foldCase(names.at(-2) ?? ''))
+    if (!facts.listedColumns.includes(name) && !facts.columnRefs.some(isWritten)) continue
+    const holder = columns.find((other) => foldCase(other.column) === foldCase(name))
+    const alternative = holder === undefined ? '' : `, or "${holder.column}" for the ${holder.kind} ${holder.name}`
+    const advice = `write "${column}" for the ${kind} ${name}${alternative}`
+    throw new SqlError('invalid', '42702', `column "${name}" is ambiguous, because names ignore case: ${advice}`)
+  }
 }
 
 export function tablesOf(catalog: Catalog, database: string, authorizer: SqlAuthorizer | null): SqlTable[] {
@@ -109,9 +143,13 @@ function findByName<T extends { readonly name: string }>(all: Iterable<T>, wante
   return alike.length === 1 ? alike[0] : alike.find(({ name }) => name === wanted)
 }
 
-function noSuchTable({ text, database, authorizer }: SqlRequest, { name, node }: TableUse): SqlError {
-  const privilege = authorizer === null ? '' : ', or you lack the READ privilege on its database'
+function noSuchTable(catalog: Catalog, { text, database, authorizer }: SqlRequest, { name, node }: TableUse): SqlError {
+  const absence =
+    name.length === 1 && catalog.database(database) === undefined ? `: there is no database "${database}"` : ''
+  const privilege = authorizer === null ? absence : ', or you lack the READ privilege on its database'
   const advice = database === '' && name.length === 1 ? ': no database is selected' : privilege
-  const message = `table "${name.join('.')}" does not exist${advice}`
+  const quoting =
+    name.length > 1 ? `; if the dot is part of the measurement's name, put the whole name in double quotes` : ''
+  const message = `table "${name.join('.')}" does not exist${advice}${quoting}`
   return new SqlError('invalid', '42P01', message, { position: positionOf(text, node) })
 }

@@ -11,10 +11,10 @@ import type { RunningQuery } from '../query/running-queries.js'
 import type { FileColumn } from '../registry/file-entry.js'
 import type { SqlRequest } from '../sql.js'
 import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
-import { columnsOf } from './find-tables.js'
+import { checkSpellings, columnsOf } from './find-tables.js'
 import { foldCase } from './parse-sql.js'
 import { compileBounds, rangeOf, tagConditionOf, timeBoundsOf } from './read-bounds.js'
-import type { StatementFacts } from './read-statement.js'
+import type { StatementFacts, TableUse } from './read-statement.js'
 import { compileTable } from './splice-relations.js'
 
 export interface TableParts {
@@ -25,6 +25,8 @@ export interface TableParts {
 
 export interface TableReading {
   readonly request: SqlRequest
+  /** The statement as `adaptText` has edited it. `facts` are those of this text. */
+  readonly text: string
   readonly facts: StatementFacts
   /** In the order of `facts.tables`. */
   readonly tables: readonly TableName[]
@@ -43,7 +45,7 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
     if (catalog.database(table.database) === undefined) {
       throw new HyperbyteError('database-not-found', `database not found: ${table.database}`)
     }
-    const columns = neededColumns(columnsOf(catalog, table, ranges[i]), facts)
+    const columns = neededColumns(catalog, table, facts.tables[i], facts)
     const condition = tagConditionOf(facts.tables[i], columns, request.parameters)
     const index = catalog.seriesIndex(table.database)
     const series = condition === null ? null : index.seriesByTags(table.measurement, condition, () => false)
@@ -64,11 +66,14 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
 
 /** Returns a SELECT without rows for each table. */
 export function emptyTables(catalog: Catalog, { facts, tables }: TableReading): string[] {
-  return tables.map((table) => compileTable(null, neededColumns(columnsOf(catalog, table), facts), facts))
+  return tables.map((table, i) => compileTable(null, neededColumns(catalog, table, facts.tables[i], facts), facts))
 }
 
 /** With hundreds of fields, planning all of them would take most of the time. */
-function neededColumns(columns: FileColumn[], { words }: StatementFacts): FileColumn[] {
+function neededColumns(catalog: Catalog, table: TableName, use: TableUse, facts: StatementFacts): FileColumn[] {
+  const columns = columnsOf(catalog, table)
+  checkSpellings(columns, use, facts)
+  const { words } = facts
   return words === null ? columns : columns.filter(({ column }) => words.has(foldCase(column)))
 }
 

@@ -22,6 +22,12 @@ export interface Expression extends SyntaxNode {
   readonly column_names?: readonly string[]
   readonly function_name?: string
   readonly is_operator?: boolean
+  readonly order_bys?: { readonly orders?: readonly unknown[] }
+  /** Of a star. `expr` is the argument of COLUMNS. */
+  readonly relation_name?: string
+  readonly exclude_list?: readonly string[]
+  readonly replace_list?: readonly { readonly key: string }[]
+  readonly expr?: Expression
   /** Of a function. In `host.upper()` it is the first argument. */
   readonly schema?: string
   /** Of a parameter. */
@@ -46,6 +52,7 @@ export interface TableRef extends SyntaxNode {
   readonly at_clause?: unknown
   readonly ref_type?: string
   readonly join_type?: string
+  readonly using_columns?: readonly string[]
   readonly left?: TableRef
   readonly right?: TableRef
   readonly function?: Expression

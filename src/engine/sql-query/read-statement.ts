@@ -31,7 +31,12 @@ export interface TableUse {
 
 export interface StatementFacts {
   readonly tables: readonly TableUse[]
+  readonly expressions: readonly Expression[]
   readonly columnRefs: readonly Expression[]
+  /** Columns that USING, EXCLUDE, REPLACE and calls such as `host.upper()` name. */
+  readonly listedColumns: readonly string[]
+  /** Each `*` of a select list, with the measurements in its FROM. */
+  readonly stars: readonly { readonly star: Expression; readonly tables: readonly TableUse[] }[]
   /** Every string of the tree, in lower case. Null when the statement may use columns that it does not name. */
   readonly words: ReadonlySet<string> | null
   readonly parameters: ReadonlySet<number>
@@ -72,14 +77,16 @@ export function readStatement(
 ): StatementFacts {
   const walk = new TreeWalk(text, isRelation)
   walk.visit(root, [], 0)
-  const { tables, columnRefs, words, parameters } = walk
+  const { tables, expressions, listedColumns, stars, words, parameters } = walk
+  const columnRefs = expressions.filter((node) => node.class === 'COLUMN_REF')
   if (tables.length > TABLE_COUNT_MAX) {
     throw new SqlError('invalid', '54000', `the statement reads more than ${TABLE_COUNT_MAX} tables`)
   }
   // A table as a value is a struct of all its columns.
   const lastNames = new Set(columnRefs.map(({ column_names: names = [] }) => foldCase(names.at(-1) ?? '')))
   const needsAll = walk.hasUnnamedColumns || tables.some((table) => lastNames.has(foldCase(aliasOf(table))))
-  return { tables, columnRefs, parameters, words: needsAll ? null : words, hasWord: (word) => words.has(word) }
+  const hasWord = (word: string): boolean => words.has(word)
+  return { tables, expressions, columnRefs, listedColumns, stars, parameters, words: needsAll ? null : words, hasWord }
 }
 
 export function aliasOf({ node }: TableUse): string {
@@ -91,13 +98,16 @@ type Scope = readonly string[]
 
 class TreeWalk {
   readonly tables: TableUse[] = []
-  readonly columnRefs: Expression[] = []
+  readonly expressions: Expression[] = []
+  readonly listedColumns: string[] = []
+  readonly stars: StatementFacts['stars'][number][] = []
   readonly words = new Set<string>()
   readonly parameters = new Set<number>()
   hasUnnamedColumns = false
   readonly #text: string
   readonly #isRelation: (call: Expression) => boolean
   readonly #filters = new Map<TableRef, Pick<TableUse, 'where' | 'isAlone'>>()
+  readonly #uses = new Map<TableRef, TableUse>()
   readonly #tableCalls = new Set<Expression>()
 
   constructor(text: string, isRelation: (call: Expression) => boolean) {
@@ -143,9 +153,14 @@ class TreeWalk {
       const isRecursive = key === 'right' && node.cte_name !== undefined
       this.visit(child, isRecursive ? [...scope, foldCase(node.cte_name ?? '')] : scope, depth)
     }
+    const tables = joinedTables(from).flatMap((joined) => this.#uses.get(joined) ?? [])
+    for (const star of node.select_list ?? []) {
+      if (star.class === 'STAR' && star.expr === undefined) this.stars.push({ star, tables })
+    }
   }
 
   #readTable(node: TableRef, scope: Scope): void {
+    this.listedColumns.push(...(node.using_columns ?? []))
     if (node.type === 'PIVOT' || node.ref_type === 'NATURAL') this.hasUnnamedColumns = true
     if (node.type === 'SHOW_REF' && node.query === undefined) throw this.#unsupported(node, 'this use of SHOW')
     if (node.function !== undefined) this.#tableCalls.add(node.function)
@@ -154,13 +169,17 @@ class TreeWalk {
     const name = nameOf(node)
     if (name.length === 1 && scope.includes(foldCase(name[0]))) return
     if (node.column_name_alias !== undefined) this.hasUnnamedColumns = true
-    this.tables.push({ node, name, where: null, isAlone: false, ...this.#filters.get(node) })
+    const use = { node, name, where: null, isAlone: false, ...this.#filters.get(node) }
+    this.tables.push(use)
+    this.#uses.set(node, use)
   }
 
   #readExpression(node: Expression): void {
     if (!EXPRESSIONS.has(node.class)) throw this.#unsupported(node, node.class)
     if (node.class === 'STAR' || node.class === 'POSITIONAL_REFERENCE') this.hasUnnamedColumns = true
-    if (node.class === 'COLUMN_REF') this.columnRefs.push(node)
+    this.expressions.push(node)
+    this.listedColumns.push(...(node.exclude_list ?? []), ...(node.replace_list ?? []).map(({ key }) => key))
+    if (node.schema !== undefined) this.listedColumns.push(node.schema)
     if (node.class === 'PARAMETER') this.parameters.add(parameterNumberOf(node))
     const place = this.#tableCalls.has(node) ? 'table' : 'value'
     if (node.function_name === undefined && place === 'value') return
@@ -185,6 +204,13 @@ function filteredTables(node: TableRef | undefined): TableRef[] {
   if (node.type !== 'JOIN' || node.ref_type === 'POSITIONAL') return []
   const isRightHidden = node.ref_type === 'ASOF' || node.join_type === 'SEMI' || node.join_type === 'ANTI'
   return [...filteredTables(node.left), ...(isRightHidden ? [] : filteredTables(node.right))]
+}
+
+/** Returns the relations of a FROM whose columns the select list sees. */
+function joinedTables(node: TableRef | undefined): TableRef[] {
+  if (node?.type !== 'JOIN') return node === undefined ? [] : [node]
+  const isRightHidden = node.join_type === 'SEMI' || node.join_type === 'ANTI'
+  return [...joinedTables(node.left), ...(isRightHidden ? [] : joinedTables(node.right))]
 }
 
 function parameterNumberOf({ identifier = '' }: Expression): number {

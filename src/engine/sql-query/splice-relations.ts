@@ -87,7 +87,9 @@ function isQualifiedBy(names: readonly string[], table: TableName): boolean {
   if (names.length < 3) return false
   const [database, policy, measurement] = [table.database, table.retentionPolicy, table.measurement].map(foldCase)
   const written = names.slice(0, -1).map(foldCase).join('\0')
-  return [[policy], [database], [database, policy]].some((prefix) => [...prefix, measurement].join('\0') === written)
+  return [[policy], [database], [database, policy], ['public'], [database, 'public']].some(
+    (prefix) => [...prefix, measurement].join('\0') === written,
+  )
 }
 
 /**

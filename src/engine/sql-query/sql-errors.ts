@@ -36,6 +36,36 @@ const STATES: readonly (readonly [RegExp, string])[] = [
   [/^Permission Error/, '42501'],
 ]
 
+/** What to write instead, for DuckDB's messages about habits from PostgreSQL. */
+const HINTS: readonly (readonly [RegExp, string])[] = [
+  [/'\+\(VARCHAR, DECIMAL\(20,0\)\)'/, 'to read this string as a number, write ::float8, not ::numeric'],
+  [
+    /Function with name to_char does not exist/,
+    "write strftime(time, '%Y-%m-%d %H:%M:%S'), or format('{:.2f}', v) for a number",
+  ],
+  [/Function with name to_date does not exist/, "write strptime(s, '%Y-%m-%d')::date"],
+  [
+    /'(generate_series|range)\([^)]*VARCHAR.*?'/,
+    "cast each argument, as in generate_series('2026-01-01'::timestamptz, '2026-01-02'::timestamptz, '12 hours'::interval)",
+  ],
+  [/cast \(TIMESTAMP WITH TIME ZONE -> TIME\)/, 'write time::timestamp::time'],
+  [
+    /invalid timestamp field format|Unknown TimeZone '[+-]/,
+    "write a time as '2026-01-01 09:00:00+09', with seconds and no space before the offset",
+  ],
+]
+
+const INFLUXQL_SHOW =
+  /^\s*show\s+(queries|measurements|series|users|shards|stats|diagnostics|subscriptions|(?:tag|field)\s+(?:keys|values)|retention\s+policies|continuous\s+queries)\s*(?:;|$|\s(?:on|from|with|where|limit)\b)/i
+
+/** Throws `SqlError` for the SHOW statements of InfluxQL. */
+export function refuseInfluxql(text: string): void {
+  const what = INFLUXQL_SHOW.exec(text)?.[1].toUpperCase()
+  if (what === undefined) return
+  const advice = 'send it to /query, or run "hyperbyte query" without --sql. SQL has SHOW TABLES and DESCRIBE'
+  throw new SqlError('unsupported', '0A000', `SHOW ${what} is InfluxQL: ${advice}`)
+}
+
 const ENDED_EARLY =
   'the statement failed after its first rows: a value could not be converted, a number overflowed, or memory ran out; add ORDER BY to see the cause'
 
@@ -56,6 +86,15 @@ export function toSqlError(cause: unknown, positionOfColumn: (name: string) => n
     .replace(/^[\w ]+ Error: /, '')
     .replace(/\n+LINE \d+:[\s\S]*$/, '')
     .trim()
+  const hint = HINTS.find(([pattern]) => pattern.test(message))?.[1]
+  if (hint !== undefined) {
+    return new SqlError(
+      'invalid',
+      state,
+      `${message.replace(/(?:!|\. You might|, expected format|\n)[\s\S]*/, '')}: ${hint}`,
+      { cause },
+    )
+  }
   if (state !== '42703') return new SqlError('invalid', state, message, { cause })
   // DuckDB's candidates are only the columns that the statement names.
   const column = /(?:olumn|named) "(.*?)"(?: |$)/m.exec(message)?.[1]

@@ -216,6 +216,7 @@ function stepActionKey(state: TopState, name: string): Step {
   if (state.settings.isReadOnly) return notice(state, '--readonly: actions are disabled')
   const prepared = action.prepare(state, selectedRow(state))
   if (prepared === null) return notice(state, `${action.title}: nothing to do here`)
+  if (typeof prepared === 'string') return notice(state, `${action.title}: ${prepared}`)
   if ('kind' in prepared) return enter(state, prepared)
   return only({ ...state, input: { kind: 'confirm', confirmation: prepared } })
 }

@@ -182,12 +182,13 @@ function prepareKill(state: TopState, row: Row | null): Confirmation | null {
   return { title: `kill query ${id}?`, lines: [text], action: { kind: 'kill-query', id } }
 }
 
-function prepareExplain(state: TopState, row: Row | null): Crumb | null {
+function prepareExplain(state: TopState, row: Row | null): Crumb | string | null {
   const crumb = state.crumbs.at(-1)
   const query = crumb?.kind === 'query' ? crumb : null
   const isRow = crumb === undefined && state.queryTable === 'running' && row !== null
   if (query === null && !isRow) return null
   const text = query?.text ?? String(row!.cells['text'].value)
+  if (text.startsWith('/* SQL */')) return 'only InfluxQL has a plan to show, and this statement is SQL'
   return /^\s*select/i.test(text) ? { kind: 'explain', id: query?.id ?? row!.id, title: 'plan', text } : null
 }
 

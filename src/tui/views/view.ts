@@ -17,8 +17,8 @@ export interface Panel {
 export interface ViewAction {
   readonly key: string
   readonly title: string
-  /** Null when the action is not possible now. */
-  prepare(state: TopState, row: Row | null): Confirmation | Crumb | null
+  /** Null when the action is not possible now. A string says why. */
+  prepare(state: TopState, row: Row | null): Confirmation | Crumb | string | null
 }
 
 export interface View {

@@ -104,8 +104,10 @@ test('a database that the user may not read is like one that does not exist, als
 test('an open session loses what its user loses', async () => {
   await addReader('bob', 'one')
   const client = await postgres.connect({ user: 'bob', password: 'one' })
+  await client.query('DECLARE c CURSOR WITH HOLD FOR FROM cpu; FETCH c')
   await data.ask('REVOKE READ ON db FROM bob')
-  expect(await stateOf(client.query('FROM cpu'))).toBe('42P01')
+  expect(await stateOf(client.query('FETCH c'))).toBe('42P01')
+  await expect(client.query('FROM cpu')).rejects.toThrow('or you lack the READ privilege')
   expect(await textRows(client, 'FROM information_schema.columns')).toEqual([])
   await data.ask("SET PASSWORD FOR bob = 'two'")
   expect(await stateOf(client.query('SELECT 1'))).toBe('42501')

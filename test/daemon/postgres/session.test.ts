@@ -159,6 +159,20 @@ test('search_path chooses the policy, and a rollback or RESET takes a setting ba
   expect(await stateOf(client.query('SET ROLE other'))).toBe('0A000')
 })
 
+test('SET knows consistency and the settings of drivers, and refuses other names', async () => {
+  const client = await postgres.connect()
+  await client.query("SET consistency = 'quorum'; SET lock_timeout = 0; SET my.own = 1; FROM cpu")
+  expect(await stateOf(client.query("SET consistency = 'most'"))).toBe('22023')
+  expect(await stateOf(client.query('SET statment_timeout = 1'))).toBe('42704')
+  await expect(client.query('SHOW QUERIES')).rejects.toThrow('is InfluxQL')
+})
+
+test('the comment of a column tells a tag from a field', async () => {
+  const text = `SELECT attname, col_description(a.attrelid, a.attnum) FROM pg_attribute a
+    WHERE attrelid = 'cpu'::regclass AND attname IN ('host', 'usage') ORDER BY 1`
+  expect((await textRows(await postgres.connect(), text)).join(' ')).toBe('host,tag usage,field')
+})
+
 test('the time zone stays UTC, with a warning', async () => {
   const client = await RawClient.logIn(postgres.port)
   expect(await client.query("SET TIME ZONE 'utc'; SET TimeZone = 'Asia/Tokyo'")).toBe('C(SET) N(01000) C(SET) Z(I)')

@@ -80,7 +80,7 @@ test('a condition does not narrow the right side of an ASOF join', async () => {
 })
 
 test('time is rounded down to microseconds, and names that collide get a number', async () => {
-  expect(await ask('SELECT time, _time_ns, v, "v~3", "V~2", "_time_ns~2", u FROM odd ORDER BY time')).toEqual([
+  expect(await ask('SELECT time, _time_ns, v, "v~2", "V~3", "_time_ns~2", u FROM odd ORDER BY time')).toEqual([
     ['-1', '-1', 'tag', 1, '2', 1, '18446744073709551615'],
     ['1', '1999', null, 2, null, null, null],
   ])
@@ -95,7 +95,7 @@ test('every type of DuckDB has a type of PostgreSQL, in a run and in a descripti
     ['-2::SMALLINT', 'int2', -2],
     ['3', 'int4', 3],
     ['4::UINTEGER', 'int8', '4'],
-    ['0.5::FLOAT', 'float4', 0.5],
+    ['0.5::REAL', 'float4', 0.5],
     ['-1.50', 'numeric', '-1.50'],
     ['sum(7)', 'numeric', '7'],
     ["DATE '1970-01-03'", 'date', 2],

@@ -107,7 +107,11 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
         'oid:int conname connamespace:int contype conrelid:int contypid:int conindid:int confrelid:int conkey:int[] confkey:int[]',
     },
     pg_depend: { columns: 'classid:int objid:int objsubid:int refclassid:int refobjid:int refobjsubid:int deptype' },
-    pg_description: DESCRIPTIONS,
+    pg_description: {
+      ...DESCRIPTIONS,
+      rows: (facts) =>
+        columnsOf(facts).map(({ table, number, kind }) => [table.oid, oidOf('pg_catalog', 'pg_class'), number, kind]),
+    },
     pg_enum: { columns: 'oid:int enumtypid:int enumsortorder:real enumlabel' },
     pg_extension: { columns: 'oid:int extname extnamespace:int extversion' },
     pg_index: {

@@ -79,6 +79,12 @@ export const FUNCTIONS: ReadonlyMap<string, Expansion> = new Map(
     pg_get_userbyid: user,
     pg_table_is_visible: ([oid], { facts, table }) =>
       `${oid.sql} IN (SELECT oid FROM ${table('pg_class')} WHERE relnamespace = ${oidOf(facts.schema)})`,
+    // A computed name that is cast to regclass has no number here.
+    col_description: ([oid, number], { table }) =>
+      oid.sql.includes('SELECT _name')
+        ? 'NULL::text'
+        : `SELECT _text FROM (SELECT objoid, objsubid, description FROM ${table('pg_description')}) AS _comments(_oid, _number, _text)
+      WHERE _oid = ${oid.sql} AND _number = ${number?.sql}`,
     format_type: formatType,
     to_regclass: ([name], { facts }) => `${findTable(requireConstant(name), facts) ?? 'NULL'}::int`,
     quote_ident: ([name]) => quoteIdent(name.sql),
@@ -100,7 +106,7 @@ export const FUNCTIONS: ReadonlyMap<string, Expansion> = new Map(
       hasPrivilege,
     ),
     ...each(
-      `obj_description col_description shobj_description pg_get_expr pg_get_indexdef pg_get_constraintdef pg_get_viewdef pg_get_partkeydef
+      `obj_description shobj_description pg_get_expr pg_get_indexdef pg_get_constraintdef pg_get_viewdef pg_get_partkeydef
       pg_get_serial_sequence pg_tablespace_location pg_advisory_unlock_all`,
       () => 'NULL::text',
     ),

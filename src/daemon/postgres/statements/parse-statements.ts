@@ -3,6 +3,7 @@
  * statement is a `select` for the engine, which refuses what is not one.
  */
 
+import { refuseInfluxql } from '../../../engine/index.js'
 import { statementError } from '../sql-state.js'
 import { type CopyOptions, parseCopy } from './parse-copy.js'
 import { keywordOf, scanTokens, splitAt, type Token, textOf } from './scan-tokens.js'
@@ -141,12 +142,13 @@ export function quoteUnlessPlain(name: string): string {
 
 /** SHOW is a short form of a SELECT from the settings. */
 function parseShow(reader: TokenReader): Statement | null {
-  if (reader.accept('tables', 'databases', 'measurements', 'all tables')) return null
+  if (reader.accept('tables', 'databases', 'all tables')) return null
   const select = (text: string): Statement => ({ kind: 'select', select: { text, before: null } })
   if (reader.accept('all'))
     return select('SELECT name, setting, short_desc AS description FROM pg_catalog.pg_settings ORDER BY lower(name)')
   const name = settingName(reader)
   if (reader.peek() !== undefined) return null
+  refuseInfluxql(`SHOW ${name}`)
   return select(`SELECT current_setting('${name.replaceAll("'", "''")}') AS "${name.replaceAll('"', '""')}"`)
 }
 
