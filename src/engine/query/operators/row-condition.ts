@@ -1,7 +1,7 @@
 /**
  * Evaluates a condition for each row with InfluxDB's rules for types. Integers and floats are compared as floats.
  * Integer division truncates, and division by zero gives zero. Between values of different kinds, both `=` and `!=` are
- * false. A comparison with a missing value is false.
+ * false. So is a comparison with a missing value, and one of strings by their order.
  *
  * A missing value beside a boolean counts as false when it is a duration or the result of an impossible operation. In
  * rows of a subquery, this includes missing columns. Source: answers of influxd 1.6.7.
@@ -175,9 +175,8 @@ function applyOperator(op: BinaryOperator, lhs: Value, rhs: Value): Value {
   if (typeof lhs === 'boolean' && typeof rhs === 'boolean') return applyToBooleans(op, lhs, rhs)
   if (typeof lhs === 'bigint' && typeof rhs === 'bigint') return applyToIntegers(op, lhs, rhs)
   if (isNumber(lhs) && isNumber(rhs)) return applyToFloats(op, Number(lhs), Number(rhs))
-  if (typeof lhs === 'string' && typeof rhs === 'string') {
-    if (op === '=') return lhs === rhs
-    return op === '!=' ? lhs !== rhs : null
+  if (typeof lhs === 'string' && typeof rhs === 'string' && (op === '=' || op === '!=')) {
+    return (lhs === rhs) === (op === '=')
   }
   return isComparison(op) ? false : null
 }
