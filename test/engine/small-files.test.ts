@@ -1,8 +1,10 @@
-import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
+import { filesBelow } from '../../src/engine/domain/disk/files-below.js'
 import { Duckdb } from '../../src/engine/duckdb/duckdb.js'
 import { Registry } from '../../src/engine/registry/registry.js'
+import { Storage } from '../../src/engine/storage/storage.js'
 import { FEW_VALUES_MAX } from '../../src/engine/storage/write/write-few-rows.js'
 import { openAt, openTestEngine, type TestEngine } from './open-test-engine.js'
 
@@ -41,6 +43,9 @@ test('small files are flushed, merged and read without DuckDB, strings too', asy
 
 test('last() and LIMIT open only the files that they need', async () => {
   const [oldest] = await writeWeeks(3)
+  // The newest row lacks the fields.
+  await db.write(`m,host=a other=1 ${2n * WEEK_NS + 5n}`)
+  await db.engine.compact()
   writeFileSync(oldest, readFileSync(oldest).reverse())
   db = await db.reopen({ hasHousekeeping: false })
   expect(await db.ask('SELECT last(s) FROM m')).toEqual([`m | time=${2n * WEEK_NS} last=w2`])
@@ -100,4 +105,30 @@ test('a file of several row groups has the newest value of each point, whatever 
   expect(await db.ask('SELECT * FROM m WHERE time = 14999')).toEqual(['m | time=14999 b=true host=h2 s=old v=-1'])
   const sum = times.filter((time) => time % 3 !== 1 || time < 100).reduce((a, b) => a + b) - 15_000
   expect(await db.ask('SELECT sum(v) FROM m')).toEqual([`m | time=0 sum=${sum}`])
+})
+
+test('a crash during the check of the folder does not make unlisted files pass for leftovers of a flush', async () => {
+  await writeWeeks(520)
+  await db.engine.close()
+  const copyStores = (from: string, to: string): void => {
+    for (const store of ['meta', 'wal']) {
+      rmSync(path.join(to, store), { recursive: true, force: true })
+      cpSync(path.join(from, store), path.join(to, store), { recursive: true })
+    }
+  }
+  const older = path.join(db.dataDir, 'older')
+  copyStores(db.dataDir, older)
+  db = await openAt(db.dataDir, {})
+  await db.write('precious v=1 1')
+  await db.engine.close()
+  copyStores(older, db.dataDir)
+  // The check never begins.
+  vi.spyOn(Storage.prototype, 'writeAfter').mockImplementationOnce(() => {})
+  db = await openAt(db.dataDir, {})
+  await db.write('other v=1 1')
+  db = await db.crash()
+  await db.engine.flush()
+  expect(db.engine.damages.list().map(({ kind }) => kind)).toEqual(['unknown-files'])
+  expect([...filesBelow(path.join(db.dataDir, 'damaged'))].filter((name) => name.includes('precious'))).toHaveLength(1)
+  expect(await db.ask('SELECT v FROM other')).toEqual(['other | time=1 v=1'])
 })

@@ -4,6 +4,8 @@
  * next numbers after the registered ones, and would replace such files.
  *
  * With years of history the check takes seconds. So it goes on in the background while the server answers, if nothing has to be replayed.
+ * Writes then use sequences again that an unregistered file may name as its origin. After a crash, such a file would pass for the leftover
+ * of a flush. So the registry notes until the end of the check that no flush has happened.
  */
 
 import { rm } from 'node:fs/promises'
@@ -12,7 +14,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { unknownFiles } from '../damage/unknown-files.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { RemovedFile } from '../registry/registry.js'
+import type { MetaChange, RemovedFile } from '../registry/registry.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import { setAside } from '../storage/files/set-aside.js'
 import { missingFile } from '../storage/files/stored-files.js'
@@ -29,17 +31,24 @@ export async function checkDataFolder(state: EngineState, files: readonly FileEn
   const removed: RemovedFile[] = []
   for await (const file of stores.registry.removedFiles()) removed.push(file)
   const flushedSequence = await stores.registry.flushedSequence()
-  const hasRecords = stores.wal.acknowledgedSequence > flushedSequence
-  const known = { files, removed, flushedSequence }
-  if (hasRecords || files.length <= FEW_FILES || options.hasHousekeeping === false) {
-    return await check(state, { ...known, records: () => stores.wal.stored(flushedSequence) })
-  }
+  const mayHaveFlushed = stores.wal.acknowledgedSequence > flushedSequence && !(await stores.registry.isUnchecked())
+  const records = mayHaveFlushed ? () => stores.wal.stored(flushedSequence) : async function* () {}
+  const known = { files, removed, flushedSequence, records }
+  const isLong = !mayHaveFlushed && files.length > FEW_FILES && options.hasHousekeeping !== false
+  if (!isLong || !(await noteUnchecked(state))) return await check(state, known)
   storage.writeAfter((isAwaited) => {
-    // A leftover of a merge is known by its sources, so they must not expire meanwhile. New records are in no file.
+    // A leftover of a merge is known by its sources, so they must not expire meanwhile.
     const hold = storage.holdFiles()
     const pause = (): Promise<void> => (isAwaited() ? nextTurn() : sleep(REST_MS))
-    return check(state, { ...known, records: async function* () {} }, pause).finally(hold.release)
+    return check(state, known, pause).finally(hold.release)
   })
+}
+
+/** Returns false on a full disk, which keeps its last room for changes that free some. */
+async function noteUnchecked({ stores: { registry, reserve } }: EngineState): Promise<boolean> {
+  if (!(await reserve.restore())) return false
+  await registry.apply([{ kind: 'set-unchecked', isUnchecked: true }])
+  return true
 }
 
 async function check(state: EngineState, known: KnownContent, pause?: () => Promise<void>): Promise<void> {
@@ -53,8 +62,9 @@ async function check(state: EngineState, known: KnownContent, pause?: () => Prom
   if (leftovers.length > 0)
     options.log.info('removed files of unfinished flushes, merges and drops', { files: leftovers.length })
   if (unknown.length > 0) await setUnknownAside(state, unknown)
-  if (known.removed.length > 0)
-    await stores.registry.apply(known.removed.map(({ id }) => ({ kind: 'forget-removed', id })))
+  const changes = known.removed.map(({ id }): MetaChange => ({ kind: 'forget-removed', id }))
+  if (await stores.registry.isUnchecked()) changes.push({ kind: 'set-unchecked', isUnchecked: false })
+  if (changes.length > 0) await stores.registry.apply(changes)
 }
 
 async function setUnknownAside({ damages, options }: EngineState, names: readonly string[]): Promise<void> {

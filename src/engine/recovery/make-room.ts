@@ -54,12 +54,14 @@ async function removeLeftovers(dataDir: string): Promise<void> {
   // A damaged registry may have lost the entries of good files.
   if (faults.length > 0) return
   const flushed = entries.find(({ key }) => bytesText(key) === 'flushed')
+  // See check-data-folder.ts.
+  const mayHaveFlushed = entries.every(({ key }) => bytesText(key) !== 'unchecked')
   const data = dataFolderOf(dataDir)
   const { leftovers } = await findUnregistered(data, {
     files: entries.flatMap((entry) => fileEntryOf(entry) ?? []),
     removed: entries.flatMap((entry) => removedFileOf(entry) ?? []),
     flushedSequence: flushed === undefined ? 0n : BigInt(bytesText(flushed.value)),
-    records: () => recordsIn(path.join(dataDir, 'wal')),
+    records: mayHaveFlushed ? () => recordsIn(path.join(dataDir, 'wal')) : async function* () {},
   })
   for (const name of leftovers) await rm(path.join(data, name), { force: true })
   await removeEmptyFolders(data)
@@ -98,5 +100,5 @@ async function* recordsIn(directory: string): AsyncGenerator<Uint8Array> {
 }
 
 function isNeeded(key: Uint8Array): boolean {
-  return /^(file\0|removed\0|flushed$)/.test(bytesText(key))
+  return /^(file\0|removed\0|flushed$|unchecked$)/.test(bytesText(key))
 }

@@ -20,6 +20,7 @@
  *   | 'clock'                          | JSON, ClockNote: the clocks at the last look of retention |
  *   | 'damage' 00 id                   | JSON, rows that are lost or unreadable |     id as eight hex digits
  *   | 'scrub-round'                    | JSON, progress of the scrub |
+ *   | 'unchecked'                      | empty; present while a start checks the data folder in the background |
  *   | 'positions'                      | JSON, marks of received-positions.ts: how far the logs of other nodes are in files |
  *   | 'applied'                        | decimal, index of the last change that the cluster agreed on and `meta` has |
  *   | 'late-writes'                    | JSON, LateWritesDone |
@@ -93,6 +94,7 @@ export type MetaChange =
   | { readonly kind: 'put-damage'; readonly id: number; readonly damage: unknown; readonly lastId: number }
   | { readonly kind: 'remove-damage'; readonly id: number }
   | { readonly kind: 'set-scrub-round'; readonly round: unknown }
+  | { readonly kind: 'set-unchecked'; readonly isUnchecked: boolean }
 
 /** One key and its value, as bytes. */
 export interface RegistryEntry {
@@ -352,6 +354,11 @@ export class Registry {
     return { damages, lastId: Number((await this.#text('last-damage')) ?? '0') }
   }
 
+  /** Whether the last start has not finished its check of the data folder. It has written no file then. */
+  async isUnchecked(): Promise<boolean> {
+    return (await this.#text('unchecked')) !== null
+  }
+
   /** null = there was no round yet. */
   async scrubRound(): Promise<unknown> {
     const text = await this.#text('scrub-round')
@@ -535,6 +542,7 @@ function* operationsOf(changes: readonly MetaChange[]): Generator<Operation> {
 }
 
 const NOTHING = new Uint8Array(0)
+const UNCHECKED_KEY = keyBytes('unchecked')
 
 function operationOf(
   change: Exclude<MetaChange, { readonly kind: 'put-series' | 'remove-series' }>,
@@ -600,6 +608,10 @@ function operationOf(
       ]
     case 'remove-damage':
       return { type: 'del', key: damageKey(change.id) }
+    case 'set-unchecked':
+      return change.isUnchecked
+        ? { type: 'put', key: UNCHECKED_KEY, value: NOTHING }
+        : { type: 'del', key: UNCHECKED_KEY }
     case 'set-scrub-round':
       return { type: 'put', key: keyBytes('scrub-round'), value: textBytes(printJson(change.round)) }
   }

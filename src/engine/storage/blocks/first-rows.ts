@@ -55,6 +55,11 @@ export function dropUncertain(
   return from === 0 && to === times.length ? merged : sliceSegment(merged, from, Math.max(from, to))
 }
 
+/** Whether a read was cut before this time, in the order of the answer. Then it has to go on before rows from that time can be certain. */
+export function endsBefore({ segment: { times } }: SeriesRead, timeNs: bigint, isDescending: boolean): boolean {
+  return isDescending ? times[0] > timeNs : times[times.length - 1] < timeNs
+}
+
 function sliceSegment({ times, columns }: SeriesSegment, from: number, to: number): SeriesSegment {
   return {
     times: times.slice(from, to),

@@ -15,7 +15,14 @@ import type { BlockPlace } from './block-loader.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import { type Block, blocksOf, type FileReader } from './file-reader.js'
 import { findFields } from './find-fields.js'
-import { countPresent, dropUncertain, type NearSource, type SeriesRead, sortByNearEnd } from './first-rows.js'
+import {
+  countPresent,
+  dropUncertain,
+  endsBefore,
+  type NearSource,
+  type SeriesRead,
+  sortByNearEnd,
+} from './first-rows.js'
 import type { SeriesPlace, SeriesPlaces } from './locate-series.js'
 import { orderSlices } from './order-slices.js'
 import { copyMemtableRows, readMemtableSeries } from './read-memtable-series.js'
@@ -234,9 +241,10 @@ export class SeriesReader {
           const isOneRow = segments.length === 1 && read.segment.times.length === 1
           merged = isOneRow ? read.segment : await finishWith(mergeSegments(segments), this.#context.pause)
         }
-        if (merged === null) continue
-        const known = dropUncertain(merged, cutReads, nearestFirst[i + 1]?.nearNs ?? null, isDescending)
-        if (countPresent(known, outputFieldCount, rowLimitPerGroup) >= rowLimitPerGroup) return known
+        const unreadNs = nearestFirst[i + 1]?.nearNs ?? null
+        const known = merged && dropUncertain(merged, cutReads, unreadNs, isDescending)
+        if (known !== null && countPresent(known, outputFieldCount, rowLimitPerGroup) >= rowLimitPerGroup) return known
+        if (unreadNs !== null && cutReads.some((cut) => endsBefore(cut, unreadNs, isDescending))) break
       }
       if (cutReads.length === 0) return merged
     }
