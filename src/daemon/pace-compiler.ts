@@ -1,6 +1,6 @@
 /**
- * Tells V8 to optimise code sooner. A request passes some hundred short functions, each of them once. Left alone, Node 20 optimises them
- * after some thousand requests, and until then a short request takes twice as long. With these flags it needs some hundred.
+ * Tunes V8 for the first queries after a start. A query passes some hundred short functions, each of them once, so Node 20 would interpret
+ * them for hundreds of queries. Optimising them sooner does not help: on two cores, the optimiser then takes more from a query than it gives.
  */
 
 import { setFlagsFromString } from 'node:v8'
@@ -9,10 +9,10 @@ import { setFlagsFromString } from 'node:v8'
 export function paceCompiler(): void {
   // Other versions of V8 have other flags.
   if (!process.versions.v8.startsWith('11.3.')) return
-  // Bytes of code that a function runs between two looks at it; 67,584 by default.
-  setFlagsFromString('--interrupt-budget=5000')
-  // With the default of 920, compiling takes longer. With 200, large writes are a tenth slower.
+  // The baseline compiler takes a function at its first call.
+  setFlagsFromString('--always-sparkplug')
+  // With the default of 920, optimising takes longer. With 200, large writes are a tenth slower.
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=400')
-  // V8 would throw away the code of queries during a long load, and the next question would have to compile it again.
+  // V8 would throw away the code of queries during a long load, and the next query would have to compile it again.
   setFlagsFromString('--no-flush-bytecode')
 }
