@@ -8,7 +8,8 @@ import type { ClientRecords } from './clients/client-records.js'
 import type { FaultBoard } from './faults/fault-board.js'
 import { BodyBudget } from './limits/body-budget.js'
 import { WriteThrottle } from './limits/write-throttle.js'
-import { type PostgresCounts, zeroPostgresCounts } from './metrics/postgres-counters.js'
+import { POSTGRES_COUNTERS, type PostgresCounts } from './metrics/postgres-counters.js'
+import { zeroCounts } from './metrics/zero-counts.js'
 
 export interface ServiceSettings {
   readonly isAuthEnabled: boolean
@@ -49,7 +50,7 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
       verify: verifyPassword,
       onPassword: addMissingVerifiers(parts.engine, parts.log),
     }),
-    postgresCounts: zeroPostgresCounts(),
+    postgresCounts: zeroCounts(POSTGRES_COUNTERS),
     bodyBudget: new BodyBudget(settings.bodiesInFlightBytesMax),
     writeThrottle: new WriteThrottle({
       concurrentCountMax: settings.concurrentWriteCountMax,

@@ -38,7 +38,3 @@ export const POSTGRES_COUNTERS = {
 } as const satisfies Record<string, CounterRow>
 
 export type PostgresCounts = Record<keyof typeof POSTGRES_COUNTERS, number>
-
-export function zeroPostgresCounts(): PostgresCounts {
-  return Object.fromEntries(Object.keys(POSTGRES_COUNTERS).map((key) => [key, 0])) as PostgresCounts
-}

@@ -128,7 +128,3 @@ export const REQUEST_COUNTERS = {
 } as const satisfies Record<string, CounterRow>
 
 export type RequestCounts = Record<keyof typeof REQUEST_COUNTERS, number>
-
-export function zeroCounts(): RequestCounts {
-  return Object.fromEntries(Object.keys(REQUEST_COUNTERS).map((key) => [key, 0])) as RequestCounts
-}

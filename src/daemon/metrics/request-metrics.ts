@@ -1,7 +1,8 @@
 /** Counters and durations of the HTTP server. Counters are plain numbers, because every write changes several. */
 
 import { Histogram } from 'prom-client'
-import { type RequestCounts, zeroCounts } from './request-counters.js'
+import { REQUEST_COUNTERS, type RequestCounts } from './request-counters.js'
+import { zeroCounts } from './zero-counts.js'
 
 /** From a small write to a query that runs for a minute. */
 const LATENCY_BOUNDS_SECONDS = [
@@ -17,7 +18,7 @@ export const LATENCIES = {
 }
 
 export class RequestMetrics {
-  readonly counts: RequestCounts = zeroCounts()
+  readonly counts: RequestCounts = zeroCounts(REQUEST_COUNTERS)
   requestDurationMs = 0
   writeDurationMs = 0
   queryDurationMs = 0
