@@ -253,6 +253,24 @@ export const OPTIONS = {
     flag: 'data-dir',
     text: 'Directory of all data. The server creates it if it does not exist. Only one process at a time can use it.',
   }),
+  'data.wal-path': option<string>({
+    parser: text,
+    default: '',
+    scope: 'start',
+    text: 'Directory of the WAL, for a disk of its own. When this changes, the server moves the WAL at its next start. Empty: the data directory.',
+  }),
+  'data.compression': option<'zstd' | 'snappy'>({
+    parser: choice(['zstd', 'snappy']),
+    default: 'zstd',
+    scope: 'start',
+    text: 'Codec of new Parquet files; snappy makes larger files. Existing files stay readable, and keep their codec until a merge rewrites them.',
+  }),
+  'data.compression-level': option<number>({
+    parser: integer({ min: 1, max: 19 }),
+    default: 9,
+    scope: 'start',
+    text: 'Level of zstd. Higher levels make smaller files and take more CPU time. Small files use at most level 3, and a flush that is behind uses level 1.',
+  }),
   'data.durability': option<'every_write' | 'periodic' | 'os_default' | 'none'>({
     parser: choice(['every_write', 'periodic', 'os_default', 'none']),
     default: 'every_write',

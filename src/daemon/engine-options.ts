@@ -37,6 +37,7 @@ export function toEngineOptions(
     randomBytes,
     isScramWanted: values['postgres.bind-address'] !== null,
     durability: values['data.durability'],
+    compression: { codec: values['data.compression'], level: values['data.compression-level'] },
     bootId: readBootId(),
     flushBytesMax: values['data.cache-snapshot-memory-size'],
     scrubIntervalMs: values['data.scrub-interval'],

@@ -116,7 +116,8 @@ async function serve(
   process.umask(0o777 & ~(await makePrivateDirectory(dataDir)).directory)
   const faults = openFaults(values, options, log)
   const cluster = await makeClusterNode(values, version, log)
-  const engineOptions = toEngineOptions(values, log, activity.record, faults)
+  // Only a server moves the WAL. Commands use it where it is.
+  const engineOptions = { ...toEngineOptions(values, log, activity.record, faults), walPath: values['data.wal-path'] }
   await cluster?.prepare(engineOptions)
   const shared = {
     keptLogBytesMax: values['cluster.log-size'],
@@ -248,7 +249,7 @@ function chooseFormat(format: ConfigValues['logging.format'], isTerminal: boolea
 }
 
 function withOwnDirectory(values: ConfigValues): ConfigValues {
-  return { ...values, 'data.dir': mkdtempSync(join(tmpdir(), 'hyperbyte-dev-')) }
+  return { ...values, 'data.dir': mkdtempSync(join(tmpdir(), 'hyperbyte-dev-')), 'data.wal-path': '' }
 }
 
 /** An absolute path, so that messages name a place that can be found from any working directory. */

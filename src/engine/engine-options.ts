@@ -1,12 +1,17 @@
 /** What an engine gets from its host. It never reads an environment variable or a clock itself. */
 
 import type { EngineEvent } from './observe/engine-event.js'
+import type { Compression } from './parquet/compression.js'
 import type { Agreement } from './replica/agreement.js'
 import type { ReadLimits } from './storage/plan/read-limits.js'
 import type { Durability } from './wal/wal.js'
 
 export interface EngineOptions {
   readonly dataDir: string
+  /** The directory for the WAL, which is moved there; '' = the data directory. Absent: the WAL stays where it is. */
+  readonly walPath?: string
+  /** Of new files. Absent: `DEFAULT_COMPRESSION`. */
+  readonly compression?: Compression
   readonly nowNs: () => bigint
   /** Monotonic milliseconds. */
   readonly monotonicMs: () => number

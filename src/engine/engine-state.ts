@@ -27,6 +27,7 @@ import { MemorySeriesTable } from './metadata/series/memory-series-table.js'
 import { SeriesHolds } from './metadata/series/series-holds.js'
 import { type ShardGroup, ShardGroups } from './metadata/shard-groups.js'
 import { typesInBatch } from './metadata/types-in-batch.js'
+import { DEFAULT_COMPRESSION } from './parquet/compression.js'
 import type { FileEntry } from './registry/file-entry.js'
 import type { MetaChange, Registry } from './registry/registry.js'
 import type { TombstoneEntry } from './registry/tombstone-entry.js'
@@ -241,6 +242,7 @@ export class EngineState {
         queryMemory: this.queryMemory,
         readLimits: { ...READ_LIMITS, ...readLimits },
         fewValuesMax,
+        compression: this.options.compression ?? DEFAULT_COMPRESSION,
         monotonicMs,
         log,
         fileFaults: this.fileDamages,

@@ -4,6 +4,7 @@
  *   {dataDir}/wal    WAL                      {dataDir}/meta   registry
  *   {dataDir}/data   Parquet files            {dataDir}/tmp*   DuckDB's temporary files
  *
+ * The WAL may be on another disk instead (recovery/wal-place.ts).
  * Opening takes the lock, loads the registry and replays the WAL. Closing flushes the memtables, then closes the stores in
  * the opposite order.
  */
@@ -55,8 +56,10 @@ import { checkDataFolder } from './recovery/check-data-folder.js'
 import { DiskRecovery } from './recovery/disk-recovery.js'
 import { withRoom } from './recovery/make-room.js'
 import { missingRegistry, missingWal, olderWal } from './recovery/missing-stores.js'
+import { followWal, movedMeanwhile, moveWal } from './recovery/move-wal.js'
 import { checkWritable, giveToOwner } from './recovery/owners.js'
 import { repairLogs } from './recovery/repair-stores.js'
+import { walDirectoryOf } from './recovery/wal-place.js'
 import { Registry } from './registry/registry.js'
 import { replayLog } from './replay-wal.js'
 import { raftDirectoryOf } from './replica/agreement.js'
@@ -100,6 +103,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   await makeDirectory(dataFolderOf(dataDir))
   const opened: Closable[] = []
   try {
+    await followWal(options)
     // A member's other nodes have what is damaged here.
     if (options.agreement === undefined) await repairLogs(dataDir, options.nowNs(), options.log)
     const { registry, wal, reserve } = await openStores(options, opened)
@@ -131,19 +135,22 @@ type Closable = { close(): Promise<void> }
 
 /** Adds each store to `opened` as soon as it is open, so that the caller can close them after an error. */
 async function openStores(
-  { dataDir, durability, nowNs, bootId = '', keptLogBytesMax: keptBytesMax, log }: EngineOptions,
+  options: EngineOptions,
   opened: Closable[],
 ): Promise<Pick<EngineStores, 'registry' | 'wal' | 'reserve'>> {
-  const directory = path.join(dataDir, 'wal')
+  const { dataDir, durability, nowNs, monotonicMs, bootId = '', keptLogBytesMax: keptBytesMax, log } = options
   const loss = await missingRegistry(dataDir)
   if (loss !== null) throw new HyperbyteError('corrupt', `${loss}; put its directory back, or restore a backup`)
+  await moveWal(options)
+  const directory = walDirectoryOf(dataDir)
   const missing = missingWal(dataDir)
   await withRoom(dataDir, () => makeDirectory(directory))
-  const reserve = new Reserve(dataDir)
+  const reserve = new Reserve(dataDir, path.dirname(directory))
   const witness = Witness.open(directory, bootId)
   opened.push(witness)
   const registry = await withRoom(dataDir, () => Registry.open(path.join(dataDir, 'meta'), { reserve, witness }))
   opened.push(registry)
+  if (walDirectoryOf(dataDir) !== directory) throw movedMeanwhile(dataDir)
   const flushedSequence = await registry.flushedSequence()
   const counts = { wal: witness.startCount, registry: await registry.startCount() }
   const walLoss = missing ?? olderWal(dataDir, counts)
@@ -154,7 +161,16 @@ async function openStores(
     const firstSequence = flushedSequence + 1n
     await damages.report([{ kind: 'lost-records', firstSequence, lastSequence: null, rowCount: null, text: walLoss }])
   }
-  const wal = await Wal.open({ directory, durability, nowNs, flushedSequence, reserve, witness, keptBytesMax })
+  const wal = await Wal.open({
+    directory,
+    durability,
+    nowNs,
+    monotonicMs,
+    flushedSequence,
+    reserve,
+    witness,
+    keptBytesMax,
+  })
   opened.push(wal)
   return { registry, wal, reserve }
 }
@@ -185,7 +201,7 @@ class LocalEngine implements Engine, WritePath {
   readonly continuousQueries: ContinuousQueries
   readonly backups: BackupNotes
   readonly damages: Damages
-  readonly #rows = { writtenCount: 0, rejectedCount: 0 }
+  readonly #rows = { writtenCount: 0, rejectedCount: 0, parseMs: 0 }
   #closing: Promise<void> | null = null
 
   constructor(state: EngineState) {
@@ -442,6 +458,14 @@ class LocalEngine implements Engine, WritePath {
 
   runtime(database: string): DatabaseRuntime {
     return this.#state.runtime(database)
+  }
+
+  timeParsing<T>(parse: () => T): T {
+    const { monotonicMs } = this.#state.options
+    const startedMs = monotonicMs()
+    const result = parse()
+    this.#rows.parseMs += monotonicMs() - startedMs
+    return result
   }
 
   waitForRoom(): Promise<void> {

@@ -431,6 +431,7 @@ function pathOf(
     turns,
     shardGroups: state.shardGroups,
     saveShardGroups: () => state.saveShardGroups(),
+    timeParsing: (parse) => parse(),
     waitForRoom: () => flusher.waitForRoom(),
     mark: () => markOf(state.mark()),
     append: (encode, { timeNs }) => state.stores.wal.append(encode(), timeNs),

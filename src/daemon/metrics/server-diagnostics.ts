@@ -99,7 +99,7 @@ function dataFacts(values: ConfigValues): Diagnostic['facts'] {
     'max-concurrent-compactions': 1,
     'max-series-per-database': values['data.max-series-per-database'],
     'max-values-per-tag': values['data.max-values-per-tag'],
-    'wal-dir': path.join(directory, 'wal'),
+    'wal-dir': path.resolve(values['data.wal-path'] || directory, 'wal'),
     'wal-fsync-delay': '0s',
   }
 }

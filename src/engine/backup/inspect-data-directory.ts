@@ -4,12 +4,13 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { HyperbyteError } from '../domain/errors.js'
 import { checkUnlocked } from '../leveldb/open-leveldb.js'
+import { directoriesOf, PLACE_FILE } from '../recovery/wal-place.js'
 import { Registry } from '../registry/registry.js'
 
 /**
  * Files of registry and WAL. One of them is enough: a first start may be running or was cut off, and files may be lost.
  */
-const OUR_FILES = ['meta/CURRENT', 'meta/LOCK', 'wal/CURRENT', 'wal/LOCK', 'wal/witness']
+const OUR_FILES = ['meta/CURRENT', 'meta/LOCK', 'wal/CURRENT', 'wal/LOCK', 'wal/witness', PLACE_FILE]
 
 /** Whether a server of this program has used the directory. */
 export function isDataDirectory(dataDir: string): boolean {
@@ -44,7 +45,8 @@ export async function inspectDataDirectory(dataDir: string): Promise<readonly Di
   if (!isDataDirectory(dataDir)) return null
   const metaDirectory = path.join(dataDir, 'meta')
   // A server that runs holds its locks, whichever files are lost.
-  for (const store of [metaDirectory, path.join(dataDir, 'wal')]) if (existsSync(store)) await checkUnlocked(store)
+  const wals = directoriesOf(dataDir).map((directory) => path.join(directory, 'wal'))
+  for (const store of [metaDirectory, ...wals]) await checkUnlocked(store)
   if (!existsSync(path.join(metaDirectory, 'CURRENT'))) return 'damaged'
   try {
     return await readContent(metaDirectory)

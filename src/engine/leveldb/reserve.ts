@@ -8,6 +8,8 @@
  *
  * A file system can also run out of inodes, and then refuses every new file. So the reserve has empty files as well,
  * `reserve.1` and so on, that make room for those of a start.
+ *
+ * When the WAL is on another disk, both disks have such a reserve, and the server refuses rows when either is full.
  */
 
 import { type StatsFs, statfsSync } from 'node:fs'
@@ -30,11 +32,13 @@ const REGISTRY_SPARE_COUNT = 5
 const INODE_MARGIN_MAX = 16
 /** The Raft log of a cluster's node shares the registry's part: a DROP has to pass both. */
 const REGISTRY_STORES = ['meta', 'raft']
-const STORES = ['wal', ...REGISTRY_STORES]
 
 export class Reserve {
-  readonly #dataDir: string
-  readonly #file: string
+  /** The data directory, and the directory that has the WAL when that is another one. */
+  readonly #homes: readonly string[]
+  readonly #registries: readonly string[]
+  readonly #stores: readonly string[]
+  /** The size of each file while the reserve is whole. */
   #byteCount = 0
   /** Bytes that the WAL may still write before the logs are measured again. */
   #coveredByteCount = 0
@@ -45,9 +49,10 @@ export class Reserve {
   #lastTurn: Promise<unknown> = Promise.resolve()
 
   /** Does not touch the disk. Call `restore` to make the reserve. */
-  constructor(dataDir: string) {
-    this.#dataDir = dataDir
-    this.#file = path.join(dataDir, 'reserve')
+  constructor(dataDir: string, walHome = dataDir) {
+    this.#homes = [...new Set([path.resolve(dataDir), path.resolve(walHome)])]
+    this.#registries = REGISTRY_STORES.map((name) => path.join(dataDir, name))
+    this.#stores = [path.join(walHome, 'wal'), ...this.#registries]
   }
 
   /** False after the disk was full, until `restore` has found enough space again. */
@@ -63,8 +68,9 @@ export class Reserve {
   /** Remembers why the disk has refused a write. */
   noteRefusal(error: unknown): void {
     const refusal = refusalOf(error)
-    if (refusal !== null)
-      this.#refusal = refusal === 'full' && hasNoInodes(statfsSync(this.#dataDir)) ? 'no-inodes' : refusal
+    if (refusal === null) return
+    const lacksInodes = refusal === 'full' && this.#homes.some((home) => hasNoInodes(statfsSync(home)))
+    this.#refusal = lacksInodes ? 'no-inodes' : refusal
   }
 
   /** As of the last `look`. */
@@ -75,11 +81,13 @@ export class Reserve {
   /** Finds out what the WAL does not meet for long: a read-only file system while nobody writes, and one without free inodes. */
   async look(): Promise<void> {
     try {
-      await checkNotReadOnly(this.#file)
-      const facts = await statfs(this.#dataDir)
-      this.#freeByteCount = facts.blocks === 0 ? Number.POSITIVE_INFINITY : facts.bavail * facts.bsize
-      if (!hasNoInodes(facts)) return
-      this.#refusal = 'no-inodes'
+      for (const home of this.#homes) await checkNotReadOnly(fileIn(home))
+      const disks = await this.#disks()
+      this.#freeByteCount = Math.min(...disks.map(freeBytesOf))
+      // A WAL on another disk never meets a full data disk.
+      const lack = disks.some(hasNoInodes) ? 'no-inodes' : disks.length > 1 ? lackOfRoom(disks[0]) : null
+      if (lack === null) return
+      this.#refusal = lack
     } catch (error) {
       this.noteRefusal(error)
     }
@@ -99,7 +107,7 @@ export class Reserve {
    */
   grow(byteCount: number): Promise<void> {
     return this.#takeTurn(async () => {
-      const loggedByteCount = await this.#measureLogs(STORES)
+      const loggedByteCount = await this.#measureLogs(this.#stores)
       const needed = roundUp(loggedByteCount + byteCount + SLACK_BYTES)
       try {
         if (!this.#isWhole) throw new Error('the reserve was given up')
@@ -121,14 +129,11 @@ export class Reserve {
       // `restore` may have run until now and set it again.
       this.#isWhole = false
       this.#coveredByteCount = 0
-      const before = await sizeOf(this.#file)
-      const kept = part === 'all' ? 0 : (await this.#measureLogs(REGISTRY_STORES)) + REGISTRY_SLACK_BYTES
+      const kept = part === 'all' ? 0 : (await this.#measureLogs(this.#registries)) + REGISTRY_SLACK_BYTES
       try {
-        const hadSpares = await this.#removeSpares(part === 'all' ? 0 : REGISTRY_SPARE_COUNT)
-        if (kept === 0) await rm(this.#file, { force: true })
-        else if (kept < before) await truncate(this.#file, kept)
-        this.#byteCount = Math.min(before, kept)
-        return hadSpares || kept < before
+        const [dataDir, walHome] = this.#homes
+        const hasFreed = await shrink(dataDir, kept)
+        return (walHome !== undefined && (await shrink(walHome, 0))) || hasFreed
       } catch (error) {
         this.noteRefusal(error)
         return false
@@ -139,12 +144,11 @@ export class Reserve {
   /** Makes the reserve as large as it has to be. Returns false when the disk has no space for it, or too little besides. */
   restore(): Promise<boolean> {
     return this.#takeTurn(async () => {
-      this.#byteCount = await sizeOf(this.#file)
       this.#coveredByteCount = 0
-      const needed = roundUp((await this.#measureLogs(STORES)) + SLACK_BYTES)
+      const needed = roundUp((await this.#measureLogs(this.#stores)) + SLACK_BYTES)
       try {
-        await this.#makeSpares()
-        if (this.#byteCount !== needed) await this.#write(needed)
+        for (const home of this.#homes) await makeSpares(home)
+        await this.#write(needed)
         if (this.#isWhole) return true
         const lack = await this.#lackOfRoom()
         this.#isWhole = lack === null
@@ -169,31 +173,17 @@ export class Reserve {
   }
 
   async #lackOfRoom(): Promise<DiskRefusal | null> {
-    const { blocks, bavail, bsize, files, ffree } = await statfs(this.#dataDir)
-    // Some file systems do not report their size, others have no limit of inodes. Both are 0 then.
-    const margin = Math.min(MARGIN_BYTES_MAX, blocks * bsize * MARGIN_SHARE)
-    if (bavail * bsize < margin) return 'full'
-    return ffree < Math.min(INODE_MARGIN_MAX, files * MARGIN_SHARE) ? 'no-inodes' : null
+    return (await this.#disks()).map(lackOfRoom).find((lack) => lack !== null) ?? null
   }
 
-  /** Opens each of them, so that it also finds out whether the file system is read-only. */
-  async #makeSpares(): Promise<void> {
-    for (let i = 1; i <= SPARE_COUNT; i++) await (await open(`${this.#file}.${i}`, 'a', 0o600)).close()
-  }
-
-  /** Returns whether there were any. */
-  async #removeSpares(keptCount: number): Promise<boolean> {
-    const names = await readdir(this.#dataDir)
-    const spares = names.filter((name) => Number(/^reserve\.(\d+)$/.exec(name)?.[1]) > keptCount)
-    for (const name of spares) await rm(path.join(this.#dataDir, name), { force: true })
-    return spares.length > 0
+  #disks(): Promise<StatsFs[]> {
+    return Promise.all(this.#homes.map((home) => statfs(home)))
   }
 
   /** Size of LevelDB's logs, which the next start rewrites. */
   async #measureLogs(stores: readonly string[]): Promise<number> {
     let sum = 0
-    for (const store of stores) {
-      const directory = path.join(this.#dataDir, store)
+    for (const directory of stores) {
       const names = await readdir(directory).catch(() => [])
       for (const name of names) if (name.endsWith('.log')) sum += await sizeOf(path.join(directory, name))
     }
@@ -201,21 +191,55 @@ export class Reserve {
   }
 
   async #write(byteCount: number): Promise<void> {
-    const handle = await open(this.#file, 'a', 0o600)
-    try {
-      if (byteCount < this.#byteCount) await handle.truncate(byteCount)
-      for (let size = this.#byteCount; size < byteCount; size += STEP_BYTES) {
-        await handle.appendFile(FILLING.subarray(0, byteCount - size))
-      }
-      this.#byteCount = byteCount
-    } catch (error) {
-      // Part of a reserve is better than none.
-      this.#byteCount = (await handle.stat()).size
-      throw error
-    } finally {
-      await handle.close()
-    }
+    for (const home of this.#homes) await resize(fileIn(home), byteCount)
+    this.#byteCount = byteCount
   }
+}
+
+function fileIn(home: string): string {
+  return path.join(home, 'reserve')
+}
+
+/** After an error the file keeps what it got: part of a reserve is better than none. */
+async function resize(file: string, byteCount: number): Promise<void> {
+  const before = await sizeOf(file)
+  if (before === byteCount) return
+  const handle = await open(file, 'a', 0o600)
+  try {
+    if (byteCount < before) await handle.truncate(byteCount)
+    for (let size = before; size < byteCount; size += STEP_BYTES) {
+      await handle.appendFile(FILLING.subarray(0, byteCount - size))
+    }
+  } finally {
+    await handle.close()
+  }
+}
+
+/** Opens each of them, so that it also finds out whether the file system is read-only. */
+async function makeSpares(home: string): Promise<void> {
+  for (let i = 1; i <= SPARE_COUNT; i++) await (await open(`${fileIn(home)}.${i}`, 'a', 0o600)).close()
+}
+
+/** Keeps the registry's spare files unless `keptBytes` is 0. Returns whether it has freed anything. */
+async function shrink(home: string, keptBytes: number): Promise<boolean> {
+  const file = fileIn(home)
+  const before = await sizeOf(file)
+  const keptCount = keptBytes === 0 ? 0 : REGISTRY_SPARE_COUNT
+  const spares = (await readdir(home)).filter((name) => Number(/^reserve\.(\d+)$/.exec(name)?.[1]) > keptCount)
+  for (const name of spares) await rm(path.join(home, name), { force: true })
+  if (keptBytes === 0) await rm(file, { force: true })
+  else if (keptBytes < before) await truncate(file, keptBytes)
+  return spares.length > 0 || keptBytes < before
+}
+
+function freeBytesOf({ blocks, bavail, bsize }: StatsFs): number {
+  return blocks === 0 ? Number.POSITIVE_INFINITY : bavail * bsize
+}
+
+function lackOfRoom({ blocks, bavail, bsize, files, ffree }: StatsFs): DiskRefusal | null {
+  // Some file systems do not report their size, others have no limit of inodes. Both are 0 then.
+  if (bavail * bsize < Math.min(MARGIN_BYTES_MAX, blocks * bsize * MARGIN_SHARE)) return 'full'
+  return ffree < Math.min(INODE_MARGIN_MAX, files * MARGIN_SHARE) ? 'no-inodes' : null
 }
 
 /** Random bytes, because a file system with compression would reserve no space for zeros. */

@@ -16,7 +16,7 @@ export interface CountingParts {
   readonly flusher: Flusher
   readonly housekeeping: Housekeeping
   /** Rows of all writes since the start. */
-  readonly rows: { readonly writtenCount: number; readonly rejectedCount: number }
+  readonly rows: { readonly writtenCount: number; readonly rejectedCount: number; readonly parseMs: number }
   readonly lateRows: LateWrites['counts']
   readonly sql: SqlRunner['counts']
 }
@@ -39,6 +39,13 @@ export const ENGINE_COUNTERS = {
     metric: 'rows_rejected_total',
     text: 'Rows refused: type conflicts, retention, limits.',
     read: ({ rows }) => rows.rejectedCount,
+  },
+  parseSeconds: {
+    kind: 'counter',
+    unit: 'seconds',
+    metric: 'parse_seconds_total',
+    text: 'Time spent parsing the bodies of writes.',
+    read: ({ rows }) => rows.parseMs / 1000,
   },
   sqlStatementCount: {
     kind: 'counter',
@@ -83,6 +90,27 @@ export const ENGINE_COUNTERS = {
     text: 'Syncs of the WAL to disk.',
     read: ({ state }) => state.stores.wal.fsyncCount,
   },
+  walAppendCount: {
+    kind: 'counter',
+    unit: 'appends',
+    metric: 'wal_appends_total',
+    text: 'Appends to the WAL. Concurrent writes share one.',
+    read: ({ state }) => state.stores.wal.appendCount,
+  },
+  walAppendSeconds: {
+    kind: 'counter',
+    unit: 'seconds',
+    metric: 'wal_append_seconds_total',
+    text: 'Time spent in appends to the WAL. With the durability `every_write`, it includes their syncs.',
+    read: ({ state }) => state.stores.wal.appendMs / 1000,
+  },
+  walLastSequence: {
+    kind: 'gauge',
+    unit: 'sequence number',
+    metric: 'wal_last_sequence',
+    text: 'The last record that was written to the WAL.',
+    read: ({ state }) => Number(state.stores.wal.acknowledgedSequence),
+  },
   memtableBytes: {
     kind: 'gauge',
     unit: 'bytes',
@@ -103,6 +131,13 @@ export const ENGINE_COUNTERS = {
     metric: 'flushes_total',
     text: 'Flushes of memtables into files.',
     read: ({ flusher }) => flusher.flushCount,
+  },
+  flushSeconds: {
+    kind: 'counter',
+    unit: 'seconds',
+    metric: 'flush_seconds_total',
+    text: 'Time spent in successful flushes.',
+    read: ({ flusher }) => flusher.elapsedMs / 1000,
   },
   flushErrorCount: {
     kind: 'counter',

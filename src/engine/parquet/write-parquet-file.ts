@@ -22,6 +22,7 @@ import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
 import type { FileColumn } from '../registry/file-entry.js'
 import { columnMetadata, type FileNotes, METADATA_KEY } from './column-metadata.js'
+import type { Compression } from './compression.js'
 import { SERIES_COLUMN, TIME_COLUMN } from './name-columns.js'
 import type { NewFiles } from './new-files.js'
 
@@ -42,9 +43,7 @@ const ROW_GROUP_ROWS_MIN = 2048
  * default, measured on ten random walks 0..100).
  */
 const DICTIONARY_VALUES_MAX = 64
-/** 7 % smaller than with level 3, for 9 % more time in COPY. Higher ones take 45 % more time for 15 %. */
-const ZSTD_LEVEL = 9
-/** 9 % larger, in a fifth less time. A merge packs the rows again. */
+/** 9 % larger than with level 9, in a fifth less time. A merge packs the rows again. */
 const HURRIED_ZSTD_LEVEL = 1
 /** From this many rows per series on, lists of tags are faster. The exact limit is 6 with ten tags and 20 with three. */
 const ROWS_PER_SERIES_MIN = 10
@@ -64,6 +63,7 @@ export interface ParquetRows {
   readonly bytesPerRow: number
   /** Where points may have several rows; null = nowhere. */
   readonly repeatsIn: TimeSpan | null
+  readonly compression: Compression
   /** Time matters more than size, because more rows wait in memory. */
   readonly isHurried?: boolean
 }
@@ -136,11 +136,12 @@ function rowGroupRows({ rowCountMax, bytesPerRow }: ParquetRows): number {
 }
 
 function copyStatement(rows: ParquetRows, target: string): string {
-  const { columns, notes, hasManySeries } = rows
-  const level = rows.isHurried ? HURRIED_ZSTD_LEVEL : ZSTD_LEVEL
+  const { columns, notes, hasManySeries, compression } = rows
+  const level = rows.isHurried ? HURRIED_ZSTD_LEVEL : compression.level
+  const codec = compression.codec === 'snappy' ? 'snappy' : `zstd, COMPRESSION_LEVEL ${level}`
   return (
     `COPY (${hasManySeries ? sortWithTags(rows) : sortThenPickTags(rows)}) ` +
-    `TO ${quoteString(target)} (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, COMPRESSION_LEVEL ${level}, ` +
+    `TO ${quoteString(target)} (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION ${codec}, ` +
     `ROW_GROUP_SIZE ${rowGroupRows(rows)}, DICTIONARY_SIZE_LIMIT ${DICTIONARY_VALUES_MAX}, ` +
     `KV_METADATA {${METADATA_KEY}: ${quoteString(columnMetadata(columns, notes))}})`
   )

@@ -10,6 +10,7 @@ import { EMPTY_META_STATE, type MetaState } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { Registry } from '../registry/registry.js'
 import { Wal } from '../wal/wal.js'
+import { walDirectoryOf } from './wal-place.js'
 
 /** Can be repeated. `options`: those of a single node. */
 export async function becomeMember(options: EngineOptions): Promise<void> {
@@ -19,7 +20,7 @@ export async function becomeMember(options: EngineOptions): Promise<void> {
   const registry = await Registry.open(path.join(dataDir, 'meta'))
   try {
     const flushedSequence = await registry.flushedSequence()
-    const wal = await Wal.open({ directory: path.join(dataDir, 'wal'), durability, nowNs, flushedSequence })
+    const wal = await Wal.open({ directory: walDirectoryOf(dataDir), durability, nowNs, flushedSequence })
     await wal.truncate(flushedSequence).finally(() => wal.close())
     // Clients go on with the numbers that they know. Those of an earlier cluster are in the metadata.
     const { groups, lastId } = await registry.shardGroups()

@@ -15,6 +15,7 @@ import { isSequenceKey } from '../wal/wal.js'
 import { checkRecord, splitRecords } from '../wal/wal-record.js'
 import { missingRegistry, missingWal, olderWal } from './missing-stores.js'
 import { checkWritable, giveToOwner } from './owners.js'
+import { walDirectoryOf } from './wal-place.js'
 
 export type { WalRecordFacts }
 
@@ -61,8 +62,8 @@ export async function inspectStores(
   dataDir: string,
   onRecord: (record: WalRecordFacts) => void = () => {},
 ): Promise<DirectoryFacts> {
-  const [wal, registry] = [path.join(dataDir, 'wal'), path.join(dataDir, 'meta')]
   checkWritable(dataDir)
+  const [wal, registry] = [walDirectoryOf(dataDir), path.join(dataDir, 'meta')]
   const loss = await missingRegistry(dataDir)
   // LevelDB writes a lock and messages.
   if (loss === null) await checkUnlocked(registry).finally(() => giveToOwner(dataDir))

@@ -17,6 +17,7 @@ import { dataFolderOf } from '../storage/files/data-folder.js'
 import { isSequenceKey } from '../wal/wal.js'
 import { removeEmptyFolders } from './remove-empty-folders.js'
 import { findUnregistered } from './unregistered-files.js'
+import { walDirectoryOf } from './wal-place.js'
 
 /** Bytes that LevelDB writes besides the content of its log. */
 const OPENING_BYTES = 2 ** 16
@@ -44,10 +45,10 @@ function isFull(error: unknown): boolean {
 }
 
 async function removeLeftovers(dataDir: string): Promise<void> {
-  for (const name of [...Object.values(SPILL_FOLDERS), 'wal.flushed'])
-    await rm(path.join(dataDir, name), { recursive: true, force: true })
-  for (const store of ['wal', 'meta']) {
-    const directory = path.join(dataDir, store)
+  const wal = walDirectoryOf(dataDir)
+  const spills = Object.values(SPILL_FOLDERS).map((name) => path.join(dataDir, name))
+  for (const folder of [...spills, `${wal}.flushed`]) await rm(folder, { recursive: true, force: true })
+  for (const directory of [wal, path.join(dataDir, 'meta')]) {
     for (const name of await unusedFiles(directory)) await rm(path.join(directory, name), { force: true })
   }
   const { entries, faults } = await readLevelDb(path.join(dataDir, 'meta'), isNeeded)
@@ -61,7 +62,7 @@ async function removeLeftovers(dataDir: string): Promise<void> {
     files: entries.flatMap((entry) => fileEntryOf(entry) ?? []),
     removed: entries.flatMap((entry) => removedFileOf(entry) ?? []),
     flushedSequence: flushed === undefined ? 0n : BigInt(bytesText(flushed.value)),
-    records: mayHaveFlushed ? () => recordsIn(path.join(dataDir, 'wal')) : async function* () {},
+    records: mayHaveFlushed ? () => recordsIn(wal) : async function* () {},
   })
   for (const name of leftovers) await rm(path.join(data, name), { force: true })
   await removeEmptyFolders(data)

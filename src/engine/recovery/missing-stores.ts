@@ -10,6 +10,7 @@ import path from 'node:path'
 import { hasStore, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
 import { isDataFile } from '../parquet/file-path.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
+import { walDirectoryOf } from './wal-place.js'
 
 /** Returns a sentence about the loss; null when the registry is there, or when the directory is new. */
 export async function missingRegistry(dataDir: string): Promise<string | null> {
@@ -18,7 +19,8 @@ export async function missingRegistry(dataDir: string): Promise<string | null> {
   // Other files without CURRENT are a damaged registry, which LevelDB's own files tell about.
   if (hasStore(registry)) return null
   // A first start makes the registry before the WAL.
-  const hasData = existsSync(path.join(dataDir, 'wal', 'CURRENT')) || (await hasDataFiles(dataFolderOf(dataDir)))
+  const hasData =
+    existsSync(path.join(walDirectoryOf(dataDir), 'CURRENT')) || (await hasDataFiles(dataFolderOf(dataDir)))
   return hasData ? `the registry of this database is missing: ${registry} is empty, and ${dataDir} has data` : null
 }
 
@@ -27,7 +29,7 @@ export async function missingRegistry(dataDir: string): Promise<string | null> {
  * registry is new: a first start makes the WAL last.
  */
 export function missingWal(dataDir: string): string | null {
-  const wal = path.join(dataDir, 'wal')
+  const wal = walDirectoryOf(dataDir)
   // On a full disk, a WAL without records is replaced; a witness or the old WAL tells that from a loss.
   const traces = [path.join(wal, 'witness'), `${wal}.flushed`, `${wal}.repaired`]
   if (hasStore(wal) || traces.some((file) => existsSync(file))) return null
@@ -40,7 +42,7 @@ export function missingWal(dataDir: string): string | null {
  */
 export function olderWal(dataDir: string, counts: { readonly wal: number; readonly registry: number }): string | null {
   if (counts.wal === 0 || counts.wal >= counts.registry) return null
-  const wal = path.join(dataDir, 'wal')
+  const wal = walDirectoryOf(dataDir)
   return `the WAL is an older copy: ${wal} is not what the last start has left there; all rows that were written since then and were not in files yet are lost`
 }
 

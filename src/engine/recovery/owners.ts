@@ -3,12 +3,13 @@
  * runs there would leave files that the server cannot write.
  */
 
-import { accessSync, constants, lstatSync, readFileSync, statSync } from 'node:fs'
+import { accessSync, constants, lstatSync, readFileSync, type Stats, statSync } from 'node:fs'
 import { lchown, lstat, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { entriesIn } from '../domain/disk/files-below.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
+import { directoriesOf } from './wal-place.js'
 
 /** Other names in the directory are not ours, such as `lost+found`. */
 const OUR_NAME = /^(meta|wal|data|damaged|tmp|raft|removal|reserve)\b/
@@ -18,25 +19,34 @@ export async function giveToOwner(dataDir: string): Promise<void> {
   if (process.geteuid?.() !== 0) return
   const owner = await stat(dataDir).catch(() => null)
   if (owner === null || owner.uid === 0) return
-  for (const name of await readdir(dataDir)) {
-    if (!OUR_NAME.test(name)) continue
-    const place = path.join(dataDir, name)
-    const below = await readdir(place, { recursive: true }).catch(() => [] as string[])
-    for (const file of [place, ...below.map((each) => path.join(place, each))]) {
-      // Null for a file that was removed meanwhile.
-      const facts = await lstat(file).catch(() => null)
-      if (facts?.uid === 0) await lchown(file, owner.uid, owner.gid).catch(() => {})
-    }
+  const places: string[] = []
+  for (const directory of directoriesOf(dataDir)) {
+    await lchownIfRoots(directory, owner)
+    for (const name of await readdir(directory)) if (OUR_NAME.test(name)) places.push(path.join(directory, name))
   }
+  for (const place of places) {
+    const below = await readdir(place, { recursive: true }).catch(() => [] as string[])
+    for (const file of [place, ...below.map((each) => path.join(place, each))]) await lchownIfRoots(file, owner)
+  }
+}
+
+async function lchownIfRoots(file: string, { uid, gid }: Stats): Promise<void> {
+  // Null for a file that was removed meanwhile.
+  const facts = await lstat(file).catch(() => null)
+  if (facts?.uid === 0) await lchown(file, uid, gid).catch(() => {})
 }
 
 /** Throws `internal` with a way out when this user may not write a part of the directory. Accepts a missing one. */
 export function checkWritable(dataDir: string): void {
   if (process.geteuid?.() === 0) return
-  const stores = ['meta', 'wal'].map((name) => path.join(dataDir, name))
-  for (const directory of [dataDir, ...stores]) checkAccess(dataDir, directory, true)
-  for (const store of stores) {
-    for (const name of namesIn(store)) checkAccess(dataDir, path.join(store, name), false)
+  const [, walHome = dataDir] = directoriesOf(dataDir)
+  for (const [home, folder] of [
+    [dataDir, 'meta'],
+    [walHome, 'wal'],
+  ]) {
+    const store = path.join(home, folder)
+    for (const directory of [home, store]) checkAccess(home, directory, true)
+    for (const name of namesIn(store)) checkAccess(home, path.join(store, name), false)
   }
   const waiting = [dataFolderOf(dataDir)]
   for (let directory = waiting.pop(); directory !== undefined; directory = waiting.pop()) {
@@ -82,5 +92,3 @@ function nameOf(uid: number): string {
 function namesIn(directory: string): readonly string[] {
   return entriesIn(directory).map(({ name }) => name)
 }
-
-/** Empty when there is no such directory. */

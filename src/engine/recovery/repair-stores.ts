@@ -29,6 +29,7 @@ import { Wal } from '../wal/wal.js'
 import { placeholderRecord, readRecordHead } from '../wal/wal-record.js'
 import { type DirectoryFacts, inspectStores, lossesInWords } from './inspect-wal.js'
 import { giveToOwner } from './owners.js'
+import { walDirectoryOf } from './wal-place.js'
 
 export interface RepairOutcome {
   /** The paths of the damaged stores; none when this only finished a repair that was interrupted. */
@@ -39,7 +40,7 @@ export interface RepairOutcome {
 
 /** Repairs a store that LevelDB would open, and lose more of than is damaged. Without room for that, it leaves it to LevelDB. */
 export async function repairLogs(dataDir: string, nowNs: bigint, log: Pick<EngineLog, 'warn'>): Promise<void> {
-  const stores = ['wal', 'meta'].map((name) => path.join(dataDir, name))
+  const stores = [walDirectoryOf(dataDir), path.join(dataDir, 'meta')]
   if (!(await Promise.all(stores.map(hasDamagedLog))).includes(true)) return
   try {
     const repair = await repairStores(dataDir, new Date(Number(nowNs / 1_000_000n)))
@@ -69,7 +70,7 @@ async function repair(dataDir: string, now: Date): Promise<RepairOutcome | null>
       hint: 'then remove its old ID through another node: hyperbyte cluster remove NUMBER --force',
     })
   }
-  const [wal, registry] = [path.join(dataDir, 'wal'), path.join(dataDir, 'meta')]
+  const [wal, registry] = [walDirectoryOf(dataDir), path.join(dataDir, 'meta')]
   const isFinished = [await finishRepair(wal), await finishRepair(registry)].includes(true)
   const facts = await inspectStores(dataDir)
   const recordLosses = lossesInWords(facts.records)

@@ -6,6 +6,7 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
+import type { Compression } from '../parquet/compression.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileReader } from './blocks/file-reader.js'
 import type { FileFaults, StoredFiles } from './files/stored-files.js'
@@ -26,6 +27,7 @@ export interface StorageOptions {
   readonly queryMemory: MemoryBudget
   readonly readLimits: ReadLimits
   readonly fewValuesMax: number
+  readonly compression: Compression
   readonly monotonicMs: () => number
   readonly seriesTableOf: (database: string) => SeriesTable
   /** Counts the series of a measurement in all policies. */

@@ -368,6 +368,7 @@ export class Storage {
         isFlushBehind,
         firstFileId,
         fewValuesMax: options.fewValuesMax,
+        compression: options.compression,
       }),
       nextTableName,
       pause,

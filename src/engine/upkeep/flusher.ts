@@ -53,6 +53,8 @@ export class Flusher {
   #hasGivenUp = false
   flushCount = 0
   errorCount = 0
+  /** Of all successful flushes. */
+  elapsedMs = 0
 
   constructor(state: EngineState) {
     this.#state = state
@@ -242,6 +244,7 @@ export class Flusher {
       this.flushCount++
       const nowMs = this.#state.options.monotonicMs()
       for (const file of flushed.added) this.#flushedAtMs.set(bucketKey(file), nowMs)
+      this.elapsedMs += nowMs - startedMs
       this.#report(flushed.added, nowMs - startedMs)
       await this.#state.stores.wal.truncate(flushed.flushedSequence)
     })

@@ -63,6 +63,8 @@ export interface WalOptions {
   readonly directory: string
   readonly durability: Durability
   readonly nowNs: () => bigint
+  /** Absent: appends are not timed. */
+  readonly monotonicMs?: () => number
   /** All records up to here are in Parquet files. */
   readonly flushedSequence: bigint
   /** Shared with the registry. When absent, no disk space is reserved. */
@@ -111,6 +113,9 @@ export class Wal {
   /** Bytes of truncated records that are still on disk. */
   keptByteCount = 0
   fsyncCount = 0
+  /** Groups that were written, and the time that this took. */
+  appendCount = 0
+  appendMs = 0
   /** Called whenever `acknowledgedSequence` has grown. */
   onWritten: (() => void) | null = null
 
@@ -472,6 +477,7 @@ export class Wal {
   }
 
   async #writePending(): Promise<void> {
+    const { monotonicMs = () => 0 } = this.#options
     while (this.#pending.length > 0) {
       // Lets the event loop read its sockets, so that more writes join the group. Otherwise the first of 64 writers
       // would sync alone. Large records start at once, so that the disk works while the next requests are parsed.
@@ -480,6 +486,7 @@ export class Wal {
       const isSynced = this.#options.durability === 'every_write'
       const last = group[group.length - 1].sequence
       const bytes = joinRecords(group)
+      const startedMs = monotonicMs()
       try {
         // Without a reserve the disk is full. Then these are records of changes that free space.
         if (this.#reserve.isWhole && !this.#reserve.cover(bytes.length)) await this.#reserve.grow(bytes.length)
@@ -489,6 +496,8 @@ export class Wal {
         this.#breakOff([...group, ...this.#pending.splice(0)], cause)
         break
       }
+      this.appendCount++
+      this.appendMs += monotonicMs() - startedMs
       this.#noteWritten(last, bytes.length)
       this.#recent?.add(group, bytes)
       if (isSynced) this.fsyncCount++

@@ -90,6 +90,6 @@ async function writeTogether(path: WritePath, requests: readonly WriteRequest[])
   findPolicy(findDatabase(path, last.database), last.retentionPolicy)
   await path.waitForRoom()
   const runtime = path.runtime(last.database)
-  const parsed = parseBodies(requests, runtime.seriesTable, last.precision)
+  const parsed = path.timeParsing(() => parseBodies(requests, runtime.seriesTable, last.precision))
   return parsed !== null && (await storeIfPlain(path, runtime, parsed.batch, last)) ? parsed.rowCounts : null
 }

@@ -39,6 +39,8 @@ export interface WritePath {
   saveShardGroups(): Promise<void>
   /** Resolves when there is room for more rows; throws `unavailable` when there is none for too long. */
   waitForRoom(): Promise<void>
+  /** Calls `parse`, and adds its duration to the metrics. */
+  timeParsing<T>(parse: () => T): T
   /** For the next record. */
   mark(): RecordMark
   /** `encode` makes the record. It is not called when the WAL is off. */

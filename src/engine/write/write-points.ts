@@ -6,7 +6,6 @@
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints, PointParser } from '../domain/points/parsed-points.js'
-import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import type { WriteFormat, WriteOutcome, WriteRequest } from '../engine.js'
 import { LineProtocolParser } from '../line-protocol/line-protocol-parser.js'
 import type { Database } from '../metadata/meta-state.js'
@@ -27,7 +26,7 @@ const PARSERS = {
 
 export async function writePoints(path: WritePath, request: WriteRequest): Promise<WriteOutcome> {
   const database = findDatabase(path, request.database)
-  return await storePoints(path, database, request, (runtime) => parseBody(runtime, request, path.turns))
+  return await storePoints(path, database, request, (runtime) => parseBody(path, runtime, request))
 }
 
 /** Throws `database-not-found`. */
@@ -37,14 +36,10 @@ export function findDatabase(path: WritePath, name: string): Database {
   return database
 }
 
-async function parseBody(
-  runtime: DatabaseRuntime,
-  request: WriteRequest,
-  turns: EventLoopTurns,
-): Promise<ParsedPoints> {
+async function parseBody(path: WritePath, runtime: DatabaseRuntime, request: WriteRequest): Promise<ParsedPoints> {
   const { precision, nowNs, body, format } = request
   const parser: PointParser = new PARSERS[format](body, { table: runtime.seriesTable, precision, nowNs })
-  if (body.length > UNPACED_BYTES_MAX) await turns.next()
-  while (!parser.parseSlice(SLICE_BYTES)) await turns.next()
+  if (body.length > UNPACED_BYTES_MAX) await path.turns.next()
+  while (!path.timeParsing(() => parser.parseSlice(SLICE_BYTES))) await path.turns.next()
   return parser.finish()
 }

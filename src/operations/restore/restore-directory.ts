@@ -11,6 +11,7 @@ import { existsSync } from 'node:fs'
 import { open, readdir, readFile, rename, rm, stat, statfs, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import {
+  abandonWal,
   addDatabases,
   type DirectoryContent,
   decodeRegistry,
@@ -348,6 +349,7 @@ class DirectoryRestore {
       // The registry goes first: without it, what remains is no database.
       for (const part of [...PARTS].reverse()) await moveIfThere(path.join(this.#into, part), path.join(replaced, part))
       await syncPath(this.#into)
+      await abandonWal(this.#into)
       await this.#writeState({ ...state, isOldAside: true })
     }
     for (const part of PARTS) await moveIfThere(path.join(this.#stage, part), path.join(this.#into, part))

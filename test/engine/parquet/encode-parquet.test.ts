@@ -11,9 +11,11 @@ import { type Column, isValid, setValid, validityWordCount } from '../../../src/
 import { emptyValues } from '../../../src/engine/domain/columns/empty-column.js'
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
 import { finish } from '../../../src/engine/domain/work/steps.js'
+import { DEFAULT_COMPRESSION } from '../../../src/engine/parquet/compression.js'
 import { decodeChunk, type NumberValues } from '../../../src/engine/parquet/decode-chunk.js'
 import { decodeTexts } from '../../../src/engine/parquet/decode-texts.js'
 import { encodeParquet } from '../../../src/engine/parquet/encode/encode-parquet.js'
+import { openPacker } from '../../../src/engine/parquet/encode/write-chunk.js'
 import { FileLayout } from '../../../src/engine/parquet/file-layout.js'
 import { nameColumns } from '../../../src/engine/parquet/name-columns.js'
 import { openCodecs } from '../../../src/engine/parquet/open-codecs.js'
@@ -22,6 +24,7 @@ import { repetitions } from '../../support/repetitions.js'
 type Value = number | bigint | string | boolean | null
 
 const codecs = await openCodecs()
+const packer = await openPacker(DEFAULT_COMPRESSION)
 const NOTES = { table: { database: 'd', retentionPolicy: 'r', measurement: 'm' }, origin: { merged: [] } }
 
 const INTEGERS = fc.oneof(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.constantFrom(-(2n ** 63n), 2n ** 63n - 1n, 0n))
@@ -82,7 +85,7 @@ function encode(table: Table) {
   const seriesIds = BigUint64Array.from(times, (_, row) => 2n ** 63n - 9n + BigInt(Math.floor(row / seriesRows)))
   const expected = valuesOf(table)
   const values = fields.map(({ type }, i) => columnOf(type, expected[i]))
-  const bytes = finish(encodeParquet({ columns, times, seriesIds, values }, NOTES, codecs)).slice()
+  const bytes = finish(encodeParquet({ columns, times, seriesIds, values }, NOTES, packer)).slice()
   return { bytes, columns, expected, times: [...times], seriesIds: [...seriesIds] }
 }
 

@@ -11,10 +11,9 @@ import type { Steps } from '../../domain/work/steps.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { columnMetadata, type FileNotes } from '../column-metadata.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../name-columns.js'
-import type { Codecs } from '../open-codecs.js'
 import { rowGroupRowsOf } from '../write-parquet-file.js'
 import { encodePages, encodeSeriesPages } from './encode-pages.js'
-import { writeChunk } from './write-chunk.js'
+import { type Packer, writeChunk } from './write-chunk.js'
 import { type SchemaColumn, type WrittenRowGroup, writeFooter } from './write-footer.js'
 
 /** At least one row, sorted by series id and time. */
@@ -36,7 +35,7 @@ const STEP_VALUES = 32_768
 /** The cost of a chunk besides its values, counted in values. */
 const CHUNK_VALUES = 200
 
-export function* encodeParquet(rows: SortedRows, notes: FileNotes, codecs: Codecs): Steps<Uint8Array> {
+export function* encodeParquet(rows: SortedRows, notes: FileNotes, packer: Packer): Steps<Uint8Array> {
   const { columns, times, seriesIds, values } = rows
   const file = new ByteWriter(4096)
   file.bytes(MAGIC)
@@ -48,11 +47,11 @@ export function* encodeParquet(rows: SortedRows, notes: FileNotes, codecs: Codec
     const rowCount = to - from
     const time: Column = { type: 'time', values: times.subarray(from, to), validity: null }
     const chunks = [
-      writeChunk(file, encodePages(time), rowCount, codecs),
-      writeChunk(file, encodeSeriesPages(seriesIds.subarray(from, to)), rowCount, codecs),
+      writeChunk(file, encodePages(time), rowCount, packer),
+      writeChunk(file, encodeSeriesPages(seriesIds.subarray(from, to)), rowCount, packer),
     ]
     for (const column of values) {
-      chunks.push(writeChunk(file, encodePages(cut(column, from, to)), rowCount, codecs))
+      chunks.push(writeChunk(file, encodePages(cut(column, from, to)), rowCount, packer))
       stepValues += rowCount + CHUNK_VALUES
       if (stepValues < STEP_VALUES) continue
       stepValues = 0

@@ -8,6 +8,7 @@ import { HyperbyteError } from '../../domain/errors.js'
 import type { TableName } from '../../domain/table-name.js'
 import { type Duckdb, isOutOfMemory } from '../../duckdb/duckdb.js'
 import type { FileOrigin } from '../../parquet/column-metadata.js'
+import type { Compression } from '../../parquet/compression.js'
 import { filePath } from '../../parquet/file-path.js'
 import { NewFiles } from '../../parquet/new-files.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -20,6 +21,7 @@ export interface FilesWriterOptions {
   readonly firstFileId: number
   /** Files with more values are written by DuckDB. */
   readonly fewValuesMax: number
+  readonly compression: Compression
   /** Returns a name for a table inside DuckDB. */
   readonly nextTableName: () => string
   readonly pause: () => Promise<void>
@@ -36,7 +38,7 @@ export interface NewFile {
 }
 
 export interface WriteContext
-  extends Pick<FilesWriterOptions, 'nextTableName' | 'pause' | 'isFlushBehind' | 'fewValuesMax'> {
+  extends Pick<FilesWriterOptions, 'nextTableName' | 'pause' | 'isFlushBehind' | 'fewValuesMax' | 'compression'> {
   readonly newFiles: NewFiles
   /** Where the rows of the new files come from. */
   readonly origin: FileOrigin
@@ -65,7 +67,7 @@ export class FilesWriter {
    * When this resolves, the files that `work` makes are complete and on disk. When it rejects, none of them is left.
    */
   async write<T>(origin: FileOrigin, work: (context: WriteContext) => Promise<T>): Promise<T> {
-    const { pathOf, nextTableName, isFlushBehind, fewValuesMax } = this.#options
+    const { pathOf, nextTableName, isFlushBehind, fewValuesMax, compression } = this.#options
     this.#isAwaited = true
     await (this.#prepared = this.#prepared.catch(() => this.#prepare(() => true)))
     const pause = async (): Promise<void> => {
@@ -88,6 +90,7 @@ export class FilesWriter {
         pause,
         isFlushBehind,
         fewValuesMax,
+        compression,
         newFiles,
         origin,
         nextFile,

@@ -54,6 +54,7 @@ export async function flushManyRows(
         columns,
         notes,
         repeatsIn,
+        compression: context.compression,
         isHurried: context.isFlushBehind(),
         ...shape,
       }

@@ -108,7 +108,15 @@ async function mergeManyRows(
     const place = context.nextFile(file.table, file.bucketStartNs)
     const notes = { table: file.table, origin: context.origin }
     const measured = await measureRows(duckdb, sources, dictionaryTable)
-    const content = { relation, dictionaryTable, columns, notes, repeatsIn, ...measured }
+    const content = {
+      relation,
+      dictionaryTable,
+      columns,
+      notes,
+      repeatsIn,
+      compression: context.compression,
+      ...measured,
+    }
     const written = await writeParquetFile(duckdb, context.newFiles, content, place.absolute)
     return written === null ? null : { place, written, columns }
   } finally {

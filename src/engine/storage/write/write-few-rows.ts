@@ -7,7 +7,7 @@ import { finishWith } from '../../domain/work/steps.js'
 import type { MemtableField } from '../../memtable/memtable-table.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { encodeParquet } from '../../parquet/encode/encode-parquet.js'
-import { openCodecs } from '../../parquet/open-codecs.js'
+import { openPacker } from '../../parquet/encode/write-chunk.js'
 import type { WrittenFile } from '../../parquet/write-parquet-file.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import type { NewFile, WriteContext } from './files-writer.js'
@@ -44,12 +44,13 @@ export function fewRowsMax({ fewValuesMax }: WriteContext, fieldCount: number, b
 
 /** Returns null, and writes no file, when there is no row. */
 export async function writeFewRows(
-  { nextFile, newFiles, origin, pause }: WriteContext,
+  { nextFile, newFiles, origin, pause, compression }: WriteContext,
   { table, bucketStartNs, parts, fields, seriesTable }: FewRows,
 ): Promise<PlacedFile | null> {
   const rows = await finishWith(sortRows(parts, fields, seriesTable), pause)
   if (rows === null) return null
-  const bytes = await finishWith(encodeParquet(rows, { table, origin }, await openCodecs()), pause)
+  const packer = await openPacker(compression)
+  const bytes = await finishWith(encodeParquet(rows, { table, origin }, packer), pause)
   const place = nextFile(table, bucketStartNs)
   await newFiles.placeBytes(place.absolute, bytes)
   const rowCount = rows.times.length

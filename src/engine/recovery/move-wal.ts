@@ -1,0 +1,140 @@
+/**
+ * Moves the WAL to the home that `walPath` names, before the stores open. It copies the WAL, switches with one atomic write of
+ * the place file (wal-place.ts), and removes the old WAL. After a crash at any point, the place file names a complete WAL.
+ */
+
+import { existsSync, realpathSync } from 'node:fs'
+import { copyFile, readdir, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { makeDirectory } from '../domain/disk/make-directory.js'
+import { makePrivateDirectory } from '../domain/disk/private-directory.js'
+import { syncPath } from '../domain/disk/sync-path.js'
+import { HyperbyteError } from '../domain/errors.js'
+import type { EngineOptions } from '../engine-options.js'
+import { refusalOf } from '../leveldb/disk-refusal.js'
+import { Registry } from '../registry/registry.js'
+import { withRoom } from './make-room.js'
+import {
+  faultOfHome,
+  isSameDirectory,
+  OWN_HOME,
+  OWNER_FILE,
+  readOwner,
+  readPlace,
+  type WalHome,
+  walDirectoryOf,
+  writeOwner,
+  writePlace,
+} from './wal-place.js'
+
+/** The WAL, and the folders that replace it on a full disk or in a repair. */
+const STORES = ['wal', 'wal.flushed', 'wal.repaired']
+const ID_BYTES = 16
+
+/** Notes the new path of a home that is mounted elsewhere now, or was moved by hand. */
+export async function followWal({ dataDir, walPath }: EngineOptions): Promise<void> {
+  const place = readPlace(dataDir)
+  if (!walPath || faultOfHome(dataDir, place.home) === null) return
+  const home = { ...place.home, path: path.resolve(walPath) }
+  if (faultOfHome(dataDir, home) === null) await writePlace(dataDir, { ...place, home })
+}
+
+/** Throws `locked`, `no-space`, and `conflict` when the WAL is out of reach or the target has other files. */
+export async function moveWal(options: EngineOptions): Promise<void> {
+  const { dataDir, walPath } = options
+  const source = path.dirname(walDirectoryOf(dataDir))
+  const place = readPlace(dataDir)
+  const { home, leftover } = place
+  const target = walPath === undefined ? null : path.resolve(walPath || dataDir)
+  const isMoving = target !== null && !isSameDirectory(target, source)
+  const isRenamed = home.id !== '' && !isSameDirectory(readOwner(home.path)?.dataDir ?? '', dataDir)
+  if (!isMoving && !isRenamed && leftover === undefined) return
+  // The lock of the registry keeps other processes out.
+  const lock = await withRoom(dataDir, () => Registry.open(path.join(dataDir, 'meta')))
+  try {
+    if (JSON.stringify(readPlace(dataDir)) !== JSON.stringify(place)) throw movedMeanwhile(dataDir)
+    if (isRenamed) await writeOwner(home, dataDir)
+    await removeLeftover(dataDir)
+    if (isMoving) await move(options, home, target)
+  } finally {
+    await lock.close()
+  }
+}
+
+export function movedMeanwhile(dataDir: string): HyperbyteError {
+  return new HyperbyteError('locked', `another process is moving the WAL of ${dataDir}`)
+}
+
+async function move({ dataDir, randomBytes, log }: EngineOptions, old: WalHome, target: string): Promise<void> {
+  const source = path.resolve(dataDir, old.path)
+  const isOwn = isSameDirectory(target, dataDir)
+  const home = isOwn ? OWN_HOME : { path: target, id: Buffer.from(randomBytes(ID_BYTES)).toString('hex') }
+  try {
+    if (isOwn) checkNoStore(target)
+    else await prepareHome(target, [dataDir, source])
+    await writePlace(dataDir, { home: old, leftover: home })
+    if (!isOwn) await writeOwner(home, dataDir)
+    for (const name of STORES) await copyStore(path.join(source, name), path.join(target, name))
+    await syncPath(target)
+    await syncPath(path.dirname(target))
+  } catch (cause) {
+    await removeLeftover(dataDir).catch(() => {})
+    if (cause instanceof HyperbyteError) throw cause
+    const text = `cannot move the WAL to ${target}, so it stays in ${source}: ${(cause as Error).message}`
+    throw new HyperbyteError(refusalOf(cause) === 'full' ? 'no-space' : 'internal', text, { cause })
+  }
+  await writePlace(dataDir, { home, leftover: old })
+  await removeLeftover(dataDir)
+  log.info('moved the WAL', { from: source, to: target })
+}
+
+function checkNoStore(dataDir: string): void {
+  const store = STORES.map((name) => path.join(dataDir, name)).find(existsSync)
+  if (store !== undefined)
+    throw new HyperbyteError('conflict', `cannot move the WAL to ${store}: move that folder away`)
+}
+
+/** `ours`: directories whose content a move or a restore may remove. */
+async function prepareHome(target: string, ours: readonly string[]): Promise<void> {
+  let existing = target
+  while (!existsSync(existing)) existing = path.dirname(existing)
+  const outer = ours.find((directory) => `${realpathSync(existing)}/`.startsWith(`${realpathSync(directory)}/`))
+  if (outer !== undefined) {
+    throw new HyperbyteError('conflict', `data.wal-path ${target} is inside ${outer}: name a directory outside it`)
+  }
+  await makePrivateDirectory(target)
+  const isForeign = (name: string) => !name.startsWith('.') && name !== 'lost+found' && name !== `${OWNER_FILE}.tmp`
+  const name = (await readdir(target)).find(isForeign)
+  if (name === undefined) return
+  const owner = readOwner(target)
+  const fault =
+    owner === null
+      ? `is not empty (it has ${name}): name an empty directory`
+      : `has the WAL of another database, last seen in ${owner.dataDir}: mount that data directory, name an empty directory, or empty this one if its database is gone`
+  throw new HyperbyteError('conflict', `data.wal-path ${target} ${fault}`)
+}
+
+async function copyStore(from: string, to: string): Promise<void> {
+  if (!existsSync(from)) return
+  await makeDirectory(to)
+  for (const entry of await readdir(from, { withFileTypes: true })) {
+    if (entry.isDirectory()) continue
+    await copyFile(path.join(from, entry.name), path.join(to, entry.name))
+    await syncPath(path.join(to, entry.name))
+  }
+  await syncPath(to)
+}
+
+/** Leaves a directory alone when it no longer has the id. The owner file goes last, so that this can be repeated. */
+async function removeLeftover(dataDir: string): Promise<void> {
+  const { home, leftover } = readPlace(dataDir)
+  if (leftover === undefined) return
+  if (faultOfHome(dataDir, leftover) === null) {
+    const directory = path.resolve(dataDir, leftover.path)
+    const reserves = leftover.id === '' ? [] : (await readdir(directory)).filter((name) => /^reserve\b/.test(name))
+    for (const name of [...STORES, ...reserves]) await rm(path.join(directory, name), { recursive: true, force: true })
+    await syncPath(directory)
+    await rm(path.join(directory, OWNER_FILE), { force: true })
+  }
+  await writePlace(dataDir, { home })
+}

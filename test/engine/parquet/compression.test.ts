@@ -1,0 +1,56 @@
+import { readdir, readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { parquetMetadata } from 'hyparquet'
+import { afterEach, expect, test } from 'vitest'
+import { BY_SQL, openTestEngine, type TestEngine } from '../open-test-engine.js'
+
+const ROW_COUNT = 2000
+let db: TestEngine
+afterEach(() => db.remove())
+
+async function flushRows(first: number): Promise<void> {
+  const line = (i: number) => `m,host=h${i % 3} v=${i}i,s="request ${(i * i) % 977} of many" ${i}`
+  await db.write(Array.from({ length: ROW_COUNT }, (_, i) => line(first + i)).join('\n'))
+  await db.engine.flush()
+}
+
+async function storedCodecs(): Promise<string[]> {
+  const folder = path.join(db.dataDir, 'data')
+  const codecs = new Set<string>()
+  for (const name of await readdir(folder, { recursive: true })) {
+    if (!name.endsWith('.parquet')) continue
+    const { row_groups } = parquetMetadata(new Uint8Array(await readFile(path.join(folder, name))).buffer)
+    for (const { columns } of row_groups) for (const { meta_data } of columns) codecs.add(meta_data!.codec)
+  }
+  return [...codecs].filter((codec) => codec !== 'UNCOMPRESSED').sort()
+}
+
+test.each([
+  ['our encoder', 1_000_000],
+  ['DuckDB', 0],
+])('files of %s get the new codec, and both readers read them beside older ones', async (_, fewValuesMax) => {
+  const options = { fewValuesMax, hasHousekeeping: false, compression: { codec: 'snappy', level: 9 } } as const
+  db = await openTestEngine({ fewValuesMax })
+  await flushRows(0)
+  db = await db.reopen(options)
+  await flushRows(ROW_COUNT)
+  expect(await storedCodecs()).toEqual(['SNAPPY', 'ZSTD'])
+  const query = "SELECT sum(v), count(s) FROM m WHERE s != ''"
+  const answer = ['m | time=0 sum=7998000 count=4000']
+  expect(await db.ask(query)).toEqual(answer)
+  db = await db.reopen({ readLimits: BY_SQL })
+  expect(await db.ask(query)).toEqual(answer)
+  await db.engine.compact()
+  expect(await storedCodecs()).toEqual(['SNAPPY'])
+  expect(await db.ask(query)).toEqual(answer)
+})
+
+test('a higher level makes a smaller file', async () => {
+  db = await openTestEngine({ fewValuesMax: 0, compression: { codec: 'zstd', level: 1 } })
+  await flushRows(0)
+  const atLowLevel = db.engine.observe.stats().parquetBytes
+  await db.ask('DROP MEASUREMENT m')
+  db = await db.reopen({ compression: { codec: 'zstd', level: 19 } })
+  await flushRows(0)
+  expect(db.engine.observe.stats().parquetBytes).toBeLessThan(atLowLevel)
+})
