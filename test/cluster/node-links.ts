@@ -1,20 +1,19 @@
 /**
  * The network between the nodes of a test: a proxy before each node, which can be told to let nothing through from one node to
- * another. As on a broken line, connections stay open, say nothing, and go on when the line is back. Needs Linux, because only
- * the system knows which node a connection comes from.
+ * another. As on a broken line, connections stay open, say nothing, and go on when the line is back.
+ *
+ * Each node calls from a loopback address of its own, which needs Linux. A proxy must accept at once: nodes give up on a connection
+ * after 3 s, and a lookup in /proc/net/tcp takes longer than that on a busy machine.
  */
 
+import assert from 'node:assert'
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
-import { socketInodes } from '../conformance/harness/listening-ports.js'
+import { fileURLToPath } from 'node:url'
 
-export interface LinkedNode {
-  /** Where the node listens. */
-  readonly port: number
-  /** Undefined before it serves clients, and when it is gone. */
-  pid(): number | undefined
-}
+const CALL_FROM = fileURLToPath(new URL('call-from.cjs', import.meta.url))
+/** Followed by the number of the node. */
+const CALLER_PREFIX = '127.0.1.'
 
 interface Connection {
   readonly from: number
@@ -23,18 +22,15 @@ interface Connection {
 }
 
 export class NodeLinks {
-  readonly #nodes: ReadonlyMap<number, LinkedNode>
   readonly #proxies = new Map<number, Server>()
   readonly #connections = new Set<Connection>()
   #isCut: (from: number, to: number) => boolean = () => false
 
-  private constructor(nodes: ReadonlyMap<number, LinkedNode>) {
-    this.#nodes = nodes
-  }
-
-  static async open(nodes: ReadonlyMap<number, LinkedNode>): Promise<NodeLinks> {
-    const links = new NodeLinks(nodes)
-    for (const [node, { port }] of nodes) {
+  /** `ports`: where the nodes 1, 2, … listen. */
+  static async open(ports: readonly number[]): Promise<NodeLinks> {
+    const links = new NodeLinks()
+    for (const [index, port] of ports.entries()) {
+      const node = index + 1
       const proxy = createServer({ pauseOnConnect: true }, (socket) => links.#accept(socket, node, port))
       proxy.listen(0, '127.0.0.1')
       await once(proxy, 'listening')
@@ -46,6 +42,12 @@ export class NodeLinks {
   /** What the others are told. */
   portOf(node: number): number {
     return (this.#proxies.get(node)!.address() as AddressInfo).port
+  }
+
+  /** Adds the variables that let the proxies recognize the node. */
+  environmentOf(node: number, environment: Readonly<Record<string, string>>): Record<string, string> {
+    const options = `${environment['NODE_OPTIONS'] ?? ''} --require=${JSON.stringify(CALL_FROM)}`
+    return { ...environment, NODE_OPTIONS: options, TEST_CALL_FROM: `${CALLER_PREFIX}${node}` }
   }
 
   /** Connections that `from` has opened to `to` stand still where `isCut` says so, and others flow. */
@@ -65,25 +67,17 @@ export class NodeLinks {
     for (const { ends } of this.#connections) for (const end of ends) end.destroy()
   }
 
-  async #accept(client: Socket, to: number, port: number): Promise<void> {
-    client.on('error', () => {})
-    const from = await this.#callerOf(client).catch(() => undefined)
-    // The node is gone, or has just started and tries again.
-    if (from === undefined || client.destroyed) return void client.destroy()
+  #accept(client: Socket, to: number, port: number): void {
+    // The caller has closed the connection already.
+    if (client.remoteAddress === undefined) return void client.destroy()
+    assert(client.remoteAddress.startsWith(CALLER_PREFIX), `no node has the address ${client.remoteAddress}`)
+    const from = Number(client.remoteAddress.slice(CALLER_PREFIX.length))
     const server = connect(port, '127.0.0.1').pause()
     const connection: Connection = { from, to, ends: [client, server] }
     this.#connections.add(connection)
     this.#join(connection, client, server)
     this.#join(connection, server, client)
     if (!this.#isCut(from, to)) for (const end of connection.ends) end.resume()
-  }
-
-  /** The system's table of sockets takes many milliseconds to read. The other connections must flow meanwhile. */
-  async #callerOf({ remotePort, localPort }: Socket): Promise<number | undefined> {
-    const [from, to] = [remotePort!, localPort!].map((port) => port.toString(16).toUpperCase().padStart(4, '0'))
-    const line = new RegExp(`:${from} \\w+:${to} 01 .*`).exec(await readFile('/proc/net/tcp', 'utf8'))?.[0]
-    const inode = line?.split(/\s+/)[8] ?? ''
-    return [...this.#nodes].find(([, { pid }]) => hasSocket(pid(), inode))?.[0]
   }
 
   #join(connection: Connection, source: Socket, target: Socket): void {
@@ -98,14 +92,5 @@ export class NodeLinks {
       target.destroy()
       this.#connections.delete(connection)
     })
-  }
-}
-
-function hasSocket(pid: number | undefined, inode: string): boolean {
-  try {
-    return pid !== undefined && socketInodes(pid).has(inode)
-  } catch {
-    // The process has just ended.
-    return false
   }
 }

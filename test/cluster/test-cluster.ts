@@ -65,12 +65,7 @@ export class TestCluster {
       cluster.#links?.close()
       if (options.directory === undefined) await rm(directory, { recursive: true, force: true })
     })
-    if (options.hasLinks) {
-      const pidOf = (node: number) => (): number | undefined => cluster.#nodes.get(node)?.child.pid
-      cluster.#links = await NodeLinks.open(
-        new Map(NODES.map((node) => [node, { port: ports[node - 1], pid: pidOf(node) }])),
-      )
-    }
+    if (options.hasLinks) cluster.#links = await NodeLinks.open(ports)
     await prepare(cluster.directoryOf(1))
     await Promise.all(NODES.map((node) => cluster.startNode(node, { bin: options.bin })))
     for (const node of NODES) {
@@ -115,7 +110,10 @@ export class TestCluster {
     const own = `127.0.0.1:${this.#ports[node - 1]}`
     const told = (each: number): string => `127.0.0.1:${this.#links?.portOf(each) ?? this.#ports[each - 1]}`
     const join = through === null ? [] : ['--join', told(through)]
-    const all = { HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS: told(node), ...environment }
+    const all = {
+      HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS: told(node),
+      ...(this.#links?.environmentOf(node, environment) ?? environment),
+    }
     const args = ['--data-dir', this.directoryOf(node), '--cluster', own, ...join]
     this.#nodes.set(node, await serveBin(args, { environment: all, bin }))
   }

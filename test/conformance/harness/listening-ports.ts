@@ -22,7 +22,7 @@ export function listeningPorts(pid: number): number[] {
   return [...ports].sort((a, b) => a - b)
 }
 
-export function socketInodes(pid: number): Set<string> {
+function socketInodes(pid: number): Set<string> {
   const inodes = new Set<string>()
   for (const fd of readdirSync(`/proc/${pid}/fd`)) {
     const match = /^socket:\[(\d+)\]$/.exec(linkTarget(`/proc/${pid}/fd/${fd}`))
