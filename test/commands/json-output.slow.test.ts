@@ -12,6 +12,7 @@ import { requireBuild, runBin } from '../support/built-bin.js'
 import { type DocumentShape, faultsOf, type JsonType, learnShape, parseShape } from '../support/json-shape.js'
 import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
+import { isLongTest } from '../support/repetitions.js'
 import { runHere } from '../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
 
@@ -30,6 +31,7 @@ let nodes: ServedBin[]
 const documented = readPage()
 const learnt = new Map<string, Map<string, Set<JsonType>>>()
 const printed = new Set<string>()
+const spawned = new Set<string>()
 
 beforeAll(async () => {
   requireBuild()
@@ -187,8 +189,10 @@ function parquetFile(): string {
 test.each(
   STEPS.map(([args, name, stdin], index) => ({ index, args, schema: name.includes('/') ? name : `${name}/1`, stdin })),
 )('$index: hyperbyte.$schema is as it is documented', async ({ args, schema, stdin }) => {
-  // Each command is a real process once.
-  const run = printed.has(`hyperbyte.${schema}`) ? runHere : runBin
+  // One command of each topic is a real process. In the long form, every command is.
+  const subject = isLongTest ? schema : args()[0]
+  const run = spawned.has(subject) ? runHere : runBin
+  spawned.add(subject)
   const { stdout, stderr } = await run([...args(), '--json'], {
     cwd: folder,
     ...(stdin !== undefined && { stdin }),
