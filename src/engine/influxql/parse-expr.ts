@@ -10,6 +10,7 @@ import { integerOf } from './integer-literal.js'
 import { parseError } from './parse-error.js'
 import { quoteSegments } from './print-expr.js'
 import { checkRegex } from './regex-source.js'
+import { NOT } from './resolve-not.js'
 import { isOperator, precedenceOf, type Token } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
 
@@ -29,8 +30,9 @@ type Binary = { kind: 'binary'; op: BinaryOperator; lhs: Expr; rhs: Expr }
  */
 const CHAIN_LENGTH_MAX = 2_000
 
-export function parseExpr(cursor: TokenCursor): Expr {
-  const first = parseOperand(cursor)
+/** With `isOneComparison`, it stops before AND and OR. */
+export function parseExpr(cursor: TokenCursor, isOneComparison = false): Expr {
+  const first = parseNegatable(cursor)
   let operator = cursor.next()
   if (!isOperator(operator.kind)) {
     cursor.takeBack()
@@ -40,20 +42,43 @@ export function parseExpr(cursor: TokenCursor): Expr {
   const operands: Expr[] = [first]
   const operators: BinaryOperator[] = []
   let chainLength = 0
-  while (isOperator(operator.kind)) {
+  while (isOperator(operator.kind) && !(isOneComparison && isLogic(operator.kind))) {
     chainLength = isLogic(operator.kind) ? 0 : chainLength + 1
     if (chainLength > CHAIN_LENGTH_MAX) {
       throw cursor.errorAt(operator, `expression has more than ${CHAIN_LENGTH_MAX} operators between AND and OR`)
     }
     joinDownTo(operands, operators, precedenceOf(operator.kind))
     operators.push(operator.kind)
-    operands.push(isRegexOperator(operator.kind) ? parseRegexOperand(cursor) : parseOperand(cursor))
+    if (isLogic(operator.kind)) operands.push(parseNegatable(cursor))
+    else operands.push(isRegexOperator(operator.kind) ? parseRegexOperand(cursor) : parseOperand(cursor))
     operator = cursor.next()
   }
   cursor.takeBack()
   joinDownTo(operands, operators, 0)
   return operands[0]
 }
+
+/** NOT is no keyword, so that `not` stays a name. It is the operator where an operand follows it, which no name allows. */
+function parseNegatable(cursor: TokenCursor): Expr {
+  if (!cursor.isInCondition) return parseOperand(cursor)
+  const token = cursor.look()
+  const operand = parseOperand(cursor)
+  const isWord = operand.kind === 'varref' && operand.type === null && cursor.isBare(token, operand.name)
+  if (!isWord || operand.name.toUpperCase() !== NOT || !NEGATABLE.has(cursor.look().kind)) return operand
+  return cursor.nested(token, () => ({ kind: 'call', name: NOT, args: [parseExpr(cursor, true)] }))
+}
+
+const NEGATABLE: ReadonlySet<Token['kind']> = new Set([
+  'IDENT',
+  '(',
+  'STRING',
+  'NUMBER',
+  'INTEGER',
+  'DURATIONVAL',
+  'TRUE',
+  'FALSE',
+  'BOUNDPARAM',
+] as const)
 
 function joinDownTo(operands: Expr[], operators: BinaryOperator[], precedence: number): void {
   while (operators.length > 0 && precedenceOf(operators[operators.length - 1]) >= precedence) {

@@ -17,6 +17,7 @@ import { integerOf } from './integer-literal.js'
 import { parseError } from './parse-error.js'
 import { INT64_MAX, parseExpr, parseIdent, parseRegex, parseSegments } from './parse-expr.js'
 import { printExpr } from './print-expr.js'
+import { resolveNot } from './resolve-not.js'
 import { zoneOf } from './time-zone.js'
 import { isArithmetic } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
@@ -149,7 +150,11 @@ export function parseMeasurement(cursor: TokenCursor): MeasurementRef {
 }
 
 export function parseCondition(cursor: TokenCursor): Expr | null {
-  return cursor.accept('WHERE') ? parseExpr(cursor) : null
+  if (!cursor.accept('WHERE')) return null
+  cursor.isInCondition = true
+  const condition = parseExpr(cursor)
+  cursor.isInCondition = false
+  return resolveNot(condition)
 }
 
 export function parseDimensions(cursor: TokenCursor): Expr[] {

@@ -27,6 +27,8 @@ export const REGEX_COST_MAX = 30_000
 const START_OF_TEXT: Token = { kind: 'EOF', literal: '', offset: 0 }
 
 export class TokenCursor {
+  /** Only a WHERE condition may have NOT. */
+  isInCondition = false
   readonly #scanner: TokenScanner
   readonly #bindValues: BindValues | null
   /** The last three tokens, as a ring. */
@@ -104,6 +106,11 @@ export class TokenCursor {
   /** Char code of the next character that the scanner has not read. Ignores tokens that were taken back. */
   peekChar(): number {
     return this.#scanner.peek()
+  }
+
+  /** Whether the text has the name at this token without quotes. */
+  isBare(token: Token, name: string): boolean {
+    return this.#scanner.text.startsWith(name, token.offset)
   }
 
   unexpected(token: Token, expected: readonly string[]): HyperbyteError {
