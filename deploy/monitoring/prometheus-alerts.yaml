@@ -1,0 +1,112 @@
+# Alert rules for Prometheus. They expect the job name "hyperbyte"; see docs/metrics.md.
+groups:
+  - name: hyperbyte
+    rules:
+      - alert: HyperbyteDown
+        expr: up{job="hyperbyte"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus cannot scrape {{ $labels.instance }}.'
+          description: Check that the server runs, and the credentials of the scrape job.
+
+      - alert: HyperbyteRefusesWrites
+        expr: hyperbyte_read_only == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses writes, because its disk is full, read-only or failing.'
+          description: Free some space, or repair the disk. The server recovers by itself.
+
+      - alert: HyperbyteDataLoss
+        expr: hyperbyte_damages > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has lost or damaged data.'
+          description: Run hyperbyte debug damage.
+
+      - alert: HyperbyteFlushesFail
+        expr: increase(hyperbyte_flush_errors_total[5m]) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot write its rows to files.'
+          description: The rows are in the WAL, but memory fills up. The server log has the error.
+
+      - alert: HyperbytePointsRejected
+        expr: rate(hyperbyte_rows_rejected_total[5m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps rejecting points.'
+          description: Run hyperbyte top --view clients.
+
+      - alert: HyperbyteWritesRefused
+        expr: rate(hyperbyte_refused_requests_total{use="write"}[5m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps refusing writes, with the cause {{ $labels.cause }}.'
+          description: Run hyperbyte top --view clients.
+
+      - alert: HyperbyteQueriesFail
+        expr: rate(hyperbyte_http_query_errors_total[5m]) / rate(hyperbyte_http_query_requests_total[5m]) > 0.1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the queries to {{ $labels.instance }} fail.'
+          description: Run hyperbyte top --view queries.
+
+      - alert: HyperbyteSlowWal
+        expr: rate(hyperbyte_wal_append_seconds_total[5m]) / rate(hyperbyte_wal_appends_total[5m]) > 0.5
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'An append to the WAL of {{ $labels.instance }} takes {{ $value | humanizeDuration }}.'
+          description: Check the disk, or give the WAL its own with data.wal-path.
+
+      - alert: HyperbyteContinuousQueryFails
+        expr: max by (job, database, query) (hyperbyte_continuous_query_failing) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The continuous query {{ $labels.query }} on {{ $labels.database }} fails.'
+          description: Run hyperbyte cq list.
+
+      - alert: HyperbyteHttpCertificateExpires
+        expr: (hyperbyte_http_certificate_end_timestamp_seconds > 0) - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: 'The HTTPS certificate of {{ $labels.instance }} expires within 14 days.'
+          description: Replace the file, and send SIGHUP.
+
+      - alert: HyperbytePostgresCertificateExpires
+        expr: (hyperbyte_postgres_certificate_end_timestamp_seconds > 0) - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: 'The PostgreSQL certificate of {{ $labels.instance }} expires within 14 days.'
+          description: Replace the file, and send SIGHUP.
+
+      - alert: HyperbyteNodeAway
+        expr: max by (job) (hyperbyte_cluster_nodes_away) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A node of the cluster is unreachable, or needs files.'
+          description: Run hyperbyte cluster status.
+
+      - alert: HyperbyteReplicationLag
+        expr: max by (job, node) (hyperbyte_cluster_behind_seconds) > 60
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Node {{ $labels.node }} is {{ $value | humanizeDuration }} behind.'
+          description: Run hyperbyte cluster status.
+
+      - alert: HyperbyteNodesDiffer
+        expr: hyperbyte_cluster_differing_days > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has other points than its peers, and cannot repair that.'
+          description: Run hyperbyte cluster repair.
