@@ -3,6 +3,7 @@
  * it until it no longer does. Every failure is a `ClientError`; errors of the HTTP library never reach the caller.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import type { Dispatcher } from 'undici'
 import { silentNodesWarning } from '../engine/domain/consistency.js'
@@ -119,6 +120,7 @@ export class HttpClient implements Target {
   readonly #dispatcher: Dispatcher
   readonly #request: typeof import('undici').request
   #hostIndex = 0
+  #isRateLimited = false
   #silentNodes = ''
   #pin: NodePin | null = null
   #closing: Promise<void> | null = null
@@ -402,8 +404,21 @@ export class HttpClient implements Target {
     throw failure ?? this.#refusal(answer, body, this.#host + path)
   }
 
-  /** Tries each host once, first the one that answered last. */
+  /** Waits out the server's rate limits. A request that they refuse has had no effect. */
   async #call(call: Call, pin?: NodePin): Promise<Answer> {
+    for (;;) {
+      const answer = await this.#callAnyHost(call, pin)
+      const error = header(answer, 'x-influxdb-error') ?? ''
+      if (!error.startsWith('rate-limit.')) return answer
+      await readText(answer)
+      if (!this.#isRateLimited) this.#options.warn?.(`${error}: waiting for the server`)
+      this.#isRateLimited = true
+      await sleep(1000 * (Number(header(answer, 'retry-after')) || 1), undefined, { signal: call.signal })
+    }
+  }
+
+  /** Tries each host once, first the one that answered last. */
+  async #callAnyHost(call: Call, pin?: NodePin): Promise<Answer> {
     const { hosts } = this.#options
     for (let tryCount = 1; ; tryCount++) {
       const startedMs = performance.now()

@@ -20,6 +20,8 @@ import {
   text,
   tlsVersion,
 } from './option-parsers.js'
+import { proxyList } from './proxy-list.js'
+import { fileMode, groupName } from './socket-parsers.js'
 
 /** Facts about the machine on which defaults depend. */
 export interface Machine {
@@ -138,6 +140,30 @@ export const OPTIONS = {
     scope: 'reload',
     text: 'PEM file with the private key. Empty: the key is in the certificate file.',
   }),
+  'http.unix-socket-enabled': option<boolean>({
+    parser: boolean,
+    default: false,
+    scope: 'start',
+    text: 'Also serve the HTTP API on a Unix socket, without TLS. Authentication applies there too. If the socket cannot be opened, the server logs an error and runs without it.',
+  }),
+  'http.bind-socket': option<string>({
+    parser: text,
+    default: '/var/run/influxdb.sock',
+    scope: 'start',
+    text: 'Path of the Unix socket.',
+  }),
+  'http.unix-socket-permissions': option<number>({
+    parser: fileMode,
+    default: 0o777,
+    scope: 'start',
+    text: 'Mode of the Unix socket. A client needs the write permission.',
+  }),
+  'http.unix-socket-group': option<string>({
+    parser: groupName,
+    default: '',
+    scope: 'start',
+    text: "Group of the Unix socket. Empty: the server's group.",
+  }),
   'http.log-enabled': option<boolean>({
     parser: boolean,
     default: false,
@@ -237,6 +263,31 @@ export const OPTIONS = {
     default: '',
     scope: 'reload',
     text: 'PEM file with the private key of postgres.certificate. Empty: the key is in the certificate file.',
+  }),
+
+  'rate-limit.writes-per-second': option<number>({
+    parser: integer({ min: 0, max: COUNT_MAX }),
+    default: 0,
+    scope: 'start',
+    text: 'Maximum write requests per second of each client; further ones get status 503. 0: no limit.',
+  }),
+  'rate-limit.points-per-second': option<number>({
+    parser: integer({ min: 0, max: COUNT_MAX }),
+    default: 0,
+    scope: 'start',
+    text: 'Maximum points per second that each client writes, on average; further writes get status 503. 0: no limit.',
+  }),
+  'rate-limit.queries-per-second': option<number>({
+    parser: integer({ min: 0, max: COUNT_MAX }),
+    default: 0,
+    scope: 'start',
+    text: 'Maximum queries per second of each client; further ones get status 429, or SQLSTATE 53400. 0: no limit.',
+  }),
+  'rate-limit.trusted-proxies': option<readonly string[]>({
+    parser: proxyList,
+    default: [],
+    scope: 'start',
+    text: 'Proxies whose `X-Forwarded-For` header names the client of a request without a login. `unix` trusts the clients of the Unix socket.',
   }),
 
   'tls.min-version': option<'TLSv1.2' | 'TLSv1.3'>({

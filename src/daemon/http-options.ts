@@ -20,6 +20,19 @@ export function toHttpSettings(
     concurrentWriteCountMax: values['http.max-concurrent-write-limit'],
     enqueuedWriteCountMax: values['http.max-enqueued-write-limit'],
     enqueuedWriteTimeoutMs: values['http.enqueued-write-timeout'],
+    unixSocket: values['http.unix-socket-enabled']
+      ? {
+          path: values['http.bind-socket'],
+          mode: values['http.unix-socket-permissions'],
+          group: values['http.unix-socket-group'],
+        }
+      : null,
+    rates: {
+      writes: values['rate-limit.writes-per-second'],
+      points: values['rate-limit.points-per-second'],
+      queries: values['rate-limit.queries-per-second'],
+    },
+    trustedProxies: values['rate-limit.trusted-proxies'],
     limits: {
       maxConcurrentQueries: values['coordinator.max-concurrent-queries'],
       maxSelectPoint: values['coordinator.max-select-point'],

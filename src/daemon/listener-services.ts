@@ -7,6 +7,7 @@ import { Authenticator } from './auth/authenticator.js'
 import type { ClientRecords } from './clients/client-records.js'
 import type { FaultBoard } from './faults/fault-board.js'
 import { BodyBudget } from './limits/body-budget.js'
+import { RateLimits, type Rates } from './limits/rate-limits.js'
 import { WriteThrottle } from './limits/write-throttle.js'
 import { POSTGRES_COUNTERS, type PostgresCounts } from './metrics/postgres-counters.js'
 import { zeroCounts } from './metrics/zero-counts.js'
@@ -21,6 +22,7 @@ export interface ServiceSettings {
   /** Writes that may wait for a place among the concurrent ones. */
   readonly enqueuedWriteCountMax: number
   readonly enqueuedWriteTimeoutMs: number
+  readonly rates: Rates
 }
 
 interface ServerParts {
@@ -37,6 +39,7 @@ export interface ListenerServices extends ServerParts {
   readonly authenticator: Authenticator
   readonly bodyBudget: BodyBudget
   readonly writeThrottle: WriteThrottle
+  readonly rateLimits: RateLimits
   readonly postgresCounts: PostgresCounts
 }
 
@@ -52,6 +55,7 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
     }),
     postgresCounts: zeroCounts(POSTGRES_COUNTERS),
     bodyBudget: new BodyBudget(settings.bodiesInFlightBytesMax),
+    rateLimits: new RateLimits(settings.rates, () => performance.now()),
     writeThrottle: new WriteThrottle({
       concurrentCountMax: settings.concurrentWriteCountMax,
       enqueuedCountMax: settings.enqueuedWriteCountMax,

@@ -29,6 +29,13 @@ export function authorizerOf(identity: Identity, users: { readonly meta: MetaSta
   }
 }
 
+/** Says which databases the identity may know of. Before there is an admin, nobody may know any. */
+export function visibilityOf(identity: Identity, users: { readonly meta: MetaState }): (database: string) => boolean {
+  if (identity.kind === 'anonymous') return () => false
+  const authorizer = authorizerOf(identity, users)
+  return (database) => authorizer?.isDatabaseVisible(database) ?? true
+}
+
 /** As `authorizerOf`, for SQL. */
 export function sqlAuthorizerOf(identity: Identity, users: { readonly meta: MetaState }): SqlAuthorizer | null {
   if (identity.kind === 'unrestricted') return null

@@ -18,6 +18,18 @@ export interface DeleteOrder {
 const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d{1,9})?(Z|[+-]\d{2}:\d{2})$/
 const COMPARISON =
   /\s*(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)')\s*/uy
+/** In InfluxDB 2 or in InfluxQL these names are not tags. As tags they would match no series, or all. */
+const NO_TAGS = new Set([
+  '_field',
+  '_value',
+  '_time',
+  '_start',
+  '_stop',
+  '_fieldKey',
+  '_tagKey',
+  '_tagValue',
+  '_seriesKey',
+])
 const AND = /and\b/iy
 
 /** Throws `invalid`. */
@@ -25,6 +37,8 @@ export function deleteStatement({ retentionPolicy, start, stop, predicate }: Del
   const conditions = [`time >= ${timeOf('start', start)}`, `time < ${timeOf('stop', stop)}`]
   let measurement: string | null = null
   for (const [tag, value] of comparisonsOf(predicate)) {
+    if (NO_TAGS.has(tag)) throw invalid(`cannot delete by ${tag}: the predicate may only compare _measurement and tags`)
+    if (tag === '_measurement' && value === '') throw invalid('_measurement is empty')
     if (tag !== '_measurement') conditions.push(`${quoteName(tag)} = ${quoteText(value)}`)
     else if (measurement === null) measurement = value
     else throw invalid('the predicate names _measurement twice')

@@ -8,7 +8,7 @@ import type { Refusal } from '../clients/refusal.js'
 import { answerFormatOf, type ErrorDetails, encodeError } from './answer-format.js'
 import type { Params } from './parse-target.js'
 import { requestIdOf } from './request-id.js'
-import { causeOfStatus, RETRY_AFTER_SECONDS } from './status-of-error.js'
+import { causeOfStatus } from './status-of-error.js'
 import { INFLUXDB_BUILD, INFLUXDB_VERSION, PROGRAM_VERSION } from './versions.js'
 
 /** InfluxDB cuts the copy of an error text in the header at this length. */
@@ -43,6 +43,10 @@ export class Exchange {
   silentNodes = ''
   /** Why the request is refused. `error` derives it from the status, unless a route has set a more exact one before. */
   refusal: Refusal | null = null
+  /** Seconds after which a refused client should come back. */
+  retrySeconds = 1
+  /** A statement of the query has failed, whatever the status says. */
+  hasFailedStatement = false
   errorDetails: ErrorDetails | undefined
   #requestId: string | null = null
 
@@ -110,7 +114,7 @@ export class Exchange {
     const format = answerFormatOf(this.req.headers.accept)
     if (status === 401) extraHeaders.push('WWW-Authenticate', 'Basic realm="InfluxDB"')
     else extraHeaders.push('X-Influxdb-Error', headerText(text))
-    if (status === 503 || status === 504) extraHeaders.push('Retry-After', RETRY_AFTER_SECONDS)
+    if (status === 429 || status === 503 || status === 504) extraHeaders.push('Retry-After', String(this.retrySeconds))
     const { contentType, body } = encodeError(format, text, this.params.get('pretty') === 'true', this.errorDetails)
     this.body(status, contentType, body, ...extraHeaders)
   }

@@ -8,6 +8,7 @@ import { readCredentials } from '../auth/read-credentials.js'
 import { refusalOfBug, type Use } from '../clients/refusal.js'
 import type { FaultBoard } from '../faults/fault-board.js'
 import { Exchange } from './exchange.js'
+import { limitRate } from './limit-rate.js'
 import { parseTarget } from './parse-target.js'
 import { recordClient } from './record-client.js'
 import { refuseMisdirected } from './refuse-misdirected.js'
@@ -82,6 +83,7 @@ async function serveCounted(context: ServerContext, exchange: Exchange, route: R
     metrics.requestDurationMs += elapsedMs
     if (isQuery) {
       counts.activeQueryCount--
+      if (statusCode >= 400 || exchange.hasFailedStatement) counts.failedQueryCount++
       metrics.finishQuery(elapsedMs)
     } else if (isWrite) {
       counts.activeWriteCount--
@@ -110,16 +112,26 @@ async function isDropped(faults: FaultBoard, use: Use): Promise<boolean> {
 
 function serveIdentified(context: ServerContext, exchange: Exchange, route: Route): Promise<void> | void {
   if (isIdentityNeeded(context, route)) return serveAuthenticated(context, exchange, route)
-  countProfile(context, exchange, route)
-  return route.serve(context, exchange, UNRESTRICTED)
+  return serveKnown(context, exchange, route, UNRESTRICTED)
 }
 
 async function serveAuthenticated(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
   const identity = await identify(context, exchange)
   if (identity.kind === 'refused' || identity.kind === 'unchecked') return refuseLogin(context, exchange, identity)
   if (identity.kind === 'user') exchange.user = identity.user.name
+  await serveKnown(context, exchange, route, identity)
+}
+
+function serveKnown(
+  context: ServerContext,
+  exchange: Exchange,
+  route: Route,
+  identity: Identity,
+): Promise<void> | void {
   countProfile(context, exchange, route)
-  await route.serve(context, exchange, identity)
+  const use = route.kind === 'statement' ? 'query' : routeUse(route)
+  if (!context.rateLimits.isOn || use === 'other') return route.serve(context, exchange, identity)
+  return limitRate(context, exchange, use, () => route.serve(context, exchange, identity))
 }
 
 const UNREADABLE_HEADER = 'the Authorization header is not Basic, Bearer JWT or Token USER:PASSWORD'

@@ -14,6 +14,7 @@ import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { Consistency, QueryLimits } from '../../engine/index.js'
 import type { ServiceSettings } from '../listener-services.js'
 import type { AccessLog } from './access-log.js'
+import type { UnixSocketSettings } from './listen-on-socket.js'
 
 /** The node of a cluster behind this server. */
 export interface ClusterControl {
@@ -64,6 +65,10 @@ export interface HttpSettings extends ServiceSettings {
   readonly bindPort: number
   /** Null: the server speaks plain HTTP. */
   readonly certificate: ServerCertificate | null
+  /** Null unless it is enabled. It always speaks plain HTTP. */
+  readonly unixSocket: UnixSocketSettings | null
+  /** Behind these, rate limits apply to the address in `X-Forwarded-For`. */
+  readonly trustedProxies: readonly string[]
   /** Null unless it is enabled. */
   readonly accessLog: AccessLog | null
   /** Largest request body, before and after unpacking. */
@@ -98,6 +103,9 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   backupAgeMsMax: null,
   bindPort: 8086,
   certificate: null,
+  unixSocket: null,
+  trustedProxies: [],
+  rates: { writes: 0, points: 0, queries: 0 },
   accessLog: null,
   bodyBytesMax: 25_000_000,
   // 16 bodies of the largest size.

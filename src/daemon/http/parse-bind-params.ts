@@ -16,7 +16,10 @@ export type Json = null | boolean | string | NumberText | Json[] | { readonly [k
 /** null when there are no parameters. Throws `invalid` with InfluxDB's texts. */
 export function parseBindParams(text: string): BindValues | null {
   if (text === '' || text === 'null') return null
-  const value = parseJson(text)
+  return bindParamsOf(parseJson(text))
+}
+
+export function bindParamsOf(value: Json): BindValues | null {
   if (value === null) return null
   if (!isObject(value)) throw invalidParams(`json: cannot unmarshal ${kindOf(value)} into Go value of type ${GO_MAP}`)
   const values = new Map<string, BindValue>()
@@ -109,7 +112,7 @@ function invalidParams(reason: string): HyperbyteError {
 }
 
 const TOKEN =
-  /\s*(?:("(?:[^"\\\x00-\x1f]|\\.)*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null)|([{}[\],:]))/y
+  /\s*(?:("[^"\\\x00-\x1f]*(?:\\.[^"\\\x00-\x1f]*)*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null)|([{}[\],:]))/y
 
 /** Reads one value; text after it is ignored, as Go's decoder leaves it. */
 export function parseJson(text: string): Json {

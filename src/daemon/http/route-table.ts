@@ -6,6 +6,7 @@
 import type { Identity } from '../auth/authenticator.js'
 import type { Exchange } from './exchange.js'
 import { serveBackups } from './routes/backups.js'
+import { BUCKETS_PATH, serveBucket, serveBuckets } from './routes/buckets.js'
 import { CHECKPOINTS_PATH, serveCheckpoints } from './routes/checkpoints.js'
 import { serveCluster } from './routes/cluster.js'
 import { serveContinuousQueries } from './routes/continuous-queries.js'
@@ -13,7 +14,7 @@ import { DEBUG_PATH, serveDebug } from './routes/debug.js'
 import { serveDelete } from './routes/delete.js'
 import { serveFaults } from './routes/faults.js'
 import { serveHealth, serveReady } from './routes/health.js'
-import { serveDebugRequests, serveDebugVars, serveMetrics } from './routes/monitoring.js'
+import { serveDebugRequests, serveDebugVars, serveMetrics, serveStats } from './routes/monitoring.js'
 import { servePing } from './routes/ping.js'
 import { serveQuery } from './routes/query.js'
 import { serveSql } from './routes/sql.js'
@@ -35,13 +36,13 @@ import type { ServerContext } from './server-context.js'
 export interface Route {
   readonly methods: readonly string[]
   readonly access: 'public' | 'credentials' | 'monitoring' | 'ping'
-  /** Decides which counters count the request, and whether the write throttle applies. */
-  readonly kind: 'write' | 'throttled-write' | 'query' | 'ping' | 'other'
+  /** Decides which counters and limits apply. `statement` has the rate limit of queries, and is `other` for the rest. */
+  readonly kind: 'write' | 'throttled-write' | 'query' | 'statement' | 'ping' | 'other'
   readonly serve: (context: ServerContext, exchange: Exchange, identity: Identity) => void | Promise<void>
 }
 
-const FLUX_DISABLED =
-  'Flux query service disabled. Verify flux-enabled=true in the [http] section of the InfluxDB config.\n'
+/** It begins with InfluxDB's words, which clients may look for. */
+const NO_FLUX = 'Flux query service disabled. This server has no Flux: use InfluxQL at /query, or SQL at /sql.\n'
 
 const PING: Route = {
   methods: ['GET', 'HEAD'],
@@ -83,17 +84,28 @@ const CHECKPOINTS: Route = {
   serve: serveCheckpoints,
 }
 
-const DEBUG: Route = { methods: ['GET', 'POST'], access: 'credentials', kind: 'other', serve: serveDebug }
+const READY: Route = { methods: ['GET', 'HEAD'], access: 'public', kind: 'other', serve: serveReady }
+
+function statement(methods: readonly string[], serve: Route['serve']): Route {
+  return { methods: [...methods, 'OPTIONS'], access: 'credentials', kind: 'statement', serve }
+}
 
 /** undefined = 404. */
 export function findRoute(path: string): Route | undefined {
   const route = ROUTES.get(path)
   if (route !== undefined) return route
-  if (path.startsWith(DEBUG_PATH)) return DEBUG
-  return path === CHECKPOINTS_PATH || path.startsWith(`${CHECKPOINTS_PATH}/`) ? CHECKPOINTS : undefined
+  for (const [prefix, below] of PREFIX_ROUTES) if (path.startsWith(prefix)) return below
+  return undefined
 }
 
-const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
+/** For all paths that begin with the key. */
+export const PREFIX_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
+  [DEBUG_PATH, { methods: ['GET', 'POST'], access: 'credentials', kind: 'other', serve: serveDebug }],
+  [`${CHECKPOINTS_PATH}/`, CHECKPOINTS],
+  [`${BUCKETS_PATH}/`, statement(['GET', 'PATCH', 'DELETE'], serveBucket)],
+])
+
+export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   [
     '/write',
     {
@@ -112,7 +124,8 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       serve: (context, exchange, identity) => serveWrite(context, exchange, identity, readV2Target),
     },
   ],
-  ['/api/v2/delete', { methods: ['POST', 'OPTIONS'], access: 'credentials', kind: 'other', serve: serveDelete }],
+  ['/api/v2/delete', statement(['POST'], serveDelete)],
+  [BUCKETS_PATH, statement(['GET', 'POST'], serveBuckets)],
   ['/query', { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', kind: 'query', serve: serveQuery }],
   ['/sql', { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', kind: 'query', serve: serveSql }],
   [
@@ -122,17 +135,19 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       access: 'credentials',
       kind: 'other',
       serve: (_context, exchange) => {
-        exchange.refusal = { cause: 'unsupported', reason: 'Flux is not supported: use InfluxQL' }
-        exchange.plain(403, FLUX_DISABLED)
+        exchange.refusal = { cause: 'unsupported', reason: 'Flux is not supported: use InfluxQL or SQL' }
+        exchange.plain(403, NO_FLUX)
       },
     },
   ],
   ['/ping', PING],
   ['/status', STATUS],
   ['/metrics', monitoring(serveMetrics)],
+  ['/stats', monitoring(serveStats)],
   ['/debug/vars', debugCounters(serveDebugVars)],
   ['/api/v1/continuous-queries', monitoring(serveContinuousQueries)],
   ['/debug/requests', debugCounters(serveDebugRequests)],
+  [CHECKPOINTS_PATH, CHECKPOINTS],
   ['/api/v1/top', status(['GET'], serveSample)],
   ['/api/v1/cluster', status(['GET', 'POST'], serveCluster)],
   ['/api/v1/backups', status(['GET', 'POST'], serveBackups)],
@@ -146,5 +161,6 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/faults', status(['GET', 'POST', 'DELETE'], serveFaults)],
   ['/api/v1/compact', status(['POST'], serveCompact)],
   ['/health', { methods: ['GET'], access: 'ping', kind: 'other', serve: serveHealth }],
-  ['/health/ready', { methods: ['GET', 'HEAD'], access: 'public', kind: 'other', serve: serveReady }],
+  ['/health/ready', READY],
+  ['/ready', READY],
 ])

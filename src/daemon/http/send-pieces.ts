@@ -34,6 +34,7 @@ export async function sendPieces(
   let byteCount = 0
   for (let next = first; !next.done && !encoder.isFinished; next = await events.next()) {
     const event = next.value
+    if (event.kind === 'statement-end' && event.error !== null) exchange.hasFailedStatement = true
     if (event.kind === 'statement-end' && event.errorCode !== undefined) {
       exchange.refusal = refusalOfStatement(event.errorCode, event.error ?? '')
     }

@@ -2,6 +2,7 @@
 
 import type { Ending } from '../../engine/index.js'
 import type { MergeJobs } from '../debug/merge-jobs.js'
+import type { TrustedProxies } from '../limits/trusted-proxies.js'
 import type { ListenerServices } from '../listener-services.js'
 import type { MetricsPage } from '../metrics/metrics-page.js'
 import type { RequestMetrics } from '../metrics/request-metrics.js'
@@ -13,6 +14,7 @@ import type { BodyBuffers } from './read-body.js'
 
 export interface ServerContext extends ListenerServices {
   readonly settings: HttpSettings
+  readonly trustedProxies: TrustedProxies
   readonly bodyBuffers: BodyBuffers
   readonly metrics: RequestMetrics
   readonly metricsPage: MetricsPage

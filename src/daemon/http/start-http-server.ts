@@ -11,6 +11,7 @@ import type { EngineLog } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
 import type { Refusal } from '../clients/refusal.js'
 import { type MergeJob, MergeJobs } from '../debug/merge-jobs.js'
+import { TrustedProxies } from '../limits/trusted-proxies.js'
 import type { ListenerServices } from '../listener-services.js'
 import { MetricsPage } from '../metrics/metrics-page.js'
 import { RequestMetrics } from '../metrics/request-metrics.js'
@@ -22,6 +23,7 @@ import { ClientProfiles } from './client-profiles.js'
 import { clientOf, createListener, replaceCertificate, tlsFailureOf } from './create-listener.js'
 import { handleRequest } from './handle-request.js'
 import type { HttpSettings } from './http-settings.js'
+import { listenOnSocket } from './listen-on-socket.js'
 import { BodyBuffers } from './read-body.js'
 import { recordConnection } from './record-client.js'
 import type { ServerContext } from './server-context.js'
@@ -59,34 +61,10 @@ export async function startHttpServer(services: ListenerServices, settings: Http
   }
   noteEnd(settings.certificate)
   let closing: Promise<void> | null = null
-  const server = createListener(
-    {
-      maxHeaderSize: HEADER_BYTES_MAX,
-      keepAliveTimeout: settings.keepAliveTimeoutMs,
-      headersTimeout: settings.headersTimeoutMs,
-      // A large body on a slow line takes minutes, so only a long pause ends a request.
-      requestTimeout: 0,
-      // Interval in which Node checks for timeouts.
-      connectionsCheckingInterval: Math.max(50, Math.min(5000, settings.headersTimeoutMs / 4)),
-      noDelay: true,
-    },
-    settings.certificate,
-    (req, res) => {
-      // The client sent this request before the answer to its previous one. As in Go, it begins after that answer.
-      // Until then no event would report that the client has left.
-      if (res.socket === null) res.once('socket', () => handleRequest(context, req, res, closing !== null))
-      else handleRequest(context, req, res, closing !== null)
-    },
-  )
-  server.maxRequestsPerSocket = 0
-  if (settings.connectionCountMax > 0) server.maxConnections = settings.connectionCountMax
-  server.on('drop', (peer) => recordConnection(context.clients, peer?.remoteAddress ?? 'unknown', TOO_MANY_CONNECTIONS))
-  server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
-    const refusal = refusalOfConnection(error)
-    if (refusal !== null) recordConnection(context.clients, clientOf(socket), refusal)
-    answerClientError(error, socket)
-  })
+  const isClosing = () => closing !== null
+  const server = makeServer(context, settings.certificate, isClosing)
   await listen(server, settings)
+  const servers = [server, ...(await openUnixSocket(context, isClosing))]
   const address = server.address() as AddressInfo
   const bindAddress = hostOf(address)
   const unreport = engine.observe.reports.add({
@@ -100,10 +78,58 @@ export async function startHttpServer(services: ListenerServices, settings: Http
       noteEnd(certificate)
     },
     close: () => {
-      closing ??= closeServer(server, context).finally(unreport)
+      closing ??= closeServers(servers, context).finally(unreport)
       return closing
     },
   }
+}
+
+function makeServer(context: ServerContext, certificate: ServerCertificate | null, isClosing: () => boolean): Server {
+  const { settings } = context
+  const server = createListener(
+    {
+      maxHeaderSize: HEADER_BYTES_MAX,
+      keepAliveTimeout: settings.keepAliveTimeoutMs,
+      headersTimeout: settings.headersTimeoutMs,
+      // A large body on a slow line takes minutes, so only a long pause ends a request.
+      requestTimeout: 0,
+      // Interval in which Node checks for timeouts.
+      connectionsCheckingInterval: Math.max(50, Math.min(5000, settings.headersTimeoutMs / 4)),
+      noDelay: true,
+    },
+    certificate,
+    (req, res) => {
+      // The client sent this request before the answer to its previous one. As in Go, it begins after that answer.
+      // Until then no event would report that the client has left.
+      if (res.socket === null) res.once('socket', () => handleRequest(context, req, res, isClosing()))
+      else handleRequest(context, req, res, isClosing())
+    },
+  )
+  server.maxRequestsPerSocket = 0
+  if (settings.connectionCountMax > 0) server.maxConnections = settings.connectionCountMax
+  server.on('drop', (peer) => recordConnection(context.clients, peer?.remoteAddress ?? 'unknown', TOO_MANY_CONNECTIONS))
+  server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
+    const refusal = refusalOfConnection(error)
+    if (refusal !== null) recordConnection(context.clients, clientOf(socket), refusal)
+    answerClientError(error, socket)
+  })
+  return server
+}
+
+/** A socket that cannot be opened does not stop the start: the configuration may be that of an influxd which still has it. */
+async function openUnixSocket(context: ServerContext, isClosing: () => boolean): Promise<Server[]> {
+  const { settings, log } = context
+  if (settings.unixSocket === null) return []
+  const { path } = settings.unixSocket
+  const server = makeServer(context, null, isClosing)
+  try {
+    await listenOnSocket(server, settings.unixSocket)
+  } catch (error) {
+    log.error('the Unix socket stays off; check http.bind-socket', { path, reason: (error as Error).message })
+    return []
+  }
+  log.info('opened the Unix socket', { path })
+  return [server]
 }
 
 function createContext(services: ListenerServices, settings: HttpSettings): ServerContext {
@@ -113,6 +139,7 @@ function createContext(services: ListenerServices, settings: HttpSettings): Serv
   return {
     ...services,
     settings,
+    trustedProxies: new TrustedProxies(settings.trustedProxies),
     bodyBuffers: new BodyBuffers(),
     metrics,
     metricsPage: new MetricsPage(metrics, services, settings.cluster),
@@ -164,14 +191,16 @@ function hostOf({ address, family, port }: AddressInfo): string {
 }
 
 /** Closes idle connections at once; those with a request get their answer first. */
-async function closeServer(server: Server, context: ServerContext): Promise<void> {
+async function closeServers(servers: readonly Server[], context: ServerContext): Promise<void> {
   const { settings, runningQueries, checkpoints, status, mergeJobs } = context
-  const closed = new Promise<void>((resolve) => server.close(() => resolve()))
+  const closed = Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
   // After the answer to its last request, a connection stays open; nothing needs it any more.
-  const sweep = setInterval(() => server.closeIdleConnections(), SWEEP_INTERVAL_MS)
+  const sweep = setInterval(() => {
+    for (const server of servers) server.closeIdleConnections()
+  }, SWEEP_INTERVAL_MS)
   const timer = setTimeout(() => {
     for (const query of runningQueries) query.abort(new Error('server is shutting down'))
-    server.closeAllConnections()
+    for (const server of servers) server.closeAllConnections()
   }, settings.closeTimeoutMs)
   mergeJobs.cancelAll()
   await closed

@@ -39,6 +39,3 @@ const CAUSE_OF_STATUS: Readonly<Record<number, RefusalCause>> = {
 export function causeOfStatus(status: number): RefusalCause {
   return CAUSE_OF_STATUS[status] ?? (status < 500 ? 'syntax' : 'unavailable')
 }
-
-/** Seconds after which a client should come back. */
-export const RETRY_AFTER_SECONDS = '1'

@@ -1,11 +1,11 @@
 /**
- * The metrics of refusals and of continuous queries, on `/metrics` only. Their labels have names of clients and databases,
+ * The metrics of databases, of refusals and of continuous queries, on `/metrics` only. Their labels have names of clients and databases,
  * so they are printed for each request, from the entries that its user may see.
  */
 
 import { Counter, Gauge, Registry } from 'prom-client'
 import { REFUSAL_CAUSES, type RefusalCause } from '../../client/documents/refusal-causes.js'
-import type { ContinuousQueryInfo } from '../../engine/index.js'
+import type { ContinuousQueryInfo, DatabaseInsight } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import type { RefusedClient } from '../clients/refused-clients.js'
 import { lastSuccessNsOf } from '../status/continuous-query-states.js'
@@ -13,6 +13,7 @@ import { lastSuccessNsOf } from '../status/continuous-query-states.js'
 export interface LabelledSources {
   readonly clients: ClientRecords
   readonly refused: readonly Readonly<RefusedClient>[]
+  readonly databases: readonly DatabaseInsight[]
   readonly queries: readonly ContinuousQueryInfo[]
 }
 
@@ -29,6 +30,9 @@ const CAUSES = Object.keys(REFUSAL_CAUSES) as readonly RefusalCause[]
 
 /** By their names after `hyperbyte_`. Those that end with `_total` are counters, the others gauges. */
 export const LABELLED_METRICS: Readonly<Record<string, LabelledMetric>> = {
+  database_points_written_total: ofDatabase('Points written through this node.', 'writtenRowCount'),
+  database_series: ofDatabase('Series.', 'seriesCount'),
+  database_bytes: ofDatabase('Size of the live Parquet files.', 'byteCount'),
   refused_requests_total: {
     labels: ['cause', 'use'],
     text: 'Requests refused, whole or in part. `use` is `write`, `query` or `other`.',
@@ -59,6 +63,10 @@ export const LABELLED_METRICS: Readonly<Record<string, LabelledMetric>> = {
     'Time ranges whose runs failed and that no later run has computed.',
     (run) => run?.failedRanges?.length ?? 0,
   ),
+}
+
+function ofDatabase(text: string, key: 'writtenRowCount' | 'seriesCount' | 'byteCount'): LabelledMetric {
+  return { labels: ['database'], text, read: ({ databases }) => databases.map((each) => [[each.name], each[key]]) }
 }
 
 function ofQuery(text: string, read: (run: ContinuousQueryInfo['run']) => number): LabelledMetric {

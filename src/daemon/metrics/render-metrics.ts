@@ -29,7 +29,7 @@ export function renderMetricsManual(): string {
     '|---|---|',
     ...latencies,
     '',
-    '## Refusals and continuous queries',
+    '## Databases, refusals and continuous queries',
     '',
     '| `/metrics` | Labels | Meaning |',
     '|---|---|---|',

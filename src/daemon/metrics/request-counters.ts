@@ -69,6 +69,13 @@ export const REQUEST_COUNTERS = {
     statsKey: 'queryReq',
     text: 'Query requests completed.',
   },
+  failedQueryCount: {
+    kind: 'counter',
+    unit: 'requests',
+    metric: 'http_query_errors_total',
+    statsKey: 'queryReqFail',
+    text: 'Query requests that were refused, or had a statement that failed.',
+  },
   activeQueryCount: {
     kind: 'gauge',
     unit: 'requests',

@@ -15,7 +15,7 @@ import { type TranslatedSelect, translateSelect } from './dialect/translate-sele
 import type { Startup } from './log-in.js'
 import type { PostgresContext } from './postgres-context.js'
 import { SessionSettings } from './session-settings.js'
-import { statementError } from './sql-state.js'
+import { SQL_STATE, statementError } from './sql-state.js'
 import { quoteUnlessPlain, type Select } from './statements/parse-statements.js'
 import { parameterTypeOf } from './values/decode-parameter.js'
 import { TYPES } from './values/types.js'
@@ -61,7 +61,11 @@ export class SessionEngine {
   }
 
   async run(select: Select, parameters: readonly SqlParameter[], ending: Ending): Promise<SqlResult> {
-    const { engine, clients } = this.#context
+    const { engine, clients, rateLimits } = this.#context
+    // Without authentication a client may claim any name.
+    const user = this.#identity.kind === 'user' ? this.#startup.user : ''
+    const refusal = rateLimits.admitQuery({ user, address: this.#startup.address })
+    if (refusal !== null) throw new SqlError('limit-exceeded', SQL_STATE.configuredLimit, refusal.text)
     const { translated, request } = this.#prepare(select, parameters, ending)
     if (translated.places.length > parameters.length) {
       throw statementError(

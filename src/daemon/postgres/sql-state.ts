@@ -26,6 +26,7 @@ export const SQL_STATE = {
   duplicateCursor: '42P03',
   duplicateStatement: '42P05',
   tooManyConnections: '53300',
+  configuredLimit: '53400',
   programLimit: '54000',
   cancelled: '57014',
   shutdown: '57P01',

@@ -182,7 +182,7 @@ const CASES: readonly Case[] = [
     target: '/api/v2/query',
     status: 403,
     headers: { 'content-type': 'text/plain; charset=utf-8' },
-    body: 'Flux query service disabled. Verify flux-enabled=true in the [http] section of the InfluxDB config.\n',
+    body: 'Flux query service disabled. This server has no Flux: use InfluxQL at /query, or SQL at /sql.\n',
   },
   { name: 'query by GET', target: '/query?q=SELECT+1', status: 200, body: QUERY_EMPTY },
   { name: 'query by POST in the URL', method: 'POST', target: '/query?q=SELECT%201', status: 200, body: QUERY_EMPTY },

@@ -32,6 +32,8 @@ test.each([
   [{ predicate: 'host="a" OR host="b"' }, /joined by AND; found "OR host/],
   [{ predicate: 'host="a" AND' }, /found ""/],
   [{ predicate: '_measurement="a" AND _measurement="b"' }, /twice/],
+  [{ predicate: '_measurement="a" AND _field="v"' }, /^cannot delete by _field/],
+  [{ predicate: '_tagKey="host"' }, /^cannot delete by _tagKey/],
   [{ start: '' }, /^start must be a time/],
   [{ stop: '2026-01-02' }, /^stop must be a time/],
 ])('%j is refused', (change, message) => {

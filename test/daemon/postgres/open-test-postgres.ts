@@ -7,7 +7,7 @@ import pg from 'pg'
 import { onTestFinished } from 'vitest'
 import { ServerActivity } from '../../../src/daemon/activity/server-activity.js'
 import { ClientRecords } from '../../../src/daemon/clients/client-records.js'
-import { DEFAULT_HTTP_SETTINGS } from '../../../src/daemon/http/http-settings.js'
+import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from '../../../src/daemon/http/http-settings.js'
 import { startHttpServer } from '../../../src/daemon/http/start-http-server.js'
 import { makeListenerServices } from '../../../src/daemon/listener-services.js'
 import type { PostgresSettings } from '../../../src/daemon/postgres/postgres-context.js'
@@ -31,12 +31,21 @@ export async function openFilledEngine(): Promise<TestEngine> {
 
 export type TestPostgres = Awaited<ReturnType<typeof openTestPostgres>>
 
-export async function openTestPostgres({ engine }: TestEngine, wishes: Partial<PostgresSettings> = {}) {
+export async function openTestPostgres(
+  { engine }: TestEngine,
+  wishes: Partial<PostgresSettings> = {},
+  httpWishes: Partial<HttpSettings> = {},
+) {
   const logged: string[] = []
   const record = (message: string, fields?: Record<string, unknown>) =>
     void logged.push(`${message} ${JSON.stringify(fields)} ${fields?.['error'] ?? ''}`)
   const log = { info: record, warn: record, error: record }
-  const httpSettings = { ...DEFAULT_HTTP_SETTINGS, bindPort: 0, isAuthEnabled: wishes.isAuthEnabled ?? false }
+  const httpSettings = {
+    ...DEFAULT_HTTP_SETTINGS,
+    bindPort: 0,
+    isAuthEnabled: wishes.isAuthEnabled ?? false,
+    ...httpWishes,
+  }
   const services = makeListenerServices(
     { engine, log, faults: null, clients: new ClientRecords(log), activity: new ServerActivity() },
     httpSettings,

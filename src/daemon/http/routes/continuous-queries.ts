@@ -5,7 +5,7 @@
 
 import type { ContinuousQueryInfo, Engine } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
-import { authorizerOf } from '../../auth/query-authorizer.js'
+import { visibilityOf } from '../../auth/query-authorizer.js'
 import { continuousQueryStateOf } from '../../status/continuous-query-states.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
@@ -17,7 +17,6 @@ export function serveContinuousQueries({ engine }: ServerContext, exchange: Exch
 }
 
 export function visibleQueries(engine: Engine, identity: Identity): readonly ContinuousQueryInfo[] {
-  if (identity.kind === 'anonymous') return []
-  const authorizer = authorizerOf(identity, engine.catalog)
-  return engine.continuousQueries.list().filter(({ database }) => authorizer?.isDatabaseVisible(database) ?? true)
+  const isVisible = visibilityOf(identity, engine.catalog)
+  return engine.continuousQueries.list().filter(({ database }) => isVisible(database))
 }

@@ -3,12 +3,12 @@
  * privileges and errors of a DELETE. A bucket `db/rp` means that policy alone; InfluxDB also deletes from the others.
  */
 
-import { Ending, HyperbyteError } from '../../../engine/index.js'
+import { HyperbyteError } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
-import { authorizerOf } from '../../auth/query-authorizer.js'
 import { deleteStatement } from '../delete-statement.js'
 import type { Exchange } from '../exchange.js'
 import { refuseUnread } from '../refuse-unread.js'
+import { runChange } from '../run-change.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
 import { readQueryBody } from './query.js'
@@ -28,31 +28,12 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   if (isMissing()) return refuseUnread(exchange, 404, `bucket not found: ${JSON.stringify(exchange.param('bucket'))}`)
   const body = await readQueryBody(context, exchange)
   if (body === null) return
-  const ending = new Ending()
-  context.runningQueries.add(ending)
   try {
-    const events = context.engine.query({
-      text: deleteStatement({ retentionPolicy, ...orderOf(body) }),
-      database,
-      retentionPolicy: '',
-      params: null,
-      isReadOnlyContext: false,
-      nowNs: context.nowNs(),
-      limits: context.settings.limits,
-      authorizer: authorizerOf(identity, catalog),
-      user: identity.kind === 'user' ? identity.user.name : '',
-      signal: ending,
-    })
-    for await (const event of events) {
-      if (event.kind !== 'statement-end' || event.error === null) continue
-      return exchange.error(event.errorCode === 'unavailable' ? 503 : 400, event.error)
-    }
+    await runChange(context, identity, { text: deleteStatement({ retentionPolicy, ...orderOf(body) }), database })
     exchange.json(200, '')
   } catch (error) {
     if (!(error instanceof HyperbyteError)) throw error
     exchange.error(STATUS_OF_ERROR[error.code], error.message)
-  } finally {
-    context.runningQueries.delete(ending)
   }
 }
 
@@ -63,6 +44,9 @@ function orderOf(body: Uint8Array): { start: string; stop: string; predicate: st
   } catch (cause) {
     throw new HyperbyteError('invalid', 'the body must be {"start":…,"stop":…,"predicate":…}', { cause })
   }
-  const { start, stop, predicate = '' } = (order ?? {}) as Readonly<Record<string, unknown>>
-  return { start: String(start ?? ''), stop: String(stop ?? ''), predicate: String(predicate) }
+  // InfluxDB ignores the case of keys. A predicate that is overlooked would delete everything.
+  const entries = Object.entries(order ?? {}).map(([key, value]) => [key.toLowerCase(), value] as const)
+  const { start, stop, predicate = '' } = Object.fromEntries(entries)
+  if (typeof predicate !== 'string') throw new HyperbyteError('invalid', 'the predicate must be a string')
+  return { start: String(start ?? ''), stop: String(stop ?? ''), predicate }
 }

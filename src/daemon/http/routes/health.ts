@@ -1,7 +1,7 @@
 /**
  * `/health`, in InfluxDB's form: "fail" while writes are refused, and while stored rows are lost or unreadable. Only
  * the first case has status 503, for clients that look at the status, such as load balancers: a server that misses a
- * file still takes writes and answers for everything else. `/health/ready`, for load balancers: 503 while writes are
+ * file still takes writes and answers for everything else. `/health/ready` and `/ready`, for load balancers: 503 while writes are
  * refused, or while a node of a cluster is far behind the others.
  */
 

@@ -1,8 +1,11 @@
-/** `/metrics`, `/debug/vars` and `/debug/requests`: statistics of the server. */
+/** `/metrics`, `/stats`, `/debug/vars` and `/debug/requests`: statistics of the server. */
 
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { toSnakeNames } from '../../../client/documents/read-shape.js'
+import type { DatabaseInsight, Engine } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
+import { visibilityOf } from '../../auth/query-authorizer.js'
 import { printDebugVars } from '../../metrics/debug-vars.js'
 import { printLabelledMetrics } from '../../metrics/labelled-metrics.js'
 import type { Exchange } from '../exchange.js'
@@ -19,8 +22,27 @@ export async function serveMetrics(context: ServerContext, exchange: Exchange, i
   const { metricsPage, engine, clients } = context
   const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
   const refused = isAdmin ? clients.refused() : []
-  const labelled = await printLabelledMetrics({ clients, refused, queries: visibleQueries(engine, identity) })
+  const [queries, databases] = [visibleQueries(engine, identity), visibleDatabases(engine, identity)]
+  const labelled = await printLabelledMetrics({ clients, refused, queries, databases })
   exchange.body(200, metricsPage.contentType, `${await metricsPage.print()}\n${labelled}`)
+}
+
+const STATS = ['seriesCount', 'measurementCount', 'rowCount', 'fileCount', 'byteCount'] as const
+
+/** The size of each database that the user may see, and their sums. */
+export function serveStats({ engine }: ServerContext, exchange: Exchange, identity: Identity) {
+  if (identity.kind === 'anonymous') return exchange.error(403, 'create admin user first or disable authentication')
+  const visible = visibleDatabases(engine, identity)
+  const sumsOf = (parts: readonly DatabaseInsight[]) =>
+    Object.fromEntries(STATS.map((key) => [key, parts.reduce((sum, part) => sum + part[key], 0)]))
+  const databases = visible.map((database) => ({ name: database.name, ...sumsOf([database]) }))
+  const stats = { schema: 'hyperbyte.stats/1', databaseCount: visible.length, ...sumsOf(visible), databases }
+  exchange.json(200, `${JSON.stringify(toSnakeNames(stats))}\n`)
+}
+
+function visibleDatabases(engine: Engine, identity: Identity): readonly DatabaseInsight[] {
+  const isVisible = visibilityOf(identity, engine.catalog)
+  return engine.observe.databases().filter(({ name }) => isVisible(name))
 }
 
 export function serveDebugVars(context: ServerContext, exchange: Exchange): void {

@@ -1,11 +1,11 @@
 /**
- * Reads the parameters of `/query` from the places that clients use: the URL, a form body (which wins), or a multipart
- * form with `q` as a field or a file. An empty parameter counts as absent.
+ * Reads the parameters of `/query` from the places that clients use: the URL, a form body (which wins), a multipart
+ * form with `q` as a field or a file, or a JSON body. An empty parameter counts as absent.
  */
 
-import type { BindValues } from '../../../engine/index.js'
+import { type BindValues, HyperbyteError } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
-import { parseBindParams } from '../parse-bind-params.js'
+import { bindParamsOf, isObject, type Json, parseBindParams, parseJson } from '../parse-bind-params.js'
 import { parseMultipart } from '../parse-multipart.js'
 import { type Params, parseForm } from '../parse-target.js'
 
@@ -28,7 +28,22 @@ const CHUNK_SIZE_DEFAULT = 10_000
 
 /** `body` is empty for a GET. Throws `invalid` when `params` is wrong. */
 export function readQueryParameters(exchange: Exchange, body: Uint8Array): QueryParameters {
-  return readParameters(exchange, body, parseBindParams)
+  const parameters = readParameters(exchange, body, parseBindParams)
+  // Clients of InfluxDB send any body beside `q`.
+  if (parameters.text !== '') return parameters
+  const document = parseJsonQuery(Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8'))
+  if (document === null) return parameters
+  return { ...parameters, text: document.query.trim(), params: bindParamsOf(document.params) ?? parameters.params }
+}
+
+/** Null when the body is no JSON object. `curl -d` calls every body a form, so the content type says nothing. */
+export function parseJsonQuery(body: string): { readonly query: string; readonly params: Json } | null {
+  if (!body.trimStart().startsWith('{')) return null
+  const document = parseJson(body)
+  if (!isObject(document) || typeof document['query'] !== 'string') {
+    throw new HyperbyteError('invalid', 'a JSON body needs the statement as the string "query"')
+  }
+  return { query: document['query'], params: document['params'] ?? null }
 }
 
 /** As `readQueryParameters`, for a language that has its own `params`. */

@@ -142,6 +142,7 @@ async function runDetached(
       if (!isAnswered) exchange.noContent()
       isAnswered = true
       if (event.kind === 'statement-end' && event.error !== null) {
+        exchange.hasFailedStatement = true
         context.log.warn('async query failed', { reason: event.error })
       }
     }
@@ -192,6 +193,7 @@ async function sendEvents(
     else {
       // The status is sent already, so only a closed connection can show that the answer is not complete.
       if (!res.closed) logCutOff(context, exchange, error)
+      exchange.hasFailedStatement ||= !res.closed
       exchange.breakOff()
     }
   } finally {

@@ -3,16 +3,15 @@
  * in the formats of `/query`. An error before the first row refuses the request.
  */
 
-import { HyperbyteError, type SqlParameter } from '../../../engine/index.js'
+import type { SqlParameter } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { sqlAuthorizerOf } from '../../auth/query-authorizer.js'
 import { answerFormatOf } from '../answer-format.js'
 import type { Exchange } from '../exchange.js'
-import { isObject, parseJson } from '../parse-bind-params.js'
 import type { ServerContext } from '../server-context.js'
 import { parseSqlParameters, sqlEventsOf, sqlParametersOf } from '../sql-events.js'
 import { answerQuery } from './query.js'
-import { type QueryParameters, readParameters } from './query-parameters.js'
+import { parseJsonQuery, type QueryParameters, readParameters } from './query-parameters.js'
 
 export async function serveSql(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { engine } = context
@@ -33,10 +32,7 @@ function readSqlParameters(exchange: Exchange, body: Uint8Array): QueryParameter
     isAsync: false,
   }
   if (isForm || text.trim() === '') return parameters
-  if (!text.trimStart().startsWith('{')) return { ...parameters, text }
-  const document = parseJson(text)
-  if (!isObject(document) || typeof document['query'] !== 'string') {
-    throw new HyperbyteError('invalid', 'a JSON body needs the statement as the string "query"')
-  }
-  return { ...parameters, text: document['query'], params: sqlParametersOf(document['params'] ?? null) }
+  const document = parseJsonQuery(text)
+  if (document === null) return { ...parameters, text }
+  return { ...parameters, text: document.query, params: sqlParametersOf(document.params) }
 }

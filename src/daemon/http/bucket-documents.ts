@@ -1,0 +1,66 @@
+/** The JSON of `/api/v2/buckets`. A bucket is a retention policy, and its name and id are `database/policy`. */
+
+import { HyperbyteError, type RetentionPolicy } from '../../engine/index.js'
+
+const SECOND_NS = 1_000_000_000n
+
+export type BucketDocument = ReturnType<typeof bucketOf>
+
+export function bucketOf(database: string, { name: rp, durationNs, shardGroupDurationNs }: RetentionPolicy) {
+  const name = `${database}/${rp}`
+  const rule = {
+    type: 'expire',
+    everySeconds: Number(durationNs / SECOND_NS),
+    shardGroupDurationSeconds: Number(shardGroupDurationNs / SECOND_NS),
+  }
+  return { id: name, name, rp, schemaType: 'implicit', retentionRules: [rule] }
+}
+
+export interface BucketOrder {
+  /** Each is '' when absent. */
+  readonly name: string
+  readonly rp: string
+  /** 0 = forever; null = the body has no rules. */
+  readonly everySeconds: number | null
+  /** 0 = not given. */
+  readonly shardSeconds: number
+}
+
+/** Throws `invalid`. Keys that have no meaning here, such as `orgID`, are ignored. */
+export function parseBucketOrder(body: Uint8Array): BucketOrder {
+  const { name, rp, schemaType, retentionRules } = parseObject(body)
+  if (schemaType && schemaType !== 'implicit') throw invalid('schemaType must be "implicit"')
+  const rules = retentionRules ?? []
+  if (!Array.isArray(rules) || rules.length > 1) throw invalid('retentionRules must be an array of at most one rule')
+  const [rule = { everySeconds: 0 }] = rules
+  if ((rule?.type || 'expire') !== 'expire') throw invalid('the type of a retention rule must be "expire"')
+  return {
+    name: stringOf('name', name ?? ''),
+    rp: stringOf('rp', rp ?? ''),
+    // No default: a misspelled key must not change how long points are kept.
+    everySeconds: retentionRules ? secondsOf('everySeconds', rule?.everySeconds) : null,
+    shardSeconds: secondsOf('shardGroupDurationSeconds', rule?.shardGroupDurationSeconds ?? 0),
+  }
+}
+
+function parseObject(body: Uint8Array): Readonly<Record<string, unknown>> {
+  try {
+    return { ...JSON.parse(Buffer.from(body).toString()) }
+  } catch (cause) {
+    throw new HyperbyteError('invalid', 'the body must be {"name":"DATABASE/POLICY","retentionRules":[…]}', { cause })
+  }
+}
+
+function stringOf(key: string, value: unknown): string {
+  if (typeof value !== 'string') throw invalid(`${key} must be a string`)
+  return value
+}
+
+function secondsOf(key: string, value: unknown): number {
+  if (!Number.isSafeInteger(value) || Number(value) < 0) throw invalid(`${key} must be a whole number, at least 0`)
+  return Number(value)
+}
+
+function invalid(text: string): HyperbyteError {
+  return new HyperbyteError('invalid', text)
+}

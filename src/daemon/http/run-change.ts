@@ -1,0 +1,37 @@
+/** Runs the InfluxQL statement that a route of `/api/v2` stands for, with the privileges of the request's user. */
+
+import { Ending, HyperbyteError } from '../../engine/index.js'
+import type { Identity } from '../auth/authenticator.js'
+import { authorizerOf } from '../auth/query-authorizer.js'
+import type { ServerContext } from './server-context.js'
+
+/** Throws the error of the statement: `forbidden`, `unavailable`, `conflict`, and `invalid` for all others. */
+export async function runChange(
+  { engine, settings, runningQueries, nowNs }: ServerContext,
+  identity: Identity,
+  { text, database }: { readonly text: string; readonly database: string },
+): Promise<void> {
+  const ending = new Ending()
+  runningQueries.add(ending)
+  try {
+    const events = engine.query({
+      text,
+      database,
+      retentionPolicy: '',
+      params: null,
+      isReadOnlyContext: false,
+      nowNs: nowNs(),
+      limits: settings.limits,
+      authorizer: authorizerOf(identity, engine.catalog),
+      user: identity.kind === 'user' ? identity.user.name : '',
+      signal: ending,
+    })
+    for await (const event of events) {
+      if (event.kind !== 'statement-end' || event.error === null) continue
+      const { errorCode: code } = event
+      throw new HyperbyteError(code === 'unavailable' || code === 'conflict' ? code : 'invalid', event.error)
+    }
+  } finally {
+    runningQueries.delete(ending)
+  }
+}
