@@ -14,10 +14,12 @@ import type { ResultMessage } from './query/result.js'
 import type { RunningQueries, RunningQuery } from './query/running-queries.js'
 import type { StatementStatistics } from './query/statement-statistics.js'
 import type { Agreement, CatchUpScope } from './replica/agreement.js'
+import type { RowStore } from './row-store.js'
 
 export interface AdmissionParts {
   /** Absent on a single node. */
   readonly agreement?: Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'> | undefined
+  readonly rows?: Pick<RowStore, 'checkReadable'>
   readonly queries: RunningQueries
   /** Absent: the engine keeps no statistics of statements. */
   readonly statistics?: StatementStatistics
@@ -30,6 +32,8 @@ export interface QueryDemands {
   /** Throws `forbidden`. */
   readonly checkPrivileges: () => void
   readonly hasRead: boolean
+  /** A statement reads points, and not only metadata. */
+  readonly readsRows?: boolean
   /** A statement changes the cluster, or finds that there is nothing to change. */
   readonly hasChange: boolean
   /** A statement stores what it reads. */
@@ -72,6 +76,7 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
     await agreement.catchUp('metadata', 'a check of privileges')
     demands.checkPrivileges()
   }
+  if (demands.readsRows) parts.rows?.checkReadable()
   const { maxConcurrentQueries: countMax = 0 } = asked.limits
   if (countMax > 0 && queries.count >= countMax) {
     throw new HyperbyteError('limit-exceeded', `max-concurrent-queries limit exceeded(${queries.count}, ${countMax})`)

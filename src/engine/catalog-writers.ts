@@ -10,11 +10,13 @@ import type { RemovedRows } from './metadata/row-removals.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
 import { planShardNumbers } from './metadata/shard-numbers.js'
 import type { MetadataChanges } from './metadata-changes.js'
-import type { CatalogWriter } from './query/catalog.js'
 import type { DiskRecovery } from './recovery/disk-recovery.js'
 import { type RowDeletions, removalBy, removalOf, rowsOfGroup } from './row-deletions.js'
+import type { RowStore } from './row-store.js'
 
-interface WriterParts extends Pick<CatalogWriter, 'writeRows'> {
+type Writer = RowStore['writer']
+
+export interface WriterParts {
   readonly state: EngineState
   readonly changes: MetadataChanges
   readonly deletions: RowDeletions
@@ -23,10 +25,9 @@ interface WriterParts extends Pick<CatalogWriter, 'writeRows'> {
 
 const ALL_ROWS = { retentionPolicy: '', measurement: '', range: ALL_TIME, series: null } as const
 
-export function singleNodeWriter({ state, changes, deletions, disk, writeRows }: WriterParts): CatalogWriter {
+export function singleNodeWriter({ state, changes, deletions, disk }: WriterParts): Writer {
   const applyMeta = (command: MetaCommand) => disk.change(() => changes.propose(command), removalBy(command))
   return {
-    writeRows,
     applyMeta,
     numberShardGroups: () => numberShardGroups(state, applyMeta),
     dropMeasurement: (database, measurement) => {
@@ -50,24 +51,23 @@ export function singleNodeWriter({ state, changes, deletions, disk, writeRows }:
   }
 }
 
-export function clusterWriter({ state, changes, writeRows }: WriterParts): CatalogWriter {
+export function clusterWriter({ state, changes }: WriterParts): Writer {
   const applyMeta = (command: MetaCommand) => changes.propose(command)
   const remove = (rows: RemovedRows) => applyMeta({ kind: 'remove-rows', rows })
   return {
-    writeRows,
     applyMeta,
     numberShardGroups: () => numberShardGroups(state, applyMeta),
     dropMeasurement: (database, measurement) =>
       remove({ database, retentionPolicy: '', measurement, range: ALL_TIME, condition: null, isDrop: true }),
     deleteRows: (_, everywhere) => remove(everywhere()),
     dropShard: async (id) => {
-      const group = state.hasStamps ? numberedGroupOf(state, Number(id)) : state.shardGroups.find(Number(id))
+      const group = numberedGroupOf(state, Number(id))
       if (group !== undefined) await remove(rowsOfGroup(group))
     },
   }
 }
 
-async function numberShardGroups(state: EngineState, applyMeta: CatalogWriter['applyMeta']): Promise<void> {
+export async function numberShardGroups(state: EngineState, applyMeta: Writer['applyMeta']): Promise<void> {
   const groupsOf = (database: string, policy: string) => state.shardGroups.ofPolicy(database, policy)
   while (state.hasStamps) {
     const command = planShardNumbers(state.meta, groupsOf, state.options.nowNs())
@@ -77,13 +77,12 @@ async function numberShardGroups(state: EngineState, applyMeta: CatalogWriter['a
 }
 
 /** `id` is the number that clients see. */
-function numberedGroupOf({ meta }: EngineState, id: number): ShardGroup | undefined {
-  return meta.shardNumbers?.groups.find((group) => group.id === id)
+export function numberedGroupOf({ meta, hasStamps, shardGroups }: EngineState, id: number): ShardGroup | undefined {
+  return hasStamps ? meta.shardNumbers?.groups.find((group) => group.id === id) : shardGroups.find(id)
 }
 
 /** A node that was restored from a cluster keeps the cluster's numbers. */
 function ownGroupOf(state: EngineState, id: number): ShardGroup | undefined {
-  if (!state.hasStamps) return state.shardGroups.find(id)
   const numbered = numberedGroupOf(state, id)
   const groups = numbered === undefined ? [] : state.shardGroups.ofPolicy(numbered.database, numbered.retentionPolicy)
   return groups.find(({ startNs }) => startNs === numbered?.startNs)

@@ -8,7 +8,7 @@ import { FileDamages } from './damage/file-damages.js'
 import { DatabaseRuntime } from './database-runtime.js'
 import type { Bucket } from './domain/bucket.js'
 import { HyperbyteError } from './domain/errors.js'
-import type { PointBatch } from './domain/points/point-batch.js'
+import type { MeasurementBatch, PointBatch } from './domain/points/point-batch.js'
 import type { RecordMark, RecordPlace } from './domain/record-mark.js'
 import { StampClock } from './domain/stamp-clock.js'
 import { withStamp } from './domain/stamp-field.js'
@@ -33,6 +33,7 @@ import type { MetaChange, Registry } from './registry/registry.js'
 import type { TombstoneEntry } from './registry/tombstone-entry.js'
 import { leaveOutLate } from './replica/late-rows.js'
 import { ReceivedPositions } from './replica/received-positions.js'
+import type { RowStore } from './row-store.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { READ_LIMITS } from './storage/plan/read-limits.js'
 import { Storage } from './storage/storage.js'
@@ -74,6 +75,8 @@ export class EngineState {
   /** Shared by all queries. */
   readonly queryMemory: MemoryBudget
   storage: Storage
+  /** The owner of the state sets it, because a row store needs the state. */
+  rows!: RowStore
   readonly commits: FileCommits
 
   constructor(options: EngineOptions, stores: EngineStores) {
@@ -122,7 +125,7 @@ export class EngineState {
 
   /** Call it before there are rows. */
   async beginStamps(): Promise<void> {
-    await this.stores.registry.apply([{ kind: 'begin-stamps' }])
+    await this.stores.registry.apply([await this.stores.registry.withFeature('stamps')])
     this.hasStamps = true
   }
 
@@ -168,27 +171,34 @@ export class EngineState {
     runtime.fieldTypes.record(checked.newTypes)
     for (const span of checked.shardGroups) this.shardGroups.open(runtime.name, policy.name, span)
     if (runtime.fieldTypes.dormantCount > 0) wakeTypes(runtime.fieldTypes, policy.name, batch, checked.shardGroups)
-    const { seriesIndex, origins, warnings } = runtime
     for (const part of batch.measurements) {
-      const { measurement, series } = part
-      const atMs = this.options.monotonicMs()
-      const countBefore = seriesIndex.count
-      let row = 0
-      for (const { client: writer, rowCount } of part.writers ?? [{ client, rowCount: part.rowCount }]) {
-        const { count } = seriesIndex
-        for (const end = row + rowCount; row < end; row++) seriesIndex.add(series[row])
-        if (writer !== null)
-          origins.add({ measurement, client: writer, rowCount, createdCount: seriesIndex.count - count, atMs })
-      }
-      const rows = this.hasStamps ? withStamp(part, timeNs) : part
-      this.storage.append(runtime.name, retentionPolicy, rows, sequence)
-      const createdCount = seriesIndex.count - countBefore
-      if (createdCount === 0) continue
-      for (const { text, fields } of warnings.afterGrowth(measurement, createdCount, atMs)) {
-        this.options.log.warn(text, fields)
-      }
+      this.indexSeries(runtime, part, client)
+      this.storage.append(runtime.name, retentionPolicy, this.hasStamps ? withStamp(part, timeNs) : part, sequence)
     }
     return true
+  }
+
+  /** Adds the series of stored rows to the index, and notes which client has created them. */
+  indexSeries(
+    { seriesIndex, origins, warnings }: DatabaseRuntime,
+    part: MeasurementBatch,
+    client: string | null,
+  ): void {
+    const { measurement, series } = part
+    const atMs = this.options.monotonicMs()
+    const countBefore = seriesIndex.count
+    let row = 0
+    for (const { client: writer, rowCount } of part.writers ?? [{ client, rowCount: part.rowCount }]) {
+      const { count } = seriesIndex
+      for (const end = row + rowCount; row < end; row++) seriesIndex.add(series[row])
+      if (writer !== null)
+        origins.add({ measurement, client: writer, rowCount, createdCount: seriesIndex.count - count, atMs })
+    }
+    const createdCount = seriesIndex.count - countBefore
+    if (createdCount === 0) return
+    for (const { text, fields } of warnings.afterGrowth(measurement, createdCount, atMs)) {
+      this.options.log.warn(text, fields)
+    }
   }
 
   async saveShardGroups(): Promise<void> {

@@ -15,7 +15,7 @@ export async function loadState(state: EngineState): Promise<readonly FileEntry[
   await state.damages.load()
   state.received.load(await registry.positions(), await registry.flushedSequence())
   state.appliedIndex = await registry.appliedIndex()
-  state.hasStamps = await registry.hasStamps()
+  state.hasStamps = (await registry.features()).includes('stamps')
   state.clock.hear(await registry.highestStamp())
   state.meta = ((await registry.metaState()) as MetaState | null) ?? state.meta
   for (const name of state.meta.databases.keys()) state.addRuntime(name)

@@ -32,7 +32,7 @@ export function makeCatalog(state: EngineState): Catalog {
       return state.hasStamps ? withNumbers(groups, state.meta) : groups
     },
     get scanner() {
-      return state.storage.reader
+      return state.rows.reader
     },
   }
 }

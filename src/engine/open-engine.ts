@@ -13,7 +13,6 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { BackupNotes } from './backup/backup-notes.js'
 import { type Checkpoint, openCheckpoint } from './backup/checkpoint.js'
-import { clusterWriter, singleNodeWriter } from './catalog-writers.js'
 import { DamageBook } from './damage/damage-book.js'
 import { acceptDamages } from './damage/file-damages.js'
 import { FileWatch } from './damage/file-watch.js'
@@ -23,7 +22,6 @@ import { makeDirectory } from './domain/disk/make-directory.js'
 import { makePrivateDirectory } from './domain/disk/private-directory.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { PointBatch } from './domain/points/point-batch.js'
-import type { RecordMark, RecordPlace } from './domain/record-mark.js'
 import { EventLoopTurns } from './domain/work/event-loop-turns.js'
 import { openDuckdbs } from './duckdb/open-duckdbs.js'
 import type {
@@ -48,6 +46,7 @@ import type { Database, MetaCommand } from './metadata/meta-state.js'
 import type { ShardGroups } from './metadata/shard-groups.js'
 import { MetadataChanges } from './metadata-changes.js'
 import { type EngineInsight, LocalInsight } from './observe/engine-insight.js'
+import { parquetRows } from './parquet-rows.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import { type QueryInfo, RunningQueries } from './query/running-queries.js'
@@ -67,6 +66,7 @@ import { LateWrites } from './replica/late-writes.js'
 import { LocalReplica } from './replica/local-replica.js'
 import type { Replica } from './replica/replica.js'
 import { RowDeletions } from './row-deletions.js'
+import type { RowStore } from './row-store.js'
 import { runQuery } from './run-influxql.js'
 import { SqlRunner } from './run-sql.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
@@ -216,17 +216,16 @@ class LocalEngine implements Engine, WritePath {
       changes: this.#changes,
       deletions: this.#deletions,
     })
-    this.#housekeeping = new Housekeeping(state, this.#flusher, this.#deletions, this.#disk)
+    this.#housekeeping = new Housekeeping(state, this.#flusher, this.#disk)
     this.#digests = new RowDigests(state, state.options.digestRestMs ?? 0)
     const { agreement } = state.options
-    this.#writer = (agreement === undefined ? singleNodeWriter : clusterWriter)({
-      state,
-      changes: this.#changes,
-      deletions: this.#deletions,
-      disk: this.#disk,
+    const parts = { state, changes: this.#changes, deletions: this.#deletions, disk: this.#disk }
+    state.rows = parquetRows(parts, this.#flusher)
+    this.#writer = {
+      ...state.rows.writer,
       writeRows: (target, rows, nowNs) =>
         this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs))),
-    })
+    }
     this.proofs = agreement === undefined ? null : new WriteProofs(state, agreement)
     this.#lateWrites = new LateWrites(state, this)
     this.replica = new LocalReplica({
@@ -254,7 +253,7 @@ class LocalEngine implements Engine, WritePath {
       statistics: this.#statistics,
       catalog: this.catalog,
       duckdb: state.stores.duckdb,
-      openRelation: (request, signal) => state.storage.reader.openRelation(request, signal),
+      openRelation: (request, signal) => state.rows.reader.openRelation(request, signal),
     })
     this.observe = new LocalInsight({
       state,
@@ -343,6 +342,7 @@ class LocalEngine implements Engine, WritePath {
     const { options, stores } = this.#state
     return runQuery(request, {
       agreement: options.agreement,
+      rows: this.rows,
       log: options.log,
       catalog: this.catalog,
       writer: this.#writer,
@@ -468,17 +468,8 @@ class LocalEngine implements Engine, WritePath {
     return result
   }
 
-  waitForRoom(): Promise<void> {
-    return this.#flusher.waitForRoom()
-  }
-
-  mark(): RecordMark {
-    return this.#state.mark()
-  }
-
-  append(encode: () => Uint8Array, { timeNs }: RecordMark): Promise<bigint> {
-    const { wal } = this.#state.stores
-    return wal.isKept ? wal.append(encode(), timeNs) : wal.skip()
+  get rows(): RowStore {
+    return this.#state.rows
   }
 
   tellStored(runtime: DatabaseRuntime, retentionPolicy: string, batch: PointBatch): void {
@@ -494,16 +485,5 @@ class LocalEngine implements Engine, WritePath {
       lines: () => printLines(batch.measurements, (series) => keys.keyOf(series)),
     }
     for (const listener of this.#storedListeners) listener(points)
-  }
-
-  store(
-    runtime: DatabaseRuntime,
-    retentionPolicy: string,
-    batch: PointBatch,
-    place: RecordPlace,
-    client: string,
-  ): void {
-    const isStored = this.#state.store(runtime, retentionPolicy, batch, place, client)
-    if (isStored) runtime.writtenRowCount += batch.rowCount
   }
 }

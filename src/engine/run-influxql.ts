@@ -92,6 +92,7 @@ function demandsOf(statements: readonly Statement[], { authorizer, database }: Q
     printText: () => statements.map(printStatement).join(';\n'),
     checkPrivileges: () => authorizer?.checkStatements(statements, database),
     hasRead: !statements.every(isChange),
+    readsRows: statements.some(({ kind }) => kind === 'select'),
     hasChange: statements.some(isChange),
     hasCopy: statements.some(isInto),
     needsRows: !statements.every(({ kind }) => DROPS.has(kind)),

@@ -25,6 +25,7 @@ import type {
 } from '../../src/engine/index.js'
 import { loadState } from '../../src/engine/load-state.js'
 import { MetadataChanges } from '../../src/engine/metadata-changes.js'
+import { parquetRows } from '../../src/engine/parquet-rows.js'
 import { DiskRecovery } from '../../src/engine/recovery/disk-recovery.js'
 import type { PendingRemovals } from '../../src/engine/recovery/pending-removal.js'
 import type { FileEntry } from '../../src/engine/registry/file-entry.js'
@@ -261,7 +262,8 @@ export class DataNode {
     const turns = new EventLoopTurns()
     const disk = new DiskRecovery({ state, flusher, changes, deletions })
     const digests = new RowDigests(state, DIGEST_MS)
-    const path = pathOf(state, flusher, turns, (mark) => this.#planted(mark), proofsOf(state, agreement, plants))
+    state.rows = parquetRows({ state, changes, deletions, disk }, flusher)
+    const path = pathOf(state, turns, (mark) => this.#planted(mark), proofsOf(state, agreement, plants))
     const lateWrites = new LateWrites(state, path)
     await lateWrites.load()
     if (plants.has('late-writes-given-up')) Object.defineProperties(lateWrites, NO_LATE_WRITES)
@@ -419,7 +421,6 @@ export class DataNode {
 
 function pathOf(
   state: EngineState,
-  flusher: Flusher,
   turns: EventLoopTurns,
   markOf: (mark: RecordMark) => RecordMark,
   proofs: WriteProofs | null,
@@ -432,10 +433,10 @@ function pathOf(
     shardGroups: state.shardGroups,
     saveShardGroups: () => state.saveShardGroups(),
     timeParsing: (parse) => parse(),
-    waitForRoom: () => flusher.waitForRoom(),
-    mark: () => markOf(state.mark()),
-    append: (encode, { timeNs }) => state.stores.wal.append(encode(), timeNs),
-    store: (runtime, policy, batch, place, client) => void state.store(runtime, policy, batch, place, client),
+    rows: {
+      waitForRoom: () => state.rows.waitForRoom(),
+      put: (rows) => state.rows.put({ ...rows, order: { mark: () => markOf(state.mark()), ...rows.order } }),
+    },
     tellStored: () => {},
   }
 }

@@ -1,5 +1,6 @@
 /** The registry of a simulated engine: the changes of the real one on plain values. A batch is on disk as a whole or not at all. */
 
+import type { Feature } from '../../src/engine/registry/directory-format.js'
 import { printJson } from '../../src/engine/registry/json-with-bigint.js'
 import { EntryParser, type StoredTypes } from '../../src/engine/registry/parse-entries.js'
 import type { LateWritesDone, MetaChange, Registry } from '../../src/engine/registry/registry.js'
@@ -14,7 +15,8 @@ type Reads = Pick<
   | 'positions'
   | 'appliedIndex'
   | 'lateWritesDone'
-  | 'hasStamps'
+  | 'features'
+  | 'withFeature'
   | 'highestStamp'
   | 'files'
   | 'tombstones'
@@ -43,7 +45,7 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   #positions: unknown = null
   #applied = 0
   #lateWrites: LateWritesDone | null = null
-  #hasStamps = false
+  #features: readonly Feature[] = []
   #stamp = 0n
 
   constructor(disk: ModelDisk, history: readonly (readonly MetaChange[])[] = []) {
@@ -113,8 +115,8 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
       case 'set-late-writes':
         this.#lateWrites = change.done
         return
-      case 'begin-stamps':
-        this.#hasStamps = true
+      case 'set-features':
+        this.#features = change.features
         return
       case 'set-stamp':
         this.#stamp = change.stamp
@@ -159,8 +161,12 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
     return this.#lateWrites
   }
 
-  async hasStamps(): Promise<boolean> {
-    return this.#hasStamps
+  async features(): Promise<readonly Feature[]> {
+    return this.#features
+  }
+
+  async withFeature(feature: Feature): Promise<MetaChange> {
+    return { kind: 'set-features', features: [...this.#features, feature] }
   }
 
   async highestStamp(): Promise<bigint> {

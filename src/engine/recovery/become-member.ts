@@ -29,7 +29,7 @@ export async function becomeMember(options: EngineOptions): Promise<void> {
     await registry.apply([
       // The level of an earlier cluster says nothing of this one.
       { kind: 'set-meta', state: { ...meta, shardNumbers, level: undefined } },
-      { kind: 'begin-stamps' },
+      await registry.withFeature('stamps'),
       // The nodes of this cluster have the numbers of those of an earlier one, and other logs.
       { kind: 'forget-cluster' },
     ])

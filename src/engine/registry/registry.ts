@@ -3,7 +3,8 @@
  * files, the flushed WAL sequence, and the series keys and field types of all files. It is one LevelDB store. Each change
  * is one synced, atomic batch, so a crash leaves either the old state or the new one.
  *
- *   | 'format'                         | '1', or '2' when rows have stamps: in a cluster, and in what was restored from one |
+ *   | 'format'                         | '1', '2' or '3', see directory-format.ts |
+ *   | 'features'                       | only in format 3: names, separated by commas |
  *   | 'revision'                       | decimal, the number of changes so far |
  *   | 'instance'                       | 32 hex digits, made once: identifies this database, unless 'meta' has an `instance` |
  *   | 'flushed'                        | WAL sequence, decimal |
@@ -40,14 +41,12 @@ import { checkUnlocked, isNoSpace, type LevelStore, openLevelDb, translateLevelE
 import { checkLevelDb } from '../leveldb/read-leveldb.js'
 import { Reserve } from '../leveldb/reserve.js'
 import type { Witness } from '../leveldb/witness.js'
+import { type Feature, FORMAT_WITH_FEATURES, formatOf, parseFeatures } from './directory-format.js'
 import type { FileEntry } from './file-entry.js'
 import { parseJson, printJson } from './json-with-bigint.js'
 import { EntryParser, type StoredTypes } from './parse-entries.js'
 import type { TombstoneChange, TombstoneEntry } from './tombstone-entry.js'
 
-const FORMAT = '1'
-/** As format 1, and rows have stamps. A program that does not know them would show older values. */
-const FORMAT_WITH_STAMPS = '2'
 const SEPARATOR = '\0'
 /** Keys that one read from LevelDB fetches. */
 const READ_AHEAD = 1000
@@ -76,8 +75,7 @@ export type MetaChange =
   | { readonly kind: 'set-positions'; readonly positions: unknown }
   | { readonly kind: 'set-applied'; readonly index: number }
   | { readonly kind: 'set-late-writes'; readonly done: LateWritesDone }
-  /** All rows from now on have stamps. */
-  | { readonly kind: 'begin-stamps' }
+  | { readonly kind: 'set-features'; readonly features: readonly Feature[] }
   | { readonly kind: 'set-stamp'; readonly stamp: bigint }
   /** Removes what only a node of a cluster needs. `applied` stays: records and removals refer to it. */
   | { readonly kind: 'forget-cluster' }
@@ -175,7 +173,7 @@ export class Registry {
     const room = reserve ?? new Reserve(path.dirname(directory))
     const registry = new Registry(directory, await openStore(directory, room), room, witness ?? null)
     try {
-      await registry.#checkFormat(directory)
+      await registry.#checkFormat()
       await registry.#checkRevision(directory)
     } catch (error) {
       await registry.close()
@@ -289,8 +287,14 @@ export class Registry {
     return text === null ? null : (parseJson(text) as LateWritesDone)
   }
 
-  async hasStamps(): Promise<boolean> {
-    return (await this.#text('format')) === FORMAT_WITH_STAMPS
+  /** Throws `unsupported`. */
+  async features(): Promise<readonly Feature[]> {
+    return parseFeatures(this.#directory, await this.#text('format'), await this.#text('features'))
+  }
+
+  /** Returns the change that adds the feature. */
+  async withFeature(feature: Feature): Promise<MetaChange> {
+    return { kind: 'set-features', features: [...new Set([...(await this.features()), feature])] }
   }
 
   /** 0 = none was ever given. */
@@ -444,14 +448,9 @@ export class Registry {
   }
 
   /** An empty store gets its format now: the disk was full, or the process ended, while the store was being made. */
-  async #checkFormat(directory: string): Promise<void> {
-    const format = await this.#text('format')
-    if (format === FORMAT || format === FORMAT_WITH_STAMPS) return
-    if ((await this.#store.keys({ limit: 1 }).all()).length === 0) return await this.#write(() => [FORMAT_ENTRY])
-    throw new HyperbyteError(
-      'unsupported',
-      `${directory} has format ${format}; this program reads formats up to ${FORMAT_WITH_STAMPS}`,
-    )
+  async #checkFormat(): Promise<void> {
+    if ((await this.#store.keys({ limit: 1 }).all()).length === 0) await this.#write(() => [FORMAT_ENTRY])
+    else await this.features()
   }
 
   /** Throws `corrupt` when changes are missing. A store of an older version has no revision, and passes. */
@@ -583,8 +582,16 @@ function operationOf(
       return { type: 'put', key: keyBytes('applied'), value: textBytes(String(change.index)) }
     case 'set-late-writes':
       return { type: 'put', key: keyBytes('late-writes'), value: textBytes(printJson(change.done)) }
-    case 'begin-stamps':
-      return { type: 'put', key: keyBytes('format'), value: textBytes(FORMAT_WITH_STAMPS) }
+    case 'set-features': {
+      const format = formatOf(change.features)
+      const key = keyBytes('features')
+      return [
+        { type: 'put', key: keyBytes('format'), value: textBytes(format) },
+        format === FORMAT_WITH_FEATURES
+          ? { type: 'put', key, value: textBytes(change.features.join(',')) }
+          : { type: 'del', key },
+      ]
+    }
     case 'set-stamp':
       return { type: 'put', key: keyBytes('stamp'), value: textBytes(String(change.stamp)) }
     case 'forget-cluster':
@@ -679,4 +686,4 @@ async function checkFiles(directory: string): Promise<void> {
 }
 
 const REVISION_KEY = keyBytes('revision')
-const FORMAT_ENTRY: Operation = { type: 'put', key: keyBytes('format'), value: textBytes(FORMAT) }
+const FORMAT_ENTRY: Operation = { type: 'put', key: keyBytes('format'), value: textBytes(formatOf([])) }

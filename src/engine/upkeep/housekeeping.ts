@@ -13,7 +13,6 @@ import type { MetaState } from '../metadata/meta-state.js'
 import type { MergeGroup } from '../observe/engine-insight.js'
 import type { DiskRecovery } from '../recovery/disk-recovery.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { RowDeletions } from '../row-deletions.js'
 import type { TableState } from '../storage/table-state.js'
 import type { Flusher } from './flusher.js'
 import { MergeRunner, totalBytes } from './merge-runner.js'
@@ -63,11 +62,11 @@ export class Housekeeping {
   #checkedMeta: MetaState | null = null
   #isStopped = false
 
-  constructor(state: EngineState, flusher: Flusher, deletions: RowDeletions, disk: DiskRecovery) {
+  constructor(state: EngineState, flusher: Flusher, disk: DiskRecovery) {
     this.#state = state
     this.#disk = disk
     this.#flusher = flusher
-    this.retention = new Retention(state, deletions)
+    this.retention = new Retention(state)
     this.seriesSweep = new SeriesSweep(state, flusher)
     this.#merges = new MergeRunner(state)
     this.#openedAtMs = state.options.monotonicMs()

@@ -3,10 +3,8 @@
  * retention-clock.ts. An operator who knows that the clock is right can end the wait. A node of a cluster also asks the others for the time.
  */
 
-import { setImmediate } from 'node:timers/promises'
 import type { EngineState } from '../engine-state.js'
-import { firstAfter, type ShardGroup } from '../metadata/shard-groups.js'
-import type { RowDeletions } from '../row-deletions.js'
+import type { ShardGroup } from '../metadata/shard-groups.js'
 import {
   type ClockNote,
   type ClockReading,
@@ -39,16 +37,14 @@ export interface RetentionControl {
 
 export class Retention implements RetentionControl {
   readonly #state: EngineState
-  readonly #deletions: RowDeletions
   #note: ClockNote | null = null
   #held: readonly HeldShardGroup[] = []
   #isStopped = false
   /** Shard groups have expired by this node's clock, and the other nodes have not confirmed it yet. */
   isUnconfirmed = false
 
-  constructor(state: EngineState, deletions: RowDeletions) {
+  constructor(state: EngineState) {
     this.#state = state
-    this.#deletions = deletions
     state.shardGroups.clockAheadNs = (durationNs) => (this.#note === null ? 0n : clockAheadNs(this.#note, durationNs))
   }
 
@@ -79,10 +75,11 @@ export class Retention implements RetentionControl {
   async enforce(): Promise<void> {
     const { log, onEvent } = this.#state.options
     const note = await this.look()
-    const expired = await this.#count(await this.#groupsToDrop(note))
-    for (const { id, database, retentionPolicy, startNs, endNs, rowCount } of expired) {
+    if (!this.#state.rows.isExpiring) return
+    for (const group of await this.#count(await this.#groupsToDrop(note))) {
       if (this.#isStopped) return
-      await this.#deletions.dropShardGroup(id)
+      await this.#state.rows.expire(group)
+      const { database, retentionPolicy, startNs, endNs, rowCount } = group
       const [from, to] = [startNs, endNs].map((ns) => new Date(Number(ns / NS_PER_MS)).toISOString())
       const place = { database, retentionPolicy, from, to }
       log.info('dropped a shard group that its policy no longer keeps', { ...place, rows: rowCount })
@@ -179,31 +176,8 @@ export class Retention implements RetentionControl {
     return expired
   }
 
-  /** Adds the number of rows in files and in memory. */
   async #count(groups: readonly ShardGroup[]): Promise<readonly CountedShardGroup[]> {
-    const counted = groups.map((group) => ({ ...group, rowCount: 0 }))
-    if (counted.length === 0) return counted
-    const { storage } = this.#state
-    for (const table of storage.tables()) {
-      const { database, retentionPolicy } = table.name
-      const own = counted.filter((group) => group.database === database && group.retentionPolicy === retentionPolicy)
-      if (own.length === 0) continue
-      const groupAt = (timeNs: bigint) => {
-        const group = own[firstAfter(own, timeNs) - 1]
-        return group !== undefined && timeNs < group.endNs ? group : null
-      }
-      for (const { bucketStartNs, rowCount } of table.files) {
-        const group = groupAt(bucketStartNs)
-        if (group !== null) group.rowCount += rowCount
-      }
-      for (const times of storage.timesInMemory(table)) {
-        for (const timeNs of times) {
-          const group = groupAt(timeNs)
-          if (group !== null) group.rowCount++
-        }
-        await setImmediate()
-      }
-    }
-    return counted
+    const counts = groups.length === 0 ? [] : await this.#state.rows.countRows(groups)
+    return groups.map((group, i) => ({ ...group, rowCount: counts[i] }))
   }
 }

@@ -80,7 +80,7 @@ export class SmallWrites {
 }
 
 function haveSameTarget(a: WriteRequest, b: WriteRequest): boolean {
-  return a.retentionPolicy === b.retentionPolicy && a.precision === b.precision
+  return a.retentionPolicy === b.retentionPolicy && a.precision === b.precision && a.consistency === b.consistency
 }
 
 /** Returns how many rows each request had. Null: nothing was stored, because some point needs a closer look. */
@@ -88,7 +88,7 @@ async function writeTogether(path: WritePath, requests: readonly WriteRequest[])
   const last = requests[requests.length - 1]
   // A write that cannot succeed does not wait for room.
   findPolicy(findDatabase(path, last.database), last.retentionPolicy)
-  await path.waitForRoom()
+  await path.rows.waitForRoom()
   const runtime = path.runtime(last.database)
   const parsed = path.timeParsing(() => parseBodies(requests, runtime.seriesTable, last.precision))
   return parsed !== null && (await storeIfPlain(path, runtime, parsed.batch, last)) ? parsed.rowCounts : null

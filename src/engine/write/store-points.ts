@@ -1,14 +1,15 @@
 /**
- * The steps that all kinds of writes share: find the policy, wait for room, make points, check them, write them to the WAL,
- * put them into the memtable. Good points are stored and bad ones reported in InfluxDB's words. When the promise resolves,
- * the points are as durable as the WAL's mode says, and the next query sees them.
+ * The steps that all kinds of writes share: find the policy, wait for room, make points, check them, and pass them to the
+ * row store. Good points are stored and bad ones reported in InfluxDB's words. When the promise resolves,
+ * the points are as durable as `data.durability` says, and the next query sees them.
  */
 
 import type { DatabaseRuntime } from '../database-runtime.js'
+import type { AskedConsistency } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
-import type { RecordMark, RecordPlace } from '../domain/record-mark.js'
+import type { RecordMark } from '../domain/record-mark.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import type { WriteOutcome } from '../engine.js'
@@ -22,7 +23,7 @@ import {
 } from '../metadata/check-batch.js'
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
-import { encodeRecord } from '../wal/wal-record.js'
+import type { RowStore } from '../row-store.js'
 import type { WriteProofs } from './write-proofs.js'
 
 /** A new field needs two proofs, and more only when its claim is released or dropped meanwhile. */
@@ -37,17 +38,10 @@ export interface WritePath {
   readonly proofs: WriteProofs | null
   /** Resolves when the registry has all shard groups; throws `no-space`. */
   saveShardGroups(): Promise<void>
-  /** Resolves when there is room for more rows; throws `unavailable` when there is none for too long. */
-  waitForRoom(): Promise<void>
   /** Calls `parse`, and adds its duration to the metrics. */
   timeParsing<T>(parse: () => T): T
-  /** For the next record. */
-  mark(): RecordMark
-  /** `encode` makes the record. It is not called when the WAL is off. */
-  append(encode: () => Uint8Array, mark: RecordMark): Promise<bigint>
-  /** Called in the order of the sequences. */
-  store(runtime: DatabaseRuntime, retentionPolicy: string, batch: PointBatch, place: RecordPlace, client: string): void
-  /** Called when the rows are in the WAL and in the memtable. */
+  readonly rows: Pick<RowStore, 'waitForRoom' | 'put'>
+  /** Called when the rows are stored. */
   tellStored(runtime: DatabaseRuntime, retentionPolicy: string, batch: PointBatch): void
 }
 
@@ -60,7 +54,8 @@ export interface PointOrder {
   readonly client?: string
   /** Neither the limits of series nor the write limits of the policy apply. */
   readonly isRestore?: boolean
-  /** For rows that are written again: replaces the mark of the path. */
+  readonly consistency?: AskedConsistency | undefined
+  /** For rows that are written again: replaces the mark of the next record. */
   readonly mark?: () => RecordMark
 }
 
@@ -75,7 +70,7 @@ export async function storePoints(
   makePoints: (runtime: DatabaseRuntime) => ParsedPoints | Promise<ParsedPoints>,
 ): Promise<WriteOutcome> {
   const { name } = findPolicy(database, order.retentionPolicy)
-  await path.waitForRoom()
+  await path.rows.waitForRoom()
   const runtime = path.runtime(database.name)
   return await runtime.holds.changes.during(async () => {
     const points = await makePoints(runtime)
@@ -146,8 +141,8 @@ function currentPolicy(path: WritePath, runtime: DatabaseRuntime, name: string):
 }
 
 /**
- * Stores all rows, or none when a rule could refuse one of them, or a proof is needed. Call it without a pause after the parser. Resolves when the WAL has
- * the rows.
+ * Stores all rows, or none when a rule could refuse one of them, or a proof is needed. Call it without a pause after the parser. Resolves when the rows
+ * are stored.
  */
 export async function storeIfPlain(
   path: WritePath,
@@ -169,18 +164,18 @@ function rulesOf({ shardGroups }: WritePath, runtime: DatabaseRuntime, policy: R
   return { shardGroupAt, clockAheadNs, ...policy }
 }
 
-/** Call it without a pause after the check. Resolves when the WAL has the rows. */
+/** Call it without a pause after the check. Resolves when the rows are stored. */
 async function storeChecked(
   path: WritePath,
   runtime: DatabaseRuntime,
   policy: RetentionPolicy,
   checked: CheckedBatch,
-  { client = '', mark: markOf }: PointOrder,
+  order: PointOrder,
 ): Promise<void> {
   const { shardGroups } = path
   const { batch } = checked
   if (batch.rowCount === 0) return
-  // Record types before the WAL has the points, so that other writes are checked against them in the meantime.
+  // Record types before the points are stored, so that other writes are checked against them in the meantime.
   runtime.fieldTypes.record(checked.newTypes)
   for (const span of checked.shardGroups) shardGroups.open(runtime.name, policy.name, span)
   const endReservation = runtime.limits.reserve(batch)
@@ -194,17 +189,7 @@ async function storeChecked(
       // A drop has taken the types and claims that the check has found.
       if (hasRemoved?.()) throw typesChanging()
     }
-    const { measurements } = batch
-    const mark = markOf?.() ?? path.mark()
-    const record = {
-      kind: 'points',
-      database: runtime.name,
-      retentionPolicy: policy.name,
-      agreedIndex: mark.agreedIndex,
-      measurements,
-    } as const
-    const sequence = await path.append(() => encodeRecord(record, runtime.seriesTable), mark)
-    path.store(runtime, policy.name, batch, { sequence, ...mark }, client)
+    await path.rows.put({ runtime, policy, batch, order })
   } finally {
     endReservation()
   }

@@ -205,7 +205,7 @@ test('only the directory of a member gets a format that older programs refuse', 
   const formatOf = async ({ dataDir, engine }: TestEngine): Promise<boolean> => {
     await engine.close()
     const registry = await Registry.open(path.join(dataDir, 'meta'))
-    const hasStamps = await registry.hasStamps()
+    const hasStamps = (await registry.features()).includes('stamps')
     await registry.close()
     return hasStamps
   }

@@ -1,0 +1,40 @@
+/**
+ * The format of a data directory says what a program must know to read it correctly. A directory has the lowest format that can
+ * express its features, so that older programs open it as long as they can.
+ *
+ *   1   no feature
+ *   2   only `stamps`
+ *   3   the key `features` lists them
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+
+const FEATURES = [
+  /** Rows have stamps: in a cluster, and in what was restored from one. Without them a program would show older values. */
+  'stamps',
+  /** The rows are in ClickHouse. */
+  'clickhouse',
+] as const
+
+export type Feature = (typeof FEATURES)[number]
+
+export const FORMAT_WITH_FEATURES = '3'
+
+export function formatOf(features: readonly Feature[]): string {
+  if (features.length === 0) return '1'
+  return features.every((feature) => feature === 'stamps') ? '2' : FORMAT_WITH_FEATURES
+}
+
+/** Takes the values of the keys `format` and `features`. Throws `unsupported`. */
+export function parseFeatures(directory: string, format: string | null, list: string | null): readonly Feature[] {
+  if (format === '1') return []
+  if (format === '2') return ['stamps']
+  if (format !== FORMAT_WITH_FEATURES || list === null) {
+    const text = `${directory} has format ${format}; this program reads formats up to ${FORMAT_WITH_FEATURES}`
+    throw new HyperbyteError('unsupported', text)
+  }
+  const names = list.split(',')
+  const unknown = names.find((name) => !FEATURES.includes(name as Feature))
+  if (unknown === undefined) return names as Feature[]
+  throw new HyperbyteError('unsupported', `${directory} uses the feature "${unknown}", which needs a newer program`)
+}

@@ -1,0 +1,39 @@
+/**
+ * Where the rows of an engine are. `parquet-rows.ts` keeps them in the data directory, and `clickhouse/clickhouse-rows.ts` in
+ * ClickHouse. Parsers, checks, the series index and InfluxQL are the same for both. test/engine/row-store-contract.ts is the contract.
+ */
+
+import type { DatabaseRuntime } from './database-runtime.js'
+import type { PointBatch } from './domain/points/point-batch.js'
+import type { RetentionPolicy } from './metadata/meta-state.js'
+import type { ShardGroup } from './metadata/shard-groups.js'
+import type { CatalogWriter } from './query/catalog.js'
+import type { Scanner } from './query/scan.js'
+import type { TableReader } from './storage/table-reader.js'
+import type { PointOrder } from './write/store-points.js'
+
+/** Points that have passed all checks. Their field types and shard groups are recorded. */
+export interface CheckedRows {
+  readonly runtime: DatabaseRuntime
+  readonly policy: RetentionPolicy
+  readonly batch: PointBatch
+  readonly order: PointOrder
+}
+
+export interface RowStore {
+  readonly reader: Scanner & Pick<TableReader, 'openRelation'>
+  /** Changes metadata and deletes rows. */
+  readonly writer: Omit<CatalogWriter, 'writeRows'>
+  /** Throws `unavailable` while no row can be read. */
+  checkReadable(): void
+  /** Resolves when there is room for more rows. Throws `unavailable` when there is none for too long. */
+  waitForRoom(): Promise<void>
+  /** Resolves when the rows are durable, their series are in the index, and the next query sees them. */
+  put(rows: CheckedRows): Promise<void>
+  /** Returns the number of stored rows in each group, without regard to overwrites. */
+  countRows(groups: readonly ShardGroup[]): Promise<readonly number[]>
+  /** Whether this node drops expired shard groups. */
+  readonly isExpiring: boolean
+  /** Drops a shard group with its rows and field types. */
+  expire(group: ShardGroup): Promise<void>
+}
