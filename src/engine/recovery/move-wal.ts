@@ -19,6 +19,7 @@ import {
   isSameDirectory,
   OWN_HOME,
   OWNER_FILE,
+  placeConflict,
   readOwner,
   readPlace,
   type WalHome,
@@ -90,8 +91,7 @@ async function move({ dataDir, randomBytes, log }: EngineOptions, old: WalHome, 
 
 function checkNoStore(dataDir: string): void {
   const store = STORES.map((name) => path.join(dataDir, name)).find(existsSync)
-  if (store !== undefined)
-    throw new HyperbyteError('conflict', `cannot move the WAL to ${store}: move that folder away`)
+  if (store !== undefined) throw placeConflict(`cannot move the WAL to ${store}: move that folder away`)
 }
 
 /** `ours`: directories whose content a move or a restore may remove. */
@@ -100,7 +100,7 @@ async function prepareHome(target: string, ours: readonly string[]): Promise<voi
   while (!existsSync(existing)) existing = path.dirname(existing)
   const outer = ours.find((directory) => `${realpathSync(existing)}/`.startsWith(`${realpathSync(directory)}/`))
   if (outer !== undefined) {
-    throw new HyperbyteError('conflict', `data.wal-path ${target} is inside ${outer}: name a directory outside it`)
+    throw placeConflict(`data.wal-path ${target} is inside ${outer}: name a directory outside it`)
   }
   await makePrivateDirectory(target)
   const isForeign = (name: string) => !name.startsWith('.') && name !== 'lost+found' && name !== `${OWNER_FILE}.tmp`
@@ -111,7 +111,7 @@ async function prepareHome(target: string, ours: readonly string[]): Promise<voi
     owner === null
       ? `is not empty (it has ${name}): name an empty directory`
       : `has the WAL of another database, last seen in ${owner.dataDir}: mount that data directory, name an empty directory, or empty this one if its database is gone`
-  throw new HyperbyteError('conflict', `data.wal-path ${target} ${fault}`)
+  throw placeConflict(`data.wal-path ${target} ${fault}`)
 }
 
 async function copyStore(from: string, to: string): Promise<void> {

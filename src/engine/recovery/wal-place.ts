@@ -39,8 +39,12 @@ export interface WalOwner {
 export function walDirectoryOf(dataDir: string): string {
   const { home } = readPlace(dataDir)
   const fault = faultOfHome(dataDir, home)
-  if (fault !== null) throw new HyperbyteError('conflict', fault)
+  if (fault !== null) throw placeConflict(fault)
   return path.join(home.id === '' ? dataDir : home.path, 'wal')
+}
+
+export function placeConflict(text: string): HyperbyteError {
+  return new HyperbyteError('conflict', text, { hint: 'see "A disk for the WAL" in docs/configuration.md' })
 }
 
 /** The data directory, and the home of its WAL when that is another directory and within reach. Never throws. */

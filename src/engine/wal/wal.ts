@@ -378,6 +378,8 @@ export class Wal {
     while (this.#writing !== null) await this.#writing
     if (!this.#isBroken) return true
     try {
+      // If its disk was unmounted, LevelDB would begin a new store below the mount point.
+      await stat(this.#options.directory)
       await checkNotReadOnly(path.join(this.#options.directory, 'CURRENT'))
       await this.#waitForReaders()
       await this.#openAgain().catch(async (error) => {

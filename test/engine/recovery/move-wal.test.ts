@@ -149,3 +149,26 @@ test.for(['a', 'data'])('when the disk of %s is full, writes are refused until i
   await second.engine.close()
   await expectRows(count)
 })
+
+test('a disk that is unmounted under a running server gets no new WAL in its place', async () => {
+  const { engine, ask, write } = await open(at('a'))
+  await ask('CREATE DATABASE db', '')
+  await rename(at('a'), at('away'))
+  await mkdir(at('a'))
+  let count = 0
+  const writeNext = () =>
+    write(`m v=1,s="${'x'.repeat(500_000)}" ${count}`).then(
+      () => ++count > 0,
+      () => false,
+    )
+  // LevelDB notices it when it begins its next file.
+  await expect.poll(writeNext, { interval: 1, timeout: 20_000 }).toBe(false)
+  // A change tries to reopen the WAL at once.
+  await expect(ask('DELETE FROM m WHERE time < 0')).rejects.toThrow()
+  expect(existsSync(at('a', 'wal'))).toBe(false)
+  await rm(at('a'), { recursive: true })
+  await rename(at('away'), at('a'))
+  await expect.poll(writeNext, { timeout: 20_000 }).toBe(true)
+  await engine.close()
+  await expectRows(count)
+})
