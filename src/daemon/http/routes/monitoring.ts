@@ -36,7 +36,7 @@ export function serveStats({ engine }: ServerContext, exchange: Exchange, identi
   const sumsOf = (parts: readonly DatabaseInsight[]) =>
     Object.fromEntries(STATS.map((key) => [key, parts.reduce((sum, part) => sum + part[key], 0)]))
   const databases = visible.map((database) => ({ name: database.name, ...sumsOf([database]) }))
-  const stats = { schema: 'hyperbyte.stats/1', databaseCount: visible.length, ...sumsOf(visible), databases }
+  const stats = { databaseCount: visible.length, ...sumsOf(visible), databases }
   exchange.json(200, `${JSON.stringify(toSnakeNames(stats))}\n`)
 }
 

@@ -3,7 +3,7 @@
  * form with `q` as a field or a file, or a JSON body. An empty parameter counts as absent.
  */
 
-import { type BindValues, HyperbyteError } from '../../../engine/index.js'
+import type { BindValues } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
 import { bindParamsOf, isObject, type Json, parseBindParams, parseJson } from '../parse-bind-params.js'
 import { parseMultipart } from '../parse-multipart.js'
@@ -32,18 +32,17 @@ export function readQueryParameters(exchange: Exchange, body: Uint8Array): Query
   // Clients of InfluxDB send any body beside `q`.
   if (parameters.text !== '') return parameters
   const document = parseJsonQuery(Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8'))
-  if (document === null) return parameters
+  if (document?.query === undefined) return parameters
   return { ...parameters, text: document.query.trim(), params: bindParamsOf(document.params) ?? parameters.params }
 }
 
 /** Null when the body is no JSON object. `curl -d` calls every body a form, so the content type says nothing. */
-export function parseJsonQuery(body: string): { readonly query: string; readonly params: Json } | null {
+export function parseJsonQuery(body: string): { readonly query: string | undefined; readonly params: Json } | null {
   if (!body.trimStart().startsWith('{')) return null
   const document = parseJson(body)
-  if (!isObject(document) || typeof document['query'] !== 'string') {
-    throw new HyperbyteError('invalid', 'a JSON body needs the statement as the string "query"')
-  }
-  return { query: document['query'], params: document['params'] ?? null }
+  if (!isObject(document)) return null
+  const { query, params = null } = document
+  return { query: typeof query === 'string' ? query : undefined, params }
 }
 
 /** As `readQueryParameters`, for a language that has its own `params`. */

@@ -3,7 +3,7 @@
  * in the formats of `/query`. An error before the first row refuses the request.
  */
 
-import type { SqlParameter } from '../../../engine/index.js'
+import { HyperbyteError, type SqlParameter } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { sqlAuthorizerOf } from '../../auth/query-authorizer.js'
 import { answerFormatOf } from '../answer-format.js'
@@ -34,5 +34,8 @@ function readSqlParameters(exchange: Exchange, body: Uint8Array): QueryParameter
   if (isForm || text.trim() === '') return parameters
   const document = parseJsonQuery(text)
   if (document === null) return { ...parameters, text }
+  if (document.query === undefined) {
+    throw new HyperbyteError('invalid', 'a JSON body needs the statement as the string "query"')
+  }
   return { ...parameters, text: document.query, params: sqlParametersOf(document.params) }
 }
