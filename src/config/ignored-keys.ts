@@ -1,6 +1,6 @@
 /**
  * Keys of InfluxDB 1.x configuration files that have no meaning here. influx-keys.ts decides which of them get a warning and
- * which stop the start. `*` stands for every key of a section.
+ * which stop the start. `*` stands for every key of a section. docs/migrating.md has the reason for each.
  */
 
 export const IGNORED_KEYS: readonly string[] = [
@@ -39,14 +39,8 @@ export const IGNORED_KEYS: readonly string[] = [
   'http.debug-pprof-enabled',
   'http.prom-read-auth-enabled',
   'http.realm',
-  'http.unix-socket-enabled',
-  'http.unix-socket-permissions',
-  'http.bind-socket',
   'logging.suppress-logo',
-  'graphite.*',
-  'collectd.*',
-  'opentsdb.*',
-  'udp.*',
+  'opentsdb.log-point-errors',
   'continuous_queries.log-enabled',
   'continuous_queries.query-stats-enabled',
   'tls.ciphers',

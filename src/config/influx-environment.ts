@@ -1,11 +1,11 @@
 /**
  * Checks InfluxDB's environment variables. A user who sets `INFLUXDB_HTTP_AUTH_ENABLED=true` must not get a server without
  * authentication. So the server refuses variables that decide who can reach which data, until the user sets our option.
- * An enabled input gets a warning of its own, and one warning lists all other variables.
+ * The variables of inputs are options (inputs/load-inputs.ts). One warning lists all other variables.
  */
 
 import { IGNORED_KEYS } from './ignored-keys.js'
-import { describeInput, INPUT_NAMES } from './influx-keys.js'
+import { isInputVariable } from './inputs/load-inputs.js'
 import { ConfigError, type LoadedConfig } from './load-config.js'
 import { type ConfigKey, environmentName, optionRow } from './option-table.js'
 import { isOn, refusalOfInfluxKey } from './protective-settings.js'
@@ -50,7 +50,6 @@ export function checkInfluxEnvironment(
   for (const name of names.sort()) {
     const raw = environment[name]!
     const key = [...SWITCHES, ...DECISIVE].find((each) => influxName(each) === name)
-    const input = INPUT_NAMES.get(/^INFLUXDB_([A-Z]+)(_\d+)?_ENABLED$/.exec(name)?.[1].toLowerCase() ?? '')
     const refusal = refusalOfOther(config, name, raw)
     if (name === CONFIG_PATH) {
       if (!isFileNamed) faults.push(`${name} is a variable of InfluxDB; --config ${raw} reads that file`)
@@ -60,8 +59,7 @@ export function checkInfluxEnvironment(
       const also = flag === undefined ? '' : ` or --${flag}`
       faults.push(`${name} is a variable of InfluxDB; here it is ${environmentName(key)}${also}`)
     } else if (refusal !== null) faults.push(`${name} ${refusal}`)
-    else if (input !== undefined && isOn(raw)) warnings.push(`${name}: ${describeInput(input)}`)
-    else ignored.push(name)
+    else if (!isInputVariable(name)) ignored.push(name)
   }
   if (faults.length > 0) throw new ConfigError(faults)
   if (ignored.length > 0) {

@@ -1,18 +1,10 @@
 /**
- * Judges the keys of an InfluxDB 1.x configuration file that are no options here. A key that asks for protection is a fault. An
- * enabled input gets a warning of its own, because its senders lose their points. One warning lists all other keys.
+ * Judges the keys of an InfluxDB 1.x configuration file that are no options here. A key that asks for protection is a fault.
+ * One warning lists all other keys.
  */
 
 import type { ConfigValues } from './option-table.js'
-import { isOn, refusalOfInfluxKey } from './protective-settings.js'
-
-/** InfluxDB's listeners besides HTTP, by their section. */
-export const INPUT_NAMES: ReadonlyMap<string, string> = new Map([
-  ['udp', 'UDP'],
-  ['graphite', 'Graphite'],
-  ['collectd', 'collectd'],
-  ['opentsdb', 'OpenTSDB'],
-])
+import { refusalOfInfluxKey } from './protective-settings.js'
 
 /** InfluxDB applies them only with the index `inmem`. */
 export const INMEM_LIMITS = ['data.max-series-per-database', 'data.max-values-per-tag'] as const
@@ -32,14 +24,9 @@ export function judgeInfluxKeys(
   values: ConfigValues,
 ): { readonly faults: readonly string[]; readonly warnings: readonly string[] } {
   const faults: string[] = []
-  const warnings = [...INPUT_NAMES].flatMap(([section, name]) =>
-    tablesOf(section, entries)
-      .filter(({ enabled }) => isOn(enabled))
-      .map((table) => `${place}: ${describeInput(name, table)}`),
-  )
+  const warnings: string[] = []
   const ignored: string[] = []
   for (const [key, raw] of entries) {
-    if (INPUT_NAMES.has(key.split('.')[0])) continue
     const refusal = refusalOfInfluxKey(key, raw, values)
     if (refusal !== null) faults.push(`${place}: ${key} ${refusal}`)
     else if (isTsi1(key, raw)) warnings.push(...describeTsi1(values).map((text) => `${place}: ${text}`))
@@ -49,25 +36,6 @@ export function judgeInfluxKeys(
     warnings.push(`${place}: keys of InfluxDB have no meaning here and are ignored: ${ignored.join(', ')}`)
   }
   return { faults, warnings }
-}
-
-type Table = Readonly<Record<string, unknown>>
-
-/** `[[udp]]` is one entry with a list of tables; `[udp]` has an entry for each key. */
-function tablesOf(section: string, entries: InfluxKeys['entries']): readonly Table[] {
-  const list = entries.get(section)
-  if (Array.isArray(list)) return list
-  const own = [...entries].filter(([key]) => key.startsWith(`${section}.`))
-  return [Object.fromEntries(own.map(([key, raw]) => [key.slice(section.length + 1), raw]))]
-}
-
-export function describeInput(name: string, { 'bind-address': address, database }: Table = {}): string {
-  const at = address === undefined ? '' : ` on ${String(address)}`
-  const into = database === undefined ? '' : ` for the database ${JSON.stringify(String(database))}`
-  return (
-    `the ${name} input${at}${into} is enabled, but this server has no such input and will not receive its points; ` +
-    'let them write over HTTP, or relay their points with Telegraf'
-  )
 }
 
 /** A variable may have turned a limit on again. */

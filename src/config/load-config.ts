@@ -7,7 +7,9 @@
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
 import { INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
-import { type ListenAddress, printListenAddress, type RawValue } from './option-parsers.js'
+import { INPUT_KINDS } from './inputs/input-options.js'
+import { type Input, type InputSections, isInputVariable, loadInputs, warningsOfInput } from './inputs/load-inputs.js'
+import { describeFault, isLoopback, isRawValue, printListenAddress, type RawValue } from './option-parsers.js'
 import {
   CONFIG_KEYS,
   CONNECTION_KEYS,
@@ -19,7 +21,7 @@ import {
   optionRow,
 } from './option-table.js'
 import { AUTH_SWITCH, isOn, refusalOfVariable } from './protective-settings.js'
-import { suggestName } from './suggest-name.js'
+import { unknownName } from './suggest-name.js'
 
 export interface ConfigFile {
   readonly path: string
@@ -48,6 +50,8 @@ export type Origin =
 export interface LoadedConfig {
   readonly values: ConfigValues
   readonly origins: Readonly<Record<ConfigKey, Origin>>
+  /** The repeated sections, enabled or not. */
+  readonly inputs: readonly Input[]
   readonly warnings: readonly string[]
 }
 
@@ -74,15 +78,17 @@ interface Findings {
   readonly warnings: string[]
   /** Of the files and the chosen profile. They are judged when all values are known. */
   readonly influxKeys: InfluxKeys[]
+  /** Of the files and the chosen profile, in the order of the files. */
+  readonly inputSections: InputSections[]
 }
 
 function noFindings(): Findings {
-  return { faults: [], warnings: [], influxKeys: [] }
+  return { faults: [], warnings: [], influxKeys: [], inputSections: [] }
 }
 
 export function loadConfig(sources: ConfigSources): LoadedConfig {
   const findings = noFindings()
-  const loaded = resolveOptions(sources, CONFIG_KEYS, findings) as Omit<LoadedConfig, 'warnings'>
+  const loaded = resolveOptions(sources, CONFIG_KEYS, findings) as Pick<LoadedConfig, 'values' | 'origins'>
   checkForeignVariables(sources.environment, loaded.values, findings)
   for (const keys of findings.influxKeys) {
     const { faults, warnings } = judgeInfluxKeys(keys, loaded.values)
@@ -91,7 +97,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   }
   checkTogether(loaded.values, loaded.origins, findings)
   if (findings.faults.length > 0) throw new ConfigError(findings.faults)
-  return { ...loaded, warnings: findings.warnings }
+  const inputs = loadInputs(findings.inputSections, sources)
+  return { ...loaded, inputs, warnings: [...findings.warnings, ...inputs.flatMap(warningsOfInput)] }
 }
 
 export interface LoadedConnection {
@@ -128,7 +135,7 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
       const parsed = row.parser.parse(candidate.raw)
       if (parsed.kind === 'fault') {
         const shown = row.isSecret ? '' : ` ${JSON.stringify(String(candidate.raw))}`
-        findings.faults.push(`${candidate.where}${shown} is ${parsed.excess ?? `not ${withArticle(parsed.expected)}`}`)
+        findings.faults.push(`${candidate.where}${shown} is ${describeFault(parsed)}`)
         continue
       }
       values[key] = parsed.value
@@ -202,7 +209,8 @@ function checkForeignVariables(
   const sectionPrefix = sectionPrefixOf(CONFIG_KEYS)
   const doubled = new Set(CONFIG_KEYS.map(doubledName))
   for (const [name, raw = ''] of Object.entries(environment)) {
-    if (!/^HYPERBYTE(DB)?_/.test(name) || sectionPrefix.test(name) || doubled.has(name)) continue
+    if (!/^HYPERBYTE(DB)?_/.test(name) || sectionPrefix.test(name) || doubled.has(name) || isInputVariable(name))
+      continue
     if (name === AUTH_SWITCH && isOn(raw)) {
       if (!values['http.auth-enabled'])
         faults.push(`${name} turns authentication on, and another variable turns it off`)
@@ -248,7 +256,7 @@ function readFiles({ files, profile }: ConfigSources, keys: readonly ConfigKey[]
         findings.faults.push(`${file.path}: profile.${name} is not a table`)
         continue
       }
-      const ofProfile = name === profile ? findings : { ...findings, influxKeys: [] }
+      const ofProfile = name === profile ? findings : { ...findings, influxKeys: [], inputSections: [] }
       const layer = readTable(asked(table), { path: file.path, profile: name }, ofProfile)
       if (name !== profile) continue
       profileLayers.push(layer)
@@ -295,13 +303,20 @@ function explainQuotes(line: string): string | null {
 function readTable(
   table: Record<string, unknown>,
   { path, profile }: { readonly path: string; readonly profile: string | null },
-  { faults, influxKeys }: Findings,
+  { faults, influxKeys, inputSections }: Findings,
 ): Layer {
   const layer = new Map<ConfigKey, Candidate>()
-  const origin: Origin = { kind: 'file', path, profile }
+  const origin = { kind: 'file', path, profile } as const
   const place = profile === null ? path : `${path} [profile.${profile}]`
   const ignored = new Map<string, unknown>()
-  for (const [key, raw] of flattenTable(table)) {
+  const rest = { ...table }
+  for (const kind of INPUT_KINDS) {
+    const tables = [table[kind]].flat()
+    if (!tables.every(isTable)) continue
+    delete rest[kind]
+    inputSections.push({ kind, tables, origin })
+  }
+  for (const [key, raw] of flattenTable(rest)) {
     const where = `${place}: ${key}`
     if (isConfigKey(key)) {
       const single = Array.isArray(raw) && optionRow(key).parser.isList ? raw.join(',') : raw
@@ -320,7 +335,7 @@ function readTable(
   return layer
 }
 
-/** `{http: {"bind-address": x}}` → `["http.bind-address", x]`. A list of tables, as InfluxDB has for its inputs, is one value. */
+/** `{http: {"bind-address": x}}` → `["http.bind-address", x]`. */
 function* flattenTable(table: Record<string, unknown>, prefix = ''): Generator<[key: string, raw: unknown]> {
   for (const [name, raw] of Object.entries(table)) {
     if (isTable(raw)) yield* flattenTable(raw, `${prefix}${name}.`)
@@ -398,27 +413,10 @@ function checkCluster(values: ConfigValues, faults: string[]): void {
   }
 }
 
-export function isLoopback(host: ListenAddress['host']): boolean {
-  return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host)
-}
-
-function unknownName(name: string, known: readonly string[]): string {
-  const suggestion = suggestName(name, known)
-  return `unknown option ${name}` + (suggestion === null ? '' : `; did you mean ${suggestion}?`)
-}
-
-function withArticle(expected: string): string {
-  return /^(a |one |true|text|HOST)/.test(expected) ? expected : `a ${expected}`
-}
-
 function isConfigKey(key: string): key is ConfigKey {
   return (CONFIG_KEYS as readonly string[]).includes(key)
 }
 
 function isTable(raw: unknown): raw is Record<string, unknown> {
   return typeof raw === 'object' && raw !== null && !Array.isArray(raw) && !(raw instanceof Date)
-}
-
-function isRawValue(raw: unknown): raw is RawValue {
-  return typeof raw === 'string' || typeof raw === 'number' || typeof raw === 'bigint' || typeof raw === 'boolean'
 }

@@ -75,12 +75,13 @@ export const boolean: OptionParser<boolean> = {
 }
 
 export function choice<const T extends string>(names: readonly T[]): OptionParser<T> {
-  const describe = names.join(' | ')
+  const shown = names.map((name) => name || '""')
+  const describe = shown.join(' | ')
   return {
     describe,
     parse: (raw) => {
       const found = names.find((name) => name === raw)
-      return found === undefined ? fault(`one of ${names.join(', ')}`) : value(found)
+      return found === undefined ? fault(`one of ${shown.join(', ')}`) : value(found)
     },
     print: printString,
   }
@@ -178,6 +179,11 @@ export function duration(bounds: Bounds): OptionParser<number> {
   }
 }
 
+/** Also takes a TOML integer of nanoseconds, which `influxd config` prints for one option. */
+export function orNanoseconds(parser: OptionParser<number>): OptionParser<number> {
+  return { ...parser, parse: (raw) => parser.parse(typeof raw === 'number' ? `${raw / 1e6}ms` : raw) }
+}
+
 /** Null when the text is not a duration. `0` is valid without a unit; other numbers need one. */
 export function parseDurationMs(raw: string): number | null {
   if (raw === '0') return 0
@@ -249,4 +255,17 @@ export const statusFilters: OptionParser<readonly string[]> = {
 
 export function printListenAddress({ host, port }: ListenAddress): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}
+
+export function isLoopback(host: ListenAddress['host']): boolean {
+  return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host)
+}
+
+export function isRawValue(raw: unknown): raw is RawValue {
+  return typeof raw === 'string' || typeof raw === 'number' || typeof raw === 'bigint' || typeof raw === 'boolean'
+}
+
+/** The end of the sentence "The value is …". */
+export function describeFault({ expected, excess }: Extract<ParsedValue<unknown>, { kind: 'fault' }>): string {
+  return excess ?? (/^(a |one |true|text|HOST)/.test(expected) ? `not ${expected}` : `not a ${expected}`)
 }

@@ -14,6 +14,7 @@ import {
   listenAddress,
   type OptionParser,
   optionalAddress,
+  orNanoseconds,
   path,
   size,
   statusFilters,
@@ -233,7 +234,7 @@ export const OPTIONS = {
     text: 'Maximum writes in the queue; further ones get status 503. 0: no limit.',
   }),
   'http.enqueued-write-timeout': option<number>({
-    parser: duration({ min: 0, max: HOUR_MS }),
+    parser: orNanoseconds(duration({ min: 0, max: HOUR_MS })),
     default: 30_000,
     scope: 'start',
     text: 'How long a write may wait in the queue before it gets status 503. 0: no limit.',

@@ -42,9 +42,20 @@ function readPair(
   nowMs: number,
 ): ServerCertificate {
   const path = values[certOption]
-  const keyPath = values[keyOption] || path
+  return readCertificateFile(certOption, path, values, nowMs, [keyOption, values[keyOption] || path])
+}
+
+/** The key is in the same file, unless the last argument names another one. Throws `ConfigError`. */
+export function readCertificateFile(
+  certOption: string,
+  path: string,
+  values: ConfigValues,
+  nowMs: number,
+  [keyOption, keyPath] = [certOption, path],
+): ServerCertificate {
   const cert = readPem(certOption, path, 'CERTIFICATE', PEM_NEEDED)
-  const key = readPem(keyOption, keyPath, 'PRIVATE KEY', keyPath === path ? NO_KEY_NAMED : PEM_NEEDED)
+  const noKey = keyOption === certOption ? 'append the private key to this file' : NO_KEY_NAMED
+  const key = readPem(keyOption, keyPath, 'PRIVATE KEY', keyPath === path ? noKey : PEM_NEEDED)
   const first = parse(certOption, path, () => new X509Certificate(cert))
   const endsAtMs = Date.parse(first.validTo)
   if (endsAtMs <= nowMs) {

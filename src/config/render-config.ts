@@ -1,7 +1,15 @@
 /** Prints the configuration as TOML for `config show`, and as tables for the manual. Hides secrets by default. */
 
+import { INPUT_KINDS, type InputKind, inputRows, inputVariable } from './inputs/input-options.js'
 import type { LoadedConfig, Origin } from './load-config.js'
-import { CONFIG_KEYS, type ConfigKey, environmentName, type Machine, optionRow } from './option-table.js'
+import {
+  CONFIG_KEYS,
+  type ConfigKey,
+  environmentName,
+  type Machine,
+  type OptionRow,
+  optionRow,
+} from './option-table.js'
 
 const HIDDEN_SECRET = '"(hidden)"'
 
@@ -11,31 +19,39 @@ export interface RenderOptions {
   readonly areSecretsShown: boolean
 }
 
+/** An option in its section. */
+interface Entry {
+  /** `http.bind-address`, or `udp.0.bind-address` in a repeated section. */
+  readonly key: string
+  /** `[http]` or `[[udp]]`. */
+  readonly header: string
+  readonly environment: string
+  readonly row: OptionRow<unknown>
+}
+
 /** Prints a file that `serve --config` can read. Hidden secrets are missing in it. */
-export function renderConfig(
-  { values, origins }: LoadedConfig,
-  { isOriginShown, areSecretsShown }: RenderOptions,
-): string {
-  return renderSections((key) => {
-    const line = `${nameInSection(key)} = ${printValue(key, values[key], areSecretsShown)}`
-    return isOriginShown ? `${line.padEnd(48)} # ${describeOrigin(origins[key])}` : line
+export function renderConfig(config: LoadedConfig, { isOriginShown, areSecretsShown }: RenderOptions): string {
+  return renderSections(loadedEntries(config), ({ key, row, value, origin }) => {
+    const line = `${nameInSection(key)} = ${printValue(row, value, areSecretsShown)}`
+    return isOriginShown ? `${line.padEnd(48)} # ${origin}` : line
   })
 }
 
 /** Prints every option with its explanation and its default. */
 export function renderDefaults(machine: Machine): string {
-  return renderSections((key) => {
-    const row = optionRow(key)
-    return `# ${row.text}\n${nameInSection(key)} = ${printValue(key, row.default(machine))}`
-  })
+  return renderSections(
+    allEntries(),
+    ({ key, row }) => `# ${row.text}\n${nameInSection(key)} = ${printValue(row, row.default(machine))}`,
+  )
 }
 
 /** Prints a file to start from. All options are explained and commented out, so it changes nothing until somebody edits it. */
 export function renderTemplate(machine: Machine): string {
-  const options = renderSections((key) => {
-    const row = optionRow(key)
-    return `# ${row.text}\n# ${row.parser.describe}\n# ${nameInSection(key)} = ${printValue(key, row.default(machine))}\n`
-  })
+  const options = renderSections(
+    allEntries(),
+    ({ key, row }) =>
+      `# ${row.text}\n# ${row.parser.describe}\n# ${nameInSection(key)} = ${printValue(row, row.default(machine))}\n`,
+  )
   return `${TEMPLATE_HEAD}\n${options}\n${TEMPLATE_PROFILE}`
 }
 
@@ -50,8 +66,7 @@ const TEMPLATE_PROFILE = `# A profile is a set of tables that overrides the othe
 # password-file = "/run/secrets/hyperbyte"
 `
 
-export function printValue(key: ConfigKey, value: unknown, areSecretsShown = false): string {
-  const row = optionRow(key)
+function printValue(row: OptionRow<unknown>, value: unknown, areSecretsShown = false): string {
   return row.isSecret && value !== '' && !areSecretsShown ? HIDDEN_SECRET : row.parser.print(value)
 }
 
@@ -69,67 +84,95 @@ export function describeOrigin(origin: Origin): string {
 }
 
 /** The configuration as a JSON document, with the values as in a file. */
-export function configDocument({ values, origins }: LoadedConfig, areSecretsShown: boolean) {
-  const options = CONFIG_KEYS.map((key) => ({
+export function configDocument(config: LoadedConfig, areSecretsShown: boolean) {
+  const options = loadedEntries(config).map(({ key, row, value, origin }) => ({
     key,
-    value: printValue(key, values[key], areSecretsShown),
-    origin: describeOrigin(origins[key]),
+    value: printValue(row, value, areSecretsShown),
+    origin,
   }))
   return { schema: 'hyperbyte.config/1', options }
 }
 
 export function defaultsDocument(machine: Machine) {
-  const options = CONFIG_KEYS.map((key) => ({
+  const options = allEntries().map(({ key, row, environment }) => ({
     key,
-    default: printValue(key, optionRow(key).default(machine)),
-    environment: environmentName(key),
-    text: optionRow(key).text,
+    default: printValue(row, row.default(machine)),
+    environment,
+    text: row.text,
   }))
   return { schema: 'hyperbyte.config.defaults/1', options }
 }
 
 /** Prints the tables of docs/configuration.md. A test checks that the page has them. */
 export function renderManual(): string {
-  const lines: string[] = []
-  let section = ''
-  for (const key of CONFIG_KEYS) {
-    if (sectionOf(key) !== section) {
-      section = sectionOf(key)
-      lines.push('', `## [${section}]`, '')
-      lines.push('| Key | Default | Value | Meaning |', '|---|---|---|---|')
-    }
-    const row = optionRow(key)
+  const renderRow = ({ key, row, environment }: Entry): string => {
     const fallback = row.defaultText ?? '`' + row.parser.print(row.default({ memoryBytes: 0, cpuCount: 1 })) + '`'
     const names = [
       '`' + nameInSection(key) + '`',
-      '`' + environmentName(key) + '`',
+      '`' + environment + '`',
       ...(row.flag ? ['`--' + row.flag + '`'] : []),
     ]
     const notes = [row.text, ...(row.scope === 'reload' ? ['Reloaded on SIGHUP.'] : [])].join(' ')
-    const cells = [names.join('<br>'), fallback, row.parser.describe.replaceAll('|', '\\|'), notes]
-    lines.push(`| ${cells.join(' | ')} |`)
+    return `| ${[names.join('<br>'), fallback, row.parser.describe.replaceAll('|', '\\|'), notes].join(' | ')} |`
   }
-  return lines.slice(1).join('\n') + '\n'
+  const renderHeader = (header: string) => `## ${header}\n\n| Key | Default | Value | Meaning |\n|---|---|---|---|`
+  return `${renderSections(allEntries(), renderRow, renderHeader)}\n`
 }
 
-function renderSections(renderLine: (key: ConfigKey) => string): string {
+/** With one section of each input. */
+function allEntries(): Entry[] {
+  return [...CONFIG_KEYS.map(entryOf), ...INPUT_KINDS.flatMap((kind) => inputEntries(kind, 0))]
+}
+
+/** An input with a fault is shown as disabled, because its faulty values are lost. */
+function loadedEntries({ values, origins, inputs }: LoadedConfig) {
+  const ofInputs = inputs.flatMap(({ kind, index, values, origins, faults }) =>
+    inputEntries(kind, index).map((entry) => {
+      const name = nameInSection(entry.key)
+      return name === 'enabled' && faults.length > 0
+        ? { ...entry, value: false, origin: 'a fault; see hyperbyte config check' }
+        : { ...entry, value: values[name as keyof typeof values], origin: describeOrigin(origins[name]) }
+    }),
+  )
+  const own = CONFIG_KEYS.map((key) => ({ ...entryOf(key), value: values[key], origin: describeOrigin(origins[key]) }))
+  return [...own, ...ofInputs]
+}
+
+function entryOf(key: ConfigKey): Entry {
+  return { key, header: `[${sectionOf(key)}]`, environment: environmentName(key), row: optionRow(key) }
+}
+
+function inputEntries(kind: InputKind, index: number): Entry[] {
+  return inputRows(kind).map(([name, row]) => ({
+    key: `${kind}.${index}.${name}`,
+    header: `[[${kind}]]`,
+    environment: `HYPERBYTE_${inputVariable(kind, index, name)}`,
+    row,
+  }))
+}
+
+function renderSections<E extends Entry>(
+  entries: readonly E[],
+  renderLine: (entry: E) => string,
+  renderHeader = (header: string) => header,
+): string {
   const lines: string[] = []
   let section = ''
-  for (const key of CONFIG_KEYS) {
-    if (sectionOf(key) !== section) {
+  for (const entry of entries) {
+    if (sectionOf(entry.key) !== section) {
       if (section !== '') lines.push('')
-      section = sectionOf(key)
-      lines.push(`[${section}]`)
+      section = sectionOf(entry.key)
+      lines.push(renderHeader(entry.header))
     }
-    lines.push(renderLine(key))
+    lines.push(renderLine(entry))
   }
   return lines.join('\n')
 }
 
-function sectionOf(key: ConfigKey): string {
-  return key.slice(0, key.indexOf('.'))
+function sectionOf(key: string): string {
+  return key.slice(0, key.lastIndexOf('.'))
 }
 
-function nameInSection(key: ConfigKey): string {
-  return key.slice(key.indexOf('.') + 1)
+function nameInSection(key: string): string {
+  return key.slice(key.lastIndexOf('.') + 1)
 }

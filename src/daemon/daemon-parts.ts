@@ -12,5 +12,7 @@ export async function loadDaemonParts(): Promise<DaemonParts> {
   ])
   const startPostgresServer: DaemonParts['startPostgresServer'] = async (services, settings) =>
     (await import('./postgres/start-postgres-server.js')).startPostgresServer(services, settings)
-  return { openEngine, startHttpServer, startPostgresServer, startServices }
+  const startInput: DaemonParts['startInput'] = async (services, input, values) =>
+    (await import('./inputs/start-input.js')).startInput(services, input, values)
+  return { openEngine, startHttpServer, startPostgresServer, startInput, startServices }
 }

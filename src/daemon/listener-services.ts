@@ -6,6 +6,7 @@ import { addMissingVerifiers } from './auth/add-missing-verifiers.js'
 import { Authenticator } from './auth/authenticator.js'
 import type { ClientRecords } from './clients/client-records.js'
 import type { FaultBoard } from './faults/fault-board.js'
+import { InputList } from './inputs/input-counters.js'
 import { BodyBudget } from './limits/body-budget.js'
 import { RateLimits, type Rates } from './limits/rate-limits.js'
 import { WriteThrottle } from './limits/write-throttle.js'
@@ -41,6 +42,7 @@ export interface ListenerServices extends ServerParts {
   readonly writeThrottle: WriteThrottle
   readonly rateLimits: RateLimits
   readonly postgresCounts: PostgresCounts
+  readonly inputs: InputList
 }
 
 export function makeListenerServices(parts: ServerParts, settings: ServiceSettings): ListenerServices {
@@ -54,6 +56,7 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
       onPassword: addMissingVerifiers(parts.engine, parts.log),
     }),
     postgresCounts: zeroCounts(POSTGRES_COUNTERS),
+    inputs: new InputList(),
     bodyBudget: new BodyBudget(settings.bodiesInFlightBytesMax),
     rateLimits: new RateLimits(settings.rates, () => performance.now()),
     writeThrottle: new WriteThrottle({

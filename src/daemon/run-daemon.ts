@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterNode } from '../cluster/run-node.js'
+import type { Input } from '../config/inputs/load-inputs.js'
 import type { LoadedConfig } from '../config/load-config.js'
 import { printListenAddress } from '../config/option-parsers.js'
 import type { ConfigValues } from '../config/option-table.js'
@@ -24,6 +25,7 @@ import { FaultBoard } from './faults/fault-board.js'
 import { AccessLog } from './http/access-log.js'
 import type { HttpSettings } from './http/http-settings.js'
 import { toHttpSettings } from './http-options.js'
+import type { RunningInput } from './inputs/start-input.js'
 import { type ListenerServices, makeListenerServices } from './listener-services.js'
 import { NodeRefusalLog } from './node-refusal-log.js'
 import { type DaemonLog, openLog } from './open-log.js'
@@ -48,6 +50,7 @@ export interface DaemonParts {
   startServices(engine: Engine, values: ConfigValues, log: DaemonLog): RunningService
   startHttpServer(services: ListenerServices, settings: HttpSettings): Promise<RunningServer>
   startPostgresServer(services: ListenerServices, settings: PostgresSettings): Promise<RunningServer>
+  startInput(services: ListenerServices, input: Input, values: ConfigValues): Promise<RunningInput | null>
 }
 
 export interface DaemonOptions {
@@ -79,7 +82,7 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
   try {
     const isBannerShown = format === 'pretty'
     const http = { ...toHttpSettings({ ...config, values }, options.isDev), configurationText }
-    const context = { log, activity, signals, reloads, http, isBannerShown }
+    const context = { log, activity, signals, reloads, http, inputs: config.inputs, isBannerShown }
     await serve(values, options, parts, context)
   } finally {
     signals.release()
@@ -97,6 +100,7 @@ interface ServeContext {
   readonly signals: StopSignals
   readonly reloads: Reloads
   readonly http: HttpSettings
+  readonly inputs: readonly Input[]
   readonly isBannerShown: boolean
 }
 
@@ -190,7 +194,7 @@ async function serveClients(
   values: ConfigValues,
   { version, isDev }: DaemonOptions,
   parts: DaemonParts,
-  { log, activity, signals, reloads, http, isBannerShown }: ServeContext,
+  { log, activity, signals, reloads, http, inputs, isBannerShown }: ServeContext,
 ): Promise<void> {
   const certificate = readCertificate(values, Date.now())
   const postgresSettings = toPostgresSettings(values, http)
@@ -214,6 +218,10 @@ async function serveClients(
             postgresSettings.certificate,
             readPostgresCertificate,
           )
+    for (const input of inputs.filter(({ values }) => values.enabled)) {
+      const running = await parts.startInput(services, input, values)
+      if (running !== null) keep(running, running.certificate, running.readCertificate)
+    }
     void services.engine.warmUp(values['data.warm-up-max'])
     for (const { reload } of renewals) reloads.add(reload)
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)

@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { sendStream } from '../daemon/inputs/open-test-inputs.js'
 import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
 import { TestCluster } from './test-cluster.js'
@@ -24,10 +25,15 @@ async function startSubscriber(): Promise<{ readonly url: string; readonly lines
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, lines }
 }
 
-test('a subscriber gets each point once, and old points expire on all nodes', async () => {
+test('a subscriber gets each point once, old points expire on all nodes, and inputs create one database', async () => {
   const { url, lines } = await startSubscriber()
   // Each node then sends its points in order.
-  const cluster = await TestCluster.start({ HYPERBYTE_SUBSCRIBER_WRITE_CONCURRENCY: '1' })
+  const cluster = await TestCluster.start({
+    HYPERBYTE_SUBSCRIBER_WRITE_CONCURRENCY: '1',
+    HYPERBYTE_GRAPHITE_ENABLED: 'true',
+    HYPERBYTE_GRAPHITE_BIND_ADDRESS: '127.0.0.1:0',
+    HYPERBYTE_GRAPHITE_BATCH_TIMEOUT: '10ms',
+  })
   await cluster.ask(1, 'CREATE DATABASE db')
   await cluster.ask(2, `CREATE SUBSCRIPTION s ON db.autogen DESTINATIONS ALL '${url}'`)
   // A node answers a change when it has applied all earlier ones.
@@ -50,4 +56,11 @@ test('a subscriber gets each point once, and old points expire on all nodes', as
   await cluster.ask(3, 'ALTER RETENTION POLICY autogen ON db DURATION 52w')
   for (const node of NODES) await cluster.waitForCount(node, NODES.length)
   expect(lines.sort()).toEqual(written.sort())
+
+  const portOf = (node: number) => Number(/graphite","address":"tcp:[^"]*:(\d+)/.exec(cluster.logOf(node))![1])
+  await Promise.all(NODES.map((node) => sendStream(portOf(node), `m 1 ${node}\n`)))
+  for (const node of NODES) {
+    const count = () => cluster.ask(node, 'SELECT count(value) FROM graphite..m').catch(String)
+    await expect.poll(count).toEqual([['1970-01-01T00:00:00Z', NODES.length]])
+  }
 }, 600_000)

@@ -60,9 +60,12 @@ test.each([
   expect(() => check(environment, true, `[http]\n${keys}`)).toThrow('is a variable of InfluxDB')
 })
 
-test('an input that a variable enables gets a warning of its own', () => {
-  expect(check({ INFLUXDB_GRAPHITE_0_ENABLED: 'true', INFLUXDB_UDP_ENABLED: 'false' }).warnings).toEqual([
-    expect.stringMatching(/^INFLUXDB_GRAPHITE_0_ENABLED: the Graphite input is enabled, but /),
-    expect.stringMatching(/ignored: INFLUXDB_UDP_ENABLED$/),
-  ])
+test('the variables of an input are options, and only unknown ones are ignored', () => {
+  const { inputs, warnings } = check({
+    INFLUXDB_GRAPHITE_0_ENABLED: 'true',
+    INFLUXDB_GRAPHITE_0_BIND_ADDRESS: '127.0.0.1:2003',
+    INFLUXDB_UDP_SERVICE_HOST: '10.0.0.1',
+  })
+  expect(inputs).toMatchObject([{ kind: 'graphite', values: { enabled: true }, faults: [] }])
+  expect(warnings).toEqual([expect.stringMatching(/ignored: INFLUXDB_UDP_SERVICE_HOST$/)])
 })

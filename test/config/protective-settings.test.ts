@@ -78,14 +78,6 @@ test.each([
   expect(() => readSubscriberCa(load({ HYPERBYTE_SUBSCRIBER_CA_CERTS: path }).values)).toThrow(fault)
 })
 
-test('each enabled input gets a warning of its own, and a disabled one gets none', () => {
-  const udp = '[[udp]]\nenabled = true\nbind-address = "127.0.0.1:8089"\ndatabase = "pve"\n[[udp]]\nenabled = false\n'
-  expect(load({}, `${udp}[[graphite]]\nenabled = false\n[collectd]\nenabled = true`).warnings).toEqual([
-    'influxdb.conf: the UDP input on 127.0.0.1:8089 for the database "pve" is enabled, but this server has no such input and will not receive its points; let them write over HTTP, or relay their points with Telegraf',
-    expect.stringMatching(/^influxdb.conf: the collectd input is enabled/),
-  ])
-})
-
 describe('with index-version = "tsi1"', () => {
   const TSI1 = '[data]\nindex-version = "tsi1"\nmax-series-per-database = 3\nmax-values-per-tag = 3'
 

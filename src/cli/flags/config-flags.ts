@@ -39,12 +39,13 @@ export async function readConfigFromFlags(flags: ConfigFlagValues): Promise<Load
   })
 }
 
-/** Reads the configuration as `serve` does, and also checks the certificates and InfluxDB's environment variables. */
+/** Reads the configuration as `serve` does, and also checks the files that it names, and InfluxDB's environment variables. */
 export async function readServerConfig(flags: ConfigFlagValues): Promise<LoadedConfig> {
   const { checkInfluxEnvironment } = await import('../../config/influx-environment.js')
   const { checkCertificate } = await import('../../config/read-certificate.js')
   const { readSubscriberCa } = await import('../../config/read-subscriber-ca.js')
-  const config = await readConfigFromFlags(flags)
+  const { checkInputFiles } = await import('../../config/inputs/read-input-files.js')
+  const config = checkInputFiles(await readConfigFromFlags(flags))
   readSubscriberCa(config.values)
   const isFileNamed = flags.config !== undefined
   return checkCertificate(checkInfluxEnvironment(config, { environment: process.env, isFileNamed }), Date.now())

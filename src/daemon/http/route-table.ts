@@ -16,6 +16,7 @@ import { serveFaults } from './routes/faults.js'
 import { serveHealth, serveReady } from './routes/health.js'
 import { serveDebugRequests, serveDebugVars, serveMetrics, serveStats } from './routes/monitoring.js'
 import { servePing } from './routes/ping.js'
+import { servePromRead, servePromWrite } from './routes/prometheus.js'
 import { serveQuery } from './routes/query.js'
 import { serveSql } from './routes/sql.js'
 import {
@@ -124,6 +125,8 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       serve: (context, exchange, identity) => serveWrite(context, exchange, identity, readV2Target),
     },
   ],
+  ['/api/v1/prom/write', { methods: ['POST'], access: 'credentials', kind: 'throttled-write', serve: servePromWrite }],
+  ['/api/v1/prom/read', { methods: ['POST'], access: 'credentials', kind: 'query', serve: servePromRead }],
   ['/api/v2/delete', statement(['POST'], serveDelete)],
   [BUCKETS_PATH, statement(['GET', 'POST'], serveBuckets)],
   ['/query', { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', kind: 'query', serve: serveQuery }],

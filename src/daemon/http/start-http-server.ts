@@ -68,7 +68,10 @@ export async function startHttpServer(services: ListenerServices, settings: Http
   const address = server.address() as AddressInfo
   const bindAddress = hostOf(address)
   const unreport = engine.observe.reports.add({
-    statistics: () => serverStatistics({ engine, requests: context.metrics, bindAddress }),
+    statistics: () => [
+      ...serverStatistics({ engine, requests: context.metrics, bindAddress }),
+      ...services.inputs.all.map((input) => input.statistic()),
+    ],
   })
   return {
     url: `${settings.certificate === null ? 'http' : 'https'}://${bindAddress}`,

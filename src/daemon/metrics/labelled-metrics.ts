@@ -8,19 +8,22 @@ import { REFUSAL_CAUSES, type RefusalCause } from '../../client/documents/refusa
 import type { ContinuousQueryInfo, DatabaseInsight } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import type { RefusedClient } from '../clients/refused-clients.js'
+import type { InputCounters } from '../inputs/input-counters.js'
 import { lastSuccessNsOf } from '../status/continuous-query-states.js'
+import { INPUT_METRICS } from './input-metrics.js'
 
 export interface LabelledSources {
   readonly clients: ClientRecords
   readonly refused: readonly Readonly<RefusedClient>[]
   readonly databases: readonly DatabaseInsight[]
   readonly queries: readonly ContinuousQueryInfo[]
+  readonly inputs: readonly InputCounters[]
 }
 
 /** The values of the labels, and the value of the time series. */
 type Series = readonly [labels: readonly string[], value: number]
 
-interface LabelledMetric {
+export interface LabelledMetric {
   readonly labels: readonly string[]
   readonly text: string
   readonly read: (sources: LabelledSources) => readonly Series[]
@@ -79,7 +82,7 @@ function ofQuery(text: string, read: (run: ContinuousQueryInfo['run']) => number
 
 export async function printLabelledMetrics(sources: LabelledSources): Promise<string> {
   const registry = new Registry()
-  for (const [name, { labels, text, read }] of Object.entries(LABELLED_METRICS)) {
+  for (const [name, { labels, text, read }] of Object.entries({ ...LABELLED_METRICS, ...INPUT_METRICS })) {
     const options = { name: `hyperbyte_${name}`, help: text, labelNames: labels, registers: [registry] }
     const metric = name.endsWith('_total') ? new Counter(options) : new Gauge(options)
     for (const [values, value] of read(sources)) metric.labels(...values).inc(value)

@@ -3,7 +3,8 @@
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { type CounterRow, ENGINE_COUNTERS } from '../../engine/index.js'
 import { CLUSTER_METRICS } from './cluster-metrics.js'
-import { LABELLED_METRICS } from './labelled-metrics.js'
+import { INPUT_METRICS } from './input-metrics.js'
+import { LABELLED_METRICS, type LabelledMetric } from './labelled-metrics.js'
 import { POSTGRES_COUNTERS } from './postgres-counters.js'
 import { REQUEST_COUNTERS } from './request-counters.js'
 import { LATENCIES } from './request-metrics.js'
@@ -29,15 +30,8 @@ export function renderMetricsManual(): string {
     '|---|---|',
     ...latencies,
     '',
-    '## Databases, refusals and continuous queries',
-    '',
-    '| `/metrics` | Labels | Meaning |',
-    '|---|---|---|',
-    ...Object.entries(LABELLED_METRICS).map(
-      ([name, { labels, text }]) =>
-        `| \`hyperbyte_${name}\` | ${labels.map((label) => `\`${label}\``).join(', ')} | ${text} |`,
-    ),
-    '',
+    ...renderLabelled('Databases, refusals and continuous queries', LABELLED_METRICS),
+    ...renderLabelled('Inputs', INPUT_METRICS),
     '## Cluster',
     '',
     'Only on nodes of a [cluster](cluster.md).',
@@ -63,6 +57,14 @@ function renderTable(title: string, module: string, rows: Record<string, Counter
     ...lines,
     '',
   ]
+}
+
+function renderLabelled(title: string, metrics: Readonly<Record<string, LabelledMetric>>): string[] {
+  const lines = Object.entries(metrics).map(
+    ([name, { labels, text }]) =>
+      `| \`hyperbyte_${name}\` | ${labels.map((label) => `\`${label}\``).join(', ')} | ${text} |`,
+  )
+  return [`## ${title}`, '', '| `/metrics` | Labels | Meaning |', '|---|---|---|', ...lines, '']
 }
 
 function snakeName(name: string): string {

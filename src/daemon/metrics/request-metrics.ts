@@ -22,6 +22,8 @@ export class RequestMetrics {
   requestDurationMs = 0
   writeDurationMs = 0
   queryDurationMs = 0
+  promWriteCount = 0
+  promReadCount = 0
   readonly writeLatency = new Latencies('http_write_duration_seconds')
   readonly queryLatency = new Latencies('http_query_duration_seconds')
 

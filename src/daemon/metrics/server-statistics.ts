@@ -103,8 +103,8 @@ function engineStatistic(engine: Engine): Statistic {
 function httpdStatistic({ requests, bindAddress }: StatisticsSources): Statistic {
   const values = {
     ...nameForStats(REQUEST_COUNTERS, requests.counts),
-    promReadReq: 0,
-    promWriteReq: 0,
+    promReadReq: requests.promReadCount,
+    promWriteReq: requests.promWriteCount,
     queryReqDurationNs: toNs(requests.queryDurationMs),
     recoveredPanics: 0,
     reqDurationNs: toNs(requests.requestDurationMs),

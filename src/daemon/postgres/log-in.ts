@@ -3,7 +3,7 @@
  * carry nothing but a request to cancel a statement of another one.
  */
 
-import { isLoopback } from '../../config/load-config.js'
+import { isLoopback } from '../../config/option-parsers.js'
 import { hasAdmin, parseScramVerifier } from '../../engine/index.js'
 import type { Identity } from '../auth/authenticator.js'
 import { sqlAuthorizerOf } from '../auth/query-authorizer.js'

@@ -23,7 +23,7 @@ export async function serveMetrics(context: ServerContext, exchange: Exchange, i
   const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
   const refused = isAdmin ? clients.refused() : []
   const [queries, databases] = [visibleQueries(engine, identity), visibleDatabases(engine, identity)]
-  const labelled = await printLabelledMetrics({ clients, refused, queries, databases })
+  const labelled = await printLabelledMetrics({ clients, refused, queries, databases, inputs: context.inputs.all })
   exchange.body(200, metricsPage.contentType, `${await metricsPage.print()}\n${labelled}`)
 }
 

@@ -3,7 +3,13 @@
  * follows Telegraf: it keeps a batch on 5xx and discards it on 4xx, so only a write that can never succeed gets a 4xx.
  */
 
-import { type AskedConsistency, HyperbyteError, type Precision, type WriteFormat } from '../../../engine/index.js'
+import {
+  type AskedConsistency,
+  type Engine,
+  HyperbyteError,
+  type Precision,
+  type WriteFormat,
+} from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { checkWrite } from '../../auth/check-write.js'
 import { refusalOfBug, refusalOfError, refusalOfWrite } from '../../clients/refusal.js'
@@ -103,11 +109,13 @@ function refuse(status: number, text: string): Refused {
   return { kind: 'refused', status, text }
 }
 
+/** `write`: for a route whose body the engine cannot read as it is. */
 export async function serveWrite(
   context: ServerContext,
   exchange: Exchange,
   identity: Identity,
   readTarget: (exchange: Exchange) => TargetOutcome,
+  write: Engine['write'] = (request) => context.engine.write(request),
 ): Promise<void> {
   const outcome = readTarget(exchange)
   if (outcome.kind === 'refused') return refuseUnread(exchange, outcome.status, outcome.text)
@@ -134,7 +142,7 @@ export async function serveWrite(
   if (body.kind !== 'body') return refuseBody(exchange, body)
   try {
     const isRestore = isRestoreByAdmin(exchange, identity)
-    await writeBody(context, exchange, { client: clientOf(exchange), isRestore, ...target }, body.body)
+    await writeBody(context, exchange, { client: clientOf(exchange), isRestore, ...target }, body.body, write)
   } finally {
     context.bodyBudget.give(body.heldBytes)
     context.bodyBuffers.giveBack(body.body)
@@ -158,9 +166,9 @@ async function writeBody(
   exchange: Exchange,
   target: WriteTarget & { readonly client: string; readonly isRestore: boolean },
   body: Uint8Array,
+  write: Engine['write'],
 ): Promise<void> {
-  const { engine, metrics } = context
-  const { counts } = metrics
+  const { counts } = context.metrics
   counts.writeBytes += body.length
   if (body.length === 0) return exchange.noContent()
   const level = exchange.param('consistency').toLowerCase()
@@ -170,7 +178,7 @@ async function writeBody(
   const format = formatOf(exchange.req.headers['content-type'])
   const consistency = CONSISTENCY_LEVELS.get(level)
   try {
-    const outcome = await engine.write({ format, body, nowNs: context.nowNs(), consistency, ...target })
+    const outcome = await write({ format, body, nowNs: context.nowNs(), consistency, ...target })
     counts.pointCount += outcome.writtenCount
     counts.rejectedPointCount += outcome.rejectedCount
     exchange.storedPointCount = outcome.writtenCount

@@ -1,0 +1,110 @@
+/** `/api/v1/prom/write` and `/api/v1/prom/read`: remote storage for Prometheus, with the logins, privileges and limits of `/write` and `/query`. */
+
+import { Ending, HyperbyteError, type WriteOutcome, type WriteRequest } from '../../../engine/index.js'
+import type { Identity } from '../../auth/authenticator.js'
+import { authorizerOf } from '../../auth/query-authorizer.js'
+import { refusalOfError } from '../../clients/refusal.js'
+import { withParseFaults } from '../../inputs/input-counters.js'
+import { Lines } from '../../inputs/parsers/lines.js'
+import { parseWriteRequest } from '../../inputs/prometheus/parse-write-request.js'
+import { encodeResult, parseReadRequest } from '../../inputs/prometheus/remote-read.js'
+import { decodeSnappy, encodeSnappy } from '../../inputs/prometheus/snappy.js'
+import type { Exchange } from '../exchange.js'
+import { refuseUnread } from '../refuse-unread.js'
+import type { ServerContext } from '../server-context.js'
+import { STATUS_OF_ERROR } from '../status-of-error.js'
+import { readQueryBody } from './query.js'
+import { readV1Target, serveWrite } from './write.js'
+
+/** For a write when `http.max-body-size` is 0 or larger. A string has at most 512 MiB. */
+const WRITE_BYTES_MAX = 256 * 2 ** 20
+const READ_REQUEST_BYTES_MAX = 2 ** 20
+/** About 3.7 million samples. The protocol compresses a response as one block, so all of it is in memory. */
+const RESPONSE_BYTES_MAX = 64 * 2 ** 20
+
+export async function servePromWrite(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
+  context.metrics.promWriteCount++
+  if (exchange.req.headers['content-type']?.includes('io.prometheus.write.v2')) {
+    return refuseUnread(
+      exchange,
+      415,
+      'remote write 2.0 is not supported: set protobuf_message to prometheus.WriteRequest',
+    )
+  }
+  await serveWrite(context, exchange, identity, readV1Target, (request) => writeSamples(context, request))
+}
+
+async function writeSamples({ engine, inputs, settings }: ServerContext, request: WriteRequest): Promise<WriteOutcome> {
+  const counters = inputs.prometheus
+  const bytesMax = Math.min(settings.bodyBytesMax || WRITE_BYTES_MAX, WRITE_BYTES_MAX)
+  counters.byteCount += request.body.length
+  let lines: Lines
+  try {
+    lines = parseWriteRequest(decodeSnappy(asBuffer(request.body), bytesMax), bytesMax)
+  } catch (error) {
+    counters.countParsed(new Lines().refuse('', ''))
+    throw error
+  }
+  counters.countParsed(lines)
+  try {
+    const outcome = await engine.write({ ...request, format: 'line-protocol', precision: 'ms', body: lines.toBytes() })
+    counters.countWritten(outcome)
+    return withParseFaults(outcome, lines)
+  } catch (error) {
+    counters.countFailed(lines.pointCount)
+    throw error
+  }
+}
+
+export async function servePromRead(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
+  const { engine, settings, runningQueries, bodyBudget, metrics } = context
+  metrics.promReadCount++
+  if (exchange.database === '') return refuseUnread(exchange, 400, 'database is required')
+  const body = await readQueryBody(context, exchange)
+  if (body === null) return
+  const ending = new Ending()
+  const abort = () => ending.abort(new Error('client went away'))
+  let heldBytes = 0
+  const hold = (byteCount: number): void => {
+    if (heldBytes + byteCount > RESPONSE_BYTES_MAX) {
+      throw new HyperbyteError('invalid', 'the response is larger than 64 MiB: ask for less time or fewer series')
+    }
+    if (!bodyBudget.take(byteCount)) throw new HyperbyteError('unavailable', 'too many bodies in memory, try again')
+    heldBytes += byteCount
+  }
+  runningQueries.add(ending)
+  exchange.res.once('close', abort)
+  try {
+    const results: Buffer[][] = []
+    for (const select of parseReadRequest(decodeSnappy(asBuffer(body), READ_REQUEST_BYTES_MAX))) {
+      const events = engine.query({
+        database: exchange.database,
+        retentionPolicy: exchange.param('rp'),
+        isReadOnlyContext: true,
+        nowNs: context.nowNs(),
+        limits: settings.limits,
+        authorizer: authorizerOf(identity, engine.catalog),
+        user: exchange.user,
+        signal: ending,
+        ...select,
+      })
+      results.push(await encodeResult(events, hold))
+    }
+    const response = encodeSnappy(Buffer.concat(results.flat()))
+    metrics.counts.queryBytes += response.length
+    exchange.body(200, 'application/x-protobuf', response, 'Content-Encoding', 'snappy')
+  } catch (error) {
+    if (exchange.res.closed) return
+    if (!(error instanceof HyperbyteError)) throw error
+    exchange.refusal = refusalOfError(error)
+    exchange.error(STATUS_OF_ERROR[error.code], error.message)
+  } finally {
+    exchange.res.off('close', abort)
+    runningQueries.delete(ending)
+    bodyBudget.give(heldBytes)
+  }
+}
+
+function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length)
+}

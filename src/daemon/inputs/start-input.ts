@@ -1,0 +1,120 @@
+/** Starts the listener of one section of the configuration: a socket, the parser of its protocol, and a batcher. */
+
+import type { Input, InputOf } from '../../config/inputs/load-inputs.js'
+import { readInputCertificate, readPasswords, readTypes } from '../../config/inputs/read-input-files.js'
+import { printListenAddress } from '../../config/option-parsers.js'
+import type { ConfigValues } from '../../config/option-table.js'
+import type { readCertificate, ServerCertificate } from '../../config/read-certificate.js'
+import { DEFAULT_HTTP_SETTINGS } from '../http/http-settings.js'
+import { BodyBuffers } from '../http/read-body.js'
+import type { ListenerServices } from '../listener-services.js'
+import type { RunningServer } from '../run-daemon.js'
+import { Batcher } from './batcher.js'
+import type { InputCounters } from './input-counters.js'
+import { listenTcp, readLines, type TcpOptions } from './listen-tcp.js'
+import { listenUdp } from './listen-udp.js'
+import { CollectdParser } from './parsers/collectd-parser.js'
+import type { PasswordOf } from './parsers/collectd-security.js'
+import { GraphiteParser } from './parsers/graphite-parser.js'
+import type { Lines } from './parsers/lines.js'
+import { parseDatagram } from './parsers/parse-datagram.js'
+import { serveOpentsdb } from './serve-opentsdb.js'
+
+/** A change of collectd's `auth-file` applies after this time. */
+const PASSWORDS_KEPT_MS = 1000
+
+export interface RunningInput extends RunningServer {
+  readonly certificate: ServerCertificate | null
+  readonly readCertificate: typeof readCertificate
+}
+
+/** Null when the input stays off. The log then says why, and the server goes on without it. */
+export async function startInput(
+  services: ListenerServices,
+  input: Input,
+  values: ConfigValues,
+): Promise<RunningInput | null> {
+  const { kind, values: own } = input
+  const isTcp = kind === 'opentsdb' || (kind === 'graphite' && input.values.protocol === 'tcp')
+  const counters = services.inputs.add(kind, `${isTcp ? 'tcp' : 'udp'}://${printListenAddress(own['bind-address'])}`)
+  if (input.faults.length > 0) return null
+  const batcher = new Batcher(services, own, counters)
+  try {
+    const readCertificate = (values: ConfigValues, nowMs: number) => readInputCertificate(input, values, nowMs)
+    const certificate = readCertificate(values, Date.now())
+    const listener = await listen(input, values, { services, batcher, counters, certificate })
+    counters.isListening = true
+    services.log.info('input listens', { input: kind, address: counters.address, database: own.database })
+    const close = async (): Promise<void> => {
+      // The first call ends the retries, for which connections may be waiting.
+      await Promise.all([batcher.close(), listener.close()])
+      await batcher.close()
+    }
+    return { ...listener, url: `${kind}+${counters.address}`, certificate, readCertificate, close }
+  } catch (error) {
+    const reason = (error as Error).message
+    services.log.error('input cannot listen, and stays off', { input: kind, address: counters.address, reason })
+    return null
+  }
+}
+
+interface Parts {
+  readonly services: ListenerServices
+  readonly batcher: Batcher
+  readonly counters: InputCounters
+  readonly certificate: ServerCertificate | null
+}
+
+function listen(input: Input, values: ConfigValues, parts: Parts): Promise<Omit<RunningServer, 'url'>> {
+  const { services, batcher, counters, certificate } = parts
+  const { nowNs } = batcher
+  const common = { address: input.values['bind-address'], counters, log: services.log }
+  const tcp = (serve: TcpOptions['serve']) => listenTcp({ ...common, certificate, batcher, serve })
+  const udp = async (bufferBytes: number, parse: (datagram: Buffer) => Lines) => {
+    const onDatagram = (sender: string, datagram: Buffer) => batcher.offer(sender, parse(datagram))
+    return { close: await listenUdp({ ...common, bufferBytes, onDatagram }), setCertificate: () => {} }
+  }
+  switch (input.kind) {
+    case 'udp': {
+      const { precision, 'read-buffer': bufferBytes } = input.values
+      return udp(bufferBytes, (datagram) => parseDatagram(datagram.toString('latin1'), precision, nowNs()))
+    }
+    case 'graphite': {
+      const parser = new GraphiteParser(input.values)
+      const parse = (text: string) => parser.parse(text, nowNs)
+      return input.values.protocol === 'udp'
+        ? udp(input.values['udp-read-buffer'], (datagram) => parse(datagram.toString('latin1')))
+        : tcp((socket, sender) => readLines(socket, { sender, counters, batcher, parse, isLastNewlineOptional: false }))
+    }
+    case 'collectd': {
+      const parser = new CollectdParser(input.values, readTypes(input.values.typesdb), watchPasswords(input))
+      return udp(input.values['read-buffer'], (packet) => parser.parse(packet, nowNs()))
+    }
+    case 'opentsdb': {
+      const limits = {
+        bytesMax: values['http.max-body-size'],
+        silenceMsMax: DEFAULT_HTTP_SETTINGS.bodySilenceMsMax,
+        budget: services.bodyBudget,
+        buffers: new BodyBuffers(),
+      }
+      return tcp(serveOpentsdb(batcher, counters, limits))
+    }
+  }
+}
+
+/** While the file cannot be read, it has no users. */
+function watchPasswords({ values }: InputOf<'collectd'>): PasswordOf {
+  let passwords: ReadonlyMap<string, string> = new Map()
+  let readAtMs = Number.NEGATIVE_INFINITY
+  return (user) => {
+    if (performance.now() - readAtMs >= PASSWORDS_KEPT_MS) {
+      readAtMs = performance.now()
+      try {
+        passwords = readPasswords(values['auth-file'])
+      } catch {
+        passwords = new Map()
+      }
+    }
+    return passwords.get(user)
+  }
+}
