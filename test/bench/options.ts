@@ -23,6 +23,7 @@ const PARTS = [
   'import',
   'backfill',
   'sql',
+  'inputs',
   'cluster',
   'join',
   'damage',
@@ -84,6 +85,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          against their plain forms); writes (single points); visible (a point and its query);
                          version (time of --version); backup; import; backfill;
                          sql (beside PostgreSQL 15; needs psycopg2; --scale multiplies its rows);
+                         inputs (UDP, Graphite, collectd, OpenTSDB, Prometheus; --scale multiplies their points);
                          and with three nodes: cluster, join, damage, idle
   --scale N            multiplies the days of fleet, home, devices and events (1)
   --hosts N            hosts in tsbs (1000)

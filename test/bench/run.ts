@@ -19,6 +19,7 @@ import { measureHistory } from './measure-history.js'
 import { measureIdle } from './measure-idle.js'
 import { measureImport } from './measure-import.js'
 import { measureIngest } from './measure-ingest.js'
+import { measureInputs } from './measure-inputs.js'
 import { measureLoad } from './measure-load.js'
 import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
@@ -169,6 +170,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('sql') && !run.isSelfComparison) {
     announce('SQL beside PostgreSQL')
     measured.sql = await measureSql(kinds.at(-1)!, { repository: REPOSITORY, workDir, scale: run.scale })
+  }
+  if (has('inputs')) {
+    announce('UDP, Graphite, collectd, OpenTSDB and Prometheus')
+    measured.inputs = await measureInputs(kinds.map(withoutStallProbe), { repository: REPOSITORY, ...run })
   }
   if (has('backup')) {
     announce(`backup of ${run.backupGibibytes} GiB`)

@@ -9,6 +9,7 @@ import type { HistoryResult } from '../measure-history.js'
 import type { IdleResult } from '../measure-idle.js'
 import type { ImportResult } from '../measure-import.js'
 import type { IngestResult } from '../measure-ingest.js'
+import type { InputResult } from '../measure-inputs.js'
 import type { LoadResult } from '../measure-load.js'
 import type { PointResult, VisibleResult } from '../measure-points.js'
 import type { QueryResult } from '../measure-queries.js'
@@ -19,6 +20,7 @@ import type { SqlResult } from '../measure-sql.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
+import { inputRows } from './input-rows.js'
 import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-rows.js'
 import { diskRows, growthRows, pointRows, restartRows, shapeRows, slowReaderRows, versionRows } from './server-rows.js'
 import { sqlRows } from './sql-rows.js'
@@ -41,6 +43,7 @@ export type Measurements = {
   growth?: GrowthResult[]
   shapes?: ShapeResult[]
   sql?: SqlResult
+  inputs?: InputResult[]
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -69,6 +72,7 @@ export function renderReport(measured: Measurements): string {
     ...growthRows(measured.growth),
     ...shapeRows(measured.shapes),
     ...sqlRows(measured.sql),
+    ...inputRows(measured.inputs),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),
