@@ -227,7 +227,7 @@ function checkForeignVariables(
 }
 
 function sectionPrefixOf(keys: readonly ConfigKey[]): RegExp {
-  return new RegExp(`^HYPERBYTE_(${[...sectionsOf(keys)].join('|')})_`, 'i')
+  return new RegExp(`^HYPERBYTE_(${[...sectionsOf(keys)].join('|').replaceAll('-', '_')})_`, 'i')
 }
 
 /** `http.bind-address` → `HYPERBYTEDB__HTTP__BIND_ADDRESS`. */

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { INPUT_KINDS } from '../../src/config/inputs/input-options.js'
 import { CONFIG_KEYS } from '../../src/config/option-table.js'
 import { findRoute, PREFIX_ROUTES, ROUTES } from '../../src/daemon/http/route-table.js'
 import type { TestEngine } from '../engine/open-test-engine.js'
@@ -15,17 +16,19 @@ const CLIENTS = ['no login', 'wrong', 'expired', 'read', 'write', 'admin'] as co
 type Client = (typeof CLIENTS)[number]
 
 const DELETION = '{"start":"2000-01-01T00:00:00Z","stop":"2000-01-02T00:00:00Z"}'
+/** One query for the milliseconds 1 to 2, in protobuf, as one literal of Snappy. */
+const REMOTE_READ = encodeURIComponent('\x06\x14\x0a\x04\x08\x01\x10\x02')
 const CHECKPOINT = `/api/v1/checkpoints/${'0'.repeat(32)}`
 
 /**
- * The status for each client, then method, target and body. Any status but 401 and 403 means that the client was let in: some
+ * The status for each client, then method, target and URL-encoded body. Any status but 401 and 403 means that the client was let in: some
  * requests are incomplete, so that they change nothing.
  */
 const HTTP = `
   401 401 401 403 204 204  POST /write?db=db m v=1
   401 401 401 403 204 204  POST /api/v2/write?bucket=db m v=1
   401 401 401 403 204 204  POST /api/v1/prom/write?db=db
-  401 401 401 400 400 400  POST /api/v1/prom/read?db=db
+  401 401 401 200 403 200  POST /api/v1/prom/read?db=db ${REMOTE_READ}
   401 401 401 403 200 200  POST /api/v2/delete?bucket=db ${DELETION}
   401 401 401 200 403 200  GET /query?db=db&q=SELECT+*+FROM+cpu
   401 401 401 403 403 200  POST /query {"query":"CREATE DATABASE other"}
@@ -82,16 +85,21 @@ const ROWS = HTTP.trim()
   .split('\n')
   .map((line) => {
     const [, statuses, method, target, body = ''] = /^\s*([\d ]+?) +([A-Z]+) (\S+) ?(.+)?$/.exec(line)!
-    return { statuses, method, target, body }
+    return { statuses, method, target, body: decodeURIComponent(body) }
   })
 
-/** By the option that opens them. Null: users do not log in there. */
+/** By the option or section that opens them. Null: users do not log in there. */
 const LISTENERS: Record<string, { outcomes: string; ask: (client: Client) => Promise<unknown> } | null> = {
   'http.bind-address': { outcomes: '401 401 401 200 403 200', ask: (client) => selectWithPassword(client) },
   'http.bind-socket': { outcomes: '401 401 401 200 403 200', ask: (client) => selectWithPassword(client, socketPath) },
   'postgres.bind-address': { outcomes: '28P01 28P01 28P01 ok 3D000 ok', ask: selectOverPostgres },
   // Nodes prove that they know cluster.secret.
   'cluster.bind-address': null,
+  // These protocols have no login, so other machines reach them only with `insecure = true`.
+  udp: null,
+  graphite: null,
+  collectd: null,
+  opentsdb: null,
 }
 
 const SECRET = 's'.repeat(32)
@@ -166,7 +174,9 @@ test('every method of every route has a row, and so has every listener', () => {
     return methods.map((method) => `${method} ${place}`)
   })
   expect(missing).toEqual([])
-  expect(Object.keys(LISTENERS).sort()).toEqual(CONFIG_KEYS.filter((key) => /\.bind-/.test(key)).sort())
+  expect(Object.keys(LISTENERS).sort()).toEqual(
+    [...CONFIG_KEYS.filter((key) => /\.bind-/.test(key)), ...INPUT_KINDS].sort(),
+  )
 })
 
 test.each(ROWS)('$method $target gets $statuses', async (row) => {

@@ -95,7 +95,7 @@ describe('a server with limits', () => {
     const [first, second] = ['192.0.2.1', '192.0.2.2'].map((address) => ({ 'X-Forwarded-For': address }))
     const lines = Array.from({ length: 100 }, (_, i) => `limited v=1 ${i}`).join('\n')
     expect((await post('/write?db=db', lines, first)).status).toBe(204)
-    for (const target of ['/write?db=db', '/api/v2/write?bucket=db']) {
+    for (const target of ['/write?db=db', '/api/v2/write?bucket=db', '/api/v1/prom/write?db=db']) {
       const { status, headers } = await post(target, 'limited v=1 1000', first)
       expect(status).toBe(503)
       expect(Number(headers.get('retry-after'))).toBeGreaterThan(60)
@@ -104,10 +104,13 @@ describe('a server with limits', () => {
     expect(await db.ask('SELECT count(v) FROM limited')).toEqual(['limited | time=0 count=101'])
   })
 
-  test.each(['/query', '/sql', '/api/v2/delete', '/api/v2/buckets'])('refuses %s with 429', async (target) => {
-    const { post } = await open({ queries: 1 })
-    await expect.poll(async () => (await post(target)).status, { interval: 1 }).toBe(429)
-  })
+  test.each(['/query', '/sql', '/api/v1/prom/read', '/api/v2/delete', '/api/v2/buckets'])(
+    'refuses %s with 429',
+    async (target) => {
+      const { post } = await open({ queries: 1 })
+      await expect.poll(async () => (await post(target)).status, { interval: 1 }).toBe(429)
+    },
+  )
 
   test('refuses a SELECT of a PostgreSQL client under any claimed name, and keeps its session', async () => {
     const { connect, services } = await open({ queries: 1 })
