@@ -209,9 +209,14 @@ describe('OpenTSDB', () => {
   test('HTTP responds when the points are stored, and names those that are not', async () => {
     const input = await open('opentsdb', { 'batch-timeout': '1h' })
     const point = { metric: 'm', timestamp: 1700000000123, value: '18', tags: { core: 0 } }
-    expect((await put(input.port, gzipSync(JSON.stringify(point)), { 'Content-Encoding': 'gzip' })).status).toBe(204)
+    expect(
+      (await put(input.port, gzipSync(`\uFEFF${JSON.stringify(point)}`), { 'Content-Encoding': 'gzip' })).status,
+    ).toBe(204)
     expect(await input.ask()).toEqual([expect.stringContaining('time=1700000000123000000 core=0 value=18')])
-    const partial = await put(input.port, JSON.stringify([point, { metric: 'n', timestamp: 1 }, null]))
+    const partial = await put(
+      input.port,
+      JSON.stringify([point, { metric: 'n', timestamp: 1 }, { ...point, tags: { id: 2 ** 64 } }]),
+    )
     expect([partial.status, await partial.text()]).toEqual([
       400,
       `partial write: unable to parse 'n': "value" is not a number dropped=2\n`,

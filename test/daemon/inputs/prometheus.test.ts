@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { snappyUncompress } from 'hyparquet/src/snappy.js'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { decodeSnappy, encodeSnappy } from '../../../src/daemon/inputs/prometheus/snappy.js'
 import { nested, type PromMatcher, promReadRequest, promWriteRequest } from '../../bench/input-encoders.js'
 import { Random } from '../../conformance/harness/random.js'
@@ -142,6 +142,20 @@ test('a request that cannot succeed gets a 4xx with its cause', async () => {
     read(promReadRequest(0, 1, [['job', '=~', '(']])),
   ])
   expect(answers.map(({ status }) => status)).toEqual([400, 404, 400, 413, 415, 400, 404, 400])
+})
+
+test('the lines of a write count against the memory for bodies, and give it back', async () => {
+  const small = await openServerFor(db.engine, { bodiesInFlightBytesMax: 30_000 })
+  onTestFinished(() => small.server.close())
+  await db.ask('CREATE DATABASE wide')
+  const statuses: number[] = []
+  for (const length of [20, 40, 20]) {
+    const samples = Array.from({ length }, (_, i) => [i, 1] as const)
+    statuses.push(
+      (await write(promWriteRequest([{ labels: { a: 'x'.repeat(1000) }, samples }]), 'db=wide', small)).status,
+    )
+  }
+  expect(statuses).toEqual([204, 503, 204])
 })
 
 test('with authentication, a write needs WRITE and a read needs READ', async () => {

@@ -34,7 +34,8 @@ export async function servePromWrite(context: ServerContext, exchange: Exchange,
   await serveWrite(context, exchange, identity, readV1Target, (request) => writeSamples(context, request))
 }
 
-async function writeSamples({ engine, inputs, settings }: ServerContext, request: WriteRequest): Promise<WriteOutcome> {
+async function writeSamples(context: ServerContext, request: WriteRequest): Promise<WriteOutcome> {
+  const { engine, inputs, settings, bodyBudget } = context
   const counters = inputs.prometheus
   const bytesMax = Math.min(settings.bodyBytesMax || WRITE_BYTES_MAX, WRITE_BYTES_MAX)
   counters.byteCount += request.body.length
@@ -46,13 +47,18 @@ async function writeSamples({ engine, inputs, settings }: ServerContext, request
     throw error
   }
   counters.countParsed(lines)
+  // The lines may be a hundred times as large as the compressed body.
+  const isHeld = bodyBudget.take(lines.text.length)
   try {
+    if (!isHeld) throw noMemory()
     const outcome = await engine.write({ ...request, format: 'line-protocol', precision: 'ms', body: lines.toBytes() })
     counters.countWritten(outcome)
     return withParseFaults(outcome, lines)
   } catch (error) {
     counters.countFailed(lines.pointCount)
     throw error
+  } finally {
+    if (isHeld) bodyBudget.give(lines.text.length)
   }
 }
 
@@ -69,7 +75,7 @@ export async function servePromRead(context: ServerContext, exchange: Exchange, 
     if (heldBytes + byteCount > RESPONSE_BYTES_MAX) {
       throw new HyperbyteError('invalid', 'the response is larger than 64 MiB: ask for less time or fewer series')
     }
-    if (!bodyBudget.take(byteCount)) throw new HyperbyteError('unavailable', 'too many bodies in memory, try again')
+    if (!bodyBudget.take(byteCount)) throw noMemory()
     heldBytes += byteCount
   }
   runningQueries.add(ending)
@@ -103,6 +109,10 @@ export async function servePromRead(context: ServerContext, exchange: Exchange, 
     runningQueries.delete(ending)
     bodyBudget.give(heldBytes)
   }
+}
+
+function noMemory(): HyperbyteError {
+  return new HyperbyteError('unavailable', 'too many bodies in memory, try again')
 }
 
 function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {

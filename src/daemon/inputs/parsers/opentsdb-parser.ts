@@ -60,7 +60,7 @@ export function parsePutBody(body: Buffer): Lines {
   const text = body.toString()
   let document: unknown
   try {
-    document = JSON.parse(text)
+    document = JSON.parse(text.replace(/^\uFEFF/, ''))
   } catch {
     return lines.refuse('the body is not JSON', body.toString('latin1', 0, 200))
   }
@@ -84,7 +84,7 @@ function addPoint(lines: Lines, point: Record<string, unknown>, toBytes: (text: 
   if (typeof (tags ?? {}) !== 'object' || Array.isArray(tags)) return '"tags" is not an object'
   const pairs: Tag[] = []
   for (const [key, text] of Object.entries(tags ?? {})) {
-    if (typeof text === 'object') return 'the value of a tag is not a string'
+    if (typeof text !== 'string' && !Number.isSafeInteger(text)) return 'the value of a tag is not a string'
     pairs.push([toBytes(key), toBytes(String(text))])
   }
   const series = spellSeries(name, pairs)
