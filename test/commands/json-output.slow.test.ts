@@ -37,6 +37,7 @@ beforeAll(async () => {
   requireBuild()
   folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-json-'))
   writeFileSync(at('readings.csv'), 'time,host,v,ok\n2026-01-01T00:00:00Z,a,1.5,true\n')
+  writeFileSync(at('secret'), 's'.repeat(32))
   writeFileSync(at('points.lp'), 'cpu,host=a v=1 1\n')
   const environment = { HYPERBYTE_DEBUG_FAULT_INJECTION_ENABLED: 'true' }
   server = await serveBin(['--data-dir', at('running')], { environment })
@@ -99,6 +100,7 @@ const STEPS: readonly Step[] = [
   [() => on('user', 'password', 'ada', '--password-stdin'), 'user.password', 'other'],
   [() => on('user', 'grant', 'ada', '-d', 'd'), 'user.grant'],
   [() => on('user', 'grant', 'ada', '--admin'), 'user.grant'],
+  [() => ['user', 'token', 'ada', '--expires', '90d', '--secret-file', at('secret')], 'user.token'],
   [() => on('user', 'list'), 'user.list'],
   [() => on('user', 'revoke', 'ada', '-d', 'd'), 'user.revoke'],
   [() => on('user', 'revoke', 'ada', '--admin'), 'user.revoke'],

@@ -72,6 +72,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'user list': ['user create', 'user grant'],
   'user password': ['user create', 'user list'],
   'user revoke': ['user grant', 'user list'],
+  'user token': ['user create', 'user grant'],
   version: ['doctor', 'debug bundle'],
   write: ['import', 'query', ...CONNECTING],
 }
