@@ -84,8 +84,8 @@ function isContradicted({ values, origins }: LoadedConfig, key: ConfigKey, raw: 
 
 /** For a variable that has no option here. */
 function refusalOfOther({ values }: LoadedConfig, name: string, raw: string): string | null {
-  if (name === ADMIN_PASSWORD && values['http.auth-enabled']) {
-    return 'creates no admin here, and until there is one, any client can become it; remove the variable, and run hyperbyte user create NAME --admin after the first start'
+  if (name === ADMIN_PASSWORD && values['http.auth-enabled'] && values['http.admin-password'] === '') {
+    return 'creates no admin here, and until there is one, any client can become it; set HYPERBYTE_HTTP_ADMIN_PASSWORD and HYPERBYTE_HTTP_ADMIN_USER instead'
   }
   const key = [...IGNORED_KEYS, 'retention.enabled'].find((each) => influxName(each) === name)
   return key === undefined ? null : refusalOfInfluxKey(key, raw, values)

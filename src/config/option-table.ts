@@ -116,6 +116,19 @@ export const OPTIONS = {
     flag: 'insecure',
     text: 'Allow the server to listen on an address that other machines can reach, without authentication.',
   }),
+  'http.admin-user': option<string>({
+    parser: text,
+    default: 'admin',
+    scope: 'start',
+    text: 'Name of the first admin; see admin-password.',
+  }),
+  'http.admin-password': option<string>({
+    parser: text,
+    default: '',
+    scope: 'start',
+    isSecret: true,
+    text: 'If the server has no admin, it creates one with this password before it listens. It never changes an existing user. Needs auth-enabled.',
+  }),
   'http.shared-secret': option<string>({
     parser: text,
     default: '',

@@ -17,6 +17,7 @@ import { readCertificate, readPostgresCertificate, type ServerCertificate } from
 import { renderConfig } from '../config/render-config.js'
 import { type Engine, type EngineOptions, makePrivateDirectory } from '../engine/index.js'
 import { ServerActivity } from './activity/server-activity.js'
+import { createFirstAdmin } from './auth/create-first-admin.js'
 import { renderBanner } from './banner.js'
 import { CertificateRenewal } from './certificate-renewal.js'
 import { ClientRecords } from './clients/client-records.js'
@@ -137,6 +138,8 @@ async function serve(
     await cluster?.start(engine.replica)
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.
     await Promise.race([cluster?.learnNames(), signals.first])
+    await createFirstAdmin(engine, values, signals, log)
+    if (signals.received() !== null) return
     const background = parts.startServices(engine, values, log)
     try {
       const services = makeListenerServices(

@@ -28,11 +28,16 @@ test.each([
   [{ INFLUXDB_SUBSCRIBER_CA_CERTS: '/srv/ca.pem' }, 'HYPERBYTE_SUBSCRIBER_CA_CERTS'],
   [{ INFLUXDB_HTTP_ENABLED: 'false' }, 'http.bind-address'],
   [{ INFLUXDB_RETENTION_ENABLED: 'false' }, 'DURATION INF'],
-  [{ INFLUXDB_ADMIN_PASSWORD: 'x', HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }, 'hyperbyte user create NAME --admin'],
+  [{ INFLUXDB_ADMIN_PASSWORD: 'x', HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }, 'HYPERBYTE_HTTP_ADMIN_PASSWORD'],
   [{ INFLUXDB_DATA_DIR: '/srv/influx' }, 'HYPERBYTE_DATA_DIR or --data-dir'],
   [{ INFLUXDB_CONFIG_PATH: '/srv/influxdb.conf' }, '--config /srv/influxdb.conf'],
 ])('%j is refused with our name for it', (environment, name) => {
   expect(() => check(environment)).toThrow(name)
+})
+
+test("InfluxDB's admin password is ignored once ours is set", () => {
+  const ours = { HYPERBYTE_HTTP_AUTH_ENABLED: 'true', HYPERBYTE_HTTP_ADMIN_PASSWORD: 'x' }
+  expect(() => check({ ...ours, INFLUXDB_ADMIN_PASSWORD: 'x' })).not.toThrow()
 })
 
 test('what is said in our words too, or is so anyway, is fine; the rest comes in one warning', () => {

@@ -39,13 +39,15 @@ export async function readConfigFromFlags(flags: ConfigFlagValues): Promise<Load
   })
 }
 
-/** Reads the configuration as `serve` does, and also checks the files that it names, and InfluxDB's environment variables. */
+/** Reads the configuration as `serve` does, and also checks the first admin, the files that it names, and InfluxDB's environment variables. */
 export async function readServerConfig(flags: ConfigFlagValues): Promise<LoadedConfig> {
+  const { checkFirstAdmin } = await import('../../config/check-first-admin.js')
   const { checkInfluxEnvironment } = await import('../../config/influx-environment.js')
   const { checkCertificate } = await import('../../config/read-certificate.js')
   const { readSubscriberCa } = await import('../../config/read-subscriber-ca.js')
   const { checkInputFiles } = await import('../../config/inputs/read-input-files.js')
   const config = checkInputFiles(await readConfigFromFlags(flags))
+  checkFirstAdmin(config)
   readSubscriberCa(config.values)
   const isFileNamed = flags.config !== undefined
   return checkCertificate(checkInfluxEnvironment(config, { environment: process.env, isFileNamed }), Date.now())
