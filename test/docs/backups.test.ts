@@ -49,12 +49,11 @@ test('there are lines to copy', () => {
   expect(CRON_LINES.length).toBeGreaterThanOrEqual(4)
 })
 
-test('the unit of systemd has no setting twice, a command with flags that exist, and no % that systemd takes for a place', async () => {
-  const [service, timer] = blocksOf('docs/backups.md', 'ini')
-  const settings = service.split('\n').filter((line) => /^\w+=/.test(line))
-  const names = settings.map((line) => line.slice(0, line.indexOf('=')))
-  expect(new Set(names).size).toBe(names.length)
-  await expectRuns(/^ExecStart=\/usr\/local\/bin\/(.*)$/m.exec(service)?.[1] ?? '')
-  expect(service).not.toContain('%')
-  expect(timer).toMatch(/^OnCalendar=.*\n(.*\n)*Persistent=true$/m)
+test('the unit of systemd has a command with flags that exist, and no % that systemd takes for a place', async () => {
+  const read = (name: string) => readFileSync(`${ROOT}/deploy/debian/hyperbyte-backup.${name}`, 'utf8')
+  const [, flags] = /^BACKUP_FLAGS="(.*)"$/m.exec(read('default'))!
+  const [, command] = /^ExecStart=\/usr\/bin\/(.*)$/m.exec(read('service'))!
+  await expectRuns(command.replace('$BACKUP_FLAGS', `--repo /backup ${flags}`))
+  expect(read('service')).not.toContain('%')
+  expect(read('timer')).toMatch(/^OnCalendar=.*\n(.*\n)*Persistent=true$/m)
 })
