@@ -28,8 +28,8 @@ const FILES = [
   ['hyperbyte-backup.default', 'etc/default/hyperbyte-backup', 0o600],
   ['copyright', `${DOC}/copyright`, 0o644],
 ]
-/** Only debuggers and editors read maps and declarations. */
-const UNUSED = /\.(map|d\.[cm]?ts)$|\.musl\.node$|\/\.hyperbyte-build$/
+/** Files for debuggers and editors, and binaries for musl and the Bare runtime. */
+const UNUSED = /\.(map|bare|d\.[cm]?ts)$|\.musl\.node$|\/\.hyperbyte-build$/
 
 const work = fs.mkdtempSync(path.join(tmpdir(), 'hyperbyte-deb-'))
 try {

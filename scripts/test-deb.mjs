@@ -28,8 +28,12 @@ try {
     'systemd.run=/srv/test.sh',
     'systemd.show_status=no',
   )
+  // The container also exits with code 0 when something shuts it down early.
   if (!existsSync(path.join(root, 'srv/passed'))) throw new Error('the test of the package did not finish')
   console.log('the Debian package works')
+} catch (error) {
+  console.error(error.message)
+  process.exitCode = 1
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }
