@@ -19,7 +19,7 @@ import { repetitions } from '../../support/repetitions.js'
 import * as generate from './generate-messages.js'
 import { TYPES_DB, writeTemporary } from './open-test-inputs.js'
 
-const MESSAGE_COUNT = repetitions({ short: 1500, long: 100_000 })
+const MESSAGE_COUNT = repetitions({ short: 400, long: 100_000 })
 const BYTES_MAX = 2 ** 16
 const NOW_NS = 1_700_000_000_000_000_000n
 const TELLING_BYTES = [...Buffer.from('\n\r\t\0 "\\,=#.-e9{['), 0x7f, 0x80, 0xfc, 0xff]

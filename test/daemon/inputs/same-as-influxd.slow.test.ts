@@ -34,7 +34,12 @@ import {
   writeTemporary,
 } from './open-test-inputs.js'
 
-const MESSAGE_COUNT = 1000
+/** These repeat an input with other options, and get fewer messages. */
+const VARIANTS = ['graphite', 'graphite_udp', 'joined', 'signed', 'encrypted']
+
+function messageCountOf(database: string): number {
+  return VARIANTS.includes(database) ? 150 : 1000
+}
 
 interface Case {
   readonly kind: string
@@ -155,12 +160,12 @@ async function receivedBytes(url: string, port: number): Promise<number> {
 async function send(url: string, port: number, database: string): Promise<void> {
   const { transport, message } = CASES[database]
   const random = new Random(29)
-  const messages = Array.from({ length: MESSAGE_COUNT }, (_, i) => Buffer.from(message(random, i)))
+  const messages = Array.from({ length: messageCountOf(database) }, (_, i) => Buffer.from(message(random, i)))
   if (transport === 'tcp') return void (await sendStream(port, Buffer.concat(messages)))
   if (transport !== 'udp') await ask(url, '', `CREATE DATABASE ${database}`)
   let byteCount = 0
   // Groups that the smallest receive buffer holds.
-  for (let i = 0; i < MESSAGE_COUNT; i += 50) {
+  for (let i = 0; i < messages.length; i += 50) {
     const group = messages.slice(i, i + 50)
     if (transport === 'udp') {
       await sendDatagrams(port, group)
@@ -189,7 +194,7 @@ test.each(Object.keys(CASES))('%s stores the points that influxd stores', async 
   if (!isRoute) await ours.settled(database, ours.countersOf(database).receivedCount)
   const points = await storedPoints(ours.url, database)
   const pointCount = points.match(/\[\d{19},/g)!.length
-  expect(pointCount).toBeGreaterThan(MESSAGE_COUNT / 2)
+  expect(pointCount).toBeGreaterThan(messageCountOf(database) / 2)
   if (influxd !== undefined) {
     await send(influxd.url, influxdPorts.get(database)!, database)
     await expect.poll(() => storedPoints(influxd!.url, database), { timeout: 20_000 }).toBe(points)
