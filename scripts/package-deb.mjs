@@ -1,5 +1,5 @@
 // `npm run package:deb`: builds the Debian packages in build/, and prints their paths. See docs/service.md.
-// A package has the built program, its libraries from package-lock.json, and the Node.js of deploy/debian/runtime.json.
+// A package has the built program, its libraries from package-lock.json, and a Node.js: the one that runs this, or that of --node.
 // No code of the target architecture runs, so one machine builds both.
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -10,9 +10,11 @@ import { parseArgs } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { prepare, ROOT } from './prepare.mjs'
 
-const USAGE = 'usage: npm run package:deb -- [--arch amd64|arm64] [--revision NUMBER] [--out DIR]'
+const USAGE = 'usage: npm run package:deb -- [--node DIR]… [--revision NUMBER] [--out DIR]'
 /** Debian's names of the architectures, and Node's. */
 const PROCESSORS = { amd64: 'x64', arm64: 'arm64' }
+/** By `e_machine` of an ELF header. */
+const ARCHITECTURES = { 62: 'amd64', 183: 'arm64' }
 const HOME = 'usr/lib/hyperbyte'
 const DOC = 'usr/share/doc/hyperbyte'
 /** The files of deploy/debian, where they go, and their modes. */
@@ -36,7 +38,7 @@ try {
   const options = readOptions()
   prepare()
   process.umask(0o022)
-  for (const architecture of options.arch) console.log(await buildPackage(architecture, options))
+  for (const runtime of options.node.map(examineRuntime)) console.log(await buildPackage(runtime, options))
 } catch (error) {
   console.error(error.code === 'ENOENT' && error.syscall.startsWith('spawn') ? `install ${error.path}` : error.message)
   process.exitCode = 1
@@ -47,24 +49,41 @@ try {
 function readOptions() {
   const { values } = parseArgs({
     options: {
-      arch: { type: 'string', multiple: true, default: Object.keys(PROCESSORS) },
+      node: { type: 'string', multiple: true, default: [path.dirname(path.dirname(process.execPath))] },
       revision: { type: 'string', default: '1' },
       out: { type: 'string', default: path.join(ROOT, 'build') },
     },
   })
-  if (!values.arch.every((name) => Object.hasOwn(PROCESSORS, name)) || !/^\d+$/.test(values.revision)) {
-    throw new Error(USAGE)
-  }
+  if (!/^\d+$/.test(values.revision)) throw new Error(USAGE)
   run('dpkg-deb', ['--version'])
   return values
 }
 
-async function buildPackage(architecture, { revision, out }) {
+/** `folder` has bin/node, as an unpacked archive of Node.js does. */
+function examineRuntime(folder) {
+  const refuse = (text) => {
+    throw new Error(
+      `${folder} ${text}; unpack an official archive of Node.js for Linux, and name its folder with --node`,
+    )
+  }
+  const find = (names) => names.map((name) => path.join(folder, name)).find((file) => fs.existsSync(file))
+  const program = find(['bin/node']) ?? refuse('has no bin/node')
+  const bytes = fs.readFileSync(program)
+  const architecture =
+    (bytes.toString('latin1', 1, 4) === 'ELF' && ARCHITECTURES[bytes.readUInt16LE(18)]) ||
+    refuse('is not for Linux on amd64 or arm64')
+  if (['libnode.so', 'libuv.so', 'ld-musl'].some((name) => bytes.includes(name)))
+    refuse('needs libraries that the package cannot bring')
+  return { program, architecture, license: find(['LICENSE', 'share/doc/nodejs/LICENSE']) ?? refuse('has no LICENSE') }
+}
+
+async function buildPackage({ program, architecture, license }, { revision, out }) {
   // In a Debian version, a tilde marks a pre-release.
   const version = `${JSON.parse(read('package.json')).version.replace('-', '~')}-${revision}`
   const tree = path.join(work, architecture)
   console.error(`building hyperbyte ${version} for ${architecture}`)
-  addRuntime(path.join(tree, HOME, 'runtime'), PROCESSORS[architecture])
+  write(path.join(tree, HOME, 'runtime/bin/node'), fs.readFileSync(program), 0o755)
+  write(path.join(tree, HOME, 'runtime/LICENSE'), fs.readFileSync(license))
   addProgram(tree, PROCESSORS[architecture])
   addManuals(tree)
   await addCompletion(tree)
@@ -76,19 +95,6 @@ async function buildPackage(architecture, { revision, out }) {
   fs.mkdirSync(out, { recursive: true })
   run('dpkg-deb', ['--root-owner-group', '-Zzstd', '-z9', '--build', tree, file])
   return file
-}
-
-/** npm has the Node.js binaries as packages. The checksum is that of bin/node, so it also fits the archives of nodejs.org. */
-function addRuntime(folder, processor) {
-  const { version, sha256 } = JSON.parse(read('deploy/debian/runtime.json'))
-  const name = `node-linux-${processor}@${version}`
-  const archive = run('npm', ['pack', '--ignore-scripts', '--loglevel=error', name], work).trim()
-  fs.mkdirSync(folder, { recursive: true })
-  run('tar', ['-xzf', archive, '-C', folder, '--strip-components=1', 'package/bin/node', 'package/LICENSE'], work)
-  const found = hashFile('sha256', path.join(folder, 'bin/node'))
-  if (found !== sha256[processor]) {
-    throw new Error(`bin/node of ${name} has the SHA-256 ${found}, which is not that in deploy/debian/runtime.json`)
-  }
 }
 
 function addProgram(tree, processor) {

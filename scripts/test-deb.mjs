@@ -16,7 +16,7 @@ const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-debian-'))
 const root = path.join(folder, 'root')
 try {
   run('mmdebstrap', '--quiet', '--variant=minbase', `--include=${TOOLS}`, 'bookworm', root)
-  const target = ['--arch', process.arch === 'x64' ? 'amd64' : process.arch, '--out', path.join(root, 'srv')]
+  const target = ['--out', path.join(root, 'srv')]
   for (const revision of ['1', '2']) run(process.execPath, 'scripts/package-deb.mjs', ...target, '--revision', revision)
   copyFileSync(path.join(ROOT, 'test/packaging/debian-package.sh'), path.join(root, 'srv/test.sh'))
   const container = ['--quiet', '--register=no', '--keep-unit', '--private-network', '--directory', root]
