@@ -8,6 +8,8 @@ const mode = process.env['HYPERBYTE_TEST']
 const isSlowIncluded = mode !== undefined
 
 const SLOW = '**/*.slow.test.ts'
+/** These need a ClickHouse; see vitest.clickhouse.config.ts. */
+const CLICKHOUSE = 'clickhouse/**'
 /** Slow tests that mostly wait: for other processes, elections, timeouts or a terminal. */
 const WAITING = [
   `{cli,cluster,commands,deploy,docs,faults,operator,packaging,tui}/${SLOW}`,
@@ -30,7 +32,7 @@ const importBuilt: Plugin = {
   },
 }
 
-function project(name: string, test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration {
+export function project(name: string, test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration {
   return {
     plugins: mode === 'built' && !test?.isolate ? [importBuilt] : [],
     test: {
@@ -54,7 +56,7 @@ function project(name: string, test: TestProjectInlineConfiguration['test']): Te
   }
 }
 
-const fast = project('fast', { include: ['**/*.test.{ts,tsx}'], exclude: [SLOW] })
+const fast = project('fast', { include: ['**/*.test.{ts,tsx}'], exclude: [SLOW, CLICKHOUSE] })
 const slow = [
   project('computing', { include: [SLOW], exclude: [...WAITING, ...MOCKING] }),
   project('mocking', { include: MOCKING, isolate: true }),

@@ -17,7 +17,17 @@ const RANK = {
   engine: 5,
 }
 
-const ENGINE_ROOMS = ['write', 'upkeep', 'observe', 'backup', 'recovery', 'damage', 'replica', 'sql-query']
+const ENGINE_ROOMS = [
+  'write',
+  'upkeep',
+  'observe',
+  'backup',
+  'recovery',
+  'damage',
+  'replica',
+  'sql-query',
+  'clickhouse',
+]
 
 /** Which stages a stage may import, besides itself and `domain`. */
 const ENGINE_EDGES = {

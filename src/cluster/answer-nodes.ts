@@ -8,6 +8,7 @@ import type { ClusterView } from './cluster-view.js'
 import type { NodeComparison } from './compare-nodes.js'
 import type { Condition } from './condition.js'
 import type { Departures } from './departures.js'
+import { otherStorageError } from './find-cluster.js'
 import type { Gate } from './gate.js'
 import { areClocksClose, meetingTimeOf, OFFSET_MS_MAX } from './node/are-clocks-close.js'
 import { sourcesOf } from './node/pull-plan.js'
@@ -34,6 +35,7 @@ import type {
   ProposalAnswer,
   RepairRequest,
   Sender,
+  StorageEngine,
 } from './transport/requests.js'
 
 const LOG_WAIT_MS_MAX = 1500
@@ -44,6 +46,7 @@ const ANSWERED: ReadonlySet<Message['kind']> = new Set(['pre-vote', 'vote', 'app
 
 export interface AnswerParts {
   readonly identity: NodeIdentity
+  readonly storage?: StorageEngine
   readonly address: string
   readonly raft: RaftRunner
   readonly replica: Replica
@@ -181,8 +184,9 @@ export class NodeAnswers implements NodeRequests {
     return this.#parts.changes.propose(data)
   }
 
-  async join({ token, address, node }: JoinRequest): Promise<JoinAnswer> {
-    const { identity, raft, peers, changes } = this.#parts
+  async join({ token, address, node, storage: asked = 'parquet' }: JoinRequest): Promise<JoinAnswer> {
+    const { identity, raft, peers, changes, storage = 'parquet' } = this.#parts
+    if (node === null && asked !== storage) throw otherStorageError(storage)
     const { core } = raft
     if (core.role !== 'leader') {
       const leader = core.leader === null ? null : peers.peerOf(core.leader)
@@ -193,7 +197,7 @@ export class NodeAnswers implements NodeRequests {
     const id = node ?? (await changes.admit(token))
     await peers.setAddress(id, address)
     const addresses: [NodeId, string][] = [...peers.addresses, [identity.node, this.#parts.address]]
-    return { kind: 'member', cluster: identity.cluster, node: id, addresses }
+    return { kind: 'member', cluster: identity.cluster, node: id, addresses, storage }
   }
 
   leave(): Promise<void> {

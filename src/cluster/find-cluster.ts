@@ -6,9 +6,10 @@
 
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { HyperbyteError } from '../engine/domain/errors.js'
 import type { EngineLog } from '../engine/index.js'
 import type { NodeClient } from './transport/node-client.js'
-import type { JoinAnswer } from './transport/requests.js'
+import type { JoinAnswer, StorageEngine } from './transport/requests.js'
 
 const RETRY_MS = 500
 
@@ -17,6 +18,7 @@ export interface Search {
   /** This node's advertised address. */
   readonly address: string
   readonly join: readonly string[]
+  readonly storage?: StorageEngine
   readonly isClosed: () => boolean
   readonly log: EngineLog
   /** Receives the reason why the node is still waiting. */
@@ -28,21 +30,30 @@ export async function findCluster({
   client,
   address,
   join,
+  storage = 'parquet',
   isClosed,
   log,
   onWait,
 }: Search): Promise<Extract<JoinAnswer, { kind: 'member' }> | 'founder' | null> {
   const others = join.filter((each) => each !== address)
   const isFirst = join[0] === address
-  const request = { token: randomUUID(), address, node: null }
+  const request = { token: randomUUID(), address, node: null, storage }
   const withoutCluster = new Set<string>()
   let known = others
   /** The last logged error for each address. */
   const told = new Map<string, string>()
+  // An older leader does not compare the two.
+  const checkStorage = (answer: JoinAnswer): JoinAnswer => {
+    if (answer.kind !== 'member' || (answer.storage ?? 'parquet') === storage) return answer
+    throw otherStorageError(answer.storage ?? 'parquet')
+  }
   while (!isClosed()) {
     if (isFirst && others.every((each) => withoutCluster.has(each))) return 'founder'
     const [asked] = known
-    const answer = await client.join(asked, request).catch((error: Error) => error)
+    const answer = await client
+      .join(asked, request)
+      .then(checkStorage)
+      .catch((error: Error) => error)
     if (!(answer instanceof Error) && answer.kind === 'member') return answer
     if (!(answer instanceof Error) && answer.kind === 'elsewhere') {
       withoutCluster.clear()
@@ -59,4 +70,8 @@ export async function findCluster({
     await sleep(RETRY_MS)
   }
   return null
+}
+
+export function otherStorageError(storage: StorageEngine): HyperbyteError {
+  return new HyperbyteError('conflict', `this cluster has storage.engine = "${storage}", and a new node needs the same`)
 }

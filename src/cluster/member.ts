@@ -41,7 +41,7 @@ import { ClaimRelease } from './release-claims.js'
 import { RaftRunner } from './run-raft.js'
 import { SettledChanges } from './settled-changes.js'
 import type { NodeClient } from './transport/node-client.js'
-import { OLDEST_VERSION, type Peer, PROTOCOL_VERSION, type Sender } from './transport/requests.js'
+import { OLDEST_VERSION, type Peer, PROTOCOL_VERSION, type Sender, type StorageEngine } from './transport/requests.js'
 
 /** Telegraf times out after 5 s. */
 const WRITE_MS_MAX = 4000
@@ -57,6 +57,8 @@ export interface MemberSettings extends GateSettings {
   /** The time between comparisons with the peers; 0 = none. */
   readonly intervalMs: number
   readonly isSelfRepairing: boolean
+  /** Absent: `parquet`. */
+  readonly storage?: StorageEngine
 }
 
 export interface MemberParts extends MemberSettings {

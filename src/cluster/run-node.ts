@@ -233,7 +233,7 @@ export class ClusterNode implements Agreement {
   }
 
   async #join(replica: Replica): Promise<void> {
-    const { join, log } = this.#options
+    const { join, log, storage = 'parquet' } = this.#options
     const { address } = this.#listener!
     const client = new NodeClient(() => newcomerAt(address), this.#options)
     this.#client = client
@@ -241,7 +241,7 @@ export class ClusterNode implements Agreement {
     const onWait = (reason: string): void => {
       this.#obstacle = reason
     }
-    const found = await findCluster({ client, address, join, isClosed: () => this.#isClosed, log, onWait })
+    const found = await findCluster({ client, address, join, storage, isClosed: () => this.#isClosed, log, onWait })
     this.#isNew = false
     if (found === 'founder') await this.#found(replica)
     else if (found !== null) {

@@ -31,6 +31,11 @@ EXIT CODES
       summary:
         'For trying things out: use an empty data directory, remove it on exit, and let writes create databases.',
     }),
+    adopt: Flags.boolean({
+      exclusive: ['dev', 'join'],
+      summary:
+        'With ClickHouse, after a loss of all nodes: fill an empty data directory from ClickHouse, and lock out the former nodes.',
+    }),
     check: Flags.boolean({ summary: 'Check the configuration and exit.' }),
   }
 
@@ -38,6 +43,9 @@ EXIT CODES
     const { flags } = await this.parse(Serve)
     const loadConfig = () => readServerConfig(flags)
     const config = await loadConfig()
+    if (flags.adopt && (config.values['storage.engine'] !== 'clickhouse' || config.values['cluster.join'].length > 0)) {
+      this.error('--adopt needs --storage clickhouse, and no cluster.join', { exit: 2 })
+    }
     const { refuseForeignDirectory } = await import('../daemon/foreign-directory.js')
     if (!flags.dev) await refuseForeignDirectory(resolve(config.values['data.dir']))
     if (flags.check) {
@@ -53,6 +61,7 @@ EXIT CODES
       {
         version: this.config.version,
         isDev: flags.dev,
+        isAdopting: flags.adopt,
         isTerminal,
         isColored: isColorWanted({ isTerminal, environment: process.env }),
         reloadConfig: loadConfig,

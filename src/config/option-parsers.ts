@@ -225,6 +225,28 @@ export const optionalAddress: OptionParser<ListenAddress | null> = {
 }
 
 /** Addresses with commas between them; '' = none. */
+/** A password in a URL would be shown in messages. */
+export const httpUrlList: OptionParser<readonly string[]> = {
+  describe: 'http://HOST:PORT or https://HOST:PORT, comma-separated',
+  isList: true,
+  parse: (raw) => {
+    const urls = String(raw)
+      .split(',')
+      .map((part) => (URL.canParse(part) ? new URL(part) : null))
+    const isPlain = (url: URL | null) => url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`
+    if (!urls.every(isPlain)) return fault('URLs such as http://host:8123, without user, password and path')
+    return value([...new Set(urls.map((url) => url!.origin))])
+  },
+  print: (urls) => printString(urls.join(',')),
+}
+
+export const identifier: OptionParser<string> = {
+  describe: 'letters, digits and _',
+  parse: (raw) =>
+    typeof raw === 'string' && /^\w+$/.test(raw) ? value(raw) : fault('a name of letters, digits and _'),
+  print: printString,
+}
+
 export const addressList: OptionParser<readonly ListenAddress[]> = {
   describe: 'HOST:PORT, comma-separated, or empty',
   parse: (raw) => {

@@ -4,9 +4,10 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
+import { postToClickHouse } from '../client/post-to-clickhouse.js'
 import { MEMORY_PARTS } from '../config/load-config.js'
 import type { ConfigValues } from '../config/option-table.js'
-import type { EngineFaults, EngineLog, EngineOptions } from '../engine/index.js'
+import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions } from '../engine/index.js'
 import { createSystemClock } from './system-clock.js'
 
 /** For the program itself, its series, and the DuckDB that writes files. */
@@ -52,8 +53,23 @@ export function toEngineOptions(
     maxMeasurementsPerDatabase: values['data.max-measurements-per-database'],
     maxValuesPerTag: values['data.max-values-per-tag'],
     log,
+    ...(values['storage.engine'] === 'clickhouse' && { clickhouse: toClickHouseOptions(values) }),
     ...(onEvent === undefined ? {} : { onEvent }),
     ...(faults === null ? {} : { faults }),
+  }
+}
+
+export function toClickHouseOptions(values: ConfigValues): ClickHouseOptions {
+  return {
+    urls: values['clickhouse.url'],
+    database: values['clickhouse.database'],
+    username: values['clickhouse.username'],
+    password: values['clickhouse.password'],
+    cluster: values['clickhouse.cluster'],
+    post: postToClickHouse,
+    insertIntervalMs: values['clickhouse.insert-interval'],
+    writeConsistency: values['cluster.write-consistency'],
+    ifOwned: values['cluster.join'].length > 0 ? 'join' : 'refuse',
   }
 }
 

@@ -61,6 +61,8 @@ export interface DaemonOptions {
    * databases.
    */
   readonly isDev: boolean
+  /** An empty data directory takes its metadata from ClickHouse. */
+  readonly isAdopting?: boolean
   readonly isTerminal: boolean
   readonly isColored: boolean
   /** Reads the configuration again, for SIGHUP. */
@@ -123,6 +125,7 @@ async function serve(
   const cluster = await makeClusterNode(values, version, log)
   // Only a server moves the WAL. Commands use it where it is.
   const engineOptions = { ...toEngineOptions(values, log, activity.record, faults), walPath: values['data.wal-path'] }
+  if (options.isAdopting) engineOptions.clickhouse &&= { ...engineOptions.clickhouse, ifOwned: 'adopt' }
   await cluster?.prepare(engineOptions)
   const shared = {
     keptLogBytesMax: values['cluster.log-size'],
@@ -171,6 +174,7 @@ async function makeClusterNode(values: ConfigValues, version: string, log: Daemo
     secret: values['cluster.secret'],
     secondSecret: values['cluster.second-secret'],
     join,
+    storage: values['storage.engine'],
     writeConsistency: values['cluster.write-consistency'],
     writeConsistencyMax: values['cluster.write-consistency-max'],
     readConsistency: values['cluster.read-consistency'],

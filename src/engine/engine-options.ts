@@ -1,5 +1,6 @@
 /** What an engine gets from its host. It never reads an environment variable or a clock itself. */
 
+import type { ClickHouseOptions } from './clickhouse/clickhouse-options.js'
 import type { EngineEvent } from './observe/engine-event.js'
 import type { Compression } from './parquet/compression.js'
 import type { Agreement } from './replica/agreement.js'
@@ -62,6 +63,8 @@ export interface EngineOptions {
   readonly hasHousekeeping?: boolean
   /** The other nodes of the cluster; absent on a single node. */
   readonly agreement?: Agreement
+  /** Absent: the rows are in the data directory. */
+  readonly clickhouse?: ClickHouseOptions
   /** Bytes of the WAL that stay on disk for other nodes when its rows are in files. Absent: none. */
   readonly keptLogBytesMax?: number
   /** Digests for comparisons are made of files that have been the same for this long. Absent or 0: none are made. */

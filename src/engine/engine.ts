@@ -5,6 +5,7 @@
 
 import type { BackupNotes } from './backup/backup-notes.js'
 import type { Checkpoint } from './backup/checkpoint.js'
+import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 import type { Damage } from './damage/damage.js'
 import type { AcceptedDamage } from './damage/file-damages.js'
 import type { ScrubProgress } from './damage/file-scrub.js'
@@ -141,6 +142,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   readonly replica: Replica
   /** Facts about the running database, for metrics, the dashboard and inspections. */
   readonly observe: EngineInsight
+  /** Null when the rows are in Parquet files. */
+  readonly clickhouse: { readonly status: ClickHouseStatus } | null
   /** Flushes and closes; idempotent. */
   close(): Promise<void>
 }

@@ -10,6 +10,8 @@ export {
   unfinishedRestore,
 } from './backup/inspect-data-directory.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
+export type { ClickHouseAccess, ClickHouseOptions, HttpPost } from './clickhouse/clickhouse-options.js'
+export type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 export { type Damage, isFileDamage } from './damage/damage.js'
 export type { ScrubProgress } from './damage/file-scrub.js'
 export { type Bucket, bucketKey } from './domain/bucket.js'

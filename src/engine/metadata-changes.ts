@@ -101,6 +101,10 @@ export class MetadataChanges {
 
   /** Adds what only this engine knows, so that the command alone determines its result. */
   #complete(command: MetaCommand): MetaCommand {
+    const { clickhouse, randomBytes } = this.#state.options
+    if (clickhouse && (command.kind === 'create-database' || command.kind === 'create-retention-policy')) {
+      return { ...command, policy: { ...command.policy, id: Buffer.from(randomBytes(8)).readBigUint64LE() } }
+    }
     if (command.kind !== 'alter-retention-policy') return command
     const { database, policy } = command
     const existing = this.#state.policy(database, policy.name)
@@ -189,7 +193,8 @@ export class MetadataChanges {
   /** Takes the policy's rows and field types out of memory. The returned function tells the registry of that, and of `more`. */
   #forgetPolicy(runtime: DatabaseRuntime, retentionPolicy: string, more: readonly MetaChange[]): () => Promise<void> {
     const { name: database, fieldTypes } = runtime
-    const measurements = fieldTypes.measurementsOf(retentionPolicy)
+    // With ClickHouse, its names say which series remain.
+    const measurements = this.#state.options.clickhouse ? [] : fieldTypes.measurementsOf(retentionPolicy)
     const facts = [...more, ...forgetTypes(runtime, (entry) => entry.retentionPolicy === retentionPolicy)]
     fieldTypes.removePolicy(retentionPolicy)
     const removal = this.#state.storage.drop(

@@ -13,6 +13,8 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { BackupNotes } from './backup/backup-notes.js'
 import { type Checkpoint, openCheckpoint } from './backup/checkpoint.js'
+import { ClickHouseRows } from './clickhouse/clickhouse-rows.js'
+import { withRowsInClickHouse } from './clickhouse/with-rows-in-clickhouse.js'
 import { DamageBook } from './damage/damage-book.js'
 import { acceptDamages } from './damage/file-damages.js'
 import { FileWatch } from './damage/file-watch.js'
@@ -108,9 +110,16 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     if (options.agreement === undefined) await repairLogs(dataDir, options.nowNs(), options.log)
     const { registry, wal, reserve } = await openStores(options, opened)
     const duckdbs = await openDuckdbs(options, (duckdb) => opened.push(duckdb))
-    const state = new EngineState(options, { registry, wal, reserve, ...duckdbs })
+    await checkStorage(options, registry)
+    const agreement =
+      options.clickhouse && options.agreement && withRowsInClickHouse(options.agreement, () => engine.clickhouse!)
+    const state = new EngineState(
+      { ...options, ...(agreement && { agreement }) },
+      { registry, wal, reserve, ...duckdbs },
+    )
     state.ownInstanceId = await registry.instanceId(() => options.randomBytes(INSTANCE_ID_BYTES))
-    const engine = new LocalEngine(state)
+    const engine: LocalEngine = new LocalEngine(state)
+    if (engine.clickhouse !== null) opened.push(engine.clickhouse)
     await engine.start()
     await giveToOwner(dataDir)
     return engine
@@ -118,6 +127,24 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     for (const part of opened.reverse()) await part.close()
     await giveToOwner(dataDir)
     throw withRepair(dataDir, error)
+  }
+}
+
+/** Throws `conflict` when the directory has its rows in the other store. */
+async function checkStorage({ dataDir, clickhouse }: EngineOptions, registry: Registry): Promise<void> {
+  const isInClickHouse = (await registry.features()).includes('clickhouse')
+  if (isInClickHouse && clickhouse === undefined) {
+    const hint = 'start the server with --storage clickhouse, and use --host in other commands'
+    throw new HyperbyteError('conflict', `the rows of ${dataDir} are in ClickHouse`, { hint })
+  }
+  if (
+    !isInClickHouse &&
+    clickhouse !== undefined &&
+    ((await registry.metaState()) !== null || existsSync(raftDirectoryOf(dataDir)))
+  ) {
+    const hint =
+      'to move them to ClickHouse, start with an empty data directory, then use hyperbyte backfill or restore --host'
+    throw new HyperbyteError('conflict', `the rows of ${dataDir} are in Parquet files`, { hint })
   }
 }
 
@@ -184,6 +211,7 @@ class LocalEngine implements Engine, WritePath {
   readonly #flusher: Flusher
   readonly #smallWrites = new SmallWrites(this)
   readonly proofs: WriteProofs | null
+  readonly clickhouse: ClickHouseRows | null
   readonly #lateWrites: LateWrites
   readonly #disk: DiskRecovery
   readonly #housekeeping: Housekeeping
@@ -220,7 +248,8 @@ class LocalEngine implements Engine, WritePath {
     this.#digests = new RowDigests(state, state.options.digestRestMs ?? 0)
     const { agreement } = state.options
     const parts = { state, changes: this.#changes, deletions: this.#deletions, disk: this.#disk }
-    state.rows = parquetRows(parts, this.#flusher)
+    this.clickhouse = state.options.clickhouse ? new ClickHouseRows(state, this.#changes) : null
+    state.rows = this.clickhouse ?? parquetRows(parts, this.#flusher)
     this.#writer = {
       ...state.rows.writer,
       writeRows: (target, rows, nowNs) =>
@@ -294,6 +323,7 @@ class LocalEngine implements Engine, WritePath {
     })
     // A full disk keeps its last room for changes that free some.
     if (await reserve.restore()) await registry.countStart()
+    await this.clickhouse?.open()
     await this.continuousQueries.load()
     await this.backups.load()
     await this.#fileWatch.load()
@@ -418,6 +448,8 @@ class LocalEngine implements Engine, WritePath {
   }
 
   async checkpoint(silentNodes: readonly number[] = []): Promise<Checkpoint> {
+    if (this.clickhouse !== null)
+      throw new HyperbyteError('unsupported', 'the rows of this server are in ClickHouse, not in files')
     // Without a WAL a checkpoint contains only the rows in Parquet files.
     if (this.#state.options.durability === 'none') await this.flush()
     return await openCheckpoint(this.#state, silentNodes)
@@ -432,6 +464,7 @@ class LocalEngine implements Engine, WritePath {
     await this.#warmUp.stop()
     await this.#digests.stop()
     await this.#fileWatch.stop()
+    await this.clickhouse?.close()
     const release = this.#flusher.limitStop()
     await this.#housekeeping.stop()
     await this.#flusher.flushLast()

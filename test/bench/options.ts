@@ -24,6 +24,7 @@ const PARTS = [
   'backfill',
   'sql',
   'inputs',
+  'clickhouse',
   'cluster',
   'join',
   'damage',
@@ -86,6 +87,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          version (time of --version); backup; import; backfill;
                          sql (beside PostgreSQL 15; needs psycopg2; --scale multiplies its rows);
                          inputs (UDP, Graphite, collectd, OpenTSDB, Prometheus; --scale multiplies their points);
+                         clickhouse (rows in ClickHouse, which it installs; --scale multiplies the points);
                          and with three nodes: cluster, join, damage, idle
   --scale N            multiplies the days of fleet, home, devices and events (1)
   --hosts N            hosts in tsbs (1000)

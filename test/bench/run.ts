@@ -3,6 +3,8 @@
  * one table and leaves every figure in bench-results/. Needs Linux and an installed `influxd`; only ever talks to servers
  * it has started itself.
  */
+
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -11,6 +13,7 @@ import { rowCountOf } from './devops-load.js'
 import { type LoadFile, writeLoadFile } from './load-file.js'
 import { measureBackfill } from './measure-backfill.js'
 import { measureBackup } from './measure-backup.js'
+import { measureClickHouse } from './measure-clickhouse.js'
 import { measureCluster } from './measure-cluster.js'
 import { measureDisk } from './measure-disk.js'
 import { measureGrowth } from './measure-growth.js'
@@ -43,8 +46,8 @@ import {
   withoutStallProbe,
 } from './server-kinds.js'
 
-// Compiled, this file is bench-results/.compiled/run.js.
-const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url))
+// Compiled, this file is bench-results/.compiled/bench/run.js.
+const REPOSITORY = fileURLToPath(new URL('../../..', import.meta.url))
 const PARTS_OF_LOADS: readonly Part[] = ['ingest', 'recent', 'fresh', 'busy']
 const NEEDS_LOADED_TSBS: readonly Part[] = ['ingest', 'disk', 'fresh', 'repeated', 'slow-reader', 'restart']
 
@@ -174,6 +177,11 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('inputs')) {
     announce('UDP, Graphite, collectd, OpenTSDB and Prometheus')
     measured.inputs = await measureInputs(kinds.map(withoutStallProbe), { repository: REPOSITORY, ...run })
+  }
+  if (has('clickhouse') && !run.isSelfComparison) {
+    announce('rows in ClickHouse')
+    execFileSync(process.execPath, [join(REPOSITORY, 'scripts/install-clickhouse.mjs')], { stdio: 'inherit' })
+    measured.clickhouse = await measureClickHouse(kinds.map(withoutStallProbe), run)
   }
   if (has('backup')) {
     announce(`backup of ${run.backupGibibytes} GiB`)

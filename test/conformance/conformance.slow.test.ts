@@ -12,6 +12,7 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { TestDatabase } from '../clickhouse/test-database.js'
 import type { Answer } from './harness/answer.js'
 import { compareAnswers, type Difference, withoutClock } from './harness/compare-answers.js'
 import { type Case, parseCases, type Step } from './harness/parse-cases.js'
@@ -26,6 +27,8 @@ const MODE = process.env['HYPERBYTE_CONFORMANCE'] ?? 'recorded'
 const ONLY = process.env['HYPERBYTE_CASES']?.split(',')
 const INDEX = (process.env['HYPERBYTE_INFLUXD_INDEX'] ?? 'tsi1') as IndexVersion
 const REPORT = process.env['HYPERBYTE_CONFORMANCE_REPORT']
+/** Of a ClickHouse; absent: our server has Parquet files. */
+const SHARDS = process.env['HYPERBYTE_TEST_SHARDS'] as 'one' | 'all' | undefined
 
 const isOursRun = MODE !== 'record'
 const isInfluxdRun = MODE !== 'recorded'
@@ -73,6 +76,7 @@ function describeTheme(theme: string): void {
   const recording = existsSync(recordedPath) ? parseRecording(readFileSync(recordedPath, 'utf8')) : new Map()
   const fresh = new Map<string, Answer>()
   const nowNs = BigInt(Date.now()) * 1_000_000n
+  const clickhouse = SHARDS && TestDatabase.shared(SHARDS)
   let ours: RunContext
   let influxd: RunContext
 
@@ -83,16 +87,18 @@ function describeTheme(theme: string): void {
       return context
     }
     if (isInfluxdRun) influxd = await open(startInfluxd(INDEX))
-    if (isOursRun) ours = await open(startHyperbyte())
+    if (isOursRun) ours = await open(startHyperbyte({ env: clickhouse?.environment ?? {} }))
   })
 
   afterAll(async () => {
     for (const context of [ours, influxd]) await context?.server.stop()
+    await clickhouse?.drop()
     if (MODE === 'record' && fresh.size > 0) writeFileSync(recordedPath, printRecording(fresh))
   })
 
   for (const each of file.cases) {
-    test(each.title, async () => {
+    // ClickHouse has no memtable whose rows EXPLAIN could count.
+    test.skipIf(SHARDS && each.title === 'a plan over rows in memory')(each.title, async () => {
       const theirs = isInfluxdRun ? await runCase(influxd, each) : recordedAnswers(each, recording)
       each.steps.forEach((step, index) => {
         fresh.set(step.key, withoutClock(theirs[index], step.marks))

@@ -23,6 +23,8 @@ export const configFlags = {
   postgres: optionFlag('postgres.bind-address', 'HOST:PORT'),
   cluster: optionFlag('cluster.bind-address', 'HOST:PORT'),
   join: optionFlag('cluster.join', 'HOST:PORT,…'),
+  storage: optionFlag('storage.engine', 'parquet|clickhouse'),
+  clickhouse: optionFlag('clickhouse.url', 'URL,…'),
   insecure: Flags.boolean({ summary: optionRow('http.insecure').text }),
   'log-format': optionFlag('logging.format', 'auto|pretty|json'),
   'log-level': optionFlag('logging.level', 'LEVEL'),

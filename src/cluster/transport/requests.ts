@@ -122,7 +122,11 @@ export interface JoinRequest {
   readonly address: string
   /** Null for a new node. A learner that has caught up sends its ID, to request promotion. */
   readonly node: NodeId | null
+  /** Of a new node. Absent: `parquet`. */
+  readonly storage?: StorageEngine
 }
+
+export type StorageEngine = 'parquet' | 'clickhouse'
 
 export type JoinAnswer =
   | {
@@ -130,6 +134,8 @@ export type JoinAnswer =
       readonly cluster: string
       readonly node: NodeId
       readonly addresses: [NodeId, string][]
+      /** Absent: `parquet`. */
+      readonly storage?: StorageEngine
     }
   /** Redirects to the leader. */
   | { readonly kind: 'elsewhere'; readonly address: string }

@@ -8,6 +8,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { PastRestore } from '../domain/past-restore.js'
 import type { Privilege } from '../influxql/ast.js'
 import { type BackupNote, withNote } from './backup-note.js'
+import { type ClickHouseCommand, type ClickHouseState, nextClickHouseState } from './clickhouse-state.js'
 import type { ContinuousRun } from './continuous-run.js'
 import {
   type ForgetRemovals,
@@ -15,7 +16,7 @@ import {
   type RemovalBounds,
   type RemovedRows,
   type RowRemoval,
-  rowsRemovedBy,
+  rowsForgottenBy,
 } from './row-removals.js'
 import type { ShardDurations } from './shard-durations.js'
 import { forgetShardNumbers, type NumberShardGroups, numberShardGroups, type ShardNumbers } from './shard-numbers.js'
@@ -23,6 +24,8 @@ import type { ClaimCommand, TypeClaim } from './type-claims.js'
 
 export interface RetentionPolicy extends ShardDurations {
   readonly name: string
+  /** Only with ClickHouse. It is random, so that a dropped name that comes back has no rows. */
+  readonly id?: bigint
   /** 0 = keep points forever. */
   readonly durationNs: bigint
   readonly replication: number
@@ -97,6 +100,8 @@ export interface MetaState {
   readonly instance?: string
   /** Oldest first. Absent: the database was never restored into a directory. */
   readonly restores?: readonly PastRestore[]
+  /** Present when the rows are in ClickHouse. */
+  readonly clickhouse?: ClickHouseState
 }
 
 /** Nodes that speak only this version do not know the command `raise-level`. */
@@ -137,6 +142,7 @@ type Change =
   | { readonly kind: 'remove-rows'; readonly rows: RemovedRows }
   | ForgetRemovals
   | ClaimCommand
+  | ClickHouseCommand
   | NumberShardGroups
   | { readonly kind: 'note-backup'; readonly note: BackupNote }
   /** `instance` identifies the database, unless the state has one already. */
@@ -181,13 +187,21 @@ export type UserCommand =
  * Returns the state after `command`. The caller has checked the statement by InfluxDB's rules (durations, existing names)
  * and with its error texts. When the command does not fit the state, this throws `database-not-found` or `conflict`.
  */
-export function applyMetaCommand(state: MetaState, command: MetaCommand): MetaState {
+export function applyMetaCommand(before: MetaState, command: MetaCommand): MetaState {
+  const after = withCommand(before, command)
+  const { clickhouse } = before
+  return clickhouse === undefined
+    ? after
+    : { ...after, clickhouse: nextClickHouseState(clickhouse, command, { before, after }) }
+}
+
+function withCommand(state: MetaState, command: MetaCommand): MetaState {
   // All nodes must get the same state, so older ones among them rule out the check.
   if ((state.level ?? AGREED_TYPES_LEVEL) >= AGREED_TYPES_LEVEL) checkNotOvertaken(state, command)
   const databases = new Map(state.databases)
   let users = state.users
   let shardNumbers = state.shardNumbers
-  const removed = rowsRemovedBy(command)
+  const removed = rowsForgottenBy(command)
   if (shardNumbers !== undefined && removed !== null) shardNumbers = forgetShardNumbers(shardNumbers, removed)
   switch (command.kind) {
     case 'create-database':
@@ -204,6 +218,9 @@ export function applyMetaCommand(state: MetaState, command: MetaCommand): MetaSt
       break
     case 'remove-rows':
       requireDatabase(databases, command.rows.database)
+      break
+    case 'renew-names':
+    case 'forget-policies':
       break
     case 'forget-removals':
       return { ...state, ...forgetRemovals(state, command.index) }
@@ -292,7 +309,11 @@ function withChange(database: Database, command: DatabaseCommand): Database {
     case 'alter-retention-policy':
       return {
         ...database,
-        retentionPolicies: policies.map((policy) => (policy.name === command.policy.name ? command.policy : policy)),
+        retentionPolicies: policies.map((policy) =>
+          policy.name === command.policy.name
+            ? { ...command.policy, ...(policy.id !== undefined && { id: policy.id }) }
+            : policy,
+        ),
         defaultRetentionPolicy: command.isDefault ? command.policy.name : database.defaultRetentionPolicy,
       }
     case 'drop-retention-policy':

@@ -47,6 +47,13 @@ export function rowsRemovedBy(command: MetaCommand): RemovedRows | null {
   return { ...all, database: command.database, retentionPolicy: command.name }
 }
 
+/** The rows whose types and shard groups the command takes from the metadata. ClickHouse has removed them before. */
+export function rowsForgottenBy(command: MetaCommand): RemovedRows | null {
+  return command.kind === 'renew-names' && command.renewal.phase === 'end'
+    ? command.renewal.rows
+    : rowsRemovedBy(command)
+}
+
 /** Adds what the command removes to `state`. Removals that the new one covers are no longer needed. */
 export function rememberRemoval(state: MetaState, command: MetaCommand, index: number): MetaState {
   const rows = rowsRemovedBy(command)

@@ -9,7 +9,7 @@ import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { type FieldTypeEntry, isWithin } from './field-types.js'
 import type { MetaCommand, MetaState } from './meta-state.js'
-import { type RemovedRows, rowsRemovedBy } from './row-removals.js'
+import { type RemovedRows, rowsForgottenBy } from './row-removals.js'
 
 /** New fields of one measurement in the shard group with these bounds. */
 export interface NewFields extends TimeRange {
@@ -87,7 +87,7 @@ export function rememberClaims(state: MetaState, command: MetaCommand, index: nu
     const ids = new Set(command.ids)
     return { ...state, typeClaims: typeClaims.filter(({ id }) => !ids.has(id)) }
   }
-  const removed = rowsRemovedBy(command)
+  const removed = rowsForgottenBy(command)
   if (typeClaims.length === 0 || !removed?.isDrop) return state
   return { ...state, typeClaims: typeClaims.filter((claim) => !isDropped(claim, removed)) }
 }

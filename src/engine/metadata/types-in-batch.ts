@@ -37,7 +37,7 @@ interface GroupPart {
   readonly part: MeasurementBatch
 }
 
-function splitByGroup(part: MeasurementBatch, shardGroupAt: (timeNs: bigint) => TimeRange): GroupPart[] {
+export function splitByGroup(part: MeasurementBatch, shardGroupAt: (timeNs: bigint) => TimeRange): GroupPart[] {
   const { minNs, maxNs } = timeBoundsOf(part.timestamps, part.rowCount)
   const first = shardGroupAt(minNs)
   if (maxNs < first.endNs) return [{ group: first, part }]

@@ -46,9 +46,9 @@ export class Pace {
     this.#resumedMs = options.resources.nowMs()
   }
 
-  /** Counts rows that came from storage. Throws `limit-exceeded`. */
-  countPoints(count: number, columnCount: number): void {
-    this.#pointCount += count
+  /** Counts rows that came from storage. `pointCount`: the points that storage has aggregated to them. Throws `limit-exceeded`. */
+  countPoints(count: number, columnCount: number, pointCount = count): void {
+    this.#pointCount += pointCount
     const { progress, pointCountMax } = this.#options
     progress.readRowCount += count
     progress.heldBytes = Math.max(progress.heldBytes, count * columnCount * 8)

@@ -13,6 +13,7 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { Expr } from '../influxql/ast.js'
 import type { VarRef } from '../influxql/walk-expr.js'
+import type { Window } from './operators/window.js'
 
 export type { TableName } from '../domain/table-name.js'
 
@@ -128,8 +129,12 @@ export interface AggregateRequest extends ScanRequest {
   readonly calls: readonly AggregateCall[]
   /** Whether the times of the chosen points are needed. This is so for a single selector over the whole range. */
   readonly needsTimes: boolean
-  /** Buckets `[offsetNs + k * intervalNs, …)`, or null for one bucket over the whole range. */
-  readonly window: { readonly intervalNs: bigint; readonly offsetNs: bigint } | null
+  /** Buckets `[offsetNs + k * intervalNs, …)`, or null for one bucket over the whole range. With a zone they are in local time. */
+  readonly window: (Omit<Window, 'zoneOffset'> & Partial<Window>) | null
+  /** `pointCount` is needed, for max-select-point. */
+  readonly needsPointCount?: boolean
+  /** A forecast follows, which magnifies the last digits of a sum of floats. Those depend on the order of its terms. */
+  readonly isForecast?: boolean
 }
 
 /** Has only buckets in which at least one call has a value, in ascending order. Each is one of `rowCount` rows. */
@@ -148,6 +153,8 @@ export interface GroupAggregates {
   readonly values: readonly Column[]
   /** If the request needs times: those of the chosen points for min, max, first, last and percentile. Else null. */
   readonly times: readonly (BigInt64Array | null)[]
+  /** How many points the buckets have. Absent: the request does not need it. */
+  readonly pointCount?: number
 }
 
 /** How storage reads a request, and why; see docs/reading.md. */

@@ -67,7 +67,7 @@ export class TableReader implements Scanner {
     signal: EndSignal,
     onPlan?: OnPlan,
   ): Promise<AsyncIterable<GroupAggregates> | null> {
-    if (request.groups.length === 0) return null
+    if (request.groups.length === 0 || request.needsPointCount || request.window?.zoneOffset) return null
     const groups = await surveyGroups(request.groups, this.#pauseOf(signal))
     const facts = this.#factsOf(request, this.#select(request.table, request.range), groups)
     if (!isWorthAggregating(request, facts, this.#parts.options.readLimits)) return null

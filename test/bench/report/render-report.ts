@@ -1,6 +1,8 @@
 /** Turns measurements into the table people read: the figure that is asked for beside the figure that was measured. */
+
 import type { BackfillResult } from '../measure-backfill.js'
 import type { BackupResult } from '../measure-backup.js'
+import type { ClickHouseResult } from '../measure-clickhouse.js'
 import type { ClusterResult } from '../measure-cluster.js'
 import type { DiskResult } from '../measure-disk.js'
 import type { GrowthResult } from '../measure-growth.js'
@@ -19,6 +21,7 @@ import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { SqlResult } from '../measure-sql.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
+import { clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
 import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-rows.js'
@@ -44,6 +47,7 @@ export type Measurements = {
   shapes?: ShapeResult[]
   sql?: SqlResult
   inputs?: InputResult[]
+  clickhouse?: ClickHouseResult
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -73,6 +77,7 @@ export function renderReport(measured: Measurements): string {
     ...shapeRows(measured.shapes),
     ...sqlRows(measured.sql),
     ...inputRows(measured.inputs),
+    ...clickhouseRows(measured.clickhouse),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),

@@ -1,6 +1,6 @@
 /**
  * Lets storage compute a plan's calls when it can compute all of them: the plan has one table, functions that storage
- * has, no auxiliary values, and no buckets in local time. The results are the same as those of the operators.
+ * has, and no auxiliary values. The results are the same as those of the operators.
  */
 
 import { type Column, isValid } from '../../domain/columns/column.js'
@@ -28,22 +28,17 @@ export async function pushedAggregates(
   scans: readonly TableScan[],
   context: SelectContext,
 ): Promise<AsyncIterable<GroupCalls> | null> {
-  if (scans.length !== 1 || !isPushable(plan, scans[0], context)) return null
+  if (scans.length !== 1 || !isPushable(plan, scans[0])) return null
   const [scan] = scans
-  const request = aggregateRequest(plan, scan)
+  const request = aggregateRequest(plan, scan, context)
   const groups = await context.catalog.scanner.aggregate(request, context.pace.signal, context.request.onPlan)
   return groups === null ? null : groupCalls(plan, scan, groups, context)
 }
 
-/**
- * With max-select-point, rows must pass through the query stage, because they are counted there. As in InfluxDB, the
- * rows between the ends of a series do not count for `first` and `last`. All calls must read the same range.
- */
-function isPushable(plan: SelectPlan, scan: TableScan, context: SelectContext): boolean {
+/** All calls must read the same range. */
+function isPushable(plan: SelectPlan, scan: TableScan): boolean {
   return (
-    (context.request.limits.maxSelectPoint === 0 || (plan.window === null && plan.calls.every(isEnd))) &&
     plan.auxiliary.length === 0 &&
-    (plan.window === null || plan.window.zoneOffset === null) &&
     plan.calls.every(({ input }) => isPushableInput(input) && isScannedAsIs(plan, scan, input.ref)) &&
     new Set(plan.calls.map(({ lookBack }) => lookBack)).size === 1
   )
@@ -63,12 +58,15 @@ function isScannedAsIs(plan: SelectPlan, scan: TableScan, index: number): boolea
   return position < 0 || (ref.kind === 'field' && scan.request.fields[position].type === ref.type)
 }
 
-function aggregateRequest(plan: SelectPlan, scan: TableScan): AggregateRequest {
+function aggregateRequest(plan: SelectPlan, scan: TableScan, context: SelectContext): AggregateRequest {
   const { window } = plan
   return {
     calls: pushedCalls(plan, scan),
     needsTimes: keepsTime(plan),
-    window: window === null ? null : { intervalNs: window.intervalNs, offsetNs: window.offsetNs },
+    window,
+    // As in InfluxDB, the rows between the ends of a series do not count for `first` and `last`.
+    needsPointCount: context.request.limits.maxSelectPoint > 0 && !(window === null && plan.calls.every(isEnd)),
+    isForecast: plan.calls.some(({ transforms }) => transforms.some(({ kind }) => kind === 'forecast')),
     ...scan.request,
   }
 }
@@ -95,7 +93,7 @@ async function* groupCalls(
   context: SelectContext,
 ): AsyncGenerator<GroupCalls> {
   for await (const aggregates of groups) {
-    context.pace.countPoints(aggregates.rowCount, aggregates.values.length + 1)
+    context.pace.countPoints(aggregates.rowCount, aggregates.values.length + 1, aggregates.pointCount)
     yield {
       name: scan.request.table.measurement,
       values: scan.groups[aggregates.group].values,

@@ -15,27 +15,41 @@ export interface CompiledFilter {
   readonly values: readonly SqlValue[]
 }
 
+/** What differs between DuckDB and ClickHouse. */
+export interface FilterDialect {
+  literal(value: SqlValue): string
+  match(column: string, source: string): string
+}
+
 const COMPARISON = { '=': '=', '!=': '<>', '<': '<', '<=': '<=', '>': '>', '>=': '>=' } as const
 
 export function compileFilter(filter: Expr, fields: readonly RelationField[]): CompiledFilter | null {
   const values: SqlValue[] = []
-  const sql = compileCondition(filter, fields, values)
+  const literal = (value: SqlValue): string => {
+    values.push(value)
+    return '?'
+  }
+  const sql = compileCondition(filter, fields, {
+    literal,
+    match: (column, source) => `regexp_matches(${column}, ${literal(source)})`,
+  })
   return sql === null ? null : { sql, values }
 }
 
-function compileCondition(expr: Expr, fields: readonly RelationField[], values: SqlValue[]): string | null {
+/** The fields are the columns `f0`, `f1`, … */
+export function compileCondition(expr: Expr, fields: readonly RelationField[], dialect: FilterDialect): string | null {
   switch (expr.kind) {
     case 'paren':
-      return compileCondition(expr.expr, fields, values)
+      return compileCondition(expr.expr, fields, dialect)
     case 'boolean':
       return expr.value ? 'true' : 'false'
     case 'binary': {
       if (expr.op === 'AND' || expr.op === 'OR') {
-        const lhs = compileCondition(expr.lhs, fields, values)
-        const rhs = lhs === null ? null : compileCondition(expr.rhs, fields, values)
+        const lhs = compileCondition(expr.lhs, fields, dialect)
+        const rhs = lhs === null ? null : compileCondition(expr.rhs, fields, dialect)
         return rhs === null ? null : `(${lhs} ${expr.op} ${rhs})`
       }
-      return compileComparison(expr, fields, values)
+      return compileComparison(expr, fields, dialect)
     }
     default:
       return null
@@ -49,9 +63,9 @@ function compileCondition(expr: Expr, fields: readonly RelationField[], values: 
 function compileComparison(
   expr: Extract<Expr, { kind: 'binary' }>,
   fields: readonly RelationField[],
-  values: SqlValue[],
+  dialect: FilterDialect,
 ): string | null {
-  if (expr.op === '=~' || expr.op === '!~') return compileMatch(expr, fields, values)
+  if (expr.op === '=~' || expr.op === '!~') return compileMatch(expr, fields, dialect)
   if (!(expr.op in COMPARISON)) return null
   const operator = COMPARISON[expr.op as keyof typeof COMPARISON]
   const [lhs, rhs] = [withoutParens(expr.lhs), withoutParens(expr.rhs)]
@@ -62,8 +76,8 @@ function compileComparison(
   if (index < 0 || isCast(reference.type, fields[index].type)) return null
   const value = literalFor(literal, fields[index].type)
   if (value === null || (typeof value !== 'number' && typeof value !== 'bigint' && !isEquality(operator))) return null
-  values.push(value)
-  const sides = isFieldFirst ? [`f${index}`, '?'] : ['?', `f${index}`]
+  const sides = [`f${index}`, dialect.literal(value)]
+  if (!isFieldFirst) sides.reverse()
   return `coalesce(${sides[0]} ${operator} ${sides[1]}, false)`
 }
 
@@ -71,18 +85,17 @@ function isCast(type: CastType | null, fieldType: FieldType): boolean {
   return type !== null && type !== 'field' && type !== fieldType
 }
 
-/** DuckDB's regular expressions are RE2, like Go's. */
+/** The regular expressions of both are RE2, like Go's. */
 function compileMatch(
   { op, lhs, rhs }: Extract<Expr, { kind: 'binary' }>,
   fields: readonly RelationField[],
-  values: SqlValue[],
+  dialect: FilterDialect,
 ): string | null {
   const reference = withoutParens(lhs)
   if (reference.kind !== 'varref' || rhs.kind !== 'regex' || rhs.source.includes('\0')) return null
   const index = referredField(fields, reference)
   if (index < 0 || fields[index].type !== 'string' || isCast(reference.type, 'string')) return null
-  values.push(rhs.source)
-  return `coalesce(${op === '!~' ? 'NOT ' : ''}regexp_matches(f${index}, ?), false)`
+  return `coalesce(${op === '!~' ? 'NOT ' : ''}${dialect.match(`f${index}`, rhs.source)}, false)`
 }
 
 function isEquality(operator: string): boolean {

@@ -1,0 +1,72 @@
+// Runs vitest for `npm test` and `npm run test:clickhouse`, and counts the tests in its own reports.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { ROOT } from './prepare.mjs'
+
+const SLOWEST_COUNT = 20
+
+export async function succeeds([command, ...args], env = {}) {
+  const child = spawn(command, args, {
+    cwd: ROOT,
+    stdio: ['ignore', 'inherit', 'inherit'],
+    env: { ...process.env, ...env },
+  })
+  const [status] = await once(child, 'exit')
+  return status === 0
+}
+
+/** `mode` is the value of HYPERBYTE_TEST. */
+export async function runVitest(args, { mode, niceness = 0 }) {
+  const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-test-'))
+  const file = path.join(folder, 'report.json')
+  const vitest = ['npx', '--no-install', 'vitest', 'run', ...args, `--outputFile.json=${file}`]
+  const isGreen = await succeeds(['nice', '-n', String(niceness), ...vitest], { HYPERBYTE_TEST: mode })
+  try {
+    return countTests(JSON.parse(readFileSync(file, 'utf8')), isGreen)
+  } catch (error) {
+    console.error(`the test runner left no report: ${error.message}`)
+    return { files: [], failedNames: [], passedCount: 0, failedCount: 1, skippedCount: 0 }
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+/** A file that could not even be loaded has no tests to count, and is one failure; so is an error outside of all tests. */
+function countTests(report, isGreen) {
+  const files = report.testResults.map((file) => ({ ...file, name: path.relative(ROOT, file.name) }))
+  const failed = files.filter((file) => file.status === 'failed')
+  const broken = failed.filter((file) => file.assertionResults.length === 0)
+  for (const file of broken) console.error(`could not run ${file.name}: ${file.message}`)
+  const failedCount = report.numFailedTests + broken.length
+  return {
+    files,
+    failedNames: failed.map((file) => file.name),
+    passedCount: report.numPassedTests,
+    failedCount: failedCount === 0 && !isGreen ? 1 : failedCount,
+    skippedCount: report.numPendingTests + report.numTodoTests,
+  }
+}
+
+function printSlowest(files) {
+  const timed = files.map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }))
+  console.log(`The ${SLOWEST_COUNT} slowest files, from their first test to their last:`)
+  for (const { name, seconds } of timed.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_COUNT)) {
+    console.log(`${seconds.toFixed(0).padStart(5)} s  ${name}`)
+  }
+}
+
+/** Prints the slowest files and one line of numbers, and sets the exit code. Each of `failures` counts as one failed test. */
+export function report(runs, failures = []) {
+  const sum = (key) => runs.reduce((count, run) => count + run[key], 0)
+  const [failedCount, skippedCount] = [failures.length + sum('failedCount'), sum('skippedCount')]
+  printSlowest(runs.flatMap(({ files }) => files))
+  for (const failure of [...failures, ...runs.flatMap(({ failedNames }) => failedNames)])
+    console.error(`failed: ${failure}`)
+  console.log(
+    `${sum('passedCount')} passed, ${failedCount} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`,
+  )
+  process.exitCode = failedCount > 0 ? 1 : 0
+}

@@ -1,0 +1,166 @@
+/** Answers scans and aggregates from ClickHouse. LIMIT, `first` and `last` ask for 1, 4, 16, … days from the near end, until each group has enough. */
+
+import { isValid } from '../domain/columns/column.js'
+import { HyperbyteError } from '../domain/errors.js'
+import type { TimeRange } from '../domain/time-range.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import type { EngineState } from '../engine-state.js'
+import { throwIfEnded } from '../query/pace.js'
+import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
+import { aggregateValues } from './aggregate-values.js'
+import type { Block } from './native-format.js'
+import { firstRows, scanValues } from './scan-values.js'
+import { DAY_NS } from './schema.js'
+import { READ_SETTINGS, type Source } from './select-values.js'
+import type { ExternalTable } from './server.js'
+import type { Servers } from './servers.js'
+
+/** The rows of a search from the near end stay in memory until it is over. */
+const HELD_VALUES_MAX = 2 ** 20
+const BLOCK_ROWS = 65_536
+
+export interface Read {
+  readonly source: Source
+  pause(): Promise<void>
+  select(sql: string, table: ExternalTable | null, blockRows?: number): AsyncIterable<Block>
+}
+
+export class ClickHouseReader implements Scanner {
+  readonly #state: EngineState
+  readonly #servers: Servers
+
+  constructor(state: EngineState, servers: Servers) {
+    this.#state = state
+    this.#servers = servers
+  }
+
+  async *scan(asked: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncGenerator<GroupRows> {
+    const request = this.#clip(asked)
+    if (request === null) return
+    const { table, groups, fields, rowLimitPerGroup } = request
+    const read = this.#open(request, signal)
+    onPlan?.({ table, kind: 'clickhouse', reason: 'the rows are in ClickHouse' })
+    const isFew = rowLimitPerGroup > 0 && rowLimitPerGroup * groups.length * fields.length <= HELD_VALUES_MAX
+    if (!isFew) return yield* scanValues(read, request)
+    const found = groups.map(() => ({ pieces: [] as GroupRows[], rowCount: 0 }))
+    for (const range of this.#spansOf(request.range, request.isDescending)) {
+      const lacking = [...found.keys()].filter((group) => found[group].rowCount < rowLimitPerGroup)
+      if (lacking.length === 0) break
+      for await (const rows of scanValues(read, { ...request, range, groups: lacking.map((group) => groups[group]) })) {
+        const group = lacking[rows.group]
+        const taken = firstRows({ ...rows, group }, rowLimitPerGroup - found[group].rowCount)
+        if (taken.rowCount > 0) found[group].pieces.push(taken)
+        found[group].rowCount += taken.rowCount
+      }
+    }
+    for (const { pieces } of found) yield* pieces
+  }
+
+  async aggregate(
+    asked: AggregateRequest,
+    signal: EndSignal,
+    onPlan?: OnPlan,
+  ): Promise<AsyncIterable<GroupAggregates> | null> {
+    const request = this.#clip(asked)
+    if (request === null) return null
+    const { table, window, calls } = request
+    const read = this.#open(request, signal)
+    const all = await aggregateValues(read, request)
+    if (all === null) return null
+    onPlan?.({ table, kind: 'clickhouse-aggregate', reason: 'ClickHouse has these functions' })
+    const [{ function: end }] = calls
+    const isEnd = window === null && (end === 'first' || end === 'last') && calls.every((call) => call.function === end)
+    return isEnd ? this.#findEnds(read, request, end === 'last') : all
+  }
+
+  async openRelation(): Promise<never> {
+    const view = `${this.#state.options.clickhouse!.database}.readable`
+    throw new HyperbyteError(
+      'unsupported',
+      `SQL needs storage.engine = "parquet": use InfluxQL, or query the view ${view} in ClickHouse`,
+    )
+  }
+
+  async *#findEnds(read: Read, request: AggregateRequest, isDescending: boolean): AsyncGenerator<GroupAggregates> {
+    const { groups } = request
+    const found = new Array<GroupAggregates | undefined>(groups.length)
+    const isComplete = (group: number): boolean =>
+      found[group]?.values.every(({ validity }) => isValid(validity, 0)) ?? false
+    for (const range of this.#spansOf(request.range, isDescending)) {
+      const lacking = [...groups.keys()].filter((group) => !isComplete(group))
+      if (lacking.length === 0) break
+      for await (const further of (await aggregateValues(read, {
+        ...request,
+        range,
+        groups: lacking.map((group) => groups[group]),
+      }))!) {
+        const group = lacking[further.group]
+        const near = found[group] ?? further
+        const choose = (call: number): GroupAggregates => (isValid(near.values[call].validity, 0) ? near : further)
+        const values = near.values.map((_, call) => choose(call).values[call])
+        const times = near.times.map((_, call) => choose(call).times[call])
+        found[group] = { group, rowCount: 1, buckets: near.buckets, values, times }
+      }
+    }
+    for (const aggregates of found) if (aggregates !== undefined) yield aggregates
+  }
+
+  /** The last shard group reaches into the future, where few rows are. So the first span has all of the future, and a day before it. */
+  *#spansOf({ startNs, endNs }: TimeRange, isDescending: boolean): Generator<TimeRange> {
+    const nowNs = this.#state.options.nowNs()
+    let lengthNs = DAY_NS + (isDescending && startNs < nowNs && nowNs < endNs ? endNs - nowNs : 0n)
+    for (let stepNs = 4n * DAY_NS; endNs - startNs > lengthNs; lengthNs = stepNs, stepNs *= 4n) {
+      if (isDescending) yield { endNs, startNs: (endNs -= lengthNs) }
+      else yield { startNs, endNs: (startNs += lengthNs) }
+    }
+    yield { startNs, endNs }
+  }
+
+  /** Narrows the range to the shard groups that have the measurement. Returns null when nothing is to be read. */
+  #clip<Request extends ScanRequest>(request: Request): Request | null {
+    const { table, range, groups, fields } = request
+    const stored = this.#state
+      .runtime(table.database)
+      .fieldTypes.groupsIn(table.retentionPolicy, table.measurement, range)
+    if (stored.length === 0 || groups.length === 0 || fields.length === 0 || range.startNs >= range.endNs) return null
+    const startNs = stored.reduce((min, group) => (group.startNs < min ? group.startNs : min), range.endNs)
+    const endNs = stored.reduce((max, group) => (group.endNs > max ? group.endNs : max), range.startNs)
+    return {
+      ...request,
+      range: {
+        startNs: startNs > range.startNs ? startNs : range.startNs,
+        endNs: endNs < range.endNs ? endNs : range.endNs,
+      },
+    }
+  }
+
+  #open({ table }: ScanRequest, signal: EndSignal): Read {
+    const { seriesTable, seriesIndex } = this.#state.runtime(table.database)
+    const servers = this.#servers
+    const policy = this.#state.policy(table.database, table.retentionPolicy)?.id ?? 0n
+    const pause = async (): Promise<void> => {
+      await this.#state.storage.pause()
+      throwIfEnded(signal)
+    }
+    return {
+      source: {
+        points: servers.tables.points,
+        policy,
+        seriesTable,
+        seriesCount: seriesIndex.seriesCount(table.measurement),
+      },
+      pause,
+      async *select(sql, external, blockRows = BLOCK_ROWS) {
+        const settings = {
+          ...READ_SETTINGS,
+          max_block_size: blockRows,
+          ...(servers.replicaCount > 1 && { prefer_localhost_replica: 0 }),
+        }
+        for await (const block of servers.blocks(null, { sql, table: external, settings, signal })) {
+          yield block
+          await pause()
+        }
+      },
+    }
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * Keeps rows in ClickHouse. The WAL, the memtables and the data folder stay empty, and so do the log pulls, copies and comparisons of a
+ * cluster. The data directory has only the metadata. Once a second the node probes the servers and reads the names of other nodes.
+ */
+
+import { numberedGroupOf, numberShardGroups } from '../catalog-writers.js'
+import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME } from '../domain/time-range.js'
+import type { EngineState } from '../engine-state.js'
+import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
+import type { ShardGroup } from '../metadata/shard-groups.js'
+import type { MetadataChanges } from '../metadata-changes.js'
+import { rowsOfGroup } from '../row-deletions.js'
+import type { CheckedRows, RowStore } from '../row-store.js'
+import { ClickHouseReader } from './clickhouse-reader.js'
+import { type InsertCounts, Inserts } from './inserts.js'
+import { NameListing } from './name-listing.js'
+import { NameMirror } from './name-mirror.js'
+import { Removals } from './removals.js'
+import { type ServerFacts, Servers } from './servers.js'
+import { isInRange } from './sql-text.js'
+import { StoredMeta } from './stored-meta.js'
+import type { SharedNames } from './with-rows-in-clickhouse.js'
+
+const TICK_MS = 1000
+/** With older names, a query looks first. */
+const STALE_MS = 2000
+
+export interface ClickHouseStatus extends InsertCounts {
+  readonly database: string
+  /** Why writes and queries fail; null = they do not. */
+  readonly fault: string | null
+  readonly waitingBytes: number
+  readonly servers: readonly {
+    readonly url: string
+    readonly fault: string | null
+    readonly facts: ServerFacts | null
+  }[]
+}
+
+export class ClickHouseRows implements RowStore, SharedNames {
+  readonly reader: ClickHouseReader
+  readonly writer: RowStore['writer']
+  readonly #state: EngineState
+  readonly #changes: MetadataChanges
+  readonly #servers: Servers
+  readonly #meta: StoredMeta
+  readonly #mirror: NameMirror
+  readonly #listing: NameListing
+  readonly #inserts: Inserts
+  readonly #removals: Removals
+  /** Background work that runs, and the last error of each. */
+  readonly #chores = new Map<string, Promise<void>>()
+  readonly #lastErrors = new Map<string, string>()
+  #timer: NodeJS.Timeout | undefined
+  #loggedFault: string | null = null
+
+  constructor(state: EngineState, changes: MetadataChanges) {
+    const servers = new Servers(state.options.clickhouse!)
+    const meta = new StoredMeta(servers, () => state.meta)
+    const mirror = new NameMirror(state, servers)
+    const removals = new Removals({ state, changes, servers, meta, mirror })
+    this.#state = state
+    this.#changes = changes
+    this.#servers = servers
+    this.#meta = meta
+    this.#mirror = mirror
+    this.#listing = new NameListing(state, servers, meta, mirror)
+    this.#inserts = new Inserts(state, servers, this.#listing)
+    this.#removals = removals
+    this.reader = new ClickHouseReader(state, servers)
+    const applyMeta = (command: MetaCommand) => this.#applyMeta(command)
+    this.writer = {
+      applyMeta,
+      numberShardGroups: () => numberShardGroups(state, applyMeta),
+      dropMeasurement: (database, measurement) =>
+        removals.remove({ database, retentionPolicy: '', measurement, range: ALL_TIME, condition: null, isDrop: true }),
+      deleteRows: (each, everywhere) =>
+        state.options.agreement ? removals.remove(everywhere()) : removals.delete(each),
+      dropShard: async (id) => {
+        const group = numberedGroupOf(state, Number(id))
+        if (group !== undefined) await this.expire(group)
+      },
+    }
+  }
+
+  /** Throws `unavailable` when ClickHouse cannot be reached, and `conflict` when its database does not belong to this directory. */
+  async open(): Promise<void> {
+    const { meta, options } = this.#state
+    const { ifOwned, database } = options.clickhouse!
+    await this.#servers.probe()
+    if (ifOwned !== 'adopt') await this.#servers.createTables(meta.databases.size === 0)
+    this.#servers.check()
+    const isNew = meta.databases.size === 0 && meta.users.size === 0
+    if (ifOwned === 'adopt' && isNew) await this.#takeMeta(await this.#meta.adopt(this.#newId()))
+    else if (meta.clickhouse === undefined) {
+      await this.#takeMeta({
+        ...meta,
+        clickhouse: { owner: this.#newId(), revision: 0, renewals: [], droppedPolicies: [] },
+      })
+    }
+    await this.#meta.read()
+    const isBehind = options.agreement === undefined && this.#meta.revision > this.#state.meta.clickhouse!.revision
+    const fault = this.#meta.fault ?? (isBehind ? `ClickHouse has newer metadata than ${options.dataDir}` : null)
+    if (fault !== null && !(ifOwned === 'join' && isNew)) {
+      const hint = `check clickhouse.url and clickhouse.database ("${database}"); if its nodes are lost, start one with --adopt and an empty data directory`
+      throw new HyperbyteError('conflict', fault, { hint })
+    }
+    await this.#mirror.look()
+    this.#timer = setInterval(() => this.#tick(), TICK_MS).unref()
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer)
+    await this.#inserts.settle()
+    this.#servers.close()
+    await Promise.all(this.#chores.values())
+  }
+
+  get status(): ClickHouseStatus {
+    return {
+      ...this.#inserts.counts,
+      database: this.#state.options.clickhouse!.database,
+      fault: this.#fault,
+      waitingBytes: this.#inserts.waitingBytes,
+      servers: this.#servers.states.map(({ server, fault, facts }) => ({ url: server.url, fault, facts })),
+    }
+  }
+
+  checkReadable(): void {
+    const fault = this.#fault
+    if (fault !== null) throw new HyperbyteError('unavailable', fault)
+  }
+
+  async waitForRoom(): Promise<void> {
+    this.checkReadable()
+    if (this.#inserts.waitingBytes > this.#state.options.memoryBytesMax) {
+      throw new HyperbyteError('unavailable', 'too many points wait for ClickHouse; try again')
+    }
+    // The types of a dropped measurement must not let a point pass.
+    if (this.#mirror.isBehind) await this.#mirror.look()
+  }
+
+  put(rows: CheckedRows): Promise<void> {
+    return this.#inserts.put(rows)
+  }
+
+  /** Counts values, because a point is not a row here. */
+  async countRows(groups: readonly ShardGroup[]): Promise<readonly number[]> {
+    const counts: number[] = []
+    for (const group of groups) {
+      const policy = this.#state.policy(group.database, group.retentionPolicy)?.id ?? 0n
+      const sql = `SELECT count() AS count FROM ${this.#servers.tables.points} WHERE policy = ${policy} AND ${isInRange(group)}`
+      const [{ count }] = await this.#servers.use(null, (server) => server.rows<{ count: string }>(sql))
+      counts.push(Number(count))
+    }
+    return counts
+  }
+
+  get isExpiring(): boolean {
+    return this.#fault === null && (this.#state.options.agreement?.isLeader ?? true)
+  }
+
+  expire(group: ShardGroup): Promise<void> {
+    return this.#removals.remove(rowsOfGroup(group))
+  }
+
+  lookAtNames(): Promise<void> {
+    return this.#mirror.look()
+  }
+
+  get hasStaleNames(): boolean {
+    return this.#mirror.isBehind || this.#state.options.monotonicMs() - this.#mirror.lookedAtMs > STALE_MS
+  }
+
+  get #fault(): string | null {
+    return this.#servers.fault ?? this.#meta.fault
+  }
+
+  async #takeMeta(meta: MetaState): Promise<void> {
+    const { registry } = this.#state.stores
+    await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature('clickhouse')])
+    this.#state.meta = meta
+    for (const name of meta.databases.keys()) this.#state.addRuntime(name)
+  }
+
+  #newId(): string {
+    return Buffer.from(this.#state.options.randomBytes(16)).toString('hex')
+  }
+
+  /** Users and policies change while ClickHouse is away. Only the first database must wait, because it makes the tables ours. */
+  async #applyMeta(command: MetaCommand): Promise<void> {
+    if (command.kind === 'create-database' && this.#meta.revision < 0) await this.#meta.save()
+    await this.#changes.propose(command)
+    if (this.#fault !== null) return
+    // The next tick repeats what fails here.
+    await Promise.allSettled([this.#meta.save(), this.#mirror.isBehind && this.#follow()])
+  }
+
+  async #follow(): Promise<void> {
+    await this.#mirror.look()
+    await this.#mirror.sweep()
+  }
+
+  #tick(): void {
+    const { agreement, log } = this.#state.options
+    this.#listing.forgetIdle()
+    void this.#servers.probe()
+    const fault = this.#fault
+    // A node that joins does not know the owner yet.
+    if (fault !== this.#loggedFault && agreement?.node !== 0) {
+      if (fault === null) log.info('ClickHouse is back')
+      else log.warn('writes and queries fail, because ClickHouse is not usable', { error: fault })
+      this.#loggedFault = fault
+    }
+    if (this.#servers.fault !== null) return
+    this.#begin('read the owner of the tables', () => this.#meta.read())
+    if (fault !== null) return
+    this.#begin('read the names of other nodes', () => this.#mirror.look())
+    this.#begin('remove deleted series from the index', () => this.#mirror.sweep())
+    if (!(agreement?.isLeader ?? true) || this.#meta.revision < 0) return
+    this.#begin('save the metadata in ClickHouse', () => this.#meta.save())
+    this.#begin('remove the rows of dropped policies', () => this.#removals.purge())
+  }
+
+  /** Logs an error once, and not while ClickHouse is known to be away. */
+  #begin(action: string, work: () => Promise<void>): void {
+    if (this.#chores.has(action)) return
+    const fail = (error: Error): void => {
+      if (this.#fault === null && this.#lastErrors.get(action) !== error.message) this.#state.logFault(action, error)
+      this.#lastErrors.set(action, error.message)
+    }
+    const chore = work().then(() => void this.#lastErrors.delete(action), fail)
+    this.#chores.set(
+      action,
+      chore.finally(() => this.#chores.delete(action)),
+    )
+  }
+}

@@ -1,0 +1,223 @@
+/**
+ * Joins waiting writes into one INSERT, because each INSERT makes a part that ClickHouse must merge. A write is never split. It has
+ * ended when ClickHouse has its names and its values.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Consistency } from '../domain/consistency.js'
+import { HyperbyteError } from '../domain/errors.js'
+import type { EngineState } from '../engine-state.js'
+import { epochOf } from '../metadata/clickhouse-state.js'
+import type { CheckedRows } from '../row-store.js'
+import type { ClickHouseOptions } from './clickhouse-options.js'
+import { countValues, encodeValues, VALUE_BYTES } from './encode-values.js'
+import type { NameListing } from './name-listing.js'
+import { ClickHouseError, type Settings } from './server.js'
+import type { Servers } from './servers.js'
+
+/** An insert of so many values leaves without waiting for the interval. */
+const FULL_VALUE_COUNT = 50_000
+/** ClickHouse's own size of a block. */
+const INSERT_VALUES_MAX = 2 ** 20
+const RUNNING_COUNT_MAX = 4
+/** A write waits this long for its turn, and is repeated for as long. Telegraf times out after 5 s. */
+const WAIT_MS_MAX = 4000
+const RETRY_MS = 200
+const INSERT_MS_MAX = 120_000
+const NOT_ENOUGH_SPACE = 243
+
+interface Waiting {
+  readonly rows: CheckedRows
+  readonly valueCount: number
+  readonly sinceMs: number
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+export interface InsertCounts {
+  insertCount: number
+  failedCount: number
+  valueCount: number
+  insertMs: number
+}
+
+export class Inserts {
+  readonly counts: InsertCounts = { insertCount: 0, failedCount: 0, valueCount: 0, insertMs: 0 }
+  readonly #state: EngineState
+  readonly #options: ClickHouseOptions
+  readonly #servers: Servers
+  readonly #listing: NameListing
+  readonly #waiting: Waiting[] = []
+  readonly #running = new Set<Promise<void>>()
+  #waitingValueCount = 0
+  #startedMs = Number.NEGATIVE_INFINITY
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(state: EngineState, servers: Servers, listing: NameListing) {
+    this.#state = state
+    this.#options = state.options.clickhouse!
+    this.#servers = servers
+    this.#listing = listing
+  }
+
+  get waitingBytes(): number {
+    return this.#waitingValueCount * VALUE_BYTES
+  }
+
+  /** Throws `unavailable` when nothing is stored, and `write-timeout` when the values may be stored in part, or later. */
+  put(rows: CheckedRows): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const valueCount = countValues(rows.batch)
+      this.#waiting.push({ rows, valueCount, sinceMs: this.#state.options.monotonicMs(), resolve, reject })
+      this.#waitingValueCount += valueCount
+      this.#startDue()
+    })
+  }
+
+  /** Resolves when all writes have ended. */
+  async settle(): Promise<void> {
+    while (this.#waiting.length > 0 || this.#running.size > 0) await Promise.all([...this.#running, sleep(10)])
+  }
+
+  #startDue(): void {
+    const nowMs = this.#state.options.monotonicMs()
+    const dueMs = (): number => this.#startedMs + this.#options.insertIntervalMs
+    const hasPlace = (): boolean => this.#running.size < RUNNING_COUNT_MAX
+    while (
+      this.#waiting.length > 0 &&
+      hasPlace() &&
+      (nowMs >= dueMs() || this.#waitingValueCount >= FULL_VALUE_COUNT)
+    ) {
+      this.#startedMs = nowMs
+      this.#start(this.#take(INSERT_VALUES_MAX))
+    }
+    while (this.#waiting.length > 0 && !hasPlace() && nowMs - this.#waiting[0].sinceMs >= WAIT_MS_MAX) {
+      this.#take(0)[0].reject(
+        new HyperbyteError('unavailable', 'ClickHouse does not keep up with the writes; try again'),
+      )
+    }
+    clearTimeout(this.#timer)
+    if (this.#waiting.length === 0) return
+    this.#timer = setTimeout(
+      () => this.#startDue(),
+      (hasPlace() ? dueMs() : this.#waiting[0].sinceMs + WAIT_MS_MAX) - nowMs,
+    )
+  }
+
+  /** Takes at least one write. */
+  #take(valueCountMax: number): Waiting[] {
+    let count = 0
+    let valueCount = 0
+    do valueCount += this.#waiting[count++].valueCount
+    while (count < this.#waiting.length && valueCount + this.#waiting[count].valueCount <= valueCountMax)
+    this.#waitingValueCount -= valueCount
+    return this.#waiting.splice(0, count)
+  }
+
+  #start(taken: readonly Waiting[]): void {
+    const valueCount = taken.reduce((sum, each) => sum + each.valueCount, 0)
+    const running: Promise<void> = this.#store(
+      taken.map(({ rows }) => rows),
+      valueCount,
+    )
+      .then(
+        () => {
+          for (const { resolve } of taken) resolve()
+        },
+        (error) => {
+          this.counts.failedCount++
+          for (const { reject } of taken) reject(error)
+        },
+      )
+      .then(() => {
+        this.#running.delete(running)
+        this.#startDue()
+      })
+    this.#running.add(running)
+  }
+
+  async #store(writes: readonly CheckedRows[], valueCount: number): Promise<void> {
+    const { agreement, monotonicMs } = this.#state.options
+    const startedMs = monotonicMs()
+    const epoch = await this.#list(writes)
+    await this.#insert(encodeValues(writes, valueCount), this.#settingsOf(writes))
+    try {
+      // A delete that began before this moment may have seen no rows, and removed their names. A later one sees the rows.
+      await agreement?.catchUp('metadata', 'a write')
+      if (epochOf(this.#state.meta.clickhouse!) !== epoch) await this.#list(writes)
+    } catch (cause) {
+      throw asUnconfirmed(cause)
+    }
+    for (const { runtime, batch } of writes) runtime.writtenRowCount += batch.rowCount
+    this.counts.insertCount++
+    this.counts.valueCount += valueCount
+    this.counts.insertMs += monotonicMs() - startedMs
+  }
+
+  async #list(writes: readonly CheckedRows[]): Promise<number> {
+    const epoch = await this.#listing.list(writes).catch((error) => {
+      throw isDiskFull(error) ? asFullDisk(error) : error
+    })
+    for (const { runtime, policy, batch, order } of writes) {
+      if (this.#state.policy(runtime.name, policy.name)?.id !== policy.id) continue
+      for (const part of batch.measurements) this.#state.indexSeries(runtime, part, order.client ?? '')
+    }
+    return epoch
+  }
+
+  async #insert(body: readonly Uint8Array[], settings: Settings): Promise<void> {
+    const { monotonicMs } = this.#state.options
+    const statement = {
+      sql: `INSERT INTO ${this.#servers.tables.points} FORMAT Native`,
+      body,
+      settings,
+      timeoutMs: INSERT_MS_MAX,
+    }
+    const endMs = monotonicMs() + WAIT_MS_MAX
+    let doubt: ClickHouseError | null = null
+    for (;;) {
+      try {
+        await this.#servers.use(null, (server) => server.run(statement))
+        return
+      } catch (error) {
+        if (isDiskFull(error)) throw asFullDisk(error)
+        if (error instanceof ClickHouseError && !error.isUnsent) doubt = error
+        if (doubt === null && this.#servers.fault !== null) throw error
+        if (monotonicMs() >= endMs) throw doubt === null ? error : asUnconfirmed(doubt)
+      }
+      if (doubt !== null) await sleep(RETRY_MS)
+    }
+  }
+
+  #settingsOf(writes: readonly CheckedRows[]): Settings {
+    const { writeConsistency } = this.#options
+    const asked = new Set(writes.map(({ order }) => order.consistency ?? writeConsistency))
+    const strongest = (['all', 'quorum'] as const).find((each) => asked.has(each)) ?? 'one'
+    const { replicaCount } = this.#servers
+    const quorums: Record<Consistency, string | number> = { one: 0, quorum: 'auto', all: replicaCount }
+    return {
+      // Without a token ClickHouse drops a block that equals an earlier one: writing 1, 2, 1 would leave 2. With it, a retry undoes no later write.
+      insert_deduplication_token: Buffer.from(this.#state.options.randomBytes(16)).toString('hex'),
+      insert_deduplicate: 1,
+      async_insert: 0,
+      distributed_foreground_insert: 1,
+      max_partitions_per_insert_block: 0,
+      ...(replicaCount > 1 && { insert_quorum: quorums[strongest], prefer_localhost_replica: 0 }),
+    }
+  }
+}
+
+function isDiskFull(error: unknown): error is ClickHouseError {
+  return (
+    error instanceof ClickHouseError &&
+    (error.number === NOT_ENOUGH_SPACE || /No space left on device/.test(error.message))
+  )
+}
+
+function asFullDisk(cause: ClickHouseError): HyperbyteError {
+  return new HyperbyteError('unavailable', `the disk of ClickHouse is full: ${cause.message}`, { cause })
+}
+
+function asUnconfirmed(cause: unknown): HyperbyteError {
+  return new HyperbyteError('write-timeout', `timeout: ${(cause as Error).message}`, { cause })
+}

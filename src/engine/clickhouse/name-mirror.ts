@@ -1,0 +1,336 @@
+/**
+ * Keeps this node's series index, field types and shard groups equal to the names in ClickHouse. It loads each policy once. Then it
+ * polls for the listings of other nodes, and reads again what a renewal or a drop has changed.
+ *
+ * A poll asks for the listings of the last minute that it has not seen. A listing takes at most 20 s, and so does a poll that counts.
+ * The other 20 s are for the clocks and the lag of ClickHouse's replicas.
+ */
+
+import type { DatabaseRuntime } from '../database-runtime.js'
+import { bytesText } from '../domain/collections/bytes-text.js'
+import { keepNumbers } from '../domain/collections/keep-numbers.js'
+import type { FieldType } from '../domain/field-type.js'
+import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import { SerialQueue } from '../domain/work/serial-queue.js'
+import { SharedRounds } from '../domain/work/shared-rounds.js'
+import { finishWith } from '../domain/work/steps.js'
+import type { EngineState } from '../engine-state.js'
+import { type ClickHouseState, epochOf, type Renewal } from '../metadata/clickhouse-state.js'
+import { isWithin } from '../metadata/field-types.js'
+import type { RemovedRows } from '../metadata/row-removals.js'
+import type { Block } from './native-format.js'
+import { FIRST_SHARD, TYPE_NUMBERS } from './schema.js'
+import type { Servers } from './servers.js'
+import { clampTime, isIn, stringLiteral } from './sql-text.js'
+
+const POLL_OVERLAP_MS = 60_000
+const POLL_MS_MAX = 20_000
+/** The event loop takes about 10 ms for a block. */
+const BLOCK_SETTINGS = { max_block_size: 4096, do_not_merge_across_partitions_select_final: 1 }
+
+const TYPES = Object.keys(TYPE_NUMBERS) as FieldType[]
+
+/** A series or a field of a measurement in a shard group. */
+export interface Name extends TimeRange {
+  readonly policy: bigint
+  readonly measurement: string
+  /** 0 = a series. */
+  readonly type: number
+  readonly id: bigint
+  /** A series key, or the name of a field. Empty: only the fact that the group has series. */
+  readonly name: Uint8Array
+}
+
+interface Policy {
+  readonly runtime: DatabaseRuntime
+  readonly name: string
+}
+
+/** Returns null when the state no longer has all of them. */
+export function renewalsAfter({ renewals }: ClickHouseState, epoch: number): readonly Renewal[] | null {
+  return renewals.length > 0 && renewals[0].epoch > epoch + 1 ? null : renewals.filter((each) => each.epoch > epoch)
+}
+
+export class NameMirror {
+  readonly #state: EngineState
+  readonly #servers: Servers
+  readonly #looks = new SharedRounds(() => this.#look())
+  /** Reading all series of a database may take long, and writes need not wait for it. */
+  readonly #sweeps = new SerialQueue()
+  /** The database of each loaded policy. */
+  readonly #loaded = new Map<bigint, string>()
+  /** When each listing was seen. */
+  readonly #seen = new Map<bigint, number>()
+  /** A read that removes names collects those that arrive meanwhile. Its result may be older than they are. */
+  readonly #collectors = new Set<(readonly Name[])[]>()
+  #unswept: RemovedRows[] = []
+  #epoch = 0
+  /** When the last complete look began. */
+  lookedAtMs = Number.NEGATIVE_INFINITY
+
+  constructor(state: EngineState, servers: Servers) {
+    this.#state = state
+    this.#servers = servers
+  }
+
+  /** Whether the metadata has a policy or a renewal whose field types are not read yet. */
+  get isBehind(): boolean {
+    const policies = this.#policies()
+    const isSame = policies.size === this.#loaded.size && [...policies.keys()].every((id) => this.#loaded.has(id))
+    return !isSame || this.#epoch !== epochOf(this.#state.meta.clickhouse!)
+  }
+
+  /** Resolves when this node has all names that were listed before the call, and none of the field types that were dropped. */
+  look(): Promise<void> {
+    return this.#looks.join()
+  }
+
+  /** Removes the series that have lost their rows from the index. Call it after `look`. */
+  sweep(): Promise<void> {
+    return this.#sweeps.run(async () => {
+      while (this.#unswept.length > 0) {
+        await this.#sweep(this.#unswept[0])
+        this.#unswept.shift()
+      }
+    })
+  }
+
+  /** Takes names that this node has listed. The writer adds the series to the index itself, because it knows their client. */
+  takeOwn(names: readonly Name[]): void {
+    for (const collector of this.#collectors) collector.push(names)
+    this.#takeTypes(names)
+  }
+
+  async #look(): Promise<void> {
+    const { meta, options } = this.#state
+    const startedMs = options.monotonicMs()
+    const policies = this.#policies()
+    const changed = this.#changedRows(policies)
+    const known = [...policies.keys()].filter((id) => this.#loaded.has(id))
+    const added = [...policies.keys()].filter((id) => !this.#loaded.has(id))
+    if (options.agreement !== undefined && known.length > 0) await this.#poll(known)
+    if (added.length > 0) await this.#load(added)
+    for (const rows of changed) await this.#readTypes(rows)
+    this.#unswept.push(...changed)
+    this.#loaded.clear()
+    for (const [id, { runtime }] of policies) this.#loaded.set(id, runtime.name)
+    this.#epoch = epochOf(meta.clickhouse!)
+    if (known.length === 0 || options.monotonicMs() - startedMs < POLL_MS_MAX) this.lookedAtMs = startedMs
+    await this.#state.saveShardGroups()
+  }
+
+  #policies(): Map<bigint, Policy> {
+    const policies = new Map<bigint, Policy>()
+    for (const { name: database, retentionPolicies } of this.#state.meta.databases.values()) {
+      const runtime = this.#state.runtimes.get(database)
+      for (const { id, name } of retentionPolicies) if (runtime && id !== undefined) policies.set(id, { runtime, name })
+    }
+    return policies
+  }
+
+  /** What has lost names since the last look. */
+  #changedRows(policies: ReadonlyMap<bigint, Policy>): RemovedRows[] {
+    const renewals = renewalsAfter(this.#state.meta.clickhouse!, this.#epoch)
+    const doubtful = [...this.#loaded].filter(([id]) => renewals === null || !policies.has(id))
+    const whole = [...new Set(doubtful.map(([, database]) => database))].map((database) => ({
+      ...{ database, retentionPolicy: '', measurement: '' },
+      ...{ range: ALL_TIME, condition: null, isDrop: true },
+    }))
+    const ended = this.#loaded.size === 0 ? [] : (renewals ?? []).filter(({ phase }) => phase === 'end')
+    return [...whole, ...ended.map(({ rows }) => rows)]
+  }
+
+  async #poll(policies: readonly bigint[]): Promise<void> {
+    const nowMs = this.#state.options.monotonicMs()
+    const oldestMs = this.lookedAtMs - POLL_OVERLAP_MS
+    for (const [listing, seenMs] of this.#seen) if (seenMs < oldestMs - POLL_MS_MAX) this.#seen.delete(listing)
+    const condition = `${isIn('policy', policies)} AND ${isNewerThan(nowMs - oldestMs)} AND NOT ${isIn('listing', this.#seen.keys())}`
+    const listings = new Set<bigint>()
+    for await (const block of this.#read(`${NAME_COLUMNS}, listing`, `WHERE ${condition} AND version % 2 = 1`)) {
+      const names = namesOf(block)
+      this.#takeTypes(names)
+      this.#takeSeries(names)
+      for (const listing of block.columns[7].values as BigUint64Array) listings.add(listing)
+    }
+    this.#noteSeen(listings)
+  }
+
+  async #load(policies: readonly bigint[]): Promise<void> {
+    const ofPolicies = isIn('policy', policies)
+    // A poll also returns rows that were removed since. These listings are complete, so the load has what is left of them.
+    const recent = await this.#readIds('listing', `WHERE ${ofPolicies} AND ${isNewerThan(POLL_OVERLAP_MS)}`)
+    const columns = `policy, '', toInt64(0), toInt64(0), toUInt8(0), id, hex(any(name))`
+    const series = `FINAL WHERE ${ofPolicies} AND type = 0 AND version % 2 = 1 GROUP BY policy, id`
+    for await (const block of this.#read(columns, series)) this.#takeSeries(namesOf(block))
+    await this.#replaceTypes(ofPolicies, () => {})
+    this.#noteSeen(recent)
+  }
+
+  #noteSeen(listings: Iterable<bigint>): void {
+    if (this.#state.options.agreement === undefined) return
+    for (const listing of listings) this.#seen.set(listing, this.#state.options.monotonicMs())
+  }
+
+  async #readTypes(rows: RemovedRows): Promise<void> {
+    const { database, retentionPolicy, measurement, range, isDrop } = rows
+    const policies = [...this.#policies()].filter(
+      ([, { runtime, name }]) => runtime.name === database && (retentionPolicy === '' || retentionPolicy === name),
+    )
+    if (policies.length === 0) return
+    const ids = policies.map(([id]) => id)
+    await this.#replaceTypes(conditionOf(ids, rows), () => {
+      if (!isDrop) return
+      const [[, { runtime }]] = policies
+      if (measurement !== '') runtime.fieldTypes.removeMeasurement(measurement)
+      else for (const [, { name }] of policies) runtime.fieldTypes.removeIn(name, range)
+    })
+    if (isDrop && measurement === '' && retentionPolicy !== '') await this.#forgetShardGroups(rows)
+  }
+
+  /** Reads field types, and whether their groups have series. Calls `forget` in the moment before it takes them. */
+  async #replaceTypes(condition: string, forget: () => void): Promise<void> {
+    const columns = `policy, measurement, startNs, endNs, type, toUInt64(0), hex(if(type = 0, '', name))`
+    const stored: Name[][] = []
+    await this.#collecting(async (arrived) => {
+      for await (const block of this.#read(`DISTINCT ${columns}`, `FINAL WHERE ${condition} AND version % 2 = 1`))
+        stored.push(namesOf(block))
+      forget()
+      const fields = stored.flat().filter(({ type }) => type > 0)
+      this.#takeTypes(fields)
+      const policies = this.#policies()
+      for (const { policy: id, startNs, measurement } of fields) {
+        const policy = policies.get(id)
+        policy?.runtime.fieldTypes.setDormant(policy.name, this.#groupOf(policy, startNs), measurement, true)
+      }
+      this.#takeTypes([...stored, ...arrived].flat())
+    })
+  }
+
+  /** A group that a write has opened again stays. */
+  async #forgetShardGroups({ database, retentionPolicy, range }: RemovedRows): Promise<void> {
+    const types = this.#state.runtimes.get(database)?.fieldTypes
+    const changes = this.#state.forgetShardGroups(
+      (group) =>
+        group.database === database &&
+        group.retentionPolicy === retentionPolicy &&
+        isWithin(group, range) &&
+        types?.shardGroup(retentionPolicy, group.startNs) === undefined,
+    )
+    await this.#state.commits.record(changes)
+  }
+
+  async #sweep({ database, measurement }: RemovedRows): Promise<void> {
+    const runtime = this.#state.runtimes.get(database)
+    if (runtime === undefined) return
+    const { seriesIndex, seriesTable, holds, origins } = runtime
+    await this.#collecting(async (arrived) => {
+      const policies = [...this.#policies()].flatMap(([id, policy]) => (policy.runtime === runtime ? id : []))
+      const condition = conditionOf(policies, { measurement, range: ALL_TIME })
+      const listed = await this.#readIds('id', `FINAL WHERE ${condition} AND type = 0 AND version % 2 = 1`)
+      const keepers = () => {
+        for (const names of arrived.splice(0)) for (const { id } of names) listed.add(id)
+        return (ordinal: number) => listed.has(seriesTable.idOf(ordinal))
+      }
+      for (const name of measurement === '' ? [...seriesIndex.measurements()] : [measurement]) {
+        await holds.changes.during(() => {
+          const isListed = keepers()
+          const gone = keepNumbers(seriesIndex.ordinalsOf(name), (ordinal) => !isListed(ordinal))
+          return finishWith(seriesIndex.removeSeries(name, gone, keepers), this.#state.storage.pause)
+        })
+        if (seriesIndex.seriesCount(name) === 0) origins.forget(name)
+      }
+    })
+  }
+
+  async #collecting(work: (arrived: (readonly Name[])[]) => Promise<void>): Promise<void> {
+    const arrived: (readonly Name[])[] = []
+    this.#collectors.add(arrived)
+    await work(arrived).finally(() => this.#collectors.delete(arrived))
+  }
+
+  #takeSeries(names: readonly Name[]): void {
+    const policies = this.#policies()
+    for (const collector of this.#collectors) collector.push(names)
+    for (const { policy, type, name } of names) {
+      const runtime = policies.get(policy)?.runtime
+      if (type === 0) runtime?.seriesIndex.add(runtime.seriesTable.internKey(name))
+    }
+  }
+
+  /** A series shows its measurement's types in its group again. */
+  #takeTypes(names: readonly Name[]): void {
+    const policies = this.#policies()
+    for (const { policy: id, measurement, startNs, type, name } of names) {
+      const policy = policies.get(id)
+      if (policy === undefined) continue
+      const { runtime, name: retentionPolicy } = policy
+      if (type === 0) {
+        runtime.fieldTypes.setDormant(retentionPolicy, this.#groupOf(policy, startNs), measurement, false)
+        continue
+      }
+      const group = this.#spanAt(policy, startNs)
+      this.#state.shardGroups.open(runtime.name, retentionPolicy, group)
+      runtime.fieldTypes.record([
+        { ...group, retentionPolicy, measurement, field: bytesText(name), type: TYPES[type - 1] },
+      ])
+    }
+  }
+
+  #groupOf(policy: Policy, startNs: bigint): bigint {
+    return this.#spanAt(policy, startNs).startNs
+  }
+
+  #spanAt({ runtime, name }: Policy, timeNs: bigint): TimeRange {
+    const { startNs, endNs } = this.#state.shardGroups.spanAt(
+      runtime.name,
+      this.#state.policy(runtime.name, name)!,
+      timeNs,
+    )
+    return { startNs, endNs }
+  }
+
+  async #readIds(column: string, rest: string): Promise<Set<bigint>> {
+    const ids = new Set<bigint>()
+    for await (const { columns } of this.#read(`DISTINCT ${column}`, rest)) {
+      for (const id of columns[0].values as BigUint64Array) ids.add(id)
+    }
+    return ids
+  }
+
+  async *#read(columns: string, rest: string): AsyncGenerator<Block> {
+    const sql = `SELECT ${columns} FROM ${this.#servers.tables.names} ${rest}`
+    for await (const block of this.#servers.blocks(FIRST_SHARD, { sql, settings: BLOCK_SETTINGS })) {
+      yield block
+      await this.#state.storage.pause()
+    }
+  }
+}
+
+/** A series key need not be UTF-8. */
+const NAME_COLUMNS = 'policy, measurement, startNs, endNs, type, id, hex(name)'
+
+function namesOf({ rowCount, columns }: Block): Name[] {
+  const [policy, measurement, startNs, endNs, type, id, name] = columns.map(({ values }) => values)
+  return Array.from({ length: rowCount }, (_, row) => ({
+    policy: policy[row] as bigint,
+    measurement: measurement[row] as string,
+    startNs: startNs[row] as bigint,
+    endNs: endNs[row] as bigint,
+    type: type[row] as number,
+    id: id[row] as bigint,
+    name: Buffer.from(name[row] as string, 'hex'),
+  }))
+}
+
+function isNewerThan(ageMs: number): string {
+  return `added > now64(3) - toIntervalSecond(${Math.ceil(ageMs / 1000)})`
+}
+
+/** The names in the shard groups that the range touches. */
+export function conditionOf(
+  policies: readonly bigint[],
+  { measurement, range }: Pick<RemovedRows, 'measurement' | 'range'>,
+): string {
+  const named = measurement === '' ? '' : ` AND measurement = ${stringLiteral(measurement)}`
+  return `${isIn('policy', policies)}${named} AND startNs < ${clampTime(range.endNs)} AND endNs > ${clampTime(range.startNs)}`
+}

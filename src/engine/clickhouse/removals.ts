@@ -1,0 +1,219 @@
+/**
+ * Removes rows, and then the names that have no rows left. docs/decisions/names-in-clickhouse.md shows why a concurrent write keeps its
+ * names. Only the node that was asked runs these steps. After a crash nobody repeats them, which would delete later writes.
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
+import { SerialQueue } from '../domain/work/serial-queue.js'
+import { finishWith } from '../domain/work/steps.js'
+import type { EngineState } from '../engine-state.js'
+import { epochOf, type Renewal } from '../metadata/clickhouse-state.js'
+import { seriesMeant } from '../metadata/leave-out-removed.js'
+import type { RetentionPolicy } from '../metadata/meta-state.js'
+import type { RemovedRows } from '../metadata/row-removals.js'
+import type { MetadataChanges } from '../metadata-changes.js'
+import type { RowDeletion } from '../query/catalog.js'
+import { deleteRange, deleteWhere, dropPartitions, listPartitions } from './delete-values.js'
+import { conditionOf, type NameMirror } from './name-mirror.js'
+import { FIRST_SHARD, fieldIdOf } from './schema.js'
+import type { Servers } from './servers.js'
+import { clampTime, isIn, isInRange } from './sql-text.js'
+import { plainInsert, type StoredMeta } from './stored-meta.js'
+
+/** A statement has at most 4 MB. */
+const IDS_PER_CONDITION = 2000
+const CONDITIONS_PER_STATEMENT = 100
+/** A node that was cut off may still insert rows of a dropped policy. */
+const PURGE_AGAIN_MS = 10 * 60_000
+
+interface RemovalParts {
+  readonly state: EngineState
+  readonly changes: Pick<MetadataChanges, 'propose'>
+  readonly servers: Servers
+  readonly meta: StoredMeta
+  readonly mirror: NameMirror
+}
+
+export class Removals {
+  readonly #parts: RemovalParts
+  readonly #queue = new SerialQueue()
+  /** When the rows of each dropped policy were removed first. */
+  readonly #purgedAtMs = new Map<bigint, number>()
+
+  constructor(parts: RemovalParts) {
+    this.#parts = parts
+  }
+
+  /** For DELETE and DROP SERIES on a single node, which knows all series. */
+  delete(deletions: readonly RowDeletion[]): Promise<void> {
+    return this.#inTurn(() => this.#delete(deletions))
+  }
+
+  /** Chooses the series itself, after a look at the names of all nodes. */
+  remove(rows: RemovedRows): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!rows.isDrop) return await this.#delete(await this.#resolve(rows))
+      const { servers } = this.#parts
+      if (rows.measurement === '')
+        await deleteRange(
+          servers,
+          this.#policiesOf(rows).map(({ id }) => id!),
+          rows.range,
+        )
+      else await deleteWhere(servers, this.#conditionOf(rows))
+      await this.#renewNames(rows)
+    })
+  }
+
+  /** Removes the rows and names of dropped policies. It never removes an id that is merely unknown. */
+  async purge(): Promise<void> {
+    const { state, servers, changes, meta } = this.#parts
+    const nowMs = state.options.monotonicMs()
+    const isDue = (id: bigint): boolean =>
+      nowMs - (this.#purgedAtMs.get(id) ?? Number.NEGATIVE_INFINITY) >= PURGE_AGAIN_MS
+    const due = state.meta.clickhouse!.droppedPolicies.filter(isDue)
+    if (due.length === 0) return
+    await meta.save()
+    await deleteRange(servers, due, null)
+    await servers.use(FIRST_SHARD, async (server) => {
+      const partitions = await listPartitions(server, servers.tables.names)
+      await dropPartitions(
+        server,
+        servers.tables.names,
+        partitions.filter(([id]) => due.includes(id)),
+      )
+    })
+    const ids = due.filter((id) => this.#purgedAtMs.has(id))
+    if (ids.length > 0) await changes.propose({ kind: 'forget-policies', ids })
+    for (const id of due) if (!this.#purgedAtMs.delete(id)) this.#purgedAtMs.set(id, nowMs)
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const { state, meta, mirror } = this.#parts
+    return this.#queue.run(async () => {
+      await state.options.agreement?.catchUp('metadata', 'this change')
+      await meta.save()
+      await mirror.look()
+      await work()
+    })
+  }
+
+  async #resolve(rows: RemovedRows): Promise<RowDeletion[]> {
+    const { state } = this.#parts
+    const { seriesIndex } = state.runtime(rows.database)
+    const deletions: RowDeletion[] = []
+    for (const measurement of rows.measurement === '' ? [...seriesIndex.measurements()] : [rows.measurement]) {
+      const { condition } = rows
+      const series =
+        condition === null
+          ? null
+          : await finishWith(seriesMeant(seriesIndex, measurement, condition), state.storage.pause)
+      if (series?.length !== 0) deletions.push({ ...rows, measurement, series })
+    }
+    return deletions
+  }
+
+  async #delete(deletions: readonly RowDeletion[]): Promise<void> {
+    if (deletions.length === 0) return
+    const [{ database, measurement, retentionPolicy }] = deletions
+    const { seriesTable } = this.#parts.state.runtime(database)
+    const conditions = deletions.flatMap((deletion) => {
+      const condition = this.#conditionOf(deletion)
+      if (deletion.series === null) return condition
+      const ids = Array.from(deletion.series, (ordinal) => seriesTable.idOf(ordinal))
+      return Array.from({ length: Math.ceil(ids.length / IDS_PER_CONDITION) }, (_, i) => {
+        return `${condition} AND ${isIn('series', ids.slice(i * IDS_PER_CONDITION, (i + 1) * IDS_PER_CONDITION))}`
+      })
+    })
+    while (conditions.length > 0)
+      await deleteWhere(this.#parts.servers, conditions.splice(0, CONDITIONS_PER_STATEMENT).join(' OR '))
+    await this.#renewNames({
+      database,
+      retentionPolicy: deletions.every((each) => each.retentionPolicy === retentionPolicy) ? retentionPolicy : '',
+      measurement: deletions.every((each) => each.measurement === measurement) ? measurement : '',
+      range: deletions.map(({ range }) => range).reduce(hullOf),
+      condition: null,
+      isDrop: false,
+    })
+  }
+
+  async #renewNames(rows: RemovedRows): Promise<void> {
+    const { state, servers, meta, mirror } = this.#parts
+    const epoch = await this.#announce(rows, 'begin')
+    // The stored metadata must never have a lower epoch than the names, or a new cluster's listings would lose against them.
+    await meta.save()
+    await mirror.look()
+    if (servers.replicaCount > 1) {
+      const sql = `SYSTEM SYNC REPLICA ${servers.tables.localPoints} LIGHTWEIGHT`
+      for (const server of servers.live) await server.run({ sql })
+    }
+    for (const policy of this.#policiesOf(rows)) {
+      const groups = state.shardGroups
+        .ofPolicy(rows.database, policy.name)
+        .filter((group) => intersects(group, rows.range))
+      for (const group of groups)
+        await this.#unlist({ ...rows, retentionPolicy: policy.name, range: group }, policy, epoch)
+    }
+    await this.#announce(rows, 'end')
+    await mirror.look()
+    await mirror.sweep()
+  }
+
+  /** Returns the epoch of the renewal. */
+  async #announce(rows: RemovedRows, phase: Renewal['phase']): Promise<number> {
+    const { state, changes } = this.#parts
+    for (;;) {
+      const epoch = epochOf(state.meta.clickhouse!) + 1
+      try {
+        await changes.propose({ kind: 'renew-names', renewal: { epoch, rows, phase } })
+        return epoch
+      } catch (error) {
+        if (!(error instanceof HyperbyteError) || error.code !== 'conflict') throw error
+      }
+    }
+  }
+
+  /** Marks the names of one shard group as removed, unless they have rows or were listed at this epoch or later. Only a drop takes fields. */
+  async #unlist(rows: RemovedRows, policy: RetentionPolicy, epoch: number): Promise<void> {
+    const { state, servers } = this.#parts
+    const { database, measurement, range, isDrop } = rows
+    if (measurement !== '' && state.runtime(database).fieldTypes.groupsIn(policy.name, measurement, range).length === 0)
+      return
+    const { names, points } = servers.tables
+    const hasNoRows = (column: string): string =>
+      `id NOT IN (SELECT DISTINCT ${column} FROM ${points} WHERE ${this.#conditionOf(rows)})`
+    const sql = `INSERT INTO ${names} (policy, measurement, startNs, endNs, type, id, version)
+      SELECT policy, measurement, startNs, endNs, type, id, ${2 * epoch} FROM ${names} FINAL
+      WHERE ${conditionOf([policy.id!], rows)} AND startNs >= ${clampTime(range.startNs)} AND endNs <= ${clampTime(range.endNs)}
+        AND version % 2 = 1 AND (type = 0 AND ${hasNoRows('series')}${isDrop ? ` OR type > 0 AND ${hasNoRows('field')}` : ''})`
+    await servers.use(FIRST_SHARD, (server) => server.run({ sql, settings: plainInsert(servers) }))
+  }
+
+  /** All values of the measurement, or of all measurements, in the range. */
+  #conditionOf(rows: Omit<RowDeletion, 'series'>): string {
+    const { database, measurement, range } = rows
+    const policies = this.#policiesOf(rows)
+    const condition = `${isIn(
+      'policy',
+      policies.map(({ id }) => id!),
+    )} AND ${isInRange(range)}`
+    if (measurement === '') return condition
+    const { fieldTypes } = this.#parts.state.runtime(database)
+    const groups = policies.flatMap(({ name }) => fieldTypes.groupsIn(name, measurement, ALL_TIME))
+    const fields = new Set(groups.flatMap(({ measurements }) => [...measurements.get(measurement)!.keys()]))
+    return `${condition} AND ${isIn(
+      'field',
+      [...fields].map((field) => fieldIdOf(measurement, field)),
+    )}`
+  }
+
+  #policiesOf({ database, retentionPolicy }: Pick<RemovedRows, 'database' | 'retentionPolicy'>): RetentionPolicy[] {
+    const policies = this.#parts.state.database(database)?.retentionPolicies ?? []
+    return policies.filter(({ name }) => retentionPolicy === '' || name === retentionPolicy)
+  }
+}
+
+function hullOf(a: TimeRange, b: TimeRange): TimeRange {
+  return { startNs: a.startNs < b.startNs ? a.startNs : b.startNs, endNs: a.endNs > b.endNs ? a.endNs : b.endNs }
+}

@@ -1,0 +1,115 @@
+/** The tables, which are made once and never altered. docs/formats/clickhouse.md describes them. */
+
+import { hash } from 'node:crypto'
+import type { FieldType } from '../domain/field-type.js'
+import type { TimeRange } from '../domain/time-range.js'
+import type { ClickHouseAccess } from './clickhouse-options.js'
+import { stringLiteral } from './sql-text.js'
+
+/** The values of the column `type`. In the table of names, 0 marks a series. */
+export const TYPE_NUMBERS = { float: 1, integer: 2, unsigned: 3, string: 4, boolean: 5 } as const satisfies Record<
+  FieldType,
+  number
+>
+
+export const DAY_NS = 86_400_000_000_000n
+
+/** The first shard has the tables `names` and `meta`. */
+export const FIRST_SHARD = 1
+
+export interface TableNames {
+  /** The values of all shards. */
+  readonly points: string
+  /** The values of one shard. */
+  readonly localPoints: string
+  readonly names: string
+  readonly meta: string
+}
+
+/** Where a server stands in its cluster. */
+export interface Place {
+  readonly shard: number
+  /** Of all shards. They decide which shard gets a series. */
+  readonly weights: readonly number[]
+  /** The name of this replica in the Keeper; null = the tables have no replicas. */
+  readonly replica: string | null
+}
+
+export function tableNamesOf({ database, cluster }: Pick<ClickHouseAccess, 'database' | 'cluster'>): TableNames {
+  const named = (table: string): string => `\`${database}\`.${table}`
+  return {
+    points: named('points'),
+    localPoints: named(cluster === '' ? 'points' : 'points_local'),
+    names: named('names'),
+    meta: named('meta'),
+  }
+}
+
+/** The first eight bytes of a SHA-256, as the id of a series is. */
+export function fieldIdOf(measurement: string, field: string): bigint {
+  return hash('sha256', `${measurement.length} ${measurement}${field}`, 'buffer').readBigUint64BE()
+}
+
+/** The times in the partitions of a day. ClickHouse divides towards zero, so day 0 is twice as long. */
+export function rangeOfDay(day: bigint): TimeRange {
+  return {
+    startNs: day > 0n ? day * DAY_NS : (day - 1n) * DAY_NS + 1n,
+    endNs: day < 0n ? day * DAY_NS + 1n : (day + 1n) * DAY_NS,
+  }
+}
+
+/** The comment of a server's table of points. A server that has moved to another place has the wrong series. */
+export function layoutOf({ shard, weights }: Place): string {
+  return `format 1, shard ${shard} of ${weights.length}, weights ${weights.join(':')}`
+}
+
+/** The statements can be repeated. The last one makes the table that has the layout, so a server with that table is complete. */
+export function createStatements(access: ClickHouseAccess, place: Place): string[] {
+  const { database, cluster } = access
+  const tables = tableNamesOf(access)
+  const engine = (table: string, version: string[]): string => {
+    if (place.replica === null) return `ReplacingMergeTree(${version})`
+    const keeper = [`/hyperbyte/${database}/${place.shard}/${table}`, place.replica].map(stringLiteral)
+    return `ReplicatedReplacingMergeTree(${[...keeper, ...version]})`
+  }
+  const ofFirstShard = [
+    `CREATE TABLE IF NOT EXISTS ${tables.meta} (revision UInt64, owner String, state String CODEC(ZSTD(1)))
+      ENGINE = ${engine('meta', ['revision'])} PARTITION BY owner ORDER BY tuple() SETTINGS ${SYNCED}`,
+    `CREATE TABLE IF NOT EXISTS ${tables.names} (${NAME_COLUMNS})
+      ENGINE = ${engine('names', ['version'])} PARTITION BY policy ORDER BY (policy, measurement, startNs, type, id)
+      TTL toDateTime(added) + INTERVAL 30 DAY WHERE version % 2 = 0 SETTINGS ${SYNCED}, ${MERGED}`,
+  ]
+  const distributed = `CREATE TABLE IF NOT EXISTS ${tables.points} (${POINT_COLUMNS})
+    ENGINE = Distributed(${[cluster, database, 'points_local'].map(stringLiteral)}, series)`
+  return [
+    `CREATE DATABASE IF NOT EXISTS \`${database}\``,
+    ...(place.shard === FIRST_SHARD ? ofFirstShard : []),
+    ...(cluster === '' ? [] : [distributed]),
+    `CREATE TABLE IF NOT EXISTS ${tables.localPoints} (${POINT_COLUMNS})
+      ENGINE = ${engine('points', [])} PARTITION BY (policy, intDiv(time, ${DAY_NS})) ORDER BY (policy, field, series, time)
+      SETTINGS ${SYNCED}, ${MERGED}, non_replicated_deduplication_window = 10000 COMMENT ${stringLiteral(layoutOf(place))}`,
+  ]
+}
+
+/** For ClickHouse's own tools. */
+export function createView({ points, names }: TableNames, database: string): string {
+  const named = (kind: string): string =>
+    `(SELECT id, any(measurement) AS m, any(name) AS n FROM ${names} WHERE type ${kind} 0 GROUP BY id)`
+  return `CREATE VIEW IF NOT EXISTS \`${database}\`.readable AS
+    SELECT p.policy AS policy, k.m AS measurement, k.n AS series, n.n AS field, fromUnixTimestamp64Nano(p.time, 'UTC') AS time,
+      if(p.type = 1, p.f, NULL) AS float, if(p.type IN (2, 3, 5), p.i, NULL) AS integer, if(p.type = 4, p.s, NULL) AS string
+    FROM ${points} AS p FINAL GLOBAL JOIN ${named('=')} AS k ON k.id = p.series GLOBAL JOIN ${named('>')} AS n ON n.id = p.field`
+}
+
+/** ClickHouse does not sync by default. */
+const SYNCED =
+  'fsync_after_insert = 1, fsync_part_directory = 1, min_rows_to_fsync_after_merge = 1, min_compressed_bytes_to_fsync_after_fetch = 1'
+
+/** A day that gets no more rows becomes one part, which FINAL need not merge. */
+const MERGED = 'min_age_to_force_merge_seconds = 3600, min_age_to_force_merge_on_partition_only = 1'
+
+const POINT_COLUMNS = `policy UInt64 CODEC(ZSTD(1)), field UInt64 CODEC(ZSTD(1)), series UInt64 CODEC(ZSTD(1)),
+  time Int64 CODEC(DoubleDelta, ZSTD(1)), type UInt8 CODEC(ZSTD(1)), f Float64 CODEC(ZSTD(1)), i Int64 CODEC(Delta, ZSTD(1)), s String CODEC(ZSTD(1))`
+
+const NAME_COLUMNS = `policy UInt64, measurement String, startNs Int64, endNs Int64, type UInt8, id UInt64, name String CODEC(ZSTD(1)),
+  version UInt64, listing UInt64, added DateTime64(3, 'UTC') DEFAULT now64(3), INDEX recent added TYPE minmax`

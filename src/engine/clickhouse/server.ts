@@ -1,0 +1,165 @@
+/** One ClickHouse server over HTTP. Every statement has the settings that its correctness depends on, whatever the user's profile says. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import { reasonOfEnd } from '../query/pace.js'
+import type { ClickHouseAccess, HttpResponse } from './clickhouse-options.js'
+import { type Block, decodeBlocks } from './native-format.js'
+
+export type Settings = Readonly<Record<string, string | number>>
+
+/** A temporary table that goes along with a SELECT. */
+export interface ExternalTable {
+  readonly name: string
+  readonly structure: string
+  /** In format Native. */
+  readonly body: readonly Uint8Array[]
+}
+
+export interface Statement {
+  readonly sql: string
+  readonly settings?: Settings
+  /** The rows of an INSERT. */
+  readonly body?: readonly Uint8Array[]
+  readonly table?: ExternalTable | null
+  readonly signal?: EndSignal
+  /** Absent: none. */
+  readonly timeoutMs?: number
+}
+
+/** ClickHouse has refused a statement, or has not responded. */
+export class ClickHouseError extends HyperbyteError {
+  /** ClickHouse's number of the error; 0 = it has not responded. */
+  readonly number: number
+  /** No connection was made, so the statement had no effect. */
+  readonly isUnsent: boolean
+
+  constructor(url: string, cause: unknown) {
+    const { message, isUnsent = false } = cause as Error & { isUnsent?: boolean }
+    const [, number = '0', text = message] =
+      /^Code: (\d+)\. (?:DB::\w+: )?(.*?)(?: \(version .*)?$/m.exec(message) ?? []
+    super('unavailable', `ClickHouse at ${url}: ${text.slice(0, MESSAGE_LENGTH_MAX)}`, { cause })
+    this.number = Number(number)
+    this.isUnsent = isUnsent
+  }
+}
+
+const MESSAGE_LENGTH_MAX = 600
+/** ClickHouse takes 128 KiB in one field of a form, and joins fields of the same name. */
+const FIELD_BYTES_MAX = 100_000
+/** An external table has only hashes and small numbers, so a user cannot put this into it. */
+const BOUNDARY = 'hyperbyte-0f3c9a7e51d84b26a9c1e7305bd2f648'
+
+const OVERFLOW_MODES = ['read', 'result', 'timeout', 'group_by', 'sort', 'set', 'join', 'distinct', 'transfer']
+
+const SETTINGS: Settings = {
+  // A limit or a missing shard is an error, never a smaller answer.
+  ...Object.fromEntries(OVERFLOW_MODES.map((kind) => [`${kind}_overflow_mode`, 'throw'])),
+  skip_unavailable_shards: 0,
+  use_query_cache: 0,
+  use_query_condition_cache: 0,
+  // Writes and reads use the same replica while it lives.
+  load_balancing: 'in_order',
+  http_write_exception_in_output_format: 0,
+  max_query_size: 2 ** 26,
+  max_ast_elements: 2 ** 24,
+  max_expanded_ast_elements: 2 ** 24,
+}
+
+export class Server {
+  readonly url: string
+  readonly #access: ClickHouseAccess
+  readonly #headers: Readonly<Record<string, string>>
+  readonly #running = new Set<AbortController>()
+
+  constructor(url: string, access: ClickHouseAccess) {
+    this.url = url
+    this.#access = access
+    this.#headers = {
+      authorization: `Basic ${Buffer.from(`${access.username}:${access.password}`).toString('base64')}`,
+    }
+  }
+
+  /** Resolves when the statement has ended. Throws `ClickHouseError`. */
+  async run(statement: Statement): Promise<string> {
+    return await this.#text({ ...statement, settings: { ...SETTINGS, wait_end_of_query: 1, ...statement.settings } })
+  }
+
+  /** Has no settings, because an old server refuses those that it does not know. */
+  async version(timeoutMs: number): Promise<string> {
+    return (await this.#text({ sql: 'SELECT version()', timeoutMs })).trim()
+  }
+
+  /** For small results. All 64-bit integers are strings. */
+  async rows<Row>(sql: string, timeoutMs?: number): Promise<Row[]> {
+    const settings = { default_format: 'JSONEachRow', output_format_json_quote_64bit_integers: 1 }
+    const lines = (await this.run({ sql, settings, ...(timeoutMs && { timeoutMs }) })).split('\n')
+    return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Row)
+  }
+
+  /** ClickHouse ends the query when the caller stops reading. Throws `ClickHouseError`, or the reason of the signal. */
+  blocks(statement: Statement): AsyncGenerator<Block> {
+    const own = { default_format: 'Native', readonly: 2, cancel_http_readonly_queries_on_client_close: 1 }
+    return this.#send({ ...statement, settings: { ...SETTINGS, ...statement.settings, ...own } }, decodeBlocks)
+  }
+
+  /** Ends all running statements with this error. */
+  interrupt(text: string): void {
+    for (const controller of this.#running) controller.abort(new Error(text))
+  }
+
+  async #text(statement: Statement): Promise<string> {
+    let text = ''
+    for await (const whole of this.#send(statement, readText)) text = whole
+    return text
+  }
+
+  async *#send<T>(statement: Statement, decode: (body: HttpResponse['body']) => AsyncIterable<T>): AsyncGenerator<T> {
+    const { signal, timeoutMs } = statement
+    const controller = new AbortController()
+    const abort = (): void => controller.abort(signal?.reason)
+    if (signal?.aborted) abort()
+    signal?.addEventListener('abort', abort)
+    const timer =
+      timeoutMs && setTimeout(() => controller.abort(new Error(`no response in ${timeoutMs / 1000} s`)), timeoutMs)
+    this.#running.add(controller)
+    try {
+      const { status, body } = await this.#post(statement, controller.signal)
+      if (status !== 200) for await (const text of readText(body)) throw new Error(text.trim() || `status ${status}`)
+      yield* decode(body)
+    } catch (error) {
+      if (signal?.aborted) throw reasonOfEnd(signal)
+      throw new ClickHouseError(this.url, controller.signal.reason ?? error)
+    } finally {
+      signal?.removeEventListener('abort', abort)
+      clearTimeout(timer)
+      this.#running.delete(controller)
+    }
+  }
+
+  #post({ sql, settings, body = [], table }: Statement, signal: AbortSignal): Promise<HttpResponse> {
+    const search = new URLSearchParams(Object.entries(settings ?? {}) as [string, string][])
+    const request = { url: `${this.url}/?${search}`, headers: this.#headers, signal }
+    if (!table) return this.#access.post({ ...request, body: [Buffer.from(`${sql}\n`), ...body] })
+    const headers = { ...this.#headers, 'content-type': `multipart/form-data; boundary=${BOUNDARY}` }
+    return this.#access.post({ ...request, headers, body: encodeForm(sql, table) })
+  }
+}
+
+async function* readText(body: HttpResponse['body']): AsyncGenerator<string> {
+  const chunks: Uint8Array[] = []
+  for await (const chunk of body) chunks.push(chunk)
+  yield Buffer.concat(chunks).toString()
+}
+
+function encodeForm(sql: string, { name, structure, body }: ExternalTable): Uint8Array[] {
+  const head = (disposition: string) => `--${BOUNDARY}\r\nContent-Disposition: form-data; ${disposition}\r\n\r\n`
+  const field = (key: string, value: string) => `${head(`name="${key}"`)}${value}\r\n`
+  let text = field(`${name}_format`, 'Native') + field(`${name}_structure`, structure)
+  for (let at = 0; at < sql.length; at += FIELD_BYTES_MAX) text += field('query', sql.slice(at, at + FIELD_BYTES_MAX))
+  return [
+    Buffer.from(text + head(`name="${name}"; filename="${name}"`)),
+    ...body,
+    Buffer.from(`\r\n--${BOUNDARY}--\r\n`),
+  ]
+}

@@ -1,0 +1,102 @@
+/**
+ * Keeps a copy of the metadata in ClickHouse, from which a new node can begin when all nodes are lost. The copy also names its owner.
+ * So a node notices when ClickHouse is that of others, has lost its tables, or was adopted.
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { SharedRounds } from '../domain/work/shared-rounds.js'
+import type { MetaState } from '../metadata/meta-state.js'
+import { parseJson, printJson } from '../registry/json-with-bigint.js'
+import { encodeBlock, encodeStrings } from './native-format.js'
+import { FIRST_SHARD } from './schema.js'
+import type { Settings } from './server.js'
+import type { Servers } from './servers.js'
+
+export interface MetaHead {
+  readonly owner: string
+  readonly revision: number
+}
+
+/** An adoption skips so many revisions, so that no save of a former node overtakes it. */
+const ADOPTION_REVISIONS = 2 ** 20
+
+export class StoredMeta {
+  readonly #servers: Servers
+  readonly #current: () => MetaState
+  readonly #saving = new SharedRounds(() => this.#save())
+  /** As of the last `read`; null = nobody uses the tables yet. */
+  #head: MetaHead | null = null
+  #isLost = false
+
+  constructor(servers: Servers, current: () => MetaState) {
+    this.#servers = servers
+    this.#current = current
+  }
+
+  get revision(): number {
+    return this.#head?.revision ?? -1
+  }
+
+  /** Why this node must not use the tables. */
+  get fault(): string | null {
+    const { clickhouse } = this.#current()
+    const { meta } = this.#servers.tables
+    if (this.#head === null)
+      return this.#isLost ? `${meta} in ClickHouse is empty: this is not the ClickHouse of this server` : null
+    return this.#head.owner === clickhouse?.owner ? null : `${meta} in ClickHouse belongs to another server or cluster`
+  }
+
+  async read(): Promise<void> {
+    const before = this.#head
+    // The tables get their owner before the first database is created.
+    const isExpected = this.#current().databases.size > 0
+    const sql = `SELECT owner, revision FROM ${this.#servers.tables.meta} ORDER BY revision DESC, owner LIMIT 1`
+    const [row] = await this.#servers.use(FIRST_SHARD, (server) => server.rows<MetaHead>(sql))
+    // A save has ended meanwhile.
+    if (this.#head !== before) return
+    this.#isLost = isExpected
+    this.#head = row === undefined ? null : { owner: row.owner, revision: Number(row.revision) }
+  }
+
+  /** Resolves when ClickHouse has the metadata as it is now. Throws `unavailable`. */
+  async save(): Promise<void> {
+    if (this.fault !== null || this.revision < this.#current().clickhouse!.revision) await this.#saving.join()
+  }
+
+  /** Returns the metadata for a new owner, without what belongs to the former cluster. */
+  async adopt(owner: string): Promise<MetaState> {
+    const { meta: table } = this.#servers.tables
+    const sql = `SELECT state FROM ${table} ORDER BY revision DESC, owner LIMIT 1`
+    const [row] = await this.#servers.use(FIRST_SHARD, (server) => server.rows<{ state: string }>(sql))
+    if (row === undefined)
+      throw new HyperbyteError('conflict', `${table} in ClickHouse is empty: there is nothing to adopt`)
+    const { databases, users, clickhouse, instance } = parseJson(row.state) as MetaState
+    const revision = clickhouse!.revision + ADOPTION_REVISIONS
+    const meta = { databases, users, ...(instance && { instance }), clickhouse: { ...clickhouse!, owner, revision } }
+    await this.#insert(meta)
+    return meta
+  }
+
+  async #save(): Promise<void> {
+    if (this.#head === null || this.fault !== null) await this.read()
+    if (this.fault !== null) throw new HyperbyteError('unavailable', this.fault)
+    await this.#insert(this.#current())
+  }
+
+  async #insert(meta: MetaState): Promise<void> {
+    const { owner, revision } = meta.clickhouse!
+    const body = encodeBlock(1, [
+      ['revision', 'UInt64', BigUint64Array.of(BigInt(revision))],
+      ['owner', 'String', encodeStrings([owner])],
+      ['state', 'String', encodeStrings([printJson(meta)])],
+    ])
+    const sql = `INSERT INTO ${this.#servers.tables.meta} FORMAT Native`
+    await this.#servers.use(FIRST_SHARD, (server) => server.run({ sql, body, settings: plainInsert(this.#servers) }))
+    this.#head = { owner, revision }
+  }
+}
+
+/** For the small tables: the response means stored, on a majority of the replicas, and equal blocks are not dropped. */
+export function plainInsert({ replicaCount }: Servers): Settings {
+  return { async_insert: 0, max_partitions_per_insert_block: 0, ...(replicaCount > 2 && { insert_quorum: 'auto' }) }
+}

@@ -1,0 +1,65 @@
+/** What the metadata has in addition when the rows are in ClickHouse. docs/decisions/names-in-clickhouse.md explains renewals. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { MetaCommand, MetaState } from './meta-state.js'
+import type { RemovedRows } from './row-removals.js'
+
+export interface ClickHouseState {
+  /** Random. ClickHouse has the same value, so that no other server or cluster uses its tables. */
+  readonly owner: string
+  /** The number of changes of the metadata so far. */
+  readonly revision: number
+  /** The last ones, ascending. */
+  readonly renewals: readonly Renewal[]
+  /** The ids of dropped policies whose rows may still be in ClickHouse. */
+  readonly droppedPolicies: readonly bigint[]
+}
+
+/** Announces that the names of deleted rows are removed. */
+export interface Renewal {
+  /** One more than that of the renewal before. */
+  readonly epoch: number
+  readonly rows: RemovedRows
+  /** `begin`: nodes list these names again when they write. `end`: nodes read these names again. */
+  readonly phase: 'begin' | 'end'
+}
+
+export type ClickHouseCommand =
+  | { readonly kind: 'renew-names'; readonly renewal: Renewal }
+  | { readonly kind: 'forget-policies'; readonly ids: readonly bigint[] }
+
+/** A node that has missed more of them reads all names again. */
+const RENEWAL_COUNT_MAX = 32
+
+export function epochOf({ renewals }: ClickHouseState): number {
+  return renewals.at(-1)?.epoch ?? 0
+}
+
+export function policyIdsOf({ databases }: Pick<MetaState, 'databases'>): bigint[] {
+  return [...databases.values()].flatMap(({ retentionPolicies }) => retentionPolicies.flatMap(({ id }) => id ?? []))
+}
+
+/** `command` has changed the rest of `before` into `after`. Throws `conflict` when another renewal came first. */
+export function nextClickHouseState(
+  state: ClickHouseState,
+  command: MetaCommand,
+  { before, after }: Record<'before' | 'after', MetaState>,
+): ClickHouseState {
+  const next = { ...state, revision: state.revision + 1 }
+  switch (command.kind) {
+    case 'renew-names':
+      if (command.renewal.epoch !== epochOf(state) + 1)
+        throw new HyperbyteError('conflict', 'another delete came first')
+      return { ...next, renewals: [...state.renewals, command.renewal].slice(-RENEWAL_COUNT_MAX) }
+    case 'forget-policies':
+      return { ...next, droppedPolicies: state.droppedPolicies.filter((id) => !command.ids.includes(id)) }
+    case 'drop-database':
+    case 'drop-retention-policy': {
+      const left = new Set(policyIdsOf(after))
+      const dropped = policyIdsOf(before).filter((id) => !left.has(id))
+      return { ...next, droppedPolicies: [...state.droppedPolicies, ...dropped] }
+    }
+    default:
+      return next
+  }
+}

@@ -1,0 +1,87 @@
+/** ClickHouse servers of one's own, as the shards of the cluster `test`. scripts/install-clickhouse.mjs makes the program. */
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { lastingPort } from '../support/lasting-port.js'
+import { pollUntil } from '../support/poll-until.js'
+
+export const CLUSTER = 'test'
+
+const PROGRAM = path.resolve('build', 'clickhouse', 'clickhouse-local')
+/** The server lives while this runs: for two hours, in case nobody stops it. */
+const LISTEN = `SYSTEM START LISTEN TCP; SYSTEM START LISTEN HTTP;
+  SELECT sleepEachRow(1) FROM numbers(7200) SETTINGS max_block_size = 1 FORMAT Null`
+
+interface Ports {
+  readonly http: number
+  readonly tcp: number
+}
+
+/** Shards are numbered from 1. */
+export class LocalClickHouse {
+  /** Has a folder for each shard. ClickHouse may write backups anywhere in the temporary folder. */
+  readonly folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-clickhouse-'))
+  readonly #ports: readonly Ports[]
+  readonly #processes = new Map<number, ChildProcess>()
+
+  private constructor(ports: readonly Ports[]) {
+    this.#ports = ports
+  }
+
+  static async start(shardCount: number): Promise<LocalClickHouse> {
+    const free = new Set<number>()
+    while (free.size < 2 * shardCount) free.add(await lastingPort())
+    const ports = [...free]
+    const clickhouse = new LocalClickHouse(ports.slice(shardCount).map((tcp, i) => ({ tcp, http: ports[i] })))
+    await Promise.all(clickhouse.urls.map((_, i) => clickhouse.startShard(i + 1)))
+    return clickhouse
+  }
+
+  get urls(): string[] {
+    return this.#ports.map(({ http }) => `http://127.0.0.1:${http}`)
+  }
+
+  pidOf(shard: number): number {
+    return this.#processes.get(shard)!.pid!
+  }
+
+  /** `more`: further elements of its configuration. */
+  async startShard(shard: number, more = ''): Promise<void> {
+    const { http, tcp } = this.#ports[shard - 1]
+    const shards = this.#ports.map(
+      ({ tcp }) => `<shard><replica><host>127.0.0.1</host><port>${tcp}</port></replica></shard>`,
+    )
+    const file = path.join(this.folder, `${shard}.xml`)
+    writeFileSync(
+      file,
+      `<clickhouse>
+        <listen_host>127.0.0.1</listen_host><http_port>${http}</http_port><tcp_port>${tcp}</tcp_port>
+        <remote_servers><${CLUSTER}>${shards.join('')}</${CLUSTER}></remote_servers>
+        <backups><allowed_path>${tmpdir()}</allowed_path></backups>${more}
+      </clickhouse>`,
+    )
+    const args = [`--config-file=${file}`, `--path=${path.join(this.folder, String(shard))}`, '--query', LISTEN]
+    const child = spawn(PROGRAM, args, { stdio: ['ignore', 'ignore', 'inherit'] })
+    this.#processes.set(shard, child)
+    const isListening = async (): Promise<boolean> => {
+      if (child.exitCode !== null) throw new Error(`ClickHouse has exited with code ${child.exitCode}`)
+      return (await fetch(`${this.urls[shard - 1]}/ping`).catch(() => null))?.ok ?? false
+    }
+    await once(child, 'spawn')
+    await pollUntil(isListening, () => `shard ${shard} does not listen`)
+  }
+
+  async killShard(shard: number): Promise<void> {
+    const child = this.#processes.get(shard)
+    this.#processes.delete(shard)
+    if (child?.kill('SIGKILL')) await once(child, 'exit')
+  }
+
+  async stop(): Promise<void> {
+    for (const shard of [...this.#processes.keys()]) await this.killShard(shard)
+    rmSync(this.folder, { recursive: true, force: true })
+  }
+}

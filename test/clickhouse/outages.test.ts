@@ -1,0 +1,186 @@
+/** A real server in front of a ClickHouse of its own, which goes away, stands still, loses its tables, or belongs to somebody else. */
+
+import { once } from 'node:events'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { openTestEngine } from '../engine/open-test-engine.js'
+import { runBin } from '../support/built-bin.js'
+import { listen } from '../support/listen.js'
+import { serveBin, stopServed } from '../support/serve-bin.js'
+import { LocalClickHouse } from './local-clickhouse.js'
+import { TestDatabase } from './test-database.js'
+
+const LINES = Array.from({ length: 20 }, (_, host) => `m,h=${host} v=1 1`).join('\n')
+
+let clickhouse: LocalClickHouse
+
+beforeAll(async () => {
+  clickhouse = await LocalClickHouse.start(2)
+})
+
+afterAll(() => clickhouse.stop())
+
+const newDirectory = () => path.join(mkdtempSync(path.join(tmpdir(), 'hyperbyte-')), 'data')
+
+async function serve({ environment }: TestDatabase, directory = newDirectory(), ...flags: string[]) {
+  const served = await serveBin(['--data-dir', directory, ...flags], { environment })
+  onTestFinished(() => void served.child.kill('SIGKILL'))
+  const send = async (route: string, body: string | URLSearchParams): Promise<string> => {
+    const response = await fetch(`${served.url}${route}?db=db&epoch=ns`, { method: 'POST', body })
+    return `${response.status} ${await response.text()}`.trim()
+  }
+  const ask = (q: string) => send('/query', new URLSearchParams({ q }))
+  return {
+    ...served,
+    directory,
+    ask,
+    send,
+    write: (lines: string) => send('/write', lines),
+    count: () => ask('SELECT count(v) FROM m'),
+  }
+}
+
+async function serveWithPoints(database = new TestDatabase(clickhouse.urls)) {
+  const node = await serve(database)
+  await node.ask('CREATE DATABASE db')
+  expect(await node.write(LINES)).toBe('204')
+  return { database, node }
+}
+
+async function refusalOf(environment: Record<string, string>, directory = newDirectory()): Promise<string> {
+  const { exit, stderr } = await runBin(['serve', '--bind', '127.0.0.1:0', '--data-dir', directory], { environment })
+  expect(exit).not.toBe(0)
+  return stderr.replace(/\s+/g, ' ')
+}
+
+test('while a shard is away, writes and queries get 503, and metadata works; then all is back without help', async () => {
+  const { node, database } = await serveWithPoints()
+  await clickhouse.killShard(2)
+  expect(await node.count()).not.toContain('"values"')
+  await expect.poll(() => node.count()).toMatch(/^503 .*ClickHouse at http.*ECONNREFUSED/)
+  expect(await node.write('m,h=new v=1 2')).toMatch(/^503 .*ClickHouse at http/)
+  expect(await node.ask('DELETE FROM m')).toContain('ClickHouse at http')
+  expect(await node.ask("CREATE USER u WITH PASSWORD 'p'; SHOW USERS")).toContain('["u",false]')
+  expect(await refusalOf(database.environment)).toContain(`ClickHouse at ${clickhouse.urls[1]}`)
+  await clickhouse.startShard(2)
+  await expect.poll(() => node.write('m,h=new v=1 2')).toBe('204')
+  expect(await node.count()).toContain('[[0,21]]')
+  await expect
+    .poll(() => database.ask('SELECT state FROM $db.meta ORDER BY revision DESC LIMIT 1'))
+    .toContain('"name":"u"')
+  await expect
+    .poll(() => node.log().match(/ClickHouse is (not usable|back)/g))
+    .toEqual(['ClickHouse is not usable', 'ClickHouse is back'])
+})
+
+test('a shard that stands still ends the write and the query that wait for it', async () => {
+  const { node } = await serveWithPoints()
+  process.kill(clickhouse.pidOf(2), 'SIGSTOP')
+  onTestFinished(() => void process.kill(clickhouse.pidOf(2), 'SIGCONT'))
+  const [written, counted] = await Promise.all([node.write(LINES.replaceAll('v=1 1', 'v=1 2')), node.count()])
+  expect(written).toMatch(/^504 .*ClickHouse/)
+  expect(counted).toMatch(/"error":"ClickHouse/)
+  expect(await node.write(LINES)).toMatch(/^503 /)
+  process.kill(clickhouse.pidOf(2), 'SIGCONT')
+  await expect.poll(() => node.write(LINES.replaceAll('v=1 1', 'v=1 2'))).toBe('204')
+  expect(await node.count()).toContain('[[0,40]]')
+})
+
+test('a full disk of ClickHouse is a 503 that says so, and queries go on', async () => {
+  const { node } = await serveWithPoints()
+  const restart = async (more?: string): Promise<void> => {
+    await clickhouse.killShard(2)
+    await clickhouse.startShard(2, more)
+  }
+  const reserve = `<keep_free_space_bytes>${2 ** 50}</keep_free_space_bytes>`
+  await restart(`<storage_configuration><disks><default>${reserve}</default></disks></storage_configuration>`)
+  onTestFinished(() => restart())
+  await expect.poll(() => node.write(LINES)).toMatch(/^503 .*the disk of ClickHouse is full/)
+  expect(await node.count()).toContain('[[0,20]]')
+})
+
+test('a shard that has lost its tables is an error, and is not made anew', async () => {
+  const { node, database } = await serveWithPoints()
+  await database.ask('DROP DATABASE $db SYNC', clickhouse.urls[1])
+  expect(await node.count()).not.toContain('"values"')
+  await expect.poll(() => node.count()).toMatch(/^503 .*has no tables/)
+  await stopServed(node)
+  expect(await refusalOf(database.environment, node.directory)).toContain('has no tables')
+})
+
+test('a directory starts only with its own storage, its own ClickHouse and all its shards', async () => {
+  const { node, database } = await serveWithPoints()
+  const older = newDirectory()
+  await stopServed(node)
+  cpSync(node.directory, older, { recursive: true })
+  const again = await serve(database, node.directory)
+  await again.ask('CREATE DATABASE later')
+  await stopServed(again)
+  const parquet = await openTestEngine()
+  await parquet.engine.close()
+  const { environment } = database
+  const refusals = await Promise.all([
+    refusalOf(environment),
+    refusalOf(environment, older),
+    refusalOf(environment, parquet.dataDir),
+    refusalOf({ ...environment, HYPERBYTE_CLICKHOUSE_URL: clickhouse.urls[0] }),
+    refusalOf({ ...environment, HYPERBYTE_CLICKHOUSE_URL: clickhouse.urls[0], HYPERBYTE_CLICKHOUSE_CLUSTER: '' }),
+    refusalOf({ ...environment, HYPERBYTE_CLICKHOUSE_PASSWORD: 'wrong' }),
+  ])
+  const texts = [
+    'belongs to another server',
+    'has newer metadata',
+    'are in Parquet files',
+    'no server of shard 2',
+    'clickhouse.cluster',
+    'Authentication failed',
+  ]
+  expect(refusals).toEqual(texts.map((text) => expect.stringContaining(text)))
+  expect(await refusalOf({}, node.directory)).toContain('are in ClickHouse')
+  expect(await refusalOf({ ...environment, HYPERBYTE_CLICKHOUSE_DATABASE: 'typo' }, node.directory)).toContain(
+    'has no tables',
+  )
+})
+
+test('an old ClickHouse is refused at the start', async () => {
+  const old = createServer((request, response) => request.resume().on('end', () => response.end('24.8.1.1\n')))
+  onTestFinished(() => void old.close())
+  const { environment } = new TestDatabase([await listen(old)])
+  expect(await refusalOf(environment)).toContain('has version 24.8.1.1; 25.8 or newer is needed')
+})
+
+test('a new node adopts databases, users and rows, and the former one is locked out', async () => {
+  const { node, database } = await serveWithPoints()
+  await node.ask("CREATE USER u WITH PASSWORD 'p'; DROP SERIES FROM m WHERE h = '0'")
+  const heir = await serve(database, newDirectory(), '--adopt', '--cluster', '127.0.0.1:0')
+  await expect.poll(() => heir.write('m,h=0 v=1 2')).toBe('204')
+  expect(await heir.ask('SHOW USERS')).toContain('["u",false]')
+  await expect.poll(() => node.write(LINES.split('\n')[1])).toMatch(/^503 .*belongs to another server/)
+  heir.child.kill('SIGKILL')
+  await once(heir.child, 'exit')
+  rmSync(heir.directory, { recursive: true })
+  expect(
+    await (await serve(database, heir.directory, '--adopt')).ask("SELECT count(v) FROM m WHERE h != ''"),
+  ).toContain('[[0,20]]')
+})
+
+test('SQL is refused by name, and the view that the refusal names has the points', async () => {
+  const { node, database } = await serveWithPoints()
+  expect(await node.send('/sql', new URLSearchParams({ q: 'SELECT * FROM m' }))).toContain(
+    `${database.options.database}.readable`,
+  )
+  expect(await database.ask("SELECT measurement, field, float FROM $db.readable WHERE series = 'm,h=7'")).toBe(
+    'm\tv\t1',
+  )
+})
+
+test('the rows and names of a dropped database leave ClickHouse', async () => {
+  const { node, database } = await serveWithPoints()
+  await node.ask('DROP DATABASE db')
+  await expect
+    .poll(() => database.ask('SELECT (SELECT count() FROM $db.points) + (SELECT count() FROM $db.names)'))
+    .toBe('0')
+})

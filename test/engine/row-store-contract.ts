@@ -1,0 +1,161 @@
+/** What every row store must do. Parquet runs it in row-store.test.ts, and ClickHouse in test/clickhouse. */
+
+import { expect, onTestFinished, test } from 'vitest'
+import type { EngineOptions } from '../../src/engine/index.js'
+import { openTestEngine, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
+import { ask, encodeEvents, requestOf } from './query/ask.js'
+import { MemoryDatabase } from './query/memory-database.js'
+import {
+  LISTS,
+  PUSHABLE,
+  randomDeletion,
+  randomLines,
+  roundFloats,
+  STATEMENTS,
+  seededRandom,
+} from './random-history.js'
+
+const DAY_NS = 86_400_000_000_000n
+
+/** `histories`: the seed and the number of series of each random history. */
+export function testRowStore(
+  optionsOf: () => Partial<EngineOptions>,
+  histories: readonly (readonly [number, number])[],
+): void {
+  async function open(more: Partial<EngineOptions> = {}): Promise<TestEngine & { restart(): Promise<void> }> {
+    let opened = await openTestEngine({ ...optionsOf(), ...more })
+    onTestFinished(() => opened.remove())
+    return {
+      ...opened,
+      get engine() {
+        return opened.engine
+      },
+      write: (...args) => opened.write(...args),
+      ask: (...args) => opened.ask(...args),
+      restart: async () => {
+        opened = await opened.reopen()
+      },
+    }
+  }
+
+  test('the last write wins field by field, also when it repeats an earlier one', async () => {
+    const db = await open()
+    for (const lines of ['m v=1,w=1 1', 'm v=2 1', 'm v=1,w=1 1', 'm w=5 1\nm w=6 1']) await db.write(lines)
+    expect(await db.ask('SELECT * FROM m')).toEqual(['m | time=1 v=1 w=6'])
+  })
+
+  test('values, names and times come back unchanged after a restart', async () => {
+    const db = await open()
+    const name = "a'`\\ é"
+    await db.write(
+      `a'\`\\\\\\ é,t=' f=5e-324,i=-9223372036854775808i,s="'\\\\\n😀",b=f,e="" -9223372036854775806`.replace(
+        '\\\\\\ ',
+        '\\\\ ',
+      ),
+    )
+    await db.write('m f=1.7976931348623157e308,i=9223372036854775807i 9223372036854775806')
+    await db.restart()
+    expect(await db.ask('SELECT * FROM /^a/')).toEqual([
+      `${name} | time=-9223372036854775806 b=false e= f=5e-324 i=-9223372036854775808 s='\\\n😀 t='`,
+    ])
+    expect(await db.ask('SELECT last(f), sum(i) FROM m')).toEqual([
+      'm | time=0 last=1.7976931348623157e+308 sum=9223372036854775807',
+    ])
+    await expect(db.write('m f=1i 9223372036854775805')).rejects.toThrow('field type conflict')
+  })
+
+  test('a field with other types in other shard groups is read as one type', async () => {
+    const db = await open()
+    await db.write(`m v=1i 0\nm v=2.5 ${10n * DAY_NS}\nm v="x" ${20n * DAY_NS}\nm v=1e300 ${30n * DAY_NS}`)
+    expect((await db.ask('SELECT v FROM m WHERE v < 9')).map((row) => row.split('v=')[1])).toEqual(['1', '2.5'])
+    expect((await db.ask('SELECT v::integer FROM m')).map((row) => row.split('v=')[1])).toEqual([
+      '1',
+      '2',
+      '-9223372036854775808',
+    ])
+    expect(await db.ask('SELECT count(v), min(v) FROM m')).toEqual(['m | time=0 count=3 min=1'])
+  })
+
+  test('first, last and LIMIT find rows that are years from the ends', async () => {
+    const db = await open()
+    const [old, middle] = [TEST_NOW_NS - 900n * DAY_NS, TEST_NOW_NS - 30n * DAY_NS]
+    await db.write(`m,h=a v=1,w=7 ${old}\nm,h=b v=2 ${middle}\nm,h=b v=3 ${TEST_NOW_NS}\nm,h=c w=4 ${TEST_NOW_NS}`)
+    expect(await db.ask('SELECT last(v), last(w) AS w FROM m GROUP BY h')).toEqual([
+      'm h=a | time=0 last=1 w=7',
+      'm h=b | time=0 last=3 w=null',
+      'm h=c | time=0 last=null w=4',
+    ])
+    expect(await db.ask("SELECT first(v) FROM m WHERE h = 'b'")).toEqual([`m | time=${middle} first=2`])
+    expect(await db.ask('SELECT v FROM m ORDER BY time DESC LIMIT 2 OFFSET 1')).toEqual([
+      `m | time=${middle} v=2`,
+      `m | time=${old} v=1`,
+    ])
+  })
+
+  test('a dropped name that comes back starts empty, and other policies keep their series', async () => {
+    const db = await open()
+    const create = 'CREATE RETENTION POLICY other ON db DURATION INF REPLICATION 1'
+    await db.ask(create)
+    await db.write('m,h=a v=1 1')
+    await db.write('m,h=a v=2 1\nm,h=b v=2 1', 'db', 'other')
+    await db.ask(`DROP RETENTION POLICY other ON db; ${create}`)
+    await db.write('m,h=c v="s" 1', 'db', 'other')
+    for (const _ of ['before', 'after']) {
+      expect(await db.ask('SELECT * FROM other.m')).toEqual(['m | time=1 h=c v=s'])
+      expect((await db.ask('SHOW SERIES')).map((row) => row.split('key=')[1])).toEqual(['m,h=a', 'm,h=c'])
+      await db.restart()
+    }
+    await db.ask('DROP DATABASE db; CREATE DATABASE db')
+    expect(await db.ask('SELECT * FROM m')).toEqual([])
+  })
+
+  test('an expired shard group takes its rows, series and types, and leaves the rest of its day', async () => {
+    const db = await open()
+    const hourNs = DAY_NS / 24n
+    await db.ask('ALTER RETENTION POLICY autogen ON db SHARD DURATION 1h')
+    const [gone, kept] = [TEST_NOW_NS - 5n * hourNs, TEST_NOW_NS - hourNs]
+    await db.write(`m,h=a old=1 ${gone}\nm,h=b v=1 ${gone}\nm,h=b v=2 ${kept}\nn v=1 ${gone - 3n * DAY_NS}`)
+    await db.ask('ALTER RETENTION POLICY autogen ON db DURATION 3h')
+    await expect.poll(async () => (await db.ask('SHOW SHARD GROUPS')).length).toBe(1)
+    await expect.poll(() => db.ask('SHOW SERIES')).toEqual([' | key=m,h=b'])
+    await db.ask('ALTER RETENTION POLICY autogen ON db DURATION INF')
+    await db.restart()
+    expect(await db.ask('SELECT * FROM /./')).toEqual([`m | time=${kept} h=b v=2`])
+  })
+
+  test('max-select-point counts the points of an aggregate', async () => {
+    const db = await open()
+    await db.write('m v=1 1\nm v=1 2\nm v=1 3')
+    expect(await db.ask('SELECT sum(v) FROM m', 'db', { maxSelectPoint: 3 })).toEqual(['m | time=0 sum=3'])
+    await expect(db.ask('SELECT sum(v) FROM m', 'db', { maxSelectPoint: 2 })).rejects.toThrow('limit exceeed: (3/2)')
+  })
+
+  test.each(histories)(
+    "random writes and deletes give the oracle's answers, seed %i, %i series",
+    async (seed, seriesCount) => {
+      const db = await open()
+      const oracle = new MemoryDatabase()
+      await ask(oracle, 'CREATE DATABASE db')
+      const askBoth = async (text: string): Promise<void> => {
+        const ours = await encodeEvents(db.engine.query(requestOf(text, { database: 'db' })))
+        expect(roundFloats(ours), text).toBe(roundFloats(await ask(oracle, text, { database: 'db' })))
+      }
+      const random = seededRandom(seed)
+      const write = async (): Promise<void> => {
+        const lines = Array.from({ length: Math.ceil(seriesCount / 40) }, () => randomLines(random, seriesCount)).join(
+          '\n',
+        )
+        await db.write(lines)
+        oracle.write('db', lines)
+      }
+      for (let step = 0; step < 12; step++) {
+        if (random() < 0.55) await write()
+        else await askBoth(randomDeletion(random, seriesCount))
+        if (step === 6) await db.restart()
+        for (const text of LISTS) await askBoth(text)
+      }
+      await write()
+      for (const text of [...STATEMENTS, ...PUSHABLE]) await askBoth(text)
+    },
+  )
+}

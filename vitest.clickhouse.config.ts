@@ -1,0 +1,26 @@
+import { defineConfig } from 'vitest/config'
+import { project } from './vitest.config.js'
+
+// `npm run test:clickhouse`. The conformance cases run here once more, with the rows in ClickHouse.
+const CONFORMANCE = 'conformance/conformance.slow.test.ts'
+const conformance = (shards: string) =>
+  project(`conformance-${shards}`, {
+    include: [CONFORMANCE],
+    maxWorkers: 4,
+    env: { HYPERBYTE_TEST_SHARDS: shards, HYPERBYTE_CONFORMANCE: 'recorded' },
+  })
+
+export default defineConfig({
+  test: {
+    globalSetup: [
+      'test/support/temporary-folder.ts',
+      'test/support/bundle-program.ts',
+      'test/clickhouse/share-clickhouse.ts',
+    ],
+    projects: [
+      project('clickhouse', { include: ['clickhouse/**/*.test.ts'], maxWorkers: 4 }),
+      conformance('all'),
+      conformance('one'),
+    ],
+  },
+})
