@@ -3,6 +3,7 @@
  * (flusher.ts, housekeeping.ts, metadata-changes.ts, replay-wal.ts) decide when to change it.
  */
 
+import path from 'node:path'
 import { DamageBook } from './damage/damage-book.js'
 import { FileDamages } from './damage/file-damages.js'
 import { DatabaseRuntime } from './database-runtime.js'
@@ -17,7 +18,9 @@ import { MemoryBudget } from './domain/work/memory-budget.js'
 import type { Duckdb } from './duckdb/duckdb.js'
 import type { EngineOptions } from './engine-options.js'
 import { FileCommits } from './file-commits.js'
+import { REFUSAL_TEXTS } from './leveldb/disk-refusal.js'
 import type { Reserve } from './leveldb/reserve.js'
+import { StorePlace } from './leveldb/store-place.js'
 import { makeCatalog } from './make-catalog.js'
 import { checkBatch } from './metadata/check-batch.js'
 import type { FieldTypes } from './metadata/field-types.js'
@@ -78,10 +81,13 @@ export class EngineState {
   /** The owner of the state sets it, because a row store needs the state. */
   rows!: RowStore
   readonly commits: FileCommits
+  /** While it has a fault, no file may be written: the registry would list a file that is in another directory. */
+  readonly registryPlace: StorePlace
 
   constructor(options: EngineOptions, stores: EngineStores) {
     this.options = options
     this.stores = stores
+    this.registryPlace = new StorePlace('the registry', path.join(options.dataDir, 'meta'))
     this.queryMemory = new MemoryBudget(options.queryMemoryBytesMax ?? Number.POSITIVE_INFINITY)
     this.damages = new DamageBook({ store: stores.registry, nowNs: options.nowNs, log: options.log })
     const logFault = (action: string, error: unknown): void => this.logFault(action, error)
@@ -131,7 +137,17 @@ export class EngineState {
 
   /** Rows are refused, because the disk has refused a write. disk-recovery.ts ends that. */
   get isReadOnly(): boolean {
-    return this.stores.wal.isReadOnly || this.stores.registry.isBroken
+    return this.stores.wal.isReadOnly || this.stores.registry.isBroken || this.registryPlace.fault !== null
+  }
+
+  /** Why a store is no longer at its path; null while both are there. */
+  get placeFault(): string | null {
+    return this.registryPlace.fault ?? this.stores.wal.placeFault
+  }
+
+  /** Why rows are refused, while `isReadOnly`. */
+  get refusalText(): string {
+    return this.placeFault ?? REFUSAL_TEXTS[this.stores.reserve.refusal]
   }
 
   /** For the next record of this node. */

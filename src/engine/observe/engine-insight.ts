@@ -130,9 +130,9 @@ export class LocalInsight implements EngineInsight {
   }
 
   writeRefusal(): string | null {
-    const { options, isReadOnly, stores } = this.#sources.state
+    const { options, isReadOnly, refusalText } = this.#sources.state
     if (options.faults?.isDiskFull) return REFUSAL_TEXTS.full
-    return isReadOnly ? REFUSAL_TEXTS[stores.reserve.refusal] : null
+    return isReadOnly ? refusalText : null
   }
 
   databases(): readonly DatabaseInsight[] {

@@ -2,7 +2,7 @@
  * Recovers from a full disk. After the first write that the disk refuses, the server refuses all rows. Queries, drops
  * and deletes continue, and use the space of the reserve. Memtables are flushed, because files are smaller than the
  * WAL. As soon as there is space for a new reserve, the server accepts rows again. On a read-only file system only
- * queries continue, until it can be written again.
+ * queries continue, until it can be written again. The same holds while the WAL or the registry is not at its path.
  */
 
 import { applyRecord } from '../apply-record.js'
@@ -63,6 +63,7 @@ export class DiskRecovery {
       if (!isNoSpace(failure.error) || !this.#state.isReadOnly) throw failure.error
     }
     await this.#queue.run(async () => {
+      refuseMisplaced(this.#state.registryPlace.fault)
       await this.#recoverFromReadOnly()
       let isFull = false
       for (let attempt = 1; ; attempt++) {
@@ -73,6 +74,7 @@ export class DiskRecovery {
         isFull = translateLevelError((failure.error as Error).cause, '').code === 'no-space'
         if (attempt < ATTEMPT_COUNT_MAX) continue
         if (record !== null && this.pending.has(record)) return await this.#carryOut(record)
+        refuseMisplaced(this.#state.placeFault)
         throw refusedError(reserve.refusal, failure.error, record !== null)
       }
     })
@@ -83,6 +85,16 @@ export class DiskRecovery {
     await this.#state.stores.reserve.look()
     this.#flusher.flushIfDue()
     if (this.#flusher.isLogLarge) await this.#flusher.settle()
+  }
+
+  /** When the WAL is no longer at its path, only memory has its rows. So they are flushed at once. */
+  async checkPlaces(): Promise<void> {
+    await this.#lookAtPlaces()
+    if (this.#state.placeFault !== null) await this.recover()
+  }
+
+  async #lookAtPlaces(): Promise<void> {
+    await Promise.all([this.#state.registryPlace.look(), this.#state.stores.wal.checkPlace()])
   }
 
   /** Tries once to accept rows again. Does nothing when rows are accepted already. */
@@ -128,7 +140,8 @@ export class DiskRecovery {
       await reserve.giveUp('all but the registry')
       // If the disk fails for another reason than space, removing files does not help, and a refused change must not
       // delete rows.
-      const isStuck = isFull || (wal.isBroken && !(await wal.reopen()) && !(await reserve.hasRoom()))
+      const isStuck =
+        isFull || (wal.isBroken && !(await wal.reopen()) && wal.placeFault === null && !(await reserve.hasRoom()))
       if (isStuck && removed !== null) {
         await wal.rest()
         if (removed.record === null || (await this.#writeDown(removed.record))) await this.#makeRoom(removed.rows)
@@ -205,11 +218,13 @@ export class DiskRecovery {
   }
 
   async #recover(): Promise<void> {
-    const { options, stores } = this.#state
+    const { options, stores, registryPlace } = this.#state
     if (!this.#state.isReadOnly) return
+    await this.#lookAtPlaces()
     this.#tell()
+    if (registryPlace.fault !== null) return
     if (!(await this.#hasRoom())) {
-      if (stores.reserve.refusal === 'read-only') return
+      if (stores.reserve.refusal === 'read-only' && stores.wal.placeFault === null) return
       if (options.monotonicMs() < this.#flushAtMs) return
       this.#flushAtMs = options.monotonicMs() + FLUSH_RETRY_MS
       await this.#flushAllRecords()
@@ -217,6 +232,7 @@ export class DiskRecovery {
     }
     if (this.pending.isAny) await this.#settleRemoval()
     this.#isTold = false
+    this.#flushAtMs = 0
     options.log.info('the disk can be written again; the server accepts writes')
   }
 
@@ -236,9 +252,9 @@ export class DiskRecovery {
   #tell(): void {
     if (this.#isTold) return
     this.#isTold = true
-    const { refusal } = this.#state.stores.reserve
-    const text = `${REFUSAL_TEXTS[refusal]}; the server refuses writes until it can write again`
-    this.#state.options.log.warn(text, { wayOut: WAYS_OUT[refusal] })
+    const { stores, placeFault, refusalText } = this.#state
+    const text = `${refusalText}; the server refuses writes until it can write again`
+    this.#state.options.log.warn(text, { wayOut: placeFault === null ? WAYS_OUT[stores.reserve.refusal] : PUT_BACK })
   }
 
   async #flushAllRecords(): Promise<void> {
@@ -270,6 +286,7 @@ const MAKE_ROOM =
   'queries, DROP and DELETE still work; after you free disk space, the server accepts writes automatically'
 const MEND_DISK =
   'queries still work; when the disk works again, the server accepts writes automatically or after a restart'
+const PUT_BACK = 'mount the disk or move the directory back; if it is gone for good, restart the server'
 const WAYS_OUT = {
   full: MAKE_ROOM,
   'no-inodes': MAKE_ROOM,
@@ -284,6 +301,10 @@ function refusedError(refusal: DiskRefusal, cause?: unknown, isUnwritten = false
   // These statements remove whole files before anything is recorded, so they need no space.
   const drops = `${isUnwritten ? '' : 'DROP MEASUREMENT, DROP SHARD, '}DROP RETENTION POLICY and DROP DATABASE remove whole files and free space`
   return new HyperbyteError('no-space', WAYS_OUT[refusal] === MAKE_ROOM ? `${text}. ${drops}` : text, { cause })
+}
+
+function refuseMisplaced(fault: string | null): void {
+  if (fault !== null) throw new HyperbyteError('no-space', `the disk refuses this change: ${fault}`)
 }
 
 interface Failure {

@@ -72,7 +72,7 @@ async function move({ dataDir, randomBytes, log }: EngineOptions, old: WalHome, 
   const home = isOwn ? OWN_HOME : { path: target, id: Buffer.from(randomBytes(ID_BYTES)).toString('hex') }
   try {
     if (isOwn) checkNoStore(target)
-    else await prepareHome(target, [dataDir, source])
+    else await prepareHome(target, dataDir, source)
     await writePlace(dataDir, { home: old, leftover: home })
     if (!isOwn) await writeOwner(home, dataDir)
     for (const name of STORES) await copyStore(path.join(source, name), path.join(target, name))
@@ -94,8 +94,9 @@ function checkNoStore(dataDir: string): void {
   if (store !== undefined) throw placeConflict(`cannot move the WAL to ${store}: move that folder away`)
 }
 
-/** `ours`: directories whose content a move or a restore may remove. */
-async function prepareHome(target: string, ours: readonly string[]): Promise<void> {
+async function prepareHome(target: string, dataDir: string, source: string): Promise<void> {
+  // A move or a restore may remove their content.
+  const ours = [dataDir, source]
   let existing = target
   while (!existsSync(existing)) existing = path.dirname(existing)
   const outer = ours.find((directory) => `${realpathSync(existing)}/`.startsWith(`${realpathSync(directory)}/`))
@@ -107,11 +108,13 @@ async function prepareHome(target: string, ours: readonly string[]): Promise<voi
   const name = (await readdir(target)).find(isForeign)
   if (name === undefined) return
   const owner = readOwner(target)
-  const fault =
-    owner === null
-      ? `is not empty (it has ${name}): name an empty directory`
-      : `has the WAL of another database, last seen in ${owner.dataDir}: mount that data directory, name an empty directory, or empty this one if its database is gone`
-  throw placeConflict(`data.wal-path ${target} ${fault}`)
+  if (owner === null)
+    throw placeConflict(`data.wal-path ${target} is not empty (it has ${name}): name an empty directory`)
+  const whose = isSameDirectory(owner.dataDir, dataDir)
+    ? `the database that was in ${owner.dataDir} before. If that disk is not mounted, mount it. If you have replaced the database, as in a restore,`
+    : `another database, last seen in ${owner.dataDir}. Start the server with that data directory, or`
+  const advice = `move the content of ${target} aside, or name an empty directory. Do not delete that WAL: it may have the only copy of that database's newest rows`
+  throw placeConflict(`data.wal-path ${target} has the WAL of ${whose} ${advice}`)
 }
 
 async function copyStore(from: string, to: string): Promise<void> {

@@ -11,7 +11,6 @@ import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import type { EngineState } from '../engine-state.js'
-import { REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
 import { type FlushResult, joinFlushes, type RowsOfTable } from '../storage/write/flush-memtable.js'
@@ -179,12 +178,11 @@ export class Flusher {
 
   /** Resolves when there is room for more rows; throws `no-space` or `unavailable`. */
   async waitForRoom(): Promise<void> {
-    const { storage, stores, options } = this.#state
+    const { storage, options } = this.#state
     const behindCount = Math.min(2, storage.frozenCount - FROZEN_COUNT_MAX)
     if (behindCount > 0 && this.#flushing !== null) await sleep(behindCount * SLOW_DOWN_MS)
     if (this.#state.isReadOnly || options.faults?.refusesWrite()) {
-      const why = REFUSAL_TEXTS[stores.reserve.refusal]
-      throw new HyperbyteError('no-space', `the disk refuses writes until it recovers: ${why}`)
+      throw new HyperbyteError('no-space', `the disk refuses writes until it recovers: ${this.#state.refusalText}`)
     }
     if (!this.#isMemoryFull()) return
     const { monotonicMs } = options
@@ -233,6 +231,9 @@ export class Flusher {
   #flushOldest(): Promise<void> {
     return this.#queue.run(async () => {
       if (this.#state.options.faults?.failsFlush()) throw new HyperbyteError('no-space', 'injected: flushes fail')
+      const { registryPlace } = this.#state
+      await registryPlace.look()
+      if (registryPlace.fault !== null) throw new HyperbyteError('no-space', registryPlace.fault)
       const startedMs = this.#state.options.monotonicMs()
       // After a power loss during the flush, the WAL must have the rows of its files. Otherwise they look like lost ones.
       await this.#state.stores.wal.syncAcknowledged()

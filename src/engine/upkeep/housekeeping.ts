@@ -8,7 +8,6 @@ import { weighHidden } from '../compaction/plan-compaction.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import type { EngineState } from '../engine-state.js'
-import { REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { MergeGroup } from '../observe/engine-insight.js'
 import type { DiskRecovery } from '../recovery/disk-recovery.js'
@@ -110,8 +109,10 @@ export class Housekeeping {
     const isWantedNow = (merge: PlannedMerge): boolean => {
       if (!isWanted(merge)) return false
       if (this.#state.isReadOnly) {
-        const why = REFUSAL_TEXTS[this.#state.stores.reserve.refusal]
-        throw new HyperbyteError('no-space', `${why}; files are merged when it can be written again`)
+        throw new HyperbyteError(
+          'no-space',
+          `${this.#state.refusalText}; files are merged when it can be written again`,
+        )
       }
       return true
     }
@@ -164,6 +165,7 @@ export class Housekeeping {
   #tick(): void {
     const { options, stores } = this.#state
     this.#flusher.flushIfDue()
+    this.#begin('check the directories of the stores', this.#disk.checkPlaces())
     if (this.#state.isReadOnly) {
       this.#disk.recover().catch((error) => this.#state.logFault('make the disk accept writes again', error))
     } else {

@@ -18,6 +18,7 @@ import { checkNotReadOnly, REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import { isNoSpace, type LevelStore, openLevelDb, removeUnused, translateLevelError } from '../leveldb/open-leveldb.js'
 import { readLevelDb } from '../leveldb/read-leveldb.js'
 import { Reserve } from '../leveldb/reserve.js'
+import { StorePlace } from '../leveldb/store-place.js'
 import type { Witness } from '../leveldb/witness.js'
 import { RecentRecords } from './recent-records.js'
 import { type LostRecords, type ReplayedRecord, replayGroups, type StoredGroup } from './replay-groups.js'
@@ -91,6 +92,8 @@ export class Wal {
   readonly #reserve: Reserve
   /** Null when the disk has no space to open the store. */
   #store: LevelStore | null
+  /** Null while there is no store to watch. */
+  #place: StorePlace | null = null
   #nextSequence: bigint
   #pending: PendingAppend[] = []
   #pendingByteCount = 0
@@ -124,6 +127,7 @@ export class Wal {
     this.#reserve = reserve
     this.#store = store
     this.#isBroken = store === null
+    if (store !== null) this.#notePlace()
     this.#nextSequence = lastSequence + 1n
     this.#acknowledgedSequence = lastSequence
   }
@@ -179,6 +183,21 @@ export class Wal {
   /** Nothing can be written until `reopen` succeeds. */
   get isBroken(): boolean {
     return this.#isBroken
+  }
+
+  /** Why the WAL is no longer at its path; null while it is there. */
+  get placeFault(): string | null {
+    return this.#place?.fault ?? null
+  }
+
+  /** Breaks the WAL when it is no longer at its path: the next start would not find its records. */
+  async checkPlace(): Promise<void> {
+    await this.#place?.look()
+    if (this.placeFault !== null) this.#isBroken = true
+  }
+
+  #notePlace(): void {
+    if (this.isKept) this.#place = new StorePlace('the WAL', this.#options.directory)
   }
 
   /** The WAL refuses rows. It accepts drops and deletes, because they free space. */
@@ -377,8 +396,10 @@ export class Wal {
   async #reopen(): Promise<boolean> {
     while (this.#writing !== null) await this.#writing
     if (!this.#isBroken) return true
+    // If its disk was unmounted, LevelDB would begin a new store below the mount point.
+    await this.checkPlace()
+    if (this.placeFault !== null) return false
     try {
-      // If its disk was unmounted, LevelDB would begin a new store below the mount point.
       await stat(this.#options.directory)
       await checkNotReadOnly(path.join(this.#options.directory, 'CURRENT'))
       await this.#waitForReaders()
@@ -424,6 +445,7 @@ export class Wal {
     const { directory, witness } = this.#options
     await this.#store?.close()
     this.#store = null
+    this.#place = null
     await rename(directory, flushedStoreOf(directory))
     await mkdir(directory).catch(async (error) => {
       await rename(flushedStoreOf(directory), directory)
@@ -438,6 +460,7 @@ export class Wal {
     await this.#store?.close()
     this.#store = null
     this.#store = await openStore(this.#options.directory, this.#reserve)
+    this.#notePlace()
     // The key is after all records, where it gives LevelDB no reason to merge files.
     const probeKey = Buffer.concat([sequenceKey(this.#acknowledgedSequence), PROBE_KEY])
     await this.#store.put(probeKey, new Uint8Array(4096), { sync: true })
@@ -557,7 +580,7 @@ export class Wal {
   }
 
   #refusedError(cause?: unknown): HyperbyteError {
-    const text = `${REFUSAL_TEXTS[this.#reserve.refusal]}: the server cannot write to its WAL, and refuses writes until it can`
+    const text = `${this.placeFault ?? REFUSAL_TEXTS[this.#reserve.refusal]}: the server cannot write to its WAL, and refuses writes until it can`
     return new HyperbyteError('no-space', text, { cause })
   }
 

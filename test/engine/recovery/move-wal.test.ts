@@ -91,7 +91,7 @@ test('another data directory and a copy do not get the WAL, and a renamed direct
   for (const walPath of [at('a'), '', undefined])
     await expect(open(walPath, at('copy'))).rejects.toThrow('is a copy of')
   await rename(at('data'), at('renamed'))
-  await expect(open(at('a'))).rejects.toThrow('has the WAL of another database')
+  await expect(open(at('a'))).rejects.toThrow('If that disk is not mounted, mount it')
   await expectRows(1, at('a'), at('renamed'))
   await expect(open(at('a'), at('copy'))).rejects.toThrow(`is a copy of ${at('renamed')}`)
 })
@@ -171,4 +171,67 @@ test('a disk that is unmounted under a running server gets no new WAL in its pla
   await expect.poll(writeNext, { timeout: 20_000 }).toBe(true)
   await engine.close()
   await expectRows(count)
+})
+
+const emptied = async (directory: string, pattern = /./) => {
+  for (const name of await readdir(directory))
+    if (pattern.test(name)) await rm(path.join(directory, name), { recursive: true })
+}
+
+test.each([
+  ['emptied', 'a', () => emptied(at('a')), 'removed or unmounted'],
+  ['removed', 'a', () => rm(at('a'), { recursive: true }), 'removed or unmounted'],
+  [
+    'replaced by a copy',
+    'a',
+    () => rename(at('a'), at('b')).then(() => cp(at('b'), at('a'), { recursive: true })),
+    'replaced',
+  ],
+  ['emptied in the data directory', 'data', () => emptied(at('data', 'wal')), 'removed or unmounted'],
+  ['left without its log', 'data', () => emptied(at('data', 'wal'), /\.log$/), 'partly removed'],
+])('when the WAL is %s under a running server, it flushes and refuses writes', async (_, home, harm, cause) => {
+  const { engine, ask, write } = await open(at(home))
+  await ask('CREATE DATABASE db', '')
+  await write('m v=1 1')
+  await harm()
+  await expect.poll(() => engine.observe.databases()[0].fileCount, { timeout: 10_000 }).toBe(1)
+  const text = `the WAL in ${at(home, 'wal')} was ${cause}`
+  expect(engine.observe.writeRefusal()).toContain(text)
+  await expect(write('m v=2 2')).rejects.toThrow(text)
+  await expect(ask('DELETE FROM m')).rejects.toThrow(text)
+  // A copy is what a kill would leave.
+  await cp(at('data'), at('killed'), { recursive: true })
+  await rm(at('killed', 'wal-path.json'), { force: true })
+  await rm(at('killed', 'wal'), { recursive: true, force: true })
+  await engine.close()
+  expect(await (await open('', at('killed'))).ask('SELECT v FROM m')).toHaveLength(1)
+})
+
+test.each(['a', 'data'])('a data directory that is unmounted gets no files in its place (WAL in %s)', async (home) => {
+  const { engine, ask, write } = await open(at(home))
+  await ask('CREATE DATABASE db', '')
+  await write('m v=1 1')
+  await rename(at('data'), at('away'))
+  await mkdir(at('data'))
+  await expect.poll(() => engine.observe.writeRefusal(), { timeout: 10_000 }).toContain(at('data', 'meta'))
+  await expect(engine.flush()).rejects.toThrow('removed or unmounted')
+  expect(await readdir(at('data'))).toEqual([])
+  await rename(at('away'), at('data'))
+  await expect.poll(() => engine.observe.writeRefusal(), { timeout: 10_000 }).toBeNull()
+  await write('m v=2 2')
+  await engine.close()
+  await expectRows(2)
+})
+
+test('after a restore into a new directory, the old WAL is moved aside and keeps its rows', async () => {
+  await writeAndKill(at('a'))
+  await rename(at('data'), at('old'))
+  const repository = await openTestRepository()
+  await repository.source.write('m v=5 5\nm v=6 6')
+  await repository.create()
+  await repository.restore('', { into: at('data') }).finally(repository.remove)
+  await expect(open(at('a'))).rejects.toThrow(/the database that was in \S+ before.* aside.*Do not delete/)
+  await rename(at('a'), at('old-wal'))
+  await expectRows(2, at('a'))
+  await expectRows(1, at('old-wal'), at('old'))
 })
