@@ -48,6 +48,11 @@ describe('a JSON body at /query', () => {
     expect(await call('POST', '/query', { q: 'SHOW DATABASES' })).toMatchObject({ status: 400 })
   })
 
+  test.each(['/query', '/sql'])('is refused at %s with an unknown key', async (route) => {
+    const answer = await call('POST', `${route}?db=db`, { query: 'SELECT v FROM m', db: 'other' })
+    expect(answer).toMatchObject({ status: 400, error: expect.stringContaining('unknown key "db"') })
+  })
+
   test('may have a long string', async () => {
     const document = { query: 'SHOW DATABASES', params: { unused: 'x'.repeat(12_000_000) } }
     expect(await call('POST', '/query', document)).toMatchObject({ status: 200 })
@@ -58,11 +63,17 @@ test.each([
   [{ predicate: '_field="v"' }, 400],
   [{ predicate: 'v="1"' }, 400],
   [{ predicate: [] }, 400],
+  [{ predicat: 't="c"' }, 400],
   [{ Predicate: 't="c"' }, 200],
 ])('a delete with %j removes nothing, and gets %i', async (order, status) => {
   const times = { start: '1970-01-01T00:00:00Z', stop: '2100-01-01T00:00:00Z' }
   expect(await call('POST', '/api/v2/delete?bucket=db', { ...times, ...order })).toMatchObject({ status })
   expect(await db.ask('SELECT v FROM m')).toHaveLength(2)
+})
+
+test('a delete with the predicate in the URL is refused', async () => {
+  const times = { start: '1970-01-01T00:00:00Z', stop: '2100-01-01T00:00:00Z' }
+  expect(await call('POST', '/api/v2/delete?bucket=db&predicate=t%3D%22c%22', times)).toMatchObject({ status: 400 })
 })
 
 describe('/api/v2/buckets', () => {
@@ -85,6 +96,8 @@ describe('/api/v2/buckets', () => {
     for (const query of ['limit=1&offset=1', 'limit=1&after=db/autogen', 'name=db/more', 'id=db/more']) {
       expect(await namesAt(query)).toEqual(['db/more'])
     }
+    for (const query of ['name=db', 'name=db/']) expect(await namesAt(query)).toEqual(['db/autogen'])
+    expect(await namesAt('name=none')).toEqual([])
     expect(await call('PATCH', place, rules(0))).toMatchObject({ status: 200, ...rules(0) })
     expect(await call('DELETE', place)).toEqual({ status: 204 })
     expect(await call('GET', place)).toMatchObject({ status: 404 })

@@ -69,13 +69,20 @@ async function answer(
 
 function list(call: Call): void {
   const { exchange } = call
-  const names = [exchange.param('id'), exchange.param('name')].filter((name) => name !== '')
+  const names = [exchange.param('id'), idOfName(call, exchange.param('name'))].filter((name) => name !== '')
   const found = visibleBuckets(call).filter(({ id }) => names.every((name) => name === id))
   const after = exchange.param('after')
   const skippedCount = after === '' ? 0 : found.findIndex(({ id }) => id === after) + 1
   if (after !== '' && skippedCount === 0) throw notFound(after)
   const start = skippedCount + countOf(exchange, 'offset', 0)
   exchange.json(200, JSON.stringify({ buckets: found.slice(start, start + countOf(exchange, 'limit', LIMIT_DEFAULT)) }))
+}
+
+/** As in a write, the name of a database means its default policy. */
+function idOfName({ context }: Call, name: string): string {
+  const [database, ...rest] = name.split('/')
+  const policy = context.engine.catalog.database(database)?.defaultRetentionPolicy
+  return policy && rest.join('/') === '' ? `${database}/${policy}` : name
 }
 
 async function create(call: Call): Promise<void> {

@@ -14,9 +14,13 @@ import { STATUS_OF_ERROR } from '../status-of-error.js'
 import { readQueryBody } from './query.js'
 import { readBucket } from './write.js'
 
+const KEYS = ['start', 'stop', 'predicate']
+
 export async function serveDelete(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const bucket = readBucket(exchange)
   if (bucket.kind === 'refused') return refuseUnread(exchange, bucket.status, bucket.text)
+  if (exchange.params.has('predicate'))
+    return refuseUnread(exchange, 400, 'the predicate belongs in the body, not in the URL')
   const { database, retentionPolicy } = bucket
   const { catalog } = context.engine
   const isMissing = (): boolean => {
@@ -46,6 +50,10 @@ function orderOf(body: Uint8Array): { start: string; stop: string; predicate: st
   }
   // InfluxDB ignores the case of keys. A predicate that is overlooked would delete everything.
   const entries = Object.entries(order ?? {}).map(([key, value]) => [key.toLowerCase(), value] as const)
+  const unknown = entries.find(([key]) => !KEYS.includes(key))
+  if (unknown !== undefined) {
+    throw new HyperbyteError('invalid', `unknown key ${JSON.stringify(unknown[0])}: the body takes ${KEYS.join(', ')}`)
+  }
   const { start, stop, predicate = '' } = Object.fromEntries(entries)
   if (typeof predicate !== 'string') throw new HyperbyteError('invalid', 'the predicate must be a string')
   return { start: String(start ?? ''), stop: String(stop ?? ''), predicate }

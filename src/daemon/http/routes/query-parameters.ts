@@ -3,7 +3,7 @@
  * form with `q` as a field or a file, or a JSON body. An empty parameter counts as absent.
  */
 
-import type { BindValues } from '../../../engine/index.js'
+import { type BindValues, HyperbyteError } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
 import { bindParamsOf, isObject, type Json, parseBindParams, parseJson } from '../parse-bind-params.js'
 import { parseMultipart } from '../parse-multipart.js'
@@ -36,12 +36,20 @@ export function readQueryParameters(exchange: Exchange, body: Uint8Array): Query
   return { ...parameters, text: document.query.trim(), params: bindParamsOf(document.params) ?? parameters.params }
 }
 
-/** Null when the body is no JSON object. `curl -d` calls every body a form, so the content type says nothing. */
+/**
+ * Null when the body is no JSON object. `curl -d` calls every body a form, so the content type says nothing. Throws `invalid` for an
+ * unknown key: a query must not run on another database than the body names.
+ */
 export function parseJsonQuery(body: string): { readonly query: string | undefined; readonly params: Json } | null {
   if (!body.trimStart().startsWith('{')) return null
   const document = parseJson(body)
   if (!isObject(document)) return null
-  const { query, params = null } = document
+  const { query, params = null, ...others } = document
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined) {
+    const text = `unknown key ${JSON.stringify(unknown)}: a JSON body takes "query" and "params"; db and other parameters belong in the URL`
+    throw new HyperbyteError('invalid', text)
+  }
   return { query: typeof query === 'string' ? query : undefined, params }
 }
 
