@@ -76,6 +76,13 @@ const HINT_OF_MISSING_DATABASE =
 
 const HINT_OF_NO_USER = 'the server has no user yet: hyperbyte user create NAME --admin, with its address as --host'
 
+/** A wrong name with a password gets "authorization failed". */
+const HINT_OF_TOKEN_USER =
+  'the user of the token does not exist: create it, or issue another token with hyperbyte user token NAME'
+const REFUSED_TOKEN = /\btoken\b|^signature is invalid|^bearer auth disabled/i
+const HINT_OF_TOKEN =
+  'issue a new token with hyperbyte user token NAME; it needs the http.shared-secret that the server has'
+
 const HINT_OF_TIMEOUT =
   'query a shorter time range (export: --partition day), or raise coordinator.query-timeout on the server; the time spent reading counts too'
 
@@ -89,12 +96,16 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (/\ba read with consistency=/.test(message)) return HINT_OF_STALE_NODE
   if (NO_QUORUM.test(message)) return `start the nodes that hyperbyte cluster status shows as away; ${WITHOUT_MAJORITY}`
   if (message.includes('create admin user first')) return HINT_OF_NO_USER
+  if (status === 401 && message === 'user not found') return HINT_OF_TOKEN_USER
+  if (status === 401 && REFUSED_TOKEN.test(message)) return HINT_OF_TOKEN
   if (message.includes('requires admin privilege')) return 'this needs an admin: give the name of one with --username'
   if (message === NO_CLUSTER) return 'start a cluster with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
   if (message.includes('query-timeout limit exceeded')) return HINT_OF_TIMEOUT
   if (/ file system is read-only/.test(message)) return 'repair the disk of the server, or remount it read-write'
+  if (/ while the server ran\b/.test(message))
+    return 'mount that disk or move the directory back, or restart the server'
   if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} shows what is wrong`
   if (kind === 'unreachable') return `is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
   return null

@@ -109,3 +109,10 @@ test.each([
   const { hint } = describeFailure(Object.assign(systemError('EROFS'), { syscall, path: join(tmpdir(), name) }))
   expect(hint?.includes('TMPDIR')).toBe(isHinted)
 })
+
+test.each(['user not found', 'Token is expired', 'signature is invalid'])(
+  'a token that gets "%s" has a hint about tokens',
+  (text) => {
+    expect(describeFailure(new ClientError('denied', text, { status: 401 })).hint).toContain('hyperbyte user token')
+  },
+)
