@@ -49,6 +49,29 @@ groups:
           summary: '{{ $labels.instance }} keeps refusing writes, with the cause {{ $labels.cause }}.'
           description: Run hyperbyte top --view clients.
 
+      - alert: HyperbyteInputOff
+        expr: hyperbyte_input_up == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The input {{ $labels.input }} of {{ $labels.instance }} does not listen on {{ $labels.address }}.'
+          description: Run hyperbyte debug status for the cause.
+
+      - alert: HyperbyteInputDropsPoints
+        expr: rate(hyperbyte_input_dropped_points_total{reason!="not_finite"}[5m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The input {{ $labels.input }} of {{ $labels.instance }} keeps dropping points, with the reason {{ $labels.reason }}.'
+          description: Run hyperbyte top --view clients.
+
+      - alert: HyperbyteInputLosesDatagrams
+        expr: increase(hyperbyte_input_lost_datagrams_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'The receive buffer of the input {{ $labels.input }} of {{ $labels.instance }} has overflowed.'
+          description: Raise the read buffer of the input, and net.core.rmem_max.
+
       - alert: HyperbyteQueriesFail
         expr: rate(hyperbyte_http_query_errors_total[5m]) / rate(hyperbyte_http_query_requests_total[5m]) > 0.1
         for: 15m

@@ -50,7 +50,9 @@ EXIT CODES
     if (!flags.dev) await refuseForeignDirectory(resolve(config.values['data.dir']))
     if (flags.check) {
       for (const warning of config.warnings) this.trouble(`warning: ${warning}`)
-      this.log('configuration ok')
+      const { describeInputsOff } = await import('../config/inputs/load-inputs.js')
+      const inputsOff = describeInputsOff(config.inputs)
+      this.log(inputsOff === null ? 'configuration ok' : `the server would start, but ${inputsOff}`)
       return { schema: 'hyperbyte.serve.check/1', warnings: config.warnings }
     }
     const { runDaemon } = await import('../daemon/run-daemon.js')

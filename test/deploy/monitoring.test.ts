@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, expect, test } from 'vitest'
 import { CLUSTER_METRICS } from '../../src/daemon/metrics/cluster-metrics.js'
+import { INPUT_METRICS } from '../../src/daemon/metrics/input-metrics.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 
@@ -17,12 +18,17 @@ beforeAll(async () => {
   await server.close()
   await db.remove()
   served = [...text.match(/^\w+/gm)!, ...Object.keys(CLUSTER_METRICS).map((name) => `hyperbyte_cluster_${name}`)]
+  served.push(...Object.keys(INPUT_METRICS).map((name) => `hyperbyte_${name}`))
 })
 
 test.each(['grafana-dashboard.json', 'prometheus-alerts.yaml'])('a server has every metric that %s uses', (name) => {
   const used = readFileSync(fileOf(name), 'utf8').match(/\b(hyperbyte|process|nodejs)_\w+/g)!
   expect(used.length).toBeGreaterThan(10)
   expect(used.filter((metric) => !served.includes(metric))).toEqual([])
+})
+
+test.each(['grafana-dashboard.json', 'prometheus-alerts.yaml'])('the manual names %s', (name) => {
+  expect(readFileSync(new URL('../../docs/metrics.md', import.meta.url), 'utf8')).toContain(`deploy/monitoring/${name}`)
 })
 
 test('promtool accepts the rules', ({ skip }) => {

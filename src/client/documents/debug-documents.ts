@@ -274,6 +274,8 @@ export interface VerdictFacts {
   readonly requests?: Readonly<Record<string, number>> | null
   /** Seconds until the disk is full; null = it does not fill up, or that is not known yet. Absent from older servers, as are the next two. */
   readonly disk_full_in_s?: number | null
+  /** The enabled inputs that stay off. */
+  readonly failed_inputs?: readonly { readonly input: string; readonly address: string; readonly reason: string }[]
   /** Each is a `RefusalSample`. */
   readonly refusals?: readonly unknown[]
   /** The queries that fail or have failed intervals. Each is a `ContinuousQueryState`. */

@@ -49,6 +49,14 @@ function engineReasons(server: VerdictFacts): StatusReason[] {
     const hint = 'if the clock is correct: hyperbyte debug retention --accept-clock'
     add('clock_jumped', 'warning', `the clock has jumped ahead; ${groups} kept for now`, hint)
   }
+  for (const { input, address, reason } of server.failed_inputs ?? []) {
+    add(
+      'input_off',
+      'warning',
+      `the input ${input} on ${address} stays off: ${reason}`,
+      'correct that, and restart the server',
+    )
+  }
   const ofDisk = diskTroubles({
     freeBytes: Number(disk_free_bytes),
     totalBytes: Number(disk_total_bytes),

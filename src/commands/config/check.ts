@@ -23,22 +23,23 @@ EXIT CODES
 
   async run() {
     const { flags, args } = await this.parse(ConfigCheck)
-    const { faults, warnings } = await check({ ...flags, config: args.file ?? flags.config })
+    const { faults, warnings, inputsOff } = await check({ ...flags, config: args.file ?? flags.config })
     for (const warning of warnings) this.log(`! ${warning}`)
     for (const fault of faults) this.log(`✗ ${fault}`)
-    if (faults.length === 0) this.log('✓ the configuration is valid')
-    else process.exitCode = exitCode('usage')
+    if (faults.length > 0) process.exitCode = exitCode('usage')
+    else this.log(inputsOff === null ? '✓ the configuration is valid' : `! the server would start, but ${inputsOff}`)
     return { schema: 'hyperbyte.config.check/1', valid: faults.length === 0, faults, warnings }
   }
 }
 
 async function check(flags: Parameters<typeof readServerConfig>[0]) {
   try {
-    const { warnings } = await readServerConfig(flags)
-    return { faults: [], warnings }
+    const { warnings, inputs } = await readServerConfig(flags)
+    const { describeInputsOff } = await import('../../config/inputs/load-inputs.js')
+    return { faults: [], warnings, inputsOff: describeInputsOff(inputs) }
   } catch (error) {
     const { faults } = error as { faults?: readonly string[] }
     if (faults === undefined) throw error
-    return { faults, warnings: [] }
+    return { faults, warnings: [], inputsOff: null }
   }
 }

@@ -141,9 +141,18 @@ function describeExposure({ kind, index, origins }: Input): string {
 }
 
 /** None for an input without faults. */
-export function warningsOfInput({ kind, values, origins, faults }: Input): string[] {
-  if (faults.length === 0) return []
-  const file = Object.values(origins).find((origin) => origin.kind === 'file')
-  const input = `[[${kind}]] on ${printListenAddress(values['bind-address'])}`
-  return [`${file === undefined ? '' : `${file.path}: `}the input ${input} stays off: ${faults.join('; ')}`]
+export function warningsOfInput(input: Input): string[] {
+  if (input.faults.length === 0) return []
+  const file = Object.values(input.origins).find((origin) => origin.kind === 'file')
+  return [`${file === undefined ? '' : `${file.path}: `}the input ${describeFaults(input)}`]
+}
+
+/** For the last line of a check. Null when all enabled inputs can start. */
+export function describeInputsOff(inputs: readonly Input[]): string | null {
+  const off = inputs.filter(({ values, faults }) => values.enabled && faults.length > 0)
+  return off.map((input) => `the enabled input ${describeFaults(input)}`).join('; and ') || null
+}
+
+function describeFaults({ kind, values, faults }: Input): string {
+  return `[[${kind}]] on ${printListenAddress(values['bind-address'])} stays off: ${faults.join('; ')}`
 }

@@ -157,6 +157,7 @@ function createContext(services: ListenerServices, settings: HttpSettings): Serv
     status: new ServerStatus({
       engine,
       requests: metrics,
+      inputs: services.inputs.all,
       activity,
       clients,
       version: PROGRAM_VERSION,

@@ -13,6 +13,8 @@ export class InputCounters {
   /** `tcp://127.0.0.1:2003`, or the path of a route. */
   address: string
   isListening = false
+  /** Why an enabled input stays off. */
+  fault: string | null = null
   byteCount = 0
   receivedCount = 0
   storedCount = 0

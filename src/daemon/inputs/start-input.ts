@@ -37,7 +37,10 @@ export async function startInput(
   const { kind, values: own } = input
   const isTcp = kind === 'opentsdb' || (kind === 'graphite' && input.values.protocol === 'tcp')
   const counters = services.inputs.add(kind, `${isTcp ? 'tcp' : 'udp'}://${printListenAddress(own['bind-address'])}`)
-  if (input.faults.length > 0) return null
+  if (input.faults.length > 0) {
+    counters.fault = input.faults.join('; ')
+    return null
+  }
   const batcher = new Batcher(services, own, counters)
   try {
     const readCertificate = (values: ConfigValues, nowMs: number) => readInputCertificate(input, values, nowMs)
@@ -53,6 +56,7 @@ export async function startInput(
     return { ...listener, url: `${kind}+${counters.address}`, certificate, readCertificate, close }
   } catch (error) {
     const reason = (error as Error).message
+    counters.fault = reason
     services.log.error('input cannot listen, and stays off', { input: kind, address: counters.address, reason })
     return null
   }

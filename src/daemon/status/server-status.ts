@@ -22,6 +22,7 @@ const WATCH_INTERVAL_MS = 60_000
 export interface StatusSources {
   readonly engine: Engine
   readonly requests: RequestMetrics
+  readonly inputs: RunningFacts['inputs']
   readonly activity: ServerActivity
   readonly clients: ClientRecords
   readonly version: string
@@ -86,6 +87,7 @@ export class ServerStatus {
     return {
       backupAgeMsMax,
       requestCounts: requests.counts,
+      inputs: this.#sources.inputs,
       clients,
       cluster,
       refusal: this.#sources.cluster?.refusalOf('writes') ?? null,

@@ -8,6 +8,7 @@ import type { BackupNote, Engine } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import { describeDamages } from '../debug/make-damage.js'
 import { newestNote, toDebugBackup } from '../debug/to-debug-backup.js'
+import type { InputCounters } from '../inputs/input-counters.js'
 import type { RequestCounts } from '../metrics/request-counters.js'
 import { refusalSamples } from './client-samples.js'
 import { continuousQueryStateOf } from './continuous-query-states.js'
@@ -17,6 +18,7 @@ import type { DiskFacts } from './process-facts.js'
 export interface RunningFacts {
   readonly backupAgeMsMax: number | null
   readonly requestCounts: RequestCounts
+  readonly inputs: readonly InputCounters[]
   readonly clients: ClientRecords
   /** Null on a single node, and while a node joins. */
   readonly cluster: ClusterDocument | null
@@ -55,6 +57,9 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
     cluster: running?.cluster ?? null,
     refusal: running?.refusal ?? null,
     requests: running === null ? null : toSnakeNames(running.requestCounts),
+    failed_inputs: (running?.inputs ?? []).flatMap(({ name, address, fault }) =>
+      fault === null ? [] : [{ input: name, address, reason: fault }],
+    ),
     refusals: refusals.map((refusal) => toSnakeNames(refusal)),
     failed_continuous_queries: troubled.map((query) => toSnakeNames(continuousQueryStateOf(query))),
   }

@@ -8,6 +8,7 @@ import { HyperbyteError } from '../../../src/engine/index.js'
 import { collectdPacket, encryptPacket, signPacket } from '../../bench/input-encoders.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 import { makeCertificate } from '../../support/make-certificate.js'
+import { runHere } from '../../support/run-here.js'
 import { openTestInputs, section, sendDatagrams, sendStream, TYPES_DB, writeTemporary } from './open-test-inputs.js'
 
 let db: TestEngine
@@ -164,6 +165,9 @@ describe('Graphite', () => {
     const second = await open('graphite', { 'bind-address': `127.0.0.1:${first.port}` })
     expect(second.logged).toEqual([expect.stringMatching(/^input cannot listen, and stays off.*EADDRINUSE/)])
     expect(second.counters.isListening).toBe(false)
+    const { stdout } = await runHere(['debug', 'status', '--host', second.url])
+    expect(stdout).toMatch(/the input graphite on \S+ stays off: .*EADDRINUSE/)
+    expect(await (await fetch(`${second.url}/api/v1/top`)).text()).toContain('EADDRINUSE')
   })
 })
 
@@ -244,4 +248,11 @@ describe('OpenTSDB', () => {
     expect(await input.settled(2)).toEqual({ stored: 2 })
     await expect.poll(() => input.refused()).toEqual([expect.stringMatching(/^tls 127.0.0.1 via opentsdb/)])
   })
+})
+
+test.each(['config check', 'serve --check'])('%s ends with the enabled input that stays off', async (command) => {
+  const file = writeTemporary('hyperbyte.toml', section('graphite', { templates: ['server.*'] }))
+  const outcome = await runHere([...command.split(' '), '--config', file])
+  expect(outcome).toMatchObject({ exit: 0 })
+  expect(outcome.stdout).toMatch(/would start, but the enabled input \[\[graphite]] on \S+ stays off: .*templates.*\n$/)
 })

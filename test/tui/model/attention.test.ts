@@ -40,6 +40,11 @@ test.each<[string, Partial<VerdictFacts>, string[]]>([
   ['an overdue backup', { backup_age_max_s: 3600 }, ['degraded', 'warning backup → jobs']],
   ['a full disk', { disk_free_bytes: '1' }, ['critical', 'critical disk-free n1 → storage']],
   ['a disk that is full within a day', { disk_full_in_s: 7200 }, ['degraded', 'warning disk-forecast n1 → storage']],
+  [
+    'an input that stays off',
+    { failed_inputs: [{ input: 'udp', address: 'udp://:1', reason: 'in use' }] },
+    ['degraded', 'warning input_off n1 → nodes'],
+  ],
   ['a clock that has jumped', { held_shard_groups: 1 }, ['degraded', 'warning clock_jumped n1 → nodes']],
   ['a refused client', { refusals: [LOGIN] }, ['healthy', 'notice refused_login → clients']],
   ['a client that was refused an hour ago', { refusals: [{ ...LOGIN, idle_seconds: 3600 }] }, ['healthy']],
