@@ -133,3 +133,43 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has other points than its peers, and cannot repair that.'
           description: Run hyperbyte cluster repair.
+
+      - alert: HyperbyteClickHouseAway
+        expr: hyperbyte_clickhouse_up == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses writes and queries, because ClickHouse is not usable.'
+          description: Run hyperbyte debug status.
+
+      - alert: HyperbyteClickHouseServerAway
+        expr: min by (job, server) (hyperbyte_clickhouse_server_up) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'ClickHouse at {{ $labels.server }} is unreachable, or lacks the tables.'
+          description: Run hyperbyte doctor.
+
+      - alert: HyperbyteClickHouseInsertsFail
+        expr: rate(hyperbyte_clickhouse_failed_inserts_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Inserts of {{ $labels.instance }} fail.'
+          description: Read the server log.
+
+      - alert: HyperbyteClickHouseDiskTight
+        expr: min by (job, server) (hyperbyte_clickhouse_server_free_bytes) < clamp_min(0.1 * max by (job, server) (hyperbyte_clickhouse_server_bytes), 2 ^ 30)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'ClickHouse at {{ $labels.server }} has {{ $value | humanize1024 }}B of disk free.'
+          description: Free disk space there, or shorten a retention policy.
+
+      - alert: HyperbyteClickHouseParts
+        expr: max by (job, server) (hyperbyte_clickhouse_server_parts) > 50000
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'ClickHouse at {{ $labels.server }} has {{ $value }} parts. By default it refuses inserts at 100,000.'
+          description: Raise clickhouse.insert-interval, and look at system.merges there.

@@ -274,8 +274,8 @@ export class HttpClient implements Target {
   }
 
   /** Reads the bytes of an API path. Throws `unreachable` when the answer stops in the middle. */
-  async *readApi(path: string): AsyncGenerator<Uint8Array> {
-    const answer = await this.#call(get(path))
+  async *readApi(path: string, method: 'GET' | 'POST' = 'GET'): AsyncGenerator<Uint8Array> {
+    const answer = await this.#call({ ...get(path), method })
     if (answer.statusCode !== 200) throw this.#refusal(answer, await readText(answer), this.#host + path)
     try {
       yield* answer.body

@@ -4,12 +4,13 @@ import { BaseCommand } from '../cli/base-command.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { configFlags, readServerConfig } from '../cli/flags/config-flags.js'
 import { renderFindings } from '../cli/output/render-findings.js'
+import type { ConfigValues } from '../config/option-table.js'
 import { type Finding, fail, ok, warn } from '../operations/doctor/finding.js'
 
 export default class Doctor extends BaseCommand {
   static override summary = 'Check whether this machine is suitable for running the server'
   static override description =
-    `Checks Node, kernel, limits, memory, clock, disk, native modules and the port, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file.
+    `Checks Node, kernel, limits, memory, clock, disk, native modules, the port and, if it stores the rows, ClickHouse, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file.
 
 EXIT CODES
   0 suitable, perhaps with warnings   8 something has to be changed first`
@@ -32,9 +33,21 @@ EXIT CODES
 async function examine(flags: Parameters<typeof readServerConfig>[0]): Promise<Finding[]> {
   const { examineMachine } = await import('../operations/doctor/examine-machine.js')
   const { thisMachine } = await import('../config/this-machine.js')
-  const { finding, ...place } = await readPlace(flags)
+  const { finding, values, ...place } = await readPlace(flags)
   const { memoryBytes } = thisMachine()
-  return [finding, ...(await examineMachine({ ...place, memoryBytes }))]
+  const ofMachine = await examineMachine({ ...place, memoryBytes })
+  return [
+    finding,
+    ...ofMachine,
+    ...(values?.['storage.engine'] === 'clickhouse' ? await examineClickHouse(values) : []),
+  ]
+}
+
+async function examineClickHouse(values: ConfigValues): Promise<Finding[]> {
+  const { toClickHouseOptions } = await import('../daemon/engine-options.js')
+  const { examineServers } = await import('../engine/index.js')
+  const { judgeClickHouse } = await import('../operations/doctor/check-clickhouse.js')
+  return judgeClickHouse(await examineServers(toClickHouseOptions(values)), values['clickhouse.username'])
 }
 
 /** A faulty configuration becomes a finding. The other checks then use the defaults. */
@@ -51,7 +64,7 @@ async function readPlace(flags: Parameters<typeof readServerConfig>[0]) {
       warning === undefined
         ? ok('configuration', 'right')
         : warn('configuration', warning, 'hyperbyte config check lists every warning')
-    return { finding, ...place }
+    return { finding, values, ...place }
   } catch (error) {
     const { faults } = error as { faults?: readonly string[] }
     if (faults === undefined) throw error
@@ -63,6 +76,7 @@ async function readPlace(flags: Parameters<typeof readServerConfig>[0]) {
       dataDir: flags['data-dir'] === undefined ? OPTIONS['data.dir'].default(machine) : String(flags['data-dir']),
       address: OPTIONS['http.bind-address'].default(machine),
       isSecure: false,
+      values: null,
     }
   }
 }

@@ -16,6 +16,8 @@ export default class Restore extends BaseCommand {
 
 --host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, and removes that set after success. Only --into restores users, because a backup has only hashes of their passwords.
 
+A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL: ClickHouse restores the rows, and DIR gets the metadata.
+
 Run the same command again to resume an interrupted restore.
 
 EXIT CODES
@@ -58,6 +60,18 @@ EXIT CODES
       helpGroup: 'WHERE',
       helpValue: 'DIR',
       summary: 'Data directory to restore into. It must be empty, unless --if-exists replaces all of it.',
+    }),
+    clickhouse: Flags.string({
+      dependsOn: ['into'],
+      helpGroup: 'WHERE',
+      helpValue: 'URL,…',
+      summary: 'For a backup of ClickHouse: all servers that get its rows. Their database must be empty.',
+    }),
+    config: Flags.string({
+      helpGroup: 'WHERE',
+      helpValue: 'FILE',
+      env: 'HYPERBYTE_CONFIG',
+      summary: "For a backup of ClickHouse: the server's configuration, with the section [clickhouse].",
     }),
     'temp-dir': Flags.string({
       helpGroup: 'WHERE',

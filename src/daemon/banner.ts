@@ -6,26 +6,33 @@ export interface BannerFacts {
   /** Absent: the PostgreSQL listener is off. */
   readonly postgresUrl?: string | undefined
   readonly dataDir: string
+  /** Absent: the rows are in the data directory. */
+  readonly clickhouse?: { readonly database: string; readonly servers: readonly { readonly url: string }[] } | undefined
   readonly isDev: boolean
   readonly isAuthEnabled: boolean
 }
 
-export function renderBanner({ version, url, postgresUrl, dataDir, isDev, isAuthEnabled }: BannerFacts): string {
-  const mode = isDev
-    ? `DEVELOPMENT MODE: data in ${dataDir}, removed on exit; a write creates its database`
-    : `data in ${dataDir}`
+export function renderBanner(facts: BannerFacts): string {
+  const { version, url, postgresUrl, dataDir, clickhouse, isDev, isAuthEnabled } = facts
+  const data = `${clickhouse ? 'metadata' : 'data'} in ${dataDir}`
+  const mode = isDev ? `DEVELOPMENT MODE: ${data}, removed on exit; a write creates its database` : data
   const access = isAuthEnabled ? 'authentication on' : 'no authentication'
   const steps = [
     ...(isDev ? [] : [`curl -XPOST '${url}/query' --data-urlencode 'q=CREATE DATABASE demo'`]),
     `curl -XPOST '${url}/write?db=demo' --data-binary 'cpu,host=a usage=42.5'`,
     `hyperbyte query --host ${url} -d demo -e 'SELECT * FROM cpu'`,
-    ...(postgresUrl === undefined ? [] : [`psql ${postgresUrl}/demo -c 'SELECT * FROM cpu'`]),
+    ...(postgresUrl === undefined || clickhouse ? [] : [`psql ${postgresUrl}/demo -c 'SELECT * FROM cpu'`]),
   ]
   return [
     '',
     `  hyperbyte ${version} · ${mode} · ${access}`,
     `  InfluxDB API   ${url}`,
     ...(postgresUrl === undefined ? [] : [`  PostgreSQL     ${postgresUrl}`]),
+    ...(clickhouse
+      ? [
+          `  ClickHouse     ${clickhouse.servers.map((server) => server.url).join(', ')} · database ${clickhouse.database}`,
+        ]
+      : []),
     ...steps.map((step, index) => `  ${index === 0 ? 'try' : '   '}            ${step}`),
     '  stop           Ctrl-C',
     '',

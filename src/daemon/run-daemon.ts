@@ -234,7 +234,9 @@ async function serveClients(
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)
     log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })
     const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
-    if (isBannerShown) process.stderr.write(renderBanner({ version, url, postgresUrl, dataDir, isDev, isAuthEnabled }))
+    const clickhouse = services.engine.clickhouse?.status
+    if (isBannerShown)
+      process.stderr.write(renderBanner({ version, url, postgresUrl, dataDir, clickhouse, isDev, isAuthEnabled }))
     log.info('stopping; a second signal stops immediately', { signal: await signals.first })
   } finally {
     for (const renewal of renewals) {

@@ -5,6 +5,7 @@
 
 import type { BackupNotes } from './backup/backup-notes.js'
 import type { Checkpoint } from './backup/checkpoint.js'
+import type { TableBackups } from './clickhouse/back-up-tables.js'
 import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 import type { Damage } from './damage/damage.js'
 import type { AcceptedDamage } from './damage/file-damages.js'
@@ -143,7 +144,7 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   /** Facts about the running database, for metrics, the dashboard and inspections. */
   readonly observe: EngineInsight
   /** Null when the rows are in Parquet files. */
-  readonly clickhouse: { readonly status: ClickHouseStatus } | null
+  readonly clickhouse: { readonly status: ClickHouseStatus; readonly backups: TableBackups } | null
   /** Flushes and closes; idempotent. */
   close(): Promise<void>
 }

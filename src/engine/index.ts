@@ -1,6 +1,6 @@
 /** The public interface of the engine. All code outside of `src/engine` imports only from this file. */
 
-export type { Checkpoint, CheckpointInfo } from './backup/checkpoint.js'
+export { type Checkpoint, type CheckpointInfo, ROWS_IN_CLICKHOUSE } from './backup/checkpoint.js'
 export {
   type DirectoryContent,
   inspectDataDirectory,
@@ -10,8 +10,11 @@ export {
   unfinishedRestore,
 } from './backup/inspect-data-directory.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
+export type { BackupOrigin, BackupStep, TableBackups } from './clickhouse/back-up-tables.js'
 export type { ClickHouseAccess, ClickHouseOptions, HttpPost } from './clickhouse/clickhouse-options.js'
 export type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
+export { type ExaminedServer, examineServers } from './clickhouse/examine-servers.js'
+export { restoreTables } from './clickhouse/restore-tables.js'
 export { type Damage, isFileDamage } from './damage/damage.js'
 export type { ScrubProgress } from './damage/file-scrub.js'
 export { type Bucket, bucketKey } from './domain/bucket.js'

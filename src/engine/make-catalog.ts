@@ -21,6 +21,7 @@ export function makeCatalog(state: EngineState): Catalog {
     fieldTypes: (table, range) =>
       state.runtime(table.database).fieldTypes.typesIn(table.retentionPolicy, table.measurement, range),
     tableFacts: (table, range) => ({
+      isInClickHouse: state.options.clickhouse !== undefined,
       shardGroupCount: state
         .runtime(table.database)
         .fieldTypes.shardGroupCount(table.retentionPolicy, table.measurement, range),

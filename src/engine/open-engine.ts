@@ -12,7 +12,7 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { BackupNotes } from './backup/backup-notes.js'
-import { type Checkpoint, openCheckpoint } from './backup/checkpoint.js'
+import { type Checkpoint, openCheckpoint, ROWS_IN_CLICKHOUSE } from './backup/checkpoint.js'
 import { ClickHouseRows } from './clickhouse/clickhouse-rows.js'
 import { withRowsInClickHouse } from './clickhouse/with-rows-in-clickhouse.js'
 import { DamageBook } from './damage/damage-book.js'
@@ -448,8 +448,7 @@ class LocalEngine implements Engine, WritePath {
   }
 
   async checkpoint(silentNodes: readonly number[] = []): Promise<Checkpoint> {
-    if (this.clickhouse !== null)
-      throw new HyperbyteError('unsupported', 'the rows of this server are in ClickHouse, not in files')
+    if (this.clickhouse !== null) throw new HyperbyteError('unsupported', ROWS_IN_CLICKHOUSE)
     // Without a WAL a checkpoint contains only the rows in Parquet files.
     if (this.#state.options.durability === 'none') await this.flush()
     return await openCheckpoint(this.#state, silentNodes)

@@ -31,12 +31,12 @@ export class LocalClickHouse {
     this.#ports = ports
   }
 
-  static async start(shardCount: number): Promise<LocalClickHouse> {
+  static async start(shardCount: number, more = ''): Promise<LocalClickHouse> {
     const free = new Set<number>()
     while (free.size < 2 * shardCount) free.add(await lastingPort())
     const ports = [...free]
     const clickhouse = new LocalClickHouse(ports.slice(shardCount).map((tcp, i) => ({ tcp, http: ports[i] })))
-    await Promise.all(clickhouse.urls.map((_, i) => clickhouse.startShard(i + 1)))
+    await Promise.all(clickhouse.urls.map((_, i) => clickhouse.startShard(i + 1, more)))
     return clickhouse
   }
 

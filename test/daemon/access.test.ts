@@ -60,6 +60,8 @@ const HTTP = `
   401 401 401 403 403 404  POST /api/v1/cluster
   401 401 401 403 403 200  GET /api/v1/backups
   401 401 401 403 403 400  POST /api/v1/backups
+  401 401 401 403 403 400  GET /api/v1/clickhouse/backup
+  401 401 401 403 403 400  POST /api/v1/clickhouse/backup
   401 401 401 403 403 200  GET /api/v1/events
   401 401 401 403 403 200  GET /api/v1/jobs
   401 401 401 403 403 409  POST /api/v1/jobs/cancel?id=99

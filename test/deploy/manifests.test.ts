@@ -61,6 +61,7 @@ test('one service of Compose builds the image, and each has a memory limit and a
 test('everything starts the version that is here', () => {
   const images = [
     'deploy/compose.yaml',
+    'deploy/clickhouse/compose.yaml',
     'deploy/kubernetes/kustomization.yaml',
     'deploy/operator/kustomization.yaml',
     'deploy/operator/example.yaml',

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, expect, test } from 'vitest'
+import { CLICKHOUSE_METRICS } from '../../src/daemon/metrics/clickhouse-metrics.js'
 import { CLUSTER_METRICS } from '../../src/daemon/metrics/cluster-metrics.js'
 import { INPUT_METRICS } from '../../src/daemon/metrics/input-metrics.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
@@ -18,7 +19,7 @@ beforeAll(async () => {
   await server.close()
   await db.remove()
   served = [...text.match(/^\w+/gm)!, ...Object.keys(CLUSTER_METRICS).map((name) => `hyperbyte_cluster_${name}`)]
-  served.push(...Object.keys(INPUT_METRICS).map((name) => `hyperbyte_${name}`))
+  served.push(...Object.keys({ ...INPUT_METRICS, ...CLICKHOUSE_METRICS }).map((name) => `hyperbyte_${name}`))
 })
 
 test.each(['grafana-dashboard.json', 'prometheus-alerts.yaml'])('a server has every metric that %s uses', (name) => {

@@ -1,6 +1,6 @@
 /** Parts of a backup set as `--json` prints them. The names of labels are the user's and stay unchanged. */
 
-import type { Manifest, Selection } from '../../operations/backup/repository/manifest.js'
+import { fileCountOf, type Manifest, type Selection } from '../../operations/backup/repository/manifest.js'
 import type { SetCheck } from '../../operations/backup/repository/repository.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import type { ShownSet } from '../../operations/backup/show-set.js'
@@ -15,7 +15,8 @@ export function setDocument({ manifest, tables, check, isPinned }: ShownSet) {
     checked: checkDocument(check),
     log: logDocument(manifest.log),
     registry_bytes: String(manifest.registry.unpackedSize),
-    files: manifest.files.length,
+    files: fileCountOf(manifest),
+    clickhouse: clickhouseDocument(manifest),
     missing_files: missingDocument(manifest),
     silent_nodes: manifest.silentNodes ?? [],
     added_files: manifest.added.files,
@@ -29,6 +30,11 @@ export function setDocument({ manifest, tables, check, isPinned }: ShownSet) {
       bytes: String(bytes),
     })),
   }
+}
+
+/** Null for a set of Parquet files. */
+export function clickhouseDocument({ clickhouse }: Manifest) {
+  return clickhouse === undefined ? null : { base: clickhouse.base, shards: clickhouse.weights.length }
 }
 
 /** Files that the server could not read when the set was made. */

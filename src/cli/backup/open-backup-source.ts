@@ -6,7 +6,8 @@
 import { ClientError } from '../../client/client-error.js'
 import { printBackupNote } from '../../client/documents/backup-note.js'
 import type { HttpClient } from '../../client/http-client.js'
-import type { BackupNote, Checkpoint } from '../../engine/index.js'
+import { remoteTableBackups } from '../../client/remote-table-backups.js'
+import type { BackupNote, Checkpoint, TableBackups } from '../../engine/index.js'
 import { openClients } from '../open-client.js'
 import { type TargetFlagValues, withDirectory } from '../open-target.js'
 import { talk } from '../talk/talk.js'
@@ -16,6 +17,8 @@ type KnownBackup = Pick<BackupNote, 'id' | 'repository'>
 
 export interface BackupSource {
   openCheckpoint(): Promise<Checkpoint>
+  /** For a database that has refused a checkpoint, because its rows are in ClickHouse. */
+  tableBackups(): TableBackups
   /** Resolves with the last backups that the database knows, newest first. */
   noteBackup(note: BackupNote): Promise<readonly KnownBackup[]>
 }
@@ -34,6 +37,7 @@ export async function withBackupSource<T>(
     return await withDirectory(dataDir, ({ engine }) =>
       run({
         openCheckpoint: () => engine.checkpoint(),
+        tableBackups: () => engine.clickhouse!.backups,
         noteBackup: (note) => engine.backups.add(note).then(() => engine.backups.list()),
       }),
     )
@@ -63,6 +67,7 @@ async function sourceOf(clients: readonly HttpClient[]): Promise<BackupSource> {
       }
       return await RemoteCheckpoint.open(client)
     },
+    tableBackups: () => remoteTableBackups(client),
     noteBackup: async (note) => {
       const answer = await client.postJson('/api/v1/backups', { search: printBackupNote(note) })
       return (answer as { backups?: KnownBackup[] }).backups ?? []

@@ -20,6 +20,7 @@ export function describeLosses({ removedDatabases, rowOutcome }: Restored): stri
 }
 
 export function describeRestored(restored: Restored, isDryRun: boolean): string {
+  if (restored.clickhouseDatabase !== undefined) return describeTables(restored, isDryRun)
   const {
     set,
     time,
@@ -45,6 +46,19 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
   if (removedDatabases.length > 0)
     lines.push(`  removed, because the set does not hold them: ${removedDatabases.join(', ')}`)
   return lines.join('\n')
+}
+
+function describeTables(
+  { set, time, bytes, rows, elapsedMs, place, clickhouseDatabase }: Restored,
+  isDryRun: boolean,
+): string {
+  const target = `${set} into ${place} and ClickHouse's database ${clickhouseDatabase}`
+  if (isDryRun) return `would restore ${target}: ${formatBytes(bytes)}\n  as of ${time}`
+  return [
+    `restored ${target} in ${formatSeconds(elapsedMs / 1000)}: at most ${formatCount(rows)} values, ${formatBytes(bytes)}`,
+    `  as of ${time}`,
+    '  start one server on this directory with --storage clickhouse; other nodes join it with empty directories',
+  ].join('\n')
 }
 
 function describePlan(
@@ -81,6 +95,7 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     schema: 'hyperbyte.restore/1',
     dry_run: isDryRun,
     target: place,
+    clickhouse_database: outcome.clickhouseDatabase ?? null,
     set: outcome.set,
     time: outcome.time,
     files: outcome.files,

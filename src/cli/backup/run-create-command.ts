@@ -4,12 +4,14 @@
  */
 
 import { resolve } from 'node:path'
+import { ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { type CreateOptions, type CreateOutcome, createBackup } from '../../operations/backup/create-backup.js'
+import { createClickHouseBackup } from '../../operations/backup/create-clickhouse-backup.js'
 import type { SetOwner } from '../../operations/backup/history.js'
 import { hasRules } from '../../operations/backup/plan-retention.js'
 import { type PruneOutcome, pruneRepository } from '../../operations/backup/prune-repository.js'
-import { dataBytes } from '../../operations/backup/repository/manifest.js'
+import { dataBytes, fileCountOf } from '../../operations/backup/repository/manifest.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { parseTimeNs } from '../../operations/backup/set-id.js'
 import type { BlobStore } from '../../operations/backup/store/blob-store.js'
@@ -88,7 +90,7 @@ async function create(flags: CreateFlags, program: string): Promise<Created> {
       async (signal) => {
         const pace = new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal })
         const created = await withBackupSource(flags, async (source) => {
-          const outcome = await createBackup({
+          const options: CreateOptions = {
             store,
             openCheckpoint: source.openCheckpoint,
             type: flags.type,
@@ -102,6 +104,10 @@ async function create(flags: CreateFlags, program: string): Promise<Created> {
             program,
             isDryRun: flags['dry-run'],
             pace,
+          }
+          const outcome = await createBackup(options).catch((error: Error) => {
+            if (error.message !== ROWS_IN_CLICKHOUSE) throw error
+            return createClickHouseBackup({ ...options, backups: source.tableBackups() })
           })
           if (!flags['dry-run']) await leaveNote(source, outcome, flags.repo, pace)
           return outcome
@@ -178,7 +184,7 @@ function toFigures({ manifest, elapsedMs }: CreateOutcome) {
     durationSeconds: elapsedMs / 1000,
     sizeBytes: dataBytes(manifest),
     addedBytes: manifest.added.bytes,
-    fileCount: manifest.files.length,
+    fileCount: fileCountOf(manifest),
     setTimeMs: Date.parse(manifest.time),
     isFull: manifest.type === 'full',
   }

@@ -8,13 +8,13 @@ import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
-import type { Checkpoint } from '../../engine/index.js'
+import { type Checkpoint, ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
 import { Repository } from '../../operations/backup/repository/repository.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
-import type { SetChoice } from '../../operations/restore/choose-set.js'
+import { ClickHouseSetError, chooseSet, type SetChoice } from '../../operations/restore/choose-set.js'
 import {
   type IfExists,
   type RestoreDirectoryOptions,
@@ -28,6 +28,7 @@ import { type ProgressMode, ProgressReporter } from '../progress/progress-report
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
 import { type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
+import { restoreIntoClickHouse } from './restore-into-clickhouse.js'
 
 export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, PaceFlagValues {
   readonly repo: string
@@ -37,6 +38,8 @@ export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, Pac
   readonly 'to-database'?: string
   readonly 'to-rp'?: string
   readonly into?: string
+  readonly clickhouse?: string
+  readonly config?: string
   readonly 'temp-dir'?: string
   readonly 'if-exists': IfExists
   readonly 'skip-damaged': boolean
@@ -53,12 +56,14 @@ export interface Restored extends RestoreOutcome {
   readonly place: string
   /** Null when files were copied instead of rows. */
   readonly rowOutcome: RestoreRowsOutcome | null
+  /** Present when ClickHouse has restored the rows. */
+  readonly clickhouseDatabase?: string
 }
 
 /** Housekeeping is off, so that retention and merges leave the restored data as it was backed up. */
 const PASSING_THROUGH: OpenDirectoryOptions = { isCreated: false, engine: { hasHousekeeping: false } }
 
-type RestoreParts = Omit<RestoreDirectoryOptions, 'into' | 'ifExists'>
+export type RestoreParts = Omit<RestoreDirectoryOptions, 'into' | 'ifExists'>
 
 /** `program`: the version of this program, for the backup of a database that is replaced. */
 export async function runRestoreCommand(flags: RestoreFlags, program: string): Promise<Restored> {
@@ -83,7 +88,10 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
           pace: new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal }),
           withEngine: (dataDir, run) => withDirectory(dataDir, ({ engine }) => run(engine), PASSING_THROUGH),
         }
-        return flags.into === undefined ? await writeRows(flags, parts, program) : await fillDirectory(flags, parts)
+        return await restoreFiles(flags, parts, program).catch((error) => {
+          if (!(error instanceof ClickHouseSetError)) throw error
+          return restoreIntoClickHouse(flags, parts, error.manifest)
+        })
       },
     )
     progress.finish({ set: outcome.set, bytes: outcome.bytes })
@@ -91,6 +99,17 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
   } finally {
     progress.finish()
   }
+}
+
+async function restoreFiles(flags: RestoreFlags, parts: RestoreParts, program: string): Promise<Restored> {
+  if (flags.clickhouse !== undefined) {
+    const { manifest } = await chooseSet(await Repository.open(parts.store), parts.choice)
+    throw new OperationError(`${manifest.id} has Parquet files, so --clickhouse cannot restore it`, {
+      exit: 'usage',
+      hint: 'start a server with --storage clickhouse, and restore into it with --host',
+    })
+  }
+  return flags.into === undefined ? await writeRows(flags, parts, program) : await fillDirectory(flags, parts)
 }
 
 async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: string): Promise<Restored> {
@@ -120,6 +139,12 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
           compression: 'auto',
           labels: { 'replaced-by-restore': databases.join(' ') },
           program,
+        }).catch((error: Error) => {
+          if (error.message !== ROWS_IN_CLICKHOUSE) throw error
+          throw new OperationError('--if-exists replace cannot back up single databases of a server with ClickHouse', {
+            exit: 'usage',
+            hint: `make a backup, drop ${databases.join(', ')}, and restore again; or use --to-database`,
+          })
         })
         talk.note(`the old data is backed up as ${manifest.id}`)
         return manifest.id

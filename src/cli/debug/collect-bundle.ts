@@ -1,6 +1,7 @@
 /** Collects the parts of a bundle one by one. A part that fails is listed in `failures`; the others are still collected. */
 
 import { release } from 'node:os'
+import { isAboutFiles } from '../../client/documents/debug-documents.js'
 import { HttpClient } from '../../client/http-client.js'
 import { runStatement } from '../../client/run-statement.js'
 import type { TarFile } from '../../operations/bundle/write-tar.js'
@@ -46,7 +47,8 @@ export async function collectBundle(source: DebugSource, { version, sinceNs }: B
   await add('status.json', () => statusOf(server, source.name, new Date().toISOString()))
   await add('server.json', () => server)
   await add('configuration.toml', () => readConfiguration(source))
-  for (const name of DOCUMENTS) await add(`${name}.json`, () => source.ask(name))
+  const names = DOCUMENTS.filter((name) => !server.clickhouse || !isAboutFiles(name))
+  for (const name of names) await add(`${name}.json`, () => source.ask(name))
   for (const statement of STATEMENTS) await add(fileOf(statement), () => runStatement(source.target, statement))
   const { target } = source
   if (!(target instanceof HttpClient)) return { files, failures }

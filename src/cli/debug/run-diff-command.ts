@@ -5,6 +5,7 @@ import { withoutLogin } from '../../client/address-login.js'
 import { ClientError } from '../../client/client-error.js'
 import type { DebugFile } from '../../client/documents/debug-documents.js'
 import type { Target } from '../../client/target.js'
+import { ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { copyDifferences } from '../../operations/diff/copy-differences.js'
 import { type DiffLevel, type DiffReport, diffTargets } from '../../operations/diff/diff-targets.js'
 import { RateLimiter } from '../../operations/rate-limiter.js'
@@ -184,10 +185,11 @@ async function readFiles(
       return (await debugSourceOf(side).ask('manifest')).files
     } catch (error) {
       const isUnasked = error instanceof ClientError && (error.kind === 'unexpected' || error.kind === 'denied')
-      if (!isUnasked) throw error
+      if (!isUnasked && (error as Error).message !== ROWS_IN_CLICKHOUSE) throw error
+      const { kind, message } = error as ClientError
       if (level === 'row') return null
-      throw new OperationError(`${side.name} does not show its files: ${error.message}`, {
-        exit: error.kind === 'denied' ? 'denied' : 'usage',
+      throw new OperationError(`${side.name} does not show its files: ${message}`, {
+        exit: kind === 'denied' ? 'denied' : 'usage',
         hint: '--level bucket and --level row compare without them',
         cause: error,
       })

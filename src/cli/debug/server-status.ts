@@ -22,6 +22,8 @@ export interface StatusDocument extends Verdict {
   readonly scrub: DebugScrub | null
   /** Null when the database has no note of a backup. */
   readonly last_backup: StatusBackup | null
+  /** A `ClickHouseSample`; absent when the rows are in Parquet files. */
+  readonly clickhouse?: unknown
 }
 
 export interface StatusBackup extends Pick<DebugBackup, 'id' | 'time' | 'repository' | 'covers' | 'size_bytes'> {
@@ -67,6 +69,7 @@ export function statusOf(
     members: cluster === null ? [] : membersOf(cluster),
     scrub: server.scrub ?? null,
     last_backup: backupOf(server),
+    ...(server.clickhouse !== undefined && { clickhouse: server.clickhouse }),
   }
 }
 

@@ -160,6 +160,8 @@ export interface DebugRead extends DebugTable {
   readonly series: number
   readonly memory_rows: number
   readonly files: readonly DebugFile[]
+  /** Absent when the rows are in memory and in files. */
+  readonly storage?: 'clickhouse'
 }
 
 export interface DebugSql {
@@ -280,6 +282,8 @@ export interface VerdictFacts {
   readonly refusals?: readonly unknown[]
   /** The queries that fail or have failed intervals. Each is a `ContinuousQueryState`. */
   readonly failed_continuous_queries?: readonly unknown[]
+  /** A `ClickHouseSample`; absent when the rows are in Parquet files. */
+  readonly clickhouse?: unknown
 }
 
 export interface DebugServer extends VerdictFacts {
@@ -351,4 +355,9 @@ export type DebugParams = Readonly<Record<string, string>>
 /** Whether the request changes something. Such documents need POST. */
 export function isChange(name: DebugName): boolean {
   return name === 'compact' || name === 'accept' || name === 'accept-clock'
+}
+
+/** A server whose rows are in ClickHouse refuses these documents. */
+export function isAboutFiles(name: DebugName): boolean {
+  return ['manifest', 'merges', 'buckets', 'compact', 'compaction', 'log', 'verify'].includes(name)
 }

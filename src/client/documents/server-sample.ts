@@ -4,6 +4,7 @@
  * `nodes` has one entry, `replication` none, and `raft` is null.
  */
 
+import { readClickHouseSample } from './clickhouse-sample.js'
 import { count, flag, listOf, object, oneOf, optional, type Shape, text } from './read-shape.js'
 
 export const SAMPLE_SCHEMA = 'hyperbyte.sample/1'
@@ -266,6 +267,8 @@ const sample = object({
   /** Number of all databases; `databases` has only the largest. */
   databaseCount: count,
   storage,
+  /** Null when the rows are in Parquet files. Otherwise the counts of files, rows and bytes elsewhere are 0, and mean nothing. */
+  clickhouse: optional(readClickHouseSample),
   queries: listOf(runningQuery),
   statements: listOf(statement),
   jobs: listOf(job),
@@ -323,4 +326,9 @@ export const readColumnList = columnList
 /** Seconds until the disk is full. Older servers forecast from their first minutes; that is left out. */
 export function forecastOf({ disk, uptimeSeconds }: NodeSample): number | null {
   return uptimeSeconds < FORECAST_SPAN_SECONDS_MIN ? null : disk.fullInSeconds
+}
+
+/** Whether the sample's counts of WAL, memtables, files and rows mean something. */
+export function hasFiles(sample: ServerSample | null): boolean {
+  return sample?.product !== 'influxdb' && !sample?.clickhouse
 }

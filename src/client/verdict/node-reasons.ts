@@ -37,6 +37,7 @@ const ASK_THERE = 'hyperbyte debug status on that node says more'
 const PROBE_TROUBLES: ReadonlyMap<string, Omit<Trouble, 'text'>> = new Map([
   ['ready', { code: 'read_only', severity: 'critical', hint: 'check its disk: run hyperbyte doctor on that node' }],
   ['stored data', { code: 'data_damaged', severity: 'critical', hint: MEMBER_DAMAGE_HINT }],
+  ['clickhouse', { code: 'clickhouse_away', severity: 'critical', hint: ASK_THERE }],
   ['certificate', { code: 'certificate_ends', severity: 'warning', hint: ASK_THERE }],
 ])
 

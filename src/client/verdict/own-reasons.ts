@@ -1,9 +1,11 @@
 /** Finds the troubles of the server that answers: its disk, data, clock, certificate and backups. Pure. */
 
 import { describeEnd, RENEWAL_HINT } from '../documents/certificate-end.js'
+import { readClickHouseSample } from '../documents/clickhouse-sample.js'
 import type { VerdictFacts } from '../documents/debug-documents.js'
 import { formatSeconds } from '../text/format-number.js'
 import { quoteForShell } from '../text/quote-for-shell.js'
+import { clickhouseReasons } from './clickhouse-reasons.js'
 import { diskTroubles, MEMBER_DAMAGE_HINT, type StatusReason } from './node-reasons.js'
 
 /** The clocks of two machines may differ by so much. */
@@ -15,7 +17,13 @@ export interface StatusExpectations {
 }
 
 export function ownReasons(server: VerdictFacts, time: string, expected: StatusExpectations): StatusReason[] {
-  const reasons = [...engineReasons(server), ...certificateReasons(server, time), ...backupReasons(server, expected)]
+  const ofClickHouse = server.clickhouse ? clickhouseReasons(readClickHouseSample(server.clickhouse)) : []
+  const reasons = [
+    ...ofClickHouse,
+    ...engineReasons(server),
+    ...certificateReasons(server, time),
+    ...backupReasons(server, expected),
+  ]
   return reasons.map((reason) => ({ ...reason, node: server.cluster?.node ?? 0 }))
 }
 

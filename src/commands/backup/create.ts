@@ -22,6 +22,8 @@ Any node of a cluster has all data. It first catches up with the other nodes, an
 
 A full backup (the first one, and then one every --full-every) reads stored files again. An incremental one does so only for files that the last \`verify\` reported as damaged.
 
+With storage.engine = clickhouse, ClickHouse writes the files, so it needs its own access to the repository. An incremental set then needs the last full one.
+
 ${EXIT_TEXT}`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb',

@@ -13,10 +13,10 @@ import type { PruneOutcome } from '../../operations/backup/prune-repository.js'
 export default class BackupPrune extends BaseCommand {
   static override summary = 'Remove backup sets by retention rules or by ID'
   static override description =
-    `Shows what would be removed, and removes it with --yes. A set is kept if any rule matches it. Pinned sets and the newest set are always kept. The rules apply separately to each server, and to each selection of its data. As in restic forget, a rule that matches fewer sets than its count also keeps the oldest set. Unfinished backups and unused blobs are removed too; --partial removes only those. --set removes the named set instead, such as one taken with a wrong clock.
+    `Shows what would be removed, and removes it with --yes. A set is kept if any rule matches it. Pinned sets and the newest set are always kept, and so is the base of a kept backup of ClickHouse. The rules apply separately to each server, and to each selection of its data. As in restic forget, a rule that matches fewer sets than its count also keeps the oldest set. Unfinished backups and unused blobs are removed too; --partial removes only those. --set removes the named set instead, such as one taken with a wrong clock.
 
 EXIT CODES
-  0 done, or shown   2 no rule given   6 no such repository or set   7 the named set is pinned   8 the manifest of a set to keep is damaged   9 another process uses the repository`
+  0 done, or shown   2 no rule given   6 no such repository or set   7 the named set is pinned, or a base   8 the manifest of a set to keep is damaged   9 another process uses the repository`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --keep-daily 14 --keep-weekly 8',
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --keep-daily 14 --keep-weekly 8 --yes',

@@ -46,7 +46,8 @@ EXIT CODES
     const { manifest, tables, check, isPinned } = await showSet(repository, flags.set, (text) =>
       this.trouble(`warning: ${text}`),
     )
-    this.log([...headOf({ manifest, check, isPinned, tables }), renderTables(tables)].join('\n'))
+    const content = manifest.clickhouse ? `databases  ${manifest.databases.join(', ')}` : renderTables(tables)
+    this.log([...headOf({ manifest, check, isPinned, tables }), content].join('\n'))
     return {
       schema: 'hyperbyte.backup.show/2',
       repo: flags.repo,
@@ -58,6 +59,7 @@ EXIT CODES
 function headOf({ manifest, check, isPinned }: ShownSet): string[] {
   const { id, time, finished, type, parent, instance, node, program, labels, log, registry, selection, added } =
     manifest
+  const { clickhouse } = manifest
   const seconds = (Date.parse(finished) - Date.parse(time)) / 1000
   const labelText = Object.entries(labels).map(([key, value]) => `${key}=${value}`)
   const checkText =
@@ -70,8 +72,12 @@ function headOf({ manifest, check, isPinned }: ShownSet): string[] {
     `database   instance ${instance}${node === 0 ? '' : `, node ${node}`}, made by hyperbyte ${program}`,
     `holds      ${selection === null ? 'everything' : describeSelection(selection)}`,
     `size       ${formatBytes(dataBytes(manifest))}, of which ${formatBytes(added.bytes)} were new`,
-    `registry   ${formatBytes(registry.unpackedSize)}`,
-    `WAL        ${log.records} records after ${log.flushedSequence}, ${formatBytes(log.unpackedSize)}`,
+    ...(clickhouse
+      ? [`rows       written by ClickHouse; shards: ${clickhouse.weights.length}; base: ${clickhouse.base ?? 'none'}`]
+      : [
+          `registry   ${formatBytes(registry.unpackedSize)}`,
+          `WAL        ${log.records} records after ${log.flushedSequence}, ${formatBytes(log.unpackedSize)}`,
+        ]),
     `check      ${checkText}`,
     ...(manifest.silentNodes ?? []).map((node) => `lacks      points that only node ${node} had: it was unreachable`),
     ...(manifest.missing ?? []).map(({ path, reason }) => `lacks      ${path}, which ${reason}`),

@@ -101,9 +101,10 @@ function describe({ sets, faults }: VerifyOutcome): string {
   return [...sets.flatMap(describeSet), ...faults.map(describeFault)].join('\n') || 'there are no sets'
 }
 
-function describeSet({ id, files, checkedBytes, faults }: SetReport): string[] {
+function describeSet({ id, files, checkedBytes, faults, isOfClickHouse }: SetReport): string[] {
+  const read = isOfClickHouse ? 'only sizes checked: ClickHouse wrote them' : `${formatBytes(checkedBytes)} read`
   const word = faults.length === 0 ? 'good' : `BAD, ${faults.length} errors`
-  return [`${id}  ${word}  (${files} files, ${formatBytes(checkedBytes)} read)`, ...faults.map(describeFault)]
+  return [`${id}  ${word}  (${files} files, ${read})`, ...faults.map(describeFault)]
 }
 
 function describeFault({ stage, name, reason }: Fault): string {

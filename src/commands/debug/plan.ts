@@ -60,8 +60,9 @@ function renderRead(read: DebugRead): string {
     `read ${database}.${retention_policy}.${measurement}: ${what}`,
     `  time    ${read.start} to ${read.end}`,
     `  series  ${series}`,
-    `  memory  ${memory_rows} rows`,
-    `  files   ${files.length} with ${rows} rows, ${formatBytes(bytes)}`,
+    ...(read.storage === 'clickhouse'
+      ? ['  rows    in ClickHouse']
+      : [`  memory  ${memory_rows} rows`, `  files   ${files.length} with ${rows} rows, ${formatBytes(bytes)}`]),
     ...files.map((file) => `          ${file.path}  ${file.rows} rows  ${formatBytes(file.bytes)}`),
   ].join('\n')
 }
@@ -71,7 +72,7 @@ function renderAnalysis({ planning_ms, running_ms, rows, series, ways = [], sql,
     `planned in ${planning_ms.toFixed(1)} ms, ran in ${running_ms.toFixed(1)} ms: ${rows} rows in ${series} series`,
     ...(error === null ? [] : [`✗ ${error}`]),
     ...ways.map(({ measurement, way, reason }) => `way  ${way} for ${measurement}: ${reason}`),
-    ...(sql.length === 0
+    ...(sql.length === 0 && ways.every(({ way }) => !way.startsWith('clickhouse'))
       ? ['read without SQL']
       : sql.map(({ text, rows, ms }) => `SQL  ${rows} rows in ${ms.toFixed(1)} ms\n${indent(text)}`)),
   ].join('\n')

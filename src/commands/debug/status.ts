@@ -6,6 +6,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { renderMembers } from '../../cli/cluster/render-cluster.js'
 import { checkFlags, nagiosCode, renderNagios, renderPrometheus } from '../../cli/debug/check-format.js'
 import { withDebugSource } from '../../cli/debug/debug-source.js'
+import { renderClickHouse } from '../../cli/debug/render-clickhouse.js'
 import { checkOutcomeOf, type StatusDocument, statusOf, unknownStatus } from '../../cli/debug/server-status.js'
 import { textColumns } from '../../cli/debug/text-columns.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
@@ -94,7 +95,17 @@ function now(): string {
   return new Date().toISOString()
 }
 
-function renderStatus({ state, reasons, notices, nodes, members, scrub, last_backup }: StatusDocument): string {
+function renderStatus({
+  state,
+  reasons,
+  notices,
+  nodes,
+  members,
+  scrub,
+  last_backup,
+  clickhouse,
+}: StatusDocument): string {
+  const ofFiles = (text: string): string => (clickhouse ? '–' : text)
   const rows = nodes.map((node) => [
     String(node.id),
     node.addr,
@@ -103,9 +114,9 @@ function renderStatus({ state, reasons, notices, nodes, members, scrub, last_bac
     node.version,
     node.uptime_s === null ? '–' : formatSeconds(node.uptime_s),
     formatBytes(Number(node.disk_free_bytes)),
-    formatBytes(Number(node.wal_bytes)),
-    String(node.files),
-    formatBytes(Number(node.file_bytes)),
+    ofFiles(formatBytes(Number(node.wal_bytes))),
+    ofFiles(String(node.files)),
+    ofFiles(formatBytes(Number(node.file_bytes))),
     String(node.series),
   ])
   const heading = [
@@ -133,9 +144,10 @@ function renderStatus({ state, reasons, notices, nodes, members, scrub, last_bac
     ...(members.length === 0 ? [] : [renderMembers(members), '']),
     textColumns(heading, rows),
     '',
+    ...(clickhouse ? [renderClickHouse(clickhouse), ''] : []),
     renderBackup(last_backup),
   ]
-  return [...lines, ...renderScrub(scrub)].join('\n')
+  return [...lines, ...renderScrub(clickhouse ? null : scrub)].join('\n')
 }
 
 function renderBackup(backup: StatusDocument['last_backup']): string {

@@ -35,6 +35,7 @@ export default class DebugTopology extends BaseCommand {
         schema: 'hyperbyte.debug.topology/1',
         cluster: server.cluster?.cluster ?? null,
         nodes: nodes.map((node) => ({ ...node, zone: null, databases })),
+        ...(server.clickhouse !== undefined && { clickhouse: server.clickhouse }),
       }
       const text = {
         tree: () => renderTree(server, nodes),
@@ -63,10 +64,11 @@ function nodesOf({ cluster = null, version }: DebugServer, name: string): readon
 }
 
 /** Every node has all databases. */
-function renderTree({ databases, version }: DebugServer, nodes: readonly TopologyNode[]): string {
+function renderTree({ databases, version, clickhouse }: DebugServer, nodes: readonly TopologyNode[]): string {
   const lines = databases.map(({ name: database, policies, files, bytes }, index) => {
     const branch = index === databases.length - 1 ? '└─' : '├─'
-    return `${branch} ${database}  (${policies.join(', ')})  ${files} files  ${formatBytes(bytes)}`
+    const size = clickhouse ? 'rows in ClickHouse' : `${files} files  ${formatBytes(bytes)}`
+    return `${branch} ${database}  (${policies.join(', ')})  ${size}`
   })
   if (nodes[0]?.role === 'single') return [`node 0  ${nodes[0].addr}  single  ${version}`, ...lines].join('\n')
   const rows = nodes.map((node) => [String(node.id), node.addr, node.role, node.state, node.version])

@@ -12,11 +12,14 @@ import type {
   DebugParams,
   DebugShardGroup,
 } from '../../client/documents/debug-documents.js'
+import { isAboutFiles } from '../../client/documents/debug-documents.js'
 import {
   checkRecord,
   type FileFacts,
   formatTime,
   type HeldShardGroup,
+  HyperbyteError,
+  ROWS_IN_CLICKHOUSE,
   readRecordHead,
   splitRecords,
 } from '../../engine/index.js'
@@ -81,6 +84,7 @@ export async function makeDocument<Name extends DebugName>(
   context: DocumentContext,
   params: DebugParams,
 ): Promise<DebugDocuments[Name]> {
+  if (context.engine.clickhouse && isAboutFiles(name)) throw new HyperbyteError('invalid', ROWS_IN_CLICKHOUSE)
   return await MAKERS[name](context, params)
 }
 

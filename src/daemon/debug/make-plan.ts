@@ -34,6 +34,7 @@ export async function makePlan(context: DocumentContext, params: DebugParams): P
         series: seriesCount,
         memory_rows: memoryRowCount,
         files: files.map((file) => toFile({ file, hiddenCount: 0 })),
+        ...(engine.clickhouse && { storage: 'clickhouse' as const }),
       })) ?? null,
   }))
   const planningMs = performance.now() - startMs

@@ -8,6 +8,7 @@ import type { Exchange } from './exchange.js'
 import { serveBackups } from './routes/backups.js'
 import { BUCKETS_PATH, serveBucket, serveBuckets } from './routes/buckets.js'
 import { CHECKPOINTS_PATH, serveCheckpoints } from './routes/checkpoints.js'
+import { serveClickHouseBackup } from './routes/clickhouse-backup.js'
 import { serveCluster } from './routes/cluster.js'
 import { serveContinuousQueries } from './routes/continuous-queries.js'
 import { DEBUG_PATH, serveDebug } from './routes/debug.js'
@@ -154,6 +155,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/top', status(['GET'], serveSample)],
   ['/api/v1/cluster', status(['GET', 'POST'], serveCluster)],
   ['/api/v1/backups', status(['GET', 'POST'], serveBackups)],
+  ['/api/v1/clickhouse/backup', status(['GET', 'POST'], serveClickHouseBackup)],
   ['/api/v1/events', status(['GET'], serveEvents)],
   ['/api/v1/jobs', status(['GET'], serveJobs)],
   ['/api/v1/jobs/cancel', status(['POST'], serveCancelJob)],

@@ -4,12 +4,14 @@
  */
 
 import { Counter, Gauge, Registry } from 'prom-client'
+import type { ClickHouseSample } from '../../client/documents/clickhouse-sample.js'
 import { REFUSAL_CAUSES, type RefusalCause } from '../../client/documents/refusal-causes.js'
 import type { ContinuousQueryInfo, DatabaseInsight } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import type { RefusedClient } from '../clients/refused-clients.js'
 import type { InputCounters } from '../inputs/input-counters.js'
 import { lastSuccessNsOf } from '../status/continuous-query-states.js'
+import { CLICKHOUSE_METRICS } from './clickhouse-metrics.js'
 import { INPUT_METRICS } from './input-metrics.js'
 
 export interface LabelledSources {
@@ -18,6 +20,7 @@ export interface LabelledSources {
   readonly databases: readonly DatabaseInsight[]
   readonly queries: readonly ContinuousQueryInfo[]
   readonly inputs: readonly InputCounters[]
+  readonly clickhouse: ClickHouseSample | null
 }
 
 /** The values of the labels, and the value of the time series. */
@@ -82,7 +85,11 @@ function ofQuery(text: string, read: (run: ContinuousQueryInfo['run']) => number
 
 export async function printLabelledMetrics(sources: LabelledSources): Promise<string> {
   const registry = new Registry()
-  for (const [name, { labels, text, read }] of Object.entries({ ...LABELLED_METRICS, ...INPUT_METRICS })) {
+  for (const [name, { labels, text, read }] of Object.entries({
+    ...LABELLED_METRICS,
+    ...INPUT_METRICS,
+    ...(sources.clickhouse && CLICKHOUSE_METRICS),
+  })) {
     const options = { name: `hyperbyte_${name}`, help: text, labelNames: labels, registers: [registry] }
     const metric = name.endsWith('_total') ? new Counter(options) : new Gauge(options)
     for (const [values, value] of read(sources)) metric.labels(...values).inc(value)

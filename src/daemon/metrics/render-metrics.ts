@@ -2,6 +2,7 @@
 
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { type CounterRow, ENGINE_COUNTERS } from '../../engine/index.js'
+import { CLICKHOUSE_METRICS } from './clickhouse-metrics.js'
 import { CLUSTER_METRICS } from './cluster-metrics.js'
 import { INPUT_METRICS } from './input-metrics.js'
 import { LABELLED_METRICS, type LabelledMetric } from './labelled-metrics.js'
@@ -32,6 +33,7 @@ export function renderMetricsManual(): string {
     '',
     ...renderLabelled('Databases, refusals and continuous queries', LABELLED_METRICS),
     ...renderLabelled('Inputs', INPUT_METRICS),
+    ...renderLabelled('ClickHouse', CLICKHOUSE_METRICS),
     '## Cluster',
     '',
     'Only on nodes of a [cluster](cluster.md).',

@@ -49,6 +49,7 @@ export interface SampleFacts {
   readonly dataDir: string
   readonly damages: readonly Damage[]
   readonly observe: EngineInsight
+  readonly clickhouse: ServerSample['clickhouse']
   readonly queries: readonly QueryInfo[]
   readonly requests: RequestMetrics
   readonly writeLatency: HistogramSample
@@ -81,6 +82,7 @@ export function buildSample(facts: SampleFacts): ServerSample {
     databases: databases.slice(0, DATABASE_COUNT_MAX).map((database) => databaseOf(database, facts)),
     databaseCount: databases.length,
     storage: storageOf(storage),
+    clickhouse: facts.clickhouse,
     queries: facts.queries.slice(0, QUERY_COUNT_MAX).map(queryOf),
     statements: observe.statements(STATEMENT_COUNT_MAX).map(statementOf),
     jobs: activity.jobs.list(),
@@ -136,6 +138,7 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight): NodeSa
         isPassing: damages.length === 0,
         message: damages.length === 0 ? 'nothing is known to be lost' : describeDamages(damages),
       },
+      ...clickhouseProbes(facts.clickhouse),
       ...certificateProbes(requests.counts.certificateEndSeconds * 1000, nowMs),
       ...(refusal === undefined
         ? []
@@ -145,6 +148,13 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight): NodeSa
     clientCount: facts.clients.servedCount,
     refusals: refusalSamples(facts.clients, nowMs),
   }
+}
+
+function clickhouseProbes(clickhouse: ServerSample['clickhouse']): NodeSample['probes'] {
+  if (clickhouse === null) return []
+  return [
+    { name: 'clickhouse', isPassing: clickhouse.fault === null, message: clickhouse.fault ?? 'each shard responds' },
+  ]
 }
 
 function certificateProbes(endsAtMs: number, nowMs: number): NodeSample['probes'] {

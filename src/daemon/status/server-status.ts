@@ -11,6 +11,7 @@ import type { ClientRecords } from '../clients/client-records.js'
 import type { ClusterControl } from '../http/http-settings.js'
 import type { RequestMetrics } from '../metrics/request-metrics.js'
 import { buildSample } from './build-sample.js'
+import { clickhouseSampleOf } from './clickhouse-sample.js'
 import { withCluster } from './cluster-sample.js'
 import { GrowthHistory } from './growth-history.js'
 import { type DiskFacts, ProcessFacts, readDisk } from './process-facts.js'
@@ -110,6 +111,7 @@ export class ServerStatus {
       address,
       damages: engine.damages.list(),
       observe: engine.observe,
+      clickhouse: clickhouseSampleOf(engine),
       backups: engine.backups.list(),
       queries: engine.runningQueries(),
       slow,

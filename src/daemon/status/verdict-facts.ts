@@ -10,6 +10,7 @@ import { describeDamages } from '../debug/make-damage.js'
 import { newestNote, toDebugBackup } from '../debug/to-debug-backup.js'
 import type { InputCounters } from '../inputs/input-counters.js'
 import type { RequestCounts } from '../metrics/request-counters.js'
+import { clickhouseSampleOf } from './clickhouse-sample.js'
 import { refusalSamples } from './client-samples.js'
 import { continuousQueryStateOf } from './continuous-query-states.js'
 import type { DiskFacts } from './process-facts.js'
@@ -62,6 +63,7 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
     ),
     refusals: refusals.map((refusal) => toSnakeNames(refusal)),
     failed_continuous_queries: troubled.map((query) => toSnakeNames(continuousQueryStateOf(query))),
+    ...(engine.clickhouse && { clickhouse: toSnakeNames(clickhouseSampleOf(engine)) }),
   }
 }
 

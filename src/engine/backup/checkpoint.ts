@@ -18,6 +18,9 @@ import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { FileHold } from '../storage/files/stored-files.js'
 import type { WalSnapshot } from '../wal/wal.js'
 
+/** Why such an engine has no checkpoints, and no files to inspect. `backup` looks for these words. */
+export const ROWS_IN_CLICKHOUSE = 'the rows of this server are in ClickHouse, not in files'
+
 export interface CheckpointInfo {
   /** Which database this is, through restarts and restores, and on all nodes of a cluster: 32 hex digits. */
   readonly instanceId: string

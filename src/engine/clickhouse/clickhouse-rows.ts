@@ -12,6 +12,7 @@ import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { MetadataChanges } from '../metadata-changes.js'
 import { rowsOfGroup } from '../row-deletions.js'
 import type { CheckedRows, RowStore } from '../row-store.js'
+import { type TableBackups, tableBackupsOf } from './back-up-tables.js'
 import { ClickHouseReader } from './clickhouse-reader.js'
 import { type InsertCounts, Inserts } from './inserts.js'
 import { NameListing } from './name-listing.js'
@@ -41,6 +42,7 @@ export interface ClickHouseStatus extends InsertCounts {
 export class ClickHouseRows implements RowStore, SharedNames {
   readonly reader: ClickHouseReader
   readonly writer: RowStore['writer']
+  readonly backups: TableBackups
   readonly #state: EngineState
   readonly #changes: MetadataChanges
   readonly #servers: Servers
@@ -69,6 +71,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     this.#inserts = new Inserts(state, servers, this.#listing)
     this.#removals = removals
     this.reader = new ClickHouseReader(state, servers)
+    this.backups = tableBackupsOf({ state, servers, meta })
     const applyMeta = (command: MetaCommand) => this.#applyMeta(command)
     this.writer = {
       applyMeta,

@@ -46,6 +46,8 @@ export interface TableFacts {
   readonly fileRowCount: number
   readonly rowGroupCount: number
   readonly fileByteCount: number
+  /** Then the counts of rows, files and bytes mean nothing. */
+  readonly isInClickHouse?: boolean
 }
 
 /** Rows of one series that a query has made and that are to be stored. Rows without any value are skipped. */

@@ -15,6 +15,8 @@ export interface PaceOptions {
 
 export class BytePace {
   readonly signal: AbortSignal
+  /** 0 = no limit. */
+  readonly bytesPerSecond: number
   readonly #progress: ProgressSink
   readonly #limiter: RateLimiter | null
   #phase = ''
@@ -27,7 +29,12 @@ export class BytePace {
   constructor({ bytesPerSecond, progress, signal }: PaceOptions) {
     this.#progress = progress
     this.#limiter = bytesPerSecond === null ? null : new RateLimiter(bytesPerSecond)
+    this.bytesPerSecond = Math.ceil(bytesPerSecond ?? 0)
     this.signal = signal
+  }
+
+  get phase(): string {
+    return this.#phase
   }
 
   get isLimited(): boolean {
@@ -59,6 +66,11 @@ export class BytePace {
   count(done: number): void {
     this.#done += done
     this.#report()
+  }
+
+  /** For work of another program, which tells its sum so far. The total may be an estimate. */
+  reach(done: number): void {
+    this.count(Math.min(done, this.#total ?? done) - this.#done)
   }
 
   warn(message: string): void {

@@ -2,11 +2,13 @@
  * Copies sets from one repository to another, oldest first. For each set it copies the blobs that the target lacks,
  * then the manifest. Each blob is checked on the way and read back. A copy that was cut off can be run again; the sets
  * that it had finished are whole. A set with damaged blobs is left out, and the others are copied.
+ * A set of ClickHouse is copied with its base.
  */
 
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
+import { copyFile, fileFaults, folderOf } from './clickhouse-files.js'
 import { copyHere } from './copy-here.js'
 import { blobsOf, type Manifest } from './repository/manifest.js'
 import { Repository } from './repository/repository.js'
@@ -87,6 +89,7 @@ class Copying {
       const manifest = await this.#source.manifest(id)
       try {
         await this.#copyBlobs(target, manifest, written)
+        await this.#copyClickHouseFiles(manifest, written)
       } catch (error) {
         this.#leaveOut(id, error)
         continue
@@ -107,6 +110,19 @@ class Copying {
         if (isReadBack) await readBack(target, sha256, size, (byteCount) => pace.limit(byteCount))
       }
       this.#targetBlobs.set(sha256, size)
+      written.blobs++
+      written.bytes += size
+      pace.endFile()
+    })
+  }
+
+  async #copyClickHouseFiles({ id, clickhouse }: Manifest, written: { blobs: number; bytes: number }): Promise<void> {
+    const { to, jobCount, pace } = this.#options
+    await runParallel(Object.entries(clickhouse?.files ?? {}), jobCount, async ([name, size]) => {
+      const key = folderOf(id) + name
+      if (!(await copyFile(key, this.#options))) {
+        throw new UntrustworthyError('damaged', `${to.location}/${key} differs from what was just written to it`)
+      }
       written.blobs++
       written.bytes += size
       pace.endFile()
@@ -135,10 +151,18 @@ class Copying {
   async #chooseSets(): Promise<{ ids: string[]; present: string[] }> {
     const { set } = this.#options
     const requested =
-      set === 'all' ? (await this.#source.completeSets()).map(({ id }) => id) : [(await findSet(this.#source, set)).id]
+      set === 'all'
+        ? (await this.#source.completeSets()).map(({ id }) => id)
+        : await this.#withBase((await findSet(this.#source, set)).id)
     const there = new Set((await this.#existing?.completeSets())?.map(({ id }) => id))
     if (this.#existing !== null) this.#targetBlobs = await this.#existing.blobSizes()
     return { ids: requested.filter((id) => !there.has(id)), present: requested.filter((id) => there.has(id)) }
+  }
+
+  /** `#measure` reports a manifest that cannot be read. */
+  async #withBase(id: string): Promise<string[]> {
+    const base = (await this.#source.manifest(id).catch(() => null))?.clickhouse?.base
+    return (await this.#source.completeSets()).flatMap((set) => (set.id === base ? base : [])).concat(id)
   }
 
   /** Adds up what is to be copied. Manifests are large, so each one is read again when its set is copied. */
@@ -149,6 +173,10 @@ class Copying {
       try {
         const manifest = await this.#source.manifest(id)
         for (const [sha256, size] of await this.#absentBlobs(manifest)) absent.set(sha256, size)
+        if (manifest.clickhouse === undefined) continue
+        const [fault] = await fileFaults(this.#source, manifest)
+        if (fault !== undefined) throw new BackupError('damaged', fault.reason)
+        for (const [name, size] of Object.entries(manifest.clickhouse.files)) absent.set(folderOf(id) + name, size)
       } catch (error) {
         this.#leaveOut(id, error)
       }

@@ -3,7 +3,7 @@
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import { inOrderMade, type MadeSet, setsBefore } from './made-order.js'
-import { blobsOf, dataBytes, type Manifest, timeRange } from './repository/manifest.js'
+import { blobsOf, dataBytes, fileCountOf, type Manifest, timeRange } from './repository/manifest.js'
 import type { Repository, SetCheck, SetEntry } from './repository/repository.js'
 import { isBeingWritten } from './repository/repository-lock.js'
 import { setTimeMs } from './set-id.js'
@@ -64,7 +64,7 @@ async function listSet(repository: Repository, { id, state, isPinned, isChecked 
   try {
     const manifest = await repository.manifest(id)
     const check = isChecked ? await repository.check(id) : null
-    const isReadBack = check?.isGood ?? manifest.verified !== 'none'
+    const isReadBack = !manifest.clickhouse && (check?.isGood ?? manifest.verified !== 'none')
     return {
       ...nothing,
       after: setsBefore(manifest),
@@ -82,8 +82,9 @@ async function listSet(repository: Repository, { id, state, isPinned, isChecked 
   }
 }
 
-function headOf({ time, type, parent, instance, restores, labels, selection, verified, files }: Manifest): SetHead {
-  return { time, type, parent, instance, restores, labels, selection, verified, fileCount: files.length }
+function headOf(manifest: Manifest): SetHead {
+  const { time, type, parent, instance, restores, labels, selection, verified } = manifest
+  return { time, type, parent, instance, restores, labels, selection, verified, fileCount: fileCountOf(manifest) }
 }
 
 /**

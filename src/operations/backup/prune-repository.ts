@@ -6,6 +6,7 @@
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
+import { listFiles, removeFiles } from './clickhouse-files.js'
 import { ownerOf, type SetOwner } from './history.js'
 import { setsBefore } from './made-order.js'
 import { type DatedSet, planRetention, type RetentionPlan, type RetentionRules } from './plan-retention.js'
@@ -68,12 +69,24 @@ async function prune(
   const isByRules = !isPartialOnly && setIds.length === 0
   const dated = isByRules ? datedSets(complete, needs) : []
   const own = of === undefined ? dated : dated.filter(({ owner }) => owner === ownerOf(of))
-  const plan = isByRules ? planRetention(own, rules) : planNamed(repository, complete, setIds)
+  const wished = isByRules ? planRetention(own, rules) : planNamed(repository, complete, setIds)
+  const plan = withBases(wished, needs, setIds)
   const removed = new Set(plan.removed)
   const unneeded = await findUnneeded(repository, needs, removed, pace)
+  const folders = [...(await listFiles(repository.store, null))].filter(([id]) => !needs.has(id) || removed.has(id))
+  const sizes = [
+    ...unneeded.map(({ size }) => size),
+    ...folders.flatMap(([, files]) => files.map(({ byteCount }) => byteCount)),
+  ]
   if (!isDryRun) {
-    for (const id of [...plan.removed, ...partial]) await repository.removeSet(id)
+    // Newest first, so that no set outlives its base.
+    for (const id of [...plan.removed, ...partial].sort().reverse()) await repository.removeSet(id)
     await repository.store.sync()
+    for (const [id] of folders) {
+      pace.signal.throwIfAborted()
+      await confirm()
+      await removeFiles(repository.store, id)
+    }
     pace.begin('remove', null, unneeded.length)
     await runParallel(unneeded, JOB_COUNT, async ({ sha256 }) => {
       pace.signal.throwIfAborted()
@@ -87,9 +100,23 @@ async function prune(
     removed: plan.removed,
     partial,
     otherCount: dated.length - own.length,
-    removedBlobs: unneeded.length,
-    removedBytes: unneeded.reduce((sum, { size }) => sum + size, 0),
+    removedBlobs: sizes.length,
+    removedBytes: sizes.reduce((sum, size) => sum + size, 0),
   }
+}
+
+/** Keeps the base of each set that stays. Throws `conflict` when the user has named such a base. */
+function withBases(plan: RetentionPlan, needs: NeedsOfSets, named: readonly string[]): RetentionPlan {
+  const kept = new Map(plan.kept)
+  for (const [id, found] of needs) {
+    const base = found instanceof BackupError || plan.removed.includes(id) ? null : found.base
+    if (base === null || !plan.removed.includes(base)) continue
+    if (named.includes(base)) {
+      throw new BackupError('conflict', `${base} is the base of ${id}`, { hint: `add --set ${id} to remove both` })
+    }
+    kept.set(base, ['base'])
+  }
+  return { kept, removed: plan.removed.filter((id) => !kept.has(id)) }
 }
 
 /** Removes the named sets and keeps all others. Throws `missing`, or `conflict` for a pinned set. */
@@ -118,6 +145,7 @@ interface SetNeeds {
   readonly group: string
   readonly blobs: readonly string[]
   readonly isWhole: boolean
+  readonly base: string | null
 }
 
 /** A set whose manifest cannot be read has the error instead. */
@@ -141,7 +169,14 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
       const blobs = [...blobsOf(manifest).keys()].map(toOne)
       const owner = ownerOf(manifest)
       const group = `${owner} ${lineOf(manifest)}`
-      needs.set(id, { after: setsBefore(manifest), owner, group, blobs, isWhole })
+      needs.set(id, {
+        after: setsBefore(manifest),
+        owner,
+        group,
+        blobs,
+        isWhole,
+        base: manifest.clickhouse?.base ?? null,
+      })
     } catch (error) {
       if (!(error instanceof BackupError)) throw error
       needs.set(id, error)

@@ -29,7 +29,7 @@ export interface ShownSet {
 export async function showSet(repository: Repository, id: string, warn: (text: string) => void): Promise<ShownSet> {
   const entry = await findSet(repository, id)
   const manifest = await repository.manifest(entry.id)
-  const tables = await tablesOf(repository, manifest, warn)
+  const tables = manifest.clickhouse ? [] : await tablesOf(repository, manifest, warn)
   return { manifest, tables, check: await repository.check(entry.id), isPinned: entry.isPinned }
 }
 

@@ -8,6 +8,8 @@
  *   4 content     the registry decodes and names the same files; the WAL has no gap up to its end; the footer of every
  *                 Parquet file can be read and tells as many rows as the manifest
  *
+ * A set of ClickHouse has no hashes, so it goes through the first two stages only.
+ *
  * The check changes nothing in the repository except for the note of its outcome beside each set.
  */
 
@@ -16,9 +18,10 @@ import { decodeRegistry, fileEntryOf, HyperbyteError } from '../../engine/index.
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
+import { fileFaults } from './clickhouse-files.js'
 import { LogReader, wholeRecords } from './log-records.js'
 import { readFooter } from './parquet-footer.js'
-import { blobsOf, type Manifest, type ManifestFile } from './repository/manifest.js'
+import { blobsOf, fileCountOf, type Manifest, type ManifestFile } from './repository/manifest.js'
 import { blobKey, Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { readSegments, type SegmentedBlob } from './repository/segments.js'
@@ -52,6 +55,8 @@ export interface SetReport {
   readonly faults: readonly Fault[]
   readonly files: number
   readonly checkedBytes: number
+  /** Only the sizes of its files were checked. */
+  readonly isOfClickHouse?: true
 }
 
 export interface VerifyOutcome {
@@ -113,6 +118,11 @@ class Verification {
       return { id, faults: [fault], files: 0, checkedBytes: 0 }
     }
     const faults = [...manifestFaults(id, manifest), ...(await this.#noteFaults(id))]
+    if (manifest.clickhouse !== undefined) {
+      for (const fault of await fileFaults(this.#repository, manifest)) faults.push({ stage: 'files', ...fault })
+      await this.#note(id, faults, [], 0)
+      return { id, faults, files: fileCountOf(manifest), checkedBytes: 0, isOfClickHouse: true }
+    }
     const checkedBytes = await this.#checkBlobs(manifest)
     for (const [sha256, users] of usersOf(manifest)) {
       const fault = this.#known.get(sha256)
@@ -264,8 +274,13 @@ class Verification {
   }
 
   /** Writes the note of the outcome. Only warns when that fails, so that a read-only repository can be verified. */
-  async #note(id: string, faults: readonly Fault[], bad: readonly string[]): Promise<void> {
-    const { nowMs, readShare, pace } = this.#options
+  async #note(
+    id: string,
+    faults: readonly Fault[],
+    bad: readonly string[],
+    readShare = this.#options.readShare,
+  ): Promise<void> {
+    const { nowMs, pace } = this.#options
     const check = { time: new Date(nowMs).toISOString(), isGood: faults.length === 0, readShare, bad }
     await this.#repository
       .writeCheck(id, check)

@@ -20,7 +20,26 @@ export interface ChosenSet {
   readonly beforeRestore: string | null
 }
 
+/** The chosen set has no Parquet files. Only `restoreClickHouse` can restore it. */
+export class ClickHouseSetError extends BackupError {
+  readonly manifest: Manifest
+
+  constructor(manifest: Manifest) {
+    super('usage', `${manifest.id} is a backup of ClickHouse`, {
+      hint: 'hyperbyte restore --into DIR --clickhouse URL',
+    })
+    this.manifest = manifest
+  }
+}
+
+/** Throws `ClickHouseSetError`. */
 export async function chooseSet(repository: Repository, choice: SetChoice): Promise<ChosenSet> {
+  const chosen = await choose(repository, choice)
+  if (chosen.manifest.clickhouse !== undefined) throw new ClickHouseSetError(chosen.manifest)
+  return chosen
+}
+
+async function choose(repository: Repository, choice: SetChoice): Promise<ChosenSet> {
   if (choice.kind === 'id') {
     const manifest = await repository.manifest(choice.id)
     return { manifest, history: manifest.restores ?? [], beforeRestore: null }

@@ -1,6 +1,7 @@
 /** View 5: databases → policies → measurements → fields and tags → the most frequent values of a tag. */
 
 import type { DatabaseSample, MeasurementSample, PolicySample } from '../../client/documents/server-sample.js'
+import { hasFiles } from '../../client/documents/server-sample.js'
 import {
   type Cell,
   type Column,
@@ -96,7 +97,7 @@ function storedCells(stored: Stored, isKnown: boolean): Record<string, Cell> {
 }
 
 function databaseTable({ sample, rates }: TopState): Table {
-  const isKnown = sample?.product !== 'influxdb'
+  const isKnown = hasFiles(sample)
   return {
     columns: [
       flexibleColumn('db', 'DATABASE', 12),
@@ -113,7 +114,7 @@ function databaseTable({ sample, rates }: TopState): Table {
         points: numberCell(rates?.databases.get(database.name) ?? null, formatRate),
         series: numberCell(database.seriesCount, formatCount),
         measurements: numberCell(database.measurementCount, formatCount),
-        growth: growthCell(database),
+        growth: growthCell(database, isKnown),
         ...storedCells(database, isKnown),
       },
     })),
@@ -123,8 +124,8 @@ function databaseTable({ sample, rates }: TopState): Table {
 }
 
 /** Growth in a day. Before the first day is over, it is extrapolated. */
-function growthCell({ growthBytes, growthSeconds }: DatabaseSample): Cell {
-  const perDay = growthBytes === null || growthSeconds === 0 ? null : (growthBytes / growthSeconds) * 86_400
+function growthCell({ growthBytes, growthSeconds }: DatabaseSample, isKnown: boolean): Cell {
+  const perDay = !isKnown || growthBytes === null || growthSeconds === 0 ? null : (growthBytes / growthSeconds) * 86_400
   return numberCell(perDay, formatBytes)
 }
 
@@ -139,19 +140,19 @@ function policyTable(state: TopState): Table {
       numberColumn('shard', 'SHARD', 8, 4),
       ...STORED_COLUMNS,
     ],
-    rows: policies.map((policy) => ({ id: policy.name, cells: policyCells(policy) })),
+    rows: policies.map((policy) => ({ id: policy.name, cells: policyCells(policy, !state.sample?.clickhouse) })),
     emptyText: 'the database no longer exists',
     isText: false,
   }
 }
 
-function policyCells(policy: PolicySample): Record<string, Cell> {
+function policyCells(policy: PolicySample, isKnown: boolean): Record<string, Cell> {
   return {
     policy: textCell(policy.name, 'bold'),
     default: textCell(policy.isDefault ? 'yes' : 'no'),
     duration: numberCell(policy.durationSeconds, (seconds) => (seconds === 0 ? 'forever' : formatSpan(seconds))),
     shard: numberCell(policy.shardGroupSeconds, formatSpan),
-    ...storedCells(policy, true),
+    ...storedCells(policy, isKnown),
   }
 }
 
@@ -160,17 +161,20 @@ function measurementTable(state: TopState): Table {
   const measurements = answer?.kind === 'measurements' ? answer.list.measurements : []
   return {
     columns: [flexibleColumn('measurement', 'MEASUREMENT', 12), numberColumn('series', 'SERIES', 7), ...STORED_COLUMNS],
-    rows: measurements.map((measurement) => ({ id: measurement.name, cells: measurementCells(measurement) })),
+    rows: measurements.map((measurement) => ({
+      id: measurement.name,
+      cells: measurementCells(measurement, !state.sample?.clickhouse),
+    })),
     emptyText: emptyTextOf(answer, 'there are no points here'),
     isText: false,
   }
 }
 
-function measurementCells(measurement: MeasurementSample): Record<string, Cell> {
+function measurementCells(measurement: MeasurementSample, isKnown: boolean): Record<string, Cell> {
   return {
     measurement: textCell(measurement.name, 'bold'),
     series: numberCell(measurement.seriesCount, formatCount),
-    ...storedCells(measurement, true),
+    ...storedCells(measurement, isKnown),
   }
 }
 

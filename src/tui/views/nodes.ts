@@ -51,7 +51,7 @@ function nodePage(state: TopState, id: string): Table {
     '',
     ...trafficLines(state, node),
     '',
-    ...storeLines(node),
+    ...storeLines(node, Boolean(state.sample?.clickhouse)),
     '',
     ...probeLines(node),
   ])
@@ -105,7 +105,7 @@ function latencies({ boundsSeconds, counts }: HistogramSample): string[] {
   return [`p50 ${at(0.5)}`, `p90 ${at(0.9)}`, `p99 ${at(0.99)}`, `p99.9 ${at(0.999)}`, 'since the start']
 }
 
-function storeLines(node: NodeSample): string[] {
+function storeLines(node: NodeSample, isInClickHouse: boolean): string[] {
   const { disk } = node
   return [
     row(
@@ -121,6 +121,23 @@ function storeLines(node: NodeSample): string[] {
       `${node.cpuCount} cores`,
       node.openFileCount === null ? '' : `${node.openFileCount} open files`,
     ),
+    ...(isInClickHouse ? [row('rows', 'in ClickHouse')] : fileLines(node)),
+    row('series', formatCount(node.seriesCount)),
+    row(
+      'disk',
+      `${formatBytes(disk.freeBytes)} of ${formatBytes(disk.totalBytes)} free`,
+      forecastOf(node) === null ? 'no forecast' : `full in about ${formatAbout(forecastOf(node))}`,
+    ),
+  ]
+}
+
+function probeLines({ probes }: NodeSample): string[] {
+  if (probes.length === 0) return []
+  return [' probes', ...probes.map(({ name, isPassing, message }) => `   ${isPassing ? '✓' : '✗'} ${name}  ${message}`)]
+}
+
+function fileLines(node: NodeSample): string[] {
+  return [
     row('WAL', `${formatBytes(node.walBytes)} not in files yet`, `${formatCount(node.walSyncCount)} syncs`),
     row(
       'memtables',
@@ -136,16 +153,5 @@ function storeLines(node: NodeSample): string[] {
       `${formatCount(node.flushErrorCount)} failed`,
       `${formatCount(node.compactionCount)} merges`,
     ),
-    row('series', formatCount(node.seriesCount)),
-    row(
-      'disk',
-      `${formatBytes(disk.freeBytes)} of ${formatBytes(disk.totalBytes)} free`,
-      forecastOf(node) === null ? 'no forecast' : `full in about ${formatAbout(forecastOf(node))}`,
-    ),
   ]
-}
-
-function probeLines({ probes }: NodeSample): string[] {
-  if (probes.length === 0) return []
-  return [' probes', ...probes.map(({ name, isPassing, message }) => `   ${isPassing ? '✓' : '✗'} ${name}  ${message}`)]
 }

@@ -1,6 +1,6 @@
 /** View 1: six charts, the nodes, the problems that need attention, and the last events. */
 
-import { forecastOf, type NodeSample, type ServerSample } from '../../client/documents/server-sample.js'
+import { forecastOf, hasFiles, type NodeSample, type ServerSample } from '../../client/documents/server-sample.js'
 import { valuesOf } from '../model/history.js'
 import { NO_RATES } from '../model/rates.js'
 import {
@@ -71,7 +71,7 @@ function nodeCells(node: NodeSample, state: TopState): Record<string, Cell> {
   const isDown = node.state === 'down'
   const { writes, cpu } = (isDown ? undefined : state.rates?.nodes.get(node.id)) ?? NO_RATES
   const known = <T>(value: T): T | null => (isDown ? null : value)
-  const ofEngine = <T>(value: T): T | null => (isDown || state.sample?.product === 'influxdb' ? null : value)
+  const ofEngine = <T>(value: T): T | null => (isDown || !hasFiles(state.sample) ? null : value)
   return {
     node: textCell(node.id, 'bold'),
     state: { text: markedState(node.state), value: node.state, tone: markOf(node.state).tone },

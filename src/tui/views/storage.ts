@@ -1,7 +1,7 @@
 /** View 7: WAL, memory, files by size, waiting merges, the next expiries, and the time until the disk is full. */
 
 import type { MergeGroupSample, StorageSample } from '../../client/documents/server-sample.js'
-import { forecastOf } from '../../client/documents/server-sample.js'
+import { forecastOf, hasFiles } from '../../client/documents/server-sample.js'
 import { NO_RATES } from '../model/rates.js'
 import {
   flexibleColumn,
@@ -17,27 +17,34 @@ import { type Confirmation, crumbOf, type TopState } from '../model/top-state.js
 import { type Line, lineOf, span } from '../text/line.js'
 import { bar } from '../text/sparkline.js'
 import { formatAbout, formatBytes, formatCount, formatMinute, formatRate, formatShare } from '../text/units.js'
+import { insertLines, serverTable } from './clickhouse.js'
 import type { View } from './view.js'
 
 const BAR_WIDTH = 24
 
 export const storageView: View = {
   table: (state) => {
+    if (state.sample?.clickhouse) return serverTable(state.sample.clickhouse)
     const crumb = crumbOf(state, 'merge')
     return crumb === undefined ? mergeTable(state) : mergePage(state, crumb.id)
   },
   above: (state) => {
     if (state.sample === null || state.crumbs.length > 0) return []
+    const { clickhouse } = state.sample
+    if (clickhouse) return [{ shrinkRank: 2, lineCountMin: 2, lines: [...insertLines(clickhouse), []] }]
     return [
       { shrinkRank: 2, lineCountMin: 2, lines: [...headLines(state), []] },
       { shrinkRank: 4, lineCountMin: 0, lines: sizeLines(state, state.sample.storage) },
     ]
   },
   below: (state) => {
-    if (state.sample === null || state.crumbs.length > 0) return []
+    if (state.sample === null || state.sample.clickhouse || state.crumbs.length > 0) return []
     return [{ shrinkRank: 3, lineCountMin: 0, lines: expiryLines(state.sample.storage) }]
   },
-  open: (state, row) => (state.crumbs.length === 0 ? { kind: 'merge', id: row.id, title: row.id, text: '' } : null),
+  open: (state, row) =>
+    state.crumbs.length === 0 && !state.sample?.clickhouse
+      ? { kind: 'merge', id: row.id, title: row.id, text: '' }
+      : null,
   detail: () => null,
   actions: [{ key: 'C', title: 'compact', prepare: prepareCompact }],
 }
@@ -146,7 +153,7 @@ function mergePage({ sample }: TopState, id: string): Table {
 }
 
 function prepareCompact({ sample }: TopState): Confirmation | null {
-  if (sample === null || sample.product === 'influxdb') return null
+  if (sample === null || !hasFiles(sample)) return null
   const { mergeQueueCount, mergeQueueBytes } = sample.storage
   const lines = [
     'Flushes all rows in memory to files, then merges files until no shard group needs a merge.',

@@ -28,6 +28,7 @@ import { EMPTY_STATS } from '../../engine/empty-stats.js'
 const STATS: EngineStats = { ...EMPTY_STATS, writtenRowCount: 1 }
 
 export class FakeEngine implements Engine {
+  readonly clickhouse = null
   readonly writes: WriteRequest[] = []
   readonly queries: QueryRequest[] = []
   meta: MetaState = { ...EMPTY_META_STATE, databases: new Map([databaseEntry('d'), databaseEntry('d2')]) }

@@ -11,9 +11,12 @@ import type { ClusterControl } from '../http-settings.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
 
-export async function serveCluster({ settings, activity }: ServerContext, exchange: Exchange): Promise<void> {
+export async function serveCluster({ engine, settings, activity }: ServerContext, exchange: Exchange): Promise<void> {
   const { cluster } = settings
   if (cluster === undefined) return exchange.error(404, NO_CLUSTER)
+  if (engine.clickhouse && (exchange.param('repair') === 'true' || exchange.param('diff') !== '')) {
+    return exchange.error(400, 'the nodes have no rows to compare or repair: all rows are in ClickHouse')
+  }
   if (exchange.req.method === 'POST' && exchange.param('repair') === 'true') return await repair(cluster, exchange)
   if (exchange.req.method === 'POST') {
     const node = Number(exchange.param('remove'))

@@ -7,6 +7,7 @@
  *   DELETE  ?id=                                        removes one; without `id` it removes all
  */
 
+import { ROWS_IN_CLICKHOUSE } from '../../../engine/index.js'
 import {
   DELAY_MS_MAX,
   FAULT_KINDS,
@@ -18,10 +19,14 @@ import {
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 
-export function serveFaults({ faults }: ServerContext, exchange: Exchange) {
+const FAULTS_OF_FILES: readonly string[] = ['disk-full', 'flush-fails'] satisfies FaultKind[]
+
+export function serveFaults({ engine, faults }: ServerContext, exchange: Exchange) {
   if (faults === null) return exchange.plain(404, '404 page not found\n')
   switch (exchange.req.method) {
     case 'POST':
+      if (engine.clickhouse && FAULTS_OF_FILES.includes(exchange.param('kind')))
+        return exchange.error(400, ROWS_IN_CLICKHOUSE)
       return addFault(faults, exchange)
     case 'DELETE':
       faults.clear(exchange.param('id') || null)

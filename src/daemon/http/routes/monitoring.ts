@@ -8,6 +8,7 @@ import type { Identity } from '../../auth/authenticator.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'
 import { printDebugVars } from '../../metrics/debug-vars.js'
 import { printLabelledMetrics } from '../../metrics/labelled-metrics.js'
+import { clickhouseSampleOf } from '../../status/clickhouse-sample.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 import { visibleQueries } from './continuous-queries.js'
@@ -23,18 +24,32 @@ export async function serveMetrics(context: ServerContext, exchange: Exchange, i
   const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
   const refused = isAdmin ? clients.refused() : []
   const [queries, databases] = [visibleQueries(engine, identity), visibleDatabases(engine, identity)]
-  const labelled = await printLabelledMetrics({ clients, refused, queries, databases, inputs: context.inputs.all })
+  const labelled = await printLabelledMetrics({
+    clients,
+    refused,
+    queries,
+    databases,
+    inputs: context.inputs.all,
+    clickhouse: clickhouseSampleOf(engine),
+  })
   exchange.body(200, metricsPage.contentType, `${await metricsPage.print()}\n${labelled}`)
 }
 
 const STATS = ['seriesCount', 'measurementCount', 'rowCount', 'fileCount', 'byteCount'] as const
+/** These are null when the rows are in ClickHouse. */
+const OF_FILES: readonly string[] = ['rowCount', 'fileCount', 'byteCount']
 
 /** The size of each database that the user may see, and their sums. */
 export function serveStats({ engine }: ServerContext, exchange: Exchange, identity: Identity) {
   if (identity.kind === 'anonymous') return exchange.error(403, 'create admin user first or disable authentication')
   const visible = visibleDatabases(engine, identity)
   const sumsOf = (parts: readonly DatabaseInsight[]) =>
-    Object.fromEntries(STATS.map((key) => [key, parts.reduce((sum, part) => sum + part[key], 0)]))
+    Object.fromEntries(
+      STATS.map((key) => [
+        key,
+        engine.clickhouse && OF_FILES.includes(key) ? null : parts.reduce((sum, part) => sum + part[key], 0),
+      ]),
+    )
   const databases = visible.map((database) => ({ name: database.name, ...sumsOf([database]) }))
   const stats = { databaseCount: visible.length, ...sumsOf(visible), databases }
   exchange.json(200, `${JSON.stringify(toSnakeNames(stats))}\n`)

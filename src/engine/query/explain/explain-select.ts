@@ -31,10 +31,14 @@ function iteratorLines({ expression, auxiliary, seriesCount, fieldCount, facts }
     ...(auxiliary.length === 0 ? [] : [`AUXILIARY FIELDS: ${auxiliary.join(', ')}`]),
     `NUMBER OF SHARDS: ${facts.shardGroupCount}`,
     `NUMBER OF SERIES: ${seriesCount}`,
-    `CACHED VALUES: ${facts.memoryRowCount * fieldCount}`,
-    `NUMBER OF FILES: ${facts.fileCount}`,
-    `NUMBER OF BLOCKS: ${facts.rowGroupCount}`,
-    `SIZE OF BLOCKS: ${facts.fileByteCount}`,
+    ...(facts.isInClickHouse
+      ? ['STORAGE: clickhouse']
+      : [
+          `CACHED VALUES: ${facts.memoryRowCount * fieldCount}`,
+          `NUMBER OF FILES: ${facts.fileCount}`,
+          `NUMBER OF BLOCKS: ${facts.rowGroupCount}`,
+          `SIZE OF BLOCKS: ${facts.fileByteCount}`,
+        ]),
   ]
 }
 
@@ -103,11 +107,15 @@ function iteratorNode({ expression, auxiliary, table, seriesCount, facts }: Plan
           ]),
           leaf('shards', facts.shardGroupCount),
           leaf('series', seriesCount),
-          leaf('rows_in_memory', facts.memoryRowCount),
-          leaf('files', facts.fileCount),
-          leaf('rows_in_files', facts.fileRowCount),
-          leaf('row_groups', facts.rowGroupCount),
-          leaf('file_bytes', facts.fileByteCount),
+          ...(facts.isInClickHouse
+            ? [leaf('storage', 'clickhouse')]
+            : [
+                leaf('rows_in_memory', facts.memoryRowCount),
+                leaf('files', facts.fileCount),
+                leaf('rows_in_files', facts.fileRowCount),
+                leaf('row_groups', facts.rowGroupCount),
+                leaf('file_bytes', facts.fileByteCount),
+              ]),
         ],
       },
     ],

@@ -52,6 +52,18 @@ export interface ManifestLog extends SegmentedBlob {
   readonly lastTime: string | null
 }
 
+/** What ClickHouse has written for a set. Such a set has no registry, WAL or Parquet files. */
+export interface ClickHouseSet {
+  /** The full set that has the unchanged files; null = this is a full set. */
+  readonly base: string | null
+  /** One for each shard. */
+  readonly weights: readonly number[]
+  /** Of the tables, with what the base has. */
+  readonly bytes: number
+  /** The size of each file below `clickhouse/ID/`. */
+  readonly files: Readonly<Record<string, number>>
+}
+
 export interface Manifest {
   readonly id: string
   /** RFC 3339 UTC, nanoseconds: the moment of the checkpoint that the set holds. */
@@ -60,7 +72,7 @@ export interface Manifest {
   readonly type: BackupType
   /**
    * The newest earlier set of the same part: this backup did not copy its blobs again. It is for information: a restore
-   * needs no other set.
+   * needs no other set, except for `clickhouse.base`.
    */
   readonly parent: string | null
   /** Ids of sets with a later time that were there before this one: a clock was wrong. Absent when there were none. */
@@ -85,6 +97,8 @@ export interface Manifest {
   readonly files: readonly ManifestFile[]
   /** Absent when the set has all files. */
   readonly missing?: readonly MissingFile[]
+  /** Present when the rows were in ClickHouse. */
+  readonly clickhouse?: ClickHouseSet
   /** What this set added to the repository. */
   readonly added: { readonly files: number; readonly bytes: number }
 }
@@ -102,11 +116,16 @@ export function lineOf({ instance, selection }: Pick<Manifest, 'instance' | 'sel
 }
 
 /** Bytes of everything in the set. */
-export function dataBytes({ files, registry, log }: Manifest): number {
-  let sum = 0
+export function dataBytes({ files, registry, log, clickhouse }: Manifest): number {
+  let sum = clickhouse?.bytes ?? 0
   for (const { size } of files) sum += size
   for (const { size } of [...registry.segments, ...log.segments]) sum += size
   return sum
+}
+
+/** The Parquet files of the set, or the files that ClickHouse has written for it. */
+export function fileCountOf({ files, clickhouse }: Manifest): number {
+  return clickhouse === undefined ? files.length : Object.keys(clickhouse.files).length
 }
 
 /** Times of the first and last row in files, ns; null when there are no files. */

@@ -5,7 +5,7 @@
  *   hyperbyte-backup        marks a repository      sets/ID.json     manifest, written last
  *   blobs/AB/ABCD…          bytes, by SHA-256       sets/ID.partial  a backup that has begun
  *   locks/…                 who works on it         sets/ID.pin      empty: prune leaves the set alone
- *                                                   sets/ID.check    what the last `verify` found
+ *   clickhouse/ID/…         what ClickHouse wrote   sets/ID.check    what the last `verify` found
  */
 
 import { createHash, randomUUID } from 'node:crypto'
@@ -155,7 +155,10 @@ export class Repository {
     const bad = missing.map(({ sha256 }) => sha256)
     if (bad.length > 0) await this.writeCheck(id, { time, isGood: false, readShare: 0, bad })
     await this.store.sync()
-    await this.store.write(`sets/${manifest.id}.json`, piecesOf(seal('manifest', manifest)))
+    await this.store.write(
+      `sets/${manifest.id}.json`,
+      piecesOf(seal('manifest', manifest, manifest.clickhouse ? 2 : 1)),
+    )
     await this.store.sync()
     await this.store.remove(`sets/${manifest.id}.partial`)
   }

@@ -11,14 +11,14 @@ import { BackupError } from '../backup-error.js'
 
 export type DocumentKind = 'repository' | 'manifest' | 'check'
 
-/** Increase it when older programs would misunderstand a new document. */
-export const FORMAT = 1
+/** The highest that this program reads. A document has the lowest format that older programs do not misunderstand. */
+const FORMAT_MAX = { repository: 1, manifest: 2, check: 1 } satisfies Record<DocumentKind, number>
 
 const HEADER = /^hyperbyte-([a-z]+) ([1-9][0-9]*) ([0-9a-f]{64})$/
 
-export function seal(kind: DocumentKind, content: unknown): Buffer {
+export function seal(kind: DocumentKind, content: unknown, format = 1): Buffer {
   const body = Buffer.from(`${JSON.stringify(content)}\n`)
-  return Buffer.concat([Buffer.from(`hyperbyte-${kind} ${FORMAT} ${sha256Of(body)}\n`), body])
+  return Buffer.concat([Buffer.from(`hyperbyte-${kind} ${format} ${sha256Of(body)}\n`), body])
 }
 
 /** Throws `damaged`, or `too-new`; `name` is for the message. */
@@ -26,10 +26,14 @@ export function unseal(kind: DocumentKind, name: string, bytes: Buffer): unknown
   const end = bytes.indexOf(0x0a)
   const match = HEADER.exec(bytes.toString('latin1', 0, Math.max(end, 0)))
   if (match === null || match[1] !== kind) throw new BackupError('damaged', `${name} is not a ${kind}`)
-  if (Number(match[2]) > FORMAT) {
-    throw new BackupError('too-new', `${name} has format ${match[2]}; this program reads formats up to ${FORMAT}`, {
-      hint: 'use the version of hyperbyte that wrote it, or a later one',
-    })
+  if (Number(match[2]) > FORMAT_MAX[kind]) {
+    throw new BackupError(
+      'too-new',
+      `${name} has format ${match[2]}; this program reads formats up to ${FORMAT_MAX[kind]}`,
+      {
+        hint: 'use the version of hyperbyte that wrote it, or a later one',
+      },
+    )
   }
   const body = bytes.subarray(end + 1)
   if (sha256Of(body) !== match[3]) throw new BackupError('damaged', `${name} is damaged: its checksum is wrong`)

@@ -28,6 +28,8 @@ export interface BlobStore {
   copyIn?(key: string, file: string, check: (copy: AsyncIterable<Uint8Array>) => Promise<void>): Promise<void>
   /** Path of the blob's file on this machine, whether it exists or not; null when blobs lie elsewhere. */
   fileOf(key: string): string | null
+  /** The address of a blob that has no file, for a program with its own credentials. */
+  urlOf?(key: string): string
   /** All blobs whose key begins with `prefix`, in no particular order. */
   list(prefix: string): AsyncIterable<StoredBlob>
   /** Removes a blob; does nothing when there is none. */

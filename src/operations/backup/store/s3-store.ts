@@ -57,6 +57,7 @@ export class S3Store implements BlobStore {
   readonly #client: S3Client
   readonly #transport: S3Transport
   readonly #endpoint: string
+  readonly #bucketUrl: string
   #isStopping = false
   #hasAnswered = false
 
@@ -72,6 +73,7 @@ export class S3Store implements BlobStore {
     this.#client = client
     this.#transport = transport
     this.#endpoint = new URL(settings.endpoint).origin
+    this.#bucketUrl = `${settings.endpoint.replace(/\/+$/, '')}/${bucket}`
   }
 
   static async open(options: S3Options): Promise<S3Store> {
@@ -141,6 +143,10 @@ export class S3Store implements BlobStore {
 
   fileOf(): null {
     return null
+  }
+
+  urlOf(key: string): string {
+    return `${this.#bucketUrl}/${(this.#prefix + key).split('/').map(encodeURIComponent).join('/')}`
   }
 
   async *list(prefix: string): AsyncGenerator<StoredBlob> {

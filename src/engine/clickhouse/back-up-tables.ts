@@ -1,0 +1,112 @@
+/**
+ * Has ClickHouse back up the points of all shards, then the names, then the metadata. In this order each row has its name, and the
+ * metadata has no lower epoch than the names. A delete between the first two steps would take names whose rows the backup has, so it
+ * makes the backup void. That window is short: a BACKUP chooses its parts when it starts, and the next one starts while it copies.
+ */
+
+import type { EngineState } from '../engine-state.js'
+import { epochOf } from '../metadata/clickhouse-state.js'
+import { type BackupPlaces, BackupTasks, backupTablesOf, type TaskProgress } from './backup-tasks.js'
+import { FIRST_SHARD } from './schema.js'
+import type { Settings } from './server.js'
+import type { Servers } from './servers.js'
+import type { StoredMeta } from './stored-meta.js'
+
+/** Lets ClickHouse back up the rows of an engine, or of a server. */
+export interface TableBackups {
+  origin(): Promise<BackupOrigin>
+  /** The last step is `done` or `void`. ClickHouse stops when the caller stops reading. The caller removes the files of a failure. */
+  run(request: TableBackupRequest): AsyncIterable<BackupStep>
+}
+
+export interface BackupOrigin {
+  /** Of the tables. An adoption changes it. */
+  readonly owner: string
+  /** 0 = a single node. */
+  readonly node: number
+  /** Decimal. */
+  readonly timeNs: string
+  /** Of the points on all shards. */
+  readonly byteCount: number
+}
+
+export interface TableBackupRequest extends BackupPlaces {
+  /** For all shards together; 0 = no limit. */
+  readonly bytesPerSecond: number
+}
+
+export type BackupStep =
+  | { readonly kind: 'progress'; readonly tasks: readonly TaskProgress[] }
+  | { readonly kind: 'void' }
+  | {
+      readonly kind: 'done'
+      readonly tasks: readonly TaskProgress[]
+      readonly databases: readonly string[]
+      /** Of the shards. */
+      readonly weights: readonly number[]
+    }
+
+interface BackupParts {
+  readonly state: EngineState
+  readonly servers: Servers
+  readonly meta: StoredMeta
+}
+
+export function tableBackupsOf(parts: BackupParts): TableBackups {
+  const { state, servers } = parts
+  return {
+    origin: async () => {
+      servers.check()
+      const sizes = new Map(servers.states.map(({ facts }) => [facts?.shard, facts?.byteCount ?? 0]))
+      return {
+        owner: state.meta.clickhouse!.owner,
+        node: state.options.agreement?.node ?? 0,
+        timeNs: String(state.options.nowNs()),
+        byteCount: [...sizes.values()].reduce((sum, size) => sum + size, 0),
+      }
+    },
+    run: (request) => backUpTables(parts, request),
+  }
+}
+
+async function* backUpTables(parts: BackupParts, request: TableBackupRequest): AsyncGenerator<BackupStep> {
+  const { state, servers, meta } = parts
+  const { points, names, meta: metaTable } = backupTablesOf(servers)
+  const id = `hyperbyte-backup-${Buffer.from(state.options.randomBytes(8)).toString('hex')}`
+  const tasks = new BackupTasks(servers, request, id)
+  // Without a limit of ours, that of the user's profile stays.
+  const rate = Math.ceil(request.bytesPerSecond / points.length)
+  const settings: Settings = rate > 0 ? { max_backup_bandwidth: rate } : {}
+  const removalsBefore = await lastRemovalOf(parts)
+  await meta.save()
+  let last: readonly TaskProgress[] = []
+  try {
+    for (const tables of [points, [names], [metaTable]]) {
+      for (const table of tables) {
+        if (servers.replicaCount > 0) {
+          const sql = `SYSTEM SYNC REPLICA ${table.table} LIGHTWEIGHT`
+          await servers.use(table.shard, (server) => server.run({ sql }))
+        }
+        await tasks.backUp(table, settings)
+      }
+      for await (last of tasks.until('isCopying')) yield { kind: 'progress', tasks: last }
+    }
+    if ((await lastRemovalOf(parts)) === removalsBefore) {
+      const databases = [...state.meta.databases.keys()]
+      const { weights } = servers.states.find(({ facts }) => facts !== null)!.facts!
+      for await (last of tasks.until('isDone')) yield { kind: 'progress', tasks: last }
+      return yield { kind: 'done', tasks: last, databases, weights }
+    }
+  } finally {
+    await tasks.cancel()
+  }
+  yield { kind: 'void' }
+}
+
+/** Changes with each delete. The epoch alone misses a delete that began earlier, and removes its names now. */
+async function lastRemovalOf({ state, servers }: BackupParts): Promise<string> {
+  const sql = `SELECT max(added) AS time FROM ${servers.tables.names} WHERE version % 2 = 0`
+  const [{ time }] = await servers.use(FIRST_SHARD, (server) => server.rows<{ time: string }>(sql))
+  await state.options.agreement?.catchUp('metadata', 'a backup')
+  return `${epochOf(state.meta.clickhouse!)} ${time}`
+}

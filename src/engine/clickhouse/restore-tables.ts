@@ -1,0 +1,111 @@
+/**
+ * Has ClickHouse restore a backup into an empty database. The metadata comes last, so nobody can adopt half of a backup. Until then the
+ * table `restoring` marks the rows as those of an unfinished restore, which the next one replaces.
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+import {
+  type BackupPlaces,
+  type BackupTable,
+  BackupTasks,
+  backupTablesOf,
+  cancelTasks,
+  type TaskProgress,
+} from './backup-tasks.js'
+import type { ClickHouseAccess } from './clickhouse-options.js'
+import { FIRST_SHARD } from './schema.js'
+import { Servers } from './servers.js'
+import { stringLiteral } from './sql-text.js'
+
+export interface TableRestoreRequest extends BackupPlaces {
+  /** Of the shards that were backed up. */
+  readonly weights: readonly number[]
+  /** Random hexadecimal digits. */
+  readonly id: string
+  /** Have ClickHouse read the restored parts. RESTORE does not compare their checksums. */
+  readonly isChecked: boolean
+  readonly isDryRun: boolean
+  readonly signal: AbortSignal
+  readonly onProgress: (phase: 'restore' | 'check', tasks: readonly TaskProgress[]) => void
+}
+
+const CANCEL_MS_MAX = 60_000
+
+/** Returns the number of restored values. Throws `conflict` when the database is in use or has other shards, `corrupt` for damaged parts. */
+export async function restoreTables(access: ClickHouseAccess, request: TableRestoreRequest): Promise<number> {
+  const { signal, onProgress } = request
+  const servers = new Servers(access)
+  const marker = `\`${access.database}\`.restoring`
+  const prefix = `hyperbyte-restore-${access.database}-`
+  const run = (shard: number, sql: string) => servers.use(shard, (server) => server.run({ sql, signal }))
+  await servers.probe()
+  checkShards(servers, request.weights)
+  await checkEmpty(servers, access.database)
+  if (request.isDryRun) return 0
+  await servers.createTables(true)
+  const { points, names, meta } = backupTablesOf(servers)
+  const tasks = new BackupTasks(servers, request, prefix + request.id)
+  const restore = async (tables: readonly BackupTable[]): Promise<void> => {
+    for (const table of tables) await tasks.restore(table)
+    for await (const progress of tasks.until('isDone')) {
+      signal.throwIfAborted()
+      onProgress('restore', progress)
+    }
+    if (servers.replicaCount > 1) await syncReplicas(servers, tables, signal)
+    if (!request.isChecked) return
+    onProgress('check', [])
+    await Promise.all(tables.map((table) => checkTable(servers, table, signal)))
+  }
+  try {
+    await run(FIRST_SHARD, `CREATE TABLE IF NOT EXISTS ${marker} (x UInt8) ENGINE = ReplacingMergeTree ORDER BY x`)
+    for (const server of servers.live) await cancelTasks(server, prefix, CANCEL_MS_MAX)
+    for (const { shard, table } of [...points, names])
+      await run(shard, `TRUNCATE TABLE ${table} SETTINGS max_table_size_to_drop = 0`)
+    await restore([...points, names])
+    await restore([meta])
+    await run(FIRST_SHARD, `DROP TABLE ${marker}`)
+    return Number(await run(FIRST_SHARD, `SELECT count() FROM ${servers.tables.points}`))
+  } finally {
+    await tasks.cancel()
+  }
+}
+
+/** The weights decide which shard has a series. */
+function checkShards({ states, shards }: Servers, weights: readonly number[]): void {
+  for (const { server, facts, fault } of states) {
+    if (fault !== null) throw new HyperbyteError('unavailable', fault)
+    if (facts!.weights.join() === weights.join()) continue
+    const [there, here] = [facts!.weights, weights].map((each) => `${each.length} (weights ${each.join(':')})`)
+    const hint =
+      'check clickhouse.cluster; to change the shards, restore into as many as before, and backfill from there'
+    const text = `the backup needs as many shards as it had: ${here}; ClickHouse at ${server.url} has ${there}`
+    throw new HyperbyteError('conflict', text, { hint })
+  }
+  const shard = shards.find((each) => !states.some(({ facts }) => facts!.shard === each))
+  if (shard !== undefined) throw new HyperbyteError('invalid', `clickhouse.url names no server of shard ${shard}`)
+}
+
+async function checkEmpty({ states }: Servers, database: string): Promise<void> {
+  const sql = `SELECT name, ifNull(total_rows, 0) > 0 AS hasRows FROM system.tables WHERE database = ${stringLiteral(database)}`
+  const found = await Promise.all(states.map(({ server }) => server.rows<{ name: string; hasRows: number }>(sql)))
+  const filled = found.flat().flatMap(({ name, hasRows }) => (hasRows ? name : []))
+  const isUnfinished = found.flat().some(({ name }) => name === 'restoring') && !filled.includes('meta')
+  if (filled.length === 0 || isUnfinished) return
+  const hint = 'name another one with clickhouse.database, or drop it on each server'
+  throw new HyperbyteError('conflict', `the database ${database} in ClickHouse is not empty`, { hint })
+}
+
+async function syncReplicas({ states }: Servers, tables: readonly BackupTable[], signal: AbortSignal): Promise<void> {
+  for (const { server, facts } of states) {
+    for (const { shard, table } of tables) {
+      if (shard === facts!.shard) await server.run({ sql: `SYSTEM SYNC REPLICA ${table} LIGHTWEIGHT`, signal })
+    }
+  }
+}
+
+async function checkTable(servers: Servers, { shard, table, folder }: BackupTable, signal: AbortSignal): Promise<void> {
+  const statement = { sql: `CHECK TABLE ${table}`, settings: { check_query_single_value_result: 1 }, signal }
+  if ((await servers.use(shard, (server) => server.run(statement))).trim() === '1') return
+  const hint = 'restore another set; this command replaces the rows that it has restored so far'
+  throw new HyperbyteError('corrupt', `${folder} of the backup is damaged: a checksum is wrong`, { hint })
+}

@@ -1,0 +1,150 @@
+/**
+ * Makes a set of a database whose rows are in ClickHouse. ClickHouse writes its files into the repository itself. The manifest is
+ * written last, when the repository is seen to have them. An incremental set needs its base: the last full set.
+ */
+
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type BackupOrigin, type BackupStep, HyperbyteError, syncPath, type TableBackups } from '../../engine/index.js'
+import { runParallel } from '../run-parallel.js'
+import { BackupError } from './backup-error.js'
+import { chooseType } from './choose-type.js'
+import { doneBytesOf, fileFaults, folderOf, listFiles, placeOf, removeFiles } from './clickhouse-files.js'
+import type { CreateOptions, CreateOutcome } from './create-backup.js'
+import type { ClickHouseSet, Manifest } from './repository/manifest.js'
+import { Repository } from './repository/repository.js'
+import { withLock } from './repository/repository-lock.js'
+import { formatTimeNs, setIdOf } from './set-id.js'
+
+type Options = Omit<CreateOptions, 'openCheckpoint' | 'compression'> & { readonly backups: TableBackups }
+type Done = Extract<BackupStep, { kind: 'done' }>
+
+const ATTEMPTS_MAX = 5
+const RETRY_MS = 500
+const NO_BLOB = { unpackedSize: 0, segments: [] }
+const NO_LOG = { ...NO_BLOB, flushedSequence: '0', lastSequence: '0', records: 0, firstTime: null, lastTime: null }
+
+export async function createClickHouseBackup(options: Options): Promise<CreateOutcome> {
+  const { store, selection, verify, isDryRun, waitLockMs, pace } = options
+  if (selection !== null) {
+    const text = 'ClickHouse backs up all databases together, so --database, --rp, --start and --end cannot be used'
+    throw new BackupError('usage', text, { hint: 'hyperbyte export saves a part of the data' })
+  }
+  if (verify === 'all') {
+    const hint = 'to test a set, restore it into another database of ClickHouse'
+    throw new BackupError('usage', '--verify all cannot check the files that ClickHouse writes', { hint })
+  }
+  if (isDryRun) return await create(options, await Repository.openIfThere(store), async () => undefined)
+  const repository = await Repository.openOrCreate(store)
+  return await withLock(store, { mode: 'write', waitMs: waitLockMs, signal: pace.signal }, (confirm) =>
+    create(options, repository, confirm),
+  )
+}
+
+async function create(options: Options, repository: Repository | null, confirm: () => Promise<void>) {
+  const { store, backups, isDryRun, program, labels } = options
+  const startedMs = performance.now()
+  const origin = await backups.origin()
+  const { owner, node } = origin
+  const timeNs = BigInt(origin.timeNs)
+  const base = await chooseBase(repository, origin, options)
+  const type = base === null ? 'full' : 'incr'
+  const sets = (await repository?.sets()) ?? []
+  const ids = sets.filter(({ state }) => state === 'complete').map(({ id }) => id)
+  const id = isDryRun ? 'dry-run' : setIdOf(new Set(sets.map(({ id }) => id)), timeNs)
+  const after = ids.filter((other) => other > id)
+  const outcomeOf = (databases: readonly string[], clickhouse: ClickHouseSet): CreateOutcome => {
+    const sizes = Object.values(clickhouse.files)
+    const added = { files: sizes.length, bytes: sizes.reduce((sum, size) => sum + size, 0) }
+    const manifest: Manifest = {
+      ...{ id, type, parent: base, time: formatTimeNs(timeNs), finished: new Date().toISOString() },
+      ...{ instance: owner, cluster: owner, node, program, labels, selection: null, verified: 'none' },
+      ...{ databases, registry: NO_BLOB, log: NO_LOG, files: [], clickhouse, added },
+      ...(after.length > 0 && { after }),
+    }
+    const news = { newFiles: added.files, newFileBytes: added.bytes, newLogBytes: 0, newRegistryBytes: 0 }
+    return { manifest, isFirstSet: ids.length === 0, elapsedMs: performance.now() - startedMs, ...news }
+  }
+  if (repository === null || isDryRun) return outcomeOf([], { base, weights: [], bytes: origin.byteCount, files: {} })
+
+  await repository.beginSet(id, { started: new Date().toISOString(), instance: owner, type })
+  let outcome: CreateOutcome
+  try {
+    const { tasks, databases, weights } = await copyTables(options, id, base, origin.byteCount)
+    const bytes = tasks.reduce((sum, { totalBytes }) => sum + totalBytes, 0)
+    outcome = outcomeOf(databases, { base, weights, bytes, files: await findFiles(options, id, tasks) })
+    await confirm()
+  } catch (error) {
+    // No later backup can use these files. ClickHouse may still write some, which a prune removes.
+    await Promise.allSettled([removeFiles(store, id)])
+    throw error
+  }
+  await repository.finishSet(outcome.manifest)
+  for (const { id, state } of sets) if (state === 'partial') await repository.removeSet(id)
+  return outcome
+}
+
+/** null: the backup is a full one. */
+async function chooseBase(
+  repository: Repository | null,
+  origin: BackupOrigin,
+  options: Options,
+): Promise<string | null> {
+  const info = { instanceId: origin.owner, timeNs: BigInt(origin.timeNs) }
+  const { type, parent } = await chooseType(repository, info, options)
+  if (type === 'full' || repository === null || parent === null) return null
+  const last = await repository.manifest(parent)
+  const base = last.clickhouse!.base ?? parent
+  const [fault] = await fileFaults(repository, last)
+  if (fault !== undefined) options.pace.warn(`this backup is a full one, because ${parent} is damaged: ${fault.reason}`)
+  return fault === undefined ? base : null
+}
+
+async function copyTables(
+  { store, backups, pace }: Options,
+  id: string,
+  base: string | null,
+  byteCount: number,
+): Promise<Done> {
+  // Nobody knows beforehand how much an incremental backup writes.
+  const total = base === null ? byteCount : null
+  const places = { place: placeOf(store, id), base: base && placeOf(store, base) }
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+    pace.begin('clickhouse', total, 0)
+    for await (const step of backups.run({ ...places, bytesPerSecond: pace.bytesPerSecond })) {
+      pace.signal.throwIfAborted()
+      if (step.kind === 'done') return step
+      if (step.kind === 'progress') pace.reach(doneBytesOf(step.tasks))
+    }
+    pace.warn('rows were deleted while the backup began, so it begins again')
+    await removeFiles(store, id)
+    await sleep(attempt * RETRY_MS, undefined, { signal: pace.signal })
+  }
+  const hint = 'make the backup at a time without DELETE and DROP'
+  throw new HyperbyteError('unavailable', `rows were deleted during each of ${ATTEMPTS_MAX} attempts`, { hint })
+}
+
+/** Returns the size of each file. Syncs those of a directory, because ClickHouse does not. */
+async function findFiles({ store, jobCount, pace }: Options, id: string, tasks: Done['tasks']) {
+  const stored = (await listFiles(store, id)).get(id) ?? []
+  const files = Object.fromEntries(stored.map(({ key, byteCount }) => [key.slice(folderOf(id).length), byteCount]))
+  for (const { folder, fileCount } of tasks) {
+    const foundCount = Object.keys(files).filter((name) => name.startsWith(`${folder}/`)).length
+    if (`${folder}/.backup` in files && foundCount >= fileCount) continue
+    const text = `ClickHouse has written ${placeOf(store, id)}/${folder}, but this command does not find all its files there`
+    const hint = 'mount one directory at this path on all machines, and let this user read it; or use --repo s3://…'
+    throw new BackupError('missing', text, { hint })
+  }
+  const paths = new Set<string>()
+  for (const { key } of stored) {
+    for (let at = key; at !== '.'; at = path.dirname(at)) paths.add(at)
+  }
+  if (store.fileOf('') === null) return files
+  pace.begin('sync', null, paths.size)
+  await runParallel([...paths, ''], jobCount, async (key) => {
+    pace.signal.throwIfAborted()
+    await syncPath(store.fileOf(key)!)
+    pace.endFile()
+  })
+  return files
+}

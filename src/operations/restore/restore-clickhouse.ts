@@ -1,0 +1,59 @@
+/** Restores a set that ClickHouse has written: into an empty database of ClickHouse, whose metadata an empty data directory then adopts. */
+
+import { randomBytes } from 'node:crypto'
+import { readdir } from 'node:fs/promises'
+import { type ClickHouseAccess, checkWritable, restoreTables } from '../../engine/index.js'
+import { BackupError } from '../backup/backup-error.js'
+import { doneBytesOf, fileFaults, placeOf } from '../backup/clickhouse-files.js'
+import type { Manifest } from '../backup/repository/manifest.js'
+import { Repository } from '../backup/repository/repository.js'
+import { withLock } from '../backup/repository/repository-lock.js'
+import type { RestoreDirectoryOptions, RestoreOutcome } from './restore-directory.js'
+
+export interface RestoreClickHouseOptions
+  extends Pick<RestoreDirectoryOptions, 'store' | 'into' | 'isVerified' | 'isDryRun' | 'waitLockMs' | 'pace'> {
+  readonly manifest: Manifest
+  readonly access: ClickHouseAccess
+  /** Fills `into` with the metadata in ClickHouse. */
+  readonly adopt: () => Promise<void>
+}
+
+/** `rows` of the outcome counts values. */
+export async function restoreClickHouse(options: RestoreClickHouseOptions): Promise<RestoreOutcome> {
+  const { store, manifest, access, into, isVerified, isDryRun, waitLockMs, pace } = options
+  const { id, time } = manifest
+  const { base, weights, bytes, files } = manifest.clickhouse!
+  const startedMs = performance.now()
+  await checkDirectory(into)
+  const rows = await withLock(store, { mode: 'read', waitMs: waitLockMs, signal: pace.signal }, async () => {
+    const [fault] = await fileFaults(await Repository.open(store), manifest)
+    if (fault !== undefined) {
+      const hint = `hyperbyte backup verify --repo ${store.location} finds the sets that are whole`
+      throw new BackupError('damaged', `${id} is damaged: ${fault.reason}`, { hint })
+    }
+    return await restoreTables(access, {
+      ...{ place: placeOf(store, id), base: base && placeOf(store, base), weights, isDryRun },
+      ...{ id: randomBytes(8).toString('hex'), isChecked: isVerified, signal: pace.signal },
+      onProgress: (phase, tasks) => {
+        if (phase !== pace.phase) pace.begin(phase, phase === 'restore' ? bytes : null, 0)
+        pace.reach(doneBytesOf(tasks))
+      },
+    })
+  })
+  if (!isDryRun) await options.adopt()
+  return {
+    ...{ set: id, time, files: Object.keys(files).length, bytes, rows, isRowCountExact: false },
+    ...{ logRecords: 0, reusedFiles: 0, replaced: false, removedDatabases: [], missingFiles: [] },
+    elapsedMs: performance.now() - startedMs,
+  }
+}
+
+async function checkDirectory(into: string): Promise<void> {
+  checkWritable(into)
+  const names = await readdir(into).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return []
+    throw error
+  })
+  if (names.every((name) => name === 'lost+found')) return
+  throw new BackupError('conflict', `${into} is not empty`, { hint: 'name an empty directory with --into' })
+}
