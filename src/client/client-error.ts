@@ -13,6 +13,8 @@ export type ClientErrorKind =
   | 'no-space'
   /** The program that answered is not a time-series server. */
   | 'unexpected'
+  /** A setting of the client is wrong. */
+  | 'usage'
 
 interface ClientErrorOptions {
   readonly status?: number

@@ -370,6 +370,9 @@ function checkTogether(values: ConfigValues, origins: Record<ConfigKey, Origin>,
   if (values['postgres.private-key'] !== '' && values['postgres.certificate'] === '') {
     faults.push('postgres.private-key needs postgres.certificate')
   }
+  if (values['tier.url'] !== '' && values['storage.engine'] === 'clickhouse') {
+    faults.push('tier.url needs storage.engine = "parquet"; with ClickHouse, use ClickHouse\'s own S3 disks')
+  }
   checkCluster(values, faults)
   const parts = MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)
   if (parts > values['memory.limit'] && origins['memory.limit'].kind !== 'default') {

@@ -4,6 +4,8 @@
  * a TOML file.
  */
 
+import { DURATION_UNITS, parseDurationMs } from '../client/text/parse-duration-ms.js'
+
 export type RawValue = string | number | bigint | boolean
 
 export type ParsedValue<T> =
@@ -157,15 +159,6 @@ function printSize(bytes: number): string {
   return String(bytes)
 }
 
-const DURATION_UNITS = new Map([
-  ['ms', 1],
-  ['s', 1000],
-  ['m', 60_000],
-  ['h', 3_600_000],
-  ['d', 86_400_000],
-  ['w', 604_800_000],
-])
-
 /** A duration in milliseconds, written as in Go and InfluxQL: `1h30m`, `500ms`, `7d`, `0s`. */
 export function duration(bounds: Bounds): OptionParser<number> {
   const describe = `duration such as 500ms, 30s, 1h30m: ${printDuration(bounds.min)} to ${printDuration(bounds.max)}`
@@ -182,15 +175,6 @@ export function duration(bounds: Bounds): OptionParser<number> {
 /** Also takes a TOML integer of nanoseconds, which `influxd config` prints for one option. */
 export function orNanoseconds(parser: OptionParser<number>): OptionParser<number> {
   return { ...parser, parse: (raw) => parser.parse(typeof raw === 'number' ? `${raw / 1e6}ms` : raw) }
-}
-
-/** Null when the text is not a duration. `0` is valid without a unit; other numbers need one. */
-export function parseDurationMs(raw: string): number | null {
-  if (raw === '0') return 0
-  if (!/^(\d+(ms|[smhdw]))+$/.test(raw)) return null
-  let ms = 0
-  for (const [, count, unit] of raw.matchAll(/(\d+)(ms|[smhdw])/g)) ms += Number(count) * DURATION_UNITS.get(unit)!
-  return Number.isSafeInteger(ms) ? ms : null
 }
 
 export function printDuration(ms: number): string {

@@ -25,6 +25,7 @@ import {
 } from './option-parsers.js'
 import { proxyList } from './proxy-list.js'
 import { fileMode, groupName } from './socket-parsers.js'
+import { type Age, type AgeByPolicy, age, ageByPolicy, bucketUrl } from './tier-parsers.js'
 
 /** Facts about the machine on which defaults depend. */
 export interface Machine {
@@ -440,6 +441,38 @@ export const OPTIONS = {
     default: 0,
     scope: 'start',
     text: 'Maximum GROUP BY time() buckets of one SELECT; a SELECT without a lower time bound gets only the last ones. 0: no limit.',
+  }),
+
+  'tier.url': option<string>({
+    parser: bucketUrl,
+    default: '',
+    scope: 'start',
+    flag: 'tier',
+    text: 'Move old data files into this S3 bucket, and query them there. Credentials and server are set as for backups. Empty: all files stay local.',
+  }),
+  'tier.after': option<Age>({
+    parser: age,
+    default: 30 * DAY_MS,
+    scope: 'start',
+    text: 'A file moves when its newest row is this old. 0: at once, but a small file first waits ten minutes for a merge.',
+  }),
+  'tier.after-by-policy': option<AgeByPolicy>({
+    parser: ageByPolicy,
+    default: {},
+    scope: 'start',
+    text: 'Replaces `after` for some retention policies: `telegraf.autogen=7d,billing.raw=never`.',
+  }),
+  'tier.cache-size': option<number>({
+    parser: size({ min: MIB, max: 1024 * TIB }),
+    default: 10 * GIB,
+    scope: 'start',
+    text: 'Disk space in the data directory for the cache of cold files. The server empties the cache when the disk is full.',
+  }),
+  'tier.upload-rate': option<number>({
+    parser: size({ min: 0, max: TIB }),
+    default: 50 * MIB,
+    scope: 'start',
+    text: 'Maximum bytes per second of uploads to the bucket. 0: no limit.',
   }),
 
   'storage.engine': option<'parquet' | 'clickhouse'>({

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
+import { parseDurationMs } from '../../src/client/text/parse-duration-ms.js'
 import {
   duration,
   integer,
   listenAddress,
   type OptionParser,
-  parseDurationMs,
   printDuration,
   size,
 } from '../../src/config/option-parsers.js'

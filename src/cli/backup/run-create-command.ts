@@ -4,6 +4,7 @@
  */
 
 import { resolve } from 'node:path'
+import type { BlobStore } from '../../client/store/blob-store.js'
 import { ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { type CreateOptions, type CreateOutcome, createBackup } from '../../operations/backup/create-backup.js'
@@ -14,7 +15,6 @@ import { type PruneOutcome, pruneRepository } from '../../operations/backup/prun
 import { dataBytes, fileCountOf } from '../../operations/backup/repository/manifest.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { parseTimeNs } from '../../operations/backup/set-id.js'
-import type { BlobStore } from '../../operations/backup/store/blob-store.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
 import { describeFailure } from '../failure/describe-failure.js'
 import { exitCode } from '../failure/exit-codes.js'

@@ -36,6 +36,7 @@ const EXIT_OF_CLIENT_ERROR = {
   conflict: 'conflict',
   'no-space': 'no-space',
   unexpected: 'failed',
+  usage: 'usage',
 } as const satisfies Record<ClientErrorKind, ExitName>
 
 const EXIT_OF_BACKUP_ERROR = {

@@ -23,6 +23,7 @@ export const configFlags = {
   postgres: optionFlag('postgres.bind-address', 'HOST:PORT'),
   cluster: optionFlag('cluster.bind-address', 'HOST:PORT'),
   join: optionFlag('cluster.join', 'HOST:PORT,…'),
+  tier: optionFlag('tier.url', 's3://BUCKET/PREFIX'),
   storage: optionFlag('storage.engine', 'parquet|clickhouse'),
   clickhouse: optionFlag('clickhouse.url', 'URL,…'),
   insecure: Flags.boolean({ summary: optionRow('http.insecure').text }),

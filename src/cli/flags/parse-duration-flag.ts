@@ -1,7 +1,7 @@
 /** `--timeout 30s` → milliseconds. Durations are written as in the configuration file. */
 
 import { Flags } from '@oclif/core'
-import { parseDurationMs } from '../../config/option-parsers.js'
+import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
 import { OperationError } from '../failure/operation-error.js'
 
 export async function parseDurationFlag(raw: string): Promise<number> {

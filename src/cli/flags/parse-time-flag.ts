@@ -3,7 +3,7 @@
  * its unit (`1700000000s`), `now`, and a distance back from now (`-7d`, `now-1h`).
  */
 
-import { parseDurationMs } from '../../config/option-parsers.js'
+import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
 import { OperationError } from '../failure/operation-error.js'
 
 const EPOCH_UNIT_NS = { ns: 1n, u: 1000n, us: 1000n, ms: 1_000_000n, s: 1_000_000_000n } as const

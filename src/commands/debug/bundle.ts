@@ -12,7 +12,7 @@ import { fileFailure } from '../../cli/failure/file-failure.js'
 import { parseTimeFlag } from '../../cli/flags/parse-time-flag.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
-import { parseDurationMs } from '../../config/option-parsers.js'
+import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
 import { writeTar } from '../../operations/bundle/write-tar.js'
 
 export default class DebugBundle extends BaseCommand {

@@ -5,12 +5,12 @@
 
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
+import type { BlobStore, StoredBlob } from '../../client/store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import type { Manifest } from './repository/manifest.js'
 import type { Repository } from './repository/repository.js'
-import type { BlobStore, StoredBlob } from './store/blob-store.js'
 
 const ROOT = 'clickhouse/'
 const JOB_COUNT = 8

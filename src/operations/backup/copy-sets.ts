@@ -5,6 +5,7 @@
  * A set of ClickHouse is copied with its base.
  */
 
+import type { BlobStore } from '../../client/store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
@@ -14,7 +15,6 @@ import { blobsOf, type Manifest } from './repository/manifest.js'
 import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { findSet } from './show-set.js'
-import type { BlobStore } from './store/blob-store.js'
 
 export interface CopyOptions {
   readonly from: BlobStore

@@ -6,6 +6,7 @@
  * is made without it and says so.
  */
 
+import type { BlobStore } from '../../client/store/blob-store.js'
 import {
   type Checkpoint,
   type CheckpointInfo,
@@ -30,7 +31,6 @@ import { withLock } from './repository/repository-lock.js'
 import { type Compression, type StoredSegments, storeSegments } from './repository/segments.js'
 import { NO_RENAMES, toManifestFile, toRegistrySelection } from './selection.js'
 import { CLOCK_TOLERANCE_MS, formatTimeNs, setIdOf, setTimeMs } from './set-id.js'
-import type { BlobStore } from './store/blob-store.js'
 
 export type VerifyMode = 'none' | 'new' | 'all'
 

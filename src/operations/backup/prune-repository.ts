@@ -3,6 +3,7 @@
  * lock excludes everybody else, so no running backup loses a blob that it relies on.
  */
 
+import type { BlobStore } from '../../client/store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
@@ -14,7 +15,6 @@ import { blobsOf, lineOf } from './repository/manifest.js'
 import { Repository, type SetEntry } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { setTimeMs } from './set-id.js'
-import type { BlobStore } from './store/blob-store.js'
 import { DirectoryStore } from './store/directory-store.js'
 
 /** Requests at a time; most of them wait for a disk or a network. */

@@ -14,6 +14,7 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import type { BlobStore } from '../../client/store/blob-store.js'
 import { decodeRegistry, fileEntryOf, HyperbyteError } from '../../engine/index.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
@@ -26,7 +27,6 @@ import { blobKey, Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { readSegments, type SegmentedBlob } from './repository/segments.js'
 import { findSet } from './show-set.js'
-import type { BlobStore } from './store/blob-store.js'
 import { suspectBlobs } from './suspect-blobs.js'
 
 export interface VerifyOptions {

@@ -10,6 +10,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { open, readdir, readFile, rename, rm, stat, statfs, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import type { BlobStore } from '../../client/store/blob-store.js'
 import {
   abandonWal,
   addDatabases,
@@ -45,7 +46,6 @@ import { withLock } from '../backup/repository/repository-lock.js'
 import { readSegments } from '../backup/repository/segments.js'
 import { isDatabaseIn, isFileIn, NO_RENAMES, type Renames, toRegistrySelection } from '../backup/selection.js'
 import { formatTimeNs, parseTimeNs } from '../backup/set-id.js'
-import type { BlobStore } from '../backup/store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { chooseSet, type SetChoice } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'

@@ -2,9 +2,9 @@ import { mkdtemp, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { bytesOf, piecesOf } from '../../../src/client/store/bytes-of.js'
 import { HyperbyteError } from '../../../src/engine/index.js'
 import { RepositoryLock, withLock } from '../../../src/operations/backup/repository/repository-lock.js'
-import { bytesOf, piecesOf } from '../../../src/operations/backup/store/bytes-of.js'
 import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
 
 let store: DirectoryStore

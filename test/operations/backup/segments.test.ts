@@ -3,9 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { bytesOf, piecesOf } from '../../../src/client/store/bytes-of.js'
 import { Repository } from '../../../src/operations/backup/repository/repository.js'
 import { type Compression, readSegments, storeSegments } from '../../../src/operations/backup/repository/segments.js'
-import { bytesOf, piecesOf } from '../../../src/operations/backup/store/bytes-of.js'
 import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
 
 let folder: string

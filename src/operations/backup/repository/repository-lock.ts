@@ -13,12 +13,12 @@
 
 import { randomUUID } from 'node:crypto'
 import { ClientError } from '../../../client/client-error.js'
+import { type BlobStore, MissingBlobError } from '../../../client/store/blob-store.js'
+import { bytesOf, piecesOf } from '../../../client/store/bytes-of.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import { livenessOf, ownIdentity, type ProcessIdentity } from '../../process-identity.js'
 import { sleepUnlessAborted } from '../../rate-limiter.js'
 import { BackupError } from '../backup-error.js'
-import { type BlobStore, MissingBlobError } from '../store/blob-store.js'
-import { bytesOf, piecesOf } from '../store/bytes-of.js'
 
 export type LockMode = 'read' | 'write' | 'prune'
 

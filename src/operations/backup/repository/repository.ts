@@ -9,11 +9,11 @@
  */
 
 import { createHash, randomUUID } from 'node:crypto'
+import { type BlobStore, MissingBlobError } from '../../../client/store/blob-store.js'
+import { bytesOf, piecesOf } from '../../../client/store/bytes-of.js'
 import { assert } from '../../../engine/index.js'
 import { copyFileChecked } from '../../copy-file.js'
 import { BackupError } from '../backup-error.js'
-import { type BlobStore, MissingBlobError } from '../store/blob-store.js'
-import { bytesOf, piecesOf } from '../store/bytes-of.js'
 import type { Manifest, MissingFile } from './manifest.js'
 import { seal, unseal } from './sealed-document.js'
 

@@ -7,9 +7,9 @@ import { randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { chmod, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { type BlobStore, MissingBlobError, type StoredBlob } from '../../../client/store/blob-store.js'
 import { HyperbyteError, makeDirectory, type PrivateModes, privateModesIn, syncPath } from '../../../engine/index.js'
 import { copyFileChecked } from '../../copy-file.js'
-import { type BlobStore, MissingBlobError, type StoredBlob } from './blob-store.js'
 
 const TEMPORARY = 'tmp'
 const READ_BYTES = 2 ** 20

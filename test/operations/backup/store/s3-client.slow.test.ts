@@ -99,6 +99,22 @@ test('the keys of a profile are read, also in upper case, and win over the role 
   expect(tokens.asked).toEqual([])
 })
 
+test('after a refusal, the files with the keys are read again', async () => {
+  write('.aws/credentials', `[default]\n${KEYS}aws_session_token = token-1`)
+  const store = await open()
+  expect(await store.size('a')).toBeNull()
+  fake.sessionToken = 'token-2'
+  await expect(store.size('a')).rejects.toMatchObject({ kind: 'denied' })
+  write('.aws/credentials', `[default]\n${KEYS}aws_session_token = token-2`)
+  expect(await Promise.all([store.size('a'), store.size('b')])).toEqual([null, null])
+})
+
+test('a profile that leads to the metadata service is refused', async () => {
+  const base = `[profile base]\nrole_arn = ${ROLE}\ncredential_source = Ec2InstanceMetadata\n`
+  write('.aws/config', `${base}[default]\nrole_arn = ${ROLE}\nsource_profile = base\n`)
+  await expect(ask()).rejects.toThrow('does not support credential_source = Ec2InstanceMetadata')
+})
+
 test('the keys of the environment win over AWS_PROFILE, key and token together', async () => {
   write('.aws/credentials', '[nightly]\naws_access_key_id=a\naws_secret_access_key=b\naws_session_token=c\n')
   fake.sessionToken = null

@@ -12,7 +12,7 @@ import { readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { buildQueryString, type HttpRequest, HttpResponse } from '@smithy/core/protocols'
 import { Agent, type Dispatcher, EnvHttpProxyAgent, Pool } from 'undici'
-import { BackupError } from '../backup-error.js'
+import { ClientError } from '../client-error.js'
 import { type S3Settings, settingOf } from './s3-settings.js'
 
 const LOOPBACK = /^(localhost|127\..*|\[::1\])$/
@@ -20,7 +20,7 @@ const PIECE_BYTES = 2 ** 16
 /** A server answers an upload only when it has stored the bytes, or joined the parts. So it gets more time. */
 const UPLOAD_PATIENCE = 6
 /** After an interrupt, a request has this long: enough to remove a lock or an unfinished upload from a healthy server. */
-const GRACE_MS = 2000
+export const GRACE_MS = 2000
 
 export class S3Transport {
   readonly #settings: S3Settings
@@ -42,7 +42,7 @@ export class S3Transport {
     this.#dispatchers.clear()
   }
 
-  async handle(request: HttpRequest): Promise<{ response: HttpResponse }> {
+  async handle(request: HttpRequest, options?: { abortSignal?: unknown }): Promise<{ response: HttpResponse }> {
     const { protocol, hostname, port, method, path, query, headers, body } = request
     const origin = `${protocol}//${hostname}${port === undefined ? '' : `:${port}`}`
     const search = buildQueryString(query)
@@ -53,6 +53,7 @@ export class S3Transport {
       method,
       path: search === '' ? path : `${path}?${search}`,
       headers,
+      signal: options?.abortSignal as AbortSignal | undefined,
       // undici takes any iterable, though its types name only streams.
       body: body instanceof Uint8Array && body.length > PIECE_BYTES ? (slices(body) as unknown as Readable) : body,
       headersTimeout: timeoutMs,
@@ -91,7 +92,7 @@ function openDispatcher({ protocol, hostname }: URL, settings: S3Settings, signa
   // Many people leave out the scheme.
   const proxy = given.includes('://') ? given : `http://${given}`
   if (!URL.canParse(proxy)) {
-    throw new BackupError('usage', `${name} is not an address`, { hint: `${name}=http://proxy:3128` })
+    throw new ClientError('usage', `${name} is not an address`, { hint: `${name}=http://proxy:3128` })
   }
   return new EnvHttpProxyAgent({
     httpProxy: proxy,
@@ -113,7 +114,7 @@ function readCaFile(file: string): string {
     if (text.includes('CERTIFICATE-----')) return text
     throw new Error(`${file} holds no certificate`)
   } catch (cause) {
-    throw new BackupError('usage', `the CA bundle of S3 cannot be read: ${(cause as Error).message}`, {
+    throw new ClientError('usage', `the CA bundle of S3 cannot be read: ${(cause as Error).message}`, {
       hint: 'set AWS_CA_BUNDLE, or ca_bundle in the profile, to a PEM file',
       cause,
     })

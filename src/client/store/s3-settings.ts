@@ -1,6 +1,6 @@
 /**
  * Finds the settings for S3 where the AWS tools do: in the environment, else in a profile of `~/.aws/credentials` and
- * `~/.aws/config`. The SDK's own reader would send a backup to Amazon by mistake: it takes an unreadable file for an
+ * `~/.aws/config`. The SDK's own reader would send data to Amazon by mistake: it takes an unreadable file for an
  * empty one, and ignores keys in upper case.
  *
  * https://docs.aws.amazon.com/sdkref/latest/guide/feature-ss-endpoints.html
@@ -9,8 +9,8 @@
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
-import { parseDurationMs } from '../../../config/option-parsers.js'
-import { BackupError } from '../backup-error.js'
+import { ClientError } from '../client-error.js'
+import { parseDurationMs } from '../text/parse-duration-ms.js'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -22,6 +22,8 @@ export interface S3Settings {
   readonly profileName: string
   /** Settings of the config file, overridden by those of the credentials file; null when neither has the profile. */
   readonly profile: Section | null
+  /** `credential_source` of the profile, or of a profile in its chain of `source_profile`. */
+  readonly credentialSource: string | null
   readonly configFile: string
   readonly credentialsFile: string
   readonly region: string
@@ -40,11 +42,15 @@ export async function readS3Settings(environment: Environment): Promise<S3Settin
   const credentialsFile = variable('AWS_SHARED_CREDENTIALS_FILE') ?? path.join(home, 'credentials')
   const profileName = variable('AWS_PROFILE') ?? 'default'
   const config = await readIni(configFile)
-  const parts = [
-    config.get(profileName === 'default' && config.has('default') ? 'default' : `profile ${profileName}`),
-    (await readIni(credentialsFile)).get(profileName),
-  ].filter((part) => part !== undefined)
-  const profile = parts.length === 0 ? null : new Map(parts.flatMap((part) => [...part]))
+  const credentials = await readIni(credentialsFile)
+  const profileOf = (name: string): Section | null => {
+    const parts = [
+      config.get(name === 'default' && config.has('default') ? 'default' : `profile ${name}`),
+      credentials.get(name),
+    ].filter((part) => part !== undefined)
+    return parts.length === 0 ? null : new Map(parts.flatMap((part) => [...part]))
+  }
+  const profile = profileOf(profileName)
   const region = variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION') ?? profile?.get('region') ?? 'us-east-1'
   const endpoint =
     variable('AWS_ENDPOINT_URL_S3') ??
@@ -53,13 +59,26 @@ export async function readS3Settings(environment: Environment): Promise<S3Settin
     profile?.get('endpoint_url') ??
     `https://s3.${region}.${domainOf(region)}`
   if (!/^https?:\/\/[^/]/.test(endpoint) || !URL.canParse(endpoint)) {
-    throw new BackupError('usage', `${endpoint} is not the address of an S3 server`, {
+    throw new ClientError('usage', `${endpoint} is not the address of an S3 server`, {
       hint: 'AWS_ENDPOINT_URL_S3=https://minio.example.com:9000',
     })
   }
   const caFile = variable('AWS_CA_BUNDLE') ?? profile?.get('ca_bundle') ?? null
   const timeoutMs = parseTimeout(variable('HYPERBYTE_S3_TIMEOUT') ?? '10s')
-  return { environment, profileName, profile, configFile, credentialsFile, region, endpoint, caFile, timeoutMs }
+  const keys = { profileName, profile, credentialSource: credentialSourceOf(profile, profileOf) }
+  return { environment, configFile, credentialsFile, region, endpoint, caFile, timeoutMs, ...keys }
+}
+
+function credentialSourceOf(first: Section | null, profileOf: (name: string) => Section | null): string | null {
+  const seen = new Set<string>()
+  for (let profile = first; profile !== null; ) {
+    const [source, next] = [profile.get('credential_source'), profile.get('source_profile')]
+    if (source !== undefined) return source
+    if (next === undefined || seen.has(next)) break
+    seen.add(next)
+    profile = profileOf(next)
+  }
+  return null
 }
 
 async function readIni(file: string): Promise<ReadonlyMap<string, Section>> {
@@ -68,7 +87,7 @@ async function readIni(file: string): Promise<ReadonlyMap<string, Section>> {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     if (code === 'ENOENT' || code === 'ENOTDIR') return new Map()
-    throw new BackupError('usage', `the credentials of S3 cannot be read: ${message}`, { cause: error })
+    throw new ClientError('usage', `the credentials of S3 cannot be read: ${message}`, { cause: error })
   }
 }
 
@@ -100,7 +119,7 @@ function serviceEndpoint(name: string | undefined, config: ReadonlyMap<string, S
   if (name === undefined) return undefined
   const services = config.get(`services ${name}`)
   if (services !== undefined) return services.get('s3.endpoint_url')
-  throw new BackupError('usage', `the profile has services = ${name}, but ${file} has no [services ${name}]`, {
+  throw new ClientError('usage', `the profile has services = ${name}, but ${file} has no [services ${name}]`, {
     hint: 'add that section, or set AWS_ENDPOINT_URL_S3',
   })
 }
@@ -114,7 +133,7 @@ function domainOf(region: string): string {
 function parseTimeout(text: string): number {
   const ms = parseDurationMs(text)
   if (ms !== null && ms >= 1) return Math.round(ms)
-  throw new BackupError('usage', `HYPERBYTE_S3_TIMEOUT=${text} is not a duration such as 30s or 2m`)
+  throw new ClientError('usage', `HYPERBYTE_S3_TIMEOUT=${text} is not a duration such as 30s or 2m`)
 }
 
 /** null when it is not set, or empty. */

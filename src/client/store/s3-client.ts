@@ -5,7 +5,7 @@
 
 import { S3Client } from '@aws-sdk/client-s3'
 import type { HttpRequest, HttpResponse } from '@smithy/core/protocols'
-import { BackupError } from '../backup-error.js'
+import { ClientError } from '../client-error.js'
 import { credentialsError } from './s3-error.js'
 import { type S3Settings, settingOf } from './s3-settings.js'
 import type { S3Transport } from './s3-transport.js'
@@ -60,7 +60,7 @@ function ownKeys({ environment, profile }: S3Settings) {
 }
 
 async function temporaryKeys(location: string, settings: S3Settings, requestHandler: S3Transport) {
-  const { environment, profile, profileName } = settings
+  const { environment, profile, profileName, credentialSource } = settings
   const variable = (name: string) => settingOf(environment, name) ?? undefined
   const isOfProfile = INDIRECT.some((key) => profile?.has(key))
   const [webIdentityTokenFile, roleArn] = [variable('AWS_WEB_IDENTITY_TOKEN_FILE'), variable('AWS_ROLE_ARN')]
@@ -68,6 +68,12 @@ async function temporaryKeys(location: string, settings: S3Settings, requestHand
   const isMistyped = profile === null && variable('AWS_PROFILE') !== undefined
   if (!isOfProfile && (webIdentityTokenFile === undefined || roleArn === undefined || isMistyped)) {
     throw noCredentials(location, settings)
+  }
+  if (isOfProfile && (credentialSource ?? 'Environment') !== 'Environment') {
+    const reason = `hyperbyte does not support credential_source = ${credentialSource}`
+    throw new ClientError('usage', `there are no credentials for ${location}: ${reason}`, {
+      hint: 'use credential_process, or keep temporary keys in ~/.aws/credentials',
+    })
   }
   const { fromIni, fromTokenFile } = await import('@aws-sdk/credential-providers')
   const shared = { clientConfig: { requestHandler, maxAttempts: 1 }, ignoreCache: true }
@@ -84,7 +90,7 @@ async function temporaryKeys(location: string, settings: S3Settings, requestHand
     provide(caller).catch((error: Error) => Promise.reject(credentialsError(error, { source, hint })))
 }
 
-function noCredentials(location: string, { environment, profile, profileName }: S3Settings): BackupError {
+function noCredentials(location: string, { environment, profile, profileName }: S3Settings): ClientError {
   const isSet = (name: string) => settingOf(environment, name) !== null
   const container = CONTAINER_VARIABLES.find(isSet)
   let reason = container === undefined ? '' : `: hyperbyte does not support ${container}`
@@ -92,7 +98,7 @@ function noCredentials(location: string, { environment, profile, profileName }: 
   if (isSet('AWS_PROFILE')) {
     reason = `: ${profile === null ? 'there is no profile' : 'there are no keys in the profile'} ${profileName}`
   }
-  return new BackupError('usage', `there are no credentials for ${location}${reason}`, {
+  return new ClientError('usage', `there are no credentials for ${location}${reason}`, {
     hint: 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE to a profile of ~/.aws/credentials',
   })
 }

@@ -1,7 +1,6 @@
 /** Translates errors of S3 and of the network into errors of this program that say what to do next. */
 
-import { ClientError, type ClientErrorKind } from '../../../client/client-error.js'
-import { BackupError } from '../backup-error.js'
+import { ClientError, type ClientErrorKind } from '../client-error.js'
 
 export interface S3Place {
   readonly location: string
@@ -117,7 +116,7 @@ export function credentialsError(error: Error, { source, hint }: { source: strin
   const message = `${source} gives no credentials: ${error.message.split('\n')[0]}`
   if (statusOf(error) === null) {
     const unreachable = connectionError(error, `the token service for ${source}`)
-    return unreachable ?? new BackupError('usage', message, { hint, cause: error })
+    return unreachable ?? new ClientError('usage', message, { hint, cause: error })
   }
   return new ClientError(isPassing(error) ? 'unreachable' : 'denied', message, { hint, cause: error })
 }
@@ -161,6 +160,12 @@ export function isPassing(error: unknown): boolean {
   return status >= 500 ? status !== 501 && status !== 507 : status === 429 || PASSING_CODES.has(codeOf(error) ?? '')
 }
 
+/** Whether other keys may succeed. Amazon refuses an expired token with status 400, and gives no code for a HEAD. */
+export function isKeyRefused(error: unknown): boolean {
+  const status = statusOf(error)
+  return status === 403 || (status === 400 && /^((Expired|Invalid)Token)?$/.test(codeOf(error) ?? ''))
+}
+
 /** Whether a deadline has passed. */
 export function isSilence(error: unknown): boolean {
   return hasCode(error, SILENCE_CODE)
@@ -176,8 +181,8 @@ export function codeOf(error: unknown): string | null {
   return (error as S3Failure).Code ?? null
 }
 
-function isOurs(error: unknown): error is ClientError | BackupError {
-  return error instanceof ClientError || error instanceof BackupError
+function isOurs(error: unknown): error is ClientError {
+  return error instanceof ClientError
 }
 
 function hasCode(error: unknown, pattern: RegExp): boolean {

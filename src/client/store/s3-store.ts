@@ -1,7 +1,7 @@
 /**
  * Keeps blobs as objects of an S3 bucket (Amazon's, MinIO's, Ceph's, …). An object appears as a whole when its upload
  * is complete. A large object is uploaded in parts, and a failed upload is aborted, which removes its parts. Requests
- * that fail for a passing reason are tried again.
+ * that fail for a passing reason are tried again. After a refusal of the keys, the store reads their files again.
  */
 
 import { createHash } from 'node:crypto'
@@ -21,9 +21,9 @@ import {
 } from '@aws-sdk/client-s3'
 import { type BlobStore, MissingBlobError, type StoredBlob } from './blob-store.js'
 import { openS3Client } from './s3-client.js'
-import { codeOf, isPassing, isSilence, statusOf, translateError } from './s3-error.js'
-import type { S3Settings } from './s3-settings.js'
-import { S3Transport } from './s3-transport.js'
+import { codeOf, isKeyRefused, isPassing, isSilence, statusOf, translateError } from './s3-error.js'
+import { readS3Settings, type S3Settings } from './s3-settings.js'
+import { GRACE_MS, S3Transport } from './s3-transport.js'
 
 export interface S3Options {
   readonly settings: S3Settings
@@ -44,6 +44,17 @@ const FIRST_SILENCE_COUNT_MAX = 2
 /** A download gets new tries after so many bytes. With fewer, a server that stalls after each byte would hold it for days. */
 const PROGRESS_BYTES = 2 ** 16
 
+export interface S3Object {
+  readonly byteCount: number
+  /** Without quotes; '' = the server has none. */
+  readonly etag: string
+}
+
+interface Range {
+  readonly start: number
+  readonly end?: number
+}
+
 interface ObjectName {
   readonly Bucket: string
   readonly Key: string
@@ -54,7 +65,9 @@ export class S3Store implements BlobStore {
   readonly #bucket: string
   readonly #prefix: string
   readonly #retryMs: number
-  readonly #client: S3Client
+  readonly #settings: S3Settings
+  #client: S3Client
+  #renewal: Promise<void> | null = null
   readonly #transport: S3Transport
   readonly #endpoint: string
   readonly #bucketUrl: string
@@ -70,6 +83,7 @@ export class S3Store implements BlobStore {
     this.#bucket = bucket
     this.#retryMs = retryMs
     this.#prefix = prefix === '' ? '' : `${prefix}/`
+    this.#settings = settings
     this.#client = client
     this.#transport = transport
     this.#endpoint = new URL(settings.endpoint).origin
@@ -92,20 +106,29 @@ export class S3Store implements BlobStore {
   }
 
   async size(key: string): Promise<number | null> {
+    return (await this.head(key))?.byteCount ?? null
+  }
+
+  /** Null when the object or the bucket is missing: the response does not say which. */
+  async head(key: string, abortSignal?: AbortSignal): Promise<S3Object | null> {
     try {
-      const { ContentLength = 0 } = await this.#trying(() => this.#client.send(new HeadObjectCommand(this.#name(key))))
-      return ContentLength
+      const command = new HeadObjectCommand(this.#name(key))
+      const { ContentLength = 0, ETag } = await this.#trying(
+        () => this.#client.send(command, { abortSignal }),
+        abortSignal,
+      )
+      return { byteCount: ContentLength, etag: unquoted(ETag) }
     } catch (error) {
       if (statusOf(error) === 404) return null
-      throw this.#translate(await this.#explained(key, error))
+      throw this.#translate(await this.#explained(key, error, abortSignal))
     }
   }
 
   /** S3 refuses a HEAD without giving a reason. The same request as GET gets the reason. */
-  async #explained(key: string, error: unknown): Promise<unknown> {
+  async #explained(key: string, error: unknown, signal?: AbortSignal): Promise<unknown> {
     if (statusOf(error) === null) return error
     try {
-      for await (const _ of this.#get(key, 0, 1)) break
+      for await (const _ of this.#get(key, { start: 0, end: 1 }, signal)) break
       return error
     } catch (explained) {
       return statusOf(explained) === statusOf(error) ? explained : error
@@ -118,7 +141,7 @@ export class S3Store implements BlobStore {
     let progressAt = start
     for (let tryCount = 1; range === undefined || start < range.end; tryCount++) {
       try {
-        for await (const piece of this.#get(key, start, range?.end)) {
+        for await (const piece of this.#get(key, { start, end: range?.end })) {
           yield piece
           start += piece.length
           if (start - progressAt >= PROGRESS_BYTES) [tryCount, progressAt] = [1, start]
@@ -133,12 +156,22 @@ export class S3Store implements BlobStore {
     }
   }
 
-  async write(key: string, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+  /** One GET, for a caller that retries by itself. Throws `MissingBlobError` only when the server says `NoSuchKey`. */
+  async *readOnce(key: string, range: Range | null, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    try {
+      yield* this.#get(key, range ?? { start: 0 }, signal)
+    } catch (error) {
+      throw codeOf(error) === 'NoSuchKey' ? new MissingBlobError(this.location, key) : this.#translate(error)
+    }
+  }
+
+  async write(key: string, pieces: AsyncIterable<Uint8Array>, abortSignal?: AbortSignal): Promise<void> {
     const parts = partsOf(pieces)
     const first = await parts.next()
     const bytes = first.done === true ? new Uint8Array(0) : first.value
-    if (bytes.length === PART_BYTES) return await this.#writeParts(key, bytes, parts)
-    await this.#sending(() => this.#client.send(new PutObjectCommand({ ...this.#name(key), ...bodyOf(bytes) })))
+    if (bytes.length === PART_BYTES) return await this.#writeParts(key, bytes, parts, abortSignal)
+    const input = { ...this.#name(key), ...bodyOf(bytes) }
+    await this.#sending(() => this.#client.send(new PutObjectCommand(input), { abortSignal }), abortSignal)
   }
 
   fileOf(): null {
@@ -149,24 +182,35 @@ export class S3Store implements BlobStore {
     return `${this.#bucketUrl}/${(this.#prefix + key).split('/').map(encodeURIComponent).join('/')}`
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredBlob> {
+  async *list(prefix: string, abortSignal?: AbortSignal): AsyncGenerator<StoredBlob & S3Object> {
     let token: string | undefined
     do {
       const input = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, ContinuationToken: token }
-      const page = await this.#sending(() => this.#client.send(new ListObjectsV2Command(input)))
+      const page = await this.#sending(
+        () => this.#client.send(new ListObjectsV2Command(input), { abortSignal }),
+        abortSignal,
+      )
       // The SDK takes any body for a listing, also an empty one.
       if (Object.keys(page).every((name) => name === '$metadata'))
         throw this.#translate(Object.assign(new Error(), page))
-      for (const { Key = '', Size = 0, LastModified } of page.Contents ?? []) {
-        yield { key: Key.slice(this.#prefix.length), byteCount: Size, modifiedMs: Number(LastModified) }
+      for (const { Key = '', Size = 0, LastModified, ETag } of page.Contents ?? []) {
+        yield {
+          key: Key.slice(this.#prefix.length),
+          byteCount: Size,
+          modifiedMs: Number(LastModified),
+          etag: unquoted(ETag),
+        }
       }
       token = page.NextContinuationToken
     } while (token !== undefined && token !== '')
   }
 
-  async remove(key: string): Promise<void> {
+  async remove(key: string, abortSignal?: AbortSignal): Promise<void> {
     try {
-      await this.#trying(() => this.#client.send(new DeleteObjectCommand(this.#name(key))))
+      await this.#trying(
+        () => this.#client.send(new DeleteObjectCommand(this.#name(key)), { abortSignal }),
+        abortSignal,
+      )
     } catch (error) {
       // Amazon answers 204 when there is no such object, some compatible servers 404.
       if (codeOf(error) !== 'NoSuchKey') throw this.#translate(error)
@@ -180,10 +224,11 @@ export class S3Store implements BlobStore {
     return { Bucket: this.#bucket, Key: this.#prefix + key }
   }
 
-  async *#get(key: string, start: number, end: number | undefined): AsyncGenerator<Uint8Array> {
+  async *#get(key: string, { start, end }: Range, abortSignal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const Range = start === 0 && end === undefined ? undefined : `bytes=${start}-${end === undefined ? '' : end - 1}`
-    const { Body, $metadata } = await this.#client.send(new GetObjectCommand({ ...this.#name(key), Range }))
-    this.#hasAnswered = true
+    const { Body, $metadata } = await this.#renewing(() =>
+      this.#client.send(new GetObjectCommand({ ...this.#name(key), Range }), { abortSignal }),
+    )
     // A server or a proxy may ignore `Range` and send the whole object.
     let at = $metadata.httpStatusCode === 206 ? start : 0
     for await (const piece of Body as AsyncIterable<Uint8Array>) {
@@ -193,24 +238,36 @@ export class S3Store implements BlobStore {
     }
   }
 
-  async #writeParts(key: string, first: Uint8Array, rest: AsyncGenerator<Uint8Array>): Promise<void> {
+  async #writeParts(
+    key: string,
+    first: Uint8Array,
+    rest: AsyncGenerator<Uint8Array>,
+    abortSignal?: AbortSignal,
+  ): Promise<void> {
     const name = this.#name(key)
-    const { UploadId } = await this.#sending(() => this.#client.send(new CreateMultipartUploadCommand(name)))
+    const { UploadId } = await this.#sending(
+      () => this.#client.send(new CreateMultipartUploadCommand(name), { abortSignal }),
+      abortSignal,
+    )
     const upload = { ...name, UploadId }
     const parts: CompletedPart[] = []
     let byteCount = 0
     const add = async (bytes: Uint8Array): Promise<void> => {
       const input = { ...upload, ...bodyOf(bytes), PartNumber: parts.length + 1 }
-      const { ETag } = await this.#sending(() => this.#client.send(new UploadPartCommand(input)))
+      const { ETag } = await this.#sending(
+        () => this.#client.send(new UploadPartCommand(input), { abortSignal }),
+        abortSignal,
+      )
       parts.push({ ETag, PartNumber: input.PartNumber })
       byteCount += bytes.length
     }
     try {
       await add(first)
       for await (const part of rest) await add(part)
-      await this.#complete(key, { ...upload, MultipartUpload: { Parts: parts } }, byteCount)
+      await this.#complete(key, { ...upload, MultipartUpload: { Parts: parts } }, byteCount, abortSignal)
     } catch (error) {
-      await this.#client.send(new AbortMultipartUploadCommand(upload)).catch(() => undefined)
+      const grace = abortSignal === undefined ? {} : { abortSignal: AbortSignal.timeout(GRACE_MS) }
+      await this.#client.send(new AbortMultipartUploadCommand(upload), grace).catch(() => undefined)
       throw error
     }
   }
@@ -219,46 +276,77 @@ export class S3Store implements BlobStore {
    * S3 forgets an upload as soon as it is complete. So when its answer was lost, a second request finds no upload, but
    * the object exists. Keys of large blobs are hashes of their bytes, so comparing the size is enough.
    */
-  async #complete(key: string, input: CompleteMultipartUploadCommand['input'], byteCount: number): Promise<void> {
+  async #complete(
+    key: string,
+    input: CompleteMultipartUploadCommand['input'],
+    byteCount: number,
+    abortSignal?: AbortSignal,
+  ): Promise<void> {
     try {
       await this.#trying(async () => {
         // Joining the parts takes long, so S3 sends status 200 before it knows the result. Only the body tells it.
-        const { ETag } = await this.#client.send(new CompleteMultipartUploadCommand(input))
+        const { ETag } = await this.#client.send(new CompleteMultipartUploadCommand(input), { abortSignal })
         if (ETag !== undefined) return
         throw Object.assign(new Error('the multipart upload could not be completed'), {
           $metadata: { httpStatusCode: 500 },
         })
-      })
+      }, abortSignal)
     } catch (error) {
-      if (codeOf(error) !== 'NoSuchUpload' || (await this.size(key)) !== byteCount) throw this.#translate(error)
+      if (codeOf(error) !== 'NoSuchUpload' || (await this.head(key, abortSignal))?.byteCount !== byteCount)
+        throw this.#translate(error)
     }
   }
 
-  async #sending<T>(send: () => Promise<T>): Promise<T> {
+  async #sending<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     try {
-      return await this.#trying(send)
+      return await this.#trying(send, signal)
     } catch (error) {
       throw this.#translate(error)
     }
   }
 
-  async #trying<T>(send: () => Promise<T>): Promise<T> {
+  async #trying<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     for (let tryCount = 1; ; tryCount++) {
       try {
-        const answer = await send()
-        this.#hasAnswered = true
-        return answer
+        return await this.#renewing(send)
       } catch (error) {
-        if (!(await this.#waitForRetry(error, tryCount))) throw error
+        if (!(await this.#waitForRetry(error, tryCount, signal))) throw error
       }
     }
   }
 
+  /** Sends a request again when its keys were refused and there are new ones. */
+  async #renewing<T>(send: () => Promise<T>): Promise<T> {
+    const client = this.#client
+    const answer = await send().catch(async (error) => {
+      if (!isKeyRefused(error)) throw error
+      if (client === this.#client) this.#renewal ??= this.#renewKeys()
+      await this.#renewal
+      if (client === this.#client) throw error
+      return await send()
+    })
+    this.#hasAnswered = true
+    return answer
+  }
+
+  /** The server and the region stay, whatever the files say now. */
+  async #renewKeys(): Promise<void> {
+    try {
+      const { profile, credentialSource } = await readS3Settings(this.#settings.environment)
+      const next = await openS3Client(this.location, { ...this.#settings, profile, credentialSource }, this.#transport)
+      if ((await keysOf(next)) !== (await keysOf(this.#client))) this.#client = next
+    } catch {
+      // A file may be half written. The caller reports the refusal, and the next one brings another try.
+    } finally {
+      this.#renewal = null
+    }
+  }
+
   /** False, at once, when the request gets no further try. */
-  async #waitForRetry(error: unknown, tryCount: number): Promise<boolean> {
+  async #waitForRetry(error: unknown, tryCount: number, signal?: AbortSignal): Promise<boolean> {
     const tryCountMax = isSilence(error) && !this.#hasAnswered ? FIRST_SILENCE_COUNT_MAX : TRY_COUNT_MAX
-    if (this.#isStopping || !isPassing(error) || tryCount >= tryCountMax) return false
-    await sleep(this.#retryMs * 2 ** tryCount)
+    if (this.#isStopping || signal?.aborted || !isPassing(error) || tryCount >= tryCountMax) return false
+    await sleep(this.#retryMs * 2 ** tryCount, undefined, { signal })
     return true
   }
 
@@ -267,18 +355,32 @@ export class S3Store implements BlobStore {
   }
 }
 
+async function keysOf(client: S3Client): Promise<string> {
+  const { accessKeyId, secretAccessKey, sessionToken } = await client.config.credentials()
+  return [accessKeyId, secretAccessKey, sessionToken].join(' ')
+}
+
+function unquoted(etag = ''): string {
+  return etag.replaceAll('"', '')
+}
+
 /** Buckets with Object Lock require a checksum, and all servers know this one. */
 function bodyOf(bytes: Uint8Array) {
   return { Body: bytes, ContentMD5: createHash('md5').update(bytes).digest('base64') }
 }
 
-/** Cuts pieces into parts of `PART_BYTES`; only the last may be shorter. */
+/** Cuts pieces into parts of `PART_BYTES`; only the last may be shorter. The memory of a part grows with its bytes. */
 async function* partsOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
-  let part = Buffer.allocUnsafe(PART_BYTES)
+  let part = Buffer.alloc(0)
   let length = 0
   for await (const piece of pieces) {
     for (let at = 0; at < piece.length; ) {
       const taken = Math.min(PART_BYTES - length, piece.length - at)
+      if (length + taken > part.length) {
+        const larger = Buffer.allocUnsafe(Math.min(PART_BYTES, 4 * (length + taken)))
+        part.copy(larger, 0, 0, length)
+        part = larger
+      }
       part.set(piece.subarray(at, at + taken), length)
       length += taken
       at += taken
