@@ -2,32 +2,40 @@
 
 import { ByteWriter } from '../domain/collections/byte-writer.js'
 import { isValid } from '../domain/columns/column.js'
-import { halvesOf } from '../domain/columns/halves-of.js'
-import { takeValues } from '../domain/columns/take-values.js'
+import { halvesOf, INLINE_VALUES_MAX } from '../domain/columns/halves-of.js'
 import type { FieldColumn, PointBatch } from '../domain/points/point-batch.js'
 import type { CheckedRows } from '../row-store.js'
-import { encodeBlock, writeString } from './native-format.js'
+import { encodeBlock, type NativeColumn, writeString } from './native-format.js'
 import { fieldIdOf, TYPE_NUMBERS } from './schema.js'
 
-/** Seven numbers and the length of a string. */
-export const VALUE_BYTES = 50
+/** Six numbers of eight bytes, and the type. */
+export const VALUE_BYTES = 49
 
 export function countValues({ measurements }: PointBatch): number {
   let count = 0
   for (const { fields, rowCount } of measurements) {
-    for (const { validity } of fields) count += validity === null ? rowCount : validRows(validity, rowCount).length
+    for (const { validity } of fields) {
+      if (validity === null) count += rowCount
+      else for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) count++
+    }
   }
   return count
 }
 
-/** Values keep their order, so that ClickHouse keeps the last of two with the same series, field and time. */
-export function encodeValues(writes: readonly CheckedRows[], valueCount: number): Uint8Array[] {
-  const [policy, field, series] = [0, 1, 2].map(() => new BigUint64Array(valueCount))
-  const [time, i] = [0, 1].map(() => new BigInt64Array(valueCount))
-  const type = new Uint8Array(valueCount)
-  const f = new Float64Array(valueCount)
-  const s = new ByteWriter(valueCount)
+/**
+ * The block uses `memory`, which has `VALUE_BYTES` for each value. Values keep their order, so that ClickHouse keeps the last of two with
+ * the same series, field and time.
+ */
+export function encodeValues(writes: readonly CheckedRows[], valueCount: number, memory: ArrayBuffer): Uint8Array[] {
+  const [policy, field, series, time, f, i] = [0, 1, 2, 3, 4, 5].map(
+    (k) => new BigInt64Array(memory, 8 * k * valueCount, valueCount),
+  )
+  const floats = new Float64Array(memory, f.byteOffset, valueCount).fill(0)
+  const type = new Uint8Array(memory, 48 * valueCount, valueCount)
+  const strings = new StringColumn()
+  const used = new Set<FieldColumn['type']>()
   let at = 0
+  i.fill(0n)
   for (const write of writes) {
     const from = at
     const { seriesTable } = write.runtime
@@ -35,64 +43,87 @@ export function encodeValues(writes: readonly CheckedRows[], valueCount: number)
       const ids = new BigUint64Array(rowCount)
       for (let row = 0; row < rowCount; row++) ids[row] = seriesTable.idOf(ordinals[row])
       for (const column of fields) {
-        const rows = column.validity && validRows(column.validity, rowCount)
-        const count = rows?.length ?? rowCount
-        field.fill(fieldIdOf(measurement, column.name), at, at + count)
-        type.fill(TYPE_NUMBERS[column.type], at, at + count)
-        copyRows(ids, rows, count, series, at)
-        copyRows(timestamps, rows, count, time, at)
-        if (column.type === 'string') writeStrings(s, column, rows)
-        else {
-          if (column.type === 'boolean') copyBooleans(column.values, rows, count, halvesOf(i), at)
-          else copyRows(column.values, rows, count, column.type === 'float' ? f : i, at)
-          s.reserve(count)
-          s.skip(count)
-        }
-        at += count
+        const { validity } = column
+        const end = copyValid(ids, validity, rowCount, series, at)
+        copyValid(timestamps, validity, rowCount, time, at)
+        field.fill(fieldIdOf(measurement, column.name), at, end)
+        type.fill(TYPE_NUMBERS[column.type], at, end)
+        used.add(column.type)
+        if (column.type === 'string') strings.add(column, rowCount, at)
+        else if (column.type === 'boolean') copyBooleans(column, rowCount, i, at)
+        else copyValid(column.values, validity, rowCount, column.type === 'float' ? floats : i, at)
+        at = end
       }
     }
     policy.fill(write.policy.id!, from, at)
   }
-  return encodeBlock(valueCount, [
+  const columns: NativeColumn[] = [
     ['policy', 'UInt64', policy],
     ['field', 'UInt64', field],
     ['series', 'UInt64', series],
     ['time', 'Int64', time],
     ['type', 'UInt8', type],
-    ['f', 'Float64', f],
-    ['i', 'Int64', i],
-    ['s', 'String', s.finish()],
-  ])
-}
-
-function validRows(validity: Uint32Array, rowCount: number): number[] {
-  const rows: number[] = []
-  for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) rows.push(row)
-  return rows
+  ]
+  // ClickHouse fills a missing column with zeros.
+  if (used.delete('float')) columns.push(['f', 'Float64', f])
+  if (used.delete('string')) columns.push(['s', 'String', strings.finish(valueCount)])
+  if (used.size > 0) columns.push(['i', 'Int64', i])
+  return encodeBlock(valueCount, columns)
 }
 
 type Numbers = BigInt64Array | BigUint64Array | Float64Array
 
-/** `rows` null = the first `count`. */
-function copyRows(source: Numbers, rows: readonly number[] | null, count: number, target: Numbers, at: number): void {
-  const [from, to] = [halvesOf(source), halvesOf(target)]
-  if (rows === null) to.set(from.subarray(0, 2 * count), 2 * at)
-  for (let k = 0; rows !== null && k < count; k++) {
-    to[2 * (at + k)] = from[2 * rows[k]]
-    to[2 * (at + k) + 1] = from[2 * rows[k] + 1]
-  }
-}
-
-function copyBooleans(
-  source: Uint8Array,
-  rows: readonly number[] | null,
-  count: number,
-  halves: Int32Array,
+/** Returns the end of the copied values in `target`. */
+function copyValid(
+  source: Numbers,
+  validity: Uint32Array | null,
+  rowCount: number,
+  target: Numbers,
   at: number,
-): void {
-  for (let k = 0; k < count; k++) halves[2 * (at + k)] = source[rows === null ? k : rows[k]]
+): number {
+  if (rowCount <= 4 * INLINE_VALUES_MAX) {
+    for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) target[at++] = source[row]
+    return at
+  }
+  const [from, to] = [halvesOf(source), halvesOf(target)]
+  if (validity === null) {
+    to.set(from.subarray(0, 2 * rowCount), 2 * at)
+    return at + rowCount
+  }
+  for (let row = 0; row < rowCount; row++) {
+    if (!isValid(validity, row)) continue
+    to[2 * at] = from[2 * row]
+    to[2 * at++ + 1] = from[2 * row + 1]
+  }
+  return at
 }
 
-function writeStrings(writer: ByteWriter, column: FieldColumn, rows: readonly number[] | null): void {
-  for (const value of (rows === null ? column : takeValues(column, rows)).values as string[]) writeString(writer, value)
+function copyBooleans({ values, validity }: FieldColumn, rowCount: number, target: BigInt64Array, at: number): void {
+  for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) target[at++] = values[row] ? 1n : 0n
+}
+
+/** The rows of other types get empty strings, which are a zero each. */
+class StringColumn {
+  readonly #writer = new ByteWriter(1024)
+  #count = 0
+
+  add({ values, validity }: Extract<FieldColumn, { type: 'string' }>, rowCount: number, at: number): void {
+    this.#skipTo(at)
+    for (let row = 0; row < rowCount; row++) {
+      if (!isValid(validity, row)) continue
+      writeString(this.#writer, values[row])
+      this.#count++
+    }
+  }
+
+  finish(count: number): Uint8Array {
+    this.#skipTo(count)
+    return this.#writer.finish()
+  }
+
+  #skipTo(count: number): void {
+    this.#writer.reserve(count - this.#count)
+    this.#writer.skip(count - this.#count)
+    this.#count = count
+  }
 }

@@ -15,11 +15,12 @@ import type { NameListing } from './name-listing.js'
 import { ClickHouseError, type Settings } from './server.js'
 import type { Servers } from './servers.js'
 
-/** An insert of so many values leaves without waiting for the interval. */
-const FULL_VALUE_COUNT = 50_000
+/** An insert of so many values does not wait for the interval. While ClickHouse is busy anyway, larger ones save it merges. */
+const FULL_VALUE_COUNT = { idle: 50_000, busy: 400_000 }
 /** ClickHouse's own size of a block. */
 const INSERT_VALUES_MAX = 2 ** 20
 const RUNNING_COUNT_MAX = 4
+const KEPT_BYTES_MAX = 2 ** 25
 /** A write waits this long for its turn, and is repeated for as long. Telegraf times out after 5 s. */
 const WAIT_MS_MAX = 4000
 const RETRY_MS = 200
@@ -49,6 +50,8 @@ export class Inserts {
   readonly #listing: NameListing
   readonly #waiting: Waiting[] = []
   readonly #running = new Set<Promise<void>>()
+  /** Of inserts that have ended. New memory costs a page fault for every 84 values. */
+  readonly #spareMemory: ArrayBuffer[] = []
   #waitingValueCount = 0
   #startedMs = Number.NEGATIVE_INFINITY
   #timer: NodeJS.Timeout | undefined
@@ -82,12 +85,10 @@ export class Inserts {
   #startDue(): void {
     const nowMs = this.#state.options.monotonicMs()
     const dueMs = (): number => this.#startedMs + this.#options.insertIntervalMs
+    const isFull = (): boolean =>
+      this.#waitingValueCount >= FULL_VALUE_COUNT[this.#running.size === 0 ? 'idle' : 'busy']
     const hasPlace = (): boolean => this.#running.size < RUNNING_COUNT_MAX
-    while (
-      this.#waiting.length > 0 &&
-      hasPlace() &&
-      (nowMs >= dueMs() || this.#waitingValueCount >= FULL_VALUE_COUNT)
-    ) {
+    while (this.#waiting.length > 0 && hasPlace() && (nowMs >= dueMs() || isFull())) {
       this.#startedMs = nowMs
       this.#start(this.#take(INSERT_VALUES_MAX))
     }
@@ -140,7 +141,9 @@ export class Inserts {
     const { agreement, monotonicMs } = this.#state.options
     const startedMs = monotonicMs()
     const epoch = await this.#list(writes)
-    await this.#insert(encodeValues(writes, valueCount), this.#settingsOf(writes))
+    const memory = this.#takeMemory(valueCount * VALUE_BYTES)
+    await this.#insert(encodeValues(writes, valueCount, memory), this.#settingsOf(writes))
+    if (memory.byteLength <= KEPT_BYTES_MAX) this.#spareMemory.push(memory)
     try {
       // A delete that began before this moment may have seen no rows, and removed their names. A later one sees the rows.
       await agreement?.catchUp('metadata', 'a write')
@@ -152,6 +155,11 @@ export class Inserts {
     this.counts.insertCount++
     this.counts.valueCount += valueCount
     this.counts.insertMs += monotonicMs() - startedMs
+  }
+
+  #takeMemory(byteCount: number): ArrayBuffer {
+    const spare = this.#spareMemory.pop()
+    return spare !== undefined && spare.byteLength >= byteCount ? spare : new ArrayBuffer(byteCount)
   }
 
   async #list(writes: readonly CheckedRows[]): Promise<number> {
@@ -199,6 +207,7 @@ export class Inserts {
       // Without a token ClickHouse drops a block that equals an earlier one: writing 1, 2, 1 would leave 2. With it, a retry undoes no later write.
       insert_deduplication_token: Buffer.from(this.#state.options.randomBytes(16)).toString('hex'),
       insert_deduplicate: 1,
+      input_format_defaults_for_omitted_fields: 1,
       async_insert: 0,
       distributed_foreground_insert: 1,
       max_partitions_per_insert_block: 0,

@@ -3,6 +3,7 @@
  * listed without rows, never the reverse. This node remembers what it has listed, until a renewal covers it.
  */
 
+import { bytesText } from '../domain/collections/bytes-text.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { intersects, type TimeRange } from '../domain/time-range.js'
 import type { EngineState } from '../engine-state.js'
@@ -30,8 +31,8 @@ interface Listed extends TimeRange {
   readonly database: string
   readonly measurement: string
   readonly series: Set<bigint>
-  /** Type number and name. */
-  readonly fields: Set<string>
+  /** The type of each field, or of the last listed one of two. */
+  readonly fields: Map<string, number>
   usedMs: number
 }
 
@@ -65,7 +66,7 @@ export class NameListing {
       await this.#insert(names.slice(at, at + LISTING_NAMES_MAX), epoch)
     // A renewal may have removed these sets from the map meanwhile. Then they count no more.
     for (const [{ series, fields }, each] of found) {
-      for (const key of each.keys()) typeof key === 'string' ? fields.add(key) : series.add(key)
+      for (const { type, id, name } of each.values()) type === 0 ? series.add(id) : fields.set(bytesText(name), type)
     }
     this.#mirror.takeOwn(names)
     return epoch
@@ -105,7 +106,7 @@ export class NameListing {
         startNs,
         endNs,
         series: new Set(),
-        fields: new Set(),
+        fields: new Map(),
         usedMs,
       }
       this.#listed.set(key, listed)
@@ -115,8 +116,8 @@ export class NameListing {
         found.set(listed, names.set(key, { policy: policy.id!, measurement, startNs, endNs, type, id, name }))
       }
       for (const { name, type } of part.fields) {
-        const key = TYPE_NUMBERS[type] + name
-        if (!listed.fields.has(key)) add(key, TYPE_NUMBERS[type], fieldIdOf(measurement, name), Buffer.from(name))
+        if (listed.fields.get(name) === TYPE_NUMBERS[type]) continue
+        add(TYPE_NUMBERS[type] + name, TYPE_NUMBERS[type], fieldIdOf(measurement, name), Buffer.from(name))
       }
       for (const ordinal of unlisted(part, listed.series, seriesTable)) {
         add(seriesTable.idOf(ordinal), 0, seriesTable.idOf(ordinal), seriesTable.keyOf(ordinal))

@@ -45,9 +45,19 @@ export function tableNamesOf({ database, cluster }: Pick<ClickHouseAccess, 'data
   }
 }
 
+/** A hash takes 2 µs, and a request may have thousands of fields. */
+const fieldIds = new Map<string, Map<string, bigint>>()
+const FIELD_IDS_MAX = 2 ** 18
+let fieldIdCount = 0
+
 /** The first eight bytes of a SHA-256, as the id of a series is. */
 export function fieldIdOf(measurement: string, field: string): bigint {
-  return hash('sha256', `${measurement.length} ${measurement}${field}`, 'buffer').readBigUint64BE()
+  const known = fieldIds.get(measurement)?.get(field)
+  if (known !== undefined) return known
+  if (++fieldIdCount % FIELD_IDS_MAX === 0) fieldIds.clear()
+  const id = hash('sha256', `${measurement.length} ${measurement}${field}`, 'buffer').readBigUint64BE()
+  fieldIds.set(measurement, (fieldIds.get(measurement) ?? new Map()).set(field, id))
+  return id
 }
 
 /** The times in the partitions of a day. ClickHouse divides towards zero, so day 0 is twice as long. */
