@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config'
 import { project } from './vitest.config.js'
 
-// `npm run test:clickhouse`. The conformance cases run here once more, with the rows in ClickHouse.
+// `npm run test:clickhouse`. The conformance cases run here once more, with the rows on two shards; the long form also takes one.
 const CONFORMANCE = 'conformance/conformance.slow.test.ts'
 const conformance = (shards: string) =>
   project(`conformance-${shards}`, {
@@ -20,7 +20,7 @@ export default defineConfig({
     projects: [
       project('clickhouse', { include: ['clickhouse/**/*.test.ts'], maxWorkers: 4 }),
       conformance('all'),
-      conformance('one'),
+      ...(process.env['HYPERBYTE_TEST'] === 'long' ? [conformance('one')] : []),
     ],
   },
 })

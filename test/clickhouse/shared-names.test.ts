@@ -79,6 +79,17 @@ test.each([/^SELECT DISTINCT id/, /^SELECT DISTINCT policy/])(
   },
 )
 
+test('the rows of a series that a node does not know yet do not count for another series', async () => {
+  const nodes = await TestNodes.open(2)
+  await nodes.at(1).write('m,h=a v=1 1')
+  const aggregate = nodes.hold(1, /sum\(/)
+  const asking = nodes.at(1).ask("SELECT sum(v) FROM m WHERE h = 'a'")
+  await aggregate.reached
+  await nodes.at(2).write('m,h=b v=10 1')
+  aggregate.release()
+  expect(await asking).toEqual(['m | time=0 sum=1'])
+})
+
 test('a delete takes the series that another node has just written', async () => {
   const nodes = await TestNodes.open(2)
   await nodes.at(1).write('m,h=a v=1 1')

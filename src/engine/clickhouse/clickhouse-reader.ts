@@ -135,7 +135,7 @@ export class ClickHouseReader implements Scanner {
   }
 
   #open({ table }: ScanRequest, signal: EndSignal): Read {
-    const { seriesTable, seriesIndex } = this.#state.runtime(table.database)
+    const { seriesTable } = this.#state.runtime(table.database)
     const servers = this.#servers
     const policy = this.#state.policy(table.database, table.retentionPolicy)?.id ?? 0n
     const pause = async (): Promise<void> => {
@@ -147,7 +147,6 @@ export class ClickHouseReader implements Scanner {
         points: servers.tables.points,
         policy,
         seriesTable,
-        seriesCount: seriesIndex.seriesCount(table.measurement),
       },
       pause,
       async *select(sql, external, blockRows = BLOCK_ROWS) {

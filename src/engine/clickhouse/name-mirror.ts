@@ -17,6 +17,7 @@ import { finishWith } from '../domain/work/steps.js'
 import type { EngineState } from '../engine-state.js'
 import { type ClickHouseState, epochOf, type Renewal } from '../metadata/clickhouse-state.js'
 import { isWithin } from '../metadata/field-types.js'
+import type { MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
 import type { Block } from './native-format.js'
 import { FIRST_SHARD, TYPE_NUMBERS } from './schema.js'
@@ -65,6 +66,7 @@ export class NameMirror {
   readonly #collectors = new Set<(readonly Name[])[]>()
   #unswept: RemovedRows[] = []
   #epoch = 0
+  #lookedMeta: MetaState | null = null
   /** When the last complete look began. */
   lookedAtMs = Number.NEGATIVE_INFINITY
 
@@ -75,6 +77,7 @@ export class NameMirror {
 
   /** Whether the metadata has a policy or a renewal whose field types are not read yet. */
   get isBehind(): boolean {
+    if (this.#state.meta === this.#lookedMeta) return false
     const policies = this.#policies()
     const isSame = policies.size === this.#loaded.size && [...policies.keys()].every((id) => this.#loaded.has(id))
     return !isSame || this.#epoch !== epochOf(this.#state.meta.clickhouse!)
@@ -115,6 +118,7 @@ export class NameMirror {
     this.#loaded.clear()
     for (const [id, { runtime }] of policies) this.#loaded.set(id, runtime.name)
     this.#epoch = epochOf(meta.clickhouse!)
+    this.#lookedMeta = meta
     if (known.length === 0 || options.monotonicMs() - startedMs < POLL_MS_MAX) this.lookedAtMs = startedMs
     await this.#state.saveShardGroups()
   }

@@ -34,8 +34,6 @@ export interface Source {
   readonly points: string
   readonly policy: bigint
   readonly seriesTable: SeriesTable
-  /** Of the measurement, in all policies. */
-  readonly seriesCount: number
 }
 
 export interface Selection {
@@ -52,7 +50,7 @@ export interface Selection {
   readonly from: string
 }
 
-/** Without `needsPlaces`, one group of all series is read without a list of them. */
+/** It always lists the series, even all of a measurement: ClickHouse may have others, which this node does not know yet. */
 export function* selectValues(source: Source, request: ScanRequest, needsPlaces: boolean): Steps<Selection> {
   const { groups, fields, table: name } = request
   const count = groups.reduce((sum, group) => sum + seriesCountOf(group), 0)
@@ -74,19 +72,16 @@ export function* selectValues(source: Source, request: ScanRequest, needsPlaces:
       }
     }
   }
-  const isAll = !needsPlaces && groups.length === 1 && filters.size === 1 && count >= source.seriesCount
-  const isWritten = isAll || count <= WRITTEN_SERIES_MAX
+  const isWritten = count <= WRITTEN_SERIES_MAX
   const lookUp = (key: keyof typeof numbers): string => {
     const values = numbers[key]
-    if (values[count - 1] === values[0] && values.every((value) => value === values[0]))
-      return `materialize(${values[0]})`
-    if (isAll) return 'materialize(0)'
+    if (values.every((value) => value === values[0])) return `materialize(${values[0]})`
     return isWritten ? `transform(series, CAST([${ids}], 'Array(UInt64)'), [${values}], 0)` : `selection.${key}0`
   }
   const fieldIds = fields.map((field) => fieldIdOf(name.measurement, field.name))
   const needsJoin = !isWritten && (needsPlaces || groups.length > 1 || filters.size > 1)
   const join = needsJoin ? ' ANY LEFT JOIN selection ON series = selection.id' : ''
-  const isSelected = isAll ? '' : ` AND ${isWritten ? isIn('series', ids) : 'series IN (SELECT id FROM selection)'}`
+  const isSelected = isWritten ? isIn('series', ids) : 'series IN (SELECT id FROM selection)'
   return {
     ordinals,
     filter: compileFilters([...filters.keys()], request),
@@ -101,7 +96,7 @@ export function* selectValues(source: Source, request: ScanRequest, needsPlaces:
       )
       return `WITH ${[...keys, ...values].join(', ')}`
     },
-    from: `FROM ${source.points} FINAL${join} WHERE policy = ${source.policy} AND ${isIn('field', new Set(fieldIds))} AND ${isInRange(request.range)}${isSelected}`,
+    from: `FROM ${source.points} FINAL${join} WHERE policy = ${source.policy} AND ${isIn('field', new Set(fieldIds))} AND ${isInRange(request.range)} AND ${isSelected}`,
   }
 }
 

@@ -3,6 +3,7 @@
  * retention-clock.ts. An operator who knows that the clock is right can end the wait. A node of a cluster also asks the others for the time.
  */
 
+import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { EngineState } from '../engine-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import {
@@ -37,6 +38,8 @@ export interface RetentionControl {
 
 export class Retention implements RetentionControl {
   readonly #state: EngineState
+  /** A drop may take long, and must not be begun twice. */
+  readonly #rounds = new SharedRounds(() => this.#enforce())
   #note: ClockNote | null = null
   #held: readonly HeldShardGroup[] = []
   #isStopped = false
@@ -72,7 +75,11 @@ export class Retention implements RetentionControl {
   }
 
   /** Drops expired shard groups, except those that wait. */
-  async enforce(): Promise<void> {
+  enforce(): Promise<void> {
+    return this.#rounds.join()
+  }
+
+  async #enforce(): Promise<void> {
     const { log, onEvent } = this.#state.options
     const note = await this.look()
     if (!this.#state.rows.isExpiring) return
