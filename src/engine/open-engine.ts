@@ -460,10 +460,10 @@ class LocalEngine implements Engine, WritePath {
   }
 
   async #close(): Promise<void> {
+    await this.clickhouse?.close()
     await this.#warmUp.stop()
     await this.#digests.stop()
     await this.#fileWatch.stop()
-    await this.clickhouse?.close()
     const release = this.#flusher.limitStop()
     await this.#housekeeping.stop()
     await this.#flusher.flushLast()

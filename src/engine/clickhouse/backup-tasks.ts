@@ -144,7 +144,7 @@ async function readProgress({ id, server, folder }: Task): Promise<TaskProgress>
   const [row] = await server.rows<Record<'status' | 'error' | 'files' | 'entries' | 'done' | 'total', string>>(
     `SELECT status, error, num_files AS files, num_entries AS entries, total_size AS total,
       if(status IN ('RESTORING', 'RESTORED'), bytes_read, uncompressed_size) AS done FROM system.backups WHERE id = '${id}'`,
-    ANSWER_MS_MAX,
+    { timeoutMs: ANSWER_MS_MAX },
   )
   if (row === undefined) throw new HyperbyteError('unavailable', `ClickHouse at ${server.url} was restarted meanwhile`)
   if (/FAILED|CANCELLED/.test(row.status)) {

@@ -114,8 +114,9 @@ export class ClickHouseRows implements RowStore, SharedNames {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#timer)
+    // The probes go on, and end the inserts that wait for a silent server.
     await this.#inserts.settle()
+    clearInterval(this.#timer)
     this.#servers.close()
     await Promise.all(this.#chores.values())
   }

@@ -25,7 +25,11 @@ export interface Statement {
   readonly signal?: EndSignal
   /** Absent: none. */
   readonly timeoutMs?: number
+  /** It asks about this server alone, so the failure of another one does not end it. */
+  readonly isProbe?: boolean
 }
+
+type Manner = Pick<Statement, 'timeoutMs' | 'isProbe'>
 
 /** ClickHouse has refused a statement, or has not responded. */
 export class ClickHouseError extends HyperbyteError {
@@ -70,7 +74,7 @@ export class Server {
   readonly url: string
   readonly #access: ClickHouseAccess
   readonly #headers: Readonly<Record<string, string>>
-  readonly #running = new Set<AbortController>()
+  readonly #running = new Map<AbortController, Statement>()
 
   constructor(url: string, access: ClickHouseAccess) {
     this.url = url
@@ -86,14 +90,14 @@ export class Server {
   }
 
   /** Has no settings, because an old server refuses those that it does not know. */
-  async version(timeoutMs: number): Promise<string> {
-    return (await this.#text({ sql: 'SELECT version()', timeoutMs })).trim()
+  async version(manner: Manner): Promise<string> {
+    return (await this.#text({ sql: 'SELECT version()', ...manner })).trim()
   }
 
   /** For small results. All 64-bit integers are strings. */
-  async rows<Row>(sql: string, timeoutMs?: number): Promise<Row[]> {
+  async rows<Row>(sql: string, manner: Manner = {}): Promise<Row[]> {
     const settings = { default_format: 'JSONEachRow', output_format_json_quote_64bit_integers: 1 }
-    const lines = (await this.run({ sql, settings, ...(timeoutMs && { timeoutMs }) })).split('\n')
+    const lines = (await this.run({ sql, settings, ...manner })).split('\n')
     return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Row)
   }
 
@@ -103,9 +107,10 @@ export class Server {
     return this.#send({ ...statement, settings: { ...SETTINGS, ...statement.settings, ...own } }, decodeBlocks)
   }
 
-  /** Ends all running statements with this error. */
-  interrupt(text: string): void {
-    for (const controller of this.#running) controller.abort(new Error(text))
+  /** Ends running statements with this error. `work` leaves the probe. */
+  interrupt(text: string, which: 'work' | 'all'): void {
+    for (const [controller, { isProbe }] of this.#running)
+      if (which === 'all' || !isProbe) controller.abort(new Error(text))
   }
 
   async #text(statement: Statement): Promise<string> {
@@ -122,7 +127,7 @@ export class Server {
     signal?.addEventListener('abort', abort)
     const timer =
       timeoutMs && setTimeout(() => controller.abort(new Error(`no response in ${timeoutMs / 1000} s`)), timeoutMs)
-    this.#running.add(controller)
+    this.#running.set(controller, statement)
     try {
       const { status, body } = await this.#post(statement, controller.signal)
       if (status !== 200) for await (const text of readText(body)) throw new Error(text.trim() || `status ${status}`)

@@ -20,7 +20,7 @@ import { stringLiteral } from './sql-text.js'
 
 export const CLICKHOUSE_VERSION_MIN = [25, 8] as const
 /** A server that is silent for this long counts as down. */
-const PROBE_MS_MAX = 10_000
+const PROBE = { timeoutMs: 10_000, isProbe: true }
 const CLOSED = 'this server is stopping'
 
 export interface ServerFacts extends Place {
@@ -157,11 +157,7 @@ export class Servers {
   /** Ends the statements that run. Later ones fail. */
   close(): void {
     this.#isClosed = true
-    this.#interrupt(CLOSED)
-  }
-
-  #interrupt(text: string): void {
-    for (const { server } of this.states) server.interrupt(text)
+    for (const { server } of this.states) server.interrupt(CLOSED, 'all')
   }
 
   async #isUnused(): Promise<boolean> {
@@ -197,8 +193,8 @@ export class Servers {
       state.fault = (error as Error).message
       if (!wasUsable) return
       // A statement on another server waits for this one, unless a replica takes over.
-      if (this.fault === null) state.server.interrupt('it does not respond')
-      else this.#interrupt('a shard does not respond')
+      for (const { server } of this.fault === null ? [state] : this.states)
+        server.interrupt(`interrupted: ${state.fault}`, 'work')
     }
   }
 }
@@ -210,6 +206,7 @@ function isUsable({ facts, fault }: ServerState): boolean {
 interface ProbeRow {
   readonly version: string
   readonly layout: string
+  readonly engine: string
   readonly hasKeeper: number
   /** Shard, weight, whether it is this server, and address of each replica. */
   readonly replicas: readonly (readonly [number, number, number, string])[]
@@ -226,7 +223,7 @@ async function readFacts(
     throw new HyperbyteError('unsupported', `ClickHouse at ${server.url} ${text}`)
   }
   if (isNew) {
-    const version = await server.version(PROBE_MS_MAX)
+    const version = await server.version(PROBE)
     const [year, month] = version.split('.').map(Number)
     const [yearMin, monthMin] = CLICKHOUSE_VERSION_MIN
     if (!(year * 100 + month >= yearMin * 100 + monthMin))
@@ -234,21 +231,28 @@ async function readFacts(
   }
   const table = `system.tables WHERE database = ${stringLiteral(database)} AND name = '${cluster === '' ? 'points' : 'points_local'}'`
   const [row] = await server.rows<ProbeRow>(
-    `SELECT version() AS version, any(comment) AS layout,
+    `SELECT version() AS version, any(comment) AS layout, any(engine) AS engine,
       (sum(ifNull(active_parts, 0)), sum(ifNull(total_bytes, 0)), sum(ifNull(total_rows, 0))) AS totals,
       (SELECT count() > 0 FROM system.tables WHERE database = 'system' AND name = 'zookeeper') AS hasKeeper,
       (SELECT groupArray((shard_num, shard_weight, is_local, host_name || ':' || toString(port))) FROM system.clusters
         WHERE cluster = ${stringLiteral(cluster)}) AS replicas,
       (SELECT min(unreserved_space) FROM system.disks) AS freeBytes FROM ${table}`,
-    PROBE_MS_MAX,
+    PROBE,
   )
   const replicas = cluster === '' ? ([[FIRST_SHARD, 1, 1, '']] as const) : row.replicas
   const [shard, , , address] =
     replicas.find(([, , isLocal]) => isLocal) ?? refuse(`is no member of a cluster "${cluster}" in its remote_servers`)
   const replicaCount = replicas.filter(([each]) => each === shard).length
-  if (replicaCount > 1 && !row.hasKeeper) refuse('has replicas, but no Keeper')
+  const isReplicated = row.layout === '' ? cluster !== '' && row.hasKeeper === 1 : row.engine.startsWith('Replicated')
+  if (replicaCount > 1 && !isReplicated) {
+    refuse(
+      row.layout === ''
+        ? 'has replicas, but shows no Keeper; hyperbyte doctor checks the privileges'
+        : 'has replicas, but its tables were made without a Keeper',
+    )
+  }
   const weights = [...new Map(replicas.map(([each, weight]) => [each, weight])).values()]
-  const place = { shard, weights, replica: cluster !== '' && row.hasKeeper ? address : null }
+  const place = { shard, weights, replica: isReplicated ? address : null }
   if (row.layout !== '' && row.layout !== layoutOf(place)) {
     refuse(`has the tables of "${row.layout}", and is now "${layoutOf(place)}": shards cannot be added or moved`)
   }
