@@ -43,7 +43,8 @@ const ENGINE_EDGES = {
   parquet: ['duckdb', 'metadata', 'registry'],
   registry: ['leveldb'],
   compaction: ['registry'],
-  storage: ['memtable', 'duckdb', 'parquet', 'registry', 'compaction', 'metadata', 'query', 'influxql'],
+  tier: ['registry'],
+  storage: ['tier', 'memtable', 'duckdb', 'parquet', 'registry', 'compaction', 'metadata', 'query', 'influxql'],
   query: ['influxql', 'metadata'],
 }
 

@@ -5,6 +5,7 @@ import type { EngineEvent } from './observe/engine-event.js'
 import type { Compression } from './parquet/compression.js'
 import type { Agreement } from './replica/agreement.js'
 import type { ReadLimits } from './storage/plan/read-limits.js'
+import type { TierOptions } from './tier/tier-options.js'
 import type { Durability } from './wal/wal.js'
 
 export interface EngineOptions {
@@ -65,6 +66,8 @@ export interface EngineOptions {
   readonly agreement?: Agreement
   /** Absent: the rows are in the data directory. */
   readonly clickhouse?: ClickHouseOptions
+  /** Absent: all files stay on the local disk. */
+  readonly tier?: TierOptions
   /** Bytes of the WAL that stay on disk for other nodes when its rows are in files. Absent: none. */
   readonly keptLogBytesMax?: number
   /** Digests for comparisons are made of files that have been the same for this long. Absent or 0: none are made. */

@@ -37,10 +37,12 @@ import type { TombstoneEntry } from './registry/tombstone-entry.js'
 import { leaveOutLate } from './replica/late-rows.js'
 import { ReceivedPositions } from './replica/received-positions.js'
 import type { RowStore } from './row-store.js'
+import type { ColdOptions } from './storage/cold/cold-files.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { READ_LIMITS } from './storage/plan/read-limits.js'
 import { Storage } from './storage/storage.js'
 import { FEW_VALUES_MAX } from './storage/write/write-few-rows.js'
+import { ObjectRequests } from './tier/object-requests.js'
 import type { Wal } from './wal/wal.js'
 
 export interface EngineStores {
@@ -83,6 +85,9 @@ export class EngineState {
   readonly commits: FileCommits
   /** While it has a fault, no file may be written: the registry would list a file that is in another directory. */
   readonly registryPlace: StorePlace
+  readonly #cold: ColdOptions | undefined
+  /** The wall clock. */
+  readonly nowMs = (): number => Number(this.options.nowNs() / 1_000_000n)
 
   constructor(options: EngineOptions, stores: EngineStores) {
     this.options = options
@@ -93,6 +98,12 @@ export class EngineState {
     const logFault = (action: string, error: unknown): void => this.logFault(action, error)
     this.fileDamages = new FileDamages(this.damages, logFault)
     this.commits = new FileCommits({ registry: stores.registry, wal: stores.wal, holds: this.holds.changes, logFault })
+    const { tier, dataDir: directory } = options
+    this.#cold = tier && {
+      requests: new ObjectRequests(tier, this.nowMs),
+      directory,
+      cacheBytesMax: tier.cacheBytesMax,
+    }
     this.storage = this.makeStorage([], [])
   }
 
@@ -270,6 +281,8 @@ export class EngineState {
         fewValuesMax,
         compression: this.options.compression ?? DEFAULT_COMPRESSION,
         monotonicMs,
+        nowMs: this.nowMs,
+        cold: this.#cold,
         log,
         fileFaults: this.fileDamages,
         isMember: Boolean(this.options.agreement),

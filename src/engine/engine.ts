@@ -20,6 +20,7 @@ import type { QueryEvent } from './query/result.js'
 import type { QueryInfo } from './query/running-queries.js'
 import type { Replica } from './replica/replica.js'
 import type { SqlEngine } from './sql.js'
+import type { Tier } from './tier/tier-options.js'
 import type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
 import type { RetentionControl } from './upkeep/retention.js'
@@ -145,6 +146,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   readonly observe: EngineInsight
   /** Null when the rows are in Parquet files. */
   readonly clickhouse: { readonly status: ClickHouseStatus; readonly backups: TableBackups } | null
+  /** Null without tiering. */
+  readonly tier: Tier | null
   /** Flushes and closes; idempotent. */
   close(): Promise<void>
 }

@@ -112,6 +112,6 @@ export class FileCommits {
 export function changesOfFiles(added: readonly FileEntry[], removed: readonly FileEntry[]): MetaChange[] {
   return [
     ...added.map((file): MetaChange => ({ kind: 'put-file', file })),
-    ...removed.map(({ id, sha256 }): MetaChange => ({ kind: 'remove-file', id, sha256 })),
+    ...removed.map(({ id, sha256, cold }): MetaChange => ({ kind: 'remove-file', id, sha256, coldKey: cold?.key })),
   ]
 }

@@ -119,6 +119,16 @@ export {
 } from './sql.js'
 export { refuseInfluxql } from './sql-query/sql-errors.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
+export {
+  type ObjectFault,
+  type ObjectStore,
+  ObjectStoreError,
+  type PolicyAge,
+  type Tier,
+  type TierCounts,
+  type TierOptions,
+  type TierStatus,
+} from './tier/tier-options.js'
 export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 export type { ShardGroupFacts } from './upkeep/housekeeping.js'
 export type { RunningMerge } from './upkeep/merge-runner.js'

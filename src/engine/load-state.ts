@@ -1,10 +1,11 @@
 /** Loads metadata, series, field types and files from the registry, at the start. */
 
+import { HyperbyteError } from './domain/errors.js'
 import type { EngineState } from './engine-state.js'
 import { changesOfFiles } from './file-commits.js'
 import type { MetaState } from './metadata/meta-state.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
-import type { FileEntry } from './registry/file-entry.js'
+import { type FileEntry, isCold } from './registry/file-entry.js'
 import type { MetaChange } from './registry/registry.js'
 import type { TombstoneEntry } from './registry/tombstone-entry.js'
 import { databaseOfTypesKey } from './stored-facts.js'
@@ -21,12 +22,21 @@ export async function loadState(state: EngineState): Promise<readonly FileEntry[
   for (const name of state.meta.databases.keys()) state.addRuntime(name)
   // LevelDB reads the entries of both in its own threads.
   const [registered] = await Promise.all([registry.allFiles(), loadSeriesAndTypes(state)])
+  checkTier(state, registered)
   await loadShardGroups(state)
   const files = await withoutDropped(state, registered)
   // Files from an older version, which did not number groups, have none yet.
   for (const file of files) state.openShardGroup(file)
   state.storage = state.makeStorage(files, await loadTombstones(state, files))
   return files
+}
+
+function checkTier({ options: { tier, dataDir } }: EngineState, files: readonly FileEntry[]): void {
+  if (tier !== undefined || !files.some(isCold)) return
+  const text = `${dataDir} has ${files.filter(isCold).length} files in a bucket, and tier.url is not set`
+  const hint =
+    'set tier.url (--tier) as before; to leave the bucket, set tier.after to never and run hyperbyte tier recall'
+  throw new HyperbyteError('conflict', text, { hint })
 }
 
 /** Removes what a crash in the middle of a database's drop has left: the next database of that name would get it. */

@@ -3,6 +3,7 @@
  *
  *   {dataDir}/wal    WAL                      {dataDir}/meta   registry
  *   {dataDir}/data   Parquet files            {dataDir}/tmp*   DuckDB's temporary files
+ *   {dataDir}/cache  parts of cold files      {dataDir}/cold   indexes of cold files
  *
  * The WAL may be on another disk instead (recovery/wal-place.ts).
  * Opening takes the lock, loads the registry and replays the WAL. Closing flushes the memtables, then closes the stores in
@@ -78,6 +79,8 @@ import { Housekeeping } from './upkeep/housekeeping.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
 import type { RetentionControl } from './upkeep/retention.js'
 import { RowDigests } from './upkeep/row-digests.js'
+import { dropColdFeature } from './upkeep/tiering/bucket-upkeep.js'
+import { Tiering } from './upkeep/tiering/tiering.js'
 import { WarmUp } from './upkeep/warm-up.js'
 import { Wal } from './wal/wal.js'
 import { SmallWrites } from './write/small-writes.js'
@@ -99,6 +102,10 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   if (options.agreement === undefined && existsSync(raftDirectoryOf(dataDir))) {
     const text = `${dataDir} belongs to a node of a cluster: start it with --cluster, and use --host in other commands; hyperbyte cluster forget makes it a single node`
     throw new HyperbyteError('conflict', text, { hint: 'start the node with the same --cluster address as before' })
+  }
+  if (options.tier !== undefined && options.clickhouse !== undefined) {
+    const hint = 'remove tier.url; ClickHouse has storage policies of its own for S3'
+    throw new HyperbyteError('unsupported', 'tier.url moves Parquet files, and storage = clickhouse has none', { hint })
   }
   checkWritable(dataDir)
   await makePrivateDirectory(dataDir)
@@ -212,6 +219,7 @@ class LocalEngine implements Engine, WritePath {
   readonly #smallWrites = new SmallWrites(this)
   readonly proofs: WriteProofs | null
   readonly clickhouse: ClickHouseRows | null
+  tier: Tiering | null = null
   readonly #lateWrites: LateWrites
   readonly #disk: DiskRecovery
   readonly #housekeeping: Housekeeping
@@ -327,11 +335,21 @@ class LocalEngine implements Engine, WritePath {
     await this.continuousQueries.load()
     await this.backups.load()
     await this.#fileWatch.load()
+    await this.#openTier()
     if (this.#state.options.hasHousekeeping === false) return
+    this.tier?.start()
     this.#housekeeping.start()
     this.#fileWatch.start()
     this.#warmUp.start()
     this.#digests.start()
+  }
+
+  async #openTier(): Promise<void> {
+    // A crash may have come between the last recall and this change. A full disk puts it off.
+    if (this.#state.options.tier === undefined) return await dropColdFeature(this.#state).catch(() => {})
+    const { merges } = this.#housekeeping
+    this.tier = new Tiering(this.#state, (file) => merges.running.some(({ files }) => files.includes(file)))
+    await this.tier.load()
   }
 
   /** Only of an empty directory: `becomeMember` has prepared that of a single node before. */
@@ -461,6 +479,7 @@ class LocalEngine implements Engine, WritePath {
 
   async #close(): Promise<void> {
     await this.clickhouse?.close()
+    await this.tier?.stop()
     await this.#warmUp.stop()
     await this.#digests.stop()
     await this.#fileWatch.stop()

@@ -1,7 +1,7 @@
 /** What every row store must do. Parquet runs it in row-store.test.ts, and ClickHouse in test/clickhouse. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import type { EngineOptions } from '../../src/engine/index.js'
+import type { Engine, EngineOptions } from '../../src/engine/index.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { ask, encodeEvents, requestOf } from './query/ask.js'
 import { MemoryDatabase } from './query/memory-database.js'
@@ -17,10 +17,11 @@ import {
 
 const DAY_NS = 86_400_000_000_000n
 
-/** `histories`: the seed and the number of series of each random history. */
+/** `histories`: the seed and the number of series of each random history. `afterWrite` may move the rows. */
 export function testRowStore(
   optionsOf: () => Partial<EngineOptions>,
   histories: readonly (readonly [number, number])[],
+  afterWrite: (engine: Engine) => Promise<void> = async () => {},
 ): void {
   async function open(more: Partial<EngineOptions> = {}): Promise<TestEngine & { restart(): Promise<void> }> {
     let opened = await openTestEngine({ ...optionsOf(), ...more })
@@ -30,7 +31,7 @@ export function testRowStore(
       get engine() {
         return opened.engine
       },
-      write: (...args) => opened.write(...args),
+      write: (...args) => opened.write(...args).then(() => afterWrite(opened.engine)),
       ask: (...args) => opened.ask(...args),
       restart: async () => {
         opened = await opened.reopen()

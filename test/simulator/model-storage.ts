@@ -107,7 +107,7 @@ export class ModelStorage implements StoragePart {
       tables: this.#tables,
       files: { retire: (gone: readonly FileEntry[]) => this.#retire(gone) },
       generations: { markLate: () => {} },
-      options: { seriesCountOf: () => 0, fileFaults: state.fileDamages },
+      options: { seriesCountOf: () => 0, nowMs: state.nowMs, fileFaults: state.fileDamages },
     } as unknown as StorageParts
     this.#current = this.#begin()
   }

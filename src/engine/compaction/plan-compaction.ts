@@ -9,6 +9,8 @@
  *
  * Among equal choices, files with rows that deletes have hidden come first. A single such file is rewritten when its shard
  * group is at rest, or when so many deletes hide rows of it that reading becomes slow, or when the deletes take much memory.
+ *
+ * A merge of a cold file downloads and uploads it. So at rest, it happens at most once a day, and only when it gains enough.
  */
 
 import { isStampField } from '../domain/stamp-field.js'
@@ -27,6 +29,8 @@ export interface CompactionLimits {
   readonly successiveRowsMax: number
   /** When so many deletes hide rows of a file, it is rewritten although clients still write to its shard group. */
   readonly hiddenCountMax: number
+  /** At rest, a file that became cold after this time stays as it is. */
+  readonly coldSinceMsMax: number
 }
 
 /** Up to here, the row groups of a file have at most 30,720 rows. */
@@ -35,6 +39,11 @@ const SUCCESSIVE_ROWS = 256 * 30_720
 const ROWS_PER_SERIES = 4096
 /** Files follow each other when their spans of time add up to little more than the span of all. */
 const SPAN_SUM_MAX = 1.1
+
+const DAY_MS = 86_400_000
+/** A cold file is merged with so many files, or with others that have this share of its size. */
+const COLD_FILES_MIN = 8
+const COLD_SHARE_MIN = 0.1
 
 const LIMITS = {
   filesPerLevelMax: 4,
@@ -62,8 +71,9 @@ export function weighHidden(file: FileEntry, tombstones: readonly Tombstone[]): 
 }
 
 /** For a measurement with so many series. */
-export function compactionLimitsFor(seriesCount: number): CompactionLimits {
-  return { successiveRowsMax: Math.max(SUCCESSIVE_ROWS, seriesCount * ROWS_PER_SERIES), ...LIMITS }
+export function compactionLimitsFor(seriesCount: number, nowMs: number): CompactionLimits {
+  const successiveRowsMax = Math.max(SUCCESSIVE_ROWS, seriesCount * ROWS_PER_SERIES)
+  return { successiveRowsMax, coldSinceMsMax: nowMs - DAY_MS, ...LIMITS }
 }
 
 /** The files of one merge, oldest first: at least two, or one with hidden rows. */
@@ -88,10 +98,10 @@ export function planCompaction(
   return null
 }
 
-function splitAt(ordered: readonly FileEntry[], isFaulty: (file: FileEntry) => boolean): FileEntry[][] {
+function splitAt(ordered: readonly FileEntry[], isLeftOut: (file: FileEntry) => boolean): FileEntry[][] {
   const runs: FileEntry[][] = [[]]
   for (const file of ordered) {
-    if (isFaulty(file)) runs.push([])
+    if (isLeftOut(file)) runs.push([])
     else runs[runs.length - 1].push(file)
   }
   return runs
@@ -105,8 +115,23 @@ function planRun(
 ): CompactionPlan | null {
   const hasHidden = (file: FileEntry): boolean => hiddenCount(file) > 0
   const hasMany = (file: FileEntry): boolean => hiddenCount(file) >= limits.hiddenCountMax
-  if (!isAtRest) return planLevel(ordered, limits, hasHidden) ?? planAlone(ordered, hasMany)
-  return planAtRest(ordered, limits) ?? planAlone(ordered, hasHidden)
+  if (isAtRest) {
+    const runs = splitAt(ordered, (file) => staysCold(file, ordered, limits, hasHidden(file)))
+    for (const run of runs) {
+      const plan = planAtRest(run, limits) ?? planAlone(run, hasHidden)
+      if (plan !== null) return plan
+    }
+    if (runs.length === 1) return null
+  }
+  return planLevel(ordered, limits, hasHidden) ?? planAlone(ordered, hasMany)
+}
+
+function staysCold(file: FileEntry, all: readonly FileEntry[], limits: CompactionLimits, hasHidden: boolean): boolean {
+  if (file.cold === undefined) return false
+  if (file.cold.sinceMs > limits.coldSinceMsMax) return true
+  if (hasHidden || all.length >= COLD_FILES_MIN) return false
+  const otherBytes = all.reduce((sum, { byteCount }) => sum + byteCount, -file.byteCount)
+  return otherBytes < file.byteCount * COLD_SHARE_MIN
 }
 
 export function bySequence(a: FileEntry, b: FileEntry): number {

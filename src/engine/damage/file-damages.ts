@@ -80,9 +80,12 @@ export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>
       // The registry forgets the files last. After a crash in between, the next start reports them as missing again, so that no
       // loss stays unnoticed.
       const accepted = await state.damages.accept(ids)
-      for (const damage of accepted) outcome.push({ ...damage, setAside: await moveDamaged(state, damage) })
+      for (const damage of accepted)
+        outcome.push({ ...damage, setAside: await moveDamaged(state, damage, removal.removed) })
     } finally {
-      await state.commits.recordInTurn(removal, [])
+      // A damaged object does not become garbage: an operator may still need its rows.
+      const removed = removal.removed.map(({ cold: _, ...file }) => file)
+      await state.commits.recordInTurn({ ...removal, removed }, [])
     }
     for (const { id, text, rowCount } of outcome) {
       state.options.log.warn(`accepted as lost: ${text}`, { damage: id, rows: rowCount })
@@ -107,8 +110,10 @@ function fileIdsOf({ damages }: EngineState, ids: ReadonlySet<number>): Readonly
   return new Set(chosen.filter(isFileDamage).map(({ fileId }) => fileId))
 }
 
-async function moveDamaged(state: EngineState, damage: Damage): Promise<string | null> {
+async function moveDamaged(state: EngineState, damage: Damage, files: readonly FileEntry[]): Promise<string | null> {
   if (damage.kind !== 'damaged-file') return null
+  const cold = files.find(({ id }) => id === damage.fileId)?.cold
+  if (cold !== undefined) return `${state.options.tier!.store.location}/${cold.key}`
   try {
     return await setAside(state.options.dataDir, damage.path)
   } catch (error) {

@@ -1,10 +1,11 @@
 /**
  * Checks stored files in the background, also those that no query reads. Within about a minute it checks that each file
- * exists and has the right size. The scrub (damage/file-scrub.ts) slowly compares every byte.
+ * exists and has the right size. The scrub (damage/file-scrub.ts) slowly compares every byte. Cold files have a
+ * daily check of their own (upkeep/tiering/bucket-upkeep.ts).
  */
 
 import type { EngineState } from '../engine-state.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, isCold } from '../registry/file-entry.js'
 import { FileScrub, type ScrubProgress } from './file-scrub.js'
 
 const LOOK_MS = 1000
@@ -12,6 +13,8 @@ const LOOK_MS = 1000
 const LOOK_COUNT_MAX = 200
 /** Missing and damaged files are checked this often, because an operator may restore them. */
 const FAULTY_LOOK_MS = 10_000
+/** The check of a cold file downloads it. */
+const FAULTY_COLD_LOOK_MS = 3_600_000
 
 export class FileWatch {
   readonly #state: EngineState
@@ -20,6 +23,7 @@ export class FileWatch {
   /** Files that were checked since the current pass started with the first one. */
   #position = 0
   #faultyLookMs = Number.NEGATIVE_INFINITY
+  #faultyColdLookMs = Number.NEGATIVE_INFINITY
   #faultyLook: Promise<void> | null = null
 
   constructor(state: EngineState, isBusy: () => boolean) {
@@ -28,7 +32,7 @@ export class FileWatch {
     this.#scrub = new FileScrub({
       intervalMs: scrubIntervalMs,
       isStored: (file) => state.storage.filesOf(file.table).includes(file),
-      files: () => this.#files(),
+      files: () => this.#files().filter((file) => !isCold(file)),
       read: (file, pause) => state.storage.files.scrub(file, pause),
       isBusy,
       monotonicMs,
@@ -87,14 +91,17 @@ export class FileWatch {
   async #lookAtFaulty(): Promise<void> {
     const { storage, damages, fileDamages } = this.#state
     if (damages.list().length === 0) return
-    for (const file of [...this.#files()].filter(fileDamages.isFaulty)) {
+    const isColdDue = this.#faultyLookMs - this.#faultyColdLookMs >= FAULTY_COLD_LOOK_MS
+    if (isColdDue) this.#faultyColdLookMs = this.#faultyLookMs
+    for (const file of this.#files().filter(fileDamages.isFaulty)) {
+      if (isCold(file) && !isColdDue) continue
       await storage.files.isIntact(file)
       // Let the event loop run: a thousand missing files in a row would block it.
       await new Promise((resolve) => setImmediate(resolve))
     }
   }
 
-  *#files(): Generator<FileEntry> {
-    for (const { files } of this.#state.storage.tables()) yield* files
+  #files(): FileEntry[] {
+    return [...this.#state.storage.tables()].flatMap(({ files }) => files)
   }
 }

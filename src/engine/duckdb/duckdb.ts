@@ -23,8 +23,9 @@ import { quoteString } from './quote-sql.js'
 import { SQL_TYPE } from './sql-type.js'
 
 export interface DuckdbOptions {
-  /** The only directory that SQL may touch. */
+  /** SQL may touch only this directory and `coldDirs`. */
   readonly dataDir: string
+  readonly coldDirs?: readonly string[]
   readonly tempDir: string
   readonly memoryBytesMax: number
   /** Limits the data in `tempDir`, where DuckDB puts what does not fit into memory. Absent = DuckDB's own limit. */
@@ -320,7 +321,7 @@ export class Duckdb {
 
 /** The order of the settings matters, because nothing can be set after the last one. */
 async function createInstance(options: DuckdbOptions, memoryMib: number): Promise<DuckDBInstance> {
-  const directories = [options.dataDir, literalPath(options.dataDir)]
+  const directories = [options.dataDir, ...(options.coldDirs ?? [])].flatMap((each) => [each, literalPath(each)])
   const settings = [
     `SET memory_limit = '${memoryMib}MiB'`,
     `SET temp_directory = ${quoteString(options.tempDir)}`,

@@ -2,6 +2,7 @@
 
 import { rm, statfs } from 'node:fs/promises'
 import path from 'node:path'
+import { COLD_FOLDERS } from '../domain/disk/cold-folders.js'
 import { Duckdb, type DuckdbOptions } from './duckdb.js'
 import { SPILL_FOLDERS } from './spill-folders.js'
 
@@ -19,6 +20,8 @@ export interface DuckdbSettings {
   readonly duckdbMemoryBytesMax: number
   readonly duckdbThreads: number
   readonly writerThreads?: number
+  /** Absent: no file is cold. */
+  readonly tier?: unknown
 }
 
 export interface Duckdbs {
@@ -31,10 +34,13 @@ export interface Duckdbs {
 /** Calls `onOpened` with each instance, so that the caller can close it when a later one fails. */
 export async function openDuckdbs(settings: DuckdbSettings, onOpened: (duckdb: Duckdb) => void): Promise<Duckdbs> {
   const { dataDir, duckdbMemoryBytesMax: memoryBytesMax, duckdbThreads, writerThreads = 1 } = settings
-  for (const name of Object.values(SPILL_FOLDERS)) await rm(path.join(dataDir, name), { recursive: true, force: true })
+  const { cache, copies } = COLD_FOLDERS
+  for (const name of [...Object.values(SPILL_FOLDERS), copies])
+    await rm(path.join(dataDir, name), { recursive: true, force: true })
   const open = async (folder: string, options: Omit<DuckdbOptions, 'dataDir' | 'tempDir'>): Promise<Duckdb> => {
     const opened = await Duckdb.open({
       dataDir: path.join(dataDir, 'data'),
+      coldDirs: settings.tier === undefined ? [] : [cache, copies].map((name) => path.join(dataDir, name)),
       tempDir: path.join(dataDir, folder),
       ...options,
     })

@@ -223,6 +223,8 @@ export class DiskRecovery {
     await this.#lookAtPlaces()
     this.#tell()
     if (registryPlace.fault !== null) return
+    // The bucket has all that the cache has.
+    await this.#state.storage.files.cold?.cache.keepOnly([])
     if (!(await this.#hasRoom())) {
       if (stores.reserve.refusal === 'read-only' && stores.wal.placeFault === null) return
       if (options.monotonicMs() < this.#flushAtMs) return

@@ -7,6 +7,7 @@
 import { readdir, rm, stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { bytesText } from '../domain/collections/bytes-text.js'
+import { COLD_FOLDERS } from '../domain/disk/cold-folders.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { SPILL_FOLDERS } from '../duckdb/spill-folders.js'
 import { REFUSAL_TEXTS, refusalOf } from '../leveldb/disk-refusal.js'
@@ -46,7 +47,9 @@ function isFull(error: unknown): boolean {
 
 async function removeLeftovers(dataDir: string): Promise<void> {
   const wal = walDirectoryOf(dataDir)
-  const spills = Object.values(SPILL_FOLDERS).map((name) => path.join(dataDir, name))
+  const spills = [...Object.values(SPILL_FOLDERS), COLD_FOLDERS.cache, COLD_FOLDERS.copies].map((name) =>
+    path.join(dataDir, name),
+  )
   for (const folder of [...spills, `${wal}.flushed`]) await rm(folder, { recursive: true, force: true })
   for (const directory of [wal, path.join(dataDir, 'meta')]) {
     for (const name of await unusedFiles(directory)) await rm(path.join(directory, name), { force: true })

@@ -5,6 +5,7 @@
  *
  *   - it has the temporary name of a file that was being written
  *   - the registry noted that it is no longer needed
+ *   - the registry has it as a cold file
  *   - it was flushed, and the WAL still has all records that its rows come from
  *   - it was merged, and each file that its rows come from is registered and there, or was removed on purpose
  */
@@ -15,7 +16,7 @@ import { filesBelow } from '../domain/disk/files-below.js'
 import { type FileOrigin, METADATA_KEY, shortHash } from '../parquet/column-metadata.js'
 import { isDataFile } from '../parquet/file-path.js'
 import { sha256OfFile } from '../parquet/write-parquet-file.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { RemovedFile } from '../registry/registry.js'
 import { checkRecord, splitRecords } from '../wal/wal-record.js'
 
@@ -45,7 +46,11 @@ export async function findUnregistered(
   pause: () => Promise<void> = async () => {},
 ): Promise<UnregisteredFiles> {
   const unseen = new Map<string, FileEntry>()
-  for (const file of known.files) unseen.set(file.path, file)
+  const coldPaths = new Set<string>()
+  for (const file of known.files) {
+    if (isCold(file)) coldPaths.add(file.path)
+    else unseen.set(file.path, file)
+  }
   const leftovers: string[] = []
   const unknown: string[] = []
   let lastReadable: Promise<bigint> | null = null
@@ -58,7 +63,8 @@ export async function findUnregistered(
   for (const name of filesBelow(directory)) {
     if (++count % FILES_PER_PAUSE === 0) await pause()
     if (unseen.delete(name) || !(isDataFile(name) || name.endsWith('.parquet.tmp'))) continue
-    const isLeftover = name.endsWith('.tmp') || (await hasRowsElsewhere(directory, name, known, isInLog))
+    const isLeftover =
+      name.endsWith('.tmp') || coldPaths.has(name) || (await hasRowsElsewhere(directory, name, known, isInLog))
     ;(isLeftover ? leftovers : unknown).push(name)
   }
   return { leftovers, unknown, unseen: [...unseen.values()] }
@@ -82,7 +88,7 @@ async function hasRowsElsewhere(
       // A delete or a drop may have removed a source while the merge was running.
       if (removed.some((each) => shortHash(each) === hash)) return true
       const source = files.find((each) => shortHash(each) === hash)
-      return source !== undefined && existsSync(path.join(directory, source.path))
+      return source !== undefined && (isCold(source) || existsSync(path.join(directory, source.path)))
     })
   } catch {
     return false

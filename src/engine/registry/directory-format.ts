@@ -14,6 +14,8 @@ const FEATURES = [
   'stamps',
   /** The rows are in ClickHouse. */
   'clickhouse',
+  /** Some files are in a bucket. A program that does not know this would take them for lost. */
+  'cold',
 ] as const
 
 export type Feature = (typeof FEATURES)[number]

@@ -38,4 +38,20 @@ export interface FileEntry extends TimeSpan {
   /** Points in this span may have several rows in the file, with different stamps. Absent: none has. */
   readonly repeats?: TimeSpan
   readonly columns: readonly FileColumn[]
+  /** Absent: the file is on the local disk. */
+  readonly cold?: ColdPlace
+}
+
+/** Where a file is in the bucket. */
+export interface ColdPlace {
+  readonly key: string
+  readonly etag: string
+  /** SHA-256 of the file's index, hex. */
+  readonly indexSha256: string
+  /** When the file moved, in milliseconds since 1970. */
+  readonly sinceMs: number
+}
+
+export function isCold({ cold }: FileEntry): boolean {
+  return cold !== undefined
 }

@@ -27,6 +27,8 @@
  *   | 'late-writes'                    | JSON, LateWritesDone |
  *   | 'stamp'                          | decimal, no record in files has a higher stamp |
  *   | 'last-damage'                    | decimal, the highest number that a damage ever had |
+ *   | 'tier'                           | JSON, TierNote |
+ *   | 'garbage' 00 key of an object    | decimal, since when no file needs it, in milliseconds; empty = not timed yet |
  *   | 'series' 00 database 00 key      | empty |     database percent-encoded, key canonical
  */
 
@@ -60,9 +62,34 @@ export interface LateWritesDone {
   readonly stamp: bigint
 }
 
+/** This directory's folder in the bucket, see tier/ownership.ts. */
+export interface TierNote {
+  readonly owner: string
+  /** The bucket has one of these. */
+  readonly tokens: readonly string[]
+  /** When the objects were last compared with the registry. */
+  readonly auditedMs?: number
+}
+
+/** An object that may be in the bucket, and that no file needs. */
+export interface GarbageNote {
+  readonly key: string
+  readonly sinceMs: number | null
+}
+
 export type MetaChange =
+  /** Of a cold file, it also removes the garbage note. */
   | { readonly kind: 'put-file'; readonly file: FileEntry }
-  | { readonly kind: 'remove-file'; readonly id: number; readonly sha256: string }
+  /** `coldKey` becomes garbage. */
+  | {
+      readonly kind: 'remove-file'
+      readonly id: number
+      readonly sha256: string
+      readonly coldKey?: string | undefined
+    }
+  | ({ readonly kind: 'put-garbage' } & GarbageNote)
+  | { readonly kind: 'remove-garbage'; readonly key: string }
+  | { readonly kind: 'set-tier'; readonly note: TierNote }
   /** A removed file is no longer on the disk. */
   | { readonly kind: 'forget-removed'; readonly id: number }
   | TombstoneChange
@@ -315,6 +342,20 @@ export class Registry {
     for await (const [key, value] of this.#range('removed')) yield removedFileOf({ key, value })!
   }
 
+  async tierNote(): Promise<TierNote | null> {
+    const text = await this.#text('tier')
+    return text === null ? null : (parseJson(text) as TierNote)
+  }
+
+  async garbage(): Promise<GarbageNote[]> {
+    const notes: GarbageNote[] = []
+    for await (const entries of this.#texts('garbage')) {
+      for (const [key, since] of entries)
+        notes.push({ key: key.slice('garbage\0'.length), sinceMs: since === '' ? null : Number(since) })
+    }
+    return notes
+  }
+
   async *tombstones(): AsyncGenerator<TombstoneEntry> {
     for await (const [, value] of this.#range('tombstone')) yield parseTombstone(bytesText(value))
   }
@@ -551,12 +592,20 @@ function operationOf(
       return [
         { type: 'put', key: fileKey(change.file.id), value: textBytes(printJson(change.file)) },
         { type: 'del', key: removedKey(change.file.id) },
+        ...(change.file.cold ? [{ type: 'del', key: garbageKey(change.file.cold.key) } as const] : []),
       ]
     case 'remove-file':
       return [
         { type: 'del', key: fileKey(change.id) },
         { type: 'put', key: removedKey(change.id), value: textBytes(change.sha256) },
+        ...(change.coldKey ? [{ type: 'put', key: garbageKey(change.coldKey), value: NOTHING } as const] : []),
       ]
+    case 'put-garbage':
+      return { type: 'put', key: garbageKey(change.key), value: textBytes(String(change.sinceMs ?? '')) }
+    case 'remove-garbage':
+      return { type: 'del', key: garbageKey(change.key) }
+    case 'set-tier':
+      return { type: 'put', key: keyBytes('tier'), value: textBytes(printJson(change.note)) }
     case 'forget-removed':
       return { type: 'del', key: removedKey(change.id) }
     case 'put-tombstone':
@@ -630,6 +679,10 @@ function fileKey(id: number): Uint8Array {
 
 function removedKey(id: number): Uint8Array {
   return keyBytes(`removed${SEPARATOR}${id.toString(16).padStart(8, '0')}`)
+}
+
+function garbageKey(key: string): Uint8Array {
+  return keyBytes(`garbage${SEPARATOR}${key}`)
 }
 
 function damageKey(id: number): Uint8Array {

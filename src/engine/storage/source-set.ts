@@ -16,7 +16,7 @@ import { clipSpan, unionSpans } from './time-span.js'
 export interface FileSource {
   readonly kind: 'file'
   readonly file: FileEntry
-  /** The absolute path. It is valid while the file is acquired. */
+  /** The absolute path. It is valid while the file is acquired, and for a cold file only after `StoredFiles.open`. */
   readonly path: string
   /** The deletes that hide rows of the file. */
   readonly hidden: readonly Tombstone[]

@@ -9,6 +9,7 @@ import type { SeriesTable } from '../metadata/series/series-table.js'
 import type { Compression } from '../parquet/compression.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileReader } from './blocks/file-reader.js'
+import type { ColdOptions } from './cold/cold-files.js'
 import type { FileFaults, StoredFiles } from './files/stored-files.js'
 import type { Generations } from './generations.js'
 import type { ReadLimits } from './plan/read-limits.js'
@@ -29,6 +30,10 @@ export interface StorageOptions {
   readonly fewValuesMax: number
   readonly compression: Compression
   readonly monotonicMs: () => number
+  /** The wall clock. */
+  readonly nowMs: () => number
+  /** Absent: no file is cold. */
+  readonly cold?: ColdOptions | undefined
   readonly seriesTableOf: (database: string) => SeriesTable
   /** Counts the series of a measurement in all policies. */
   readonly seriesCountOf: (database: string, measurement: string) => number

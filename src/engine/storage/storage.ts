@@ -13,6 +13,7 @@ import type { TimeSpan } from '../domain/time-range.js'
 import { coversSpan, type Tombstone, touchesSpan } from '../domain/tombstone.js'
 import type { Memtable } from '../memtable/memtable.js'
 import type { Tag } from '../metadata/series/series-table.js'
+import type { FileLayout } from '../parquet/file-layout.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
 import { ColumnCache, type WarmPart } from './blocks/column-cache.js'
@@ -42,6 +43,7 @@ import {
   type ShardGroupMerge,
   shardGroupsOf,
 } from './write/merge-shard-group.js'
+import { downloadFile, type FileMove, type MoveChange, moveFiles } from './write/move-files.js'
 
 /**
  * The rows that a delete hides: those of these series (null = all) in this range, in every table for which `isMeant` is
@@ -76,9 +78,11 @@ export class Storage {
   async close(): Promise<void> {
     await this.#parts.filesWriter.settle()
     this.#openFiles.close()
+    await this.#parts.files.settle()
+    await this.#parts.files.cold?.close()
   }
 
-  get files(): Pick<StoredFiles, 'checkForChange' | 'findMissing' | 'isIntact' | 'scrub'> {
+  get files(): Omit<StoredFiles, 'hold' | 'remove' | 'retire' | 'trust'> {
     return this.#parts.files
   }
 
@@ -307,6 +311,21 @@ export class Storage {
     return adoptFiles(this.#parts, { ...adoption, tombstones })
   }
 
+  /** See `moveFiles`. */
+  move(moves: readonly FileMove[], isWanted: (file: FileEntry) => boolean): MoveChange {
+    return moveFiles(this.#parts, moves, isWanted)
+  }
+
+  /** See `downloadFile`. */
+  download(file: FileEntry, pieces: AsyncIterable<Uint8Array>): Promise<FileMove> {
+    return downloadFile(this.#parts, file, pieces)
+  }
+
+  /** The file must be pinned. */
+  layoutOf(file: FileEntry): Promise<FileLayout> {
+    return this.#parts.fileReader.layout(file)
+  }
+
   /** See `FileReader`. Throws when the file is merged or dropped meanwhile, because it stays on the disk until then. */
   async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
     const isGone = (): boolean => !this.filesOf(file.table).includes(file)
@@ -345,7 +364,17 @@ export class Storage {
       this.#openFiles.forget(files.pathOf(file))
     }
     const reads = new QuickReads(monotonicMs)
-    const files = new StoredFiles({ dataDir, monotonicMs, reads, faults: fileFaults, isMember, onRemoved, log, forget })
+    const files = new StoredFiles({
+      dataDir,
+      monotonicMs,
+      reads,
+      faults: fileFaults,
+      isMember,
+      onRemoved,
+      log,
+      forget,
+      cold: options.cold,
+    })
     let tableNumber = 0
     const nextTableName = (): string => `${OWN_TABLE_PREFIX}${tableNumber++}`
     const isFlushBehind = (): boolean => this.frozenCount > 1

@@ -1,6 +1,7 @@
 /**
  * Reads stored rows from memtables and files together: pins the sources, plans the read, and runs the plan. A read sees every
  * row that was stored before it began. The block reader verifies each file that it opens. Reads by SQL verify all files first.
+ * Both fetch what they need of cold files before they begin.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -11,7 +12,7 @@ import { rowGroupRowsOf } from '../parquet/write-parquet-file.js'
 import type { TableFacts } from '../query/catalog.js'
 import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, isCold } from '../registry/file-entry.js'
 import { aggregateEnds } from './blocks/aggregate-ends.js'
 import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
 import { locateSeries } from './blocks/locate-series.js'
@@ -19,6 +20,9 @@ import { scanBlocks, scanFirstRows } from './blocks/scan-blocks.js'
 import { scanPeaks } from './blocks/scan-peaks.js'
 import type { BlockContext } from './blocks/series-reader.js'
 import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
+import type { FileNeeds } from './cold/cold-reads.js'
+import { visibleColdSeries } from './cold/cold-series.js'
+import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
 import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import {
   isWorthAggregating,
@@ -49,7 +53,17 @@ interface OpenRead {
   readonly context: BlockContext
   readonly signal: EndSignal
   readonly onPlan: OnPlan | undefined
+  /** Called when the read ends. */
+  readonly releases: (() => void)[]
 }
+
+/** Sources that are valid until `release`. */
+interface HeldSources {
+  readonly set: SourceSet
+  release(): void
+}
+
+const COLD_REASON = 'the blocks of cold files would take more than half of their cache'
 
 export class TableReader implements Scanner {
   readonly #parts: StorageParts
@@ -76,12 +90,20 @@ export class TableReader implements Scanner {
 
   /** Returns SQL for the rows of a table, for a user's statement. The caller must release it. */
   async openRelation(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
-    const sources = this.#open(request.table, request.range)
-    await this.#parts.files.verify(filesOf(sources.set), signal).catch((error) => {
-      sources.release()
+    const { table, range, series, fields, tagKeys } = request
+    const pinned = this.#open(table, range)
+    const columnsOf = (file: FileEntry): string[] => neededColumns(file, fields, tagKeys)
+    // Without series, the relation reads no file.
+    const wanted = series?.length === 0 ? EMPTY_SOURCE_SET : pinned.set
+    const opened = await this.#openForSql(wanted, { columnsOf, signal }).catch((error) => {
+      pinned.release()
       throw error
     })
-    return await openRelation(this.#parts, sources, request, this.#pauseOf(signal))
+    const release = (): void => {
+      opened.release()
+      pinned.release()
+    }
+    return await openRelation(this.#parts, { set: opened.set, release }, request, this.#pauseOf(signal))
   }
 
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */
@@ -108,9 +130,9 @@ export class TableReader implements Scanner {
   ): Promise<string> {
     const { set, release } = this.#open(name, range)
     try {
-      await this.#parts.files.verify(filesOf(set))
       const files = set.sources.filter(({ kind }) => kind === 'file')
-      return await digestRows(this.#parts.options.writer, selectSources(files, range), fields, range, pause)
+      const opened = await this.#openForSql(selectSources(files, range), {})
+      return await digestRows(this.#parts.options.writer, opened.set, fields, range, pause).finally(opened.release)
     } finally {
       release()
     }
@@ -132,7 +154,10 @@ export class TableReader implements Scanner {
       // Begins with the newest file, because it has the series that are still written to.
       for (const source of sources.reverse()) {
         if (found.size === candidates.size) break
-        await findVisibleSeries(this.#parts.fileReader, this.#parts.options.duckdb, source, candidates, found)
+        if (isCold(source.file)) {
+          const visible = await this.#coldSeries(source, (id) => candidates.has(id) && !found.has(id))
+          for (const id of visible ?? candidates) found.add(id)
+        } else await findVisibleSeries(this.#parts.fileReader, this.#parts.options.duckdb, source, candidates, found)
       }
     })
     return found
@@ -145,10 +170,18 @@ export class TableReader implements Scanner {
     if (table === undefined || files.length === 0) return false
     const { fileReader, options } = this.#parts
     return await this.#parts.files.withAcquired(files, async () => {
-      for (const file of files)
-        if (await hasVisibleRows(fileReader, options.duckdb, this.#fileSource(table, file))) return true
+      for (const source of files.map((file) => this.#fileSource(table, file))) {
+        const hasRows = isCold(source.file)
+          ? source.hidden.length === 0 || (await this.#coldSeries(source, () => true))?.length !== 0
+          : await hasVisibleRows(fileReader, options.duckdb, source)
+        if (hasRows) return true
+      }
       return false
     })
+  }
+
+  #coldSeries(source: FileSource, isAsked: (id: bigint) => boolean): Promise<bigint[] | null> {
+    return visibleColdSeries(this.#parts.files.cold!, this.#parts.options.duckdb, source, isAsked)
   }
 
   /** Whether memory has any row of the table in the range. */
@@ -168,12 +201,17 @@ export class TableReader implements Scanner {
 
   /**
    * Reads a whole file, whatever is known about it. Returns null when it has the bytes that were written and its rows
-   * are in order, else a sentence about the fault. Throws `invalid` for a file that is not registered.
+   * are in order, else a sentence about the fault. Throws `invalid` for a file that is not registered. A cold file is read
+   * from the bucket, and only its bytes are checked; that throws `unavailable`.
    */
   async checkFile(id: number): Promise<string | null> {
     const file = this.#fileOf(id)
     if (file === undefined) throw new HyperbyteError('invalid', `there is no file ${id}`)
     const { files, options } = this.#parts
+    if (isCold(file)) {
+      const textOf = (error: HyperbyteError) => (error.code === 'corrupt' ? error.message : Promise.reject(error))
+      return await files.checkCold(file).then(() => null, textOf)
+    }
     return await files
       .withRehashed([file], () => findDisorder(options.duckdb, file, files.pathOf(file)))
       .catch((error: Error) => error.message)
@@ -197,23 +235,31 @@ export class TableReader implements Scanner {
   ): AsyncGenerator<T> {
     const { fileReader: reader, files, options } = this.#parts
     const { set, release } = this.#open(request.table, request.range)
+    const releases = [release]
     try {
       if (set.sources.length === 0 || request.groups.length === 0) return
       const pause = this.#pauseOf(signal)
       const seriesTable = options.seriesTableOf(request.table.database)
       const context = { reader, seriesTable, heldBytes: this.#heldBytes, pause, places: null }
-      yield* run({ set, groups: survey ?? (await surveyGroups(request.groups, pause)), context, signal, onPlan })
+      yield* run({
+        set,
+        groups: survey ?? (await surveyGroups(request.groups, pause)),
+        context,
+        signal,
+        onPlan,
+        releases,
+      })
     } catch (error) {
       throw await files.explain(filesOf(set), options.duckdb.explain(error))
     } finally {
-      release()
+      for (const each of releases) each()
     }
   }
 
   async *#scan(request: ScanRequest, read: OpenRead): AsyncGenerator<GroupRows> {
     const { set, groups, signal } = read
     const { queryMemory, readLimits, monotonicMs } = this.#parts.options
-    const { plan, context } = await this.#plan(request, read, planScan)
+    const { plan, context } = await this.#plan(request, read, planScan, { kind: 'sql', reason: COLD_REASON })
     switch (plan.kind) {
       case 'first-rows':
         return yield* scanFirstRows(context, set, request)
@@ -222,47 +268,55 @@ export class TableReader implements Scanner {
       case 'blocks':
         return yield* scanBlocks(context, set, request, plan, queryMemory)
       case 'sql': {
+        const staged = await this.#stage(request, read)
+        if (request.fields.some(({ type }) => type === 'string'))
+          await fetchLayouts(context.reader, coldFilesOf(set), signal)
         const parts = {
           seriesCount: this.#seriesCountOf(request),
           stringBytes: await weighStrings(context.reader, set, request.fields),
           partBytesMin: readLimits.sqlPartBytesMin,
           monotonicMs,
         }
-        return yield* scanInParts({ ...parts, ...(await this.#stage(read)) }, set, request, groups, signal)
+        return yield* scanInParts({ ...parts, ...staged.context }, staged.set, request, groups, signal)
       }
     }
   }
 
   async *#aggregate(request: AggregateRequest, read: OpenRead): AsyncGenerator<GroupAggregates> {
     const { set, groups, signal } = read
-    const { plan, context } = await this.#plan(request, read, planAggregate)
+    const { plan, context } = await this.#plan(request, read, planAggregate, {
+      kind: 'sql-aggregate',
+      reason: COLD_REASON,
+    })
     switch (plan.kind) {
       case 'ends':
         return yield* aggregateEnds(context, set, request)
       case 'kernel':
         return yield* aggregateInKernel(context, set, request, plan.buckets)
-      case 'sql-aggregate':
-        return yield* aggregateBySql(
-          await this.#stage(read),
-          set,
-          request,
-          groups,
-          this.#seriesCountOf(request),
-          signal,
-        )
+      case 'sql-aggregate': {
+        const staged = await this.#stage(request, read)
+        return yield* aggregateBySql(staged.context, staged.set, request, groups, this.#seriesCountOf(request), signal)
+      }
     }
   }
 
   async #plan<R extends ScanRequest, P extends ReadPlan>(
     request: R,
-    { set, groups, context, onPlan }: OpenRead,
+    { set, groups, context, signal, onPlan }: OpenRead,
     planRead: (request: R, facts: ReadFacts, limits: ReadLimits) => P,
+    bySql: NoInfer<P>,
   ): Promise<{ plan: P; context: BlockContext }> {
     const { readLimits } = this.#parts.options
     const facts = this.#factsOf(request, set, groups)
     let plan = planRead(request, facts, readLimits)
-    if (needsPlaces(plan, facts, readLimits))
-      context = { ...context, places: await locateSeries(context, set, request) }
+    const { cold } = this.#parts.files
+    const files = cold === null ? [] : coldFilesOf(set)
+    const isLocating = needsPlaces(plan, facts, readLimits)
+    // The other plans open only the files that they reach.
+    if (files.length > 0 && (isLocating || needsFooters(plan))) {
+      if (!(await fetchAhead(context, { cold: cold!, files, request, isLocating, signal }))) plan = bySql
+    }
+    if (isLocating && plan !== bySql) context = { ...context, places: await locateSeries(context, set, request) }
     if (needsFooters(plan)) {
       const blocks = await estimateBlocks(context, set, request)
       plan = planRead(request, { groups, sources: facts.sources, memory: this.#memoryFacts(), blocks }, readLimits)
@@ -296,16 +350,29 @@ export class TableReader implements Scanner {
     return this.#parts.options.seriesCountOf(table.database, table.measurement)
   }
 
-  /** Verifies the files, and copies memtable rows to DuckDB. Only reads by SQL need this. */
-  async #stage({ set, signal, context: { seriesTable, pause } }: OpenRead): Promise<SelectionContext> {
-    await this.#parts.files.verify(filesOf(set), signal)
+  /** Opens the files, and copies memtable rows to DuckDB. Only reads by SQL need this. */
+  async #stage(
+    { fields }: ScanRequest,
+    { set, signal, releases, context: { seriesTable, pause } }: OpenRead,
+  ): Promise<{ context: SelectionContext; set: SourceSet }> {
+    const opened = await this.#openForSql(set, { columnsOf: (file) => neededColumns(file, fields), signal })
+    releases.push(opened.release)
     for (const source of set.sources) if (source.kind === 'memtable') await source.staged.stage(source.rowCount)
     const { options, nextTableName } = this.#parts
-    return { duckdb: options.duckdb, seriesTable, nextTableName, pause }
+    return { context: { duckdb: options.duckdb, seriesTable, nextTableName, pause }, set: opened.set }
+  }
+
+  /** Returns pinned sources with the paths at which DuckDB can read them. */
+  async #openForSql(set: SourceSet, needs: FileNeeds): Promise<HeldSources> {
+    const { pathOf, release } = await this.#parts.files.open(filesOf(set), needs)
+    const sources = set.sources.map((source) =>
+      source.kind === 'file' && isCold(source.file) ? { ...source, path: pathOf(source.file) } : source,
+    )
+    return { set: { ...set, sources }, release }
   }
 
   /** Returns the sources of a table, pinned. */
-  #open(name: TableName, range: TimeRange): { set: SourceSet; release: () => void } {
+  #open(name: TableName, range: TimeRange): HeldSources {
     const set = this.#select(name, range)
     const unpinMemtables = this.#parts.generations.pin(set.sources.filter((source) => source.kind === 'memtable'))
     const unpinFiles = this.#parts.files.pin(filesOf(set))
@@ -336,6 +403,10 @@ export class TableReader implements Scanner {
       throwIfEnded(signal)
     }
   }
+}
+
+function coldFilesOf(set: SourceSet): FileEntry[] {
+  return filesOf(set).filter(isCold)
 }
 
 function filesOf({ sources }: SourceSet): FileEntry[] {

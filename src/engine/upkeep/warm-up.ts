@@ -6,7 +6,7 @@
 
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import type { EngineState } from '../engine-state.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'
 
 /** Smaller files take no longer to read than DuckDB takes to open them. */
@@ -97,7 +97,7 @@ export class WarmUp {
     const nextParts = new Map<number, WarmPart | 'none'>()
     for (const { files } of this.#state.storage.tables()) {
       for (const file of files) {
-        if (file.rowCount < FILE_ROWS_MIN || this.#state.fileDamages.isFaulty(file)) continue
+        if (file.rowCount < FILE_ROWS_MIN || isCold(file) || this.#state.fileDamages.isFaulty(file)) continue
         const next = this.#nextParts.get(file.id) ?? 'index'
         nextParts.set(file.id, next)
         if (next === part) found.push(file)

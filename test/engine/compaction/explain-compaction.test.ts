@@ -20,7 +20,7 @@ function file(id: number, level = 0, mebibytes = 1): FileEntry {
 }
 
 function verdict(files: readonly FileEntry[], isAtRest: boolean, hiddenCount = () => 0): string {
-  return explainCompaction(files, isAtRest, compactionLimitsFor(1), hiddenCount).kind
+  return explainCompaction(files, isAtRest, compactionLimitsFor(1, 0), hiddenCount).kind
 }
 
 test('four files of a level are due while the bucket is written to, two when it is at rest', () => {

@@ -11,7 +11,8 @@ import { decodeTexts } from '../../parquet/decode-texts.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
-import type { FileEntry } from '../../registry/file-entry.js'
+import { type FileEntry, isCold } from '../../registry/file-entry.js'
+import { chunksOf } from '../cold/cold-index.js'
 import type { OpenFiles } from '../files/open-files.js'
 import { type QuickReads, readByPool } from '../files/read-bytes.js'
 import type { StoredFiles } from '../files/stored-files.js'
@@ -56,7 +57,7 @@ export interface FileAccess {
   readonly duckdb: Duckdb
   readonly openFiles: OpenFiles
   readonly reads: QuickReads
-  readonly files: Pick<StoredFiles, 'pathOf' | 'verify' | 'readSmall'>
+  readonly files: Pick<StoredFiles, 'pathOf' | 'verify' | 'readSmall' | 'cold'>
   readonly pause: () => Promise<void>
 }
 
@@ -83,7 +84,7 @@ export class BlockLoader {
     return pieces
   }
 
-  /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, or for DuckDB. */
+  /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, for a cold file, or for DuckDB. */
   loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
     const { openFiles, reads, files } = this.#access
     const { content } = place.layout
@@ -91,6 +92,7 @@ export class BlockLoader {
     if (chunk === null || this.#codecs === null) return undefined
     if (content !== null)
       return chunk.decode(content.subarray(chunk.offset, chunk.offset + chunk.byteCount), this.#codecs)
+    if (isCold(place.file)) return undefined
     const path = files.pathOf(place.file)
     const handle = openFiles.opened(path)
     if (handle === null) return undefined
@@ -115,6 +117,12 @@ export class BlockLoader {
         pause,
       )
     }
+    if (isCold(file))
+      return await decodeChunks(
+        (start, byteCount) => files.cold!.read(file, { start, end: start + byteCount }),
+        chunks,
+        pause,
+      )
     return await openFiles.use(files.pathOf(file), (handle) =>
       decodeChunks((offset, byteCount) => readByPool(handle, offset, byteCount), chunks, pause),
     )
@@ -138,7 +146,12 @@ export class BlockLoader {
       ? `LIMIT ${rowCount} OFFSET ${first}`
       : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
     const sql = `SELECT ${names.join(', ')} FROM ${FILE_RELATION} ${rows}`
-    await this.#access.duckdb.collect(sql, [literalPath(this.#access.files.pathOf(file))], collector)
+    const { duckdb, files } = this.#access
+    const collect = (path: string) => duckdb.collect(sql, [literalPath(path)], collector)
+    if (isCold(file)) {
+      const columns = reads.map(({ column }) => column.column)
+      await files.cold!.withRanges(file, chunksOf(layout, columns, isNumberHidden ? null : block), collect)
+    } else await collect(files.pathOf(file))
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
     return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
   }

@@ -11,7 +11,7 @@ import type { TimeRange } from '../../domain/time-range.js'
 import { literalPath } from '../../duckdb/literal-path.js'
 import { FileLayout, footerBytesOf, TAIL_BYTES } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
-import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
+import { type FileColumn, type FileEntry, isCold } from '../../registry/file-entry.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
 import { readByPool } from '../files/read-bytes.js'
 import { isSmall } from '../files/stored-files.js'
@@ -90,15 +90,24 @@ export class FileReader {
   }
 
   async #loadLayout(file: FileEntry): Promise<FileLayout> {
-    const { openFiles, files } = this.#access
-    const layout = isSmall(file)
-      ? new FileLayout(await files.readSmall(file), true)
-      : new FileLayout(await openFiles.use(files.pathOf(file), (handle) => readEnd(handle, file.byteCount)), false)
+    const layout = new FileLayout(await this.#readEnd(file), isSmall(file))
     assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
     return layout
   }
 
-  /** All series of a file. */
+  #readEnd(file: FileEntry): Promise<Uint8Array> {
+    const { openFiles, files } = this.#access
+    if (isSmall(file)) return files.readSmall(file)
+    if (isCold(file)) return files.cold!.readTail(file)
+    return openFiles.use(files.pathOf(file), (handle) => readEnd(handle, file.byteCount))
+  }
+
+  /** Whether the cache has this column of the block. */
+  isDecoded(place: BlockPlace, column: string): boolean {
+    return this.#cache.peek(keyOf(place, { column })) !== undefined
+  }
+
+  /** All series of a local file. */
   seriesIds(file: FileEntry): Promise<SeriesIds> {
     return this.#cached(`${file.id}/series`, async () => {
       const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${FILE_RELATION} ORDER BY 1`
@@ -206,7 +215,7 @@ function layoutKeyOf({ id }: FileEntry): string {
   return `${id}/layout`
 }
 
-function keyOf({ file, block }: BlockPlace, { column }: StoredColumn): string {
+function keyOf({ file, block }: BlockPlace, { column }: Pick<StoredColumn, 'column'>): string {
   return `${file.id}/${block}/${column}`
 }
 

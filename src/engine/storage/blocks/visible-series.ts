@@ -33,12 +33,18 @@ export async function findVisibleSeries(
     if (hidden.some((tombstone) => hidesSeries(tombstone, id))) unsure.push(id)
     else found.add(id)
   }
-  if (unsure.length === 0) return
+  if (unsure.length > 0) for (const id of await seriesWithRows(duckdb, source, unsure)) found.add(id)
+}
+
+/** Reads the file, and returns those of `ids` that have visible rows. */
+export async function seriesWithRows(duckdb: Duckdb, source: FileSource, ids: readonly bigint[]): Promise<bigint[]> {
+  const found: bigint[] = []
   const set = { sources: [source], dirtySpans: [] }
-  const sql = `SELECT DISTINCT _series FROM (${compileRelation(set, [], ALL_TIME, `_series IN (${unsure.join(', ')})`)})`
+  const sql = `SELECT DISTINCT _series FROM (${compileRelation(set, [], ALL_TIME, `_series IN (${ids.join(', ')})`)})`
   for await (const { rowCount, columns } of duckdb.stream(sql, [], ['unsigned'], null)) {
-    for (let row = 0; row < rowCount; row++) found.add((columns[0].values as BigUint64Array)[row])
+    for (let row = 0; row < rowCount; row++) found.push((columns[0].values as BigUint64Array)[row])
   }
+  return found
 }
 
 /** Whether the file has a row that is not hidden. */

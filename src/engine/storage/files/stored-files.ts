@@ -6,6 +6,8 @@
  * A flipped bit in a Parquet file can change an answer without any error. So a file is hashed before its first use.
  * Before later uses, its size, modification time and inode are compared, and if one is different, it is hashed again.
  * Changes below the file system leave no such trace. The scrub finds them (file-scrub.ts).
+ *
+ * A cold file is in the bucket. It is pinned and retired like a local one, and storage/cold reads and checks its bytes.
  */
 
 import { createHash } from 'node:crypto'
@@ -17,7 +19,10 @@ import { HyperbyteError } from '../../domain/errors.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import { sha256OfFile } from '../../parquet/write-parquet-file.js'
 import { throwIfEnded } from '../../query/pace.js'
-import type { FileEntry } from '../../registry/file-entry.js'
+import { type FileEntry, isCold } from '../../registry/file-entry.js'
+import { ColdFiles, type ColdOptions } from '../cold/cold-files.js'
+import { wholeOf } from '../cold/cold-index.js'
+import type { FileNeeds, OpenedFiles } from '../cold/cold-reads.js'
 import { Pins } from '../pins.js'
 import type { QuickReads } from './read-bytes.js'
 
@@ -69,6 +74,8 @@ export interface StoredFilesOptions {
   readonly onRemoved?: (file: FileEntry) => void
   /** Removes what the cache has of the file. */
   readonly forget: (file: FileEntry) => void
+  /** Absent: no file is cold. */
+  readonly cold?: ColdOptions | undefined
   readonly log: { error(message: string, fields?: Record<string, unknown>): void }
 }
 
@@ -95,20 +102,23 @@ export class StoredFiles {
   readonly #options: StoredFilesOptions
   /** With a separator at its end. Joining paths again for each file of each query takes too long. */
   readonly #folder: string
-  /** By file id, because the registry's copy of an entry pins the same file. */
+  /** By `placeOf`, because the registry's copy of an entry pins the same file. */
   readonly #pins = new Pins<number>()
   readonly #checks = new Map<number, FileCheck>()
-  /** Files that are removed as soon as no query uses them. */
-  readonly #leaving = new Set<number>()
+  /** By `placeOf`: files that are removed as soon as no query uses them. */
+  readonly #leaving = new Map<number, FileEntry>()
+  readonly cold: ColdFiles | null
+  readonly #removals = new Set<Promise<void>>()
   #holdCount = 0
   #heldBack: FileEntry[] = []
 
   constructor(options: StoredFilesOptions) {
     this.#options = options
     this.#folder = path.join(options.dataDir, path.sep)
+    this.cold = options.cold ? new ColdFiles(options.cold, (file, fault) => this.#report(file, fault)) : null
   }
 
-  /** The file may be opened at this path only while it is acquired. */
+  /** A local file may be opened at this path only while it is acquired. A cold one is not there, see `open`. */
   pathOf(file: Pick<FileEntry, 'path'>): string {
     return this.#folder + file.path
   }
@@ -130,9 +140,9 @@ export class StoredFiles {
 
   /** The first half of `acquire`, for a reader that may need only some of the files. */
   pin(files: readonly FileEntry[]): () => void {
-    const ids = files.map(({ id }) => id)
-    this.#pins.pin(ids)
-    return () => this.#pins.unpin(ids)
+    const places = files.map(placeOf)
+    this.#pins.pin(places)
+    return () => this.#pins.unpin(places)
   }
 
   /** The second half of `acquire`. */
@@ -140,8 +150,18 @@ export class StoredFiles {
     return this.#verify(files, STAT_AGE_MS_MAX, signal)
   }
 
+  /** Makes pinned files readable for DuckDB: verifies the local ones, and fetches the cold ones. */
+  async open(files: readonly FileEntry[], needs: FileNeeds): Promise<OpenedFiles> {
+    if (needs.isRechecked) for (const file of files) await (isCold(file) ? null : this.#rehash(file))
+    else await this.verify(files, needs.signal)
+    const cold = files.some(isCold) ? await this.cold!.open(files.filter(isCold), needs) : null
+    return { pathOf: (file) => (isCold(file) ? cold! : this).pathOf(file), release: () => cold?.release() }
+  }
+
   /** Returns all bytes of a pinned file that `isSmall`, and verifies these very bytes. */
   async readSmall(file: FileEntry): Promise<Uint8Array> {
+    // The copy has a buffer of its own.
+    if (isCold(file)) return new Uint8Array(await this.cold!.read(file, wholeOf(file)))
     return (await this.#rehash(file))!
   }
 
@@ -156,20 +176,26 @@ export class StoredFiles {
   }
 
   /** Like `withAcquired`, but hashes the files again, whatever is known about them. */
-  async withRehashed<T>(files: readonly FileEntry[], work: () => Promise<T>): Promise<T> {
+  async withRehashed<T>(files: readonly FileEntry[], work: (opened: OpenedFiles) => Promise<T>): Promise<T> {
     const release = this.pin(files)
     try {
-      for (const file of files) await this.#rehash(file)
-      return await work()
+      const opened = await this.open(files, { isRechecked: true })
+      return await work(opened).finally(opened.release)
     } finally {
       release()
     }
   }
 
+  /** Reads a cold file from the bucket, past the cache. Throws `corrupt` and `unavailable`. */
+  async checkCold(file: FileEntry): Promise<void> {
+    await this.cold!.objects.check(file).finally(this.pin([file]))
+    if (this.#options.faults.isFaulty(file)) this.#options.faults.over(file)
+  }
+
   /** Whether the file has the bytes that were written. Hashes it if it has changed since the last check. */
   async isIntact(file: FileEntry): Promise<boolean> {
     const release = this.pin([file])
-    return await this.#verify([file], 0, null)
+    return await (isCold(file) ? this.checkCold(file) : this.#verify([file], 0, null))
       .then(
         () => true,
         () => false,
@@ -191,6 +217,8 @@ export class StoredFiles {
   hold(): FileHold {
     this.#holdCount++
     const kept = new Map<number, FileEntry>()
+    const read = (file: FileEntry): AsyncIterable<Uint8Array> =>
+      isCold(file) ? this.cold!.objects.stream(file) : readWhole(this.pathOf(file))
     let isHolding = true
     const stopHolding = (): void => {
       if (!isHolding) return
@@ -201,13 +229,13 @@ export class StoredFiles {
     return {
       keepOnly: (files) => {
         for (const file of files) kept.set(file.id, file)
-        this.#pins.pin([...kept.keys()])
+        this.#pins.pin([...kept.values()].map(placeOf))
         stopHolding()
       },
-      read: (id) => (kept.has(id) ? readWhole(this.pathOf(kept.get(id)!)) : null),
+      read: (id) => (kept.has(id) ? read(kept.get(id)!) : null),
       release: () => {
         stopHolding()
-        this.#pins.unpin([...kept.keys()])
+        this.#pins.unpin([...kept.values()].map(placeOf))
         kept.clear()
       },
     }
@@ -239,6 +267,7 @@ export class StoredFiles {
 
   /** Reads the file only when its size is not what was written, or when it has changed since the last check. */
   checkForChange(file: FileEntry): void {
+    if (isCold(file)) return
     const known = this.#checks.get(file.id)
     const stat = this.#stat(file)
     const isAsWritten = stat?.byteCount === file.byteCount
@@ -264,19 +293,35 @@ export class StoredFiles {
   /** Removes files that no new query will use. Each file goes when the last query that uses it has ended. */
   retire(files: readonly FileEntry[]): void {
     for (const file of files) {
-      this.#leaving.add(file.id)
+      this.#leaving.set(placeOf(file), file)
       if (this.#options.faults.isFaulty(file)) this.#options.faults.over(file)
       if (this.#holdCount > 0) this.#heldBack.push(file)
       else this.#removeUnpinned(file)
     }
   }
 
+  /** Whether an earlier place of the file is still in use. Until then, the file must not move there again. */
+  isLeaving({ id }: FileEntry): boolean {
+    return this.#leaving.has(id) || this.#leaving.has(-id)
+  }
+
+  /** Resolves when the removals that have begun are done. */
+  async settle(): Promise<void> {
+    await Promise.all(this.#removals)
+  }
+
+  /** The retired files that are still in use. */
+  leaving(): Iterable<FileEntry> {
+    return this.#leaving.values()
+  }
+
   /** Removes files at once. Only for files that no query can be using. */
   async remove(files: readonly FileEntry[]): Promise<void> {
     for (const file of files) {
       try {
-        await rm(this.pathOf(file), { force: true })
-        this.#options.onRemoved?.(file)
+        await (isCold(file) ? this.cold!.forget(file) : rm(this.pathOf(file), { force: true }))
+        // A query may still read the file where it was before it moved.
+        if (!isCold(file) || !this.#leaving.has(file.id)) this.#options.onRemoved?.(file)
       } catch (error) {
         this.#options.log.error('could not remove a Parquet file', { error: (error as Error).message })
       }
@@ -288,6 +333,7 @@ export class StoredFiles {
     const newestMs = this.#options.monotonicMs() - statAgeMsMax
     let statCount = 0
     for (const file of files) {
+      if (isCold(file)) continue
       let check = this.#checks.get(file.id)
       if (check === undefined || check.checkedAtMs <= newestMs) {
         if (++statCount % STATS_PER_TURN === 0) await nextTurn()
@@ -316,12 +362,15 @@ export class StoredFiles {
   }
 
   #removeUnpinned(file: FileEntry): void {
-    this.#pins.retire(file.id, () => {
-      this.#leaving.delete(file.id)
-      this.#checks.delete(file.id)
+    this.#pins.retire(placeOf(file), () => {
+      if (!isCold(file)) this.#checks.delete(file.id)
       // Not earlier, because the last reader may have opened the file again, and filled the cache.
       this.#options.forget(file)
-      void this.remove([file])
+      const removal: Promise<void> = this.remove([file]).then(() => {
+        this.#leaving.delete(placeOf(file))
+        this.#removals.delete(removal)
+      })
+      this.#removals.add(removal)
     })
   }
 
@@ -363,17 +412,23 @@ export class StoredFiles {
   }
 
   async #read(file: FileEntry, stat: FileStat | null, pause?: () => Promise<void>): Promise<Uint8Array | null> {
-    const { faults, isMember } = this.#options
+    const { faults } = this.#options
     const { fault, cause, bytes = null } = await this.#findFault(file, stat, pause)
     if (fault === null) {
       if (faults.isFaulty(file)) faults.over(file)
       return bytes
     }
-    if (!this.#leaving.has(file.id)) faults.found(file, fault)
+    throw this.#report(file, fault, cause)
+  }
+
+  /** Returns the error for the reader. */
+  #report(file: FileEntry, fault: FileFault, cause?: unknown): HyperbyteError {
+    const { faults, isMember } = this.#options
+    if (!this.#leaving.has(placeOf(file))) faults.found(file, fault)
     const wayOut = isMember
       ? 'this node gets the rows from another one automatically: try again soon, or use another node. If no other node has them: hyperbyte debug damage'
       : `restore it, or continue without its ${file.rowCount} rows: hyperbyte debug damage`
-    throw new HyperbyteError('corrupt', `${fault.text}; ${wayOut}`, cause === undefined ? {} : { cause })
+    return new HyperbyteError('corrupt', `${fault.text}; ${wayOut}`, cause === undefined ? {} : { cause })
   }
 
   async #findFault(
@@ -404,6 +459,11 @@ export class StoredFiles {
       return { fault: { kind: 'damaged-file', text: `cannot read ${name}: ${message}` }, cause }
     }
   }
+}
+
+/** A file that has moved is in two places until its last reader in the old one has ended. */
+function placeOf(file: FileEntry): number {
+  return isCold(file) ? -file.id : file.id
 }
 
 async function* readWhole(file: string): AsyncGenerator<Uint8Array> {

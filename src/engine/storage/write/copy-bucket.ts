@@ -9,7 +9,7 @@ import type { Bucket } from '../../domain/bucket.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { tableKey } from '../../domain/table-name.js'
 import type { NewFiles } from '../../parquet/new-files.js'
-import type { FileEntry } from '../../registry/file-entry.js'
+import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { StorageParts } from '../storage-parts.js'
 import type { NewFile } from './files-writer.js'
 
@@ -34,14 +34,15 @@ export async function copyBucket(
 ): Promise<readonly FileEntry[]> {
   const ofTable = tables.get(tableKey(bucket.table))?.files ?? []
   const own = ofTable.filter(
-    (file) => file.bucketStartNs === bucket.bucketStartNs && !options.fileFaults.isFaulty(file),
+    (file) => file.bucketStartNs === bucket.bucketStartNs && !isCold(file) && !options.fileFaults.isFaulty(file),
   )
   const hold = stored.hold()
   hold.keepOnly(own)
   try {
     return await filesWriter.write({ merged: [] }, async ({ newFiles, nextFile, pause }) => {
       const places = files.map(() => nextFile(bucket.table, bucket.bucketStartNs))
-      const copies = files.map((file, i) => ({ ...file, id: places[i].id, path: places[i].path }))
+      // The objects of the other node are its own.
+      const copies = files.map(({ cold: _, ...file }, i) => ({ ...file, id: places[i].id, path: places[i].path }))
       await announce(copies)
       const waiting = files.map((file, i) => ({ file, place: places[i] }))
       const copyNext = async (): Promise<void> => {
@@ -50,7 +51,7 @@ export async function copyBucket(
           await pause()
           const same = own.find(({ sha256 }) => sha256 === file.sha256)
           if (same !== undefined && (await placeLink(newFiles, stored.pathOf(same), place))) continue
-          await placeCopy(newFiles, read(file), place, file)
+          await placeCopy(newFiles, read(file), place.absolute, file)
         }
       }
       const copying = Array.from({ length: COPIES_AT_A_TIME }, () =>
@@ -82,10 +83,11 @@ async function placeLink(newFiles: NewFiles, file: string, place: NewFile): Prom
   return isLinked
 }
 
-async function placeCopy(
+/** Throws `corrupt` when the pieces are not the file's bytes. */
+export async function placeCopy(
   newFiles: NewFiles,
   pieces: AsyncIterable<Uint8Array>,
-  { absolute }: NewFile,
+  absolute: string,
   { path, sha256 }: FileEntry,
 ): Promise<void> {
   await newFiles.place(absolute, async (temporary) => {

@@ -12,9 +12,10 @@ import {
   weighHidden,
 } from '../../compaction/plan-compaction.js'
 import { shortHash } from '../../parquet/column-metadata.js'
-import type { FileEntry } from '../../registry/file-entry.js'
+import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'
 import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
+import type { OpenedFiles } from '../cold/cold-reads.js'
 import type { FileSource } from '../source-set.js'
 import type { StorageParts } from '../storage-parts.js'
 import { filesByShardGroup, type TableState } from '../table-state.js'
@@ -54,7 +55,8 @@ export async function mergeNext(
     if (!isWanted(merge)) continue
     const { table, files, plan } = merge
     // Damage since the last hash would get into the new file, and have a valid hash there.
-    return { merge, change: await parts.files.withRehashed(plan, () => mergeShardGroup(parts, table, files, plan)) }
+    const change = await parts.files.withRehashed(plan, (opened) => mergeShardGroup(parts, table, files, plan, opened))
+    return { merge, change }
   }
   return null
 }
@@ -64,16 +66,18 @@ export function* plannedMerges(
   { tables, options }: Pick<StorageParts, 'tables' | 'options'>,
   isAtRest: IsShardGroupAtRest,
 ): Generator<ShardGroupMerge> {
+  // While the bucket is away, merges of cold files would keep those of local files waiting.
+  const isAway = options.cold?.requests.isAway ?? false
+  const isFaulty = (file: FileEntry): boolean => options.fileFaults.isFaulty(file) || (isAway && isCold(file))
   for (const { table, bucketStartNs, files } of mergeCandidates(tables)) {
     const hiddenCount = (file: FileEntry): number => weighHidden(file, table.hiddenIn(file.id))
-    const { isFaulty } = options.fileFaults
     const plan = planCompaction(files, isAtRest(table, bucketStartNs), limitsOf(options, table), hiddenCount, isFaulty)
     if (plan !== null) yield { table, bucketStartNs, files, plan }
   }
 }
 
-export function limitsOf({ seriesCountOf }: StorageParts['options'], { name }: TableState): CompactionLimits {
-  return compactionLimitsFor(seriesCountOf(name.database, name.measurement))
+export function limitsOf({ seriesCountOf, nowMs }: StorageParts['options'], { name }: TableState): CompactionLimits {
+  return compactionLimitsFor(seriesCountOf(name.database, name.measurement), nowMs())
 }
 
 /** The files of every table, by shard group. */
@@ -97,13 +101,14 @@ async function mergeShardGroup(
   table: TableState,
   files: readonly FileEntry[],
   plan: CompactionPlan,
+  opened: OpenedFiles,
 ): Promise<FileChange> {
   const older = files.filter((file) => bySequence(file, plan[0]) < 0)
   const { tombstones } = table
   const sourceOf = (file: FileEntry): FileSource => ({
     kind: 'file',
     file,
-    path: parts.files.pathOf(file),
+    path: opened.pathOf(file),
     hidden: table.hiddenIn(file.id),
   })
   const seriesTable = parts.options.seriesTableOf(table.name.database)

@@ -1,0 +1,208 @@
+/**
+ * Reads cold files through the cache. The block reader gets ranges of bytes, which are checked at each read. DuckDB gets paths:
+ * of whole files in the cache, or of thin copies when the files would take more than half of it.
+ */
+
+import path from 'node:path'
+import { COLD_FOLDERS } from '../../domain/disk/cold-folders.js'
+import { HyperbyteError } from '../../domain/errors.js'
+import { eachAtOnce } from '../../domain/work/each-at-once.js'
+import type { EndSignal } from '../../domain/work/ending.js'
+import { throwIfEnded } from '../../query/pace.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { ObjectRequests } from '../../tier/object-requests.js'
+import type { ByteRange } from '../../tier/tier-options.js'
+import { PAGE_BYTES, requestsFor, wholeOf, wrongPages } from './cold-index.js'
+import { coldNameOf } from './cold-name.js'
+import { ColdObjects, type ColdObjectsOptions } from './cold-objects.js'
+import {
+  diskBytesIn,
+  type FileNeeds,
+  filesAtATime,
+  isFetchedWhole,
+  type OpenedFiles,
+  RANGES_AT_A_TIME,
+  untilEnded,
+} from './cold-reads.js'
+import { SparseCache } from './sparse-cache.js'
+import { ThinCopies } from './thin-copies.js'
+
+export interface ColdOptions {
+  readonly requests: ObjectRequests
+  /** The data directory. */
+  readonly directory: string
+  readonly cacheBytesMax: number
+}
+
+interface Loaded {
+  readonly bytes: Uint8Array
+  /** Why the cache does not have the bytes; null = it has them. */
+  readonly refusal: Error | null
+}
+
+export class ColdFiles {
+  readonly requests: ObjectRequests
+  readonly objects: ColdObjects
+  readonly cache: SparseCache
+  readonly #copies: ThinCopies
+  /** Readers of the same range share one GET. */
+  readonly #loading = new Map<string, Promise<Loaded>>()
+  /** The files that DuckDB is reading in the cache. */
+  readonly #opened = new Set<readonly FileEntry[]>()
+
+  constructor({ requests, directory, cacheBytesMax }: ColdOptions, onFault: ColdObjectsOptions['onFault']) {
+    this.requests = requests
+    this.objects = new ColdObjects({ requests, folder: path.join(directory, COLD_FOLDERS.indexes), onFault })
+    this.cache = new SparseCache(path.join(directory, COLD_FOLDERS.cache), cacheBytesMax)
+    this.#copies = new ThinCopies(path.join(directory, COLD_FOLDERS.copies), {
+      tailOf: (file) => this.readTail(file),
+      load: async (file, range) => (await this.#load(file, range, false)).bytes,
+    })
+  }
+
+  /** One read may fill this much of the cache. */
+  get readBytesMax(): number {
+    return this.cache.byteCountMax / 2
+  }
+
+  /** Works on a full disk too. */
+  async read(file: FileEntry, { start, end }: ByteRange): Promise<Uint8Array> {
+    const ranges = requestsFor(file, [isFetchedWhole(file) ? wholeOf(file) : { start, end }])
+    const parts = await Promise.all(ranges.map(async (range) => (await this.#load(file, range, true)).bytes))
+    return (parts.length === 1 ? parts[0] : Buffer.concat(parts)).subarray(
+      start - ranges[0].start,
+      end - ranges[0].start,
+    )
+  }
+
+  async readTail(file: FileEntry): Promise<Uint8Array> {
+    return await this.read(file, await this.#tailOf(file))
+  }
+
+  /** Brings ranges into the cache, because `read` will soon ask for them one by one. */
+  async fetch(file: FileEntry, ranges: readonly ByteRange[], signal: EndSignal): Promise<void> {
+    await eachAtOnce(requestsFor(file, ranges), RANGES_AT_A_TIME, (range) => {
+      throwIfEnded(signal)
+      return this.#load(file, range, true)
+    })
+  }
+
+  /** Calls `work` with the path of a file that has the tail and these ranges. */
+  async withRanges<T>(file: FileEntry, ranges: readonly ByteRange[], work: (path: string) => Promise<T>): Promise<T> {
+    await this.cache.load()
+    const unpin = this.cache.pin(file)
+    try {
+      await this.#fill(file, isFetchedWhole(file) ? [wholeOf(file)] : [...ranges, await this.#tailOf(file)])
+      return await work(this.cache.pathOf(file))
+    } finally {
+      unpin()
+    }
+  }
+
+  /** Calls `work` with the file's path if the cache has all of it, else returns null. Sends no request for its rows. */
+  async ifCached<T>(file: FileEntry, work: (path: string) => Promise<T>): Promise<T | null> {
+    await this.cache.load()
+    if (this.cache.bytesOf(file) < file.byteCount) return null
+    const unpin = this.cache.pin(file)
+    try {
+      const sums = await this.objects.sumsOf(file)
+      for (const range of this.cache.isWhole(file) ? [] : requestsFor(file, [wholeOf(file)])) {
+        const bytes = await this.cache.read(file, range)
+        if (bytes === null || wrongPages(sums, range.start, bytes).length > 0) return null
+      }
+      return await work(this.cache.pathOf(file))
+    } finally {
+      unpin()
+    }
+  }
+
+  /** Makes the files readable for DuckDB. Throws `unavailable`, `corrupt` and `no-space`. */
+  async open(files: readonly FileEntry[], needs: FileNeeds): Promise<OpenedFiles> {
+    await this.cache.load()
+    const all = new Map([...this.#opened, files].flat().map((file) => [file.id, file]))
+    const fits = diskBytesIn(files) <= this.readBytesMax && diskBytesIn([...all.values()]) <= this.cache.byteCountMax
+    const opening = fits ? this.#openInCache(files, needs) : this.#copies.make(files, needs)
+    return await untilEnded(opening, needs.signal).catch((error) => {
+      opening.then((opened) => opened.release()).catch(() => {})
+      throw error
+    })
+  }
+
+  /** Removes what the local disk has of a file. */
+  async forget(file: FileEntry): Promise<void> {
+    await this.cache.forget(file)
+    await this.objects.forget(file)
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled(this.#loading.values())
+    await this.cache.settle()
+    await this.#copies.settle()
+  }
+
+  async #openInCache(files: readonly FileEntry[], { signal, isRechecked }: FileNeeds): Promise<OpenedFiles> {
+    const unpins = files.map((file) => this.cache.pin(file))
+    const release = (): void => {
+      if (this.#opened.delete(files)) for (const unpin of unpins) unpin()
+    }
+    this.#opened.add(files)
+    try {
+      const lacking = files.filter((file) => isRechecked || !this.cache.isWhole(file))
+      this.requests.counts.cacheHitCount += files.length - lacking.length
+      await eachAtOnce(lacking, filesAtATime(lacking), async (file) => {
+        await this.#fill(file, [wholeOf(file)], signal)
+        this.cache.markWhole(file)
+      })
+      return { pathOf: (file) => this.cache.pathOf(file), release }
+    } catch (error) {
+      release()
+      throw error
+    }
+  }
+
+  /** The file must be pinned in the cache. */
+  #fill(file: FileEntry, ranges: readonly ByteRange[], signal?: EndSignal): Promise<void> {
+    return eachAtOnce(requestsFor(file, ranges), RANGES_AT_A_TIME, async (range) => {
+      if (signal !== undefined) throwIfEnded(signal)
+      const { refusal: cause } = await this.#load(file, range, true)
+      if (cause !== null)
+        throw new HyperbyteError('no-space', `cannot write the cache of cold files: ${cause.message}`, { cause })
+    })
+  }
+
+  /** `range` is one of `requestsFor`. Takes from the cache what it has. `isKept`: the rest goes into it. */
+  async #load(file: FileEntry, range: ByteRange, isKept: boolean): Promise<Loaded> {
+    const name = `${coldNameOf(file)} ${range.start} ${range.end} ${isKept}`
+    let loading = this.#loading.get(name)
+    if (loading === undefined) {
+      loading = this.cache.load().then(() => {
+        const unpin = this.cache.pin(file)
+        return this.#loadPinned(file, range, isKept).finally(() => {
+          this.#loading.delete(name)
+          unpin()
+        })
+      })
+      this.#loading.set(name, loading)
+    }
+    return await loading
+  }
+
+  async #loadPinned(file: FileEntry, range: ByteRange, isKept: boolean): Promise<Loaded> {
+    const sums = await this.objects.sumsOf(file)
+    const cached = await this.cache.read(file, range)
+    const holes = cached && wrongPages(sums, range.start, cached)
+    this.requests.counts[holes?.length === 0 ? 'cacheHitCount' : 'cacheMissCount']++
+    if (holes?.length === 0) return { bytes: cached!, refusal: null }
+    const lacking = holes ? { start: holes[0], end: Math.min(range.end, holes.at(-1)! + PAGE_BYTES) } : range
+    const fetched = await this.objects.download(file, lacking)
+    cached?.set(fetched, lacking.start - range.start)
+    let refusal: Error | null = null
+    const newBytes = holes ? holes.length * PAGE_BYTES : fetched.length
+    if (isKept) await this.cache.write(file, lacking.start, fetched, newBytes).catch((error) => (refusal = error))
+    return { bytes: cached ?? fetched, refusal }
+  }
+
+  async #tailOf(file: FileEntry): Promise<ByteRange> {
+    return { start: (await this.objects.sumsOf(file)).tailStart, end: file.byteCount }
+  }
+}

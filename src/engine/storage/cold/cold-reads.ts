@@ -1,0 +1,53 @@
+/** What readers of cold files ask for and get, and how much they fetch at a time. */
+
+import type { EndSignal } from '../../domain/work/ending.js'
+import { reasonOfEnd } from '../../query/pace.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import { GETS_AT_A_TIME } from '../../tier/object-requests.js'
+import { diskBytesOf } from './sparse-cache.js'
+
+/** A smaller file is fetched whole: that takes no longer than a second round trip. */
+const WHOLE_BYTES_MAX = 2 ** 20
+/** Of one file. */
+export const RANGES_AT_A_TIME = 4
+/** One reader fetches about this much at a time. */
+const READER_BYTES = 64 * 2 ** 20
+
+/** What DuckDB will read. */
+export interface FileNeeds {
+  /** Names of the columns in a file; absent: all. */
+  readonly columnsOf?: (file: FileEntry) => readonly string[]
+  readonly signal?: EndSignal
+  /** The bytes are checked again, whatever is known about them. */
+  readonly isRechecked?: boolean
+}
+
+/** Files that DuckDB may read until `release`. */
+export interface OpenedFiles {
+  pathOf(file: FileEntry): string
+  release(): void
+}
+
+export function isFetchedWhole({ byteCount }: FileEntry): boolean {
+  return byteCount < WHOLE_BYTES_MAX
+}
+
+export function diskBytesIn(files: readonly FileEntry[]): number {
+  return files.reduce((sum, { byteCount }) => sum + diskBytesOf(byteCount), 0)
+}
+
+/** Many tiny files, or a few large ones. */
+export function filesAtATime(files: readonly FileEntry[]): number {
+  return Math.max(2, Math.min(GETS_AT_A_TIME, Math.floor((READER_BYTES * files.length) / (diskBytesIn(files) + 1))))
+}
+
+/** A query that is ended does not wait for its GETs. They go on, because other queries may share them. */
+export function untilEnded<T>(work: Promise<T>, signal: EndSignal | undefined): Promise<T> {
+  if (signal === undefined) return work
+  return new Promise((resolve, reject) => {
+    const end = (): void => reject(reasonOfEnd(signal))
+    if (signal.aborted) end()
+    signal.addEventListener('abort', end)
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', end))
+  })
+}

@@ -1,0 +1,108 @@
+/**
+ * The block reader reads one block after the other, and each missing one would cost a round trip. So a read first fetches what it will
+ * need of its cold files, in two rounds for all files together: their tails, then the chunks that the footers name.
+ */
+
+import { isStampField } from '../../domain/stamp-field.js'
+import { eachAtOnce } from '../../domain/work/each-at-once.js'
+import type { EndSignal } from '../../domain/work/ending.js'
+import type { FileLayout } from '../../parquet/file-layout.js'
+import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import { throwIfEnded } from '../../query/pace.js'
+import type { ScanRequest } from '../../query/scan.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import { GETS_AT_A_TIME } from '../../tier/object-requests.js'
+import type { ByteRange } from '../../tier/tier-options.js'
+import { blocksOf, type FileReader } from '../blocks/file-reader.js'
+import type { BlockContext } from '../blocks/series-reader.js'
+import type { ColdFiles } from './cold-files.js'
+import { bytesIn, chunksOf, requestsFor } from './cold-index.js'
+import { diskBytesIn, isFetchedWhole, untilEnded } from './cold-reads.js'
+
+const LOOKUPS_PER_PAUSE = 2048
+
+export interface ColdRead {
+  readonly cold: ColdFiles
+  readonly files: readonly FileEntry[]
+  readonly request: ScanRequest
+  /** The read goes through all blocks in its range, see locate-series.ts. */
+  readonly isLocating: boolean
+  readonly signal: EndSignal
+}
+
+/** Returns false, and fetches no chunks, when they would take more than half of the cache. */
+export async function fetchAhead(context: BlockContext, read: ColdRead): Promise<boolean> {
+  const { cold, files, request, signal } = read
+  const { reader } = context
+  let byteCount = diskBytesIn(files.filter(isFetchedWhole))
+  if (byteCount > cold.readBytesMax) return false
+  const layouts = await fetchLayouts(reader, files, signal)
+  const wanted: { readonly file: FileEntry; readonly ranges: readonly ByteRange[] }[] = []
+  for (const file of files.filter((each) => !isFetchedWhole(each))) {
+    const layout = layouts.get(file)!
+    const columns = neededColumns(file, request.fields)
+    const ranges = [...(await blocksFor(context, layout, read))].flatMap((block) => {
+      const lacking = columns.filter((column) => !reader.isDecoded({ file, layout, block }, column))
+      return chunksOf(layout, lacking, block)
+    })
+    if (ranges.length > 0) wanted.push({ file, ranges })
+    byteCount += bytesIn(requestsFor(file, ranges))
+    if (byteCount > cold.readBytesMax) return false
+  }
+  await untilEnded(
+    eachAtOnce(wanted, GETS_AT_A_TIME, ({ file, ranges }) => cold.fetch(file, ranges, signal)),
+    signal,
+  )
+  return true
+}
+
+export async function fetchLayouts(
+  reader: FileReader,
+  files: readonly FileEntry[],
+  signal: EndSignal,
+): Promise<Map<FileEntry, FileLayout>> {
+  const layouts = new Map<FileEntry, FileLayout>()
+  const fetchOne = async (file: FileEntry): Promise<void> => {
+    throwIfEnded(signal)
+    layouts.set(file, await reader.layout(file))
+  }
+  await untilEnded(eachAtOnce(files, GETS_AT_A_TIME, fetchOne), signal)
+  return layouts
+}
+
+/** The columns of a file that a read of these fields and tags may touch. */
+export function neededColumns(
+  { columns }: FileEntry,
+  fields: readonly { readonly name: string }[],
+  tagKeys: readonly string[] = [],
+): string[] {
+  const names = new Set(fields.map(({ name }) => name))
+  const needed = columns.filter((each) =>
+    each.kind === 'tag' ? tagKeys.includes(each.name) : names.has(each.name) || isStampField(each),
+  )
+  return [SERIES_COLUMN, TIME_COLUMN, ...needed.map(({ column }) => column)]
+}
+
+async function blocksFor(
+  { seriesTable, pause }: BlockContext,
+  layout: FileLayout,
+  { request: { groups, range }, isLocating }: ColdRead,
+): Promise<Iterable<number>> {
+  if (isLocating) {
+    const times = layout.column(TIME_COLUMN).bounds
+    const all = [...layout.groupStarts.keys()].slice(0, -1)
+    return all.filter(
+      (block) => times === null || (times.max[block] >= range.startNs && times.min[block] < range.endNs),
+    )
+  }
+  const blocks = new Set<number>()
+  let lookupCount = 0
+  for (const { series } of groups.flatMap(({ parts }) => parts)) {
+    for (const ordinal of series) {
+      for (const block of blocksOf(layout, seriesTable.idOf(ordinal), range)) blocks.add(block)
+      if (++lookupCount % LOOKUPS_PER_PAUSE === 0) await pause()
+    }
+  }
+  await pause()
+  return blocks
+}

@@ -1,0 +1,78 @@
+/**
+ * Records that files are in another place: in the bucket, or on the local disk again. A file keeps its id and its tombstones.
+ * Running queries keep the entry that they saw, and the old place stays until the last of them has ended.
+ */
+
+import { groupBy } from '../../domain/collections/group-by.js'
+import { tableKey } from '../../domain/table-name.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { MetaChange } from '../../registry/registry.js'
+import type { StorageParts } from '../storage-parts.js'
+import { placeCopy } from './copy-bucket.js'
+import type { FileChange } from './file-change.js'
+
+export interface FileMove {
+  readonly from: FileEntry
+  readonly to: FileEntry
+}
+
+export interface MoveChange extends FileChange {
+  /** The notes for the objects that the move leaves behind. Call it after `begin`. */
+  notes(): MetaChange[]
+}
+
+/** Leaves out the files that were merged or dropped meanwhile, and those that `isWanted` refuses. */
+export function moveFiles(
+  { tables, files }: StorageParts,
+  all: readonly FileMove[],
+  isWanted: (file: FileEntry) => boolean,
+): MoveChange {
+  let moves = all
+  /** Returns the new entries of the moves that it gives up. */
+  const keep = (isKept: (file: FileEntry) => boolean): FileEntry[] => {
+    const isAlive = ({ from }: FileMove): boolean =>
+      (tables.get(tableKey(from.table))?.files.includes(from) ?? false) && isKept(from)
+    const lost = moves.filter((move) => !isAlive(move)).map(({ to }) => to)
+    moves = moves.filter(({ to }) => !lost.includes(to))
+    files.retire(lost)
+    return lost
+  }
+  return {
+    get added() {
+      return moves.map(({ to }) => to)
+    },
+    removed: [],
+    notes: () => moves.flatMap(({ from }) => garbageOf(from)),
+    begin: () => {
+      keep(isWanted)
+      return moves.length === 0 ? null : []
+    },
+    undo: () => moves.flatMap(({ from, to }) => [{ kind: 'put-file', file: from } as const, ...garbageOf(to)]),
+    finish: () => {
+      const lost = keep(() => true)
+      for (const [key, ofTable] of groupBy(moves, ({ from }) => tableKey(from.table))) {
+        tables.get(key)!.replaceFiles(
+          ofTable.map(({ from }) => from),
+          ofTable.map(({ to }) => to),
+        )
+      }
+      files.retire(moves.map(({ from }) => from))
+      return lost
+    },
+  }
+}
+
+/** Writes a pinned cold file to its path on the local disk. Until the move is recorded, a start deletes it. */
+export async function downloadFile(
+  { files, filesWriter }: StorageParts,
+  from: FileEntry,
+  pieces: AsyncIterable<Uint8Array>,
+): Promise<FileMove> {
+  const { cold: _, ...to } = from
+  await filesWriter.write({ merged: [] }, ({ newFiles }) => placeCopy(newFiles, pieces, files.pathOf(to), to))
+  return { from, to }
+}
+
+function garbageOf({ cold }: FileEntry): MetaChange[] {
+  return cold === undefined ? [] : [{ kind: 'put-garbage', key: cold.key, sinceMs: null }]
+}

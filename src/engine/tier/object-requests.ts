@@ -1,0 +1,173 @@
+/**
+ * All requests to the bucket. It counts them, keeps the last error, limits the GETs that run at a time, and repeats those that fail.
+ * Every fault of the bucket comes out as `unavailable`: no answer of a server is damage by itself.
+ */
+
+import { setMaxListeners } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { HyperbyteError } from '../domain/errors.js'
+import { hedgedGet, Silence } from './hedged-get.js'
+import {
+  type ByteRange,
+  type ObjectFacts,
+  type ObjectStore,
+  ObjectStoreError,
+  type TierCounts,
+  type TierOptions,
+  type TierTiming,
+} from './tier-options.js'
+import { timingOf } from './tier-timing.js'
+
+/** A year of daily files takes six rounds. */
+export const GETS_AT_A_TIME = 64
+/** A GET takes one place for each so many bytes. This limits their memory. */
+const PLACE_BYTES = 2 ** 20
+const RETRY_WAITS_MS = [10, 50, 200, 500]
+/** After a failed GET, work in the background leaves cold files alone for this long. */
+const AWAY_MS = 60_000
+
+interface Waiter {
+  readonly placeCount: number
+  resolve(): void
+  reject(error: unknown): void
+}
+
+export class ObjectRequests {
+  readonly counts: TierCounts = {
+    getCount: 0,
+    putCount: 0,
+    headCount: 0,
+    listCount: 0,
+    deleteCount: 0,
+    failedCount: 0,
+    hedgedCount: 0,
+    downloadedBytes: 0,
+    uploadedBytes: 0,
+    cacheHitCount: 0,
+    cacheMissCount: 0,
+  }
+  readonly #store: ObjectStore
+  readonly #timing: TierTiming
+  readonly #nowMs: () => number
+  readonly #ending = new AbortController()
+  readonly #waiters: Waiter[] = []
+  #freeCount = GETS_AT_A_TIME
+  /** Null after a GET has succeeded. */
+  readError: { readonly text: string; readonly atMs: number } | null = null
+
+  constructor(options: TierOptions, nowMs: () => number) {
+    this.#store = options.store
+    this.#timing = timingOf(options)
+    this.#nowMs = nowMs
+    setMaxListeners(0, this.#ending.signal)
+  }
+
+  get location(): string {
+    return this.#store.location
+  }
+
+  /** Aborts at `stop`. */
+  get signal(): AbortSignal {
+    return this.#ending.signal
+  }
+
+  get isAway(): boolean {
+    return this.readError !== null && Math.abs(this.#nowMs() - this.readError.atMs) < AWAY_MS
+  }
+
+  /** Ends all requests, and refuses new ones. */
+  stop(): void {
+    this.#ending.abort(new HyperbyteError('unavailable', 'the database is closing'))
+  }
+
+  /** Returns null when there is no such object. */
+  async get(key: string, range: ByteRange | null): Promise<Uint8Array | null> {
+    const placeCount = range === null ? 1 : Math.ceil((range.end - range.start) / PLACE_BYTES)
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#waiters.push({ placeCount, resolve, reject })
+        this.#admit()
+      })
+      const bytes = await this.#getAgain(key, range).finally(() => {
+        this.#freeCount += placeCount
+        this.#admit()
+      })
+      this.readError = null
+      return bytes
+    } catch (cause) {
+      const error = this.#translate(cause)
+      this.readError = { text: (error as Error).message, atMs: this.#nowMs() }
+      throw error
+    }
+  }
+
+  async put(key: string, pieces: AsyncIterable<Uint8Array> | Uint8Array, byteCount: number): Promise<void> {
+    const body = pieces instanceof Uint8Array ? only(pieces) : pieces
+    await this.#send('putCount', () => this.#store.put(key, body, byteCount, this.signal))
+    this.counts.uploadedBytes += byteCount
+  }
+
+  head(key: string): Promise<ObjectFacts | null> {
+    return this.#send('headCount', () => this.#store.head(key, this.signal))
+  }
+
+  list(prefix: string): Promise<Map<string, ObjectFacts>> {
+    return this.#send('listCount', async () => {
+      const objects = new Map<string, ObjectFacts>()
+      for await (const object of this.#store.list(prefix, this.signal)) objects.set(object.key, object)
+      return objects
+    })
+  }
+
+  delete(key: string): Promise<void> {
+    return this.#send('deleteCount', () => this.#store.delete(key, this.signal))
+  }
+
+  #admit(): void {
+    while (this.#waiters.length > 0 && this.#waiters[0].placeCount <= this.#freeCount) {
+      const { placeCount, resolve } = this.#waiters.shift()!
+      this.#freeCount -= placeCount
+      resolve()
+    }
+  }
+
+  async #getAgain(key: string, range: ByteRange | null): Promise<Uint8Array | null> {
+    const parts = { store: this.#store, timing: this.#timing, counts: this.counts, signal: this.signal }
+    for (let attempt = 0; ; attempt++) {
+      this.signal.throwIfAborted()
+      const { downloadedBytes } = this.counts
+      try {
+        return await hedgedGet(parts, key, range)
+      } catch (error) {
+        if (!(error instanceof ObjectStoreError)) throw error
+        if (error.fault === 'no-such-key') return null
+        this.counts.failedCount++
+        // No GET has got a byte. Those that wait would each take as long again.
+        if (error instanceof Silence && downloadedBytes === this.counts.downloadedBytes)
+          for (const { reject } of this.#waiters.splice(0)) reject(error)
+        if (error instanceof Silence || error.fault !== 'unavailable' || attempt === RETRY_WAITS_MS.length) throw error
+        await sleep(RETRY_WAITS_MS[attempt])
+      }
+    }
+  }
+
+  async #send<T>(counter: keyof TierCounts, request: () => Promise<T>): Promise<T> {
+    this.signal.throwIfAborted()
+    this.counts[counter]++
+    try {
+      return await request()
+    } catch (cause) {
+      this.counts.failedCount++
+      throw this.#translate(cause)
+    }
+  }
+
+  #translate(cause: unknown): unknown {
+    if (this.signal.aborted) return this.signal.reason
+    return cause instanceof ObjectStoreError ? new HyperbyteError('unavailable', cause.message, { cause }) : cause
+  }
+}
+
+async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes
+}

@@ -1,0 +1,91 @@
+/**
+ * A data directory owns one folder of the bucket. A copy of the directory names the same folder, and each would delete objects that
+ * the other needs. So the folder has a token, which changes at each start. The registry has the old and the new value before the
+ * bucket gets the new one. A directory that finds any other value only reads.
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { FileEntry } from '../registry/file-entry.js'
+import type { Registry, TierNote } from '../registry/registry.js'
+import { tokenKeyOf } from './bucket-keys.js'
+import type { ObjectRequests } from './object-requests.js'
+
+const RANDOM_BYTES = 16
+
+export interface OwnershipParts {
+  readonly registry: Registry
+  readonly requests: ObjectRequests
+  readonly randomBytes: (byteCount: number) => Uint8Array
+  readonly coldFiles: () => readonly FileEntry[]
+}
+
+export class Ownership {
+  readonly #parts: OwnershipParts
+  /** The token of this process. */
+  readonly #token: string
+  /** Null before the first contact with the bucket. */
+  note: TierNote | null = null
+  isForeign = false
+  /** The bucket has had this process's token. */
+  hasToken = false
+
+  constructor(parts: OwnershipParts) {
+    this.#parts = parts
+    this.#token = this.#random()
+  }
+
+  async load(): Promise<void> {
+    this.note = await this.#parts.registry.tierNote()
+  }
+
+  /** Call it before uploads and deletes. Returns the owner. Throws `conflict` for a foreign token, and `unavailable`. */
+  async confirm(): Promise<string> {
+    const { requests, coldFiles } = this.#parts
+    const note = this.note ?? { owner: this.#random(), tokens: [] }
+    const found = await this.#read(note)
+    if (found === null && coldFiles().length > 0) {
+      const text = `${requests.location} has no ${tokenKeyOf(note.owner)}, so no file moves`
+      throw new HyperbyteError('unavailable', `${text}; check tier.url, and if it is right, run hyperbyte tier claim`)
+    }
+    this.isForeign = found !== null && !note.tokens.includes(found)
+    if (this.isForeign) {
+      const text = `a copy of this data directory uses ${requests.location}/${note.owner}, so this server only reads there`
+      throw new HyperbyteError('conflict', `${text}; stop the other one for good, then run hyperbyte tier claim`)
+    }
+    if (found !== this.#token) await this.#write(note, found === null ? [] : [found])
+    return note.owner
+  }
+
+  async claim(): Promise<void> {
+    const { requests, coldFiles } = this.#parts
+    const note = this.note ?? { owner: this.#random(), tokens: [] }
+    // With a token in the wrong place, all files would pass for lost.
+    if ((await this.#read(note)) === null && coldFiles().length > 0) {
+      const objects = await requests.list(`${note.owner}/`)
+      if (!coldFiles().some(({ cold }) => objects.has(cold!.key)))
+        throw new HyperbyteError('unavailable', `${requests.location} has none of the cold files; check tier.url`)
+    }
+    await this.#write(note, [])
+    this.isForeign = false
+  }
+
+  async save(note: TierNote): Promise<void> {
+    await this.#parts.registry.apply([{ kind: 'set-tier', note }])
+    this.note = note
+  }
+
+  async #read({ owner }: TierNote): Promise<string | null> {
+    const bytes = await this.#parts.requests.get(tokenKeyOf(owner), null)
+    return bytes && Buffer.from(bytes).toString()
+  }
+
+  async #write(note: TierNote, older: readonly string[]): Promise<void> {
+    await this.save({ ...note, tokens: [...older, this.#token] })
+    await this.#parts.requests.put(tokenKeyOf(note.owner), Buffer.from(this.#token), this.#token.length)
+    this.hasToken = true
+  }
+
+  #random(): string {
+    return Buffer.from(this.#parts.randomBytes(RANDOM_BYTES)).toString('hex')
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * Moves files into the bucket and back. A crash at any point leaves each file whole in the place that the registry names:
+ *
+ *   1  the registry notes the key as garbage     3  one batch sets `cold` and removes the note
+ *   2  file and index are uploaded               4  the local file goes when no reader has it
+ */
+
+import { statfs } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { HyperbyteError } from '../../domain/errors.js'
+import { eachAtOnce } from '../../domain/work/each-at-once.js'
+import type { EngineState } from '../../engine-state.js'
+import { throwIfEnded } from '../../query/pace.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { ColdFiles } from '../../storage/cold/cold-files.js'
+import { dataFolderOf } from '../../storage/files/data-folder.js'
+import type { FileMove } from '../../storage/write/move-files.js'
+import { objectKeyOf } from '../../tier/bucket-keys.js'
+import { uploadFile } from './upload-file.js'
+
+const FILES_AT_A_TIME = 8
+/** Files share the two synced batches of the registry. */
+const BATCH_FILES_MAX = 64
+const BATCH_BYTES_MAX = 64 * 2 ** 20
+/** A recall leaves this share of the free space to writes. */
+const KEPT_FREE_SHARE = 0.1
+
+export class FileMover {
+  readonly #state: EngineState
+  readonly #cold: ColdFiles
+  readonly #isHeld: (file: FileEntry) => boolean
+  /** When the bytes that were sent so far fit the upload rate. */
+  #pacedUntilMs = 0
+
+  /** `isHeld`: other work needs the file where it is. */
+  constructor(state: EngineState, cold: ColdFiles, isHeld: (file: FileEntry) => boolean) {
+    this.#state = state
+    this.#cold = cold
+    this.#isHeld = isHeld
+  }
+
+  mayMove(file: FileEntry): boolean {
+    return !this.#isHeld(file) && !this.#state.storage.files.isLeaving(file)
+  }
+
+  async upload(files: readonly FileEntry[], owner: string): Promise<void> {
+    const { storage, stores, nowMs } = this.#state
+    const parts = { storage, nowMs, cold: this.#cold, duckdb: stores.duckdb, pace: (n: number) => this.#pace(n) }
+    const note = (some: readonly FileEntry[]): Promise<void> =>
+      stores.registry.apply(some.map((file) => ({ kind: 'put-garbage', key: objectKeyOf(owner, file), sinceMs: null })))
+    await this.#move(files, note, async (from) => {
+      try {
+        return { from, to: await uploadFile(parts, from, objectKeyOf(owner, from)) }
+      } catch (error) {
+        // If the local file is the cause, it becomes a damage, and the next round goes on without it.
+        if (!(error instanceof HyperbyteError) || error.code !== 'unavailable')
+          await storage.files.scrub(from, async () => this.#cold.requests.signal.throwIfAborted())
+        throw error
+      }
+    })
+  }
+
+  /** Returns the files that are local now. */
+  recall(files: readonly FileEntry[], signal: AbortSignal): Promise<readonly FileEntry[]> {
+    const { objects } = this.#cold
+    async function* read(file: FileEntry): AsyncGenerator<Uint8Array> {
+      throwIfEnded(signal)
+      for await (const piece of objects.stream(file)) {
+        throwIfEnded(signal)
+        yield piece
+      }
+    }
+    return this.#move(files, null, (file) => this.#state.storage.download(file, read(file)))
+  }
+
+  /** Throws `no-space` unless the local disk can take the files. */
+  async checkRoom(files: readonly FileEntry[]): Promise<void> {
+    const { bavail, bsize } = await statfs(dataFolderOf(this.#state.options.dataDir))
+    const sizes = [files.reduce((sum, { byteCount }) => sum + byteCount, 0), bavail * bsize * (1 - KEPT_FREE_SHARE)]
+    if (sizes[0] <= sizes[1]) return
+    const [needed, room] = sizes.map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`)
+    throw new HyperbyteError('no-space', `the cold files have ${needed}, and the local disk has room for ${room}`)
+  }
+
+  /** Records the files that were copied, also when another one has failed. */
+  async #move(
+    wanted: readonly FileEntry[],
+    prepare: ((files: readonly FileEntry[]) => Promise<void>) | null,
+    copy: (file: FileEntry) => Promise<FileMove>,
+  ): Promise<readonly FileEntry[]> {
+    const { storage, commits, stores } = this.#state
+    const files = wanted.filter((file) => storage.filesOf(file.table).includes(file) && this.mayMove(file))
+    const moves: FileMove[] = []
+    const errors: unknown[] = []
+    const unpin = storage.files.pin(files)
+    try {
+      await prepare?.(files)
+      await eachAtOnce(files, FILES_AT_A_TIME, async (file) => moves.push(await copy(file))).catch((error) =>
+        errors.push(error),
+      )
+      const change = storage.move(moves, (file) => !this.#isHeld(file))
+      await commits.takeTurn(async () => {
+        const feature = await stores.registry.withFeature('cold')
+        await commits.applyInTurn(change, () => [feature, ...change.notes()])
+      })
+      if (errors.length > 0) throw errors[0]
+      return change.added
+    } finally {
+      unpin()
+    }
+  }
+
+  async #pace(byteCount: number): Promise<void> {
+    const { monotonicMs, tier } = this.#state.options
+    if (tier!.uploadBytesPerSecond === 0) return
+    const waitMs = Math.max(0, this.#pacedUntilMs - monotonicMs())
+    this.#pacedUntilMs = monotonicMs() + waitMs + (byteCount * 1000) / tier!.uploadBytesPerSecond
+    if (waitMs >= 1) await sleep(waitMs, null, { signal: this.#cold.requests.signal })
+  }
+}
+
+export function* batchesOf(files: readonly FileEntry[]): Generator<FileEntry[]> {
+  let batch: FileEntry[] = []
+  let byteCount = 0
+  for (const file of files) {
+    batch.push(file)
+    byteCount += file.byteCount
+    if (batch.length < BATCH_FILES_MAX && byteCount < BATCH_BYTES_MAX) continue
+    yield batch
+    batch = []
+    byteCount = 0
+  }
+  if (batch.length > 0) yield batch
+}

@@ -1,0 +1,272 @@
+/**
+ * Decides which files move to the bucket, and runs the rounds that move them. Uploads, deletes and recalls share one queue, so a
+ * key is never deleted while it is uploaded. Nothing else waits for a round. After a fault the rounds come less often.
+ */
+
+import { groupBy } from '../../domain/collections/group-by.js'
+import { HyperbyteError } from '../../domain/errors.js'
+import type { TableName } from '../../domain/table-name.js'
+import { SerialQueue } from '../../domain/work/serial-queue.js'
+import { StoppableWaits } from '../../domain/work/stoppable-waits.js'
+import type { EngineState } from '../../engine-state.js'
+import { type FileEntry, isCold } from '../../registry/file-entry.js'
+import type { ColdFiles } from '../../storage/cold/cold-files.js'
+import { Ownership } from '../../tier/ownership.js'
+import type {
+  FileTotal,
+  PolicyPlaces,
+  Tier,
+  TierCounts,
+  TierOptions,
+  TierStatus,
+  TierTiming,
+} from '../../tier/tier-options.js'
+import { timingOf } from '../../tier/tier-timing.js'
+import { BucketUpkeep, coldFilesOf, dropColdFeature } from './bucket-upkeep.js'
+import { batchesOf, FileMover } from './file-mover.js'
+
+/** Smaller files wait for a merge before they move. */
+const SMALL_BYTES_MAX = 8 * 2 ** 20
+/** With the default interval, about five minutes. */
+const BACKOFF_FACTOR_MAX = 32
+
+export class Tiering implements Tier {
+  readonly #state: EngineState
+  readonly #options: TierOptions
+  readonly #timing: TierTiming
+  readonly #cold: ColdFiles
+  readonly #ownership: Ownership
+  readonly #mover: FileMover
+  readonly #upkeep: BucketUpkeep
+  readonly #queue = new SerialQueue()
+  readonly #waits = new StoppableWaits()
+  #running: Promise<void> = Promise.resolve()
+  /** By file id: since when a local file is due. */
+  #dueSinceMs = new Map<number, number>()
+  #lastError: TierStatus['lastError'] = null
+  #isTidy = false
+
+  /** The state must be loaded. `isHeld`: other work needs the file where it is. */
+  constructor(state: EngineState, isHeld: (file: FileEntry) => boolean) {
+    this.#state = state
+    this.#options = state.options.tier!
+    this.#timing = timingOf(this.#options)
+    this.#cold = state.storage.files.cold!
+    this.#mover = new FileMover(state, this.#cold, isHeld)
+    this.#upkeep = new BucketUpkeep(state, this.#cold, this.#timing)
+    this.#ownership = new Ownership({
+      registry: state.stores.registry,
+      requests: this.#cold.requests,
+      randomBytes: state.options.randomBytes,
+      coldFiles: () => coldFilesOf(state),
+    })
+  }
+
+  /** Sends no request. */
+  async load(): Promise<void> {
+    await this.#ownership.load()
+    this.#upkeep.garbageCount = (await this.#state.stores.registry.garbage()).length
+    void this.#cold.cache.load()
+  }
+
+  start(): void {
+    this.#running = this.#run()
+  }
+
+  /** Ends all requests, also those of queries and merges. */
+  async stop(): Promise<void> {
+    this.#waits.stop()
+    this.#cold.requests.stop()
+    await this.#running
+    await this.#queue.run(async () => {})
+  }
+
+  get counts(): Readonly<TierCounts> {
+    return this.#cold.requests.counts
+  }
+
+  status(): TierStatus {
+    const { requests, cache } = this.#cold
+    const tables = groupBy([...this.#state.storage.tables()], ({ name }) =>
+      JSON.stringify([name.database, name.retentionPolicy]),
+    )
+    const policies = [...this.#state.meta.databases].flatMap(([database, { retentionPolicies }]) =>
+      retentionPolicies.map(({ name: retentionPolicy }) => {
+        const files = (tables.get(JSON.stringify([database, retentionPolicy])) ?? []).flatMap((table) => table.files)
+        return this.#placesOf({ database, retentionPolicy }, files)
+      }),
+    )
+    return {
+      location: requests.location,
+      owner: this.#ownership.note?.owner ?? null,
+      isForeign: this.#ownership.isForeign,
+      policies,
+      cacheBytes: cache.byteCount,
+      cacheBytesMax: cache.byteCountMax,
+      garbageCount: this.#upkeep.garbageCount,
+      unknownCount: this.#upkeep.unknownCount,
+      lastError: this.#lastError ?? requests.readError,
+    }
+  }
+
+  settle(): Promise<void> {
+    return this.#round(true)
+  }
+
+  async recall(database: string | null, signal: AbortSignal): Promise<FileTotal> {
+    if (database !== null) this.#state.runtime(database)
+    const isMeant = (file: FileEntry): boolean => (database ?? file.table.database) === file.table.database
+    const wanted = (): FileEntry[] =>
+      coldFilesOf(this.#state).filter((file) => isMeant(file) && !this.#dueTest(file.table)(file))
+    // Damaged files last, so that they do not keep the others away.
+    const { isFaulty } = this.#state.fileDamages
+    const files = wanted().sort((a, b) => Number(isFaulty(a)) - Number(isFaulty(b)))
+    await this.#mover.checkRoom(files)
+    const recalled: FileEntry[] = []
+    for (const batch of batchesOf(files))
+      recalled.push(...(await this.#inTurn(() => this.#mover.recall(batch, signal))))
+    await this.#inTurn(() => dropColdFeature(this.#state))
+    const { length } = wanted()
+    if (length === 0) return totalOf(recalled)
+    throw new HyperbyteError(
+      'unavailable',
+      `${length} files are in use and still cold; run hyperbyte tier recall again`,
+    )
+  }
+
+  async claim(): Promise<void> {
+    await this.#inTurn(() => this.#ownership.claim())
+    this.#lastError = null
+  }
+
+  async #run(): Promise<void> {
+    for (let factor = 1; ; ) {
+      await this.#waits.wait(this.#timing.roundMs * factor)
+      if (this.#waits.isStopped) return
+      factor = await this.#round(false).then(
+        () => 1,
+        () => Math.min(BACKOFF_FACTOR_MAX, factor * 2),
+      )
+    }
+  }
+
+  /** A task that fails does not keep the others from running: a bucket may refuse only deletes, or only uploads. */
+  async #round(isNow: boolean): Promise<void> {
+    const errors: Error[] = []
+    for (const task of [this.#greet, this.#upload, this.#collect, this.#saveCatalog, this.#audit, this.#tidy]) {
+      await task.call(this, isNow).catch((error) => errors.push(error))
+      if (errors.length > 0 && (this.#cold.requests.isAway || this.#ownership.isForeign)) break
+    }
+    const [error] = errors
+    if (error !== undefined && this.#lastError === null && !this.#waits.isStopped)
+      this.#state.options.log.warn('files stay on the local disk until tiering works again', { error: error.message })
+    this.#lastError = error === undefined ? null : { text: error.message, atMs: this.#state.nowMs() }
+    if (error !== undefined) throw error
+  }
+
+  /** Changes the token after a start. After a fault it finds out whether the bucket is back, also when no file is due. */
+  async #greet(): Promise<void> {
+    const isInDoubt = !this.#ownership.hasToken || this.#lastError !== null || this.#cold.requests.readError !== null
+    if (isInDoubt) await this.#asOwner(async () => {})
+  }
+
+  async #upload(): Promise<void> {
+    for (const batch of batchesOf(this.#filesToUpload())) {
+      await this.#asOwner((owner) => this.#mover.upload(batch, owner))
+      // A backlog may take days. The next task of the round reports a fault.
+      await this.#saveCatalog(false).catch(() => {})
+    }
+  }
+
+  #collect(): Promise<void> {
+    return this.#inTurn(async () => {
+      await dropColdFeature(this.#state)
+      const keys = await this.#upkeep.dueGarbage(this.#state.nowMs())
+      if (keys.length > 0) await this.#upkeep.deleteGarbage(keys, await this.#ownership.confirm())
+    })
+  }
+
+  async #saveCatalog(isNow: boolean): Promise<void> {
+    if (this.#upkeep.isCatalogDue(isNow)) await this.#asOwner((owner) => this.#upkeep.uploadCatalog(owner))
+  }
+
+  async #audit(): Promise<void> {
+    const { note } = this.#ownership
+    if (note === null || Math.abs(this.#state.nowMs() - (note.auditedMs ?? 0)) < this.#timing.auditMs) return
+    await this.#asOwner(async (owner) => {
+      await this.#upkeep.audit(owner)
+      await this.#ownership.save({ ...this.#ownership.note!, auditedMs: this.#state.nowMs() })
+    })
+  }
+
+  /** Once after a start: a crash may have left or lost local files. */
+  async #tidy(): Promise<void> {
+    if (this.#isTidy) return
+    await this.#inTurn(async () => {
+      await this.#cold.cache.keepOnly(coldFilesOf(this.#state))
+      await this.#cold.objects.tidy(coldFilesOf(this.#state))
+    })
+    this.#isTidy = true
+  }
+
+  #asOwner(task: (owner: string) => Promise<void>): Promise<void> {
+    return this.#inTurn(async () => task(await this.#ownership.confirm()))
+  }
+
+  /** A full disk keeps its last room for drops and deletes. */
+  #inTurn<T>(task: () => Promise<T>): Promise<T> {
+    return this.#queue.run(async () => {
+      this.#cold.requests.signal.throwIfAborted()
+      if (this.#state.isReadOnly) throw new HyperbyteError('no-space', this.#state.refusalText)
+      return await task().finally(() => this.#state.storage.files.settle())
+    })
+  }
+
+  /** Oldest first. */
+  #filesToUpload(): FileEntry[] {
+    const { storage, options, fileDamages } = this.#state
+    const nowMs = options.monotonicMs()
+    const due = [...storage.tables()].flatMap(({ name, files }) =>
+      files.filter((file) => !isCold(file)).filter(this.#dueTest(name)),
+    )
+    this.#dueSinceMs = new Map(due.map(({ id }) => [id, this.#dueSinceMs.get(id) ?? nowMs]))
+    const hasWaited = ({ id, byteCount }: FileEntry): boolean =>
+      byteCount >= SMALL_BYTES_MAX || nowMs - this.#dueSinceMs.get(id)! >= this.#timing.mergeWaitMs
+    return due
+      .filter((file) => hasWaited(file) && !fileDamages.isFaulty(file) && this.#mover.mayMove(file))
+      .sort((a, b) => (a.maxNs < b.maxNs ? -1 : 1))
+  }
+
+  #placesOf(policy: Policy, files: readonly FileEntry[]): PolicyPlaces {
+    const isDue = this.#dueTest(policy)
+    const places = groupBy(files, (file) => (isCold(file) ? 'cold' : isDue(file) ? 'waiting' : 'local'))
+    const [local, waiting, cold] = (['local', 'waiting', 'cold'] as const).map((place) => places.get(place) ?? [])
+    return {
+      ...policy,
+      afterMs: this.#afterMsOf(policy),
+      local: totalOf(local),
+      waiting: totalOf(waiting),
+      cold: totalOf(cold),
+      cachedBytes: cold.reduce((sum, file) => sum + this.#cold.cache.bytesOf(file), 0),
+    }
+  }
+
+  #dueTest(policy: Policy): (file: FileEntry) => boolean {
+    const afterMs = this.#afterMsOf(policy)
+    if (afterMs === 0 || afterMs === Number.POSITIVE_INFINITY) return () => afterMs === 0
+    const newestNs = this.#state.options.nowNs() - BigInt(Math.round(afterMs)) * 1_000_000n
+    return ({ maxNs }) => maxNs <= newestNs
+  }
+
+  #afterMsOf({ database, retentionPolicy }: Policy): number {
+    const { afterByPolicy, afterMs } = this.#options
+    const own = afterByPolicy.find((each) => each.database === database && each.retentionPolicy === retentionPolicy)
+    return own?.afterMs ?? afterMs
+  }
+}
+
+type Policy = Pick<TableName, 'database' | 'retentionPolicy'>
+
+function totalOf(files: readonly FileEntry[]): FileTotal {
+  return { fileCount: files.length, byteCount: files.reduce((sum, { byteCount }) => sum + byteCount, 0) }
+}

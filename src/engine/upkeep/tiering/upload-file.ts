@@ -1,0 +1,88 @@
+/** Uploads a local file and its index. It computes the checksums from the very bytes that it sends, and reads nothing back. */
+
+import { createHash } from 'node:crypto'
+import { open } from 'node:fs/promises'
+import { HyperbyteError } from '../../domain/errors.js'
+import type { Duckdb } from '../../duckdb/duckdb.js'
+import { readParquetSql } from '../../duckdb/literal-path.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { ColdFiles } from '../../storage/cold/cold-files.js'
+import { chunksOf, encodeIndex, PAGE_BYTES, type SeriesSpans, sumsOf } from '../../storage/cold/cold-index.js'
+import { sha256Of } from '../../storage/cold/cold-objects.js'
+import { type ColumnPiece, concatColumns } from '../../storage/concat-columns.js'
+import { readByPool } from '../../storage/files/read-bytes.js'
+import type { Storage } from '../../storage/storage.js'
+import { indexKeyOf } from '../../tier/bucket-keys.js'
+
+const PIECE_BYTES = 16 * PAGE_BYTES
+
+export interface UploadParts {
+  readonly storage: Storage
+  readonly cold: ColdFiles
+  readonly duckdb: Duckdb
+  /** Resolves when so many more bytes may be sent. */
+  readonly pace: (byteCount: number) => Promise<void>
+  readonly nowMs: () => number
+}
+
+/** Returns the file's cold entry. The file must be pinned, and the registry must have `key` as garbage. */
+export async function uploadFile(parts: UploadParts, file: FileEntry, key: string): Promise<FileEntry> {
+  const { storage, cold, duckdb, pace, nowMs } = parts
+  const { requests } = cold
+  const path = storage.files.pathOf(file)
+  const layout = await storage.layoutOf(file)
+  const tailStart = chunksOf(layout, layout.names).reduce((max, { end }) => Math.max(max, end), 0)
+  const sums: number[] = []
+  const series = await readSeries(duckdb, path)
+  await requests.put(key, readChecked(file, path, sums, pace), file.byteCount)
+  const index = encodeIndex({ tailStart, series, sums: Uint32Array.from(sums) })
+  await requests.put(indexKeyOf(key), index, index.length)
+  const facts = await requests.head(key)
+  if (facts?.byteCount !== file.byteCount) {
+    const text = `${requests.location} has ${facts?.byteCount ?? 'no'} bytes of ${key} after an upload of ${file.byteCount}`
+    throw new HyperbyteError('unavailable', text)
+  }
+  const moved = { ...file, cold: { key, etag: facts.etag, indexSha256: sha256Of(index), sinceMs: nowMs() } }
+  await cold.objects.keepIndex(moved, index)
+  await cold.cache.adopt(moved, path)
+  return moved
+}
+
+/** Throws in place of the last piece when the file does not have the bytes that were written. */
+async function* readChecked(
+  file: FileEntry,
+  path: string,
+  sums: number[],
+  pace: UploadParts['pace'],
+): AsyncGenerator<Uint8Array> {
+  const hash = createHash('sha256')
+  const handle = await open(path)
+  try {
+    for (let start = 0; start < file.byteCount; start += PIECE_BYTES) {
+      const piece = await readByPool(handle, start, Math.min(PIECE_BYTES, file.byteCount - start))
+      hash.update(piece)
+      sums.push(...sumsOf(piece))
+      if (start + piece.length === file.byteCount && hash.digest('hex') !== file.sha256)
+        throw new HyperbyteError(
+          'corrupt',
+          `the Parquet file ${file.path} is damaged: its SHA-256 is not what was written`,
+        )
+      await pace(piece.length)
+      yield piece
+    }
+  } finally {
+    await handle.close()
+  }
+}
+
+async function readSeries(duckdb: Duckdb, path: string): Promise<SeriesSpans> {
+  const sql = `SELECT _series, min("time"), max("time") FROM ${readParquetSql([path])} GROUP BY 1 ORDER BY 1`
+  const pieces: ColumnPiece[] = []
+  let count = 0
+  for await (const { rowCount, columns } of duckdb.stream(sql, [], ['unsigned', 'time', 'time'], null)) {
+    pieces.push({ columns, from: 0, to: rowCount })
+    count += rowCount
+  }
+  const [ids, firstNs, lastNs] = [0, 1, 2].map((column) => concatColumns(pieces, column, count).values)
+  return { ids, firstNs, lastNs } as SeriesSpans
+}
