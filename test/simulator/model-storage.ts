@@ -80,6 +80,8 @@ type StoragePart = Pick<
 >
 
 export class ModelStorage implements StoragePart {
+  /** No file is cold. */
+  readonly files = { cold: null }
   readonly memoryByteCount = 0
   readonly #options: ModelStorageOptions
   readonly #tables = new Map<string, TableState>()

@@ -46,6 +46,8 @@ export interface TableFacts {
   readonly fileRowCount: number
   readonly rowGroupCount: number
   readonly fileByteCount: number
+  /** The bytes of cold files that the cache lacks. A narrow read fetches only some of them. Absent: no file is cold. */
+  readonly coldByteCount?: number
   /** Then the counts of rows, files and bytes mean nothing. */
   readonly isInClickHouse?: boolean
 }

@@ -109,7 +109,8 @@ export class TableReader implements Scanner {
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */
   sourceCounts(name: TableName, range: TimeRange): Omit<TableFacts, 'shardGroupCount'> {
     const counts = { memoryRowCount: 0, fileCount: 0, fileRowCount: 0, rowGroupCount: 0, fileByteCount: 0 }
-    for (const source of this.#select(name, range).sources) {
+    const set = this.#select(name, range)
+    for (const source of set.sources) {
       if (source.kind === 'memtable') counts.memoryRowCount += source.rowCount
       else {
         counts.fileCount++
@@ -118,7 +119,8 @@ export class TableReader implements Scanner {
         counts.fileByteCount += source.file.byteCount
       }
     }
-    return counts
+    const lacking = coldFilesOf(set).map((file) => file.byteCount - this.#parts.files.cold!.cache.bytesOf(file))
+    return lacking.length === 0 ? counts : { ...counts, coldByteCount: lacking.reduce((sum, each) => sum + each) }
   }
 
   /** See `digestRows`. Leaves out rows in memory. */

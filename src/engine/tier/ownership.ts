@@ -74,9 +74,14 @@ export class Ownership {
     this.note = note
   }
 
-  async #read({ owner }: TierNote): Promise<string | null> {
-    const bytes = await this.#parts.requests.get(tokenKeyOf(owner), null)
-    return bytes && Buffer.from(bytes).toString()
+  /** The token has no checksum, so an unknown one is read a second time. */
+  async #read({ owner, tokens }: TierNote): Promise<string | null> {
+    const readOnce = async (): Promise<string | null> => {
+      const bytes = await this.#parts.requests.get(tokenKeyOf(owner), null)
+      return bytes && Buffer.from(bytes).toString()
+    }
+    const found = await readOnce()
+    return found === null || tokens.includes(found) ? found : await readOnce()
   }
 
   async #write(note: TierNote, older: readonly string[]): Promise<void> {

@@ -38,6 +38,7 @@ function iteratorLines({ expression, auxiliary, seriesCount, fieldCount, facts }
           `NUMBER OF FILES: ${facts.fileCount}`,
           `NUMBER OF BLOCKS: ${facts.rowGroupCount}`,
           `SIZE OF BLOCKS: ${facts.fileByteCount}`,
+          ...(facts.coldByteCount === undefined ? [] : [`COLD BYTES TO FETCH: ${facts.coldByteCount}`]),
         ]),
   ]
 }
@@ -115,6 +116,7 @@ function iteratorNode({ expression, auxiliary, table, seriesCount, facts }: Plan
                 leaf('rows_in_files', facts.fileRowCount),
                 leaf('row_groups', facts.rowGroupCount),
                 leaf('file_bytes', facts.fileByteCount),
+                ...(facts.coldByteCount === undefined ? [] : [leaf('cold_bytes_to_fetch', facts.coldByteCount)]),
               ]),
         ],
       },

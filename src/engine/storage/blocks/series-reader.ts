@@ -9,7 +9,7 @@ import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
-import type { FileColumn } from '../../registry/file-entry.js'
+import { type FileColumn, isCold } from '../../registry/file-entry.js'
 import { type FileSource, isRanked, type MemtableSource, repeatsOf, rowCountOf, type SourceSet } from '../source-set.js'
 import type { BlockPlace } from './block-loader.js'
 import { firstRowFrom, timeReader } from './block-times.js'
@@ -44,6 +44,9 @@ export interface BlockContext {
 }
 
 const SERIES_PER_PAUSE = 32
+/** A search that has passed n files opens the next cold ones together: this many times n. */
+const COLD_AHEAD_FACTOR = 15
+const COLD_AHEAD_MAX = 128
 
 type BlockRows = Pick<RowSlice, 'times' | 'columns'>
 
@@ -231,6 +234,7 @@ export class SeriesReader {
       for (let i = 0; i < nearestFirst.length; i++) {
         const { age } = nearestFirst[i]
         const source = this.#sources[age]
+        if (isUnopenedCold(source)) await this.#openCold(source, nearestFirst, i)
         const read = await (source.kind === 'file'
           ? this.#readFileEnd(source, ordinal, rowCountMax)
           : this.#readMemtable(source, ordinal, range, isDescending ? rowCountMax : Number.POSITIVE_INFINITY))
@@ -248,6 +252,15 @@ export class SeriesReader {
       }
       if (cutReads.length === 0) return merged
     }
+  }
+
+  /** A series that has ended is searched in many files. One after the other, each cold one would cost a round trip. */
+  async #openCold(file: OpenFile, nearestFirst: readonly NearSource[], index: number): Promise<void> {
+    const next = nearestFirst.slice(index + 1, index + Math.min(COLD_AHEAD_MAX, index * COLD_AHEAD_FACTOR))
+    const ahead = next.map(({ age }) => this.#sources[age]).filter(isUnopenedCold)
+    // The faults of the others count only when the search reaches them.
+    const [own] = await Promise.allSettled([file, ...ahead].map((each) => this.#readLayout(each)))
+    if (own.status === 'rejected') throw own.reason
   }
 
   #hasValue(segment: SeriesSegment): boolean {
@@ -327,6 +340,10 @@ export class SeriesReader {
     file.blocks.set(number, block)
     return block
   }
+}
+
+function isUnopenedCold(source: OpenFile | MemtableSource): source is OpenFile & { layout: null } {
+  return source.kind === 'file' && source.layout === null && isCold(source.source.file)
 }
 
 function placeOf({ source, layout }: OpenFile, block: number): BlockPlace {

@@ -67,7 +67,8 @@ export class ColdFiles {
 
   /** Works on a full disk too. */
   async read(file: FileEntry, { start, end }: ByteRange): Promise<Uint8Array> {
-    const ranges = requestsFor(file, [isFetchedWhole(file) ? wholeOf(file) : { start, end }])
+    const isWholeWanted = isFetchedWhole(file) && this.cache.bytesOf(file) < file.byteCount
+    const ranges = requestsFor(file, [isWholeWanted ? wholeOf(file) : { start, end }])
     const parts = await Promise.all(ranges.map(async (range) => (await this.#load(file, range, true)).bytes))
     return (parts.length === 1 ? parts[0] : Buffer.concat(parts)).subarray(
       start - ranges[0].start,
@@ -81,7 +82,7 @@ export class ColdFiles {
 
   /** Brings ranges into the cache, because `read` will soon ask for them one by one. */
   async fetch(file: FileEntry, ranges: readonly ByteRange[], signal: EndSignal): Promise<void> {
-    await eachAtOnce(requestsFor(file, ranges), RANGES_AT_A_TIME, (range) => {
+    await eachAtOnce(requestsFor(file, isFetchedWhole(file) ? [wholeOf(file)] : ranges), RANGES_AT_A_TIME, (range) => {
       throwIfEnded(signal)
       return this.#load(file, range, true)
     })
@@ -105,12 +106,7 @@ export class ColdFiles {
     if (this.cache.bytesOf(file) < file.byteCount) return null
     const unpin = this.cache.pin(file)
     try {
-      const sums = await this.objects.sumsOf(file)
-      for (const range of this.cache.isWhole(file) ? [] : requestsFor(file, [wholeOf(file)])) {
-        const bytes = await this.cache.read(file, range)
-        if (bytes === null || wrongPages(sums, range.start, bytes).length > 0) return null
-      }
-      return await work(this.cache.pathOf(file))
+      return this.cache.isWhole(file) || (await this.#checkWhole(file)) ? await work(this.cache.pathOf(file)) : null
     } finally {
       unpin()
     }
@@ -150,14 +146,28 @@ export class ColdFiles {
       const lacking = files.filter((file) => isRechecked || !this.cache.isWhole(file))
       this.requests.counts.cacheHitCount += files.length - lacking.length
       await eachAtOnce(lacking, filesAtATime(lacking), async (file) => {
+        if (await this.#checkWhole(file)) return void this.requests.counts.cacheHitCount++
         await this.#fill(file, [wholeOf(file)], signal)
-        this.cache.markWhole(file)
+        // Somebody may have deleted the first ranges meanwhile, and DuckDB checks nothing.
+        if (!(await this.#checkWhole(file)))
+          throw new HyperbyteError('unavailable', `the cache has lost the cold file ${file.path}; try again`)
       })
       return { pathOf: (file) => this.cache.pathOf(file), release }
     } catch (error) {
       release()
       throw error
     }
+  }
+
+  /** Reads a file that is pinned in the cache. Returns whether all its pages are right. */
+  async #checkWhole(file: FileEntry): Promise<boolean> {
+    const sums = await this.objects.sumsOf(file)
+    for (const range of requestsFor(file, [wholeOf(file)])) {
+      const bytes = await this.cache.read(file, range)
+      if (bytes === null || wrongPages(sums, range.start, bytes).length > 0) return false
+    }
+    this.cache.markWhole(file)
+    return true
   }
 
   /** The file must be pinned in the cache. */

@@ -38,15 +38,15 @@ export async function fetchAhead(context: BlockContext, read: ColdRead): Promise
   if (byteCount > cold.readBytesMax) return false
   const layouts = await fetchLayouts(reader, files, signal)
   const wanted: { readonly file: FileEntry; readonly ranges: readonly ByteRange[] }[] = []
-  for (const file of files.filter((each) => !isFetchedWhole(each))) {
-    const layout = layouts.get(file)!
+  for (const [file, layout] of layouts) {
+    if (layout.content !== null) continue
     const columns = neededColumns(file, request.fields)
     const ranges = [...(await blocksFor(context, layout, read))].flatMap((block) => {
       const lacking = columns.filter((column) => !reader.isDecoded({ file, layout, block }, column))
       return chunksOf(layout, lacking, block)
     })
     if (ranges.length > 0) wanted.push({ file, ranges })
-    byteCount += bytesIn(requestsFor(file, ranges))
+    if (!isFetchedWhole(file)) byteCount += bytesIn(requestsFor(file, ranges))
     if (byteCount > cold.readBytesMax) return false
   }
   await untilEnded(
