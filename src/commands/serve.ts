@@ -46,6 +46,9 @@ EXIT CODES
     if (flags.adopt && (config.values['storage.engine'] !== 'clickhouse' || config.values['cluster.join'].length > 0)) {
       this.error('--adopt needs --storage clickhouse, and no cluster.join', { exit: 2 })
     }
+    if (flags.clickhouse !== undefined && config.values['storage.engine'] !== 'clickhouse') {
+      this.error('--clickhouse needs --storage clickhouse', { exit: 2 })
+    }
     const { refuseForeignDirectory } = await import('../daemon/foreign-directory.js')
     if (!flags.dev) await refuseForeignDirectory(resolve(config.values['data.dir']))
     if (flags.check) {

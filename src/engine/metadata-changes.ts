@@ -9,6 +9,7 @@ import type { DatabaseRuntime } from './database-runtime.js'
 import { ALL_TIME } from './domain/time-range.js'
 import { SerialQueue } from './domain/work/serial-queue.js'
 import type { EngineState } from './engine-state.js'
+import { makePolicyId } from './metadata/clickhouse-state.js'
 import { applyMetaCommand, type MetaCommand, type MetaState } from './metadata/meta-state.js'
 import { type RemovedRows, rememberRemoval } from './metadata/row-removals.js'
 import { keepShardDurations } from './metadata/shard-durations.js'
@@ -103,7 +104,7 @@ export class MetadataChanges {
   #complete(command: MetaCommand): MetaCommand {
     const { clickhouse, randomBytes } = this.#state.options
     if (clickhouse && (command.kind === 'create-database' || command.kind === 'create-retention-policy')) {
-      return { ...command, policy: { ...command.policy, id: Buffer.from(randomBytes(8)).readBigUint64LE() } }
+      return { ...command, policy: { ...command.policy, id: makePolicyId(command.policy, randomBytes(8)) } }
     }
     if (command.kind !== 'alter-retention-policy') return command
     const { database, policy } = command

@@ -20,7 +20,12 @@ export function parquetRows(parts: WriterParts, flusher: Pick<Flusher, 'waitForR
     put: (rows) => logAndStore(state, rows),
     countRows: (groups) => countRows(state, groups),
     isExpiring: true,
-    expire: ({ id }) => deletions.dropShardGroup(id),
+    async *expire(groups) {
+      for (const group of groups) {
+        await deletions.dropShardGroup(group.id)
+        yield group
+      }
+    },
   }
 }
 

@@ -34,6 +34,6 @@ export interface RowStore {
   countRows(groups: readonly ShardGroup[]): Promise<readonly number[]>
   /** Whether this node drops expired shard groups. */
   readonly isExpiring: boolean
-  /** Drops a shard group with its rows and field types. */
-  expire(group: ShardGroup): Promise<void>
+  /** Drops expired shard groups with their rows and field types, and returns each when it is gone. Those of a policy are ascending. */
+  expire<Group extends ShardGroup>(groups: readonly Group[]): AsyncIterable<Group>
 }

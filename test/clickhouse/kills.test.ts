@@ -54,7 +54,10 @@ test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and brin
     if (random() < 0.8) {
       const written = Array.from({ length: 6 }, () => [pick(6), pick(4) * 3 * DAY_NS, ++lastValue])
       const lines = written.map(([host, time, value]) => `m,c=${client},h=${host} v=${value} ${time}`).join('\n')
-      await surely(async (node) => expect(await cluster.write(node, lines)).toBe('204'))
+      await surely(async (node) => {
+        const answer = await cluster.write(node, lines)
+        if (answer !== '204') throw new Error(answer)
+      })
       for (const [host, time, value] of written) points.set(`${host} ${time}`, value)
       return
     }

@@ -67,11 +67,16 @@ export class LocalClickHouse {
     const child = spawn(PROGRAM, args, { stdio: ['ignore', 'ignore', 'inherit'] })
     this.#processes.set(shard, child)
     const isListening = async (): Promise<boolean> => {
+      if (child.signalCode !== null) throw new Error(`ClickHouse has got ${child.signalCode}`)
       if (child.exitCode !== null) throw new Error(`ClickHouse has exited with code ${child.exitCode}`)
       return (await fetch(`${this.urls[shard - 1]}/ping`).catch(() => null))?.ok ?? false
     }
     await once(child, 'spawn')
     await pollUntil(isListening, () => `shard ${shard} does not listen`)
+    // ClickHouse 26.7 may abort when another shard resets a connection. A service manager would start it again.
+    child.once('exit', () => {
+      if (this.#processes.get(shard) === child) this.startShard(shard, more).catch(() => {})
+    })
   }
 
   async killShard(shard: number): Promise<void> {

@@ -159,6 +159,7 @@ test('a new node adopts databases, users and rows, and the former one is locked 
   await expect.poll(() => heir.write('m,h=0 v=1 2')).toBe('204')
   expect(await heir.ask('SHOW USERS')).toContain('["u",false]')
   await expect.poll(() => node.write(LINES.split('\n')[1])).toMatch(/^503 .*belongs to another server/)
+  expect(await node.ask('DROP DATABASE db')).toContain('belongs to another server')
   heir.child.kill('SIGKILL')
   await once(heir.child, 'exit')
   rmSync(heir.directory, { recursive: true })
@@ -175,6 +176,19 @@ test('SQL is refused by name, and the view that the refusal names has the points
   expect(await database.ask("SELECT measurement, field, float FROM $db.readable WHERE series = 'm,h=7'")).toBe(
     'm\tv\t1',
   )
+})
+
+test('a policy of weeks has a partition for each, which expiry drops without a mutation', async () => {
+  const { node, database } = await serveWithPoints(new TestDatabase(clickhouse.urls.slice(0, 1)))
+  // From Monday, 6 November 2023.
+  await node.write(Array.from({ length: 28 }, (_, day) => `n v=1 ${1_699_228_800 + day * 86_400}000000000`).join('\n'))
+  await node.ask('DROP MEASUREMENT m')
+  const countMutations = () => database.ask("SELECT count() FROM system.mutations WHERE database = '$db'")
+  const mutationCount = await countMutations()
+  expect(await database.ask('SELECT uniqExact(_partition_id) FROM $db.points')).toBe('4')
+  await node.ask('ALTER RETENTION POLICY autogen ON db DURATION 30d')
+  await expect.poll(() => node.ask('SHOW MEASUREMENTS')).not.toContain('values')
+  expect([await database.ask('SELECT count() FROM $db.points'), await countMutations()]).toEqual(['0', mutationCount])
 })
 
 test('the rows and names of a dropped database leave ClickHouse', async () => {

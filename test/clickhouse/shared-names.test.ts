@@ -97,6 +97,8 @@ test('a delete takes the series that another node has just written', async () =>
   await nodes.at(1).ask("DROP SERIES WHERE dc = 'x'")
   await expectEverywhere(nodes, 'SHOW SERIES', [' | key=m,h=a'])
   expect(await nodes.database.ask('SELECT count() FROM $db.points')).toBe('1')
+  await nodes.at(2).ask('DROP MEASUREMENT m')
+  expect(await nodes.at(1).ask('SHOW MEASUREMENTS')).toEqual([])
 })
 
 test('a write to a database that was dropped and created meanwhile goes to the new one', async () => {

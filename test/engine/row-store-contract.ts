@@ -77,6 +77,31 @@ export function testRowStore(
     expect(await db.ask('SELECT count(v), min(v) FROM m')).toEqual(['m | time=0 count=3 min=1'])
   })
 
+  test('hundreds of sparse fields of all types are read, filtered, limited and aggregated', async () => {
+    const db = await open()
+    const oracle = new MemoryDatabase()
+    const random = seededRandom(3)
+    const literalOf = (field: number, week: number): string => {
+      const n = Math.floor(random() * 9)
+      return [`${n}.5`, `${n}i`, `"s${n}"`, `${n > 4}`][(field + (field % 7 === 0 ? week : 0)) % 4]
+    }
+    const lines = Array.from({ length: 12 }, (_, row) => {
+      const fields = Array.from({ length: 300 }, (_, k) => `f${k}=${literalOf(k, row % 2)}`).filter(
+        () => random() < 0.5,
+      )
+      return `m,h=${row % 3} ${fields} ${BigInt(row % 2) * 7n * DAY_NS + BigInt(row >> 2)}`
+    }).join('\n')
+    await db.write(lines)
+    oracle.write('db', lines)
+    for (const rest of ['*', 'count(*)', 'last(*)', 'max(f4), *', 'mean(*)'].flatMap((columns) =>
+      ['', 'WHERE f4 > 2', 'WHERE f4 * 2 > 4 GROUP BY h', 'GROUP BY h ORDER BY time DESC LIMIT 2'].map(
+        (end) => `${columns} FROM m ${end}`,
+      ),
+    )) {
+      await askBoth(db, oracle, `SELECT ${rest}`)
+    }
+  })
+
   test('first, last and LIMIT find rows that are years from the ends', async () => {
     const db = await open()
     const [old, middle] = [TEST_NOW_NS - 900n * DAY_NS, TEST_NOW_NS - 30n * DAY_NS]
@@ -137,10 +162,6 @@ export function testRowStore(
       const db = await open()
       const oracle = new MemoryDatabase()
       await ask(oracle, 'CREATE DATABASE db')
-      const askBoth = async (text: string): Promise<void> => {
-        const ours = await encodeEvents(db.engine.query(requestOf(text, { database: 'db' })))
-        expect(roundFloats(ours), text).toBe(roundFloats(await ask(oracle, text, { database: 'db' })))
-      }
       const random = seededRandom(seed)
       const write = async (): Promise<void> => {
         const lines = Array.from({ length: Math.ceil(seriesCount / 40) }, () => randomLines(random, seriesCount)).join(
@@ -151,12 +172,17 @@ export function testRowStore(
       }
       for (let step = 0; step < 12; step++) {
         if (random() < 0.55) await write()
-        else await askBoth(randomDeletion(random, seriesCount))
+        else await askBoth(db, oracle, randomDeletion(random, seriesCount))
         if (step === 6) await db.restart()
-        for (const text of LISTS) await askBoth(text)
+        for (const text of LISTS) await askBoth(db, oracle, text)
       }
       await write()
-      for (const text of [...STATEMENTS, ...PUSHABLE]) await askBoth(text)
+      for (const text of [...STATEMENTS, ...PUSHABLE]) await askBoth(db, oracle, text)
     },
   )
+}
+
+async function askBoth({ engine }: TestEngine, oracle: MemoryDatabase, text: string): Promise<void> {
+  const ours = await encodeEvents(engine.query(requestOf(text, { database: 'db' })))
+  expect(roundFloats(ours), text).toBe(roundFloats(await ask(oracle, text, { database: 'db' })))
 }

@@ -57,7 +57,8 @@ function describeTables(
   return [
     `restored ${target} in ${formatSeconds(elapsedMs / 1000)}: at most ${formatCount(rows)} values, ${formatBytes(bytes)}`,
     `  as of ${time}`,
-    '  start one server on this directory with --storage clickhouse; other nodes join it with empty directories',
+    `  start one server on this directory with --storage clickhouse and clickhouse.database = "${clickhouseDatabase}"`,
+    '  other nodes join it with empty directories',
   ].join('\n')
 }
 

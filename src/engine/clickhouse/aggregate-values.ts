@@ -1,21 +1,20 @@
 /** Lets the shards aggregate, so that states travel and not rows. It takes only calls whose results equal those of the operators. */
 
-import type { Column } from '../domain/columns/column.js'
 import { type FieldType, isNumeric } from '../domain/field-type.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { finishWith, type Steps } from '../domain/work/steps.js'
+import { gatherColumn } from '../query/operators/column-slice.js'
 import { bucketEnd, bucketStart } from '../query/operators/window.js'
 import { type AggregateCall, type AggregateRequest, type GroupAggregates, seriesCountOf } from '../query/scan.js'
 import { type ColumnPiece, concatColumns, endOfRun } from '../storage/concat-columns.js'
 import type { Read } from './clickhouse-reader.js'
 import type { Block } from './native-format.js'
 import { fieldIdOf } from './schema.js'
-import { type Selection, selectValues, valueAs } from './select-values.js'
+import { COLUMN_COUNT_MAX, isReadBy, type Selection, selectValues, valueAs } from './select-values.js'
 
 /** Buckets in local time go to ClickHouse as a list. */
 const LOCAL_BUCKETS_MAX = 100_000n
 const BUCKETS_PER_STEP = 256
-const SELECTORS: readonly string[] = ['min', 'max', 'first', 'last']
 
 /** Returns null when the operators must compute the calls. The request's range is not much longer than that of the stored rows. */
 export async function aggregateValues(
@@ -27,8 +26,9 @@ export async function aggregateValues(
   const bucket = await finishWith(compileBucket(request), read.pause)
   if (bucket === null) return null
   const selection = await finishWith(selectValues(read.source, request, false), read.pause)
-  if (selection.filter === undefined) return null
-  return groupsOf(read.select(compileAggregate(request, selection, bucket), selection.table), request)
+  if (selection.filter === undefined || (selection.filter !== null && fields.length > COLUMN_COUNT_MAX)) return null
+  const { sql, results } = compileAggregate(request, selection, bucket)
+  return groupsOf(read.select(sql, selection.table), (group, pieces) => toAggregates(request, results, group, pieces))
 }
 
 function isPushable({ function: name }: AggregateCall, type: FieldType): boolean {
@@ -37,66 +37,96 @@ function isPushable({ function: name }: AggregateCall, type: FieldType): boolean
   return (name === 'sum' || name === 'mean' || name === 'spread') && isNumeric(type)
 }
 
-async function* groupsOf(blocks: AsyncIterable<Block>, request: AggregateRequest): AsyncGenerator<GroupAggregates> {
+async function* groupsOf(
+  blocks: AsyncIterable<Block>,
+  make: (group: number, pieces: ColumnPiece[]) => GroupAggregates,
+): AsyncGenerator<GroupAggregates> {
   let group = -1
   const pieces: ColumnPiece[] = []
   for await (const { rowCount, columns } of blocks) {
     const keys = columns[0].values as BigUint64Array
     for (let from = 0, to = 0; from < rowCount; from = to) {
       to = endOfRun(keys, from, rowCount)
-      if (Number(keys[from]) !== group && pieces.length > 0) yield toAggregates(request, group, pieces.splice(0))
+      if (Number(keys[from]) !== group && pieces.length > 0) yield make(group, pieces.splice(0))
       group = Number(keys[from])
       pieces.push({ columns, from, to })
     }
   }
-  if (pieces.length > 0) yield toAggregates(request, group, pieces)
+  if (pieces.length > 0) yield make(group, pieces)
+}
+
+/** Where the result of a call is: in the rows of a field, the column of its value and perhaps that of its time. */
+interface Result {
+  readonly field: bigint
+  readonly columns: readonly number[]
 }
 
 function toAggregates(
-  { calls, needsTimes, needsPointCount }: AggregateRequest,
+  request: AggregateRequest,
+  results: readonly Result[],
   group: number,
   pieces: readonly ColumnPiece[],
 ): GroupAggregates {
-  const rowCount = pieces.reduce((sum, { from, to }) => sum + to - from, 0)
-  let at = 1
-  const next = (): Column => concatColumns(pieces, at++, rowCount)
-  const buckets = next().values as BigInt64Array
-  const pointCount = (next().values as Float64Array).reduce((sum, count) => sum + count, 0)
-  const values: Column[] = []
-  const times = calls.map((call) => {
-    values.push(next())
-    return needsTimes && SELECTORS.includes(call.function) ? (next().values as BigInt64Array) : null
-  })
-  return { group, rowCount, buckets, values, times, ...(needsPointCount && { pointCount }) }
+  const count = pieces.reduce((sum, { from, to }) => sum + to - from, 0)
+  const [, { values: starts }, { values: fields }, { values: pointCounts }, ...columns] = pieces[0].columns.map(
+    (_, i) => concatColumns(pieces, i, count),
+  )
+  const isFirst = (row: number): boolean => row === 0 || starts[row] !== starts[row - 1]
+  const buckets = (starts as BigInt64Array).filter((_, row) => isFirst(row))
+  const rowsByField = new Map(results.map(({ field }) => [field, new Int32Array(buckets.length).fill(-1)]))
+  // The fields of a point are not counted apart.
+  const points = new Float64Array(buckets.length)
+  for (let row = 0, bucket = -1; row < count; row++) {
+    if (isFirst(row)) bucket++
+    rowsByField.get(fields[row] as bigint)![bucket] = row
+    points[bucket] = Math.max(points[bucket], pointCounts[row] as number)
+  }
+  const gathered = results.map((result) =>
+    result.columns.map((i) => gatherColumn(columns[i], rowsByField.get(result.field)!)),
+  )
+  return {
+    group,
+    rowCount: buckets.length,
+    buckets,
+    values: gathered.map(([value]) => value),
+    times: gathered.map(([, time]) => (time?.values as BigInt64Array | undefined) ?? null),
+    ...(request.needsPointCount && { pointCount: points.reduce((sum, each) => sum + each, 0) }),
+  }
 }
 
-/** The columns are the group, the start of the bucket, its number of points, and those of the calls. */
+/**
+ * The columns are the group, the start of the bucket, the field, its number of values, and the aggregates. So each value is aggregated
+ * once, however many fields there are. Only a filter on another field needs whole points; their field is 0.
+ */
 function compileAggregate(
   request: AggregateRequest,
-  { aliases, from, filter, hasManyFields }: Selection,
+  selection: Selection,
   bucket: string,
-): string {
+): { sql: string; results: Result[] } {
   const { calls, fields, table } = request
-  const isByField = hasManyFields && filter === null
+  const { withAliases, from, filter, hasManyFields } = selection
+  const needsPoints = hasManyFields && filter !== null
   const hasTies = request.groups.some((group) => seriesCountOf(group) > 1)
-  const results = calls.flatMap((call) => {
+  const aggregates = new Map<string, number>()
+  const results = calls.map((call) => {
     const { type, name } = fields[call.field]
-    const columns = compileCall(call, isByField ? valueAs(type) : `f${call.field}`, type, hasTies)
-    return columns.slice(0, request.needsTimes ? 2 : 1).map((sql) => ({ sql, id: fieldIdOf(table.measurement, name) }))
+    const compiled = compileCall(call, needsPoints ? `f${call.field}` : valueAs(type), type, hasTies)
+    const columns = compiled.slice(0, request.needsTimes ? 2 : 1).map((sql) => {
+      if (!aggregates.has(sql)) aggregates.set(sql, aggregates.size)
+      return aggregates.get(sql)!
+    })
+    return { field: needsPoints ? 0n : fieldIdOf(table.measurement, name), columns }
   })
-  const keys = `g, ${bucket} AS b, toFloat64(count()) AS n`
-  const end = `GROUP BY g, b HAVING ${results.map((_, i) => `r${i} IS NOT NULL`).join(' OR ')} ORDER BY g, b`
-  if (isByField) {
-    // Each value is aggregated once, and not once for each field.
-    const distinct = [...new Set(results.map(({ sql }) => sql))]
-    const inner = `${aliases(false)} SELECT field, ${keys}, ${distinct.map((sql, i) => `${sql} AS a${i}`)} ${from} GROUP BY g, b, field`
-    const picked = results.map(({ sql, id }, i) => `any(if(field = ${id}, a${distinct.indexOf(sql)}, NULL)) AS r${i}`)
-    return `SELECT g, b, max(n), ${picked} FROM (${inner}) ${end}`
-  }
-  const select = `SELECT ${keys}, ${results.map(({ sql }, i) => `${sql} AS r${i}`)}`
-  if (!hasManyFields) return `${aliases(false)} ${select} ${from} AND ${filter ?? 'true'} ${end}`
-  const points = `${aliases(true)} SELECT g, time, ${fields.map((_, i) => `f${i}`)} ${from} GROUP BY series, time, g, k HAVING ${filter}`
-  return `${select} FROM (${points}) ${end}`
+  const select = `SELECT g, ${bucket} AS b, ${needsPoints ? 'materialize(toUInt64(0))' : 'field'} AS id0, toFloat64(count()), ${[...aggregates.keys()]}`
+  const hasValue = isReadBy(
+    table.measurement,
+    calls.map(({ field }) => fields[field]),
+  )
+  const end = 'GROUP BY g, b, id0 ORDER BY g, b'
+  if (!needsPoints)
+    return { sql: withAliases(`${select} ${from} AND ${hasValue} AND ${filter ?? 'true'} ${end}`, false), results }
+  const points = `SELECT g, time, ${fields.map((_, i) => `f${i}`)} ${from} GROUP BY series, time, g, k HAVING max(${hasValue}) AND ${filter}`
+  return { sql: `${select} FROM (${withAliases(points, true)}) ${end}`, results }
 }
 
 /** Returns SQL for the start of a row's bucket, or null. */

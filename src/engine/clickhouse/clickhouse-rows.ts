@@ -4,6 +4,7 @@
  */
 
 import { numberedGroupOf, numberShardGroups } from '../catalog-writers.js'
+import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import type { EngineState } from '../engine-state.js'
@@ -82,7 +83,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
         state.options.agreement ? removals.remove(everywhere()) : removals.delete(each),
       dropShard: async (id) => {
         const group = numberedGroupOf(state, Number(id))
-        if (group !== undefined) await this.expire(group)
+        if (group !== undefined) await removals.remove(rowsOfGroup(group))
       },
     }
   }
@@ -106,7 +107,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     const isBehind = options.agreement === undefined && this.#meta.revision > this.#state.meta.clickhouse!.revision
     const fault = this.#meta.fault ?? (isBehind ? `ClickHouse has newer metadata than ${options.dataDir}` : null)
     if (fault !== null && !(ifOwned === 'join' && isNew)) {
-      const hint = `check clickhouse.url and clickhouse.database ("${database}"); if its nodes are lost, start one with --adopt and an empty data directory`
+      const hint = `check clickhouse.url and clickhouse.database ("${database}"); only if its nodes are lost, start one with --adopt and an empty data directory: that locks them out`
       throw new HyperbyteError('conflict', fault, { hint })
     }
     await this.#mirror.look()
@@ -165,12 +166,26 @@ export class ClickHouseRows implements RowStore, SharedNames {
     return this.#fault === null && (this.#state.options.agreement?.isLeader ?? true)
   }
 
-  expire(group: ShardGroup): Promise<void> {
-    return this.#removals.remove(rowsOfGroup(group))
+  /** The oldest groups of a policy go in one step, with all time before them: a partition may be longer than a group. */
+  async *expire<Group extends ShardGroup>(groups: readonly Group[]): AsyncGenerator<Group> {
+    for (const own of groupBy(groups, ({ database, retentionPolicy }) =>
+      JSON.stringify([database, retentionPolicy]),
+    ).values()) {
+      const all = this.#state.shardGroups.ofPolicy(own[0].database, own[0].retentionPolicy)
+      const oldest = own.filter(({ startNs }, i) => all[i]?.startNs === startNs)
+      const last = oldest.at(-1)
+      if (last !== undefined) await this.#removals.remove(rowsOfGroup({ ...last, startNs: ALL_TIME.startNs }))
+      yield* oldest
+      for (const group of own.slice(oldest.length)) {
+        await this.#removals.remove(rowsOfGroup(group))
+        yield group
+      }
+    }
   }
 
-  lookAtNames(): Promise<void> {
-    return this.#mirror.look()
+  async lookAtNames(): Promise<void> {
+    await this.#mirror.look()
+    if (this.#mirror.isSweepShort) await this.#mirror.sweep()
   }
 
   get hasStaleNames(): boolean {
@@ -194,6 +209,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
 
   /** Users and policies change while ClickHouse is away. Only the first database must wait, because it makes the tables ours. */
   async #applyMeta(command: MetaCommand): Promise<void> {
+    if (this.#meta.fault !== null) throw new HyperbyteError('unavailable', this.#meta.fault)
     if (command.kind === 'create-database' && this.#meta.revision < 0) await this.#meta.save()
     await this.#changes.propose(command)
     if (this.#fault !== null) return

@@ -1,13 +1,14 @@
 /** Deletes values from the table `points`, on one replica of each shard. Each function resolves when no query sees them any more. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isInside, type TimeRange } from '../domain/time-range.js'
-import { rangeOfDay } from './schema.js'
+import type { TimeRange } from '../domain/time-range.js'
+import { isWithin } from '../metadata/field-types.js'
+import { rangeOfPartition } from './schema.js'
 import type { Server } from './server.js'
 import type { Servers } from './servers.js'
 import { isIn, isInRange, stringLiteral } from './sql-text.js'
 
-/** A DELETE without a partition makes ClickHouse visit every part. */
+/** A DELETE without a partition makes ClickHouse read every part. With one, it only renames the others. */
 const NAMED_PARTITIONS_MAX = 8
 const ATTEMPTS_MAX = 10
 const RETRY_MS = 200
@@ -39,23 +40,23 @@ async function runDelete(server: Server, sql: string): Promise<void> {
   }
 }
 
-/** Deletes all values of the policies in the range. Whole days cost nothing. */
+/** Deletes all values of the policies in the range. Whole partitions cost nothing. */
 export async function deleteRange(
   servers: Servers,
   policies: readonly bigint[],
   range: TimeRange | null,
 ): Promise<void> {
   const table = servers.tables.localPoints
-  const isWhole = (day: bigint): boolean => {
-    const { startNs, endNs } = rangeOfDay(day)
-    return range === null || (isInside(range, startNs) && endNs <= range.endNs)
+  const isWhole = (key: readonly bigint[]): boolean => {
+    const times = rangeOfPartition(key)
+    return range === null || (times !== null && isWithin(times, range))
   }
   await onEachShard(servers, async (server) => {
     const partitions = await listPartitions(server, table)
     await dropPartitions(
       server,
       table,
-      partitions.filter(([policy, day]) => policies.includes(policy) && isWhole(day)),
+      partitions.filter((key) => policies.includes(key[0]) && isWhole(key)),
     )
   })
   if (range !== null) await deleteWhere(servers, `${isIn('policy', policies)} AND ${isInRange(range)}`)

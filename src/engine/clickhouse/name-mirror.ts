@@ -9,7 +9,6 @@
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
-import type { FieldType } from '../domain/field-type.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
@@ -20,7 +19,7 @@ import { isWithin } from '../metadata/field-types.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
 import type { Block } from './native-format.js'
-import { FIRST_SHARD, TYPE_NUMBERS } from './schema.js'
+import { FIELD_TYPES, FIRST_SHARD } from './schema.js'
 import type { Servers } from './servers.js'
 import { clampTime, isIn, stringLiteral } from './sql-text.js'
 
@@ -28,8 +27,6 @@ const POLL_OVERLAP_MS = 60_000
 const POLL_MS_MAX = 20_000
 /** The event loop takes about 10 ms for a block. */
 const BLOCK_SETTINGS = { max_block_size: 4096, do_not_merge_across_partitions_select_final: 1 }
-
-const TYPES = Object.keys(TYPE_NUMBERS) as FieldType[]
 
 /** A series or a field of a measurement in a shard group. */
 export interface Name extends TimeRange {
@@ -96,6 +93,11 @@ export class NameMirror {
         this.#unswept.shift()
       }
     })
+  }
+
+  /** Whether each waiting sweep reads one measurement only. */
+  get isSweepShort(): boolean {
+    return this.#unswept.length > 0 && this.#unswept.every(({ measurement }) => measurement !== '')
   }
 
   /** Takes names that this node has listed. The writer adds the series to the index itself, because it knows their client. */
@@ -275,7 +277,7 @@ export class NameMirror {
       const group = this.#spanAt(policy, startNs)
       this.#state.shardGroups.open(runtime.name, retentionPolicy, group)
       runtime.fieldTypes.record([
-        { ...group, retentionPolicy, measurement, field: bytesText(name), type: TYPES[type - 1] },
+        { ...group, retentionPolicy, measurement, field: bytesText(name), type: FIELD_TYPES[type - 1] },
       ])
     }
   }

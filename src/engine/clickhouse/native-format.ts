@@ -4,7 +4,7 @@
  *   | column count varint | row count varint | for each column: name | type | values |
  *
  * Names, types and strings are `| length varint | bytes |`. Numbers are little-endian. A Nullable column begins with one byte for each
- * row, 1 = null.
+ * row, 1 = null. An Array has the end of each row's items, then all items; it is decoded as these two columns.
  */
 
 import { ByteWriter } from '../domain/collections/byte-writer.js'
@@ -59,7 +59,13 @@ export async function* decodeBlocks(body: AsyncIterable<Uint8Array>): AsyncGener
       const columnCount = await input.varint()
       const rowCount = await input.varint()
       const columns: Column[] = []
-      while (columns.length < columnCount) columns.push(await decodeColumn(input, rowCount))
+      for (let i = 0; i < columnCount; i++) {
+        const [, typeName] = await input.strings(2)
+        const itemType = /^Array\((.*)\)$/.exec(typeName)?.[1]
+        columns.push(await decodeColumn(input, itemType === undefined ? typeName : 'UInt64', rowCount))
+        const itemCount = Number(columns.at(-1)!.values.at(-1) ?? 0)
+        if (itemType !== undefined) columns.push(await decodeColumn(input, itemType, itemCount))
+      }
       if (rowCount > 0) yield { rowCount, columns }
     }
   } catch (cause) {
@@ -69,8 +75,7 @@ export async function* decodeBlocks(body: AsyncIterable<Uint8Array>): AsyncGener
   }
 }
 
-async function decodeColumn(input: Input, rowCount: number): Promise<Column> {
-  const [, typeName] = await input.strings(2)
+async function decodeColumn(input: Input, typeName: string, rowCount: number): Promise<Column> {
   const inner = /^Nullable\((.*)\)$/.exec(typeName)?.[1]
   const type = COLUMN_TYPES[inner ?? typeName]
   if (type === undefined) throw new Error(`unexpected type ${typeName.slice(0, 40)}`)

@@ -128,17 +128,26 @@ export class Removals {
     })
     while (conditions.length > 0)
       await deleteWhere(this.#parts.servers, conditions.splice(0, CONDITIONS_PER_STATEMENT).join(' OR '))
-    await this.#renewNames({
-      database,
-      retentionPolicy: deletions.every((each) => each.retentionPolicy === retentionPolicy) ? retentionPolicy : '',
-      measurement: deletions.every((each) => each.measurement === measurement) ? measurement : '',
-      range: deletions.map(({ range }) => range).reduce(hullOf),
-      condition: null,
-      isDrop: false,
-    })
+    const ids = deletions.flatMap(({ series }) =>
+      series && series.length <= IDS_PER_CONDITION
+        ? Array.from(series, (ordinal) => seriesTable.idOf(ordinal))
+        : [null],
+    )
+    await this.#renewNames(
+      {
+        database,
+        retentionPolicy: deletions.every((each) => each.retentionPolicy === retentionPolicy) ? retentionPolicy : '',
+        measurement: deletions.every((each) => each.measurement === measurement) ? measurement : '',
+        range: deletions.map(({ range }) => range).reduce(hullOf),
+        condition: null,
+        isDrop: false,
+      },
+      ids.includes(null) || ids.length > IDS_PER_CONDITION ? null : (ids as bigint[]),
+    )
   }
 
-  async #renewNames(rows: RemovedRows): Promise<void> {
+  /** `ids`: no other series has lost rows. */
+  async #renewNames(rows: RemovedRows, ids: readonly bigint[] | null = null): Promise<void> {
     const { state, servers, meta, mirror } = this.#parts
     const epoch = await this.#announce(rows, 'begin')
     // The stored metadata must never have a lower epoch than the names, or a new cluster's listings would lose against them.
@@ -152,8 +161,12 @@ export class Removals {
       const groups = state.shardGroups
         .ofPolicy(rows.database, policy.name)
         .filter((group) => intersects(group, rows.range))
-      for (const group of groups)
-        await this.#unlist({ ...rows, retentionPolicy: policy.name, range: group }, policy, epoch)
+      // The rows are gone from all groups between the first and the last one, so one statement takes them together.
+      for (const some of [groups.slice(0, 1), groups.slice(1, -1), groups.slice(1).slice(-1)]) {
+        if (some.length === 0) continue
+        const range = { startNs: some[0].startNs, endNs: some.at(-1)!.endNs }
+        await this.#unlist({ ...rows, retentionPolicy: policy.name, range }, policy, epoch, ids)
+      }
     }
     await this.#announce(rows, 'end')
     await mirror.look()
@@ -174,19 +187,25 @@ export class Removals {
     }
   }
 
-  /** Marks the names of one shard group as removed, unless they have rows or were listed at this epoch or later. Only a drop takes fields. */
-  async #unlist(rows: RemovedRows, policy: RetentionPolicy, epoch: number): Promise<void> {
+  /** Marks the names of whole shard groups as removed, unless they have rows there or were listed at this epoch or later. Only a drop takes fields. */
+  async #unlist(
+    rows: RemovedRows,
+    policy: RetentionPolicy,
+    epoch: number,
+    ids: readonly bigint[] | null,
+  ): Promise<void> {
     const { state, servers } = this.#parts
     const { database, measurement, range, isDrop } = rows
     if (measurement !== '' && state.runtime(database).fieldTypes.groupsIn(policy.name, measurement, range).length === 0)
       return
     const { names, points } = servers.tables
+    const isMeant = (column: string): string => (ids === null ? 'true' : isIn(column, ids))
     const hasNoRows = (column: string): string =>
-      `id NOT IN (SELECT DISTINCT ${column} FROM ${points} WHERE ${this.#conditionOf(rows)})`
+      `id NOT IN (SELECT DISTINCT ${column} FROM ${points} WHERE ${this.#conditionOf(rows)} AND ${isMeant('series')})`
     const sql = `INSERT INTO ${names} (policy, measurement, startNs, endNs, type, id, version)
       SELECT policy, measurement, startNs, endNs, type, id, ${2 * epoch} FROM ${names} FINAL
       WHERE ${conditionOf([policy.id!], rows)} AND startNs >= ${clampTime(range.startNs)} AND endNs <= ${clampTime(range.endNs)}
-        AND version % 2 = 1 AND (type = 0 AND ${hasNoRows('series')}${isDrop ? ` OR type > 0 AND ${hasNoRows('field')}` : ''})`
+        AND version % 2 = 1 AND ${isMeant('id')} AND (type = 0 AND ${hasNoRows('series')}${isDrop ? ` OR type > 0 AND ${hasNoRows('field')}` : ''})`
     await servers.use(FIRST_SHARD, (server) => server.run({ sql, settings: plainInsert(servers) }))
   }
 
@@ -194,18 +213,14 @@ export class Removals {
   #conditionOf(rows: Omit<RowDeletion, 'series'>): string {
     const { database, measurement, range } = rows
     const policies = this.#policiesOf(rows)
-    const condition = `${isIn(
-      'policy',
-      policies.map(({ id }) => id!),
-    )} AND ${isInRange(range)}`
+    const ids = policies.map(({ id }) => id!)
+    const condition = `${isIn('policy', ids)} AND ${isInRange(range)}`
     if (measurement === '') return condition
     const { fieldTypes } = this.#parts.state.runtime(database)
     const groups = policies.flatMap(({ name }) => fieldTypes.groupsIn(name, measurement, ALL_TIME))
     const fields = new Set(groups.flatMap(({ measurements }) => [...measurements.get(measurement)!.keys()]))
-    return `${condition} AND ${isIn(
-      'field',
-      [...fields].map((field) => fieldIdOf(measurement, field)),
-    )}`
+    const fieldIds = [...fields].map((field) => fieldIdOf(measurement, field))
+    return `${condition} AND ${isIn('field', fieldIds)}`
   }
 
   #policiesOf({ database, retentionPolicy }: Pick<RemovedRows, 'database' | 'retentionPolicy'>): RetentionPolicy[] {

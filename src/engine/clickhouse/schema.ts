@@ -12,6 +12,9 @@ export const TYPE_NUMBERS = { float: 1, integer: 2, unsigned: 3, string: 4, bool
   number
 >
 
+/** By their numbers, from 1 on. */
+export const FIELD_TYPES = Object.keys(TYPE_NUMBERS) as FieldType[]
+
 export const DAY_NS = 86_400_000_000_000n
 
 /** The first shard has the tables `names` and `meta`. */
@@ -60,12 +63,14 @@ export function fieldIdOf(measurement: string, field: string): bigint {
   return id
 }
 
-/** The times in the partitions of a day. ClickHouse divides towards zero, so day 0 is twice as long. */
-export function rangeOfDay(day: bigint): TimeRange {
-  return {
-    startNs: day > 0n ? day * DAY_NS : (day - 1n) * DAY_NS + 1n,
-    endNs: day < 0n ? day * DAY_NS + 1n : (day + 1n) * DAY_NS,
-  }
+/**
+ * A partition is a day, or a week from Monday on when the policy's id is odd. ClickHouse divides towards zero. So this returns null for
+ * the partitions around and before 1970, whose bounds are irregular.
+ */
+export function rangeOfPartition([policy, number]: readonly bigint[]): TimeRange | null {
+  const dayCount = policy % 2n === 1n ? 7n : 1n
+  const firstDay = number * dayCount - 3n
+  return firstDay < 1n ? null : { startNs: firstDay * DAY_NS, endNs: (firstDay + dayCount) * DAY_NS }
 }
 
 /** The comment of a server's table of points. A server that has moved to another place has the wrong series. */
@@ -96,7 +101,7 @@ export function createStatements(access: ClickHouseAccess, place: Place): string
     ...(place.shard === FIRST_SHARD ? ofFirstShard : []),
     ...(cluster === '' ? [] : [distributed]),
     `CREATE TABLE IF NOT EXISTS ${tables.localPoints} (${POINT_COLUMNS})
-      ENGINE = ${engine('points', [])} PARTITION BY (policy, intDiv(time, ${DAY_NS})) ORDER BY (policy, field, series, time)
+      ENGINE = ${engine('points', [])} PARTITION BY (policy, intDiv(intDiv(time, ${DAY_NS}) + 3, 1 + policy % 2 * 6)) ORDER BY (policy, field, series, time)
       SETTINGS ${SYNCED}, ${MERGED}, non_replicated_deduplication_window = 10000 COMMENT ${stringLiteral(layoutOf(place))}`,
   ]
 }
@@ -115,7 +120,7 @@ export function createView({ points, names }: TableNames, database: string): str
 const SYNCED =
   'fsync_after_insert = 1, fsync_part_directory = 1, min_rows_to_fsync_after_merge = 1, min_compressed_bytes_to_fsync_after_fetch = 1'
 
-/** A day that gets no more rows becomes one part, which FINAL need not merge. */
+/** A partition that gets no more rows becomes one part, which FINAL need not merge. */
 const MERGED = 'min_age_to_force_merge_seconds = 3600, min_age_to_force_merge_on_partition_only = 1'
 
 const POINT_COLUMNS = `policy UInt64 CODEC(ZSTD(1)), field UInt64 CODEC(ZSTD(1)), series UInt64 CODEC(ZSTD(1)),

@@ -6,12 +6,13 @@
  *   f0…  the fields of the request, each null unless the row has a value that can be read as the field's type
  */
 
+import { groupBy } from '../domain/collections/group-by.js'
 import type { FieldType } from '../domain/field-type.js'
 import { PIECE_ROWS, type Steps } from '../domain/work/steps.js'
 import type { SqlValue } from '../duckdb/duckdb.js'
 import type { Expr } from '../influxql/ast.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
-import { type ScanRequest, seriesCountOf } from '../query/scan.js'
+import { type ScanField, type ScanRequest, seriesCountOf } from '../query/scan.js'
 import { compileCondition, type FilterDialect } from '../storage/sql/compile-filter.js'
 import { encodeBlock } from './native-format.js'
 import { fieldIdOf } from './schema.js'
@@ -21,6 +22,8 @@ import { floatLiteral, isIn, isInRange, stringLiteral } from './sql-text.js'
 /** More series go along as a table. */
 const WRITTEN_SERIES_MAX = 256
 const FILTER_COUNT_MAX = 16
+/** ClickHouse plans a query with more columns of fields too slowly. */
+export const COLUMN_COUNT_MAX = 24
 
 export const READ_SETTINGS: Settings = {
   // The same series, field and time are always in one partition.
@@ -44,8 +47,8 @@ export interface Selection {
   /** Whether the request has more than one stored field. Their values are in different rows. */
   readonly hasManyFields: boolean
   readonly table: ExternalTable | null
-  /** `WITH …`. With `isJoined`, the fields are aggregates, for a GROUP BY of series and time. */
-  aliases(isJoined: boolean): string
+  /** Puts the aliases that the SELECT uses before it. With `isJoined`, the fields are aggregates, for a GROUP BY of series and time. */
+  withAliases(select: string, isJoined: boolean): string
   /** `FROM … WHERE …` */
   readonly from: string
 }
@@ -87,14 +90,15 @@ export function* selectValues(source: Source, request: ScanRequest, needsPlaces:
     filter: compileFilters([...filters.keys()], request),
     hasManyFields: new Set(fieldIds).size > 1,
     table: isWritten ? null : selectionTable(ids, numbers),
-    aliases: (isJoined) => {
+    withAliases: (select, isJoined) => {
+      const used = new Set(select.match(/\bf\d+\b/g))
       const keys = (['g', 'p', 'k'] as const).map(
         (key) => `toUInt64(${key === 'p' && !needsPlaces ? 'series' : lookUp(key)}) AS ${key}`,
       )
-      const values = fields.map(
-        ({ type }, i) => `${isJoined ? 'any' : ''}(${valueAs(type, `field = ${fieldIds[i]}`)}) AS f${i}`,
+      const values = fields.flatMap(({ type }, i) =>
+        used.has(`f${i}`) ? `${isJoined ? 'any' : ''}(${valueAs(type, `field = ${fieldIds[i]}`)}) AS f${i}` : [],
       )
-      return `WITH ${[...keys, ...values].join(', ')}`
+      return `WITH ${[...keys, ...values].join(', ')} ${select}`
     },
     from: `FROM ${source.points} FINAL${join} WHERE policy = ${source.policy} AND ${isIn('field', new Set(fieldIds))} AND ${isInRange(request.range)} AND ${isSelected}`,
   }
@@ -131,6 +135,14 @@ const READERS = {
 export function valueAs(type: FieldType, condition = 'true'): string {
   const [isReadable, value] = READERS[type]
   return `if(${condition} AND ${isReadable}, ${value}, NULL)`
+}
+
+/** SQL that is true for the values that one of the fields can read. */
+export function isReadBy(measurement: string, fields: readonly ScanField[]): string {
+  const byType = [...groupBy(fields, ({ type }) => READERS[type][0])].map(([isReadable, some]) => {
+    return `${isIn('field', new Set(some.map(({ name }) => fieldIdOf(measurement, name))))} AND ${isReadable}`
+  })
+  return `(${byType.join(' OR ') || 'false'})`
 }
 
 const DIALECT: FilterDialect = {

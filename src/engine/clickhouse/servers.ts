@@ -86,7 +86,7 @@ export class Servers {
     const reasons = candidates.map(
       ({ server, fault }) =>
         fault ??
-        `ClickHouse at ${server.url} has no tables of this server: its disk was emptied, or clickhouse.database or clickhouse.cluster is wrong`,
+        `ClickHouse at ${server.url} has no tables of this server: check clickhouse.cluster and clickhouse.database, and whether its disk was emptied`,
     )
     return reasons.join('; ') || `clickhouse.url names no server of shard ${shard}`
   }

@@ -1,7 +1,7 @@
 /** What the metadata has in addition when the rows are in ClickHouse. docs/decisions/names-in-clickhouse.md explains renewals. */
 
 import { HyperbyteError } from '../domain/errors.js'
-import type { MetaCommand, MetaState } from './meta-state.js'
+import type { MetaCommand, MetaState, RetentionPolicy } from './meta-state.js'
 import type { RemovedRows } from './row-removals.js'
 
 export interface ClickHouseState {
@@ -62,4 +62,11 @@ export function nextClickHouseState(
     default:
       return next
   }
+}
+
+const WEEK_NS = 604_800_000_000_000n
+
+/** `random` has eight bytes. The id is odd when the shard groups are weeks or longer: ClickHouse then makes a partition for each week. */
+export function makePolicyId({ shardGroupDurationNs }: RetentionPolicy, random: Uint8Array): bigint {
+  return (Buffer.from(random).readBigUint64LE() & ~1n) | (shardGroupDurationNs >= WEEK_NS ? 1n : 0n)
 }

@@ -83,14 +83,14 @@ export class Retention implements RetentionControl {
     const { log, onEvent } = this.#state.options
     const note = await this.look()
     if (!this.#state.rows.isExpiring) return
-    for (const group of await this.#count(await this.#groupsToDrop(note))) {
-      if (this.#isStopped) return
-      await this.#state.rows.expire(group)
+    const expired = await this.#count(await this.#groupsToDrop(note))
+    for await (const group of this.#state.rows.expire(this.#isStopped ? [] : expired)) {
       const { database, retentionPolicy, startNs, endNs, rowCount } = group
       const [from, to] = [startNs, endNs].map((ns) => new Date(Number(ns / NS_PER_MS)).toISOString())
       const place = { database, retentionPolicy, from, to }
       log.info('dropped a shard group that its policy no longer keeps', { ...place, rows: rowCount })
       onEvent?.({ kind: 'expiry', database, retentionPolicy, startNs })
+      if (this.#isStopped) return
     }
   }
 

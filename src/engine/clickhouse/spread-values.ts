@@ -1,0 +1,44 @@
+/**
+ * For scans of many fields. ClickHouse takes seconds to plan a column for each of a thousand fields. So it returns the values of a point
+ * as lists, and they are spread into columns here.
+ */
+
+import { castColumn } from '../domain/columns/cast-column.js'
+import { type Column, setValid } from '../domain/columns/column.js'
+import { missingColumn } from '../domain/columns/empty-column.js'
+import { type FieldType, isNumeric } from '../domain/field-type.js'
+import type { ScanField } from '../query/scan.js'
+import { FIELD_TYPES, fieldIdOf } from './schema.js'
+
+/** A decoded list is two columns: the end of each row's values, and the values. */
+export const VALUE_LISTS = ['field', 'type', 'f', 'i', 's'].map((column) => `groupArray(${column})`)
+
+/** `lists`: the columns of `VALUE_LISTS`. Returns one column for each field. */
+export function spreadValues(measurement: string, fields: readonly ScanField[], lists: readonly Column[]): Column[] {
+  const [ends, ids, , types, , floats, , integers, , strings] = lists.map(({ values }) => values)
+  const columns = fields.map(({ type }) => missingColumn(type, ends.length))
+  const targets = new Map<unknown, Column[]>()
+  for (const [i, { name }] of fields.entries()) {
+    const id = fieldIdOf(measurement, name)
+    targets.set(id, [...(targets.get(id) ?? []), columns[i]])
+  }
+  for (let row = 0, at = 0; row < ends.length; row++) {
+    for (const end = Number(ends[row]); at < end; at++) {
+      const type = FIELD_TYPES[(types[at] as number) - 1]
+      const value = type === 'float' ? floats[at] : type === 'string' ? strings[at] : integers[at]
+      for (const column of targets.get(ids[at]) ?? []) {
+        if (column.type === type) column.values[row] = type === 'boolean' ? Number(value) : value
+        else if (isNumeric(type) && isNumeric(column.type)) column.values[row] = castValue(value, type, column.type)
+        else continue
+        setValid(column.validity!, row)
+      }
+    }
+  }
+  return columns
+}
+
+function castValue(value: number | bigint | string, from: FieldType, to: Column['type']): number | bigint | string {
+  const one = missingColumn(from, 1)
+  one.values[0] = value
+  return castColumn(one, to).values[0]
+}
