@@ -134,6 +134,14 @@ groups:
           summary: '{{ $labels.instance }} has other points than its peers, and cannot repair that.'
           description: Run hyperbyte cluster repair.
 
+      - alert: HyperbyteTierFails
+        expr: hyperbyte_tier_failing == 1 or hyperbyte_tier_foreign == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot use its bucket. Old files stay local, and queries of cold data may fail.'
+          description: Run hyperbyte tier status.
+
       - alert: HyperbyteClickHouseAway
         expr: hyperbyte_clickhouse_up == 0
         for: 1m

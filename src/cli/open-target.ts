@@ -47,6 +47,9 @@ export const BULK: OpenDirectoryOptions = { isCreated: true, engine: { durabilit
 /** Each thread needs memory of its own. */
 const WRITER_THREADS_MAX = 4
 
+/** The longest time that a timer takes. */
+const NEVER_MS = 2 ** 31 - 1
+
 const EXISTING: OpenDirectoryOptions = { isCreated: false }
 
 /** Opens the server or directory that the flags name. The caller closes it. Fails with `locked` when a server holds it. */
@@ -96,7 +99,9 @@ async function engineOptionsFor(dataDir: string): Promise<EngineOptions> {
   const { values } = readConfig({ flags, configFile: null, profile: process.env['HYPERBYTE_PROFILE'] ?? null })
   // No other client writes now. At the end of bulk work only the last flush runs, so more threads speed it up.
   const writerThreads = Math.min(WRITER_THREADS_MAX, values['duckdb.threads'])
-  return { ...toEngineOptions(values, STDERR_LOG), writerThreads }
+  const { tier, ...options } = toEngineOptions(values, STDERR_LOG)
+  // A command reads cold files, and moves none by itself: the directory may not be the one that the configuration means.
+  return { ...options, writerThreads, ...(tier && { tier: { ...tier, timing: { roundMs: NEVER_MS } } }) }
 }
 
 /** Prints only warnings and errors of the engine. The command itself reports its progress. */

@@ -10,7 +10,7 @@ import { type Finding, fail, ok, warn } from '../operations/doctor/finding.js'
 export default class Doctor extends BaseCommand {
   static override summary = 'Check whether this machine is suitable for running the server'
   static override description =
-    `Checks Node, kernel, limits, memory, clock, disk, native modules, the port and, if it stores the rows, ClickHouse, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file.
+    `Checks Node, kernel, limits, memory, clock, disk, native modules, the port, and ClickHouse or the bucket of tiering, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file. In the bucket it writes and deletes one small object.
 
 EXIT CODES
   0 suitable, perhaps with warnings   8 something has to be changed first`
@@ -40,7 +40,14 @@ async function examine(flags: Parameters<typeof readServerConfig>[0]): Promise<F
     finding,
     ...ofMachine,
     ...(values?.['storage.engine'] === 'clickhouse' ? await examineClickHouse(values) : []),
+    ...(values?.['tier.url'] ? [await examineTier(values['tier.url'])] : []),
   ]
+}
+
+async function examineTier(url: string): Promise<Finding> {
+  const { openTierStore } = await import('../client/store/tier-store.js')
+  const { checkTier } = await import('../operations/doctor/check-tier.js')
+  return await checkTier(openTierStore(url, process.env))
 }
 
 async function examineClickHouse(values: ConfigValues): Promise<Finding[]> {

@@ -3,6 +3,7 @@
 import { Flags } from '@oclif/core'
 import { paceFlags, repoFlags, selectionFlags } from '../cli/backup/backup-flags.js'
 import { BaseCommand } from '../cli/base-command.js'
+import { yesFlag } from '../cli/confirm-destruction.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { parseShareFlag } from '../cli/flags/parse-share-flag.js'
 import { parseTimeFlag } from '../cli/flags/parse-time-flag.js'
@@ -17,6 +18,8 @@ export default class Restore extends BaseCommand {
 --host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, and removes that set after success. Only --into restores users, because a backup has only hashes of their passwords.
 
 A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL: ClickHouse restores the rows, and DIR gets the metadata.
+
+--tier URL uploads old files to a bucket during the restore, for a disk that is too small. --from-tier URL needs no backup: it rebuilds a lost directory from its bucket, without the files that were local.
 
 Run the same command again to resume an interrupted restore.
 
@@ -33,6 +36,7 @@ EXIT CODES
   ]
   static override flags = {
     ...repoFlags,
+    repo: { ...repoFlags.repo, required: false },
     set: Flags.string({
       default: 'latest',
       helpGroup: 'WHAT',
@@ -67,11 +71,42 @@ EXIT CODES
       helpValue: 'URL,…',
       summary: 'For a backup of ClickHouse: all servers that get its rows. Their database must be empty.',
     }),
+    tier: Flags.string({
+      dependsOn: ['into'],
+      exclusive: ['clickhouse', 'to-database', 'to-rp'],
+      helpGroup: 'WHERE',
+      helpValue: 's3://…',
+      summary: 'Upload the files that are older than tier.after to this bucket, under a new owner.',
+    }),
+    'from-tier': Flags.string({
+      dependsOn: ['into'],
+      exclusive: [
+        ...Object.keys(selectionFlags),
+        'set',
+        'at',
+        'to-database',
+        'to-rp',
+        'tier',
+        'clickhouse',
+        'if-exists',
+      ],
+      helpGroup: 'WHAT',
+      helpValue: 's3://…',
+      summary:
+        'Restore the catalog in this bucket instead of a backup, and take over its cold files. Needs --yes in a script.',
+    }),
+    owner: Flags.string({
+      dependsOn: ['from-tier'],
+      helpGroup: 'WHAT',
+      helpValue: 'ID',
+      summary: 'The lost data directory, if the bucket has several.',
+    }),
+    ...yesFlag,
     config: Flags.string({
       helpGroup: 'WHERE',
       helpValue: 'FILE',
       env: 'HYPERBYTE_CONFIG',
-      summary: "For a backup of ClickHouse: the server's configuration, with the section [clickhouse].",
+      summary: "The server's configuration, for its section [clickhouse] or [tier].",
     }),
     'temp-dir': Flags.string({
       helpGroup: 'WHERE',

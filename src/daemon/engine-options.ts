@@ -5,9 +5,11 @@ import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import { postToClickHouse } from '../client/post-to-clickhouse.js'
+import { openTierStore } from '../client/store/tier-store.js'
 import { MEMORY_PARTS } from '../config/load-config.js'
 import type { ConfigValues } from '../config/option-table.js'
-import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions } from '../engine/index.js'
+import type { Age } from '../config/tier-parsers.js'
+import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions, TierOptions } from '../engine/index.js'
 import { createSystemClock } from './system-clock.js'
 
 /** For the program itself, its series, and the DuckDB that writes files. */
@@ -54,8 +56,27 @@ export function toEngineOptions(
     maxValuesPerTag: values['data.max-values-per-tag'],
     log,
     ...(values['storage.engine'] === 'clickhouse' && { clickhouse: toClickHouseOptions(values) }),
+    ...(values['tier.url'] !== '' && { tier: toTierOptions(values) }),
     ...(onEvent === undefined ? {} : { onEvent }),
     ...(faults === null ? {} : { faults }),
+  }
+}
+
+export function toTierOptions(values: ConfigValues): TierOptions {
+  const msOf = (age: Age): number => (age === 'never' ? Infinity : age)
+  return {
+    store: openTierStore(values['tier.url'], process.env),
+    afterMs: msOf(values['tier.after']),
+    // Both names may contain dots, so each dot may be the one between them.
+    afterByPolicy: Object.entries(values['tier.after-by-policy']).flatMap(([name, age]) =>
+      Array.from(name.matchAll(/\./g), ({ index }) => ({
+        database: name.slice(0, index),
+        retentionPolicy: name.slice(index + 1),
+        afterMs: msOf(age),
+      })),
+    ),
+    cacheBytesMax: values['tier.cache-size'],
+    uploadBytesPerSecond: values['tier.upload-rate'],
   }
 }
 

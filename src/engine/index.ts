@@ -10,6 +10,7 @@ export {
   unfinishedRestore,
 } from './backup/inspect-data-directory.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
+export { UploadDirectory } from './backup/upload-directory.js'
 export type { BackupOrigin, BackupStep, TableBackups } from './clickhouse/back-up-tables.js'
 export type { ClickHouseAccess, ClickHouseOptions, HttpPost } from './clickhouse/clickhouse-options.js'
 export type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
@@ -119,6 +120,7 @@ export {
 } from './sql.js'
 export { refuseInfluxql } from './sql-query/sql-errors.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
+export { catalogKeyOf } from './tier/bucket-keys.js'
 export {
   type ObjectFault,
   type ObjectStore,

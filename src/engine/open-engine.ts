@@ -348,7 +348,12 @@ class LocalEngine implements Engine, WritePath {
     // A crash may have come between the last recall and this change. A full disk puts it off.
     if (this.#state.options.tier === undefined) return await dropColdFeature(this.#state).catch(() => {})
     const { merges } = this.#housekeeping
-    this.tier = new Tiering(this.#state, (file) => merges.running.some(({ files }) => files.includes(file)))
+    this.tier = new Tiering(
+      this.#state,
+      (file) => merges.running.some(({ files }) => files.includes(file)),
+      (files) => this.#digests.prepareMove(files),
+    )
+    await this.#digests.load()
     await this.tier.load()
   }
 

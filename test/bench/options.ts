@@ -25,6 +25,7 @@ const PARTS = [
   'sql',
   'inputs',
   'clickhouse',
+  'tier',
   'cluster',
   'join',
   'damage',
@@ -88,6 +89,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          sql (beside PostgreSQL 15; needs psycopg2; --scale multiplies its rows);
                          inputs (UDP, Graphite, collectd, OpenTSDB, Prometheus; --scale multiplies their points);
                          clickhouse (rows in ClickHouse, which it installs; --scale multiplies the points);
+                         tier (old files in MinIO: minio on the PATH, or HYPERBYTE_MINIO; --scale multiplies rows and files);
                          and with three nodes: cluster, join, damage, idle
   --scale N            multiplies the days of fleet, home, devices and events (1)
   --hosts N            hosts in tsbs (1000)

@@ -30,6 +30,7 @@ import { measureRestart } from './measure-restart.js'
 import { measureShapes } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
 import { measureSql } from './measure-sql.js'
+import { measureTier } from './measure-tier.js'
 import { measureTrickle } from './measure-trickle.js'
 import { measureVersion } from './measure-version.js'
 import { type BenchOptions, HELP, type Part, parseOptions } from './options.js'
@@ -182,6 +183,9 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
     announce('rows in ClickHouse')
     execFileSync(process.execPath, [join(REPOSITORY, 'scripts/install-clickhouse.mjs')], { stdio: 'inherit' })
     measured.clickhouse = await measureClickHouse(kinds.map(withoutStallProbe), run)
+  }
+  if (has('tier') && !run.isSelfComparison) {
+    measured.tier = await measureTier(withoutStallProbe(kinds.at(-1)!), { repository: REPOSITORY, announce, ...run })
   }
   if (has('backup')) {
     announce(`backup of ${run.backupGibibytes} GiB`)

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { FakeS3 } from '../operations/backup/store/fake-s3.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { type DocumentShape, faultsOf, type JsonType, learnShape, parseShape } from '../support/json-shape.js'
 import { lastingPort } from '../support/lasting-port.js'
@@ -25,6 +26,7 @@ const NOT_PRINTED = /^hyperbyte\.(import\.state|export\.columns|sample|backfill\
 let folder: string
 let server: ServedBin
 let url: string
+let bucket: FakeS3
 /** Nodes 1 and 2 of a cluster. */
 let nodes: ServedBin[]
 
@@ -39,8 +41,10 @@ beforeAll(async () => {
   writeFileSync(at('readings.csv'), 'time,host,v,ok\n2026-01-01T00:00:00Z,a,1.5,true\n')
   writeFileSync(at('secret'), 's'.repeat(32))
   writeFileSync(at('points.lp'), 'cpu,host=a v=1 1\n')
-  const environment = { HYPERBYTE_DEBUG_FAULT_INJECTION_ENABLED: 'true' }
-  server = await serveBin(['--data-dir', at('running')], { environment })
+  bucket = await FakeS3.start()
+  const s3 = { AWS_ENDPOINT_URL_S3: bucket.endpoint, AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' }
+  const environment = { HYPERBYTE_DEBUG_FAULT_INJECTION_ENABLED: 'true', ...s3 }
+  server = await serveBin(['--data-dir', at('running'), '--tier', 's3://bucket/tier'], { environment })
   url = server.url
   nodes = await startCluster()
 })
@@ -62,6 +66,7 @@ async function startCluster(): Promise<ServedBin[]> {
 
 afterAll(async () => {
   for (const each of [server, ...nodes]) await stopServed(each)
+  await bucket.stop()
   rmSync(folder, { recursive: true, force: true })
   for (const [schema, known] of process.env['HYPERBYTE_JSON'] === 'record' ? learnt : []) {
     if (documented.has(schema)) continue
@@ -178,6 +183,9 @@ const STEPS: readonly Step[] = [
   [() => inCluster('debug', 'replication'), 'debug.replication'],
   [() => inCluster('debug', 'raft', '--log', '9'), 'debug.raft'],
   [() => ['debug', 'diff', nodes[0].url, '--nodes', '1,2'], 'cluster.diff'],
+  [() => on('tier', 'status'), 'tier.status'],
+  [() => on('tier', 'recall'), 'tier.recall'],
+  [() => on('tier', 'purge'), 'tier.purge'],
   [() => inCluster('cluster', 'repair'), 'cluster.repair'],
   [() => inCluster('cluster', 'remove', '2'), 'cluster.remove'],
   [() => ['cluster', 'forget', '--data-dir', at('former')], 'cluster.forget'],

@@ -75,6 +75,12 @@ const HTTP = `
   401 401 401 403 403 200  POST /api/v1/compact
   401 401 401 403 403 404  GET /api/v1/debug/nothing
   401 401 401 403 403 404  POST /api/v1/debug/nothing
+  401 401 401 403 403 400  GET /api/v1/debug/tier
+  401 401 401 403 403 400  GET /api/v1/debug/tier-owners
+  401 401 401 403 403 400  POST /api/v1/debug/tier-move
+  401 401 401 403 403 400  POST /api/v1/debug/tier-recall
+  401 401 401 403 403 400  POST /api/v1/debug/tier-claim
+  401 401 401 403 403 400  POST /api/v1/debug/tier-purge
   401 401 401 403 403 201  POST /api/v1/checkpoints
   401 401 401 403 403 405  GET /api/v1/checkpoints
   401 401 401 403 403 405  DELETE /api/v1/checkpoints

@@ -5,6 +5,7 @@ import { beforeAll, expect, test } from 'vitest'
 import { CLICKHOUSE_METRICS } from '../../src/daemon/metrics/clickhouse-metrics.js'
 import { CLUSTER_METRICS } from '../../src/daemon/metrics/cluster-metrics.js'
 import { INPUT_METRICS } from '../../src/daemon/metrics/input-metrics.js'
+import { TIER_METRICS } from '../../src/daemon/metrics/tier-metrics.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 
@@ -19,7 +20,9 @@ beforeAll(async () => {
   await server.close()
   await db.remove()
   served = [...text.match(/^\w+/gm)!, ...Object.keys(CLUSTER_METRICS).map((name) => `hyperbyte_cluster_${name}`)]
-  served.push(...Object.keys({ ...INPUT_METRICS, ...CLICKHOUSE_METRICS }).map((name) => `hyperbyte_${name}`))
+  served.push(
+    ...Object.keys({ ...INPUT_METRICS, ...CLICKHOUSE_METRICS, ...TIER_METRICS }).map((name) => `hyperbyte_${name}`),
+  )
 })
 
 test.each(['grafana-dashboard.json', 'prometheus-alerts.yaml'])('a server has every metric that %s uses', (name) => {

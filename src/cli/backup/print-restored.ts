@@ -42,6 +42,7 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
   const lines = [`restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`, `  as of ${time}`]
   if (rowOutcome !== null) lines.push(...describeRows(rowOutcome))
   lines.push(...missingFiles.map((file) => `  the set lacks ${file}`))
+  if (restored.tierUrl) lines.push(`  start the server with --tier ${restored.tierUrl}`)
   if (replaced) lines.push('  the old database has been replaced')
   if (removedDatabases.length > 0)
     lines.push(`  removed, because the set does not hold them: ${removedDatabases.join(', ')}`)

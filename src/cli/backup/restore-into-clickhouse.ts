@@ -27,6 +27,7 @@ export async function restoreIntoClickHouse(
     '--to-rp': flags['to-rp'] !== undefined,
     '--if-exists': flags['if-exists'] !== 'fail',
     '--skip-damaged': flags['skip-damaged'],
+    '--tier': flags.tier !== undefined,
     '--rate': flags.rate !== undefined,
   })
   for (const [name, isGiven] of unsupported) if (isGiven) refuse(`${name} cannot be used`)

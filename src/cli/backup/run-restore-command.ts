@@ -8,7 +8,7 @@ import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
-import { type Checkpoint, ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
+import { type Checkpoint, ROWS_IN_CLICKHOUSE, type TierOptions } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
 import { Repository } from '../../operations/backup/repository/repository.js'
@@ -29,9 +29,14 @@ import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
 import { type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
 import { restoreIntoClickHouse } from './restore-into-clickhouse.js'
+import { readTierOptions, runFromTier } from './restore-with-tier.js'
 
 export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, PaceFlagValues {
-  readonly repo: string
+  readonly repo?: string
+  readonly tier?: string
+  readonly 'from-tier'?: string
+  readonly owner?: string
+  readonly yes?: boolean
   readonly 'wait-lock': number
   readonly set: string
   readonly at?: bigint
@@ -58,15 +63,23 @@ export interface Restored extends RestoreOutcome {
   readonly rowOutcome: RestoreRowsOutcome | null
   /** Present when ClickHouse has restored the rows. */
   readonly clickhouseDatabase?: string
+  /** Present when the directory needs this bucket. */
+  readonly tierUrl?: string | undefined
 }
 
-/** Housekeeping is off, so that retention and merges leave the restored data as it was backed up. */
-const PASSING_THROUGH: OpenDirectoryOptions = { isCreated: false, engine: { hasHousekeeping: false } }
+const UPLOAD_BATCH_BYTES = 2 ** 30
 
 export type RestoreParts = Omit<RestoreDirectoryOptions, 'into' | 'ifExists'>
 
 /** `program`: the version of this program, for the backup of a database that is replaced. */
 export async function runRestoreCommand(flags: RestoreFlags, program: string): Promise<Restored> {
+  if (flags['from-tier'] !== undefined) return await runFromTier(flags['from-tier'], flags)
+  if (flags.repo === undefined) {
+    throw new OperationError('--repo is missing', {
+      exit: 'usage',
+      hint: 'add --repo DIR, or set HYPERBYTE_BACKUP_REPO',
+    })
+  }
   const selection = toSelection(toSelectionFlags(flags))
   const store = await openStore(flags.repo, process.env)
   const progress = ProgressReporter.fromFlags(flags)
@@ -86,7 +99,7 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
           jobCount: flags.jobs,
           waitLockMs: flags['wait-lock'],
           pace: new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal }),
-          withEngine: (dataDir, run) => withDirectory(dataDir, ({ engine }) => run(engine), PASSING_THROUGH),
+          withEngine: (dataDir, run, tier) => withDirectory(dataDir, ({ engine }) => run(engine), passingThrough(tier)),
         }
         return await restoreFiles(flags, parts, program).catch((error) => {
           if (!(error instanceof ClickHouseSetError)) throw error
@@ -99,6 +112,11 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
   } finally {
     progress.finish()
   }
+}
+
+/** Housekeeping is off, so that retention and merges leave the restored data as it was backed up. */
+function passingThrough(tier: TierOptions | undefined): OpenDirectoryOptions {
+  return { isCreated: false, engine: { hasHousekeeping: false, ...(tier && { tier }) } }
 }
 
 async function restoreFiles(flags: RestoreFlags, parts: RestoreParts, program: string): Promise<Restored> {
@@ -163,7 +181,10 @@ async function fillDirectory(flags: RestoreFlags, parts: RestoreParts): Promise<
       hint: `--data-dir ${into} --if-exists merge writes the rows into it`,
     })
   }
-  return { ...(await restoreDirectory({ ...parts, into, ifExists })), place: into, rowOutcome: null }
+  const options = flags.tier === undefined ? null : await readTierOptions(flags.tier, flags)
+  const tier = options && { options, nowNs: BigInt(Date.now()) * 1_000_000n, batchBytes: UPLOAD_BATCH_BYTES }
+  const outcome = await restoreDirectory({ ...parts, into, ifExists, ...(tier && { tier }) })
+  return { ...outcome, place: into, rowOutcome: null, tierUrl: flags.tier }
 }
 
 function checkpointsOf(target: Target): () => Promise<Checkpoint> {

@@ -53,8 +53,20 @@ export function debugSourceOf(target: Target): DebugSource {
   return { kind: target.kind, name: target.name, target, ask }
 }
 
+/** A transfer of terabytes has no useful deadline. The server has one for each request to the bucket. */
+const TRANSFER_MS = 20 * 86_400_000
+
 /** These requests read a whole file or run a statement, which takes minutes on a slow disk. The usual timeout is too short. */
-const PATIENCE_MS: { readonly [Name in DebugName]?: number } = { verify: 900_000, accept: 900_000, plan: 900_000 }
+const PATIENCE_MS: { readonly [Name in DebugName]?: number } = {
+  verify: 900_000,
+  accept: 900_000,
+  plan: 900_000,
+  'tier-claim': 900_000,
+  'tier-owners': 900_000,
+  'tier-move': TRANSFER_MS,
+  'tier-recall': TRANSFER_MS,
+  'tier-purge': TRANSFER_MS,
+}
 
 function askServer(client: HttpClient): DebugSource['ask'] {
   return async (name, params = {}) => {

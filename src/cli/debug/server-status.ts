@@ -24,6 +24,8 @@ export interface StatusDocument extends Verdict {
   readonly last_backup: StatusBackup | null
   /** A `ClickHouseSample`; absent when the rows are in Parquet files. */
   readonly clickhouse?: unknown
+  /** A `TierSample`; absent without tiering. */
+  readonly tier?: unknown
 }
 
 export interface StatusBackup extends Pick<DebugBackup, 'id' | 'time' | 'repository' | 'covers' | 'size_bytes'> {
@@ -70,6 +72,7 @@ export function statusOf(
     scrub: server.scrub ?? null,
     last_backup: backupOf(server),
     ...(server.clickhouse !== undefined && { clickhouse: server.clickhouse }),
+    ...(server.tier !== undefined && { tier: server.tier }),
   }
 }
 

@@ -7,6 +7,8 @@ import type { EngineStats } from '../../engine/index.js'
 import type { ClusterDocument, RaftEntryDocument } from './cluster-documents.js'
 import type { SnakeNames } from './read-shape.js'
 
+import type { TierSample } from './tier-sample.js'
+
 export interface DebugTable {
   readonly database: string
   readonly retention_policy: string
@@ -32,6 +34,17 @@ export interface DebugFile extends DebugTable {
   readonly late: boolean
   /** Number of deletes whose rows are still in the file. */
   readonly hidden: number
+  /** The key of its object in the bucket. Absent: the file is local. */
+  readonly cold?: string
+}
+
+/** The folder of one data directory in the bucket. */
+export interface DebugOwner {
+  readonly owner: string
+  readonly objects: number
+  readonly bytes: number
+  /** It is that of the server that responds. */
+  readonly own: boolean
 }
 
 export interface DebugMerge extends DebugTable {
@@ -284,6 +297,8 @@ export interface VerdictFacts {
   readonly failed_continuous_queries?: readonly unknown[]
   /** A `ClickHouseSample`; absent when the rows are in Parquet files. */
   readonly clickhouse?: unknown
+  /** A `TierSample`; absent without tiering. */
+  readonly tier?: unknown
 }
 
 export interface DebugServer extends VerdictFacts {
@@ -309,6 +324,12 @@ export interface DebugServer extends VerdictFacts {
 
 /** The documents by name. */
 export interface DebugDocuments {
+  readonly tier: SnakeNames<TierSample>
+  readonly 'tier-move': SnakeNames<TierSample>
+  readonly 'tier-claim': SnakeNames<TierSample>
+  readonly 'tier-recall': { readonly files: number; readonly bytes: number }
+  readonly 'tier-owners': { readonly owners: readonly DebugOwner[] }
+  readonly 'tier-purge': Omit<DebugOwner, 'own'>
   readonly server: DebugServer
   readonly manifest: { readonly files: readonly DebugFile[] }
   readonly merges: {
@@ -354,7 +375,7 @@ export type DebugParams = Readonly<Record<string, string>>
 
 /** Whether the request changes something. Such documents need POST. */
 export function isChange(name: DebugName): boolean {
-  return name === 'compact' || name === 'accept' || name === 'accept-clock'
+  return ['compact', 'accept', 'accept-clock', 'tier-move', 'tier-claim', 'tier-recall', 'tier-purge'].includes(name)
 }
 
 /** A server whose rows are in ClickHouse refuses these documents. */

@@ -6,6 +6,7 @@
 
 import { readClickHouseSample } from './clickhouse-sample.js'
 import { count, flag, listOf, object, oneOf, optional, type Shape, text } from './read-shape.js'
+import { readTierSample } from './tier-sample.js'
 
 export const SAMPLE_SCHEMA = 'hyperbyte.sample/1'
 
@@ -269,6 +270,8 @@ const sample = object({
   storage,
   /** Null when the rows are in Parquet files. Otherwise the counts of files, rows and bytes elsewhere are 0, and mean nothing. */
   clickhouse: optional(readClickHouseSample),
+  /** Of the node that responds; null without tiering. */
+  tier: optional(readTierSample),
   queries: listOf(runningQuery),
   statements: listOf(statement),
   jobs: listOf(job),

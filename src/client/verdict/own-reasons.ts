@@ -3,10 +3,12 @@
 import { describeEnd, RENEWAL_HINT } from '../documents/certificate-end.js'
 import { readClickHouseSample } from '../documents/clickhouse-sample.js'
 import type { VerdictFacts } from '../documents/debug-documents.js'
+import { readTierSample } from '../documents/tier-sample.js'
 import { formatSeconds } from '../text/format-number.js'
 import { quoteForShell } from '../text/quote-for-shell.js'
 import { clickhouseReasons } from './clickhouse-reasons.js'
 import { diskTroubles, MEMBER_DAMAGE_HINT, type StatusReason } from './node-reasons.js'
+import { tierReasons } from './tier-reasons.js'
 
 /** The clocks of two machines may differ by so much. */
 const CLOCK_TOLERANCE_S = 600
@@ -21,6 +23,7 @@ export function ownReasons(server: VerdictFacts, time: string, expected: StatusE
   const reasons = [
     ...ofClickHouse,
     ...engineReasons(server),
+    ...(server.tier ? tierReasons(readTierSample(server.tier)) : []),
     ...certificateReasons(server, time),
     ...backupReasons(server, expected),
   ]

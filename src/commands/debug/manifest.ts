@@ -37,7 +37,11 @@ function renderFiles(files: readonly DebugFile[], options: ListOptions): string 
     formatBytes(file.bytes),
     file.min_time,
     file.max_time,
-    [...(file.late ? ['late'] : []), ...(file.hidden > 0 ? [`${file.hidden} deletes`] : [])].join(', '),
+    [
+      ...(file.cold ? ['cold'] : []),
+      ...(file.late ? ['late'] : []),
+      ...(file.hidden > 0 ? [`${file.hidden} deletes`] : []),
+    ].join(', '),
     file.sha256.slice(0, 12),
   ])
   const heading = ['#ID', 'TABLE', 'BUCKET', '#LEVEL', '#ROWS', '#SIZE', 'FROM', 'TO', 'NOTES', 'SHA-256']

@@ -56,6 +56,8 @@ function renderRead(read: DebugRead): string {
   const what = [...(expression === null ? [] : [expression]), ...auxiliary].join(', ')
   const rows = files.reduce((sum, file) => sum + file.rows, 0)
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0)
+  const cold = files.filter((file) => file.cold)
+  const coldBytes = cold.reduce((sum, file) => sum + file.bytes, 0)
   return [
     `read ${database}.${retention_policy}.${measurement}: ${what}`,
     `  time    ${read.start} to ${read.end}`,
@@ -63,7 +65,10 @@ function renderRead(read: DebugRead): string {
     ...(read.storage === 'clickhouse'
       ? ['  rows    in ClickHouse']
       : [`  memory  ${memory_rows} rows`, `  files   ${files.length} with ${rows} rows, ${formatBytes(bytes)}`]),
-    ...files.map((file) => `          ${file.path}  ${file.rows} rows  ${formatBytes(file.bytes)}`),
+    ...files.map(
+      (file) => `          ${file.path}  ${file.rows} rows  ${formatBytes(file.bytes)}${file.cold ? '  cold' : ''}`,
+    ),
+    ...(cold.length === 0 ? [] : [`  cold    ${cold.length} files, at most ${formatBytes(coldBytes)} to fetch`]),
   ].join('\n')
 }
 

@@ -13,7 +13,9 @@ import { exitCode } from '../../cli/failure/exit-codes.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes, formatSeconds } from '../../cli/progress/format-quantity.js'
+import { summariseTier } from '../../cli/tier/render-tier.js'
 import { ClientError } from '../../client/client-error.js'
+import { readTierSample } from '../../client/documents/tier-sample.js'
 import { maskFor } from '../../client/text/mask-controls.js'
 import { describeBackupAge } from '../../client/verdict/own-reasons.js'
 
@@ -104,6 +106,7 @@ function renderStatus({
   scrub,
   last_backup,
   clickhouse,
+  tier,
 }: StatusDocument): string {
   const ofFiles = (text: string): string => (clickhouse ? '–' : text)
   const rows = nodes.map((node) => [
@@ -145,6 +148,7 @@ function renderStatus({
     textColumns(heading, rows),
     '',
     ...(clickhouse ? [renderClickHouse(clickhouse), ''] : []),
+    ...(tier ? [summariseTier(readTierSample(tier))] : []),
     renderBackup(last_backup),
   ]
   return [...lines, ...renderScrub(clickhouse ? null : scrub)].join('\n')

@@ -16,7 +16,8 @@ import { RateLimiter } from '../../operations/rate-limiter.js'
 
 export default class DebugVerify extends BaseCommand {
   static override summary = 'Read every Parquet file and check its hash and the order and number of its rows'
-  static override description = `A running server reads its own files, one at a time.
+  static override description =
+    `A running server reads its own files, one at a time. It reads cold files only with --cold, because it has to download them.
 
 EXIT CODES
   0 all files are good   4 server unreachable   5 not an admin   6 no such database
@@ -34,6 +35,10 @@ EXIT CODES
       helpValue: 'P%',
       summary: 'Read this fraction of the files, chosen evenly: 10% or 1/10.',
     }),
+    cold: Flags.custom<number>({ parse: parseShareFlag })({
+      helpValue: 'P%',
+      summary: 'Also download and read this fraction of the cold files: 10% or 1/10.',
+    }),
     rate: Flags.custom<number>({ parse: parseSizeFlag })({
       helpValue: 'SIZE',
       summary: 'Read at most this many bytes per second.',
@@ -45,7 +50,10 @@ EXIT CODES
     const { flags } = await this.parse(DebugVerify)
     return await withDebugSource(flags, async (source) => {
       const all = (await source.ask('manifest')).files.filter((file) => isWantedTable(flags, file))
-      const chosen = sample(all, flags.sample)
+      const [local, cold] = [all.filter((file) => !file.cold), all.filter((file) => file.cold)]
+      const chosen = [...sample(local, flags.sample), ...sample(cold, flags.cold ?? 0)]
+      if (cold.length > 0 && flags.cold === undefined)
+        this.note(`${cold.length} cold files are skipped; --cold reads them`)
       const { faults, goneCount } = await this.#readAll(source, chosen, flags)
       const bytes = chosen.reduce((sum, file) => sum + file.bytes, 0)
       const sign = faults.length === 0 ? '✓' : '✗'

@@ -31,6 +31,7 @@ import { makeCardinality } from './make-cardinality.js'
 import { makeAccept, makeDamage, toScrub } from './make-damage.js'
 import { makeBuckets, makeCompact, makeCompaction, makeMerges, sum } from './make-merges.js'
 import { makePlan } from './make-plan.js'
+import { makeClaim, makeMove, makeOwners, makePurge, makeRecall, makeTier } from './make-tier.js'
 import { toFile, toTable } from './table-documents.js'
 
 type MakeDocument<Name extends DebugName> = (
@@ -72,6 +73,12 @@ const MAKERS: { readonly [Name in DebugName]: MakeDocument<Name> } = {
   plan: makePlan,
   compact: makeCompact,
   compaction: makeCompaction,
+  tier: makeTier,
+  'tier-move': makeMove,
+  'tier-claim': makeClaim,
+  'tier-recall': makeRecall,
+  'tier-owners': makeOwners,
+  'tier-purge': makePurge,
 }
 
 export function isDebugName(name: string): name is DebugName {

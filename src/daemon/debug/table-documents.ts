@@ -24,5 +24,6 @@ export function toFile({ file, hiddenCount }: { readonly file: FileEntry; readon
     sha256: file.sha256,
     late: file.late !== null,
     hidden: hiddenCount,
+    ...(file.cold && { cold: file.cold.key }),
   }
 }

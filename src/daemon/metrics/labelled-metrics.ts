@@ -6,6 +6,7 @@
 import { Counter, Gauge, Registry } from 'prom-client'
 import type { ClickHouseSample } from '../../client/documents/clickhouse-sample.js'
 import { REFUSAL_CAUSES, type RefusalCause } from '../../client/documents/refusal-causes.js'
+import type { TierSample } from '../../client/documents/tier-sample.js'
 import type { ContinuousQueryInfo, DatabaseInsight } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import type { RefusedClient } from '../clients/refused-clients.js'
@@ -13,6 +14,7 @@ import type { InputCounters } from '../inputs/input-counters.js'
 import { lastSuccessNsOf } from '../status/continuous-query-states.js'
 import { CLICKHOUSE_METRICS } from './clickhouse-metrics.js'
 import { INPUT_METRICS } from './input-metrics.js'
+import { TIER_METRICS } from './tier-metrics.js'
 
 export interface LabelledSources {
   readonly clients: ClientRecords
@@ -21,6 +23,7 @@ export interface LabelledSources {
   readonly queries: readonly ContinuousQueryInfo[]
   readonly inputs: readonly InputCounters[]
   readonly clickhouse: ClickHouseSample | null
+  readonly tier: TierSample | null
 }
 
 /** The values of the labels, and the value of the time series. */
@@ -89,6 +92,7 @@ export async function printLabelledMetrics(sources: LabelledSources): Promise<st
     ...LABELLED_METRICS,
     ...INPUT_METRICS,
     ...(sources.clickhouse && CLICKHOUSE_METRICS),
+    ...(sources.tier && TIER_METRICS),
   })) {
     const options = { name: `hyperbyte_${name}`, help: text, labelNames: labels, registers: [registry] }
     const metric = name.endsWith('_total') ? new Counter(options) : new Gauge(options)

@@ -9,6 +9,7 @@ import { LABELLED_METRICS, type LabelledMetric } from './labelled-metrics.js'
 import { POSTGRES_COUNTERS } from './postgres-counters.js'
 import { REQUEST_COUNTERS } from './request-counters.js'
 import { LATENCIES } from './request-metrics.js'
+import { TIER_METRICS } from './tier-metrics.js'
 
 export function renderMetricsManual(): string {
   const latencies = Object.entries(LATENCIES).map(([name, text]) => `| \`hyperbyte_${name}\` | ${text} |`)
@@ -33,6 +34,7 @@ export function renderMetricsManual(): string {
     '',
     ...renderLabelled('Databases, refusals and continuous queries', LABELLED_METRICS),
     ...renderLabelled('Inputs', INPUT_METRICS),
+    ...renderLabelled('Tiering', TIER_METRICS),
     ...renderLabelled('ClickHouse', CLICKHOUSE_METRICS),
     '## Cluster',
     '',

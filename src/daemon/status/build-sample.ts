@@ -50,6 +50,7 @@ export interface SampleFacts {
   readonly damages: readonly Damage[]
   readonly observe: EngineInsight
   readonly clickhouse: ServerSample['clickhouse']
+  readonly tier: ServerSample['tier']
   readonly queries: readonly QueryInfo[]
   readonly requests: RequestMetrics
   readonly writeLatency: HistogramSample
@@ -83,6 +84,7 @@ export function buildSample(facts: SampleFacts): ServerSample {
     databaseCount: databases.length,
     storage: storageOf(storage),
     clickhouse: facts.clickhouse,
+    tier: facts.tier,
     queries: facts.queries.slice(0, QUERY_COUNT_MAX).map(queryOf),
     statements: observe.statements(STATEMENT_COUNT_MAX).map(statementOf),
     jobs: activity.jobs.list(),

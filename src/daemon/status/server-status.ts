@@ -15,6 +15,7 @@ import { clickhouseSampleOf } from './clickhouse-sample.js'
 import { withCluster } from './cluster-sample.js'
 import { GrowthHistory } from './growth-history.js'
 import { type DiskFacts, ProcessFacts, readDisk } from './process-facts.js'
+import { tierSampleOf } from './tier-sample.js'
 import { type RunningFacts, verdictFactsOf } from './verdict-facts.js'
 
 const SAMPLE_AGE_MS_MAX = 1000
@@ -112,6 +113,7 @@ export class ServerStatus {
       damages: engine.damages.list(),
       observe: engine.observe,
       clickhouse: clickhouseSampleOf(engine),
+      tier: tierSampleOf(engine),
       backups: engine.backups.list(),
       queries: engine.runningQueries(),
       slow,

@@ -14,6 +14,7 @@ import { clickhouseSampleOf } from './clickhouse-sample.js'
 import { refusalSamples } from './client-samples.js'
 import { continuousQueryStateOf } from './continuous-query-states.js'
 import type { DiskFacts } from './process-facts.js'
+import { tierSampleOf } from './tier-sample.js'
 
 /** What only a running server knows. */
 export interface RunningFacts {
@@ -64,6 +65,7 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
     refusals: refusals.map((refusal) => toSnakeNames(refusal)),
     failed_continuous_queries: troubled.map((query) => toSnakeNames(continuousQueryStateOf(query))),
     ...(engine.clickhouse && { clickhouse: toSnakeNames(clickhouseSampleOf(engine)) }),
+    ...(engine.tier && { tier: toSnakeNames(tierSampleOf(engine)) }),
   }
 }
 

@@ -14,6 +14,7 @@ import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { RegistrySnapshot } from '../registry/registry.js'
 import { encodeRegistry } from '../registry/registry-dump.js'
+import { withoutTier } from '../registry/tier-entries.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { FileHold } from '../storage/files/stored-files.js'
 import type { WalSnapshot } from '../wal/wal.js'
@@ -29,7 +30,7 @@ export interface CheckpointInfo {
   /** Nodes of the cluster that did not answer. Rows that only they have are missing. */
   readonly silentNodes: readonly number[]
   readonly timeNs: bigint
-  /** Absolute path on the server's machine. The registry's file paths are relative to it. The files stay until `release`. */
+  /** Absolute path on the server's machine. The registry's file paths are relative to it. The files stay until `release`. Cold files are not there. */
   readonly filesIn: string
   /** The files have all rows up to this record of the WAL. */
   readonly flushedSequence: bigint
@@ -41,7 +42,7 @@ export interface CheckpointInfo {
 
 export interface Checkpoint {
   readonly info: CheckpointInfo
-  /** All entries of the registry, encoded by registry-dump.ts. Call it once. */
+  /** All entries of the registry, encoded by registry-dump.ts. They describe all files as local. Call it once. */
   registry(): AsyncIterable<Uint8Array>
   /** The WAL records that are not in files yet, one after the other. The first ones may be flushed already. Call it once. */
   wal(): AsyncIterable<Uint8Array>
@@ -97,7 +98,7 @@ class LocalCheckpoint implements Checkpoint {
   async *registry(): AsyncGenerator<Uint8Array> {
     const { registry } = this.#parts
     try {
-      yield* encodeRegistry(registry.entries())
+      yield* encodeRegistry(withoutTier(registry.entries()))
     } finally {
       await registry.close()
     }

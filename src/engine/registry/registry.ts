@@ -22,6 +22,7 @@
  *   | 'damage' 00 id                   | JSON, rows that are lost or unreadable |     id as eight hex digits
  *   | 'scrub-round'                    | JSON, progress of the scrub |
  *   | 'unchecked'                      | empty; present while a start checks the data folder in the background |
+ *   | 'digest' 00 table and day      | JSON, StoredDigest: only of days with cold files, in a cluster |
  *   | 'positions'                      | JSON, marks of received-positions.ts: how far the logs of other nodes are in files |
  *   | 'applied'                        | decimal, index of the last change that the cluster agreed on and `meta` has |
  *   | 'late-writes'                    | JSON, LateWritesDone |
@@ -55,6 +56,12 @@ const READ_AHEAD = 1000
 const READ_AHEAD_BYTES = 2 ** 19
 /** Operations of a batch between two pauses. They take about 5 ms of the event loop. */
 const OPERATIONS_PER_TURN = 2048
+
+/** See row-digests.ts. */
+export interface StoredDigest {
+  readonly content: string
+  readonly digest: string
+}
 
 /** How far late-writes.ts has compared this node's records with the removals. */
 export interface LateWritesDone {
@@ -106,6 +113,8 @@ export type MetaChange =
   | { readonly kind: 'set-stamp'; readonly stamp: bigint }
   /** Removes what only a node of a cluster needs. `applied` stays: records and removals refer to it. */
   | { readonly kind: 'forget-cluster' }
+  | { readonly kind: 'put-digest'; readonly key: string; readonly digest: StoredDigest }
+  | { readonly kind: 'remove-digest'; readonly key: string }
   | { readonly kind: 'put-types'; readonly key: string; readonly types: unknown }
   | { readonly kind: 'remove-types'; readonly key: string }
   /** `keys` are read during the write, and once more when the write is repeated. */
@@ -373,6 +382,14 @@ export class Registry {
     for await (const entries of this.#texts('types')) {
       yield entries.map(([key, value]) => parser.types(key.slice('types\0'.length), value))
     }
+  }
+
+  async digests(): Promise<Map<string, StoredDigest>> {
+    const digests = new Map<string, StoredDigest>()
+    for await (const entries of this.#texts('digest')) {
+      for (const [key, value] of entries) digests.set(key.slice('digest\0'.length), JSON.parse(value))
+    }
+    return digests
   }
 
   /** The last run of each continuous query. */
@@ -645,6 +662,10 @@ function operationOf(
       return { type: 'put', key: keyBytes('stamp'), value: textBytes(String(change.stamp)) }
     case 'forget-cluster':
       return ['positions', 'late-writes'].map((key) => ({ type: 'del', key: keyBytes(key) }))
+    case 'put-digest':
+      return { type: 'put', key: keyBytes(`digest\0${change.key}`), value: textBytes(JSON.stringify(change.digest)) }
+    case 'remove-digest':
+      return { type: 'del', key: keyBytes(`digest\0${change.key}`) }
     case 'put-types':
       return { type: 'put', key: keyBytes(`types\0${change.key}`), value: textBytes(printJson(change.types)) }
     case 'remove-types':

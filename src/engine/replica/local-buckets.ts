@@ -18,6 +18,7 @@ import { encodeSeriesKey } from '../metadata/series/series-key.js'
 import { TagSeriesIndex } from '../metadata/tag-index/tag-series-index.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
+import { asLocal } from '../registry/tier-entries.js'
 import type { TombstoneEntry } from '../registry/tombstone-entry.js'
 import { keepReplaced } from '../storage/files/keep-replaced.js'
 import { rememberMeasurements } from '../stored-facts.js'
@@ -71,7 +72,8 @@ export class LocalBuckets implements ReplicaBuckets {
         positions,
         appliedIndex: state.appliedIndex,
         clock: state.clock.read(0n),
-        buckets,
+        // Each node has objects of its own.
+        buckets: buckets.map((bucket) => ({ ...bucket, files: bucket.files.map(asLocal) })),
         file: (id) => {
           const bytes = hold.read(id)
           if (bytes === null) throw new HyperbyteError('invalid', `file ${id} is not held`)
@@ -163,7 +165,8 @@ export class LocalBuckets implements ReplicaBuckets {
   async #keepReplaced({ table, bucketStartNs }: Bucket, isReplaced: (file: FileEntry) => boolean): Promise<void> {
     const { storage, options } = this.#parts.state
     const files = storage.filesOf(table).filter((file) => file.bucketStartNs === bucketStartNs && isReplaced(file))
-    const names = files.map((file) => file.path)
+    // The object of a cold file stays in the bucket for a day.
+    const names = files.filter(({ cold }) => cold === undefined).map((file) => file.path)
     await keepReplaced(options.dataDir, names, Number(options.nowNs() / 1_000_000n)).catch((error) =>
       this.#parts.state.logFault('keep the files that are replaced', error),
     )

@@ -137,6 +137,8 @@ export interface Tier {
   readonly counts: Readonly<TierCounts>
   /** Does a round now: uploads the files that are due and the catalog, and deletes the garbage that is due. Throws `unavailable`. */
   settle(): Promise<void>
+  /** Like `settle`, but small files do not wait for a merge. */
+  move(): Promise<void>
   /** Brings back the cold files that are not due, of one database or (null) of all. Throws `unavailable`, `corrupt` and `no-space`. */
   recall(database: string | null, signal: AbortSignal): Promise<FileTotal>
   /** Takes the owner's folder over from the data directory that this one is a copy of. Throws `unavailable`. */

@@ -1,15 +1,20 @@
 /**
  * Digests of all stored points, by table and day, with which the nodes of a cluster find out whether they have the same. A day is
  * digested when its files have been the same for a while, and again after a merge: this also finds what a merge has lost.
+ *
+ * A day is also digested before its files move to a bucket. The registry keeps the digests of such days, so a start downloads nothing.
  */
 
 import { type Bucket, bucketKey } from '../domain/bucket.js'
-import type { TableName } from '../domain/table-name.js'
+import { groupBy } from '../domain/collections/group-by.js'
+import { type TableName, tableKey } from '../domain/table-name.js'
 import { floorToInterval, type TimeRange } from '../domain/time-range.js'
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
+import type { MetaChange, StoredDigest } from '../registry/registry.js'
 import { forgetReplaced } from '../storage/files/keep-replaced.js'
+import { DIGEST_VERSION } from '../storage/sql/digest-rows.js'
 import type { TableState } from '../storage/table-state.js'
 import { clipSpan } from '../storage/time-span.js'
 
@@ -43,6 +48,7 @@ interface Day {
   readonly range: TimeRange
   /** Names the files with the points, and what is hidden in them. */
   readonly content: string
+  readonly hasColdFile: boolean
   /** Another node may have dropped the shard group already. */
   readonly isExpiring: boolean
 }
@@ -58,12 +64,17 @@ export class RowDigests {
   readonly #restMs: number
   readonly #waits = new StoppableWaits()
   #known = new Map<string, KnownDay>()
+  #stored = new Map<string, StoredDigest>()
   #running: Promise<void> = Promise.resolve()
 
   /** `restMs`: how long the files of a day have to be the same; 0 = there are no digests. */
   constructor(state: EngineState, restMs: number) {
     this.#state = state
     this.#restMs = restMs
+  }
+
+  async load(): Promise<void> {
+    this.#stored = await this.#state.stores.registry.digests()
   }
 
   start(): void {
@@ -79,10 +90,9 @@ export class RowDigests {
     const days: DayDigest[] = []
     const unsure: DayDigests['unsure'][number][] = []
     for (const day of await this.#days()) {
-      const { bucketStartNs, range, content } = day
+      const { bucketStartNs, range } = day
       const { name: table } = day.table
-      const known = this.#known.get(keyOf(day))
-      const digest = known?.content === content ? known.digest : null
+      const { digest } = this.#entryOf(day)
       if (digest === null || day.isExpiring) unsure.push({ table, ...range })
       else if (digest !== '') days.push({ table, bucketStartNs, startNs: range.startNs, digest })
     }
@@ -95,6 +105,27 @@ export class RowDigests {
   /** Digests everything that is in files, also what has not rested. */
   async finish(): Promise<void> {
     await this.#digestAll(0, async () => {})
+  }
+
+  /** Digests the days of files that are about to become cold, and stores the results. */
+  async prepareMove(files: readonly FileEntry[]): Promise<void> {
+    if (this.#restMs === 0) return
+    const { storage } = this.#state
+    const tables = new Map(Array.from(storage.tables(), (table) => [tableKey(table.name), table]))
+    const days = [...groupBy(files, bucketKey).values()].flatMap((moving) => {
+      const [{ table: name, bucketStartNs }] = moving
+      const table = tables.get(tableKey(name))
+      const all = table?.files.filter((file) => file.bucketStartNs === bucketStartNs) ?? []
+      const ofGroup = table === undefined ? [] : this.#daysOf(table, bucketStartNs, all)
+      return ofGroup.filter(({ range }) => moving.some((file) => clipSpan(file, range) !== null))
+    })
+    for (const day of days) {
+      if (this.#waits.isStopped) return
+      const entry = this.#entryOf(day)
+      this.#known.set(keyOf(day), entry)
+      if (entry.digest === null) await this.#digest(day, entry, () => storage.pause())
+    }
+    await this.#store(days, [])
   }
 
   async #run(): Promise<void> {
@@ -119,19 +150,41 @@ export class RowDigests {
   async #digestAll(restMs: number, pause: () => Promise<void>): Promise<void> {
     const nowMs = this.#state.options.monotonicMs()
     const days = await this.#days()
-    const known = new Map<string, KnownDay>()
-    for (const day of days) {
-      const before = this.#known.get(keyOf(day))
-      const isSame = before?.content === day.content
-      known.set(keyOf(day), isSame ? before : { content: day.content, sinceMs: nowMs, digest: null })
-    }
+    const known = new Map(days.map((day) => [keyOf(day), this.#entryOf(day, nowMs)]))
+    const gone = [...this.#stored.keys()].filter((key) => !known.has(key))
     this.#known = known
     for (const day of days) {
       const entry = known.get(keyOf(day))
       if (entry === undefined || entry.digest !== null || nowMs - entry.sinceMs < restMs) continue
-      if (this.#waits.isStopped) return
+      if (this.#waits.isStopped) break
       await this.#digest(day, entry, pause)
     }
+    const cold = days.filter(({ hasColdFile }) => hasColdFile)
+    await this.#store(cold, gone).catch((error) => this.#state.logFault('store the digests of cold files', error))
+  }
+
+  #entryOf(day: Day, sinceMs = this.#state.options.monotonicMs()): KnownDay {
+    const { content } = day
+    const [known, stored] = [this.#known.get(keyOf(day)), this.#stored.get(keyOf(day))]
+    if (known?.content === content) return known
+    return { content, sinceMs, digest: stored?.content === content ? stored.digest : null }
+  }
+
+  /** `gone`: the keys of days that no longer have files. */
+  async #store(days: readonly Day[], gone: readonly string[]): Promise<void> {
+    const fresh = days.flatMap((day) => {
+      const { content, digest } = this.#entryOf(day)
+      const isNew = digest !== null && this.#stored.get(keyOf(day))?.content !== content
+      return isNew ? { key: keyOf(day), digest: { content, digest } } : []
+    })
+    const changes = [
+      ...fresh.map((each): MetaChange => ({ kind: 'put-digest', ...each })),
+      ...gone.map((key): MetaChange => ({ kind: 'remove-digest', key })),
+    ]
+    if (changes.length === 0 || this.#state.isReadOnly) return
+    await this.#state.stores.registry.apply(changes)
+    for (const { key, digest } of fresh) this.#stored.set(key, digest)
+    for (const key of gone) this.#stored.delete(key)
   }
 
   async #digest(day: Day, entry: KnownDay, pause: () => Promise<void>): Promise<void> {
@@ -150,20 +203,27 @@ export class RowDigests {
   }
 
   async #days(): Promise<Day[]> {
-    const { storage, shardGroups, options } = this.#state
+    const { storage } = this.#state
     const days: Day[] = []
     for (const { table, bucketStartNs, files } of [...storage.shardGroupFiles()]) {
-      const { database, retentionPolicy } = table.name
-      const group = shardGroups.ofPolicy(database, retentionPolicy).find(({ startNs }) => startNs === bucketStartNs)
-      if (group === undefined) continue
-      const durationNs = this.#state.policy(database, retentionPolicy)?.durationNs ?? 0n
-      const isExpiring = durationNs > 0n && group.endNs + durationNs <= options.nowNs() + SKEW_NS_MAX
-      for (const range of daysWith(files, group)) {
-        days.push({ table, bucketStartNs, range, content: contentOf(table, files, range), isExpiring })
-      }
+      days.push(...this.#daysOf(table, bucketStartNs, files))
       await storage.pause()
     }
     return days
+  }
+
+  /** `files`: all of the table in this shard group. */
+  #daysOf(table: TableState, bucketStartNs: bigint, files: readonly FileEntry[]): Day[] {
+    const { shardGroups, options } = this.#state
+    const { database, retentionPolicy } = table.name
+    const group = shardGroups.ofPolicy(database, retentionPolicy).find(({ startNs }) => startNs === bucketStartNs)
+    if (group === undefined) return []
+    const durationNs = this.#state.policy(database, retentionPolicy)?.durationNs ?? 0n
+    const isExpiring = durationNs > 0n && group.endNs + durationNs <= options.nowNs() + SKEW_NS_MAX
+    return daysWith(files, group).map((range) => {
+      const hasColdFile = files.some((file) => file.cold !== undefined && clipSpan(file, range) !== null)
+      return { table, bucketStartNs, range, content: contentOf(table, files, range), hasColdFile, isExpiring }
+    })
   }
 }
 
@@ -171,11 +231,14 @@ function keyOf({ table, bucketStartNs, range }: Day): string {
   return `${bucketKey({ table: table.name, bucketStartNs })} ${range.startNs}`
 }
 
+/** An id alone may come again after a restart, and an upgrade may change how digests are made. */
 function contentOf(table: TableState, files: readonly FileEntry[], range: TimeRange): string {
-  return files
+  const parts = files
     .filter((file) => clipSpan(file, range) !== null)
-    .map(({ id }) => [id, ...table.hiddenIn(id).map((tombstone) => tombstone.id)].join('-'))
-    .join(' ')
+    .map(({ id, sha256 }) =>
+      [id, sha256.slice(0, 16), ...table.hiddenIn(id).map((tombstone) => tombstone.id)].join('-'),
+    )
+  return [DIGEST_VERSION, ...parts].join(' ')
 }
 
 /** The days of the shard group that the files touch. */

@@ -34,6 +34,8 @@ import {
   selectEntries,
   storedDatabasesOf,
   syncPath,
+  type TierOptions,
+  UploadDirectory,
   withPastRestores,
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
@@ -50,6 +52,7 @@ import { runParallel } from '../run-parallel.js'
 import { chooseSet, type SetChoice } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
 import { type LogEnd, RestoredLog } from './read-log.js'
+import { isOld, type RestoreTier, uploadOldFiles } from './upload-old-files.js'
 
 export type IfExists = 'fail' | 'merge' | 'replace'
 
@@ -74,8 +77,10 @@ export interface RestoreDirectoryOptions {
    * queries that need them fail. `forgotten`: it answers without their rows.
    */
   readonly missingFiles?: 'listed' | 'forgotten'
+  /** Present: old files go into this bucket, under a new owner. */
+  readonly tier?: RestoreTier
   /** Opens the restored directory, which replays its WAL, and closes it. */
-  readonly withEngine: <T>(dataDir: string, run: (engine: Engine) => Promise<T>) => Promise<T>
+  readonly withEngine: <T>(dataDir: string, run: (engine: Engine) => Promise<T>, tier?: TierOptions) => Promise<T>
 }
 
 export interface RestoreOutcome extends RowCount {
@@ -96,7 +101,7 @@ export interface RestoreOutcome extends RowCount {
 }
 
 /** The restore moves them in this order, so that a directory with a registry holds a whole database. */
-const PARTS = ['data', 'wal', 'meta'] as const
+export const PARTS = ['data', 'cold', 'wal', 'meta'] as const
 
 export async function restoreDirectory(options: RestoreDirectoryOptions): Promise<RestoreOutcome> {
   const { store, waitLockMs, pace } = options
@@ -129,6 +134,8 @@ interface StageState {
   readonly history?: History
   readonly selection: Selection | null
   readonly renames: Renames
+  /** The bucket of the old files. */
+  readonly tier?: string | undefined
   /** True once the stage holds everything, checked; all that remains is to move it into place. */
   readonly isWhole: boolean
   /** Name of the folder that the old database moves to; null when there is none. */
@@ -142,6 +149,7 @@ class DirectoryRestore {
   readonly #repository: Repository
   readonly #into: string
   readonly #stage: string
+  readonly #uploads: UploadDirectory
   readonly #startedMs = performance.now()
   #reusedFiles = 0
   #removedDatabases: readonly string[] = []
@@ -154,6 +162,7 @@ class DirectoryRestore {
     this.#repository = repository
     this.#into = path.resolve(options.into)
     this.#stage = path.join(this.#into, RESTORE_STAGE)
+    this.#uploads = new UploadDirectory(path.join(this.#stage, 'uploading'))
   }
 
   async run(): Promise<RestoreOutcome> {
@@ -170,7 +179,7 @@ class DirectoryRestore {
     const atText = choice.kind === 'at' ? String(choice.timeNs) : null
     const atNs = isGoingOn ? unfinished.atNs : atText
     const { selection, renames } = this.#options
-    const request = { set: manifest.id, atNs, selection, renames }
+    const request = { set: manifest.id, atNs, selection, renames, tier: this.#options.tier?.options.store.location }
     const resumed = unfinished !== null && isSame(unfinished, request) ? unfinished : null
     const wholeStage = resumed?.isWhole === true ? resumed : null
     const goal = atNs === null ? null : { atNs: BigInt(atNs), history, selection }
@@ -197,7 +206,10 @@ class DirectoryRestore {
     await makePrivateDirectory(this.#into)
     await makePrivateDirectory(this.#stage)
     await this.#writeState(state)
-    await this.#copyFiles(manifest, files)
+    this.#options.pace.begin('copy', bytesOf(files), files.length)
+    const { old, local } = this.#placesOf(files)
+    if (old.length > 0) await this.#upload(parts, old)
+    await this.#copyFiles(manifest, local, this.#stage)
     await this.#writeStores(parts)
     await openRestored(this.#stage).sync()
     await this.#settle(this.#restored(files))
@@ -206,15 +218,36 @@ class DirectoryRestore {
     return whole
   }
 
-  async #copyFiles({ id }: Manifest, files: readonly ManifestFile[]): Promise<void> {
+  #placesOf(files: readonly ManifestFile[]): Record<'old' | 'local', readonly ManifestFile[]> {
+    const { tier } = this.#options
+    const isMoved = (file: ManifestFile): boolean => tier !== undefined && isOld(tier, file)
+    return { old: files.filter(isMoved), local: files.filter((file) => !isMoved(file)) }
+  }
+
+  async #upload({ manifest }: StageParts, files: readonly ManifestFile[]): Promise<void> {
+    const { tier, pace, withEngine } = this.#options
+    const { dataDir } = this.#uploads
+    await uploadOldFiles(files, {
+      tier: tier!,
+      directory: this.#uploads,
+      readRegistry: () => decodeRegistry(readSegments(this.#repository, manifest.registry)),
+      copy: (batch) => this.#copyFiles(manifest, batch, dataDir).then(() => this.#restored(batch)),
+      onReused: ({ size }) => {
+        this.#reusedFiles++
+        pace.count(size)
+        pace.endFile()
+      },
+      withEngine: (run, options) => withEngine(dataDir, run, options),
+    })
+    // These are the indexes. The server fetches any that are missing.
+    const indexes = path.join(this.#stage, 'cold')
+    if (!existsSync(indexes)) await moveIfThere(path.join(dataDir, 'cold'), indexes)
+  }
+
+  async #copyFiles({ id }: Manifest, files: readonly ManifestFile[], dataDir: string): Promise<void> {
     const { pace, jobCount } = this.#options
-    const directory = openRestored(this.#stage)
+    const directory = openRestored(dataDir)
     const damaged: ManifestFile[] = []
-    pace.begin(
-      'copy',
-      files.reduce((sum, { size }) => sum + size, 0),
-      files.length,
-    )
     try {
       await runParallel(files, jobCount, async (file) => {
         try {
@@ -284,7 +317,8 @@ class DirectoryRestore {
     const isForgetting = this.#options.missingFiles === 'forgotten' && this.#missingFiles.length > 0
     const selected =
       selection === null && !isForgetting ? decoded : selectEntries(decoded, this.#registrySelection(isForgetting))
-    const entries = withPastRestores(selected, [...end.history, this.#toPastRestore(manifest, end)])
+    const local = withPastRestores(selected, [...end.history, this.#toPastRestore(manifest, end)])
+    const entries = existsSync(this.#uploads.dataDir) ? this.#uploads.withPlaces(local) : local
     await restoreDataDirectory(this.#stage, { entries, records: pace.pass(log.records(selection)) })
   }
 
@@ -317,12 +351,14 @@ class DirectoryRestore {
 
   /** Opens the staged database, which replays its WAL, and gives databases and policies their new names. */
   async #settle(files: readonly ManifestFile[]): Promise<void> {
-    const { isVerified, renames, selection, withEngine, pace } = this.#options
+    const { isVerified, renames, selection, withEngine, pace, tier } = this.#options
     const isRenamed = renames.database !== null || renames.retentionPolicy !== null
-    if (!isVerified && !isRenamed) return
+    if (!isVerified && !isRenamed && tier === undefined) return
     pace.begin('open', null, 0)
     const expected = files.length
-    await withEngine(this.#stage, async (engine) => {
+    const check = async (engine: Engine): Promise<void> => {
+      // The catalog in the bucket is still that of the upload directory, which has no tombstones.
+      await engine.tier?.settle()
       const { parquetFileCount } = engine.observe.stats()
       if (parquetFileCount < expected) {
         throw new BackupError('damaged', `the restored database has ${parquetFileCount} files instead of ${expected}`)
@@ -334,7 +370,8 @@ class DirectoryRestore {
         pace.warn(`the restored rows could not be counted: ${error.message}`)
         return null
       })
-    })
+    }
+    await withEngine(this.#stage, check, tier?.options)
     if (isRenamed) {
       const registrySelection = toRegistrySelection(selection, renames)
       await rewriteRegistry(this.#stage, (entries) => selectEntries(entries, registrySelection))
@@ -423,7 +460,9 @@ class DirectoryRestore {
 
   /** Throws `no-space` before anything is written. What an unfinished restore has written is used or removed. */
   async #checkRoom(files: readonly ManifestFile[], log: RestoredLog): Promise<void> {
-    const fileBytes = files.reduce((sum, { size }) => sum + size, 0)
+    const { old, local } = this.#placesOf(files)
+    const batchBytes = old.reduce((max, { size }) => Math.max(max, size), 0) + (this.#options.tier?.batchBytes ?? 0)
+    const fileBytes = bytesOf(local) + Math.min(bytesOf(old), batchBytes)
     const needed = Math.ceil(fileBytes + (await log.diskBytes(this.#options.selection)))
     const { bavail, bsize } = await statfs(await nearestDirectory(this.#into))
     const room = bavail * bsize + (await bytesBelow(this.#stage))
@@ -511,7 +550,7 @@ class DirectoryRestore {
       set: manifest.id,
       time: isLater ? formatTimeNs(reachedNs) : manifest.time,
       files: files.length,
-      bytes: files.reduce((sum, { size }) => sum + size, 0),
+      bytes: bytesOf(files),
       logRecords: Number(end.sequence - BigInt(manifest.log.flushedSequence)),
       reusedFiles: this.#reusedFiles,
       replaced: isReplacing,
@@ -538,17 +577,28 @@ class DirectoryRestore {
   }
 }
 
+function bytesOf(files: readonly ManifestFile[]): number {
+  return files.reduce((sum, { size }) => sum + size, 0)
+}
+
 /** `data/…parquet (120 rows of db.autogen.cpu from 2026-11-19 to 2026-11-20)` */
-function describeMissing({ path: name, rows, database, retentionPolicy, measurement, ...times }: ManifestFile): string {
+export function describeMissing({
+  path: name,
+  rows,
+  database,
+  retentionPolicy,
+  measurement,
+  ...times
+}: ManifestFile): string {
   const [from, to] = [times.minTime, times.maxTime].map((ns) => formatTimeNs(BigInt(ns)))
   return `${name} (${rows} rows of ${database}.${retentionPolicy}.${measurement}, ${from} to ${to})`
 }
 
 function isSame(
-  { set, atNs, selection, renames }: StageState,
-  request: Pick<StageState, 'set' | 'atNs' | 'selection' | 'renames'>,
+  { set, atNs, selection, renames, tier }: StageState,
+  request: Pick<StageState, 'set' | 'atNs' | 'selection' | 'renames' | 'tier'>,
 ): boolean {
-  return JSON.stringify({ set, atNs, selection, renames }) === JSON.stringify(request)
+  return JSON.stringify({ set, atNs, selection, renames, tier }) === JSON.stringify(request)
 }
 
 /** `make` writes the file under a temporary name and syncs it. */

@@ -52,6 +52,8 @@ const PLACES: Readonly<Record<string, readonly [kind: string, view: ViewId]>> = 
   clickhouse_replica_away: ['clickhouse replica', 'storage'],
   clickhouse_disk_tight: ['clickhouse disk', 'storage'],
   clickhouse_parts: ['clickhouse parts', 'storage'],
+  tier_fails: ['tier', 'storage'],
+  tier_foreign: ['tier', 'storage'],
   backup_overdue: ['backup', 'jobs'],
   continuous_query_fails: ['continuous_query_fails', 'log'],
   continuous_query_gap: ['continuous_query_gap', 'log'],

@@ -2,6 +2,7 @@
 
 import type { MergeGroupSample, StorageSample } from '../../client/documents/server-sample.js'
 import { forecastOf, hasFiles } from '../../client/documents/server-sample.js'
+import { type TierSample, totalIn } from '../../client/documents/tier-sample.js'
 import { NO_RATES } from '../model/rates.js'
 import {
   flexibleColumn,
@@ -53,7 +54,6 @@ function headLines(state: TopState): Line[] {
   const { sample, rates } = state
   const nodes = sample?.nodes ?? []
   const sum = (read: (node: (typeof nodes)[number]) => number) => nodes.reduce((total, node) => total + read(node), 0)
-  const pair = (title: string, value: string) => [span(` ${title} `, 'dim'), span(value, 'bold'), span(' ')]
   const forecasts = nodes.flatMap((node) => forecastOf(node) ?? [])
   const storage = sample!.storage
   const work = [storage.isFlushing ? 'flushing' : '', storage.isCompacting ? 'merging' : ''].filter(
@@ -74,7 +74,24 @@ function headLines(state: TopState): Line[] {
       ...pair('disk free', formatBytes(sum(({ disk }) => disk.freeBytes))),
       ...pair('full in', forecasts.length === 0 ? 'no forecast' : `about ${formatAbout(Math.min(...forecasts))}`),
     ],
+    ...(sample?.tier ? [tierLine(sample.tier)] : []),
   ]
+}
+
+function tierLine({ policies, cacheBytes, counts }: TierSample): Line {
+  const readCount = counts.cacheHitCount + counts.cacheMissCount
+  return [
+    ...pair('cold', formatBytes(totalIn(policies, 'cold').byteCount)),
+    ...pair('waiting', formatBytes(totalIn(policies, 'waiting').byteCount)),
+    ...pair('cache', formatBytes(cacheBytes)),
+    ...pair('hits', readCount === 0 ? '–' : formatShare(counts.cacheHitCount / readCount)),
+    ...pair('GETs', formatCount(counts.getCount)),
+    ...pair('PUTs', formatCount(counts.putCount)),
+  ]
+}
+
+function pair(title: string, value: string): Line {
+  return [span(` ${title} `, 'dim'), span(value, 'bold'), span(' ')]
 }
 
 function sizeLines(state: TopState, { sizeClasses }: StorageSample): Line[] {

@@ -20,6 +20,7 @@ import {
 const ROWS_PER_DAY = 7400
 
 export const LAST_DAY_PANEL = 'last day of a sensor'
+export const YEAR_PANEL = 'a year of energy by local day'
 
 const ROOMS = ['kitchen', 'living_room', 'bedroom', 'office', 'bathroom', 'hall', 'garage', 'garden', 'attic', 'cellar']
 
@@ -158,7 +159,7 @@ function panelsOf(scale: LoadScale): Panel[] {
       `SELECT mean("value") FROM ${sensor(r, r.choice(['°C', '%']))} AND ${days(r, 30)} GROUP BY time(1h) fill(null)`,
     "a month's integral": (r) =>
       `SELECT integral("value", 1h) / 1000 AS "kWh" FROM ${sensor(r, 'W')} AND ${days(r, 30)} GROUP BY time(1d)`,
-    'a year of energy by local day': (r) =>
+    [YEAR_PANEL]: (r) =>
       `SELECT non_negative_difference(last("value")) AS "used" FROM ${sensor(r, 'kWh')} AND ${days(r, 365)} GROUP BY time(1d) fill(none) tz('Europe/Berlin')`,
     'a week of total power': (r) => {
       const time = days(r, 7)

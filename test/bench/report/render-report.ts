@@ -19,6 +19,7 @@ import type { RestartResult } from '../measure-restart.js'
 import type { ShapeResult } from '../measure-shapes.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { SqlResult } from '../measure-sql.js'
+import type { TierResult } from '../measure-tier.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
 import { clickhouseRows } from './clickhouse-rows.js'
@@ -27,6 +28,7 @@ import { inputRows } from './input-rows.js'
 import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-rows.js'
 import { diskRows, growthRows, pointRows, restartRows, shapeRows, slowReaderRows, versionRows } from './server-rows.js'
 import { sqlRows } from './sql-rows.js'
+import { tierRows } from './tier-rows.js'
 import { backfillRows, backupRows, importRows } from './transfer-rows.js'
 import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
 
@@ -48,6 +50,7 @@ export type Measurements = {
   sql?: SqlResult
   inputs?: InputResult[]
   clickhouse?: ClickHouseResult
+  tier?: TierResult
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -78,6 +81,7 @@ export function renderReport(measured: Measurements): string {
     ...sqlRows(measured.sql),
     ...inputRows(measured.inputs),
     ...clickhouseRows(measured.clickhouse),
+    ...tierRows(measured.tier),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),

@@ -29,6 +29,7 @@ const STATS: EngineStats = { ...EMPTY_STATS, writtenRowCount: 1 }
 
 export class FakeEngine implements Engine {
   readonly clickhouse = null
+  readonly tier = null
   readonly writes: WriteRequest[] = []
   readonly queries: QueryRequest[] = []
   meta: MetaState = { ...EMPTY_META_STATE, databases: new Map([databaseEntry('d'), databaseEntry('d2')]) }

@@ -6,6 +6,7 @@
  *   POST /api/v1/debug/compact      runs the merges that `merges` lists; `compaction` reports progress
  *   POST /api/v1/debug/accept       accepts damages that `damage` lists: the server goes on without the lost rows
  *   POST /api/v1/debug/accept-clock says that the clock is right: drops what `retention` lists
+ *   GET  /api/v1/debug/{tier,tier-owners}, POST /api/v1/debug/tier-{move,recall,claim,purge}: see `hyperbyte tier`
  */
 
 import { isChange } from '../../../client/documents/debug-documents.js'

@@ -9,6 +9,7 @@ import { visibilityOf } from '../../auth/query-authorizer.js'
 import { printDebugVars } from '../../metrics/debug-vars.js'
 import { printLabelledMetrics } from '../../metrics/labelled-metrics.js'
 import { clickhouseSampleOf } from '../../status/clickhouse-sample.js'
+import { tierSampleOf } from '../../status/tier-sample.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 import { visibleQueries } from './continuous-queries.js'
@@ -31,6 +32,7 @@ export async function serveMetrics(context: ServerContext, exchange: Exchange, i
     databases,
     inputs: context.inputs.all,
     clickhouse: clickhouseSampleOf(engine),
+    tier: tierSampleOf(engine),
   })
   exchange.body(200, metricsPage.contentType, `${await metricsPage.print()}\n${labelled}`)
 }

@@ -38,6 +38,7 @@ export class Tiering implements Tier {
   readonly #ownership: Ownership
   readonly #mover: FileMover
   readonly #upkeep: BucketUpkeep
+  readonly #beforeUpload: BeforeUpload
   readonly #queue = new SerialQueue()
   readonly #waits = new StoppableWaits()
   #running: Promise<void> = Promise.resolve()
@@ -46,8 +47,9 @@ export class Tiering implements Tier {
   #lastError: TierStatus['lastError'] = null
   #isTidy = false
 
-  /** The state must be loaded. `isHeld`: other work needs the file where it is. */
-  constructor(state: EngineState, isHeld: (file: FileEntry) => boolean) {
+  /** The state must be loaded. `isHeld`: other work needs the file where it is. `beforeUpload` may read the files while they are local. */
+  constructor(state: EngineState, isHeld: (file: FileEntry) => boolean, beforeUpload: BeforeUpload) {
+    this.#beforeUpload = beforeUpload
     this.#state = state
     this.#options = state.options.tier!
     this.#timing = timingOf(this.#options)
@@ -113,6 +115,11 @@ export class Tiering implements Tier {
     return this.#round(true)
   }
 
+  async move(): Promise<void> {
+    await this.#uploadAll(this.#filesToUpload(0))
+    await this.settle()
+  }
+
   async recall(database: string | null, signal: AbortSignal): Promise<FileTotal> {
     if (database !== null) this.#state.runtime(database)
     const isMeant = (file: FileEntry): boolean => (database ?? file.table.database) === file.table.database
@@ -170,8 +177,13 @@ export class Tiering implements Tier {
     if (isInDoubt) await this.#asOwner(async () => {})
   }
 
-  async #upload(): Promise<void> {
-    for (const batch of batchesOf(this.#filesToUpload())) {
+  #upload(): Promise<void> {
+    return this.#uploadAll(this.#filesToUpload(this.#timing.mergeWaitMs))
+  }
+
+  async #uploadAll(files: readonly FileEntry[]): Promise<void> {
+    for (const batch of batchesOf(files)) {
+      await this.#beforeUpload(batch)
       await this.#asOwner((owner) => this.#mover.upload(batch, owner))
       // A backlog may take days. The next task of the round reports a fault.
       await this.#saveCatalog(false).catch(() => {})
@@ -223,7 +235,7 @@ export class Tiering implements Tier {
   }
 
   /** Oldest first. */
-  #filesToUpload(): FileEntry[] {
+  #filesToUpload(mergeWaitMs: number): FileEntry[] {
     const { storage, options, fileDamages } = this.#state
     const nowMs = options.monotonicMs()
     const due = [...storage.tables()].flatMap(({ name, files }) =>
@@ -231,7 +243,7 @@ export class Tiering implements Tier {
     )
     this.#dueSinceMs = new Map(due.map(({ id }) => [id, this.#dueSinceMs.get(id) ?? nowMs]))
     const hasWaited = ({ id, byteCount }: FileEntry): boolean =>
-      byteCount >= SMALL_BYTES_MAX || nowMs - this.#dueSinceMs.get(id)! >= this.#timing.mergeWaitMs
+      byteCount >= SMALL_BYTES_MAX || nowMs - this.#dueSinceMs.get(id)! >= mergeWaitMs
     return due
       .filter((file) => hasWaited(file) && !fileDamages.isFaulty(file) && this.#mover.mayMove(file))
       .sort((a, b) => (a.maxNs < b.maxNs ? -1 : 1))
@@ -265,6 +277,7 @@ export class Tiering implements Tier {
   }
 }
 
+type BeforeUpload = (files: readonly FileEntry[]) => Promise<void>
 type Policy = Pick<TableName, 'database' | 'retentionPolicy'>
 
 function totalOf(files: readonly FileEntry[]): FileTotal {

@@ -1,0 +1,37 @@
+/** The parts of `restore` that use the bucket of tiering: `--tier` and `--from-tier`. */
+
+import { openBucket } from '../../client/store/open-bucket.js'
+import { toTierOptions } from '../../daemon/engine-options.js'
+import type { TierOptions } from '../../engine/index.js'
+import { restoreFromTier } from '../../operations/restore/restore-from-tier.js'
+import { confirmDestruction } from '../confirm-destruction.js'
+import { readConfigFromFlags } from '../flags/config-flags.js'
+import { withDirectory } from '../open-target.js'
+import { runInterruptible } from '../run-interruptible.js'
+import type { Restored, RestoreFlags } from './run-restore-command.js'
+
+/** The ages and the upload rate are those of the server's configuration. */
+export async function readTierOptions(url: string, { config }: RestoreFlags): Promise<TierOptions> {
+  return toTierOptions((await readConfigFromFlags({ tier: url, ...(config && { config }) })).values)
+}
+
+export async function runFromTier(url: string, flags: RestoreFlags): Promise<Restored> {
+  const { into = '', owner = null, yes = false, 'dry-run': isDryRun } = flags
+  const tier = await readTierOptions(url, flags)
+  const bucket = await openBucket(url, process.env)
+  const claim = (dataDir: string): Promise<void> =>
+    withDirectory(
+      dataDir,
+      async ({ engine }) => {
+        await engine.tier!.claim()
+        await engine.tier!.settle()
+      },
+      { isCreated: false, engine: { hasHousekeeping: false, tier } },
+    )
+  const confirm = (what: string) => confirmDestruction(what, yes)
+  const outcome = await runInterruptible(
+    () => 'run the same command again',
+    (signal) => restoreFromTier({ bucket, owner, into, isDryRun, signal, confirm, claim }),
+  )
+  return { ...outcome, place: into, rowOutcome: null, tierUrl: url }
+}

@@ -1,0 +1,33 @@
+/** Uploads the files that are due, without waiting for the server's next round. */
+
+import { BaseCommand } from '../../cli/base-command.js'
+import { withDebugSource } from '../../cli/debug/debug-source.js'
+import { targetFlags } from '../../cli/open-target.js'
+import { progressFlags } from '../../cli/progress/progress-reporter.js'
+import { renderTier } from '../../cli/tier/render-tier.js'
+import { showTransfer } from '../../cli/tier/show-transfer.js'
+import { readTierSample } from '../../client/documents/tier-sample.js'
+
+export default class TierMove extends BaseCommand {
+  static override summary = 'Move the files that are due into the bucket now, and wait for them'
+  static override description =
+    `A server does this in the background, where a small file first waits ten minutes for a merge. The command also uploads the catalog, and prints the status.
+
+EXIT CODES
+  0 done   1 tiering is off, or the token is foreign   4 server or bucket unreachable   5 not an admin
+  9 a server holds the data directory`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %>',
+    '<%= config.bin %> <%= command.id %> --data-dir /var/lib/hyperbyte',
+  ]
+  static override flags = { ...targetFlags, ...progressFlags }
+
+  async run() {
+    const { flags } = await this.parse(TierMove)
+    const tier = await withDebugSource(flags, (source) =>
+      showTransfer(source, flags, 'upload', () => source.ask('tier-move')),
+    )
+    this.log(renderTier(readTierSample(tier)))
+    return { schema: 'hyperbyte.tier.status/1', ...tier }
+  }
+}

@@ -1,0 +1,62 @@
+/** Removes the objects of a data directory that no longer exists. */
+
+import { Args } from '@oclif/core'
+import { BaseCommand } from '../../cli/base-command.js'
+import { confirmDestruction, yesFlag } from '../../cli/confirm-destruction.js'
+import { withDebugSource } from '../../cli/debug/debug-source.js'
+import { textColumns } from '../../cli/debug/text-columns.js'
+import { OperationError } from '../../cli/failure/operation-error.js'
+import { targetFlags } from '../../cli/open-target.js'
+import { formatBytes } from '../../cli/progress/format-quantity.js'
+
+export default class TierPurge extends BaseCommand {
+  static override summary = 'Delete the objects of a departed node or a lost data directory'
+  static override description =
+    `Without OWNER the command lists the owners in the bucket. The server refuses its own ID, but cannot know whether another one is in use. Compare OWNER with hyperbyte tier status of every other server first.
+
+EXIT CODES
+  0 done   1 tiering is off   2 not confirmed   4 server or bucket unreachable   5 not an admin   6 no such owner
+  7 it is the server's own ID   9 a server holds the data directory`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %>',
+    '<%= config.bin %> <%= command.id %> 5f0c1e7a9b3d4c625f80a1d7c3e94b06 --yes',
+  ]
+  static override args = { owner: Args.string({ description: 'ID of the data directory.' }) }
+  static override flags = { ...targetFlags, ...yesFlag }
+
+  async run() {
+    const { flags, args } = await this.parse(TierPurge)
+    const schema = 'hyperbyte.tier.purge/1'
+    return await withDebugSource(flags, async (source) => {
+      const { owners } = await source.ask('tier-owners')
+      if (args.owner === undefined) {
+        const rows = owners.map((each) => [
+          each.owner,
+          String(each.objects),
+          formatBytes(each.bytes),
+          each.own ? 'this server' : '',
+        ])
+        this.log(rows.length === 0 ? 'no owners' : textColumns(['OWNER', '#OBJECTS', '#SIZE', 'NOTES'], rows))
+        return { schema, owners, purged: null }
+      }
+      const found = owners.find(({ owner }) => owner === args.owner)
+      if (found === undefined) {
+        throw new OperationError(`the bucket has no owner ${args.owner}`, {
+          exit: 'missing',
+          hint: 'hyperbyte tier purge lists them',
+        })
+      }
+      if (found.own) {
+        const hint = 'hyperbyte tier recall brings its files back, and the server then deletes their objects'
+        throw new OperationError(`${found.owner} is the ID of ${source.name} itself`, { exit: 'conflict', hint })
+      }
+      await confirmDestruction(
+        `delete ${found.objects} objects of ${found.owner}, ${formatBytes(found.bytes)}`,
+        flags.yes,
+      )
+      const purged = await source.ask('tier-purge', { owner: found.owner })
+      this.log(`deleted ${purged.objects} objects, ${formatBytes(purged.bytes)}`)
+      return { schema, owners: owners.filter((each) => each !== found), purged }
+    })
+  }
+}

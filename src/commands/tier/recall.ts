@@ -1,0 +1,38 @@
+/** Brings cold files back to the local disk. */
+
+import { Flags } from '@oclif/core'
+import { BaseCommand } from '../../cli/base-command.js'
+import { withDebugSource } from '../../cli/debug/debug-source.js'
+import { targetFlags } from '../../cli/open-target.js'
+import { formatBytes } from '../../cli/progress/format-quantity.js'
+import { progressFlags } from '../../cli/progress/progress-reporter.js'
+import { showTransfer } from '../../cli/tier/show-transfer.js'
+
+export default class TierRecall extends BaseCommand {
+  static override summary = 'Bring back the cold files that are not due'
+  static override description =
+    `First raise tier.after or tier.after-by-policy, and restart the server. With "never" all files come back, and you can then remove tier.url. After Ctrl-C, the same command brings back the rest.
+
+EXIT CODES
+  0 done   1 tiering is off   4 server or bucket unreachable   5 not an admin   6 no such database
+  9 a server holds the data directory   11 disk full`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --database telegraf',
+    '<%= config.bin %> <%= command.id %> --data-dir /var/lib/hyperbyte',
+  ]
+  static override flags = {
+    ...targetFlags,
+    database: Flags.string({ char: 'd', helpValue: 'NAME', summary: 'Only this database.' }),
+    ...progressFlags,
+  }
+
+  async run() {
+    const { flags } = await this.parse(TierRecall)
+    const { files, bytes } = await withDebugSource(flags, (source) =>
+      showTransfer(source, flags, 'download', () => source.ask('tier-recall', { db: flags.database ?? '' })),
+    )
+    this.log(`recalled ${files === 1 ? '1 file' : `${files} files`}, ${formatBytes(bytes)}`)
+    if (files === 0) this.note('a file that is due stays cold: raise tier.after, or set it to "never"')
+    return { schema: 'hyperbyte.tier.recall/1', files, bytes }
+  }
+}

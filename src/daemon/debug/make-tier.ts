@@ -1,0 +1,62 @@
+/** The documents and actions of `hyperbyte tier`. */
+
+import type { DebugDocuments, DebugOwner, DebugParams } from '../../client/documents/debug-documents.js'
+import { toSnakeNames } from '../../client/documents/read-shape.js'
+import { listOwners, purgeOwner } from '../../client/store/tier-owners.js'
+import { openTierStore } from '../../client/store/tier-store.js'
+import { HyperbyteError, type ObjectStore, ObjectStoreError, type Tier } from '../../engine/index.js'
+import { tierSampleOf } from '../status/tier-sample.js'
+import type { DocumentContext } from './document-context.js'
+
+export function makeTier(context: DocumentContext): DebugDocuments['tier'] {
+  tierOf(context)
+  return toSnakeNames(tierSampleOf(context.engine)!)
+}
+
+export async function makeMove(context: DocumentContext): Promise<DebugDocuments['tier']> {
+  await tierOf(context).move()
+  return makeTier(context)
+}
+
+export async function makeClaim(context: DocumentContext): Promise<DebugDocuments['tier']> {
+  await tierOf(context).claim()
+  return makeTier(context)
+}
+
+export async function makeRecall(
+  context: DocumentContext,
+  params: DebugParams,
+): Promise<DebugDocuments['tier-recall']> {
+  const { fileCount, byteCount } = await tierOf(context).recall(params['db'] || null, context.signal)
+  return { files: fileCount, bytes: byteCount }
+}
+
+export async function makeOwners(context: DocumentContext): Promise<DebugDocuments['tier-owners']> {
+  const owners = await withBucket(context, (store) => listOwners(store, context.signal))
+  const own = tierOf(context).status().owner
+  return { owners: owners.map((each): DebugOwner => ({ ...each, own: each.owner === own })) }
+}
+
+export async function makePurge(context: DocumentContext, params: DebugParams): Promise<DebugDocuments['tier-purge']> {
+  const { owner = '' } = params
+  if (owner === tierOf(context).status().owner) {
+    throw new HyperbyteError('conflict', `${owner} is the ID of this server`)
+  }
+  return await withBucket(context, (store) => purgeOwner(store, owner, context.signal))
+}
+
+function tierOf({ engine }: DocumentContext): Tier {
+  if (engine.tier !== null) return engine.tier
+  throw new HyperbyteError(
+    'invalid',
+    'tiering is off: set tier.url, or start the server with --tier s3://BUCKET/PREFIX',
+  )
+}
+
+async function withBucket<T>(context: DocumentContext, run: (store: ObjectStore) => Promise<T>): Promise<T> {
+  try {
+    return await run(openTierStore(tierOf(context).status().location, process.env))
+  } catch (cause) {
+    throw cause instanceof ObjectStoreError ? new HyperbyteError('unavailable', cause.message, { cause }) : cause
+  }
+}
