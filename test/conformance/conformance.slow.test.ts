@@ -6,13 +6,14 @@
  *     record    no server of ours: influxd's answers are written to test/conformance/recorded
  *
  * HYPERBYTE_CASES=aggregates,where limits the run to some files; HYPERBYTE_CONFORMANCE_REPORT=FILE also writes every
- * difference there.
+ * difference there. HYPERBYTE_TEST_TIER=1 makes all rows cold after each step, and needs MinIO.
  */
 
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { TestDatabase } from '../clickhouse/test-database.js'
+import { isTierTest, startColdServer } from './cold-server.js'
 import type { Answer } from './harness/answer.js'
 import { compareAnswers, type Difference, withoutClock } from './harness/compare-answers.js'
 import { type Case, parseCases, type Step } from './harness/parse-cases.js'
@@ -87,7 +88,8 @@ function describeTheme(theme: string): void {
       return context
     }
     if (isInfluxdRun) influxd = await open(startInfluxd(INDEX))
-    if (isOursRun) ours = await open(startHyperbyte({ env: clickhouse?.environment ?? {} }))
+    if (isOursRun)
+      ours = await open(isTierTest ? startColdServer() : startHyperbyte({ env: clickhouse?.environment ?? {} }))
   })
 
   afterAll(async () => {
@@ -97,8 +99,8 @@ function describeTheme(theme: string): void {
   })
 
   for (const each of file.cases) {
-    // ClickHouse has no memtable whose rows EXPLAIN could count.
-    test.skipIf(SHARDS && each.title === 'a plan over rows in memory')(each.title, async () => {
+    // These have no rows in a memtable that EXPLAIN could count.
+    test.skipIf((SHARDS || isTierTest) && each.title === 'a plan over rows in memory')(each.title, async () => {
       const theirs = isInfluxdRun ? await runCase(influxd, each) : recordedAnswers(each, recording)
       each.steps.forEach((step, index) => {
         fresh.set(step.key, withoutClock(theirs[index], step.marks))

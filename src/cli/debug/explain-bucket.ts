@@ -15,6 +15,7 @@ const WHY = {
   early: (bucket) => `only on request: ${describePlan(bucket)}, but it still receives writes (${describeRest(bucket)})`,
   single: () => 'not needed: one file',
   large: ({ files }) => `not possible: any two of its ${files} files together are larger than a file may be`,
+  cold: () => 'not now: a cold file is merged at most once a day, for deleted rows or for enough other files',
   damaged: () => 'not possible: files are missing or damaged (hyperbyte debug damage)',
 } as const satisfies Record<DebugBucket['verdict'], (bucket: DebugBucket) => string>
 

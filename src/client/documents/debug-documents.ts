@@ -113,7 +113,7 @@ export interface DebugBucket extends DebugTable {
    * one file; `large`: any two neighbours are larger than a file may be; `damaged`: some files are missing or damaged, and the
    * others need no merge.
    */
-  readonly verdict: 'due' | 'early' | 'single' | 'large' | 'damaged'
+  readonly verdict: 'due' | 'early' | 'single' | 'large' | 'cold' | 'damaged'
   /** These three describe the next merge; 0 and null when there is none. */
   readonly merge_files: number
   readonly merge_bytes: number

@@ -1,6 +1,6 @@
 /** Explains to an operator why the files of one measurement in one shard group need a merge, or why not. Pure. */
 
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, isCold } from '../registry/file-entry.js'
 import { type CompactionLimits, type CompactionPlan, planCompaction } from './plan-compaction.js'
 
 export type CompactionVerdict =
@@ -12,6 +12,8 @@ export type CompactionVerdict =
   | { readonly kind: 'single' }
   /** No merge is possible: any two neighbours together exceed the maximal file size. */
   | { readonly kind: 'large' }
+  /** A merge would download cold files too soon after their upload, or gain too little. */
+  | { readonly kind: 'cold' }
   /** Some files are missing or damaged, and the others need no merge. */
   | { readonly kind: 'damaged' }
 
@@ -28,5 +30,6 @@ export function explainCompaction(
   const early = planCompaction(files, true, limits, hiddenCount, isFaulty)
   if (early !== null) return { kind: 'early', plan: early }
   if (files.some(isFaulty)) return { kind: 'damaged' }
+  if (files.some((file) => isCold(file) && (files.length > 1 || hiddenCount(file) > 0))) return { kind: 'cold' }
   return { kind: files.length === 1 ? 'single' : 'large' }
 }

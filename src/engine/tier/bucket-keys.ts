@@ -18,3 +18,7 @@ export function objectKeyOf(owner: string, { path, sha256 }: FileEntry): string 
 export function indexKeyOf(objectKey: string): string {
   return `${objectKey}.index`
 }
+
+export function ownerOf(key: string): string {
+  return key.slice(0, key.indexOf('/'))
+}

@@ -7,7 +7,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { Registry, TierNote } from '../registry/registry.js'
-import { tokenKeyOf } from './bucket-keys.js'
+import { ownerOf, tokenKeyOf } from './bucket-keys.js'
 import type { ObjectRequests } from './object-requests.js'
 
 const RANDOM_BYTES = 16
@@ -41,7 +41,7 @@ export class Ownership {
   /** Call it before uploads and deletes. Returns the owner. Throws `conflict` for a foreign token, and `unavailable`. */
   async confirm(): Promise<string> {
     const { requests, coldFiles } = this.#parts
-    const note = this.note ?? { owner: this.#random(), tokens: [] }
+    const note = this.#noteOrNew()
     const found = await this.#read(note)
     if (found === null && coldFiles().length > 0) {
       const text = `${requests.location} has no ${tokenKeyOf(note.owner)}, so no file moves`
@@ -58,7 +58,7 @@ export class Ownership {
 
   async claim(): Promise<void> {
     const { requests, coldFiles } = this.#parts
-    const note = this.note ?? { owner: this.#random(), tokens: [] }
+    const note = this.#noteOrNew()
     // With a token in the wrong place, all files would pass for lost.
     if ((await this.#read(note)) === null && coldFiles().length > 0) {
       const objects = await requests.list(`${note.owner}/`)
@@ -72,6 +72,13 @@ export class Ownership {
   async save(note: TierNote): Promise<void> {
     await this.#parts.registry.apply([{ kind: 'set-tier', note }])
     this.note = note
+  }
+
+  /** A repair of the registry may have lost the note. */
+  #noteOrNew(): TierNote {
+    if (this.note !== null) return this.note
+    const [file] = this.#parts.coldFiles()
+    return { owner: file === undefined ? this.#random() : ownerOf(file.cold!.key), tokens: [] }
   }
 
   /** The token has no checksum, so an unknown one is read a second time. */

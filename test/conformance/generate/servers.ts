@@ -5,6 +5,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isTierTest, startColdServer } from '../cold-server.js'
 import { type Answer, toAnswer } from '../harness/answer.js'
 import { compareAnswers, type Difference } from '../harness/compare-answers.js'
 import { exchange } from '../harness/exchange.js'
@@ -73,7 +74,7 @@ export class Servers {
 
   static async start(): Promise<Servers> {
     const [tsi1, inmem] = [await startInfluxd('tsi1', THEIRS), await startInfluxd('inmem', THEIRS)]
-    return new Servers(tsi1, inmem, await startHyperbyte({ env: OURS }))
+    return new Servers(tsi1, inmem, await (isTierTest ? startColdServer(OURS) : startHyperbyte({ env: OURS })))
   }
 
   async stop(): Promise<void> {
@@ -87,6 +88,7 @@ export class Servers {
     for (let at = 0; at < loads.length; at++) await createDatabase(both, names[at], loads[at])
     for (let slice = 0; slice < SLICES; slice++) {
       for (let at = 0; at < loads.length; at++) await write(both, names[at], sliceOf(loads[at], slice))
+      await this.#ours.makeCold?.()
       if (loads.some(({ flushedSlices }) => flushedSlices > slice)) await sleep(FLUSH_WAIT_MS)
     }
     return names

@@ -33,7 +33,9 @@ export async function runCase(context: RunContext, each: Case): Promise<Answer[]
 }
 
 export async function runStep(context: RunContext, step: Step): Promise<Answer> {
-  return toAnswer(await exchange(context.server.port, fillIn(step.request, context.nowNs)))
+  const answer = toAnswer(await exchange(context.server.port, fillIn(step.request, context.nowNs)))
+  await context.server.makeCold?.()
+  return answer
 }
 
 function fillIn(request: RequestTemplate, nowNs: bigint): HttpRequest {

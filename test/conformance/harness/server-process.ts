@@ -30,6 +30,8 @@ export interface ServerProcess {
   readonly url: string
   /** What it printed so far. */
   output(): string
+  /** Moves all rows to the bucket. Absent: the server has none. */
+  makeCold?(): Promise<void>
   /** SIGTERM, then SIGKILL after a minute. Idempotent. */
   stop(): Promise<void>
   /** SIGKILL; resolves when the process is gone. */

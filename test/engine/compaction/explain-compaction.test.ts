@@ -39,3 +39,21 @@ test('one file is wanted only for what deletes have hidden in it', () => {
 test('files that are too large together stay', () => {
   expect(verdict([file(1, 2, 400), file(2, 2, 400)], true)).toBe('large')
 })
+
+test('a cold file is merged a day after its upload, for hidden rows, eight files, or others of a tenth of its size', () => {
+  const cold = (entry: FileEntry, days: number) => ({ ...entry, cold: { sinceMs: -days * 86_400_000 } }) as FileEntry
+  const [fresh, old] = [0.9, 1].map((days) => cold(file(1, 9, 2), days))
+  const tiny = (count: number) => Array.from({ length: count }, (_, i) => file(2 + i, i, 0.01))
+  expect([fresh, old].map((each) => verdict([each], true, () => 1))).toEqual(['cold', 'due'])
+  expect([fresh, old].map((each) => verdict([each, file(2, 0, 0.2)], true))).toEqual(['cold', 'due'])
+  expect(verdict([old, ...tiny(1)], true)).toBe('cold')
+  expect(
+    [6, 7].map((count) => explainCompaction([old, ...tiny(count)], true, compactionLimitsFor(1, 0), () => 0)),
+  ).toMatchObject([{ plan: { length: 6 } }, { plan: { length: 8 } }])
+  expect(
+    verdict(
+      [1, 2, 3, 4].map((id) => cold(file(id), 0)),
+      true,
+    ),
+  ).toBe('due')
+})

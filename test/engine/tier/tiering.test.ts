@@ -298,6 +298,17 @@ describe('a bucket that is slow, away or wrong', () => {
     expect([t.filesIn('data'), t.bucket.dataKeys.length]).toEqual([[], 1])
   })
 
+  test('garbage stays while it is the only copy of a missing file', async () => {
+    const t = await Tiered.open()
+    t.bucket.faultOf = ({ method }) => (method === 'head' ? 'unavailable' : null)
+    await expect(t.writeCold('m v=1 1')).rejects.toThrow('unavailable')
+    t.bucket.faultOf = () => null
+    rmSync(t.filesIn('data')[0])
+    await t.restart()
+    await t.settleNextDay()
+    expect([t.db.engine.damages.list().length, t.bucket.dataKeys.length]).toEqual([1, 1])
+  })
+
   test('a wrong prefix is named, is no damage, and cannot be claimed', async () => {
     const t = await Tiered.open()
     await t.writeCold('m v=1 1')

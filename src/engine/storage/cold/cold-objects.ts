@@ -11,7 +11,7 @@ import { makeDirectory } from '../../domain/disk/make-directory.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { FileEntry } from '../../registry/file-entry.js'
-import { indexKeyOf, tokenKeyOf } from '../../tier/bucket-keys.js'
+import { indexKeyOf, ownerOf, tokenKeyOf } from '../../tier/bucket-keys.js'
 import type { ObjectRequests } from '../../tier/object-requests.js'
 import type { ByteRange } from '../../tier/tier-options.js'
 import type { FileFault } from '../files/stored-files.js'
@@ -134,7 +134,7 @@ export class ColdObjects {
 
   async #missing(file: FileEntry, key: string): Promise<Error> {
     const { requests, onFault } = this.#options
-    const tokenKey = tokenKeyOf(key.slice(0, key.indexOf('/')))
+    const tokenKey = tokenKeyOf(ownerOf(key))
     if ((await requests.get(tokenKey, null)) === null)
       return unreadable(file, `${requests.location} has neither the file nor ${tokenKey}; check tier.url`)
     const text = `the Parquet file ${file.path} is missing: ${requests.location} has no ${key}`

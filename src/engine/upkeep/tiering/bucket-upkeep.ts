@@ -12,7 +12,7 @@ import type { MetaChange } from '../../registry/registry.js'
 import { encodeRegistry } from '../../registry/registry-dump.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
 import { unlessDamage } from '../../storage/cold/cold-objects.js'
-import { catalogKeyOf, indexKeyOf, tokenKeyOf } from '../../tier/bucket-keys.js'
+import { catalogKeyOf, indexKeyOf, objectKeyOf, ownerOf, tokenKeyOf } from '../../tier/bucket-keys.js'
 import type { TierTiming } from '../../tier/tier-options.js'
 
 const DELETES_AT_A_TIME = 8
@@ -74,6 +74,9 @@ export class BucketUpkeep {
     // In its turn, no change is between the registry and memory.
     return await commits.takeTurn(async () => {
       const needed = new Set([...coldFilesOf(this.#state), ...storage.files.leaving()].map(({ cold }) => cold?.key))
+      // A repair of the registry may have lost the change that made a file cold. Its object is the only copy then.
+      const faulty = [...storage.tables()].flatMap(({ files }) => files.filter(this.#state.fileDamages.isFaulty))
+      for (const file of faulty) needed.add(objectKeyOf(ownerOf(notes[0].key), file))
       const fresh = notes.filter(({ key, sinceMs }) => sinceMs === null && !needed.has(key))
       await commits.record(fresh.map(({ key }) => ({ kind: 'put-garbage', key, sinceMs: nowMs })))
       // The catalog may be from the moment between a drop and its record.
