@@ -85,7 +85,7 @@ describe.skipIf(MINIO === null)('tiering (needs MinIO)', () => {
 
   test.each([
     [urlOf('doctor'), {}, 'ok', /PUT, range GET, LIST, DELETE work/],
-    ['s3://absent/x', {}, 'fail', /there is no bucket absent/],
+    ['s3://absent/x', {}, 'fail', /there is no bucket absent.*check tier.url/],
     [urlOf('doctor'), { AWS_SECRET_ACCESS_KEY: 'wrong' }, 'fail', /secret key does not match/],
   ])('doctor judges %s with %j', async (url, variables, state, text) => {
     const { checks } = await run(
@@ -197,6 +197,10 @@ describe.skipIf(MINIO === null)('tiering (needs MinIO)', () => {
     const status = await run(['tier', 'move', '-H', nodes[1].url])
     expect(status.policies).toMatchObject([{ cold: { file_count: 3 } }])
     expect(status.owner).not.toBe(owner)
+    expect(await run(['tier', 'purge', status.owner, '--yes', '-H', nodes[0].url])).toMatchObject({
+      exit: 7,
+      error: { message: expect.stringContaining('is in use') },
+    })
     await Promise.all(nodes.map(stop))
     proxy.requests = []
     nodes = await Promise.all([startFirst(), startSecond()])

@@ -21,27 +21,15 @@ export function describeLosses({ removedDatabases, rowOutcome }: Restored): stri
 
 export function describeRestored(restored: Restored, isDryRun: boolean): string {
   if (restored.clickhouseDatabase !== undefined) return describeTables(restored, isDryRun)
-  const {
-    set,
-    time,
-    files,
-    bytes,
-    rows,
-    logRecords,
-    replaced,
-    removedDatabases,
-    missingFiles,
-    elapsedMs,
-    place,
-    rowOutcome,
-  } = restored
+  const { set, time, files, bytes, rows, logRecords, replaced, removedDatabases, elapsedMs, place, rowOutcome } =
+    restored
   const log = logRecords === 0 ? '' : `, and ${formatCount(logRecords)} records of the WAL`
   const bound = restored.isRowCountExact ? '' : 'at most '
   const size = `${bound}${formatCount(rows)} rows in ${files} files, ${formatBytes(bytes)}${log}`
   if (isDryRun) return describePlan(restored, size)
   const lines = [`restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`, `  as of ${time}`]
   if (rowOutcome !== null) lines.push(...describeRows(rowOutcome))
-  lines.push(...missingFiles.map((file) => `  the set lacks ${file}`))
+  lines.push(...describeMissingFiles(restored))
   if (restored.tierUrl) lines.push(`  start the server with --tier ${restored.tierUrl}`)
   if (replaced) lines.push('  the old database has been replaced')
   if (removedDatabases.length > 0)
@@ -63,12 +51,14 @@ function describeTables(
   ].join('\n')
 }
 
-function describePlan(
-  { set, time, bytes, replaced, removedDatabases, missingFiles, place, rowOutcome }: Restored,
-  size: string,
-): string {
+function describeMissingFiles({ missingFiles, isFromTier }: Restored): string[] {
+  return missingFiles.map((file) => `  the ${isFromTier ? 'bucket' : 'set'} lacks ${file}`)
+}
+
+function describePlan(restored: Restored, size: string): string {
+  const { set, time, bytes, replaced, removedDatabases, place, rowOutcome } = restored
   const lines = [`would restore ${set} into ${place}: ${size}`, `  as of ${time}`]
-  lines.push(...missingFiles.map((file) => `  the set lacks ${file}`))
+  lines.push(...describeMissingFiles(restored))
   if (rowOutcome === null) {
     if (replaced) lines.push('  the old database would be replaced')
     if (removedDatabases.length > 0) {

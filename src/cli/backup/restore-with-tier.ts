@@ -33,5 +33,5 @@ export async function runFromTier(url: string, flags: RestoreFlags): Promise<Res
     () => 'run the same command again',
     (signal) => restoreFromTier({ bucket, owner, into, isDryRun, signal, confirm, claim }),
   )
-  return { ...outcome, place: into, rowOutcome: null, tierUrl: url }
+  return { ...outcome, place: into, rowOutcome: null, tierUrl: url, isFromTier: true }
 }

@@ -65,6 +65,8 @@ export interface Restored extends RestoreOutcome {
   readonly clickhouseDatabase?: string
   /** Present when the directory needs this bucket. */
   readonly tierUrl?: string | undefined
+  /** The source is the bucket of tiering, not a backup set. */
+  readonly isFromTier?: boolean
 }
 
 const UPLOAD_BATCH_BYTES = 2 ** 30

@@ -107,6 +107,8 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (/ file system is read-only/.test(message)) return 'repair the disk of the server, or remount it read-write'
   if (/ while the server ran\b/.test(message))
     return 'mount that disk or move the directory back, or restart the server'
+  if (message.includes('check tier.url'))
+    return 'hyperbyte tier status shows the tier.url in use; a change needs a restart'
   if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} shows what is wrong`
   if (kind === 'unreachable') return `is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
   return null

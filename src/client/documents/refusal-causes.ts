@@ -15,7 +15,7 @@ export const REFUSAL_CAUSES = {
   size: 'send smaller batches, or raise http.max-body-size',
   unsupported: 'let the client use /write, /api/v2/write or /query',
   tls: "check the client's URL scheme, CA and TLS version",
-  storage: 'check the disk: hyperbyte debug health',
+  storage: 'check the disk, or the bucket for a cold file: hyperbyte debug health',
   unavailable: 'most clients retry; if this persists, run hyperbyte debug health',
   internal: 'the server log has the stack trace; please report it',
 } as const satisfies Record<string, string>

@@ -19,6 +19,9 @@ const FAULTS: Partial<Record<ClientErrorKind, ObjectFault>> = {
   rejected: 'unavailable',
 }
 
+/** A new bucket does not help a server that has cold files. */
+const MISSING_BUCKET_HINT = 'check tier.url, AWS_REGION and AWS_ENDPOINT_URL_S3; the server creates no bucket'
+
 export function openTierStore(location: string, environment: Environment): ObjectStore {
   let opened: Promise<S3Store> | null = null
   const open = (): Promise<S3Store> =>
@@ -84,6 +87,7 @@ function translate(cause: unknown, location: string): ObjectStoreError {
     return new ObjectStoreError('unavailable', `${location}: ${(cause as Error).message}`, { cause })
   }
   const fault = FAULTS[cause.kind]
-  const hint = fault === undefined || cause.hint === null ? '' : `; ${cause.hint}`
+  const advice = fault === 'no-such-bucket' ? MISSING_BUCKET_HINT : cause.hint
+  const hint = fault === undefined || advice === null ? '' : `; ${advice}`
   return new ObjectStoreError(fault ?? 'unavailable', cause.message + hint, { cause })
 }

@@ -1,6 +1,6 @@
 /** Removes the objects of a data directory that no longer exists. */
 
-import { Args } from '@oclif/core'
+import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { confirmDestruction, yesFlag } from '../../cli/confirm-destruction.js'
 import { withDebugSource } from '../../cli/debug/debug-source.js'
@@ -8,21 +8,26 @@ import { textColumns } from '../../cli/debug/text-columns.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
+import { ClientError } from '../../client/client-error.js'
 
 export default class TierPurge extends BaseCommand {
   static override summary = 'Delete the objects of a departed node or a lost data directory'
   static override description =
-    `Without OWNER the command lists the owners in the bucket. The server refuses its own ID, but cannot know whether another one is in use. Compare OWNER with hyperbyte tier status of every other server first.
+    `Without OWNER the command lists the owners in the bucket. The server refuses its own ID, and an owner whose server has written a heartbeat in the last three hours. A server that is stopped writes none, so make sure that OWNER is gone for good.
 
 EXIT CODES
   0 done   1 tiering is off   2 not confirmed   4 server or bucket unreachable   5 not an admin   6 no such owner
-  7 it is the server's own ID   9 a server holds the data directory`
+  7 the owner is in use   9 a server holds the data directory`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> 5f0c1e7a9b3d4c625f80a1d7c3e94b06 --yes',
   ]
   static override args = { owner: Args.string({ description: 'ID of the data directory.' }) }
-  static override flags = { ...targetFlags, ...yesFlag }
+  static override flags = {
+    ...targetFlags,
+    ...yesFlag,
+    force: Flags.boolean({ summary: 'Also delete an owner with a recent heartbeat.' }),
+  }
 
   async run() {
     const { flags, args } = await this.parse(TierPurge)
@@ -54,9 +59,17 @@ EXIT CODES
         `delete ${found.objects} objects of ${found.owner}, ${formatBytes(found.bytes)}`,
         flags.yes,
       )
-      const purged = await source.ask('tier-purge', { owner: found.owner })
+      const purged = await source
+        .ask('tier-purge', { owner: found.owner, force: String(flags.force === true) })
+        .catch(explainInUse)
       this.log(`deleted ${purged.objects} objects, ${formatBytes(purged.bytes)}`)
       return { schema, owners: owners.filter((each) => each !== found), purged }
     })
   }
+}
+
+function explainInUse(error: unknown): never {
+  if (!(error instanceof ClientError) || error.status !== 409) throw error
+  const hint = 'hyperbyte tier status shows the owner ID of each server'
+  throw new OperationError(error.message, { exit: 'conflict', hint })
 }

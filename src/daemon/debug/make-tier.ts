@@ -42,7 +42,8 @@ export async function makePurge(context: DocumentContext, params: DebugParams): 
   if (owner === tierOf(context).status().owner) {
     throw new HyperbyteError('conflict', `${owner} is the ID of this server`)
   }
-  return await withBucket(context, (store) => purgeOwner(store, owner, context.signal))
+  const guard = { nowMs: Number(context.nowNs() / 1_000_000n), isForced: params['force'] === 'true' }
+  return await withBucket(context, (store) => purgeOwner(store, owner, guard, context.signal))
 }
 
 function tierOf({ engine }: DocumentContext): Tier {

@@ -4,7 +4,8 @@
  */
 
 import type { EngineState } from '../engine-state.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, isCold } from '../registry/file-entry.js'
+import { unlessDamage } from '../storage/cold/cold-objects.js'
 import { setAside } from '../storage/files/set-aside.js'
 import type { FileFault, FileFaults } from '../storage/files/stored-files.js'
 import { type Damage, isFileDamage } from './damage.js'
@@ -67,7 +68,7 @@ export type AcceptedDamage = Damage & { readonly setAside: string | null }
 
 /**
  * Accepts the loss of these rows, so that queries answer without them. Files that are back in the meantime stay. Throws
- * `no-space` when the disk refuses the write.
+ * `no-space` when the disk refuses the write, and `unavailable` when the bucket of a cold file does not respond.
  */
 export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>): Promise<readonly AcceptedDamage[]> {
   await lookAgain(state, ids)
@@ -99,7 +100,9 @@ async function lookAgain(state: EngineState, ids: ReadonlySet<number>): Promise<
   for (const { files } of state.storage.tables()) {
     for (const file of files) {
       if (!fileIds.has(file.id)) continue
-      await state.storage.files.isIntact(file)
+      // A bucket that is away does not tell whether the file is back.
+      if (isCold(file)) await state.storage.files.checkCold(file).catch(unlessDamage)
+      else await state.storage.files.isIntact(file)
       await new Promise((resolve) => setImmediate(resolve))
     }
   }

@@ -6,6 +6,10 @@ export function tokenKeyOf(owner: string): string {
   return `${owner}/token`
 }
 
+export function heartbeatKeyOf(owner: string): string {
+  return `${owner}/heartbeat`
+}
+
 export function catalogKeyOf(owner: string): string {
   return `${owner}/catalog`
 }

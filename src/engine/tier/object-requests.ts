@@ -52,7 +52,7 @@ export class ObjectRequests {
   readonly #ending = new AbortController()
   readonly #waiters: Waiter[] = []
   #freeCount = GETS_AT_A_TIME
-  /** Null after a GET has succeeded. */
+  /** Null after a GET has returned bytes. */
   readError: { readonly text: string; readonly atMs: number } | null = null
 
   constructor(options: TierOptions, nowMs: () => number) {
@@ -92,13 +92,18 @@ export class ObjectRequests {
         this.#freeCount += placeCount
         this.#admit()
       })
-      this.readError = null
+      if (bytes !== null) this.readError = null
       return bytes
     } catch (cause) {
       const error = this.#translate(cause)
-      this.readError = { text: (error as Error).message, atMs: this.#nowMs() }
+      this.noteFailedRead((error as Error).message)
       throw error
     }
+  }
+
+  /** Also for a read whose requests succeeded, and did not bring the file. */
+  noteFailedRead(text: string): void {
+    this.readError = { text, atMs: this.#nowMs() }
   }
 
   async put(key: string, pieces: AsyncIterable<Uint8Array> | Uint8Array, byteCount: number): Promise<void> {

@@ -12,6 +12,10 @@ import type { ObjectRequests } from './object-requests.js'
 
 const RANDOM_BYTES = 16
 
+/** For a folder that has neither the token nor the files. */
+export const LOST_FOLDER_HINT =
+  'check tier.url; if the objects were deleted, restore a backup, or in a cluster replace this node with an empty data directory'
+
 export interface OwnershipParts {
   readonly registry: Registry
   readonly requests: ObjectRequests
@@ -40,8 +44,15 @@ export class Ownership {
 
   /** Call it before uploads and deletes. Returns the owner. Throws `conflict` for a foreign token, and `unavailable`. */
   async confirm(): Promise<string> {
-    const { requests, coldFiles } = this.#parts
     const note = this.#noteOrNew()
+    const found = await this.check(note)
+    if (found !== this.#token) await this.#write(note, found === null ? [] : [found])
+    return note.owner
+  }
+
+  /** Returns the bucket's token, and writes nothing. Throws like `confirm`. */
+  async check(note: TierNote): Promise<string | null> {
+    const { requests, coldFiles } = this.#parts
     const found = await this.#read(note)
     if (found === null && coldFiles().length > 0) {
       const text = `${requests.location} has no ${tokenKeyOf(note.owner)}, so no file moves`
@@ -52,8 +63,7 @@ export class Ownership {
       const text = `a copy of this data directory uses ${requests.location}/${note.owner}, so this server only reads there`
       throw new HyperbyteError('conflict', `${text}; stop the other one for good, then run hyperbyte tier claim`)
     }
-    if (found !== this.#token) await this.#write(note, found === null ? [] : [found])
-    return note.owner
+    return found
   }
 
   async claim(): Promise<void> {
@@ -63,7 +73,7 @@ export class Ownership {
     if ((await this.#read(note)) === null && coldFiles().length > 0) {
       const objects = await requests.list(`${note.owner}/`)
       if (!coldFiles().some(({ cold }) => objects.has(cold!.key)))
-        throw new HyperbyteError('unavailable', `${requests.location} has none of the cold files; check tier.url`)
+        throw new HyperbyteError('unavailable', `${requests.location} has none of the cold files; ${LOST_FOLDER_HINT}`)
     }
     await this.#write(note, [])
     this.isForeign = false

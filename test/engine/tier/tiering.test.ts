@@ -1,6 +1,7 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { purgeOwner } from '../../../src/client/store/tier-owners.js'
 import { decodeRegistry, fileEntryOf } from '../../../src/engine/index.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 import { BY_SQL, openAt, TEST_NOW_NS } from '../open-test-engine.js'
@@ -160,6 +161,31 @@ describe('moving files', () => {
     expect(t.db.engine.damages.list()).toMatchObject([{ kind: 'damaged-file' }])
   })
 
+  test('the owner of a running server is purged only by force, or three hours after its heartbeat', async () => {
+    const t = await Tiered.open({}, { hasHousekeeping: true })
+    await t.writeCold('m v=1 1')
+    t.nowNs += WEEK_NS
+    await t.tier.settle()
+    const seenMs = Number(t.nowNs / 1_000_000n)
+    const purge = (hours: number, isForced: boolean) =>
+      purgeOwner(t.bucket, t.tier.status().owner!, { nowMs: seenMs + hours * 3_600_000, isForced }, signal)
+    for (const hours of [-9, 2.9])
+      await expect(purge(hours, false)).rejects.toThrow(`last seen at ${new Date(seenMs).toISOString()}`)
+    expect(t.tier.status().unknownCount).toBe(0)
+    const objects = new Map(t.bucket.objects)
+    expect(await purge(3, false)).toMatchObject({ objects: 5 })
+    for (const [key, bytes] of objects) t.bucket.objects.set(key, bytes)
+    expect(await purge(0, true)).toMatchObject({ objects: 5 })
+  })
+
+  test('a start finds a foreign token before the first round', async () => {
+    const t = await Tiered.open()
+    await t.writeCold('m v=1 1')
+    t.bucket.objects.set(`${t.tier.status().owner}/token`, Buffer.from('other'))
+    await t.restart({}, { hasHousekeeping: true })
+    await expect.poll(() => t.tier.status().isForeign).toBe(true)
+  })
+
   test('a copy of the directory only reads until it claims the folder', async () => {
     const t = await Tiered.open()
     await t.writeCold('m v=1 1')
@@ -316,6 +342,7 @@ describe('a bucket that is slow, away or wrong', () => {
     t.bucket.objects.clear()
     t.nowNs += WEEK_NS
     await expect(t.db.ask(SUM)).rejects.toThrow('check tier.url')
+    expect(t.tier.status().lastError?.text).toMatch(/has neither the file.*restore a backup/)
     await expect(t.writeCold('n v=1 1')).rejects.toThrow('check tier.url')
     await expect(t.tier.claim()).rejects.toThrow('none of the cold files')
     expect([t.db.engine.damages.list(), t.bucket.objects.size]).toEqual([[], 0])
@@ -340,6 +367,24 @@ describe('a bucket that is slow, away or wrong', () => {
     await damages.accept(new Set([damages.list()[0].id]))
     await t.settleNextDay()
     expect([await t.db.ask(SUM), t.bucket.objects.get(key) ?? null]).toEqual([sumOf(2), changed])
+  })
+
+  test('an object that is back is not given up, also while the bucket is away', async () => {
+    const t = await Tiered.open()
+    await t.writeCold('m v=1 1')
+    await t.restart()
+    const [key] = t.bucket.dataKeys
+    const bytes = t.bucket.objects.get(key)!
+    t.bucket.objects.delete(key)
+    await expect(t.db.ask(SUM)).rejects.toThrow('is missing')
+    const { damages } = t.db.engine
+    await expect.poll(() => damages.list()).toHaveLength(1)
+    const ids = new Set([damages.list()[0].id])
+    t.bucket.objects.set(key, bytes)
+    t.bucket.faultOf = () => 'forbidden'
+    await expect(damages.accept(ids)).rejects.toThrow('forbidden')
+    t.bucket.faultOf = () => null
+    expect([await damages.accept(ids), await t.db.ask(SUM)]).toEqual([[], sumOf(1)])
   })
 
   test.each([{}, BY_SQL])('damaged or deleted files of the cache and indexes are fetched again', async (readLimits) => {

@@ -13,6 +13,7 @@ import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { indexKeyOf, ownerOf, tokenKeyOf } from '../../tier/bucket-keys.js'
 import type { ObjectRequests } from '../../tier/object-requests.js'
+import { LOST_FOLDER_HINT } from '../../tier/ownership.js'
 import type { ByteRange } from '../../tier/tier-options.js'
 import type { FileFault } from '../files/stored-files.js'
 import { type ColdIndex, decodeIndex, type PageSums, requestsFor, wholeOf, wrongPages } from './cold-index.js'
@@ -129,16 +130,21 @@ export class ColdObjects {
       if (wrong.has(crc32(bytes))) throw this.#damaged(file, key, 'its checksum is not what was written')
       wrong.add(crc32(bytes))
     }
-    throw unreadable(file, `${requests.location} sends other wrong bytes each time`)
+    throw this.#failedRead(file, `${requests.location} sends other wrong bytes each time`)
   }
 
   async #missing(file: FileEntry, key: string): Promise<Error> {
     const { requests, onFault } = this.#options
     const tokenKey = tokenKeyOf(ownerOf(key))
     if ((await requests.get(tokenKey, null)) === null)
-      return unreadable(file, `${requests.location} has neither the file nor ${tokenKey}; check tier.url`)
+      return this.#failedRead(file, `${requests.location} has neither the file nor ${tokenKey}; ${LOST_FOLDER_HINT}`)
     const text = `the Parquet file ${file.path} is missing: ${requests.location} has no ${key}`
     return onFault(file, { kind: 'missing-file', text })
+  }
+
+  #failedRead(file: FileEntry, why: string): Error {
+    this.#options.requests.noteFailedRead(why)
+    return unreadable(file, why)
   }
 
   #damaged(file: FileEntry, key: string, why: string): Error {

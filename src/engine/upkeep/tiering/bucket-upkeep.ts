@@ -12,7 +12,7 @@ import type { MetaChange } from '../../registry/registry.js'
 import { encodeRegistry } from '../../registry/registry-dump.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
 import { unlessDamage } from '../../storage/cold/cold-objects.js'
-import { catalogKeyOf, indexKeyOf, objectKeyOf, ownerOf, tokenKeyOf } from '../../tier/bucket-keys.js'
+import { catalogKeyOf, heartbeatKeyOf, indexKeyOf, objectKeyOf, ownerOf, tokenKeyOf } from '../../tier/bucket-keys.js'
 import type { TierTiming } from '../../tier/tier-options.js'
 
 const DELETES_AT_A_TIME = 8
@@ -123,7 +123,8 @@ export class BucketUpkeep {
       await storage.files.checkCold(file).then(() => this.#checked.add(key + found?.etag), unlessDamage)
     }
     const keys = [...files.map(({ cold }) => cold!.key), ...(await stores.registry.garbage()).map(({ key }) => key)]
-    for (const key of [tokenKeyOf(owner), catalogKeyOf(owner), ...keys, ...keys.map(indexKeyOf)]) listed.delete(key)
+    for (const key of [tokenKeyOf(owner), heartbeatKeyOf(owner), catalogKeyOf(owner), ...keys, ...keys.map(indexKeyOf)])
+      listed.delete(key)
     this.unknownCount = listed.size
     if (listed.size === 0) return
     const fields = { objects: listed.size, first: listed.keys().next().value }

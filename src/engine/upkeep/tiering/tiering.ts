@@ -11,6 +11,7 @@ import { StoppableWaits } from '../../domain/work/stoppable-waits.js'
 import type { EngineState } from '../../engine-state.js'
 import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
+import { Heartbeat } from '../../tier/heartbeat.js'
 import { Ownership } from '../../tier/ownership.js'
 import type {
   FileTotal,
@@ -36,6 +37,7 @@ export class Tiering implements Tier {
   readonly #timing: TierTiming
   readonly #cold: ColdFiles
   readonly #ownership: Ownership
+  readonly #heartbeat: Heartbeat
   readonly #mover: FileMover
   readonly #upkeep: BucketUpkeep
   readonly #beforeUpload: BeforeUpload
@@ -56,6 +58,7 @@ export class Tiering implements Tier {
     this.#cold = state.storage.files.cold!
     this.#mover = new FileMover(state, this.#cold, isHeld)
     this.#upkeep = new BucketUpkeep(state, this.#cold, this.#timing)
+    this.#heartbeat = new Heartbeat(this.#cold.requests, () => state.nowMs())
     this.#ownership = new Ownership({
       registry: state.stores.registry,
       requests: this.#cold.requests,
@@ -72,12 +75,17 @@ export class Tiering implements Tier {
   }
 
   start(): void {
+    this.#heartbeat.start(() => {
+      const { hasToken, isForeign, note } = this.#ownership
+      return hasToken && !isForeign ? note!.owner : null
+    })
     this.#running = this.#run()
   }
 
   /** Ends all requests, also those of queries and merges. */
   async stop(): Promise<void> {
     this.#waits.stop()
+    this.#heartbeat.stop()
     this.#cold.requests.stop()
     await this.#running
     await this.#queue.run(async () => {})
@@ -143,10 +151,12 @@ export class Tiering implements Tier {
 
   async claim(): Promise<void> {
     await this.#inTurn(() => this.#ownership.claim())
+    await this.#heartbeat.beatIfDue(this.#ownership.note!.owner)
     this.#lastError = null
   }
 
   async #run(): Promise<void> {
+    if (this.#ownership.note !== null) await this.#runTasks([this.#checkToken], false).catch(() => {})
     for (let factor = 1; ; ) {
       await this.#waits.wait(this.#timing.roundMs * factor)
       if (this.#waits.isStopped) return
@@ -157,10 +167,14 @@ export class Tiering implements Tier {
     }
   }
 
+  #round(isNow: boolean): Promise<void> {
+    return this.#runTasks([this.#greet, this.#upload, this.#collect, this.#saveCatalog, this.#audit, this.#tidy], isNow)
+  }
+
   /** A task that fails does not keep the others from running: a bucket may refuse only deletes, or only uploads. */
-  async #round(isNow: boolean): Promise<void> {
+  async #runTasks(tasks: readonly ((isNow: boolean) => Promise<void>)[], isNow: boolean): Promise<void> {
     const errors: Error[] = []
-    for (const task of [this.#greet, this.#upload, this.#collect, this.#saveCatalog, this.#audit, this.#tidy]) {
+    for (const task of tasks) {
       await task.call(this, isNow).catch((error) => errors.push(error))
       if (errors.length > 0 && (this.#cold.requests.isAway || this.#ownership.isForeign)) break
     }
@@ -169,6 +183,11 @@ export class Tiering implements Tier {
       this.#state.options.log.warn('files stay on the local disk until tiering works again', { error: error.message })
     this.#lastError = error === undefined ? null : { text: error.message, atMs: this.#state.nowMs() }
     if (error !== undefined) throw error
+  }
+
+  /** Shows a foreign token or a wrong tier.url at once. It only reads, so that a short command on a copy does not take the token. */
+  async #checkToken(): Promise<void> {
+    await this.#queue.run(() => this.#ownership.check(this.#ownership.note!))
   }
 
   /** Changes the token after a start. After a fault it finds out whether the bucket is back, also when no file is due. */
@@ -222,7 +241,11 @@ export class Tiering implements Tier {
   }
 
   #asOwner(task: (owner: string) => Promise<void>): Promise<void> {
-    return this.#inTurn(async () => task(await this.#ownership.confirm()))
+    return this.#inTurn(async () => {
+      const owner = await this.#ownership.confirm()
+      await this.#heartbeat.beatIfDue(owner)
+      await task(owner)
+    })
   }
 
   /** A full disk keeps its last room for drops and deletes. */
