@@ -46,7 +46,8 @@ export function parseJsonQuery(body: string): { readonly query: string | undefin
   if (!isObject(document)) return null
   const { query, params = null, ...others } = document
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) {
+  // Without `query`, clients get InfluxDB's error.
+  if (unknown !== undefined && query !== undefined) {
     const text = `unknown key ${JSON.stringify(unknown)}: a JSON body takes "query" and "params"; db and other parameters belong in the URL`
     throw new HyperbyteError('invalid', text)
   }
