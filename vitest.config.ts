@@ -15,6 +15,8 @@ const WAITING = [
   `{cli,cluster,commands,deploy,docs,faults,operator,packaging,tui}/${SLOW}`,
   `{conformance/clients,daemon,operations/backfill,operations/backup/store}/${SLOW}`,
 ]
+/** Load balancers give up on a node after seconds, so `npm test` gives these the first call on the cores. */
+const URGENT = ['deploy/load-balancers.slow.test.ts']
 /** These use `vi.mock`, so they can neither share modules nor import `dist`. */
 const MOCKING = ['engine/recovery/owners.slow.test.ts', 'simulator/commit-by-counting.slow.test.ts']
 
@@ -50,7 +52,12 @@ export function project(name: string, test: TestProjectInlineConfiguration['test
       // A machine that does other things as well makes a test slow, not wrong.
       testTimeout: isSlowIncluded ? 300_000 : 120_000,
       hookTimeout: 300_000,
-      expect: { poll: { timeout: isSlowIncluded ? 90_000 : 30_000, interval: name === 'waiting' ? 200 : 50 } },
+      expect: {
+        poll: {
+          timeout: isSlowIncluded ? 90_000 : 30_000,
+          interval: name === 'waiting' || name === 'urgent' ? 200 : 50,
+        },
+      },
       ...test,
     },
   }
@@ -61,13 +68,14 @@ const slow = [
   project('computing', { include: [SLOW], exclude: [...WAITING, ...MOCKING] }),
   project('mocking', { include: MOCKING, isolate: true }),
   // vitest runs this group after the others. `npm test` runs it beside them, in a second vitest.
-  project('waiting', { include: WAITING, maxWorkers: 6, sequence: { groupOrder: 1 } }),
+  project('waiting', { include: WAITING, exclude: URGENT, maxWorkers: 6, sequence: { groupOrder: 1 } }),
+  project('urgent', { include: URGENT, sequence: { groupOrder: 2 } }),
 ]
 
 export default defineConfig({
   test: {
     globalSetup: ['test/support/temporary-folder.ts', ...(isSlowIncluded ? ['test/support/bundle-program.ts'] : [])],
-    // `npm test` runs two vitests, whose live summaries would overwrite each other on a terminal.
+    // `npm test` runs several vitests, whose live summaries would overwrite each other on a terminal.
     ...(mode === 'built' && { reporters: [['default', { summary: false }], 'json'] }),
     projects: isSlowIncluded ? [fast, ...slow] : [fast],
   },

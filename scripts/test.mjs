@@ -10,25 +10,32 @@ const CHECKS = [
   ['npx', '--no-install', 'biome', 'check', '--error-on-warnings', '.'],
   [process.execPath, 'scripts/check-imports.mjs'],
 ]
-/** Tests that compute give way to the servers of the waiting tests, which have timeouts. */
-const COMPUTING_NICENESS = 2
+/** Tests that compute give way to the servers of the waiting tests, which have timeouts. Both give way to the urgent ones. */
+const NICENESS = { urgent: 0, waiting: 12, computing: 14 }
 
 const manifest = readManifest()
 prepare()
 const failures = []
 if (readManifest() !== manifest) failures.push('oclif.manifest.json was stale; the build has written it: commit it')
 // One vitest would run projects with different numbers of workers in turn, and leave the cores idle while tests wait.
-const [waiting, computing] = await Promise.all([
-  runVitest(['--project=waiting'], { mode: 'built' }),
-  runVitest(['--project=!waiting'], { mode: 'built', niceness: COMPUTING_NICENESS }),
+const run = (projects, niceness) =>
+  runVitest(
+    projects.map((name) => `--project=${name}`),
+    { mode: 'built', niceness },
+  )
+const [, ...runs] = await Promise.all([
   runChecks(),
+  run(['urgent'], NICENESS.urgent),
+  run(['waiting'], NICENESS.waiting),
+  run(['fast', 'computing', 'mocking'], NICENESS.computing),
 ])
-report([waiting, computing], failures)
+report(runs, failures)
 
 function readManifest() {
   return readFileSync(path.join(ROOT, 'oclif.manifest.json'), 'utf8')
 }
 
 async function runChecks() {
-  for (const check of CHECKS) if (!(await succeeds(check))) failures.push(check.join(' '))
+  for (const check of CHECKS)
+    if (!(await succeeds(['nice', '-n', String(NICENESS.waiting), ...check]))) failures.push(check.join(' '))
 }

@@ -20,6 +20,8 @@ const OLD_SUM = `${SUM} WHERE time < '1980-01-01'`
 let folder: string
 let minio: LocalMinio
 let proxy: S3Proxy
+/** A slow GET is sent a second time. */
+const fetchedKeys = () => [...new Set(proxy.dataGets().map(({ key }) => key))]
 const running = new Set<ServedBin>()
 
 const at = (...names: string[]) => path.join(folder, ...names)
@@ -128,10 +130,11 @@ describe.skipIf(MINIO === null)('tiering (needs MinIO)', () => {
     test('a backup reads cold files past the cache, and the second one reads none', async () => {
       await on('query', '-d', 'd', '-e', `DELETE FROM cpu WHERE host = 'b' AND time = ${WEEK_NS}`)
       expect(await on('backup', 'create', '--repo', at('repo'))).toMatchObject({ exit: 0 })
-      expect(proxy.dataGets()).toHaveLength(3)
+      expect(fetchedKeys()).toHaveLength(3)
+      proxy.requests = []
       expect(await on('tier', 'status')).toMatchObject({ cache_bytes: 0 })
       expect(await on('backup', 'create', '--repo', at('repo'), '--type', 'full')).toMatchObject({ exit: 0 })
-      expect(proxy.dataGets()).toHaveLength(3)
+      expect(fetchedKeys()).toEqual([])
       expect(await sumOf(['-H', server.url])).toBe(111)
     })
 
@@ -193,7 +196,7 @@ describe.skipIf(MINIO === null)('tiering (needs MinIO)', () => {
     const { owner } = await run(['tier', 'move', '-H', nodes[0].url])
     nodes.push(await startSecond())
     expect(await sumOf(['-H', nodes[1].url])).toBe(12)
-    expect(proxy.dataGets()).toHaveLength(3)
+    expect(fetchedKeys()).toHaveLength(3)
     const status = await run(['tier', 'move', '-H', nodes[1].url])
     expect(status.policies).toMatchObject([{ cold: { file_count: 3 } }])
     expect(status.owner).not.toBe(owner)
@@ -207,6 +210,6 @@ describe.skipIf(MINIO === null)('tiering (needs MinIO)', () => {
     expect(await run(['cluster', 'repair', '-H', nodes[0].url])).toMatchObject({ exit: 0 })
     expect(proxy.dataGets()).toEqual([])
     expect(await sumOf(['-H', nodes[1].url])).toBe(12)
-    expect(proxy.dataGets().filter(({ key }) => key.includes(status.owner))).toHaveLength(3)
+    expect(fetchedKeys().filter((key) => key.includes(status.owner))).toHaveLength(3)
   })
 })

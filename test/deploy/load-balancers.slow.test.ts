@@ -9,6 +9,7 @@ import type { ClusterDocument } from '../../src/client/documents/cluster-documen
 import { TestCluster } from '../cluster/test-cluster.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { balanceConnections } from '../support/connection-balancer.js'
+import { pollUntil } from '../support/poll-until.js'
 import { type Balancer, type BalancerName, isBalancerInstalled, startBalancer } from './documented-balancers.js'
 
 const NODES = [1, 2, 3]
@@ -51,8 +52,15 @@ describe.runIf(NAMES.every(isBalancerInstalled))('behind HAProxy and nginx', () 
     }
   }
 
+  /** A node is ready with one peer. After a fault its link to the other one may take longer, and the next fault needs all links. */
   async function waitForAll(): Promise<void> {
     for (const node of NODES) await cluster.waitForReady(node)
+    let statuses: number[] = []
+    const isWhole = async (): Promise<boolean> => {
+      statuses = await Promise.all(urlsOfNodes().map((url) => write(url, '&consistency=all')))
+      return statuses.every((status) => status === 204)
+    }
+    await pollUntil(isWhole, () => `writes to all nodes get ${statuses}`)
   }
 
   /** A fault of the leader is the worst one. */

@@ -75,6 +75,11 @@ export class ModelWal implements WalPart {
     this.nextSequence = this.acknowledgedSequence + 1n
   }
 
+  /** A model stays at its place. */
+  readonly placeFault = null
+
+  async checkPlace(): Promise<void> {}
+
   get isReadOnly(): boolean {
     return this.isBroken
   }

@@ -25,7 +25,8 @@ interface Point {
 export class PushingScanner extends MemoryScanner {
   aggregateCount = 0
 
-  override async aggregate(request: AggregateRequest): Promise<AsyncIterable<GroupAggregates>> {
+  override async aggregate(request: AggregateRequest): Promise<AsyncIterable<GroupAggregates> | null> {
+    if (request.window?.zoneOffset || request.needsPointCount) return null
     this.aggregateCount++
     return this.#aggregate(request)
   }

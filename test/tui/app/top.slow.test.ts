@@ -299,8 +299,13 @@ it.skipIf(!isInstalled('tmux', ['-V']))('works in tmux', async () => {
 it.skipIf(!isInfluxdInstalled)('shows an InfluxDB 1.x server as far as it can', async () => {
   const influxd = await startInfluxd()
   try {
-    await fetch(`${influxd.url}/query?q=${encodeURIComponent('CREATE DATABASE legacy')}`, { method: 'POST' })
-    await fetch(`${influxd.url}/write?db=legacy`, { method: 'POST', body: 'm,host=a v=1\nm,host=b v=2' })
+    // influxd has statistics of a database only once a write has succeeded.
+    const write = async (): Promise<number> => {
+      await fetch(`${influxd.url}/query?q=${encodeURIComponent('CREATE DATABASE legacy')}`, { method: 'POST' })
+      return (await fetch(`${influxd.url}/write?db=legacy`, { method: 'POST', body: 'm,host=a v=1\nm,host=b v=2' }))
+        .status
+    }
+    await expect.poll(write).toBe(204)
     const terminal = openTerminal(['-H', influxd.url, '--no-mouse', '--refresh', '500ms'])
     terminals.push(terminal)
     await terminal.waitFor('the overview', (text) => text.includes('InfluxDB 1.'))
