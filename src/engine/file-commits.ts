@@ -26,18 +26,25 @@ export class FileCommits {
   #owed: readonly MetaChange[] = []
   /** Removed files that are no longer on the disk. The next change tells the registry. */
   readonly #goneIds: number[] = []
+  /** Removed files that may still be on the disk. */
+  readonly #removedIds = new Set<number>()
 
   constructor(parts: CommitParts) {
     this.#parts = parts
   }
 
   owe(changes: readonly MetaChange[]): void {
+    this.#noteRemoved(changes)
     this.#owed = [...this.#owed, ...changes]
   }
 
-  /** Call it when a removed file has left the disk. */
+  /** Call it when a file has left the disk. One that has only moved does not count: that would erase the note of its later removal. */
   noteGone({ id }: FileEntry): void {
-    this.#goneIds.push(id)
+    if (this.#removedIds.delete(id)) this.#goneIds.push(id)
+  }
+
+  #noteRemoved(changes: readonly MetaChange[]): void {
+    for (const change of changes) if (change.kind === 'remove-file') this.#removedIds.add(change.id)
   }
 
   /** Runs changes of the set of files, and deletes of rows, one after the other. The task may keep ordinals of series. */
@@ -96,6 +103,7 @@ export class FileCommits {
 
   /** Records these changes after those that are owed. */
   async record(changes: readonly MetaChange[]): Promise<void> {
+    this.#noteRemoved(changes)
     const owedCount = this.#owed.length
     const all = [...this.#owed, ...changes]
     const gone = this.#goneIds.map((id): MetaChange => ({ kind: 'forget-removed', id }))

@@ -173,7 +173,8 @@ test.skipIf(MINIO === null)(
     for await (const { key } of openTierStore(URL, minio.environment()).list('', new AbortController().signal))
       keys.push(key)
     const { cold, waiting } = status.policies[0]
-    expect([status.garbageCount, waiting.fileCount, keys.length]).toEqual([0, 0, 2 * cold.fileCount + 2])
+    // Each file has an index. The token, the catalog and the heartbeat are the rest.
+    expect([status.garbageCount, waiting.fileCount, keys.length]).toEqual([0, 0, 2 * cold.fileCount + 3])
     const local = readdirSync(path.join(dataDir, 'data'), { recursive: true })
     expect(local.filter((name) => String(name).includes('.parquet'))).toEqual([])
     expect(proxy.requests.filter(({ method }) => method === 'DELETE')).not.toEqual([])

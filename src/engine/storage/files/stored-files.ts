@@ -320,8 +320,8 @@ export class StoredFiles {
     for (const file of files) {
       try {
         await (isCold(file) ? this.cold!.forget(file) : rm(this.pathOf(file), { force: true }))
-        // A query may still read the file where it was before it moved.
-        if (!isCold(file) || !this.#leaving.has(file.id)) this.#options.onRemoved?.(file)
+        // A query or an upload may still read the local copy.
+        if (!isCold(file) || this.#stat(file) === null) this.#options.onRemoved?.(file)
       } catch (error) {
         this.#options.log.error('could not remove a Parquet file', { error: (error as Error).message })
       }
