@@ -7,6 +7,7 @@ import { ALL_TIME } from './domain/time-range.js'
 import type { EngineState } from './engine-state.js'
 import type { MetaCommand } from './metadata/meta-state.js'
 import type { RemovedRows } from './metadata/row-removals.js'
+import { allRowsOf } from './metadata/row-removals.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
 import { planShardNumbers } from './metadata/shard-numbers.js'
 import type { MetadataChanges } from './metadata-changes.js'
@@ -57,8 +58,7 @@ export function clusterWriter({ state, changes }: WriterParts): Writer {
   return {
     applyMeta,
     numberShardGroups: () => numberShardGroups(state, applyMeta),
-    dropMeasurement: (database, measurement) =>
-      remove({ database, retentionPolicy: '', measurement, range: ALL_TIME, condition: null, isDrop: true }),
+    dropMeasurement: (database, measurement) => remove({ ...allRowsOf(database), measurement }),
     deleteRows: (_, everywhere) => remove(everywhere()),
     dropShard: async (id) => {
       const group = numberedGroupOf(state, Number(id))

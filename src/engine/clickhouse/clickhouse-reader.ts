@@ -2,7 +2,7 @@
 
 import { isValid } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { TimeRange } from '../domain/time-range.js'
+import { intersection, rangeAround, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { EngineState } from '../engine-state.js'
 import { throwIfEnded } from '../query/pace.js'
@@ -123,15 +123,7 @@ export class ClickHouseReader implements Scanner {
       .runtime(table.database)
       .fieldTypes.groupsIn(table.retentionPolicy, table.measurement, range)
     if (stored.length === 0 || groups.length === 0 || fields.length === 0 || range.startNs >= range.endNs) return null
-    const startNs = stored.reduce((min, group) => (group.startNs < min ? group.startNs : min), range.endNs)
-    const endNs = stored.reduce((max, group) => (group.endNs > max ? group.endNs : max), range.startNs)
-    return {
-      ...request,
-      range: {
-        startNs: startNs > range.startNs ? startNs : range.startNs,
-        endNs: endNs < range.endNs ? endNs : range.endNs,
-      },
-    }
+    return { ...request, range: intersection(range, stored.reduce<TimeRange>(rangeAround, stored[0])) }
   }
 
   #open({ table }: ScanRequest, signal: EndSignal): Read {

@@ -9,6 +9,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import type { EngineState } from '../engine-state.js'
 import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
+import { allRowsOf } from '../metadata/row-removals.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { MetadataChanges } from '../metadata-changes.js'
 import { rowsOfGroup } from '../row-deletions.js'
@@ -77,8 +78,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     this.writer = {
       applyMeta,
       numberShardGroups: () => numberShardGroups(state, applyMeta),
-      dropMeasurement: (database, measurement) =>
-        removals.remove({ database, retentionPolicy: '', measurement, range: ALL_TIME, condition: null, isDrop: true }),
+      dropMeasurement: (database, measurement) => removals.remove({ ...allRowsOf(database), measurement }),
       deleteRows: (each, everywhere) =>
         state.options.agreement ? removals.remove(everywhere()) : removals.delete(each),
       dropShard: async (id) => {

@@ -18,6 +18,7 @@ import { type ClickHouseState, epochOf, type Renewal } from '../metadata/clickho
 import { isWithin } from '../metadata/field-types.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
+import { allRowsOf } from '../metadata/row-removals.js'
 import type { Block } from './native-format.js'
 import { FIELD_TYPES, FIRST_SHARD } from './schema.js'
 import type { Servers } from './servers.js'
@@ -138,10 +139,7 @@ export class NameMirror {
   #changedRows(policies: ReadonlyMap<bigint, Policy>): RemovedRows[] {
     const renewals = renewalsAfter(this.#state.meta.clickhouse!, this.#epoch)
     const doubtful = [...this.#loaded].filter(([id]) => renewals === null || !policies.has(id))
-    const whole = [...new Set(doubtful.map(([, database]) => database))].map((database) => ({
-      ...{ database, retentionPolicy: '', measurement: '' },
-      ...{ range: ALL_TIME, condition: null, isDrop: true },
-    }))
+    const whole = [...new Set(doubtful.map(([, database]) => database))].map(allRowsOf)
     const ended = this.#loaded.size === 0 ? [] : (renewals ?? []).filter(({ phase }) => phase === 'end')
     return [...whole, ...ended.map(({ rows }) => rows)]
   }

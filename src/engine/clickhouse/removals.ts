@@ -4,7 +4,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, intersects, rangeAround } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { finishWith } from '../domain/work/steps.js'
 import type { EngineState } from '../engine-state.js'
@@ -138,7 +138,7 @@ export class Removals {
         database,
         retentionPolicy: deletions.every((each) => each.retentionPolicy === retentionPolicy) ? retentionPolicy : '',
         measurement: deletions.every((each) => each.measurement === measurement) ? measurement : '',
-        range: deletions.map(({ range }) => range).reduce(hullOf),
+        range: deletions.map(({ range }) => range).reduce(rangeAround),
         condition: null,
         isDrop: false,
       },
@@ -227,8 +227,4 @@ export class Removals {
     const policies = this.#parts.state.database(database)?.retentionPolicies ?? []
     return policies.filter(({ name }) => retentionPolicy === '' || name === retentionPolicy)
   }
-}
-
-function hullOf(a: TimeRange, b: TimeRange): TimeRange {
-  return { startNs: a.startNs < b.startNs ? a.startNs : b.startNs, endNs: a.endNs > b.endNs ? a.endNs : b.endNs }
 }

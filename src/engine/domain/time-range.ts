@@ -33,3 +33,16 @@ export function floorToInterval(timeNs: bigint, lengthNs: bigint): bigint {
   const remainder = timeNs % lengthNs
   return remainder < 0n ? timeNs - remainder - lengthNs : timeNs - remainder
 }
+
+/** Empty or reversed when they do not intersect. */
+export function intersection(a: TimeRange, b: TimeRange): TimeRange {
+  return {
+    startNs: a.startNs > b.startNs ? a.startNs : b.startNs,
+    endNs: a.endNs < b.endNs ? a.endNs : b.endNs,
+  }
+}
+
+/** The shortest range that contains both. */
+export function rangeAround(a: TimeRange, b: TimeRange): TimeRange {
+  return { startNs: a.startNs < b.startNs ? a.startNs : b.startNs, endNs: a.endNs > b.endNs ? a.endNs : b.endNs }
+}

@@ -38,13 +38,17 @@ export interface RowRemoval extends RemovedRows {
   readonly bounds?: RemovalBounds
 }
 
+/** What a DROP of the whole database removes. Name a policy or a measurement in it for less. */
+export function allRowsOf(database: string): RemovedRows {
+  return { database, retentionPolicy: '', measurement: '', range: ALL_TIME, condition: null, isDrop: true }
+}
+
 /** The rows that the command removes; null for most commands. */
 export function rowsRemovedBy(command: MetaCommand): RemovedRows | null {
-  const all = { retentionPolicy: '', measurement: '', range: ALL_TIME, condition: null, isDrop: true }
   if (command.kind === 'remove-rows') return command.rows
-  if (command.kind === 'drop-database') return { ...all, database: command.name }
+  if (command.kind === 'drop-database') return allRowsOf(command.name)
   if (command.kind !== 'drop-retention-policy') return null
-  return { ...all, database: command.database, retentionPolicy: command.name }
+  return { ...allRowsOf(command.database), retentionPolicy: command.name }
 }
 
 /** The rows whose types and shard groups the command takes from the metadata. ClickHouse has removed them before. */

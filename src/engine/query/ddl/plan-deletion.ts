@@ -8,7 +8,7 @@
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { compileRegex } from '../../domain/compile-regex.js'
 import { HyperbyteError } from '../../domain/errors.js'
-import { ALL_TIME, type TimeRange } from '../../domain/time-range.js'
+import { ALL_TIME, intersection, type TimeRange } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Expr, Source, Statement } from '../../influxql/ast.js'
 import { printExpr } from '../../influxql/print-expr.js'
@@ -169,13 +169,6 @@ function seriesMeant(
   if (chosen === null) return 'decided by fields'
   if (chosen.length === index.seriesCount(measurement)) return null
   return chosen.length === 0 ? 'none' : chosen
-}
-
-function intersection(a: TimeRange, b: TimeRange): TimeRange {
-  return {
-    startNs: a.startNs > b.startNs ? a.startNs : b.startNs,
-    endNs: a.endNs < b.endNs ? a.endNs : b.endNs,
-  }
 }
 
 /** '' = all policies. */
