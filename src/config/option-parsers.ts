@@ -218,7 +218,7 @@ export const httpUrlList: OptionParser<readonly string[]> = {
       .split(',')
       .map((part) => (URL.canParse(part) ? new URL(part) : null))
     const isPlain = (url: URL | null) => url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`
-    if (!urls.every(isPlain)) return fault('URLs such as http://host:8123, without user, password and path')
+    if (!urls.every(isPlain)) return fault('list of URLs such as http://host:8123, without user, password and path')
     return value([...new Set(urls.map((url) => url!.origin))])
   },
   print: (urls) => printString(urls.join(',')),
