@@ -1,7 +1,7 @@
 /** What queries may read of the engine's state. */
 
 import type { EngineState } from './engine-state.js'
-import { SCRAM_LEVEL } from './metadata/meta-state.js'
+import { CALENDAR_LEVEL, SCRAM_LEVEL } from './metadata/meta-state.js'
 import { withNumbers } from './metadata/shard-numbers.js'
 import type { Catalog } from './query/catalog.js'
 
@@ -13,6 +13,9 @@ export function makeCatalog(state: EngineState): Catalog {
     get isScramStored() {
       const { isScramWanted = false, agreement } = state.options
       return isScramWanted && (agreement === undefined || (state.meta.level ?? 0) >= SCRAM_LEVEL)
+    },
+    get isCalendarStored() {
+      return state.options.agreement === undefined || (state.meta.level ?? 0) >= CALENDAR_LEVEL
     },
     database: (name) => state.database(name),
     seriesTable: (database) => state.runtime(database).seriesTable,

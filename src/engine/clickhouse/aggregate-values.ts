@@ -3,8 +3,9 @@
 import { type FieldType, isNumeric } from '../domain/field-type.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { finishWith, type Steps } from '../domain/work/steps.js'
+import { calendarStarts } from '../query/operators/calendar-window.js'
 import { gatherColumn } from '../query/operators/column-slice.js'
-import { bucketEnd, bucketStart } from '../query/operators/window.js'
+import { bucketEnd, bucketStart, isCalendar } from '../query/operators/window.js'
 import { type AggregateCall, type AggregateRequest, type GroupAggregates, seriesCountOf } from '../query/scan.js'
 import { type ColumnPiece, concatColumns, endOfRun } from '../storage/concat-columns.js'
 import type { Read } from './clickhouse-reader.js'
@@ -132,6 +133,7 @@ function compileAggregate(
 /** Returns SQL for the start of a row's bucket, or null. */
 function* compileBucket({ window, range }: AggregateRequest): Steps<string | null> {
   if (window === null) return `materialize(toInt64(${range.startNs}))`
+  if (isCalendar(window)) return roundDownTo(calendarStarts(window, range))
   const { intervalNs, offsetNs, zoneOffset = null } = window
   if (range.startNs - 2n * intervalNs <= TIMESTAMP_NS_MIN) return null
   if (zoneOffset === null) {
@@ -152,6 +154,10 @@ function* compileBucket({ window, range }: AggregateRequest): Steps<string | nul
     if (starts.push(startNs) % BUCKETS_PER_STEP === 0) yield null
     startNs = endNs
   }
+  return roundDownTo(starts)
+}
+
+function roundDownTo(starts: readonly bigint[]): string {
   return `roundDown(time, CAST([${starts}], 'Array(Int64)'))`
 }
 

@@ -10,8 +10,11 @@ const QUARTER_MS = 900_000
 // A year of daily buckets asks about 1,500 times.
 const CACHE_ENTRIES_MAX = 20_000
 
-/** Nanoseconds to add to UTC for local time, as a function of the instant. `zone` is an IANA name the platform knows. */
-export function zoneOffsetOf(zone: string): (timeNs: bigint) => bigint {
+/** Returns the nanoseconds to add to UTC for the local time at an instant. */
+export type ZoneOffset = (timeNs: bigint) => bigint
+
+/** `zone` is an IANA name the platform knows. */
+export function zoneOffsetOf(zone: string): ZoneOffset {
   const cached = zones.get(zone)
   if (cached !== undefined) return cached
   const format = new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' })
@@ -40,7 +43,7 @@ export function localToUtcOf(zone: string): (localNs: bigint) => bigint {
 }
 
 /** By name. The platform knows about 600 zones. */
-const zones = new Map<string, (timeNs: bigint) => bigint>()
+const zones = new Map<string, ZoneOffset>()
 
 /** `format` writes the offset at the end, for example `GMT`, `GMT+01:00` or `GMT+00:53:28`. */
 function offsetSeconds(format: Intl.DateTimeFormat, ms: number): number {

@@ -26,6 +26,15 @@ export type BinaryOperator =
   | 'AND'
   | 'OR'
 
+/** Calendar months: `3mo`, or `1y` for twelve. Only GROUP BY time and RESAMPLE have them. */
+export interface Months {
+  readonly kind: 'months'
+  readonly count: number
+}
+
+/** Nanoseconds or months. */
+export type Interval = bigint | Months
+
 export type Expr =
   | { readonly kind: 'varref'; readonly name: string; readonly type: CastType | null }
   | { readonly kind: 'call'; readonly name: string; readonly args: readonly Expr[] }
@@ -37,6 +46,7 @@ export type Expr =
   | { readonly kind: 'string'; readonly value: string }
   | { readonly kind: 'boolean'; readonly value: boolean }
   | { readonly kind: 'duration'; readonly ns: bigint }
+  | Months
   /** A string or number that is a time. The parser never makes this node; folding literals does. */
   | { readonly kind: 'time'; readonly ns: bigint }
   | { readonly kind: 'regex'; readonly source: string }
@@ -198,8 +208,9 @@ export type Statement =
       readonly name: string
       readonly database: string
       readonly source: SelectStatement
-      readonly resampleEveryNs: bigint
-      readonly resampleForNs: bigint
+      /** 0 = not given. */
+      readonly resampleEvery: Interval
+      readonly resampleFor: Interval
     }
   | { readonly kind: 'drop-continuous-query'; readonly name: string; readonly database: string }
   | {

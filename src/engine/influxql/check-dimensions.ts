@@ -3,12 +3,13 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import type { Expr } from './ast.js'
+import type { Expr, Months } from './ast.js'
+import { longestNs } from './months.js'
 import { printExpr } from './print-expr.js'
 import { isTimeLiteral } from './time-literal.js'
 import type { Call } from './walk-expr.js'
 
-/** `dimensions` have folded literals. Returns the interval in ns; 0 without one. */
+/** `dimensions` have folded literals. Returns the longest length of a bucket in ns; 0 without time(). */
 export function checkDimensions(dimensions: readonly Expr[]): bigint {
   let intervalNs = 0n
   for (const dimension of dimensions) {
@@ -33,14 +34,26 @@ function checkTimeCall({ name, args }: Call, knownIntervalNs: bigint): bigint {
   if (name !== 'time') throw invalid('only time() calls allowed in dimensions')
   if (args.length < 1 || args.length > 2) throw invalid('time dimension expected 1 or 2 arguments')
   const [interval, offset] = args
-  if (interval.kind !== 'duration') throw invalid('time dimension must have duration argument')
+  if (interval.kind !== 'duration' && interval.kind !== 'months') {
+    throw invalid('time dimension must have duration argument')
+  }
   if (knownIntervalNs !== 0n) throw invalid('multiple time dimensions not allowed')
+  if (interval.kind === 'months') return longestNs(checkCalendar(interval, offset))
   if (offset !== undefined) checkOffset(offset)
   return interval.ns
 }
 
+/** Returns the interval. */
+export function checkCalendar(interval: Months, offset: Expr | undefined): Months {
+  if (interval.count < 0) throw invalid('time dimension must have a positive number of months or years')
+  if (offset === undefined || offset.kind === 'duration' || offset.kind === 'months') return interval
+  throw invalid('time dimension offset of months or years must be a duration or months, such as 14d or 3mo')
+}
+
 function checkOffset(offset: Expr): void {
   switch (offset.kind) {
+    case 'months':
+      throw invalid('time dimension offset in months or years needs an interval in months or years')
     case 'duration':
     case 'time':
       return

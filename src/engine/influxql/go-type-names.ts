@@ -15,6 +15,7 @@ export const GO_TYPE_NAMES: Readonly<Record<Expr['kind'], string>> = {
   string: '*influxql.StringLiteral',
   boolean: '*influxql.BooleanLiteral',
   duration: '*influxql.DurationLiteral',
+  months: '*influxql.DurationLiteral',
   time: '*influxql.TimeLiteral',
   regex: '*influxql.RegexLiteral',
   nil: '*influxql.nilLiteral',

@@ -2,16 +2,25 @@
  * The interval of a statement's first `GROUP BY time(…)`.
  */
 
-import type { SelectStatement } from './ast.js'
+import type { Interval, SelectStatement } from './ast.js'
 
-/** Returns nanoseconds, 0 without time(), or InfluxDB's error message for its arguments. */
-export function groupByInterval(statement: SelectStatement): bigint | { readonly error: string } {
+/** Returns the interval, 0 without time(), or InfluxDB's error message for its arguments. */
+export function groupByInterval(statement: SelectStatement): Interval | { readonly error: string } {
   for (const dimension of statement.dimensions) {
     if (dimension.kind !== 'call' || dimension.name !== 'time') continue
     const { args } = dimension
     if (args.length === 0 || args.length > 2) return { error: 'time dimension expected 1 or 2 arguments' }
     const [interval] = args
+    if (interval.kind === 'months') return interval
     return interval.kind === 'duration' ? interval.ns : { error: 'time dimension must have duration argument' }
   }
   return 0n
+}
+
+/** Whether the statement or one of its subqueries groups by months or years. */
+export function groupsByMonths({ dimensions, sources }: SelectStatement): boolean {
+  return (
+    dimensions.some((each) => each.kind === 'call' && each.args.some(({ kind }) => kind === 'months')) ||
+    sources.some((source) => source.kind === 'subquery' && groupsByMonths(source.statement))
+  )
 }

@@ -3,10 +3,11 @@
  * subscriptions, data.
  */
 
-import type { Privilege, RetentionPolicyOptions, SelectStatement, Source, Statement } from './ast.js'
-import { formatDuration, parseDuration } from './duration.js'
+import type { Interval, Privilege, RetentionPolicyOptions, SelectStatement, Source, Statement } from './ast.js'
+import { parseDuration } from './duration.js'
 import { groupByInterval } from './group-by-interval.js'
 import { integerOf } from './integer-literal.js'
+import { canBeShorter, formatInterval, longestNs, parseInterval } from './months.js'
 import { parseError } from './parse-error.js'
 import { parseIdent } from './parse-expr.js'
 import { parseCondition, parseSelect, parseSources } from './parse-select.js'
@@ -39,47 +40,53 @@ function parseCreateContinuousQuery(cursor: TokenCursor): Statement {
   const name = parseIdent(cursor)
   cursor.expect('ON')
   const database = parseIdent(cursor)
-  const { everyNs, forNs } = parseResample(cursor)
+  const resample = parseResample(cursor)
   cursor.expectAll('BEGIN', 'SELECT')
   const source = parseSelect(cursor, 'required')
-  checkInterval(cursor, source, everyNs, forNs)
+  checkInterval(cursor, source, resample)
   cursor.expect('END')
-  return {
-    kind: 'create-continuous-query',
-    name,
-    database,
-    source,
-    resampleEveryNs: everyNs,
-    resampleForNs: forNs,
-  }
+  return { kind: 'create-continuous-query', name, database, source, ...resample }
 }
 
+type Resample = Record<'resampleEvery' | 'resampleFor', Interval>
+
 /** A continuous query with functions needs GROUP BY time, and FOR must be at least as long as the interval. */
-function checkInterval(cursor: TokenCursor, source: SelectStatement, everyNs: bigint, forNs: bigint): void {
-  if (!source.fields.some((field) => hasCall(field.expr))) return
+function checkInterval(cursor: TokenCursor, source: SelectStatement, { resampleEvery, resampleFor }: Resample): void {
   const interval = groupByInterval(source)
-  if (typeof interval === 'object' || interval === 0n) {
+  if (typeof interval === 'bigint' && (typeof resampleEvery === 'object' || typeof resampleFor === 'object')) {
+    throw parseError('RESAMPLE in months or years needs GROUP BY time in months or years')
+  }
+  if (!source.fields.some((field) => hasCall(field.expr))) return
+  if (interval === 0n || (typeof interval === 'object' && 'error' in interval)) {
     cursor.takeBack()
     cursor.takeBack()
     const expected = ['GROUP BY time(...)']
     if (typeof interval === 'object') expected.push(interval.error)
     throw cursor.unexpected(cursor.next(), expected)
   }
-  const shortestNs = interval > everyNs ? interval : everyNs
-  if (forNs !== 0n && forNs < shortestNs) {
+  const shortest = longestNs(interval) > longestNs(resampleEvery) ? interval : resampleEvery
+  if (resampleFor !== 0n && canBeShorter(resampleFor, shortest)) {
     throw parseError(
       'FOR duration must be >= GROUP BY time duration: ' +
-        `must be a minimum of ${formatDuration(shortestNs)}, got ${formatDuration(forNs)}`,
+        `must be a minimum of ${formatInterval(shortest)}, got ${formatInterval(resampleFor)}`,
     )
   }
 }
 
-function parseResample(cursor: TokenCursor): { everyNs: bigint; forNs: bigint } {
-  if (!cursor.accept('RESAMPLE')) return { everyNs: 0n, forNs: 0n }
-  const everyNs = cursor.accept('EVERY') ? parseSpan(cursor) : 0n
-  const forNs = cursor.accept('FOR') ? parseSpan(cursor) : 0n
-  if (everyNs === 0n && forNs === 0n) throw cursor.unexpected(cursor.next(), ['EVERY', 'FOR'])
-  return { everyNs, forNs }
+function parseResample(cursor: TokenCursor): Resample {
+  if (!cursor.accept('RESAMPLE')) return { resampleEvery: 0n, resampleFor: 0n }
+  const resampleEvery = cursor.accept('EVERY') ? parseSpanOrMonths(cursor) : 0n
+  const resampleFor = cursor.accept('FOR') ? parseSpanOrMonths(cursor) : 0n
+  if (resampleEvery === 0n && resampleFor === 0n) throw cursor.unexpected(cursor.next(), ['EVERY', 'FOR'])
+  return { resampleEvery, resampleFor }
+}
+
+function parseSpanOrMonths(cursor: TokenCursor): Interval {
+  if (cursor.look().kind !== 'DURATIONVAL') return parseSpan(cursor)
+  const token = cursor.next()
+  const interval = parseInterval(token.literal)
+  if (typeof interval === 'object' && 'error' in interval) throw cursor.errorAt(token, interval.error)
+  return interval
 }
 
 /** A duration or INF, which is 0. */

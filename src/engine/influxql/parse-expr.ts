@@ -7,6 +7,7 @@
 import type { BinaryOperator, CastType, Expr } from './ast.js'
 import { parseDuration } from './duration.js'
 import { integerOf } from './integer-literal.js'
+import { parseInterval } from './months.js'
 import { parseError } from './parse-error.js'
 import { quoteSegments } from './print-expr.js'
 import { checkRegex } from './regex-source.js'
@@ -156,7 +157,7 @@ function parseOperand(cursor: TokenCursor): Expr {
     case 'FALSE':
       return { kind: 'boolean', value: token.kind === 'TRUE' }
     case 'DURATIONVAL':
-      return parseDurationLiteral(token)
+      return parseDurationLiteral(cursor, token)
     case '*':
       return parseWildcard(cursor)
     case 'REGEX':
@@ -183,10 +184,11 @@ function parseInteger(cursor: TokenCursor, token: Token): Expr {
   throw cursor.errorAt(token, 'unable to parse integer')
 }
 
-function parseDurationLiteral(token: Token): Expr {
-  const ns = parseDuration(token.literal)
-  if (typeof ns === 'object') throw parseError(ns.error)
-  return { kind: 'duration', ns }
+function parseDurationLiteral(cursor: TokenCursor, token: Token): Expr {
+  const length = cursor.isInDimension ? parseInterval(token.literal) : parseDuration(token.literal)
+  if (typeof length === 'bigint') return { kind: 'duration', ns: length }
+  if ('error' in length) throw parseError(length.error)
+  return length
 }
 
 function parseWildcard(cursor: TokenCursor): Expr {
@@ -219,6 +221,8 @@ function parseSigned(cursor: TokenCursor, isNegative: boolean): Expr {
       return { kind: 'integer', value: isNegative ? -operand.value : operand.value }
     case 'duration':
       return { kind: 'duration', ns: isNegative ? -operand.ns : operand.ns }
+    case 'months':
+      return { kind: 'months', count: isNegative ? -operand.count : operand.count }
     case 'unsigned':
       if (!isNegative) return operand
       if (operand.value === INT64_MAX + 1n) return { kind: 'integer', value: -operand.value }

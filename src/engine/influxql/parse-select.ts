@@ -170,7 +170,9 @@ export function parseDimensions(cursor: TokenCursor): Expr[] {
 function parseDimension(cursor: TokenCursor): Expr {
   const regex = parseRegex(cursor)
   if (regex !== null) return { kind: 'regex', source: regex }
+  cursor.isInDimension = true
   const expr = parseExpr(cursor)
+  cursor.isInDimension = false
   cursor.skipSpace()
   return expr
 }

@@ -7,6 +7,7 @@
 
 import type { Expr } from './ast.js'
 import { formatDuration } from './duration.js'
+import { formatInterval } from './months.js'
 import { keywordOf, precedenceOf } from './token.js'
 
 export function printExpr(expr: Expr): string {
@@ -30,6 +31,8 @@ export function printExpr(expr: Expr): string {
       return String(expr.value)
     case 'duration':
       return formatDuration(expr.ns)
+    case 'months':
+      return formatInterval(expr)
     case 'time':
       return `'${formatTime(expr.ns)}'`
     case 'regex':

@@ -18,6 +18,7 @@ import type {
   TagKeyFilter,
 } from './ast.js'
 import { formatDuration, formatGoDuration } from './duration.js'
+import { formatInterval } from './months.js'
 import { printDecimal, printExpr, printRegex, quoteIdent, quoteString } from './print-expr.js'
 
 export function printStatement(statement: Statement): string {
@@ -297,11 +298,11 @@ function printPolicyOptions(options: RetentionPolicyOptions): string {
 
 type ContinuousQuery = Extract<Statement, { kind: 'create-continuous-query' }>
 
-function printResample({ resampleEveryNs, resampleForNs }: ContinuousQuery): string {
-  if (resampleEveryNs === 0n && resampleForNs === 0n) return ''
+function printResample({ resampleEvery, resampleFor }: ContinuousQuery): string {
+  if (resampleEvery === 0n && resampleFor === 0n) return ''
   return (
     ' RESAMPLE' +
-    (resampleEveryNs === 0n ? '' : ` EVERY ${formatDuration(resampleEveryNs)}`) +
-    (resampleForNs === 0n ? '' : ` FOR ${formatDuration(resampleForNs)}`)
+    (resampleEvery === 0n ? '' : ` EVERY ${formatInterval(resampleEvery)}`) +
+    (resampleFor === 0n ? '' : ` FOR ${formatInterval(resampleFor)}`)
   )
 }

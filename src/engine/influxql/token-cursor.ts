@@ -29,6 +29,8 @@ const START_OF_TEXT: Token = { kind: 'EOF', literal: '', offset: 0 }
 export class TokenCursor {
   /** Only a WHERE condition may have NOT. */
   isInCondition = false
+  /** Only an entry of GROUP BY may have months and years. */
+  isInDimension = false
   readonly #scanner: TokenScanner
   readonly #bindValues: BindValues | null
   /** The last three tokens, as a ring. */

@@ -110,6 +110,8 @@ export const FIRST_LEVEL = 3
 export const AGREED_TYPES_LEVEL = 5
 /** From this level on, nodes know `User.scram`. */
 export const SCRAM_LEVEL = 5
+/** From this level on, nodes can read a continuous query with months or years. */
+export const CALENDAR_LEVEL = 5
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 

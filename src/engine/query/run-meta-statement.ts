@@ -9,7 +9,11 @@ import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
 import { makeScramVerifier } from '../metadata/scram-verifier.js'
 import type { CatalogWriter } from './catalog.js'
-import { planCreateContinuousQuery, planDropContinuousQuery } from './ddl/plan-continuous-query-change.js'
+import {
+  checkCalendarStored,
+  planCreateContinuousQuery,
+  planDropContinuousQuery,
+} from './ddl/plan-continuous-query-change.js'
 import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change.js'
 import { type DeletionStatement, planDeletion, planRemoval, prepareDeletion } from './ddl/plan-deletion.js'
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
@@ -101,6 +105,7 @@ export async function* runMetaStatement(
     case 'kill-query':
       return context.queries.kill(statement.queryId)
     case 'create-continuous-query':
+      checkCalendarStored(statement, context.catalog)
       return await applyPlan((meta) => planCreateContinuousQuery(statement, meta, context), context)
     case 'drop-continuous-query':
       return await applyPlan((meta) => planDropContinuousQuery(statement, meta), context)

@@ -10,6 +10,7 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { rowGroupRowsOf } from '../parquet/write-parquet-file.js'
 import type { TableFacts } from '../query/catalog.js'
+import { isCalendar } from '../query/operators/window.js'
 import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
@@ -81,7 +82,9 @@ export class TableReader implements Scanner {
     signal: EndSignal,
     onPlan?: OnPlan,
   ): Promise<AsyncIterable<GroupAggregates> | null> {
-    if (request.groups.length === 0 || request.needsPointCount || request.window?.zoneOffset) return null
+    const { window } = request
+    if (request.groups.length === 0 || request.needsPointCount || (window?.zoneOffset && !isCalendar(window)))
+      return null
     const groups = await surveyGroups(request.groups, this.#pauseOf(signal))
     const facts = this.#factsOf(request, this.#select(request.table, request.range), groups)
     if (!isWorthAggregating(request, facts, this.#parts.options.readLimits)) return null

@@ -154,8 +154,8 @@ const admin: fc.Arbitrary<Statement> = fc.oneof(
         target: { kind: 'measurement', database: 'db', retentionPolicy: '7 d', name: '', regex: null, isTarget: true },
       }),
     ),
-    resampleEveryNs: duration,
-    resampleForNs: duration,
+    resampleEvery: duration,
+    resampleFor: duration,
   }),
   fc.record({
     kind: fc.constant('create-subscription' as const),

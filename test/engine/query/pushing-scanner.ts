@@ -6,6 +6,7 @@
 import { type Column, isValid, setValid, validityWordCount } from '../../../src/engine/domain/columns/column.js'
 import { emptyColumn } from '../../../src/engine/domain/columns/empty-column.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../../../src/engine/domain/time-range.js'
+import { isCalendar } from '../../../src/engine/query/operators/window.js'
 import type {
   AggregateCall,
   AggregateRequest,
@@ -26,7 +27,7 @@ export class PushingScanner extends MemoryScanner {
   aggregateCount = 0
 
   override async aggregate(request: AggregateRequest): Promise<AsyncIterable<GroupAggregates> | null> {
-    if (request.window?.zoneOffset || request.needsPointCount) return null
+    if (request.window?.zoneOffset || request.needsPointCount || isCalendar(request.window)) return null
     this.aggregateCount++
     return this.#aggregate(request)
   }

@@ -19,10 +19,10 @@ export function parseContinuousQuery(text: string): ContinuousStatement {
 
 /** Throws `invalid` for a query that can never run. */
 export function scheduleOf(statement: ContinuousStatement, nowNs: bigint): RunSchedule {
-  const { source, resampleEveryNs, resampleForNs } = statement
+  const { source, resampleEvery, resampleFor } = statement
   const window = groupWindow(source.dimensions, nowNs, source.timeZone)
   if (window === null) throw new HyperbyteError('invalid', 'continuous queries must be aggregate queries')
-  return { window, everyNs: resampleEveryNs, forNs: resampleForNs }
+  return { window, resampleEvery, resampleFor }
 }
 
 /** The range replaces every comparison with time in the query. */

@@ -9,14 +9,17 @@
  */
 
 import type { TimeRange } from '../../domain/time-range.js'
-import { bucketEnd, bucketStart, type Window } from '../operators/window.js'
+import type { Interval } from '../../influxql/ast.js'
+import { longestNs } from '../../influxql/months.js'
+import type { CalendarWindow } from '../operators/calendar-window.js'
+import { bucketEnd, bucketStart, type FixedWindow, isCalendar, movedStart, type Window } from '../operators/window.js'
 
 export interface RunSchedule {
   /** The buckets of GROUP BY time. */
   readonly window: Window
-  /** RESAMPLE EVERY and FOR; 0 = not given. */
-  readonly everyNs: bigint
-  readonly forNs: bigint
+  /** RESAMPLE EVERY and FOR; 0 = not given. They are months only if the buckets are. */
+  readonly resampleEvery: Interval
+  readonly resampleFor: Interval
 }
 
 export interface DueRun {
@@ -34,28 +37,53 @@ const CAUGHT_UP_INTERVALS_MAX = 10_080n
  * ended is computed. A last run in the future means that the clock was set back, and is ignored. Returns null when the
  * query is not due.
  */
-export function planRun(
-  { window, everyNs, forNs }: RunSchedule,
-  lastRunNs: bigint | null,
-  nowNs: bigint,
-): DueRun | null {
-  const { intervalNs } = window
-  const stepNs = everyNs || intervalNs
-  const steps = { ...window, intervalNs: stepNs }
+export function planRun(schedule: RunSchedule, lastRunNs: bigint | null, nowNs: bigint): DueRun | null {
+  const { window } = schedule
+  const steps = stepsOf(schedule)
   const dueNs = bucketStart(steps, nowNs)
-  let firstDueNs = nowNs
-  if (lastRunNs !== null && lastRunNs <= dueNs) {
-    firstDueNs = bucketEnd(steps, lastRunNs)
-    if (firstDueNs > nowNs) return null
+  const hasRun = lastRunNs !== null && lastRunNs <= dueNs
+  const firstDueNs = hasRun ? bucketEnd(steps, lastRunNs) : nowNs
+  if (firstDueNs > nowNs) return null
+  const times = { sinceNs: hasRun ? lastRunNs : nowNs - 1n, firstDueNs, dueNs, nowNs }
+  const range = isCalendar(window) ? calendarRange(window, schedule, times) : fixedRange(window, schedule, times)
+  return { dueNs, range: range.startNs < range.endNs ? range : null }
+}
+
+/** The query is due at the start of each of these buckets. */
+function stepsOf({ window, resampleEvery }: RunSchedule): Window {
+  const { offsetNs, zoneOffset } = window
+  if (resampleEvery === 0n) return window
+  if (typeof resampleEvery === 'bigint') return { intervalNs: resampleEvery, offsetNs, zoneOffset }
+  return { offsetMonths: 0, ...window, months: resampleEvery.count }
+}
+
+/** `sinceNs` is the last run, and `firstDueNs` is the first time after it at which the query was due. */
+type RunTimes = Record<'sinceNs' | 'firstDueNs' | 'dueNs' | 'nowNs', bigint>
+
+/** Begins with the bucket of the last run, or earlier. So each month is computed after its end, even with EVERY 1w. */
+function calendarRange(window: CalendarWindow, { resampleFor }: RunSchedule, times: RunTimes): TimeRange {
+  const { sinceNs, firstDueNs, dueNs } = times
+  const coveredFromNs =
+    typeof resampleFor === 'bigint'
+      ? firstDueNs - resampleFor
+      : movedStart({ ...window, months: 1 }, firstDueNs - 1n, 1 - resampleFor.count)
+  return {
+    startNs: minOf(bucketStart(window, sinceNs), bucketEnd(window, coveredFromNs - 1n)),
+    endNs: bucketEnd(window, dueNs - 1n),
   }
-  const coveredNs = forNs || maxOf(intervalNs, stepNs)
+}
+
+function fixedRange(window: FixedWindow, schedule: RunSchedule, { firstDueNs, nowNs }: RunTimes): TimeRange {
+  const { intervalNs } = window
+  const stepNs = longestNs(schedule.resampleEvery) || intervalNs
+  const coveredNs = longestNs(schedule.resampleFor) || maxOf(intervalNs, stepNs)
   // With a step shorter than the interval, the current bucket is computed too.
   const endNs = bucketStart(window, nowNs + intervalNs - minOf(intervalNs, stepNs))
   const startNs = maxOf(
     bucketStart(window, firstDueNs + intervalNs - coveredNs - 1n),
     bucketStart(window, endNs - maxOf(CAUGHT_UP_INTERVALS_MAX * intervalNs, coveredNs)),
   )
-  return { dueNs, range: startNs < endNs ? { startNs, endNs } : null }
+  return { startNs, endNs }
 }
 
 function maxOf(a: bigint, b: bigint): bigint {

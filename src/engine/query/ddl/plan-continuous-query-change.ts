@@ -5,8 +5,10 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { MeasurementRef, SelectStatement, Statement } from '../../influxql/ast.js'
+import { groupsByMonths } from '../../influxql/group-by-interval.js'
 import { printStatement } from '../../influxql/print-statement.js'
 import type { MetaCommand, MetaState } from '../../metadata/meta-state.js'
+import type { Catalog } from '../catalog.js'
 import { type QualifyDefaults, qualifyContinuous } from '../plan/qualify-select.js'
 
 type CreateContinuousQuery = Extract<Statement, { kind: 'create-continuous-query' }>
@@ -33,6 +35,13 @@ export function planCreateContinuousQuery(
     throw new HyperbyteError('conflict', 'continuous query already exists')
   }
   return null
+}
+
+/** Every node must be able to read the stored text, because each can become the leader. */
+export function checkCalendarStored({ source }: CreateContinuousQuery, { isCalendarStored }: Catalog): void {
+  if (isCalendarStored || !groupsByMonths(source)) return
+  const text = 'a continuous query with months or years needs this version on all nodes: finish the upgrade first'
+  throw new HyperbyteError('unsupported', text)
 }
 
 export function planDropContinuousQuery(statement: DropContinuousQuery, state: MetaState): MetaCommand | null {

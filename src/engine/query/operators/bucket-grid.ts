@@ -9,8 +9,10 @@
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import type { ZoneOffset } from '../../domain/zone-offset.js'
+import { bucketNumber, type CalendarWindow, numberedStart } from './calendar-window.js'
 import type { Series } from './rows.js'
-import { bucketStart, type Window, type ZoneOffset, zoneShift } from './window.js'
+import { bucketStart, type FixedWindow, isCalendar, type Window, zoneShift } from './window.js'
 
 /** A time zone keeps the same offset for longer than this. */
 const ZONE_STRIDE_NS = 12n * 3_600_000_000_000n
@@ -20,7 +22,8 @@ const STRIDES_PER_STEP = 1024
 export interface BucketGrid {
   readonly count: number
   readonly firstNs: bigint
-  readonly intervalNs: bigint
+  /** Counts the whole intervals from the epoch to a bucket's start. */
+  stepOf(startNs: bigint): bigint
   timeAt(index: number): bigint
   /** Returns the index of the bucket that has the series' point number `point`. */
   indexOf(point: number): number
@@ -28,6 +31,7 @@ export interface BucketGrid {
 
 /** `series` has at least one point. */
 export function* gridOf(series: Series, window: Window, range: TimeRange, isDescending: boolean): Steps<BucketGrid> {
+  if (isCalendar(window)) return calendarGrid(series, window, range, isDescending)
   const firstPointNs = series.times[0]
   const lastPointNs = series.times[series.count - 1]
   const lowNs = bucketStart(window, range.startNs)
@@ -47,12 +51,34 @@ export function* gridOf(series: Series, window: Window, range: TimeRange, isDesc
   return yield* zonedGrid(series.times, starts)
 }
 
+/** A subquery's bucket may begin before the lower bound. The grid then begins there too. */
+function calendarGrid(
+  { times, count }: Series,
+  window: CalendarWindow,
+  range: TimeRange,
+  isDescending: boolean,
+): BucketGrid {
+  const numberAt = (timeNs: bigint): number => bucketNumber(window, timeNs)
+  const ends = [times[0], times[count - 1], range.endNs - 1n]
+  if (range.startNs > TIMESTAMP_NS_MIN) ends.push(range.startNs)
+  const low = Math.min(...ends.map(numberAt))
+  const high = Math.max(...ends.map(numberAt))
+  const [first, step] = isDescending ? [high, -1] : [low, 1]
+  return {
+    count: high - low + 1,
+    firstNs: numberedStart(window, first),
+    stepOf: (startNs) => BigInt(numberAt(startNs)),
+    timeAt: (index) => numberedStart(window, first + index * step),
+    indexOf: (point) => Math.abs(numberAt(times[point]) - first),
+  }
+}
+
 function regularGrid(times: BigInt64Array, firstNs: bigint, lastNs: bigint, stepNs: bigint): BucketGrid {
   const count = Number((lastNs - firstNs) / stepNs) + 1
   return {
     count: Math.max(count, 0),
     firstNs,
-    intervalNs: stepNs < 0n ? -stepNs : stepNs,
+    stepOf: (startNs) => startNs / (stepNs < 0n ? -stepNs : stepNs),
     timeAt: (index) => firstNs + BigInt(index) * stepNs,
     indexOf: (point) => Number((times[point] - firstNs) / stepNs),
   }
@@ -80,7 +106,7 @@ interface ZonedStarts {
 function* zonedStarts(
   firstNs: bigint,
   lastNs: bigint,
-  window: Window,
+  window: FixedWindow,
   zoneOffset: ZoneOffset,
   isDescending: boolean,
 ): Steps<ZonedStarts> {
@@ -122,7 +148,7 @@ function* zonedGrid(times: BigInt64Array, starts: ZonedStarts): Steps<BucketGrid
   return {
     count: Math.max(count, end),
     firstNs: starts.firstNs,
-    intervalNs: starts.stepNs < 0n ? -starts.stepNs : starts.stepNs,
+    stepOf: (startNs) => startNs / (starts.stepNs < 0n ? -starts.stepNs : starts.stepNs),
     timeAt: (index) => {
       const point = firstNotBelow((each) => positions[each], 0, positions.length, index)
       return positions[point] === index ? times[point] : startAt(starts, index)

@@ -6,13 +6,13 @@
 import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { sliceColumn } from './column-slice.js'
 import type { Rows } from './rows.js'
-import { bucketEnd, bucketStart, type Window } from './window.js'
+import { bucketEnd, bucketStart, isCalendar, type Window } from './window.js'
 
 export interface RowBuckets {
   readonly count: number
   /** Rows of bucket `k` are `[firstRow[k], firstRow[k + 1])`. */
   readonly firstRow: readonly number[]
-  /** A bucket that would start at the smallest timestamp has the time 0, as in InfluxDB. */
+  /** A bucket of a fixed interval that would start at the smallest timestamp has the time 0, as in InfluxDB. */
   readonly startsNs: readonly bigint[]
 }
 
@@ -28,7 +28,7 @@ export function bucketRows(times: BigInt64Array, rowCount: number, window: Windo
   while (row < rowCount) {
     const startNs = bucketStart(window, times[row])
     firstRow.push(row)
-    startsNs.push(startNs <= TIMESTAMP_NS_MIN ? 0n : startNs)
+    startsNs.push(startNs <= TIMESTAMP_NS_MIN && !isCalendar(window) ? 0n : startNs)
     row = isDescending
       ? firstRowBefore(times, row, rowCount, startNs)
       : firstRowFrom(times, row, rowCount, bucketEnd(window, times[row]))

@@ -151,9 +151,7 @@ function fillLinear(series: Series, { grid, from, points, times }: GridStretch):
   for (let i = 0; i < points.length; i++) {
     if (points[i] >= 0) previous = points[i]
     const value =
-      points[i] >= 0
-        ? valueAt(column, previous)
-        : interpolate(series, previous, previous + 1, times[i], grid.intervalNs)
+      points[i] >= 0 ? valueAt(column, previous) : interpolate(series, previous, previous + 1, times[i], grid)
     if (value === null) continue
     out.values[i] = value
     setValid(validity, i)
@@ -166,13 +164,13 @@ function valueAt(column: Column, point: number): number | bigint | string | null
 }
 
 /** Counts in whole intervals since the epoch, as influxd does. */
-function interpolate(series: Series, previous: number, next: number, timeNs: bigint, intervalNs: bigint) {
+function interpolate(series: Series, previous: number, next: number, timeNs: bigint, grid: BucketGrid) {
   const { column, times } = series
   if (previous < 0 || next >= series.count || column.type === 'string' || column.type === 'boolean') return null
   if (!isValid(column.validity, previous) || !isValid(column.validity, next)) return null
-  const previousStep = times[previous] / intervalNs
-  const width = Number(times[next] / intervalNs - previousStep)
-  const distance = Number(timeNs / intervalNs - previousStep)
+  const previousStep = grid.stepOf(times[previous])
+  const width = Number(grid.stepOf(times[next]) - previousStep)
+  const distance = Number(grid.stepOf(timeNs) - previousStep)
   if (column.type === 'float') {
     const slope = (column.values[next] - column.values[previous]) / width
     return slope * distance + column.values[previous]

@@ -2,27 +2,52 @@
  * GROUP BY time: computes the start and end of a point's bucket. Buckets are aligned to the epoch plus the offset. With
  * a time zone, they are aligned to local time, so a bucket with a change of clocks is shorter or longer. As in InfluxDB
  * 1.8.5, the zone's offset is looked up at the point's time without the bucket offset, but at a bucket's start with it.
+ * Buckets of months and years follow the calendar: see calendar-window.ts.
  */
 
-import { floorToInterval, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
+import { floorToInterval, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import type { ZoneOffset } from '../../domain/zone-offset.js'
+import { bucketNumber, type CalendarWindow, numberedStart } from './calendar-window.js'
 
-/** Returns the seconds east of UTC at a time, in nanoseconds. */
-export type ZoneOffset = (timeNs: bigint) => bigint
+export type Window = FixedWindow | CalendarWindow
 
-export interface Window {
+export interface FixedWindow {
   readonly intervalNs: bigint
   readonly offsetNs: bigint
   /** null = UTC. */
   readonly zoneOffset: ZoneOffset | null
 }
 
+export function isCalendar(window: object | null): window is CalendarWindow {
+  return window !== null && 'months' in window
+}
+
+/** Returns the bounds of the bucket that holds `timeNs`. */
+export function bucketAt(window: Window, timeNs: bigint): TimeRange {
+  return { startNs: bucketStart(window, timeNs), endNs: bucketEnd(window, timeNs) }
+}
+
+/** Returns the start of the bucket of `timeNs`, moved by `count` intervals. For a fixed interval, ignores changes of clocks. */
+export function movedStart(window: Window, timeNs: bigint, count: number): bigint {
+  if (isCalendar(window)) return numberedStart(window, bucketNumber(window, timeNs) + count)
+  return bucketStart(window, timeNs) + window.intervalNs * BigInt(count)
+}
+
+/** Returns the number of buckets from that of `firstNs` to that of `lastNs`. For a fixed interval, ignores changes of clocks. */
+export function bucketCount(window: Window, firstNs: bigint, lastNs: bigint): bigint {
+  if (isCalendar(window)) return BigInt(bucketNumber(window, lastNs) - bucketNumber(window, firstNs) + 1)
+  return (bucketStart(window, lastNs) - bucketStart(window, firstNs) + window.intervalNs) / window.intervalNs
+}
+
 export function bucketStart(window: Window, timeNs: bigint): bigint {
+  if (isCalendar(window)) return movedStart(window, timeNs, 0)
   const { evenNs, startNs } = findStart(window, timeNs)
   return startNs <= timeNs ? startNs : findStart(window, evenNs - 1n).startNs
 }
 
 /** Returns the first nanosecond after the bucket of `timeNs`. */
 export function bucketEnd(window: Window, timeNs: bigint): bigint {
+  if (isCalendar(window)) return movedStart(window, timeNs, 1)
   const { intervalNs, offsetNs, zoneOffset } = window
   const shifted = timeNs - offsetNs
   const zone = zoneOffset === null ? 0n : zoneOffset(shifted)
@@ -41,7 +66,10 @@ export function bucketEnd(window: Window, timeNs: bigint): bigint {
  * moves behind a change of clocks. That hour belongs to the bucket before. `evenNs` is the start without the change of
  * clocks.
  */
-function findStart({ intervalNs, offsetNs, zoneOffset }: Window, timeNs: bigint): Record<'evenNs' | 'startNs', bigint> {
+function findStart(
+  { intervalNs, offsetNs, zoneOffset }: FixedWindow,
+  timeNs: bigint,
+): Record<'evenNs' | 'startNs', bigint> {
   const shifted = timeNs - offsetNs
   const zone = zoneOffset === null ? 0n : zoneOffset(shifted)
   const sinceStart = shifted + zone - floorToInterval(shifted + zone, intervalNs)
@@ -54,7 +82,7 @@ function findStart({ intervalNs, offsetNs, zoneOffset }: Window, timeNs: bigint)
  * Corrects a boundary that was computed with the zone offset `zone` when the offset is different there. A boundary
  * inside the hour that clocks skip stays where it is, and that hour belongs to the next bucket.
  */
-function localBoundary(window: Window, zone: bigint, boundaryNs: bigint, zoneOffset: ZoneOffset): bigint {
+function localBoundary(window: FixedWindow, zone: bigint, boundaryNs: bigint, zoneOffset: ZoneOffset): bigint {
   const zoneThere = zoneOffset(boundaryNs)
   const shift = zoneShift(window, zone, zoneThere)
   return shift >= 0n || zoneOffset(boundaryNs + shift) === zoneThere ? boundaryNs + shift : boundaryNs
@@ -64,7 +92,7 @@ function localBoundary(window: Window, zone: bigint, boundaryNs: bigint, zoneOff
  * Returns how far a boundary moves because the zone's offset is different there. A change as long as the interval moves
  * nothing.
  */
-export function zoneShift(window: Window, zone: bigint, zoneAtBoundary: bigint): bigint {
+export function zoneShift(window: FixedWindow, zone: bigint, zoneAtBoundary: bigint): bigint {
   const shift = zone - zoneAtBoundary
   return shift > -window.intervalNs && shift < window.intervalNs ? shift : 0n
 }

@@ -17,7 +17,7 @@ import type { ReduceFunction } from '../operators/reducers/bucket-reducer.js'
 import { type TransformFunction, transformedType } from '../operators/transform.js'
 import type { ColumnKinds } from './column-kinds.js'
 import { columnNames, exprName } from './column-names.js'
-import { lookBackMax, lookBackOf, type ReadCall, type ReadReduce, readCall } from './read-call.js'
+import { type BucketLength, lookBackMax, lookBackOf, type ReadCall, type ReadReduce, readCall } from './read-call.js'
 import type { CallInput, PlanCall, PlanColumn, PlanRef, SelectFault } from './select-plan.js'
 import { type StaticType, staticTypeOf, typeError } from './static-types.js'
 
@@ -41,7 +41,7 @@ export interface CompileOptions {
   readonly isSubquery: boolean
   readonly fill: FillMode
   /** Length of a GROUP BY time bucket, or null. */
-  readonly intervalNs: bigint | null
+  readonly bucketLength: BucketLength
 }
 
 /** `fields` have no wildcards. Throws `invalid` for incompatible types. */
@@ -194,7 +194,7 @@ class FieldCompiler {
   }
 
   *#lookingBack(): Steps<readonly PlanCall[]> {
-    if (this.#options.intervalNs === null) return this.#calls
+    if (this.#options.bucketLength === null) return this.#calls
     // The outer select limits how far a subquery looks back (influxd 1.6.7).
     const max = this.#options.isSubquery ? Number.POSITIVE_INFINITY : lookBackMax(this.#reads)
     return yield* mapInSteps(this.#calls, (call, i) => {
@@ -224,7 +224,7 @@ class FieldCompiler {
     this.#callTexts.add(text)
     const known = this.#callIndexes.get(text)
     if (known !== undefined) return { kind: 'column', index: known, type: this.#calls[known].type }
-    const read = readCall(call, this.#options.intervalNs)
+    const read = readCall(call, this.#options.bucketLength)
     const { reduce, transforms, field } = read
     const ref = this.#kinds.resolveArgument(field.name, field.type)
     if (ref === null) {

@@ -1,8 +1,9 @@
-/** Reads GROUP BY time(interval, offset). The offset may be a duration, a time or now(). */
+/** Reads GROUP BY time(interval, offset). The offset may be a duration, a time or now(); with months, a duration or months. */
 
 import { HyperbyteError } from '../../domain/errors.js'
 import { zoneOffsetOf } from '../../domain/zone-offset.js'
 import type { Expr } from '../../influxql/ast.js'
+import { checkCalendar } from '../../influxql/check-dimensions.js'
 import type { Window } from '../operators/window.js'
 
 /** From the year 1, where Go's times begin, to 1970. An offset like that of `time(1w, now())` is counted from there. */
@@ -12,6 +13,14 @@ export function groupWindow(dimensions: readonly Expr[], nowNs: bigint, timeZone
   for (const dimension of dimensions) {
     if (dimension.kind !== 'call' || dimension.name !== 'time') continue
     const [interval, offset] = dimension.args
+    if (interval?.kind === 'months') {
+      return {
+        months: checkCalendar(interval, offset).count,
+        offsetMonths: offset?.kind === 'months' ? offset.count : 0,
+        offsetNs: offset?.kind === 'duration' ? offset.ns : 0n,
+        zoneOffset: windowZoneOf(timeZone),
+      }
+    }
     if (interval?.kind !== 'duration') {
       throw new HyperbyteError('invalid', 'time dimension must have duration argument')
     }

@@ -13,7 +13,7 @@ import type { Expr, MeasurementRef, SelectStatement, Source, SubQuery } from '..
 import { splitTime } from '../../influxql/split-time.js'
 import { varRefsOf } from '../../influxql/walk-expr.js'
 import type { Catalog, QueryRequest } from '../catalog.js'
-import { bucketStart, type Window } from '../operators/window.js'
+import { bucketCount, isCalendar, movedStart, type Window } from '../operators/window.js'
 import { type ColumnKinds, type SourceColumns, subqueryColumns, tableColumns } from './column-kinds.js'
 import { groupWindow, windowZoneOf } from './group-window.js'
 import { lookingBack } from './looking-back.js'
@@ -22,7 +22,7 @@ import { resolveSources } from './resolve-sources.js'
 import type { SelectPlan } from './select-plan.js'
 
 /** What a subquery inherits from the outer select. */
-export interface OuterSelect extends Pick<SelectPlan, 'range' | 'window' | 'isDescending'> {
+export interface OuterSelect extends Pick<SelectPlan, 'range' | 'window' | 'isDescending' | 'timeZone'> {
   /** The range of the outermost select. It decides which type counts for a field that changed its type. */
   readonly typeRange: TimeRange
 }
@@ -37,8 +37,13 @@ export function* normaliseSelect(
   const { nowNs, limits } = request
   const isDescending = directionOf(statement, outer)
   const ownWindow = groupWindow(statement.dimensions, nowNs, statement.timeZone)
-  // As in InfluxDB, a subquery inherits the interval, but not the time zone.
-  const window = ownWindow ?? (outer?.window ? { ...outer.window, zoneOffset: windowZoneOf(statement.timeZone) } : null)
+  const timeZone = statement.timeZone ?? outer?.timeZone ?? null
+  const buckets = ownWindow ?? outer?.window ?? null
+  // As in InfluxDB, a subquery inherits a fixed interval, but not its time zone. Months inherit the zone.
+  const window = buckets && {
+    ...buckets,
+    zoneOffset: windowZoneOf(isCalendar(buckets) ? timeZone : statement.timeZone),
+  }
   const { condition, range: ownRange } = timeOf(statement, ownWindow, nowNs)
   const range = outer === null ? ownRange : intersection(ownRange, outer.range)
   const typeRange = outer?.typeRange ?? range
@@ -46,7 +51,7 @@ export function* normaliseSelect(
   const subqueries: SelectPlan[] = []
   for (const source of statement.sources.filter(isSubquery)) {
     subqueries.push(
-      yield* normaliseSelect(source.statement, catalog, request, { range, window, isDescending, typeRange }),
+      yield* normaliseSelect(source.statement, catalog, request, { range, window, isDescending, timeZone, typeRange }),
     )
   }
   const sources: SourceColumns[] = []
@@ -54,7 +59,12 @@ export function* normaliseSelect(
   for (const subquery of subqueries) sources.push(subqueryColumns(subquery))
   const { kinds, dimensions, fill, compiled, timeName } =
     recallColumns(statement, sources) ??
-    (yield* planColumns(statement, sources, window?.intervalNs ?? null, outer !== null))
+    (yield* planColumns(
+      statement,
+      sources,
+      isCalendar(window) ? 'calendar' : (window?.intervalNs ?? null),
+      outer !== null,
+    ))
   const isWithoutArguments = compiled.isWithoutArguments && compiled.fault === null
   // Without fill, there are never more buckets than rows.
   const bucketCountMax = fill.kind === 'none' ? 0 : limits.maxSelectBuckets
@@ -166,8 +176,7 @@ function within(plan: SelectPlan, outer: TimeRange): SelectPlan {
  * bound.
  */
 function lastBuckets(window: Window, endNs: bigint, bucketCountMax: number): TimeRange {
-  const lastNs = bucketStart(window, endNs - 2n)
-  return { startNs: lastNs - window.intervalNs * BigInt(bucketCountMax - 1), endNs }
+  return { startNs: movedStart(window, endNs - 2n, 1 - bucketCountMax), endNs }
 }
 
 /** The plan's range, with as many buckets before it as the calls look back. */
@@ -199,9 +208,7 @@ function fieldsOf(condition: Expr | null, kinds: ColumnKinds): ReadonlyMap<strin
 
 function checkBucketCount(window: Window, range: TimeRange, bucketCountMax: number): void {
   if (bucketCountMax === 0 || range.startNs <= TIMESTAMP_NS_MIN) return
-  const first = bucketStart(window, range.startNs)
-  const last = bucketStart(window, range.endNs - 2n)
-  const count = (last - first + window.intervalNs) / window.intervalNs
+  const count = bucketCount(window, range.startNs, range.endNs - 2n)
   if (count <= BigInt(bucketCountMax)) return
   throw new HyperbyteError('limit-exceeded', `max-select-buckets limit exceeded: (${count}/${bucketCountMax})`)
 }

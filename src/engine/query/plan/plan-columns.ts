@@ -10,6 +10,7 @@ import { hasCall } from '../../influxql/walk-expr.js'
 import { ColumnKinds, type SourceColumns } from './column-kinds.js'
 import { type CompiledFields, compileFields } from './compile-fields.js'
 import { expandWildcards } from './expand-wildcards.js'
+import type { BucketLength } from './read-call.js'
 
 export interface PlannedColumns {
   readonly kinds: ColumnKinds
@@ -42,11 +43,11 @@ export function recallColumns({ shape }: SelectStatement, sources: readonly Sour
   return kept.fieldTypes === sources[0].fieldTypes && kept.tagKeys === sources[0].tagKeys() ? kept.planned : null
 }
 
-/** `intervalNs` is the length of a GROUP BY time bucket. Throws `invalid` with InfluxDB's texts. */
+/** Throws `invalid` with InfluxDB's texts. */
 export function* planColumns(
   statement: SelectStatement,
   sources: readonly SourceColumns[],
-  intervalNs: bigint | null,
+  bucketLength: BucketLength,
   isSubquery: boolean,
 ): Steps<PlannedColumns> {
   const { shape } = statement
@@ -56,7 +57,7 @@ export function* planColumns(
   const kinds = new ColumnKinds(sources)
   const { fields, dimensions } = yield* expandWildcards(withoutTime(statement.fields), statement.dimensions, kinds)
   const fill = fillOf(statement, fields, isSubquery)
-  const compiled = yield* compileFields(fields, kinds, { fill, intervalNs, isSubquery })
+  const compiled = yield* compileFields(fields, kinds, { fill, bucketLength, isSubquery })
   const planned = { kinds, dimensions, fill, compiled, timeName: timeNameOf(statement.fields) }
   if (isKept && fields.length <= KEPT_COLUMNS_MAX)
     keptByShape.set(shape, { fieldTypes: sources[0].fieldTypes, tagKeys, planned })

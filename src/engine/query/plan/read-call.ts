@@ -31,6 +31,9 @@ export interface ReadReduce {
   readonly distinctBy: readonly VarRef[]
 }
 
+/** The length of a GROUP BY time bucket: nanoseconds, `calendar` for months and years, or null without buckets. */
+export type BucketLength = bigint | 'calendar' | null
+
 const SECOND_NS = 1_000_000_000n
 
 /** The unit of a function that is written without one. Null = the GROUP BY interval, or a second without it. */
@@ -45,10 +48,10 @@ const NEIGHBOUR_UNITS: Readonly<Record<NeighbourFunction, bigint | null>> = {
   integral: SECOND_NS,
 }
 
-export function readCall(call: Call, intervalNs: bigint | null): ReadCall {
+export function readCall(call: Call, bucketLength: BucketLength): ReadCall {
   const transforms: TransformSpec[] = []
   for (let node = call; ; ) {
-    const transform = readTransform(node, intervalNs)
+    const transform = readTransform(node, bucketLength)
     if (transform === null) return { transforms: transforms.reverse(), ...readReduce(node) }
     transforms.push(transform)
     const [input] = node.args
@@ -59,19 +62,19 @@ export function readCall(call: Call, intervalNs: bigint | null): ReadCall {
   }
 }
 
-function readTransform({ name, args }: Call, intervalNs: bigint | null): TransformSpec | null {
+function readTransform({ name, args }: Call, bucketLength: BucketLength): TransformSpec | null {
   if (isIndicatorFunction(name)) return readIndicator(name, args)
   if (isForecast(name)) {
     return { kind: 'forecast', function: name, pointCount: integerOf(args[1]) ?? 0, season: integerOf(args[2]) ?? 0 }
   }
   if (!isNeighbourFunction(name)) return null
   const [, parameter] = args
-  return {
-    kind: 'neighbours',
-    function: name,
-    unitNs: parameter?.kind === 'duration' ? parameter.ns : (NEIGHBOUR_UNITS[name] ?? intervalNs ?? SECOND_NS),
-    size: integerOf(parameter) ?? 1,
+  const unitNs = parameter?.kind === 'duration' ? parameter.ns : (NEIGHBOUR_UNITS[name] ?? bucketLength ?? SECOND_NS)
+  if (unitNs === 'calendar') {
+    const advice = `write ${name}(..., 1d) for the change per day, or use ${name.replace('derivative', 'difference')}()`
+    throw new HyperbyteError('invalid', `${name}() needs a unit, because months and years differ in length: ${advice}`)
   }
+  return { kind: 'neighbours', function: name, unitNs, size: integerOf(parameter) ?? 1 }
 }
 
 /** A hold period of -1 means the default of the indicator. */

@@ -7,10 +7,12 @@ import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Pieces } from '../../domain/work/steps.js'
 import type { FillMode } from '../../influxql/ast.js'
 import { gridOf } from '../operators/bucket-grid.js'
+import { bucketNumber, numberedStart } from '../operators/calendar-window.js'
 import { type FillContext, filledPoints } from '../operators/fill.js'
 import { forecastPoints } from '../operators/forecast/forecast-points.js'
 import { type Series, seriesPieces, sliceSeries } from '../operators/rows.js'
-import { transformPoints } from '../operators/transform.js'
+import { type ForecastSpec, transformPoints } from '../operators/transform.js'
+import { isCalendar, type Window } from '../operators/window.js'
 import { lookingBack } from '../plan/looking-back.js'
 import type { PlanCall, SelectPlan } from '../plan/select-plan.js'
 
@@ -67,10 +69,27 @@ function* transformedPoints(
   for (const spec of call.transforms) {
     points =
       spec.kind === 'forecast'
-        ? forecastPoints(points, spec, { intervalNs: window?.intervalNs ?? 1n, memory })
+        ? forecastBuckets(points, spec, window, memory)
         : transformPoints(points, spec, { isDescending, window, range, memory })
   }
   yield* points
+}
+
+/** A forecast needs equal steps, so it takes the numbers of calendar buckets as their times. */
+function forecastBuckets(
+  points: Pieces<Series>,
+  spec: ForecastSpec,
+  window: Window | null,
+  memory: MemoryShare,
+): Pieces<Series> {
+  if (!isCalendar(window)) return forecastPoints(points, spec, { intervalNs: window?.intervalNs ?? 1n, memory })
+  const numbered = mapTimes(points, (timeNs) => BigInt(bucketNumber(window, timeNs)))
+  const forecast = forecastPoints(numbered, spec, { intervalNs: 1n, memory })
+  return mapTimes(forecast, (number) => numberedStart(window, Number(number)))
+}
+
+function* mapTimes(points: Pieces<Series>, map: (time: bigint) => bigint): Pieces<Series> {
+  for (const piece of points) yield piece && { ...piece, times: piece.times.subarray(0, piece.count).map(map) }
 }
 
 function* cutPoints(points: Pieces<Series>, { limit, offset }: SelectPlan): Pieces<Series> {

@@ -8,6 +8,7 @@ import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { Series } from '../operators/rows.js'
+import { isCalendar, type Window } from '../operators/window.js'
 import type { CallInput, PlanCall, SelectPlan } from '../plan/select-plan.js'
 import type { TableScan } from '../plan/table-scan.js'
 import {
@@ -104,7 +105,7 @@ async function* groupCalls(
 
 function* seriesOf(plan: SelectPlan, scan: TableScan, aggregates: GroupAggregates): Steps<readonly Series[]> {
   const { rowCount, values, times } = aggregates
-  const buckets = plan.window === null ? bucketOfAll(plan, rowCount) : bucketTimes(aggregates)
+  const buckets = plan.window === null ? bucketOfAll(plan, rowCount) : bucketTimes(aggregates, plan.window)
   const series: Series[] = []
   let position = 0
   for (const call of plan.calls) {
@@ -137,10 +138,11 @@ function bucketOfAll(plan: SelectPlan, rowCount: number): BigInt64Array {
   return new BigInt64Array(rowCount).fill(aggregateTime(plan.range.startNs))
 }
 
-/** As in the operators, a bucket that would start at the smallest timestamp has the time 0. */
-function bucketTimes({ buckets, rowCount }: GroupAggregates): BigInt64Array {
+/** As in the operators, a bucket of a fixed interval that would start at the smallest timestamp has the time 0. */
+function bucketTimes({ buckets, rowCount }: GroupAggregates, window: Window): BigInt64Array {
   const times = buckets.subarray(0, rowCount)
-  return rowCount > 0 && times[0] <= TIMESTAMP_NS_MIN ? times.with(0, aggregateTime(times[0])) : times
+  const isEarliest = rowCount > 0 && times[0] <= TIMESTAMP_NS_MIN && !isCalendar(window)
+  return isEarliest ? times.with(0, aggregateTime(times[0])) : times
 }
 
 /** The points of one call in the order of the query. Storage returns buckets in ascending order. */

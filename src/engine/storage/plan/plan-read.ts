@@ -5,7 +5,8 @@
  * Footers cost a read of each file. So the first plan is made without them. Only if that plan `needsFooters` is it made again with them.
  */
 
-import { floorToInterval, TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
+import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
 import type { AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS } from '../blocks/bucket-totals.js'
 import { isPushable } from '../sql/aggregate-by-sql.js'
@@ -89,7 +90,8 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   if (window === null && wantsEnds && canReadEnds(1, 1, facts, limits)) {
     return { kind: 'ends', reason: 'only the first or last value of each series counts' }
   }
-  const buckets = bucketsOf(request, facts)
+  if (isCalendar(window)) return { kind: 'sql-aggregate', reason: 'only DuckDB has buckets of months' }
+  const buckets = bucketsOf(window, request.range, facts)
   const objection = objectToCalls(request, facts, limits) ?? objectToKernel(request, buckets, facts, limits)
   if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
   return { kind: 'kernel', buckets, reason: 'the functions are simple, and the data fits into the column cache' }
@@ -208,7 +210,11 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
   return blocks.byteCount > memory.cacheBytes ? 'the blocks do not fit into the cache' : null
 }
 
-function bucketsOf({ window, range }: AggregateRequest, { sources: { storedRange } }: ReadFacts): Buckets {
+function bucketsOf(
+  window: Omit<FixedWindow, 'zoneOffset'> | null,
+  range: TimeRange,
+  { sources: { storedRange } }: ReadFacts,
+): Buckets {
   if (window === null) return { baseNs: range.startNs, intervalNs: ENDLESS_NS, count: 1 }
   const { intervalNs, offsetNs } = window
   const baseNs = floorToInterval(storedRange.startNs - offsetNs, intervalNs) + offsetNs

@@ -6,9 +6,11 @@
 import type { Column, ColumnType } from '../../domain/columns/column.js'
 import type { FieldType } from '../../domain/field-type.js'
 import { isNumeric } from '../../domain/field-type.js'
-import { floorToInterval } from '../../domain/time-range.js'
+import { floorToInterval, type TimeRange } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import type { ColumnChunk, SqlValue } from '../../duckdb/duckdb.js'
+import { calendarStarts } from '../../query/operators/calendar-window.js'
+import { isCalendar } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
 import { type ColumnPiece, concatColumns, endOfRun } from '../concat-columns.js'
 import type { GroupSurvey } from '../plan/read-facts.js'
@@ -59,8 +61,8 @@ export function aggregateBySql(
   signal: EndSignal,
 ): AsyncGenerator<GroupAggregates> {
   const aggregate = (selection: string | null): AsyncGenerator<GroupAggregates> => {
-    const { sql, values, types, baseNs } = compileAggregate(context, set, request, survey, selection)
-    return groupsInOrder(context.duckdb.stream(sql, values, types, signal), { request, baseNs, pause: context.pause })
+    const { sql, values, types, startOf } = compileAggregate(context, set, request, survey, selection)
+    return groupsInOrder(context.duckdb.stream(sql, values, types, signal), { request, startOf, pause: context.pause })
   }
   const { groups } = request
   const isSelected = survey.seriesCount >= allSeriesCount || seriesPredicate(groups, survey, context.seriesTable) !== ''
@@ -71,8 +73,7 @@ interface CompiledAggregate {
   readonly sql: string
   readonly values: readonly SqlValue[]
   readonly types: readonly ColumnType[]
-  /** The start of bucket 0. */
-  readonly baseNs: bigint
+  readonly startOf: (bucket: bigint) => bigint
 }
 
 function compileAggregate(
@@ -82,16 +83,11 @@ function compileAggregate(
   survey: GroupSurvey,
   selection: string | null,
 ): CompiledAggregate {
-  const { fields, calls, window, range } = request
+  const { fields, calls, range } = request
   const relation = compileRelation(set, fields, range, seriesPredicate(request.groups, survey, context.seriesTable))
   const { filter } = survey
   const compiled = filter === null || filter === undefined ? null : compileFilter(filter, fields)
-  const stored = clipToSources(set.sources, range) ?? range
-  const baseNs =
-    window === null
-      ? range.startNs
-      : floorToInterval(stored.startNs - window.offsetNs, window.intervalNs) + window.offsetNs
-  const bucket = window === null ? '0::BIGINT' : `(epoch_ns(r."time") - (${baseNs})::BIGINT) // ${window.intervalNs}`
+  const { bucket, startOf } = compileBucket(request, clipToSources(set.sources, range) ?? range)
   const columns = calls.flatMap((call) => callColumns(call, fields[call.field].type, request.needsTimes))
   const from = selection === null ? `(${relation}) AS r` : joinSelection(relation)
   const where = compiled === null ? '' : ` WHERE ${compiled.sql}`
@@ -102,8 +98,34 @@ function compileAggregate(
     sql,
     values: [...(selection === null ? [] : [selection]), ...(compiled?.values ?? [])],
     types: ['unsigned', 'integer', ...columns.map(({ type }) => type)],
-    baseNs,
+    startOf,
   }
+}
+
+/** Returns SQL for the number of a row's bucket, and the function that gives the start of that bucket. */
+function compileBucket(
+  { window, range }: AggregateRequest,
+  stored: TimeRange,
+): { readonly bucket: string } & Pick<CompiledAggregate, 'startOf'> {
+  if (window === null) return { bucket: '0::BIGINT', startOf: () => range.startNs }
+  if (isCalendar(window)) {
+    const starts = calendarStarts(window, stored)
+    return { bucket: searchStarts(starts, 0, starts.length), startOf: (bucket) => starts[Number(bucket)] }
+  }
+  const { intervalNs, offsetNs } = window
+  const baseNs = floorToInterval(stored.startNs - offsetNs, intervalNs) + offsetNs
+  return {
+    bucket: `(epoch_ns(r."time") - (${baseNs})::BIGINT) // ${intervalNs}`,
+    startOf: (bucket) => baseNs + bucket * intervalNs,
+  }
+}
+
+/** Returns SQL for a binary search of a row's time among the starts `[from, to)`. */
+function searchStarts(starts: readonly bigint[], from: number, to: number): string {
+  if (to - from === 1) return `${from}::BIGINT`
+  const middle = (from + to) >>> 1
+  const [before, after] = [searchStarts(starts, from, middle), searchStarts(starts, middle, to)]
+  return `CASE WHEN epoch_ns(r."time") < (${starts[middle]})::BIGINT THEN ${before} ELSE ${after} END`
 }
 
 /** Leaves out buckets in which no call has a value. */
@@ -237,7 +259,7 @@ function wrappedSum(field: string, type: FieldType): string {
 
 interface ReadOptions {
   readonly request: AggregateRequest
-  readonly baseNs: bigint
+  readonly startOf: CompiledAggregate['startOf']
   readonly pause: () => Promise<void>
 }
 
@@ -270,14 +292,13 @@ const BUCKETS_PER_PAUSE = 16_384
 async function makeAggregates(
   group: number,
   pieces: readonly ColumnPiece[],
-  { request, baseNs, pause }: ReadOptions,
+  { request, startOf, pause }: ReadOptions,
 ): Promise<GroupAggregates> {
   const rowCount = pieces.reduce((sum, { from, to }) => sum + to - from, 0)
   // Replaces the numbers of buckets by their start times.
   const buckets = concatColumns(pieces, 1, rowCount).values as BigInt64Array
-  const interval = request.window?.intervalNs ?? 0n
   for (let i = 0; i < rowCount; i++) {
-    buckets[i] = baseNs + buckets[i] * interval
+    buckets[i] = startOf(buckets[i])
     if (i % BUCKETS_PER_PAUSE === BUCKETS_PER_PAUSE - 1) await pause()
   }
   const values: Column[] = []

@@ -9,11 +9,11 @@ const DAY = 24n * HOUR
 
 function schedule(
   intervalNs: bigint,
-  more: Partial<RunSchedule> & { offsetNs?: bigint; zone?: string } = {},
+  more: { everyNs?: bigint; forNs?: bigint; offsetNs?: bigint; zone?: string } = {},
 ): RunSchedule {
   const { offsetNs = 0n, zone, everyNs = 0n, forNs = 0n } = more
   const zoneOffset = zone === undefined ? null : zoneOffsetOf(zone)
-  return { window: { intervalNs, offsetNs, zoneOffset }, everyNs, forNs }
+  return { window: { intervalNs, offsetNs, zoneOffset }, resampleEvery: everyNs, resampleFor: forNs }
 }
 
 /** Ticks from `fromNs`; what was computed, as `[start, end)` in units. */
