@@ -13,9 +13,17 @@ export interface AnswerRow {
   readonly values: Readonly<Record<string, AnswerValue>>
 }
 
-export async function ask(target: Target, text: string, database = ''): Promise<AnswerRow[]> {
+export async function ask(target: Target, text: string, database = '', signal?: AbortSignal): Promise<AnswerRow[]> {
   const rows: AnswerRow[] = []
-  const call = { text, database, retentionPolicy: '', epoch: 'ns', paramsJson: '', isPretty: false }
+  const call = {
+    text,
+    database,
+    retentionPolicy: '',
+    epoch: 'ns',
+    paramsJson: '',
+    isPretty: false,
+    ...(signal && { signal }),
+  }
   const host = target.kind === 'server' ? { host: target.name } : {}
   for await (const { results = [], error } of target.query(call)) {
     if (error !== undefined) throw new ClientError(kindOfStatementError(error), error, host)

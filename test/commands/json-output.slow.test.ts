@@ -99,6 +99,7 @@ const STEPS: readonly Step[] = [
   [() => ['ping', '--bogus'], 'error'],
   [() => on('query', '-d', 'e', '-e', `CREATE CONTINUOUS QUERY q ON e BEGIN ${HOURLY} END`), 'query'],
   [() => on('cq', 'list'), 'cq.list'],
+  [() => on('cq', 'run', 'q', '--start', '-1d'), 'cq.run'],
   [() => on('ping'), 'ping'],
   [() => on('health'), 'health'],
   [() => on('user', 'create', 'ada', '--password-stdin'), 'user.create', 'secret'],

@@ -2,6 +2,7 @@
 
 import type { ContinuousQueryState } from '../../client/documents/continuous-query-state.js'
 import { UNKNOWN } from '../../client/text/format-number.js'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { type ListColumn, type ListOptions, renderList, terminalWidth } from '../output/list-table.js'
 
 const COLUMNS: readonly ListColumn<ContinuousQueryState>[] = [
@@ -32,9 +33,11 @@ function stateOf({ lastError, failedIntervals, okCount }: ContinuousQueryState):
 
 function failureLines({ database, name, lastError, failingSince, failedIntervals }: ContinuousQueryState): string[] {
   const since = failingSince === null ? '' : ` since ${formatTime(failingSince)}`
+  const command = `hyperbyte cq run ${quoteForShell(name)} -d ${quoteForShell(database)}`
   const lines = [
     ...(lastError === null ? [] : [`  fails${since}: ${lastError}`]),
     ...failedIntervals.map(({ start, end, error }) => `  not computed from ${start} to ${end}: ${error}`),
+    ...(failedIntervals.length === 0 ? [] : [`  to compute an interval: ${command} --start START --end END`]),
   ]
   return lines.length === 0 ? [] : ['', `${name} of ${database}`, ...lines]
 }

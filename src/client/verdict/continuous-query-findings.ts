@@ -24,7 +24,7 @@ export function continuousQueryNotices(queries: readonly ContinuousQueryState[],
     const earlier = failedIntervals.length === 1 ? '' : ` and ${failedIntervals.length - 1} earlier`
     const text = `${nameOf(query)} has not computed ${last.start} to ${last.end}${earlier}: ${last.error}`
     const hint =
-      'run its SELECT … INTO for that time while the source points exist; hyperbyte cq list shows the intervals'
+      'compute that time with hyperbyte cq run while the source points exist; hyperbyte cq list shows the intervals'
     return [{ code: 'continuous_query_gap', node: 0, text, hint }]
   })
 }

@@ -1,0 +1,26 @@
+/** Finds a continuous query by its name. Names are unique only within a database. */
+
+import type { ContinuousQueryState } from '../../client/documents/continuous-query-state.js'
+import type { Target } from '../../client/target.js'
+import { OperationError } from '../failure/operation-error.js'
+import { readContinuousQueries } from './read-continuous-queries.js'
+
+export async function findContinuousQuery(
+  target: Target,
+  { name, database }: { readonly name: string; readonly database: string | undefined },
+): Promise<ContinuousQueryState> {
+  const found = (await readContinuousQueries(target, database)).filter((query) => query.name === name)
+  if (found.length === 1) return found[0]
+  if (found.length === 0) {
+    const hint = 'hyperbyte cq list lists them'
+    throw new OperationError(`there is no continuous query ${name} in ${database ?? target.name}`, {
+      exit: 'missing',
+      hint,
+    })
+  }
+  const databases = found.map((query) => query.database).join(', ')
+  throw new OperationError(`several databases have a continuous query ${name}: ${databases}`, {
+    exit: 'usage',
+    hint: 'add --database NAME',
+  })
+}
