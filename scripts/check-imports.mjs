@@ -27,6 +27,7 @@ const ENGINE_ROOMS = [
   'replica',
   'sql-query',
   'clickhouse',
+  'changes',
 ]
 
 /** Which stages a stage may import, besides itself and `domain`. */

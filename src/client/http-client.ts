@@ -201,6 +201,14 @@ export class HttpClient implements Target {
     return await this.#json('GET', path, options)
   }
 
+  /** Reads a text of the server, and the headers of its response. */
+  async getText(path: string, { search = {}, timeoutMsMin = 0 }: DocumentOptions) {
+    const answer = await this.#call({ ...get(path), search: new URLSearchParams(search), timeoutMsMin })
+    const text = await readText(answer)
+    if (answer.statusCode !== 200) throw this.#refusal(answer, text, this.#host + path)
+    return { text, header: (name: string) => header(answer, name) }
+  }
+
   /** Sends a POST without a body and returns the JSON document of the answer. */
   async postJson(path: string, options: DocumentOptions = {}): Promise<unknown> {
     return await this.#json('POST', path, options)

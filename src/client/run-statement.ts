@@ -9,14 +9,16 @@ import { kindOfStatementError } from './translate-answer.js'
 export interface StatementPlace {
   readonly database?: string
   readonly retentionPolicy?: string
+  /** As in `QueryCall`. */
+  readonly paramsJson?: string
 }
 
 export async function runStatement(
   target: Target,
   text: string,
-  { database = '', retentionPolicy = '' }: StatementPlace = {},
+  { database = '', retentionPolicy = '', paramsJson = '' }: StatementPlace = {},
 ): Promise<readonly AnswerSeries[]> {
-  const call = { text, database, retentionPolicy, epoch: 'ns', paramsJson: '', isPretty: false }
+  const call = { text, database, retentionPolicy, epoch: 'ns', paramsJson, isPretty: false }
   const { results = [], error } = await mergeAnswers(target.query(call))
   const failure = error ?? results.find((result) => result.error !== undefined)?.error
   if (failure !== undefined) throw new ClientError(kindOfStatementError(failure), failure)

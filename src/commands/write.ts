@@ -14,7 +14,7 @@ import { readFilePieces } from '../cli/read-input.js'
 import { LineSplitter } from '../client/codec/split-lines.js'
 import type { RejectedLine } from '../client/find-rejected.js'
 import type { Target } from '../client/target.js'
-import { BatchWriter } from '../client/write-batches.js'
+import { BatchWriter, type WriteTotals } from '../client/write-batches.js'
 
 export default class Write extends BaseCommand {
   static override summary = 'Write points in line protocol'
@@ -27,6 +27,7 @@ EXIT CODES
   static override examples = [
     `<%= config.bin %> <%= command.id %> -d demo 'cpu,host=a usage=42.5'`,
     '<%= config.bin %> <%= command.id %> -d demo --precision s --file points.lp --errors-file refused.lp',
+    '<%= config.bin %> <%= command.id %> --changes --state pos --host http://copy:8086 -',
     'zcat dump.gz | <%= config.bin %> <%= command.id %> -d demo -',
   ]
   static override args = {
@@ -55,6 +56,16 @@ EXIT CODES
         'Write refused lines to this file, each after a comment with the reason. To find them, parts of a batch are sent twice. That is harmless for points with timestamps.',
     }),
     'max-errors': Flags.string({ helpValue: 'N|P%', summary: 'Stop when more lines than this have been refused.' }),
+    changes: Flags.boolean({
+      exclusive: ['database', 'rp', 'precision', 'rate', 'dry-run'],
+      summary:
+        'Apply the output of "hyperbyte changes": its databases, policies and deletes. Waits for a server that is down, and stops at a refused point unless --max-errors is set.',
+    }),
+    state: Flags.string({
+      dependsOn: ['changes'],
+      helpValue: 'FILE',
+      summary: 'Keep the position in this file up to which the server has acknowledged the changes.',
+    }),
     'dry-run': Flags.boolean({ summary: 'Read and count the lines, but send nothing.' }),
   }
 
@@ -68,7 +79,7 @@ EXIT CODES
         hint: "for example hyperbyte write -d demo 'cpu,host=a usage=42.5'; --file FILE reads a file, - reads stdin",
       })
     }
-    if (flags.database === undefined) {
+    if (flags.database === undefined && !flags.changes) {
       throw new OperationError('no database named', { exit: 'usage', hint: 'add --database NAME' })
     }
     const errorsFile = flags['errors-file'] === undefined ? null : new ErrorsFile(flags['errors-file'])
@@ -76,10 +87,24 @@ EXIT CODES
     const startedMs = performance.now()
     try {
       return await withTarget(flags, async (target) => {
-        const writer = new BatchWriter({
+        const batching = {
           batchLineCount: flags.batch,
-          onRefusal: (reason) => this.trouble(`refused: ${reason.split('\n')[0]}`),
-          onRejected: errorsFile === null ? null : (rejected) => errorsFile.add(rejected),
+          onRefusal: (reason: string) => this.trouble(`refused: ${reason.split('\n')[0]}`),
+          onRejected: errorsFile === null ? null : (rejected: RejectedLine) => errorsFile.add(rejected),
+        }
+        if (flags.changes) {
+          const { writeChanges } = await import('../cli/changes/write-changes.js')
+          const totals = await writeChanges(inputsOf(inline, sources), flags.state ?? null, {
+            target,
+            isCompressed: flags.gzip,
+            checkLimit: flags['max-errors'] === undefined ? null : checkLimit,
+            warn: (text) => this.trouble(text),
+            ...batching,
+          })
+          return this.#report(totals, false, performance.now() - startedMs)
+        }
+        const writer = new BatchWriter({
+          ...batching,
           send: async (lines) => {
             if (flags.rate !== undefined) await sleepToRate(writer.totals.lineCount, flags.rate, startedMs)
             if (flags['dry-run']) return
@@ -98,14 +123,14 @@ EXIT CODES
             )
           throw error
         }
-        return this.#report(writer, flags['dry-run'], performance.now() - startedMs)
+        return this.#report(writer.totals, flags['dry-run'], performance.now() - startedMs)
       })
     } finally {
       errorsFile?.close()
     }
   }
 
-  #report({ totals }: BatchWriter, isDryRun: boolean, elapsedMs: number) {
+  #report(totals: WriteTotals, isDryRun: boolean, elapsedMs: number) {
     const { lineCount, rejectedCount, batchCount } = totals
     const seconds = elapsedMs / 1000
     const verb = isDryRun ? 'would write' : 'wrote'
@@ -128,9 +153,12 @@ function countOf(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
+function inputsOf(inline: string | undefined, sources: readonly string[]): (AsyncIterable<string> | string[])[] {
+  return [...(inline === undefined ? [] : [[inline]]), ...sources.map(readFilePieces)]
+}
+
 async function writeAll(writer: BatchWriter, inline: string | undefined, sources: readonly string[]): Promise<void> {
-  if (inline !== undefined) await writeText(writer, [inline])
-  for (const source of sources) await writeText(writer, readFilePieces(source))
+  for (const pieces of inputsOf(inline, sources)) await writeText(writer, pieces)
   await writer.flush()
 }
 

@@ -172,6 +172,20 @@ export function duration(bounds: Bounds): OptionParser<number> {
   }
 }
 
+/** Also takes `inf`, as a string or as TOML's float. */
+export function orInfinite(parser: OptionParser<number>): OptionParser<number | 'inf'> {
+  const describe = `${parser.describe}, or inf`
+  return {
+    describe,
+    parse: (raw) => {
+      if (/^inf(inite|inity)?$/i.test(String(raw))) return { kind: 'value', value: 'inf' }
+      const parsed = parser.parse(raw)
+      return parsed.kind === 'value' ? parsed : { ...parsed, expected: describe }
+    },
+    print: (value) => (value === 'inf' ? printString(value) : parser.print(value)),
+  }
+}
+
 /** Also takes a TOML integer of nanoseconds, which `influxd config` prints for one option. */
 export function orNanoseconds(parser: OptionParser<number>): OptionParser<number> {
   return { ...parser, parse: (raw) => parser.parse(typeof raw === 'number' ? `${raw / 1e6}ms` : raw) }

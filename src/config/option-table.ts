@@ -16,6 +16,7 @@ import {
   listenAddress,
   type OptionParser,
   optionalAddress,
+  orInfinite,
   orNanoseconds,
   path,
   size,
@@ -378,6 +379,18 @@ export const OPTIONS = {
     default: 512 * MIB,
     scope: 'start',
     text: 'The server flushes rows when the WAL is larger than this, or than half of the free space. It limits how long a start after a crash takes.',
+  }),
+  'data.log-keep-age': option<number | 'inf'>({
+    parser: orInfinite(duration({ min: 0, max: 3660 * DAY_MS })),
+    default: 0,
+    scope: 'start',
+    text: 'How long the WAL keeps flushed records for the change feed. 0: only data.log-keep-size applies. The feed is off when both are 0.',
+  }),
+  'data.log-keep-size': option<number>({
+    parser: size({ min: 0, max: 64 * TIB }),
+    default: 0,
+    scope: 'start',
+    text: 'How much of its flushed WAL the server keeps for the change feed, at most half of the free space. 0: only data.log-keep-age applies.',
   }),
   'data.column-cache-size': option<number>({
     parser: size({ min: 0, max: TIB }),

@@ -57,9 +57,17 @@ export function toEngineOptions(
     log,
     ...(values['storage.engine'] === 'clickhouse' && { clickhouse: toClickHouseOptions(values) }),
     ...(values['tier.url'] !== '' && { tier: toTierOptions(values) }),
+    ...toChangeFeed(values),
     ...(onEvent === undefined ? {} : { onEvent }),
     ...(faults === null ? {} : { faults }),
   }
+}
+
+/** A limit of 0 does not apply while the other one is set. */
+function toChangeFeed(values: ConfigValues): Pick<EngineOptions, 'changeFeed'> {
+  const [age, size] = [values['data.log-keep-age'], values['data.log-keep-size']]
+  if (age === 0 && size === 0) return {}
+  return { changeFeed: { ageMsMax: age === 'inf' || age === 0 ? Infinity : age, byteCountMax: size || Infinity } }
 }
 
 export function toTierOptions(values: ConfigValues): TierOptions {

@@ -47,7 +47,10 @@ export function singleNodeWriter({ state, changes, deletions, disk }: WriterPart
         retentionPolicy: group.retentionPolicy,
         range: group,
       }
-      return disk.change(() => deletions.dropShardGroup(group?.id ?? 0), rows ? removalOf(rows, group.id) : null)
+      return disk.change(
+        () => deletions.dropShardGroup(group?.id ?? 0, 'statement'),
+        rows ? removalOf(rows, group.id) : null,
+      )
     },
   }
 }

@@ -6,6 +6,7 @@ import type { Compression } from './parquet/compression.js'
 import type { Agreement } from './replica/agreement.js'
 import type { ReadLimits } from './storage/plan/read-limits.js'
 import type { TierOptions } from './tier/tier-options.js'
+import type { KeepLimits } from './wal/kept-records.js'
 import type { Durability } from './wal/wal.js'
 
 export interface EngineOptions {
@@ -70,6 +71,8 @@ export interface EngineOptions {
   readonly tier?: TierOptions
   /** Bytes of the WAL that stay on disk for other nodes when its rows are in files. Absent: none. */
   readonly keptLogBytesMax?: number
+  /** What the WAL keeps for the change feed when its rows are in files. Absent: there is no feed. */
+  readonly changeFeed?: KeepLimits
   /** Digests for comparisons are made of files that have been the same for this long. Absent or 0: none are made. */
   readonly digestRestMs?: number
   /** Fault injection, for drills; absent in production. */

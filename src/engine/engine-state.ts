@@ -4,6 +4,7 @@
  */
 
 import path from 'node:path'
+import { FeedHistory } from './changes/feed-history.js'
 import { DamageBook } from './damage/damage-book.js'
 import { FileDamages } from './damage/file-damages.js'
 import { DatabaseRuntime } from './database-runtime.js'
@@ -71,6 +72,7 @@ export class EngineState {
   readonly fileDamages: FileDamages
   meta: MetaState = EMPTY_META_STATE
   readonly shardGroups = new ShardGroups()
+  readonly feed = new FeedHistory(this)
   readonly received = new ReceivedPositions()
   /** Index of the last change that the cluster agreed on and `meta` has; 0 on a single node. */
   appliedIndex = 0

@@ -5,6 +5,7 @@
 
 import type { BackupNotes } from './backup/backup-notes.js'
 import type { Checkpoint } from './backup/checkpoint.js'
+import type { ChangesPage, ChangesRequest } from './changes/read-changes.js'
 import type { TableBackups } from './clickhouse/back-up-tables.js'
 import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 import type { Damage } from './damage/damage.js'
@@ -104,6 +105,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   /** Throws `invalid` with `error parsing query: …` before the first event; statement errors are events. */
   query(request: QueryRequest): AsyncIterable<QueryEvent>
   readonly sql: SqlEngine
+  /** One page of the change feed. Throws `unsupported` when there is no feed. */
+  readChanges(request: ChangesRequest): Promise<ChangesPage>
   /** Calls `listener` for all points written from now on, by requests and by queries. The returned function ends this. */
   onStored(listener: StoredListener): () => void
   readonly continuousQueries: ContinuousQueryRunner

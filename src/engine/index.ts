@@ -11,6 +11,9 @@ export {
 } from './backup/inspect-data-directory.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
 export { UploadDirectory } from './backup/upload-directory.js'
+export { type Change, type PointChange, parseHeader, printHeader, type RemovalChange } from './changes/change-header.js'
+export { parsePosition } from './changes/position.js'
+export type { ChangesPage } from './changes/read-changes.js'
 export type { BackupOrigin, BackupStep, TableBackups } from './clickhouse/back-up-tables.js'
 export type { ClickHouseAccess, ClickHouseOptions, HttpPost } from './clickhouse/clickhouse-options.js'
 export type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
@@ -66,8 +69,8 @@ export type { EngineFaults, EngineLog, EngineOptions } from './engine-options.js
 export type { Statement } from './influxql/ast.js'
 export type { BindValue, BindValues } from './influxql/bind-value.js'
 export { formatGoDuration } from './influxql/duration.js'
-export { parseQuery } from './influxql/parse-query.js'
-export { formatTime } from './influxql/print-expr.js'
+export { parseExpr, parseQuery } from './influxql/parse-query.js'
+export { formatTime, printExpr } from './influxql/print-expr.js'
 export { printStatement } from './influxql/print-statement.js'
 export { type RequiredPrivilege, requiredPrivileges } from './influxql/required-privileges.js'
 export { openColumnCollector, openEngine } from './load-engine.js'
@@ -82,6 +85,7 @@ export {
   SCRAM_ITERATION_COUNT,
   type ScramVerifier,
 } from './metadata/scram-verifier.js'
+export { decodeSeriesKey } from './metadata/series/series-key.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { EngineEvent } from './observe/engine-event.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'

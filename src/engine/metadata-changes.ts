@@ -78,7 +78,8 @@ export class MetadataChanges {
     return this.#queue.run(async () => {
       await this.#logDrops()
       const { databases } = this.#state.meta
-      const { removals = [] } = meta
+      const { removals = [], forgottenIndex = 0 } = meta
+      if (forgottenIndex > this.#state.appliedIndex) this.#state.feed.interrupt('this node has missed deletes')
       // First, because a node that stops in between does all of this again.
       this.#state.meta = { ...this.#state.meta, removals }
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
@@ -116,7 +117,9 @@ export class MetadataChanges {
 
   /** Changes the registry first, then memory and files. */
   async #carryOut(command: MetaCommand, state: MetaState, notes: readonly MetaChange[] = []): Promise<void> {
-    await this.#state.stores.registry.apply([{ kind: 'set-meta', state }, ...notes])
+    const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
+    const marks = isDrop ? this.#state.feed.beforeDrop() : []
+    await this.#state.stores.registry.apply([{ kind: 'set-meta', state }, ...notes, ...marks])
     this.#state.meta = state
     if (command.kind === 'create-database') this.#state.addRuntime(command.name)
     if (command.kind === 'drop-database') await this.#dropDatabase(command.name)
@@ -128,8 +131,11 @@ export class MetadataChanges {
     const { database, retentionPolicy, measurement, range, isDrop } = rows
     if (!this.#state.runtimes.has(database)) return
     const isWhole = isDrop && range.startNs === ALL_TIME.startNs && range.endNs === ALL_TIME.endNs
-    if (!isWhole) return await this.#deletions.carryOut(rows)
-    if (measurement !== '') return await this.#forgetMeasurement(database, measurement)
+    if (!isWhole || measurement !== '') {
+      await (isWhole ? this.#forgetMeasurement(database, measurement) : this.#deletions.carryOut(rows))
+      // Afterwards: the feed must not find a removed row for a record behind this one.
+      return await this.#state.feed.logRemoval(rows)
+    }
     if (retentionPolicy !== '') return await this.#dropPolicy(database, retentionPolicy)
     await this.#dropDatabase(database)
     this.#state.addRuntime(database)
@@ -241,6 +247,7 @@ export class MetadataChanges {
     while (this.#unlogged.length > 0) {
       await this.#append(this.#unlogged[0])
       this.#unlogged = this.#unlogged.slice(1)
+      if (this.#unlogged.length === 0) this.#state.feed.save()
     }
   }
 

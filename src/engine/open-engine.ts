@@ -14,6 +14,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { BackupNotes } from './backup/backup-notes.js'
 import { type Checkpoint, openCheckpoint, ROWS_IN_CLICKHOUSE } from './backup/checkpoint.js'
+import { type ChangesPage, type ChangesRequest, readChanges } from './changes/read-changes.js'
 import { ClickHouseRows } from './clickhouse/clickhouse-rows.js'
 import { withRowsInClickHouse } from './clickhouse/with-rows-in-clickhouse.js'
 import { DamageBook } from './damage/damage-book.js'
@@ -204,6 +205,7 @@ async function openStores(
     reserve,
     witness,
     keptBytesMax,
+    feedLimits: options.changeFeed,
   })
   opened.push(wal)
   return { registry, wal, reserve }
@@ -329,8 +331,12 @@ class LocalEngine implements Engine, WritePath {
     await this.#state.saveShardGroups().catch((error) => {
       if (!isNoSpace(error)) throw error
     })
+    await this.#state.feed.begin(await registry.startCount())
     // A full disk keeps its last room for changes that free some.
-    if (await reserve.restore()) await registry.countStart()
+    if (await reserve.restore()) {
+      await this.#state.commits.recordOwed()
+      await registry.countStart()
+    }
     await this.clickhouse?.open()
     await this.continuousQueries.load()
     await this.backups.load()
@@ -406,6 +412,10 @@ class LocalEngine implements Engine, WritePath {
       randomBytes: options.randomBytes,
       self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },
     })
+  }
+
+  readChanges(request: ChangesRequest): Promise<ChangesPage> {
+    return readChanges(this.#state, request)
   }
 
   onStored(listener: StoredListener): () => void {

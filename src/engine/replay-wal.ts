@@ -4,6 +4,7 @@
  */
 
 import { applyRecord } from './apply-record.js'
+import { UNLOGGED_REMOVAL } from './changes/feed-history.js'
 import type { EngineState } from './engine-state.js'
 import { isNoSpace } from './leveldb/open-leveldb.js'
 import type { SeriesTable } from './metadata/series/series-table.js'
@@ -47,6 +48,7 @@ export async function replayLog(
   }
   // After a later flush, the files and the registry show their effect.
   const removals = (await pending.load()).filter(({ sequence }) => sequence >= flushedSequence)
+  if (pending.isAny) state.feed.interrupt(UNLOGGED_REMOVAL)
   const removeBefore = async (next: bigint): Promise<void> => {
     while (removals.length > 0 && removals[0].sequence < next) {
       isOutdated = true

@@ -105,20 +105,11 @@ export class RowDeletions {
   }
 
   /** Drops a shard group with its rows and field types. Does nothing when no group has this number. */
-  async dropShardGroup(id: number): Promise<void> {
+  async dropShardGroup(id: number, cause: 'statement' | 'expiry'): Promise<void> {
     const group = this.#state.shardGroups.find(id)
     if (group === undefined) return
-    const { database, retentionPolicy } = group
-    const range = clipToStorable(group)
-    await this.#log({
-      kind: 'delete',
-      database,
-      retentionPolicy,
-      measurement: '',
-      range,
-      shardGroupId: id,
-      series: null,
-    })
+    const rows = rowsOfGroup(group)
+    await this.#log(recordOf({ series: null, ...rows }, id), cause === 'statement' ? rows : null)
   }
 
   /** Hides rows in all files and memtables: during a replay, all of them are older than the record. */
@@ -129,11 +120,14 @@ export class RowDeletions {
     })
   }
 
-  async #log(record: DeleteRecord): Promise<void> {
+  /** `noted`: for the change feed, which takes the record of a shard group for expiry. */
+  async #log(record: DeleteRecord, noted: RemovedRows | null = null): Promise<void> {
     const runtime = this.#state.runtime(record.database)
     await this.#state.commits.takeTurn(async () => {
       // A drop came first. The delete is not meant for a new database of the same name.
       if (this.#state.runtimes.get(record.database) !== runtime) return
+      // Without a pause, so that both records are written together.
+      if (noted !== null) void this.#state.feed.logRemoval(noted)
       await this.#state.stores.wal.append(encodeRecord(record, runtime.seriesTable))
       // Hide without a pause after the WAL has the record: this delete must not hide rows that the WAL gets later.
       await this.#hide(runtime, record)

@@ -35,6 +35,9 @@ const HTTP = `
   401 401 401 200 400 200  GET /sql?db=db&q=SELECT+*+FROM+cpu
   401 401 401 200 400 200  POST /sql?db=db SELECT * FROM cpu
   401 401 401 403 403 403  POST /api/v2/query
+  401 401 401 400 403 400  GET /api/v1/changes?db=db
+  401 401 401 403 403 400  GET /api/v1/changes?db=other
+  401 401 401 403 403 400  GET /api/v1/changes
   401 401 401 200 200 200  GET /api/v2/buckets
   401 401 401 403 403 201  POST /api/v2/buckets {"name":"db/new"}
   401 401 401 200 200 200  GET /api/v2/buckets/db%2Fnew

@@ -59,6 +59,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'help config': ['config show', 'config init', 'help errors'],
   'help errors': ['help exit-codes', 'help config'],
   'help exit-codes': ['help errors'],
+  changes: ['write', 'backfill run', 'debug diff', ...CONNECTING],
   import: ['write', 'export', 'backfill load', ...CONNECTING],
   operator: ['cluster status', 'serve'],
   ping: ['health', 'debug status', ...CONNECTING],

@@ -97,6 +97,9 @@ const node = object({
   /** Lag behind the leader; null on a single node and on the leader. */
   lagSeconds: optional(count),
   walBytes: count,
+  walKeptBytes: count,
+  /** 0 from older servers. */
+  walOldestSequence: count,
   walSyncCount: count,
   memtableBytes: count,
   memtableRowCount: count,

@@ -7,6 +7,7 @@ import type { Identity } from '../auth/authenticator.js'
 import type { Exchange } from './exchange.js'
 import { serveBackups } from './routes/backups.js'
 import { BUCKETS_PATH, serveBucket, serveBuckets } from './routes/buckets.js'
+import { serveChanges } from './routes/changes.js'
 import { CHECKPOINTS_PATH, serveCheckpoints } from './routes/checkpoints.js'
 import { serveClickHouseBackup } from './routes/clickhouse-backup.js'
 import { serveCluster } from './routes/cluster.js'
@@ -144,6 +145,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       },
     },
   ],
+  ['/api/v1/changes', { methods: ['GET'], access: 'credentials', kind: 'statement', serve: serveChanges }],
   ['/ping', PING],
   ['/status', STATUS],
   ['/metrics', monitoring(serveMetrics)],

@@ -24,6 +24,8 @@ export interface ServerContext extends ListenerServices {
   readonly status: ServerStatus
   readonly startedAtMs: number
   readonly nowNs: () => bigint
+  /** Aborts when the server begins to close. */
+  readonly closing: Ending
   /** Running queries; a closing server may abort them. */
   readonly runningQueries: Set<Ending>
 }

@@ -7,7 +7,7 @@ import type { Server } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServerCertificate } from '../../config/read-certificate.js'
-import type { EngineLog } from '../../engine/index.js'
+import { Ending, type EngineLog } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
 import type { Refusal } from '../clients/refusal.js'
 import { type MergeJob, MergeJobs } from '../debug/merge-jobs.js'
@@ -169,6 +169,7 @@ function createContext(services: ListenerServices, settings: HttpSettings): Serv
     }),
     startedAtMs,
     nowNs: createSystemClock(),
+    closing: new Ending(),
     runningQueries: new Set(),
   }
 }
@@ -197,6 +198,7 @@ function hostOf({ address, family, port }: AddressInfo): string {
 /** Closes idle connections at once; those with a request get their answer first. */
 async function closeServers(servers: readonly Server[], context: ServerContext): Promise<void> {
   const { settings, runningQueries, checkpoints, status, mergeJobs } = context
+  context.closing.abort(new Error('server is shutting down'))
   const closed = Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
   // After the answer to its last request, a connection stays open; nothing needs it any more.
   const sweep = setInterval(() => {

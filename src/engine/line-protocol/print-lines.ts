@@ -22,10 +22,9 @@ export function* printLines(
   let text = ''
   let rowCount = 0
   for (const batch of measurements) {
-    const names = batch.fields.map(({ name }) => name.replace(/[,= ]/g, '\\$&'))
-    const keys = new Map<number, string>()
+    const print = linePrinter(batch, keyOf)
     for (let row = 0; row < batch.rowCount; row++) {
-      text += `${keyText(keys, batch.series[row], keyOf)} ${printFields(batch.fields, names, row)} ${batch.timestamps[row]}\n`
+      text += print(row)
       rowCount++
       if (text.length < PIECE_CHARACTERS) continue
       yield { body: Buffer.from(text), rowCount }
@@ -34,6 +33,16 @@ export function* printLines(
     }
   }
   if (rowCount > 0) yield { body: Buffer.from(text), rowCount }
+}
+
+/** Returns a function that prints one row with its line feed. A row without a value is ''. */
+export function linePrinter(batch: MeasurementBatch, keyOf: (series: number) => Uint8Array): (row: number) => string {
+  const names = batch.fields.map(({ name }) => name.replace(/[,= ]/g, '\\$&'))
+  const keys = new Map<number, string>()
+  return (row) => {
+    const fields = printFields(batch.fields, names, row)
+    return fields === '' ? '' : `${keyText(keys, batch.series[row], keyOf)} ${fields} ${batch.timestamps[row]}\n`
+  }
 }
 
 function keyText(keys: Map<number, string>, series: number, keyOf: (series: number) => Uint8Array): string {
@@ -51,10 +60,10 @@ function printFields(fields: readonly FieldColumn[], names: readonly string[], r
   return text
 }
 
-function printValue(field: FieldColumn, row: number): string {
+export function printValue(field: FieldColumn, row: number): string {
   switch (field.type) {
     case 'float':
-      return String(field.values[row])
+      return Object.is(field.values[row], -0) ? '-0' : String(field.values[row])
     case 'integer':
       return `${field.values[row]}i`
     case 'unsigned':

@@ -82,6 +82,20 @@ export const ENGINE_COUNTERS = {
     text: 'Size of the WAL records that are not in files yet.',
     read: ({ state }) => state.stores.wal.byteCount,
   },
+  walKeptBytes: {
+    kind: 'gauge',
+    unit: 'bytes',
+    metric: 'wal_kept_bytes',
+    text: 'Size of the flushed WAL records that are kept for the change feed and for other nodes.',
+    read: ({ state }) => state.stores.wal.keptByteCount,
+  },
+  walOldestSequence: {
+    kind: 'gauge',
+    unit: 'sequence number',
+    metric: 'wal_oldest_sequence',
+    text: 'The first record that the WAL still has; the next one when it is empty.',
+    read: ({ state }) => Number(state.stores.wal.oldestSequence),
+  },
   walFsyncCount: {
     kind: 'counter',
     unit: 'syncs',

@@ -6,6 +6,7 @@
  */
 
 import { applyRecord } from '../apply-record.js'
+import { UNLOGGED_REMOVAL } from '../changes/feed-history.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import type { EngineState } from '../engine-state.js'
@@ -113,6 +114,7 @@ export class DiskRecovery {
 
   /** The removal is written down, and takes effect now. The disk did not even take its record in the WAL. */
   async #carryOut(record: RemovalRecord): Promise<void> {
+    this.#state.feed.interrupt(UNLOGGED_REMOVAL)
     const place = { sequence: this.#state.stores.wal.acknowledgedSequence, timeNs: 0n }
     const failure = await failureOf(() => applyRecord(this.#parts, record, place).then(() => {}))
     if (failure !== null && !isNoSpace(failure.error)) throw failure.error

@@ -11,13 +11,17 @@ import { type LevelFault, readLevelDb, type StoredEntry } from '../leveldb/read-
 import { lookAtWitness } from '../leveldb/witness.js'
 import type { StoredGroup } from '../wal/replay-groups.js'
 import { type RecordsReport, reportWal, type WalRecordFacts } from '../wal/report-wal.js'
-import { isSequenceKey } from '../wal/wal.js'
+import { isKeyBehind } from '../wal/sequence-key.js'
+import { directoryBytes } from '../wal/wal.js'
 import { checkRecord, splitRecords } from '../wal/wal-record.js'
 import { missingRegistry, missingWal, olderWal } from './missing-stores.js'
 import { checkWritable, giveToOwner } from './owners.js'
 import { walDirectoryOf } from './wal-place.js'
 
 export type { WalRecordFacts }
+
+/** The records are in memory. Of a larger WAL, the flushed ones are left out: it may keep them without a limit. */
+const WHOLE_WAL_BYTES_MAX = 2 ** 29
 
 export interface WalDamage {
   /** The last record before the first lost one. */
@@ -81,12 +85,13 @@ export async function inspectStores(
         ? [`${registry} has lost its last ${missing === 1n ? 'change' : `${missing} changes`}`]
         : []
   const registryFaults = [...unfinished(registry), ...inWords(registry, facts.faults), ...lostChanges]
-  const content = await readLevelDb(wal)
+  const noted = numberOf('flushed')
+  const isLarge = (await directoryBytes(wal).catch(() => 0)) > WHOLE_WAL_BYTES_MAX
+  const content = await readLevelDb(wal, (key) => isKeyBehind(key, isLarge ? noted : 0n))
   const isNew = !facts.entries.some(({ key }) => bytesText(key) === 'instance')
   const counts = { wal: witness?.startCount ?? 0, registry: Number(numberOf('starts')) }
   const walLoss = isNew ? [] : [missingWal(dataDir) ?? olderWal(dataDir, counts)].filter((text) => text !== null)
-  const groups = content.entries.filter(({ key }) => isSequenceKey(key)).map(toGroup)
-  const noted = numberOf('flushed')
+  const groups = content.entries.map(toGroup)
   // A damaged registry may have lost the latest flushed sequence. An undamaged WAL begins right after the flushed
   // records; when it is empty, all records are flushed.
   const isCutKnown = registryFaults.length > 0 && content.faults.length === 0

@@ -15,7 +15,7 @@ import { isNoSpace } from '../leveldb/open-leveldb.js'
 import { readLevelDb, unusedFiles } from '../leveldb/read-leveldb.js'
 import { fileEntryOf, removedFileOf } from '../registry/registry.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
-import { isSequenceKey } from '../wal/wal.js'
+import { isKeyBehind } from '../wal/sequence-key.js'
 import { removeEmptyFolders } from './remove-empty-folders.js'
 import { findUnregistered } from './unregistered-files.js'
 import { walDirectoryOf } from './wal-place.js'
@@ -61,11 +61,12 @@ async function removeLeftovers(dataDir: string): Promise<void> {
   // See check-data-folder.ts.
   const mayHaveFlushed = entries.every(({ key }) => bytesText(key) !== 'unchecked')
   const data = dataFolderOf(dataDir)
+  const flushedSequence = flushed === undefined ? 0n : BigInt(bytesText(flushed.value))
   const { leftovers } = await findUnregistered(data, {
     files: entries.flatMap((entry) => fileEntryOf(entry) ?? []),
     removed: entries.flatMap((entry) => removedFileOf(entry) ?? []),
-    flushedSequence: flushed === undefined ? 0n : BigInt(bytesText(flushed.value)),
-    records: mayHaveFlushed ? () => recordsIn(wal) : async function* () {},
+    flushedSequence,
+    records: mayHaveFlushed ? () => recordsIn(wal, flushedSequence) : async function* () {},
   })
   for (const name of leftovers) await rm(path.join(data, name), { force: true })
   await removeEmptyFolders(data)
@@ -97,9 +98,9 @@ async function filesIn(directory: string): Promise<{ readonly name: string; read
   return files
 }
 
-/** Keeps the whole WAL in memory. */
-async function* recordsIn(directory: string): AsyncGenerator<Uint8Array> {
-  const { entries } = await readLevelDb(directory, isSequenceKey)
+/** Keeps all groups behind `after` in memory. */
+async function* recordsIn(directory: string, after: bigint): AsyncGenerator<Uint8Array> {
+  const { entries } = await readLevelDb(directory, (key) => isKeyBehind(key, after))
   for (const { value } of entries) yield value
 }
 

@@ -25,6 +25,7 @@
  *   | 'digest' 00 table and day      | JSON, StoredDigest: only of days with cold files, in a cluster |
  *   | 'positions'                      | JSON, marks of received-positions.ts: how far the logs of other nodes are in files |
  *   | 'applied'                        | decimal, index of the last change that the cluster agreed on and `meta` has |
+ *   | 'feed'                           | JSON, FeedNote; a restored registry has none |
  *   | 'late-writes'                    | JSON, LateWritesDone |
  *   | 'stamp'                          | decimal, no record in files has a higher stamp |
  *   | 'last-damage'                    | decimal, the highest number that a damage ever had |
@@ -69,6 +70,18 @@ export interface LateWritesDone {
   readonly stamp: bigint
 }
 
+/** Which positions of the change feed are valid, see changes/feed-history.ts. */
+export interface FeedNote {
+  /** Oldest first. `after`: the last record of the WAL when the run began. */
+  readonly runs: readonly { readonly id: string; readonly after: bigint }[]
+  /** False: rows may have changed without a record. */
+  readonly isWhole: boolean
+  readonly isMember: boolean
+  /** The last damage of lost records that was known; 0 = none. */
+  readonly lossId: number
+  readonly startCount: number
+}
+
 /** This directory's folder in the bucket, see tier/ownership.ts. */
 export interface TierNote {
   readonly owner: string
@@ -108,6 +121,7 @@ export type MetaChange =
   | { readonly kind: 'set-meta'; readonly state: unknown }
   | { readonly kind: 'set-positions'; readonly positions: unknown }
   | { readonly kind: 'set-applied'; readonly index: number }
+  | { readonly kind: 'set-feed'; readonly note: FeedNote }
   | { readonly kind: 'set-late-writes'; readonly done: LateWritesDone }
   | { readonly kind: 'set-features'; readonly features: readonly Feature[] }
   | { readonly kind: 'set-stamp'; readonly stamp: bigint }
@@ -237,7 +251,7 @@ export class Registry {
       for await (const { key, value } of entries) {
         // Last, because a store without it is not complete.
         if (bytesText(key) === 'format') format = { type: 'put', key, value }
-        else batch.push({ type: 'put', key, value })
+        else if (bytesText(key) !== 'feed') batch.push({ type: 'put', key, value })
         if (batch.length < READ_AHEAD) continue
         await write(batch)
         batch = []
@@ -316,6 +330,11 @@ export class Registry {
   /** 0 = none. */
   async appliedIndex(): Promise<number> {
     return Number((await this.#text('applied')) ?? '0')
+  }
+
+  async feedNote(): Promise<FeedNote | null> {
+    const text = await this.#text('feed')
+    return text === null ? null : (parseJson(text) as FeedNote)
   }
 
   async lateWritesDone(): Promise<LateWritesDone | null> {
@@ -646,6 +665,8 @@ function operationOf(
       return { type: 'put', key: keyBytes('positions'), value: textBytes(printJson(change.positions)) }
     case 'set-applied':
       return { type: 'put', key: keyBytes('applied'), value: textBytes(String(change.index)) }
+    case 'set-feed':
+      return { type: 'put', key: keyBytes('feed'), value: textBytes(printJson(change.note)) }
     case 'set-late-writes':
       return { type: 'put', key: keyBytes('late-writes'), value: textBytes(printJson(change.done)) }
     case 'set-features': {

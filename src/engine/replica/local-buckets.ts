@@ -195,6 +195,7 @@ export class LocalBuckets implements ReplicaBuckets {
     const visible = removals.length === 0 ? series : await this.#findSeries(runtime, measurement, copies, tombstones)
     const types = removals.some(({ isDrop }) => isDrop) && visible.length === 0 ? [] : bucket.types
     await state.commits.applyInTurn(storage.adopt({ bucket, files: copies, tombstones, isReplaced }), () => {
+      state.feed.interrupt('this node has copied files from another one')
       for (const ordinal of visible) runtime.seriesIndex.add(ordinal)
       if (copies.length > 0) state.openShardGroup(bucket)
       recordTypes(runtime, types)

@@ -170,7 +170,7 @@ export class Housekeeping {
       this.#disk.recover().catch((error) => this.#state.logFault('make the disk accept writes again', error))
     } else {
       this.#begin('check the free space', stores.reserve.look())
-      this.#begin('truncate the WAL', stores.wal.shareRoom())
+      this.#begin('truncate the WAL', stores.wal.trim())
     }
     if (this.#isRetentionDue()) {
       this.#retentionCheckedAtMs = options.monotonicMs()

@@ -20,8 +20,10 @@ import { readLevelDb } from '../leveldb/read-leveldb.js'
 import { Reserve } from '../leveldb/reserve.js'
 import { StorePlace } from '../leveldb/store-place.js'
 import type { Witness } from '../leveldb/witness.js'
+import { firstHead, type KeepLimits, planCut } from './kept-records.js'
 import { RecentRecords } from './recent-records.js'
 import { type LostRecords, type ReplayedRecord, replayGroups, type StoredGroup } from './replay-groups.js'
+import { isSequenceKey, sequenceKey } from './sequence-key.js'
 import { readRecordHead, sealRecord } from './wal-record.js'
 
 /**
@@ -74,8 +76,12 @@ export interface WalOptions {
   readonly witness?: Witness
   /** So many bytes of truncated records stay on disk, for other nodes. Absent: none. */
   readonly keptBytesMax?: number
+  /** What stays on disk for the change feed. Absent: nothing. */
+  readonly feedLimits?: KeepLimits
 }
 
+/** Each cut rewrites a file of LevelDB. */
+const TRIM_INTERVAL_MS = 60_000
 const READERS_WAIT_MS_MAX = 10_000
 const READERS_LOOK_MS = 20
 
@@ -103,8 +109,11 @@ export class Wal {
   #bytesBySequence: { sequence: bigint; byteCount: number }[] = []
   #truncatedSequence = 0n
   /** What the last truncation was asked for. */
-  #flushedSequence = 0n
-  #isSharing = false
+  #flushedSequence: bigint
+  /** The first record that was on disk at the start. */
+  #firstSequence: bigint
+  #isTrimming = false
+  #trimmedAtMs = Number.NEGATIVE_INFINITY
   #isBroken = false
   #reopening: Promise<boolean> | null = null
   #unsyncedTimer: NodeJS.Timeout | null = null
@@ -130,6 +139,8 @@ export class Wal {
     if (store !== null) this.#notePlace()
     this.#nextSequence = lastSequence + 1n
     this.#acknowledgedSequence = lastSequence
+    this.#flushedSequence = options.flushedSequence
+    this.#firstSequence = options.flushedSequence + 1n
   }
 
   /**
@@ -146,6 +157,9 @@ export class Wal {
     const last = store === null ? 0n : await lastSequence(store).catch(closeAndThrow(store, options.directory))
     const { flushedSequence, keptBytesMax = 0 } = options
     const wal = new Wal(options, reserve, store, last > flushedSequence ? last : flushedSequence)
+    // Damage in flushed records must not stop a start.
+    const first = store !== null && wal.#keepLimits.length > 0 ? await firstHead(store, 1n).catch(() => null) : null
+    if (first !== null && first.sequence <= flushedSequence) wal.#firstSequence = first.sequence
     if (keptBytesMax > 0) await wal.truncate(flushedSequence)
     return wal
   }
@@ -208,6 +222,16 @@ export class Wal {
   /** The last record that is as durable as the mode promises. */
   get acknowledgedSequence(): bigint {
     return this.#acknowledgedSequence
+  }
+
+  /** The last record that survives a power loss. */
+  get syncedSequence(): bigint {
+    return this.#syncedSequence
+  }
+
+  /** The first record that is kept; the next one when the WAL is empty. */
+  get oldestSequence(): bigint {
+    return this.#firstSequence > this.#truncatedSequence ? this.#firstSequence : this.#truncatedSequence + 1n
   }
 
   /** The last record that is for other nodes, or a later one. */
@@ -329,16 +353,14 @@ export class Wal {
   }
 
   /**
-   * Removes all records up to and including `sequence`, except the last `keptBytesMax` of them, and frees their disk space. The
+   * Removes all records up to and including `sequence`, except those that are kept, and frees their disk space. The
    * kept ones take at most half as much space as is free, and none is kept when the WAL is broken. Without this, LevelDB would keep deleted
    * records until later ones push them out. Takes about 0.1 s for 60 MB, in the background.
    */
   async truncate(sequence: bigint): Promise<void> {
-    const { keptBytesMax = 0 } = this.#options
     this.#flushedSequence = sequence
-    const keptMax = keptBytesMax === 0 || this.#isBroken ? 0 : Math.min(keptBytesMax, await this.#shareOfRoom())
-    const end = keptMax === 0 ? sequence : await this.#endOfUnkept(sequence, keptMax)
-    if (keptMax === 0) this.keptByteCount = 0
+    const { end, keptByteCount } = await this.#planCut(sequence)
+    this.keptByteCount = keptByteCount
     if (end > this.#truncatedSequence) {
       this.#truncatedSequence = end
       // If a full disk refuses this, it is done after the WAL has been opened again.
@@ -351,13 +373,31 @@ export class Wal {
     this.#bytesBySequence.splice(0, kept)
   }
 
-  /** Keeps less for other nodes when the disk fills. Their space is free again before the disk refuses a write. */
-  async shareRoom(): Promise<void> {
-    if (this.#isSharing || this.keptByteCount === 0 || this.keptByteCount <= (await this.#shareOfRoom())) return
-    this.#isSharing = true
+  /** Removes kept records that have become too old. Keeps less when the disk fills, before it refuses a write. */
+  async trim(): Promise<void> {
+    const { feedLimits, monotonicMs = () => 0 } = this.#options
+    const isDue = feedLimits !== undefined && monotonicMs() - this.#trimmedAtMs >= TRIM_INTERVAL_MS
+    const isCrowded = this.keptByteCount > 0 && this.keptByteCount > (await this.#shareOfRoom())
+    if (this.#isTrimming || !(isDue || isCrowded)) return
+    this.#isTrimming = true
+    this.#trimmedAtMs = monotonicMs()
     await this.truncate(this.#flushedSequence).finally(() => {
-      this.#isSharing = false
+      this.#isTrimming = false
     })
+  }
+
+  get #keepLimits(): KeepLimits[] {
+    const { keptBytesMax = 0, feedLimits } = this.#options
+    const forNodes = keptBytesMax === 0 ? [] : [{ ageMsMax: Number.POSITIVE_INFINITY, byteCountMax: keptBytesMax }]
+    return feedLimits === undefined ? forNodes : [...forNodes, feedLimits]
+  }
+
+  async #planCut(flushed: bigint): ReturnType<typeof planCut> {
+    const limits = this.#keepLimits
+    if (limits.length === 0 || this.#isBroken) return { end: flushed, keptByteCount: 0 }
+    const bounds = { truncated: this.#truncatedSequence, flushed, limits, nowNs: this.#options.nowNs() }
+    const store = this.#store!
+    return await planCut(store, { roomBytes: await this.#shareOfRoom(), ...bounds })
   }
 
   /** To remove some records, LevelDB writes those beside them anew. */
@@ -365,21 +405,6 @@ export class Wal {
     const { blocks, bavail, bsize } = await statfs(this.#options.directory)
     // Some file systems do not report their size.
     return blocks === 0 ? Number.POSITIVE_INFINITY : (bavail * bsize) / 2
-  }
-
-  /** The records behind the returned one, up to `sequence`, take about `byteCountMax`. */
-  async #endOfUnkept(sequence: bigint, byteCountMax: number): Promise<bigint> {
-    let end = this.#truncatedSequence
-    const store = this.#store!
-    const bytesBehind = (after: bigint): Promise<number> =>
-      store.approximateSize(sequenceKey(after + 1n), sequenceKey(sequence + 1n))
-    this.keptByteCount = await bytesBehind(end)
-    if (this.keptByteCount <= byteCountMax) return end
-    for (let step = sequence - end; step > 0n; step /= 2n) {
-      while (end + step <= sequence && (await bytesBehind(end + step)) >= byteCountMax) end += step
-    }
-    this.keptByteCount = byteCountMax
-    return end
   }
 
   /**
@@ -656,17 +681,6 @@ async function readEntries(directory: string, first: Uint8Array): Promise<[Uint8
 
 function flushedStoreOf(directory: string): string {
   return `${directory}.flushed`
-}
-
-/** The keys of probes have other lengths. */
-export function isSequenceKey(key: Uint8Array): boolean {
-  return key.length === 8
-}
-
-export function sequenceKey(sequence: bigint): Uint8Array {
-  const key = Buffer.alloc(8)
-  key.writeBigUInt64BE(sequence)
-  return key
 }
 
 /** Returns the size of a directory's files in bytes, for reports. */

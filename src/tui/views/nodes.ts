@@ -137,8 +137,10 @@ function probeLines({ probes }: NodeSample): string[] {
 }
 
 function fileLines(node: NodeSample): string[] {
+  const { walBytes, walSyncCount, walKeptBytes, walOldestSequence } = node
+  const kept = walKeptBytes === 0 ? [] : [`${formatBytes(walKeptBytes)} kept, from record ${walOldestSequence}`]
   return [
-    row('WAL', `${formatBytes(node.walBytes)} not in files yet`, `${formatCount(node.walSyncCount)} syncs`),
+    row('WAL', `${formatBytes(walBytes)} not in files yet`, `${formatCount(walSyncCount)} syncs`, ...kept),
     row(
       'memtables',
       formatBytes(node.memtableBytes),

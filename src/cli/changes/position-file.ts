@@ -1,0 +1,32 @@
+/** The file of `--state`: one line with the position up to which the target has acknowledged all changes. */
+
+import { readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { parsePosition, syncPath } from '../../engine/index.js'
+import { OutputFile } from '../../operations/transfer/output-file.js'
+import { fileFailure } from '../failure/file-failure.js'
+import { OperationError } from '../failure/operation-error.js'
+
+/** Null when the file does not exist. Refuses a file with other content. */
+export async function readPosition(path: string): Promise<string | null> {
+  const text = await readFile(path, 'utf8').catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code !== 'ENOENT') throw fileFailure('read', path, cause)
+    return null
+  })
+  if (text === null) return null
+  if (parsePosition(text.trim()) !== null) return text.trim()
+  const hint = 'name the file that hyperbyte write --changes --state has written, or a new one'
+  throw new OperationError(`${path} does not contain a position of the change feed`, { exit: 'usage', hint })
+}
+
+/** After a crash, the file has the old position or the new one. */
+export async function writePosition(path: string, position: string): Promise<void> {
+  try {
+    const file = new OutputFile(path, false)
+    await file.write(`${position}\n`)
+    await file.finish()
+    await syncPath(dirname(path))
+  } catch (cause) {
+    throw fileFailure('write', path, cause)
+  }
+}

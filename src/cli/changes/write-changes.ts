@@ -1,0 +1,22 @@
+/** `write --changes`: connects the inputs and the file of `--state` with the operation. */
+
+import type { WriteTotals } from '../../client/write-batches.js'
+import { type ApplyOptions, applyChanges } from '../../operations/changes/apply-changes.js'
+import { splitChanges } from '../../operations/changes/split-changes.js'
+import { readPosition, writePosition } from './position-file.js'
+
+export async function writeChanges(
+  inputs: readonly (AsyncIterable<string> | Iterable<string>)[],
+  statePath: string | null,
+  options: Omit<ApplyOptions, 'save'>,
+): Promise<WriteTotals> {
+  // A file with other content must not be overwritten.
+  if (statePath !== null) await readPosition(statePath)
+  const save = async (position: string): Promise<void> => {
+    if (statePath !== null) await writePosition(statePath, position)
+  }
+  const sections = async function* () {
+    for (const pieces of inputs) yield* splitChanges(pieces)
+  }
+  return await applyChanges(sections(), { save, ...options })
+}

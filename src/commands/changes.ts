@@ -1,0 +1,60 @@
+/** Prints the change feed of a server. It never writes the position: only the consumer knows what its target has stored. */
+
+import { Flags } from '@oclif/core'
+import { BaseCommand } from '../cli/base-command.js'
+import { databaseFlags, serverFlags } from '../cli/flags/connection-flags.js'
+import { withClient } from '../cli/open-client.js'
+import { maskFor } from '../client/text/mask-controls.js'
+
+export default class Changes extends BaseCommand {
+  static override enableJsonFlag = false
+  static override summary = 'Print the writes and deletes of a server, in order'
+  static override description =
+    `Prints line protocol, with comments as headers for positions, databases, policies and deletes. "write --changes" applies it to another server. The server needs data.log-keep-age or data.log-keep-size.
+
+EXIT CODES
+  0 done   4 server unreachable   5 not allowed   6 no such database   7 changes after the position are no longer available`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> -d telegraf --from now --follow',
+    '<%= config.bin %> <%= command.id %> -d telegraf --follow --state pos | <%= config.bin %> write --changes --state pos --host http://copy:8086 -',
+  ]
+  static override flags = {
+    ...serverFlags,
+    database: databaseFlags.database,
+    rp: Flags.string({ helpValue: 'NAME', summary: 'Only this retention policy [default: all].' }),
+    measurement: Flags.string({ char: 'm', helpValue: 'NAME', summary: 'Only this measurement [default: all].' }),
+    from: Flags.string({
+      default: 'oldest',
+      helpValue: 'oldest|now|POSITION',
+      summary: 'Where to begin, unless the file of --state exists.',
+    }),
+    state: Flags.string({
+      helpValue: 'FILE',
+      summary: 'Begin at the position in this file. "write --changes --state" writes it; this command only reads it.',
+    }),
+    follow: Flags.boolean({ char: 'f', summary: 'Wait for new changes, and reconnect when the server restarts.' }),
+  }
+
+  async run(): Promise<void> {
+    const { flags } = await this.parse(Changes)
+    const [{ fetchChanges }, { readPosition }] = await Promise.all([
+      import('../operations/changes/fetch-changes.js'),
+      import('../cli/changes/position-file.js'),
+    ])
+    const { state, database: db = '', rp = '', measurement = '', follow: isFollowing } = flags
+    const saved = state === undefined ? null : await readPosition(state)
+    const options = { from: saved ?? flags.from, filter: { db, rp, measurement }, isFollowing }
+    await withClient(flags, async (client) => {
+      let last = ''
+      for await (const text of fetchChanges(client, { warn: (text) => this.trouble(text), ...options })) {
+        // A pipe gets an unchanged position too: only a write shows that its reader has ended.
+        if (!process.stdout.isTTY || !last.endsWith(text)) await print(maskFor(process.stdout, text))
+        last = text
+      }
+    })
+  }
+}
+
+function print(text: string): Promise<void> {
+  return new Promise((resolve, reject) => process.stdout.write(text, (error) => (error ? reject(error) : resolve())))
+}

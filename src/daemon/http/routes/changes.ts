@@ -1,0 +1,73 @@
+/**
+ * `/api/v1/changes`: one page of the change feed. With `wait`, the response comes when there is a change, when the time is over, or
+ * when the server stops. The server keeps nothing about its consumers.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseDurationMs } from '../../../client/text/parse-duration-ms.js'
+import { size } from '../../../config/option-parsers.js'
+import { type ChangesPage, Ending, HyperbyteError, printHeader } from '../../../engine/index.js'
+import type { Identity } from '../../auth/authenticator.js'
+import { checkChanges } from '../../auth/check-changes.js'
+import type { Exchange } from '../exchange.js'
+import type { ServerContext } from '../server-context.js'
+import { STATUS_OF_ERROR } from '../status-of-error.js'
+
+const LIMIT = size({ min: 1, max: 32 * 2 ** 20 })
+const WAIT_MS_MAX = 300_000
+/** A waiting request looks at the WAL this often. The writes in between share a response. */
+const LOOK_MS = 50
+
+export async function serveChanges(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
+  const ending = new Ending()
+  exchange.res.once('close', () => ending.abort(new Error('client went away')))
+  context.runningQueries.add(ending)
+  try {
+    const page = await waitForPage(context, exchange, identity, ending)
+    exchange.isLastOnConnection ||= context.closing.aborted
+    if (page.kind === 'gone') {
+      const text = `the change feed cannot continue from this position: ${page.cause}; the oldest position is ${page.oldest}`
+      exchange.refusal = { cause: 'unavailable', reason: text }
+      return exchange.error(410, text, 'X-Hyperbyte-Oldest', page.oldest)
+    }
+    const body = Buffer.concat([...page.pieces, Buffer.from(printHeader(page.next, { kind: 'end' }))])
+    const headers = ['X-Hyperbyte-Next', page.next, 'X-Hyperbyte-More', String(page.hasMore)]
+    exchange.body(200, 'text/plain; charset=utf-8', body, 'Cache-Control', 'no-store', ...headers)
+  } catch (error) {
+    if (!(error instanceof HyperbyteError)) throw error
+    exchange.error(STATUS_OF_ERROR[error.code], error.message)
+  } finally {
+    context.runningQueries.delete(ending)
+  }
+}
+
+async function waitForPage(
+  { engine, closing }: ServerContext,
+  exchange: Exchange,
+  identity: Identity,
+  signal: Ending,
+): Promise<ChangesPage> {
+  const database = exchange.param('db')
+  const { waitMs, byteCountMax } = readLimits(exchange)
+  const request = { database, retentionPolicy: exchange.param('rp'), measurement: exchange.param('measurement') }
+  const endMs = performance.now() + waitMs
+  for (let from = exchange.param('from'); ; ) {
+    // Each time, because the user may lose the privilege while the request waits.
+    checkChanges(identity, database, engine.catalog.meta)
+    const page = await engine.readChanges({ from, byteCountMax, signal, ...request })
+    if (page.kind === 'gone' || page.pieces.length > 0) return page
+    if (performance.now() >= endMs || signal.aborted || closing.aborted) return page
+    if (!page.hasMore) await sleep(LOOK_MS)
+    from = page.next
+  }
+}
+
+function readLimits(exchange: Exchange): { waitMs: number; byteCountMax: number } {
+  const waitMs = parseDurationMs(exchange.param('wait') || '0s')
+  if (waitMs === null || waitMs > WAIT_MS_MAX) {
+    throw new HyperbyteError('invalid', 'wait must be a duration such as 30s, and at most 5m')
+  }
+  const limit = LIMIT.parse(exchange.param('limit') || '8m')
+  if (limit.kind !== 'value') throw new HyperbyteError('invalid', 'limit must be a size such as 500k, and at most 32m')
+  return { waitMs, byteCountMax: limit.value }
+}

@@ -1,0 +1,102 @@
+/**
+ * The headers of the change feed, as the server prints them and `write --changes` parses them. Every line that begins with `#` is
+ * a header. Its position stands for everything above it. Spaces, `%` and control characters in values are percent-encoded.
+ *
+ *   # position=P                                                   the end of a response
+ *   # position=P db=D rp=R                                         lines of line protocol follow
+ *   # position=P db=D rp=R point series=S time=T field=F value=V…  a point that is unsafe as a line
+ *   # position=P db=D [rp=R] delete [measurement=M] [start=T] [end=T] [series=S…] [where=C]
+ *   # position=P db=D [rp=R] drop [measurement=M]
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME } from '../domain/time-range.js'
+import type { RemovedRows } from '../metadata/row-removals.js'
+
+interface Place {
+  readonly database: string
+  readonly retentionPolicy: string
+}
+
+export interface PointChange extends Place {
+  readonly kind: 'point'
+  /** The canonical key. */
+  readonly series: string
+  readonly timeNs: bigint
+  /** Values as in line protocol. */
+  readonly fields: readonly (readonly [name: string, value: string])[]
+}
+
+/** `isDrop` only of a whole database, policy or measurement. */
+export interface RemovalChange extends RemovedRows {
+  readonly kind: 'removal'
+  /** Canonical keys; empty = all series. */
+  readonly series: readonly string[]
+}
+
+export type Change = { readonly kind: 'end' } | ({ readonly kind: 'lines' } & Place) | PointChange | RemovalChange
+
+const KEYS = ['position', 'db', 'rp', 'point', 'delete', 'drop', 'measurement', 'start', 'end', 'series', 'where']
+const POINT_KEYS = ['time', 'field', 'value']
+
+export function printHeader(position: string, change: Change): string {
+  return `# position=${position}${change.kind === 'end' ? '' : printChange(change)}\n`
+}
+
+function printChange(change: Exclude<Change, { kind: 'end' }>): string {
+  const place = pair('db', change.database) + pair('rp', change.retentionPolicy)
+  if (change.kind === 'lines') return place
+  if (change.kind === 'point') {
+    const fields = change.fields.map(([name, value]) => pair('field', name) + pair('value', value))
+    return `${place} point${pair('series', change.series)} time=${change.timeNs}${fields.join('')}`
+  }
+  const { isDrop, measurement, range, series, condition } = change
+  return [
+    `${place} ${isDrop ? 'drop' : 'delete'}${pair('measurement', measurement)}`,
+    range.startNs > ALL_TIME.startNs ? ` start=${range.startNs}` : '',
+    range.endNs < ALL_TIME.endNs ? ` end=${range.endNs}` : '',
+    ...series.map((key) => pair('series', key)),
+    pair('where', condition ?? ''),
+  ].join('')
+}
+
+function pair(key: string, value: string): string {
+  return value === '' ? '' : ` ${key}=${value.replace(/[\s%\p{Cc}]/gu, encodeURIComponent)}`
+}
+
+/** `line` has no line feed. Throws `invalid`, also for an unknown key: it may narrow a delete. */
+export function parseHeader(line: string): { readonly position: string; readonly change: Change } {
+  try {
+    const values = new Map<string, string[]>([...KEYS, ...POINT_KEYS].map((key) => [key, []]))
+    for (const word of line.trimEnd().split(' ').slice(1)) {
+      const [key] = word.split('=', 1)
+      const known = values.get(key)
+      if (known === undefined) throw new Error(`unknown key ${key}`)
+      known.push(decodeURIComponent(word.slice(key.length + 1)))
+    }
+    const [position] = values.get('position')!
+    if (position === undefined) throw new Error('no position')
+    return { position, change: changeOf((key) => values.get(key)!) }
+  } catch (cause) {
+    const text = `${JSON.stringify(line.slice(0, 80))} is no header of the change feed: ${(cause as Error).message}`
+    throw new HyperbyteError('invalid', text, {
+      cause,
+      hint: 'use the output of hyperbyte changes, of the same version',
+    })
+  }
+}
+
+function changeOf(all: (key: string) => readonly string[]): Change {
+  const has = (key: string): boolean => all(key).length > 0
+  const one = (key: string): string => all(key)[0] ?? ''
+  if (!has('db')) return { kind: 'end' }
+  const place = { database: one('db'), retentionPolicy: one('rp') }
+  if (has('point')) {
+    const fields = all('field').map((name, i) => [name, all('value')[i]] as const)
+    return { kind: 'point', series: one('series'), timeNs: BigInt(all('time')[0]), fields, ...place }
+  }
+  if (!has('delete') && !has('drop')) return { kind: 'lines', ...place }
+  const range = { startNs: BigInt(one('start') || ALL_TIME.startNs), endNs: BigInt(one('end') || ALL_TIME.endNs) }
+  const rows = { measurement: one('measurement'), range, condition: one('where') || null, isDrop: has('drop') }
+  return { kind: 'removal', series: all('series'), ...rows, ...place }
+}

@@ -1,0 +1,85 @@
+/**
+ * A node of a cluster logs records in the order of their arrival. A logged value may have lost against a higher stamp, or against a
+ * removal that its writer did not know. So the feed of a node sends the values that it stores now for the logged series and times.
+ * Every later change of them has a later record, so the consumer ends with the values that won.
+ */
+
+import { isValid, setValid, validityWordCount } from '../domain/columns/column.js'
+import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
+import type { TableName } from '../domain/table-name.js'
+import type { TimeRange } from '../domain/time-range.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import type { EngineState } from '../engine-state.js'
+import { seriesIdOf } from '../metadata/series/series-id.js'
+
+/** The rows from `start` to before `end`. The series of the batch are indexes of `keys`. */
+export interface RowsOfRecord {
+  readonly table: TableName
+  readonly batch: MeasurementBatch
+  readonly keys: readonly Uint8Array[]
+  readonly start: number
+  readonly end: number
+}
+
+/** A stray time must not make a scan read all rows up to it. Ranges are cut at gaps above this part of their length. */
+const GAP_DIVISOR = 16n
+const GAP_NS_MIN = 3_600_000_000_000n
+
+/** Overwrites the values of the batch. In the result, only these rows have values, and a removed row has none. */
+export function currentValues(state: EngineState, rows: RowsOfRecord, signal: EndSignal): Promise<MeasurementBatch> {
+  return state.holds.queries.during(async () => {
+    const { table, batch, start, end } = rows
+    const fields = batch.fields.map((field) => ({ ...field, validity: new Uint32Array(validityWordCount(end)) }))
+    const rowsBySeries = indexRows(state, rows)
+    const groups = [{ parts: [{ series: Uint32Array.from(rowsBySeries.keys()).sort(), filter: null }] }]
+    const request = {
+      table,
+      groups,
+      fields: fields.map(({ name, type }) => ({ name, type })),
+      outputFieldCount: fields.length,
+      isDescending: false,
+      rowLimitPerGroup: 0,
+    }
+    for (const range of rowsBySeries.size === 0 ? [] : rangesOf(batch.timestamps.slice(start, end).sort())) {
+      for await (const found of state.storage.reader.scan({ range, ...request }, signal)) {
+        for (let from = 0; from < found.rowCount; from++) {
+          const row = rowsBySeries.get(found.series[from])!.get(found.timestamps[from])
+          if (row === undefined) continue
+          for (const [i, { values, validity }] of found.columns.entries()) {
+            if (!isValid(validity, from)) continue
+            fields[i].values[row] = values[from]
+            setValid(fields[i].validity, row)
+          }
+        }
+      }
+    }
+    return { ...batch, fields: fields as FieldColumn[] }
+  })
+}
+
+/** By the ordinal of a series that exists now, and by time: the last row. */
+function indexRows(state: EngineState, { table, batch, keys, start, end }: RowsOfRecord) {
+  const rowsBySeries = new Map<number, Map<bigint, number>>()
+  const runtime = state.runtimes.get(table.database)
+  if (runtime === undefined) return rowsBySeries
+  const byKey = new Map<number, Map<bigint, number>>()
+  for (let row = start; row < end; row++) {
+    const key = batch.series[row]
+    byKey.set(key, (byKey.get(key) ?? new Map()).set(batch.timestamps[row], row))
+  }
+  for (const [key, rows] of byKey) {
+    const ordinal = runtime.seriesTable.findId(seriesIdOf(keys[key]))
+    if (ordinal >= 0 && runtime.seriesIndex.has(ordinal)) rowsBySeries.set(ordinal, rows)
+  }
+  return rowsBySeries
+}
+
+function* rangesOf(sorted: BigInt64Array): Generator<TimeRange> {
+  const gapNsMax = GAP_NS_MIN + (sorted[sorted.length - 1] - sorted[0]) / GAP_DIVISOR
+  let startNs = sorted[0]
+  for (let i = 1; i <= sorted.length; i++) {
+    if (i < sorted.length && sorted[i] - sorted[i - 1] <= gapNsMax) continue
+    yield { startNs, endNs: sorted[i - 1] + 1n }
+    startNs = sorted[i]
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * Reads the change feed: the synced records of the WAL after a position, as line protocol with headers. One call does a bounded amount
+ * of work and never waits for new records. A position from which a change is missing is `gone`.
+ */
+
+import { setImmediate } from 'node:timers/promises'
+import { HyperbyteError } from '../domain/errors.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import type { EngineState } from '../engine-state.js'
+import type { WalSnapshot } from '../wal/wal.js'
+import { checkRecord, splitRecords } from '../wal/wal-record.js'
+import { printHeader } from './change-header.js'
+import { currentValues, type RowsOfRecord } from './current-values.js'
+import { type Position, parsePosition, printPosition } from './position.js'
+import { type ChangeFilter, printRecord } from './print-record.js'
+
+export interface ChangesRequest extends ChangeFilter {
+  /** A position, `oldest` or `now`. */
+  readonly from: string
+  /** The text ends after the first piece that reaches this size. */
+  readonly byteCountMax: number
+  readonly signal: EndSignal
+}
+
+export type ChangesPage =
+  | {
+      readonly kind: 'changes'
+      /** Without the header that ends a response. Empty when there is no change. */
+      readonly pieces: readonly Buffer[]
+      readonly next: string
+      /** The WAL has more records after `next`. */
+      readonly hasMore: boolean
+    }
+  | { readonly kind: 'gone'; readonly cause: string; readonly oldest: string }
+
+/** A call ends after so many bytes of records, or so much time, even if the filter has left nothing. */
+const SCANNED_BYTES_MAX = 64 * 2 ** 20
+const READ_MS_MAX = 2000
+/** Other requests get a turn after so much work. */
+const TURN_MS = 5
+
+/** Throws `unsupported` when there is no feed, `invalid`, `database-not-found` and `unavailable`. */
+export async function readChanges(state: EngineState, request: ChangesRequest): Promise<ChangesPage> {
+  checkFeed(state)
+  const { feed, stores } = state
+  const from = await startOf(state, request)
+  await stores.wal.syncAcknowledged()
+  const page = feed.check(from) === null ? await readPage(state, from, request) : null
+  // Also afterwards: the read may have found a gap, and files may have been copied meanwhile.
+  const cause = feed.check(page?.next ?? from)
+  if (cause !== null) {
+    return { kind: 'gone', cause, oldest: printPosition({ run: feed.run, sequence: feed.floor, itemCount: 0 }) }
+  }
+  const { pieces, next, hasMore } = page!
+  return { kind: 'changes', pieces, next: printPosition(next), hasMore }
+}
+
+function checkFeed({ options, stores }: EngineState): void {
+  const refuse = (text: string): never => {
+    throw new HyperbyteError('unsupported', text)
+  }
+  if (options.clickhouse !== undefined)
+    refuse('the change feed reads the WAL, and storage = clickhouse has no rows in it')
+  if (!stores.wal.isKept) refuse('the change feed reads the WAL, and data.durability = "none" writes none')
+  if (options.changeFeed === undefined) {
+    refuse('the change feed is off: set data.log-keep-age or data.log-keep-size, and restart the server')
+  }
+  options.agreement?.checkQuery()
+}
+
+async function startOf(state: EngineState, { from, database }: ChangesRequest): Promise<Position> {
+  const position = parsePosition(from)
+  if (position !== null) return position
+  if (from !== 'oldest' && from !== 'now') {
+    throw new HyperbyteError(
+      'invalid',
+      `from must be oldest, now or a position, not ${JSON.stringify(from.slice(0, 80))}`,
+    )
+  }
+  // A consumer with a position still has to learn that its database was dropped.
+  if (database !== '') state.runtime(database)
+  // In a turn, so that queries see the files whose copy has begun the run.
+  return await state.commits.takeTurn(async () => {
+    const sequence = from === 'now' ? state.stores.wal.acknowledgedSequence : state.feed.floor
+    return { run: state.feed.run, sequence, itemCount: 0 }
+  })
+}
+
+async function readPage(state: EngineState, from: Position, request: ChangesRequest) {
+  const { options, stores, feed } = state
+  const end = stores.wal.syncedSequence
+  const pieces: Buffer[] = []
+  let next = { ...from, run: feed.run }
+  const page = () => ({ pieces, next, hasMore: next.sequence < end })
+  // A look into LevelDB takes 2 ms, and an idle consumer asks often.
+  if (from.sequence >= end) return page()
+  const correct = async (rows: RowsOfRecord) =>
+    options.agreement === undefined ? rows.batch : await currentValues(state, rows, request.signal)
+  const startedMs = options.monotonicMs()
+  let [turnMs, byteCount, scannedCount] = [startedMs, 0, 0]
+  const takeTurns = async (): Promise<void> => {
+    if (options.monotonicMs() - turnMs < TURN_MS) return
+    await setImmediate()
+    turnMs = options.monotonicMs()
+  }
+  const snapshot = stores.wal.snapshot()
+  try {
+    for await (const { sequence, bytes } of goodRecords(snapshot, from.sequence, end)) {
+      if (bytes === null || sequence !== next.sequence + 1n) {
+        // The consumer gets the changes before the gap first.
+        if (next.sequence === from.sequence) feed.noteGap(sequence - 1n)
+        break
+      }
+      for await (const piece of printRecord(bytes, { filter: request, itemCount: next.itemCount, correct })) {
+        next = { ...next, itemCount: piece.itemCount }
+        if (byteCount >= request.byteCountMax) return page()
+        pieces.push(Buffer.from(printHeader(printPosition(next), piece.change) + piece.lines))
+        byteCount += pieces[pieces.length - 1].length
+        await takeTurns()
+      }
+      next = { run: next.run, sequence, itemCount: 0 }
+      scannedCount += bytes.length
+      await takeTurns()
+      const isSpent = scannedCount >= SCANNED_BYTES_MAX || turnMs - startedMs >= READ_MS_MAX
+      if (sequence === end || isSpent || byteCount >= request.byteCountMax || request.signal.aborted) break
+    }
+    return page()
+  } finally {
+    await snapshot.close()
+  }
+}
+
+/** The records in `(after, end]` that are not damaged, and then the sequence behind `end` without bytes. */
+async function* goodRecords(snapshot: WalSnapshot, after: bigint, end: bigint) {
+  for await (const group of snapshot.records(after)) {
+    for (const bytes of splitRecords(group)) {
+      const sequence = checkRecord(bytes) ?? 0n
+      if (sequence > after && sequence <= end) yield { sequence, bytes }
+    }
+  }
+  yield { sequence: end + 1n, bytes: null }
+}

@@ -1,0 +1,71 @@
+/** Performs a delete or drop of the change feed on a target, with InfluxQL. Doing it twice has the same effect. */
+
+import { ClientError } from '../../client/client-error.js'
+import { columnOf, runStatement } from '../../client/run-statement.js'
+import type { Target } from '../../client/target.js'
+import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
+import { ALL_TIME, decodeSeriesKey, parseExpr, printExpr, type RemovalChange } from '../../engine/index.js'
+
+export async function applyRemoval(target: Target, removal: RemovalChange): Promise<void> {
+  const words = new Words()
+  const run = (text: string) => runStatement(target, text, { database: removal.database, paramsJson: words.paramsJson })
+  try {
+    const shown = removal.series.length === 0 ? [] : await run(`SHOW TAG KEYS FROM ${words.name(removal.measurement)}`)
+    const tagKeys = columnOf(shown, 'tagKey').map(String)
+    await run(removal.isDrop ? dropStatement(removal, words) : deleteStatement(removal, tagKeys, words))
+  } catch (error) {
+    // A database or policy that the target does not have has no rows to remove.
+    if (!(error instanceof ClientError) || error.kind !== 'missing') throw error
+  }
+}
+
+/** Quotes names and strings. InfluxQL has no escape for a carriage return or NUL, so a text with one becomes a parameter. */
+class Words {
+  readonly #params: unknown[] = []
+
+  get paramsJson(): string {
+    return JSON.stringify(Object.fromEntries(this.#params.map((value, i) => [`p${i}`, value])))
+  }
+
+  name(name: string): string {
+    return /[\r\0]/.test(name) ? `$p${this.#params.push({ identifier: name }) - 1}` : quoteName(name)
+  }
+
+  text(text: string): string {
+    return /[\r\0]/.test(text) ? `$p${this.#params.push(text) - 1}` : quoteText(text)
+  }
+}
+
+function dropStatement({ database, retentionPolicy, measurement }: RemovalChange, words: Words): string {
+  if (measurement !== '') return `DROP MEASUREMENT ${words.name(measurement)}`
+  if (retentionPolicy === '') return `DROP DATABASE ${words.name(database)}`
+  return `DROP RETENTION POLICY ${words.name(retentionPolicy)} ON ${words.name(database)}`
+}
+
+function deleteStatement(removal: RemovalChange, tagKeys: readonly string[], words: Words): string {
+  const { retentionPolicy, measurement, range, series, condition } = removal
+  const policy = retentionPolicy === '' ? '' : `${words.name(retentionPolicy)}.`
+  const parts = [
+    ...(range.startNs > ALL_TIME.startNs ? [`time >= ${range.startNs}`] : []),
+    ...(range.endNs < ALL_TIME.endNs ? [`time < ${range.endNs}`] : []),
+    // Parsed and printed, so that it stays one condition.
+    ...(condition === null ? [] : [`(${printExpr(parseExpr(condition))})`]),
+    ...(series.length === 0 ? [] : [`(${seriesCondition(series, tagKeys, words)})`]),
+  ]
+  const where = parts.length === 0 ? '' : ` WHERE ${parts.join(' AND ')}`
+  return `DELETE FROM ${policy}${measurement === '' ? '/.*/' : words.name(measurement)}${where}`
+}
+
+/** Matches exactly these series: `host = 'a'` alone would also match those with further tags. */
+function seriesCondition(series: readonly string[], tagKeys: readonly string[], words: Words): string {
+  const tagSets = series.map((key) => new Map(decodeSeriesKey(Buffer.from(key)).tags))
+  const keys = [...new Set([...tagKeys, ...tagSets.flatMap((tags) => [...tags.keys()])])]
+  if (keys.includes('_name')) {
+    const hint = 'InfluxQL reads _name as the measurement: copy the database again, and continue with --from now'
+    throw new ClientError('rejected', 'cannot delete single series of a measurement with the tag _name', { hint })
+  }
+  const names = keys.map((key) => words.name(key))
+  const match = (tags: ReadonlyMap<string, string>): string =>
+    keys.map((key, i) => `${names[i]}::tag = ${words.text(tags.get(key) ?? '')}`).join(' AND ')
+  return keys.length === 0 ? 'true' : tagSets.map((tags) => `(${match(tags)})`).join(' OR ')
+}

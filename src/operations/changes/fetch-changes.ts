@@ -1,0 +1,45 @@
+/** Reads the change feed of a server, page by page. Each page is whole, and ends with the header that has its position. */
+
+import { ClientError } from '../../client/client-error.js'
+import type { HttpClient } from '../../client/http-client.js'
+import { outlast } from './outlast.js'
+
+export interface FetchOptions {
+  /** A position, `oldest` or `now`. */
+  readonly from: string
+  /** '' = all. */
+  readonly filter: { readonly db: string; readonly rp: string; readonly measurement: string }
+  /** Waits for new changes, and for a server that is down. Otherwise the feed ends with the WAL. */
+  readonly isFollowing: boolean
+  readonly warn: (text: string) => void
+}
+
+/** Below the usual timeouts of proxies. */
+const WAIT_MS = 20_000
+
+export async function* fetchChanges(client: HttpClient, options: FetchOptions): AsyncGenerator<string> {
+  const { filter, isFollowing, warn } = options
+  // The first request does not wait: a second `now` after a lost connection would skip changes.
+  for (let { from } = options, waitMs = 0; ; waitMs = isFollowing ? WAIT_MS : 0) {
+    const search = { from, wait: `${waitMs}ms`, ...filter }
+    const ask = () => client.getText('/api/v1/changes', { search, timeoutMsMin: 2 * waitMs }).catch(explain)
+    const { text, header } = await (isFollowing ? outlast(ask, warn) : ask())
+    const next = header('x-hyperbyte-next')
+    if (next === null) throw new ClientError('unexpected', `${client.name} responds, but not with a change feed`)
+    yield text
+    if (!isFollowing && header('x-hyperbyte-more') !== 'true') return
+    from = next
+  }
+}
+
+function explain(error: unknown): never {
+  if (!(error instanceof ClientError)) throw error
+  const { status, kind, message } = error
+  if (status === 410) {
+    const hint =
+      'a copy may lack points and deletes: drop it, save a new position with --from now, and run hyperbyte backfill'
+    throw new ClientError('conflict', message, { status, hint, cause: error })
+  }
+  if (status !== 404 || kind === 'missing') throw error
+  throw new ClientError('rejected', 'the server has no change feed', { status, hint: 'it needs a newer HyperbyteDB' })
+}
