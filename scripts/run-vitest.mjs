@@ -4,9 +4,11 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { ROOT } from './prepare.mjs'
 
 const SLOWEST_COUNT = 20
+const FAILURE_CHARACTERS_MAX = 900
 
 export async function succeeds([command, ...args], env = {}) {
   const child = spawn(command, args, {
@@ -27,8 +29,8 @@ export async function runVitest(args, { mode, niceness = 0 }) {
   try {
     return countTests(JSON.parse(readFileSync(file, 'utf8')), isGreen)
   } catch (error) {
-    console.error(`the test runner left no report: ${error.message}`)
-    return { files: [], failedNames: [], passedCount: 0, failedCount: 1, skippedCount: 0 }
+    console.error(error.message)
+    return { files: [], failures: ['the test runner left no report'], passedCount: 0, failedCount: 1, skippedCount: 0 }
   } finally {
     rmSync(folder, { recursive: true })
   }
@@ -39,15 +41,25 @@ function countTests(report, isGreen) {
   const files = report.testResults.map((file) => ({ ...file, name: path.relative(ROOT, file.name) }))
   const failed = files.filter((file) => file.status === 'failed')
   const broken = failed.filter((file) => file.assertionResults.length === 0)
-  for (const file of broken) console.error(`could not run ${file.name}: ${file.message}`)
   const failedCount = report.numFailedTests + broken.length
+  const failures = failed.flatMap(describeFailures)
+  if (failures.length === 0 && !isGreen) failures.push('an error outside of all tests; see "Unhandled" above')
   return {
     files,
-    failedNames: failed.map((file) => file.name),
+    failures,
     passedCount: report.numPassedTests,
     failedCount: failedCount === 0 && !isGreen ? 1 : failedCount,
     skippedCount: report.numPendingTests + report.numTodoTests,
   }
+}
+
+/** One line for each failed test, with the start of its error. */
+function describeFailures({ name, message, assertionResults }) {
+  const tests = assertionResults.filter(({ status }) => status === 'failed')
+  const lines = tests.map(({ fullName, failureMessages }) => `${name} > ${fullName}: ${failureMessages.join(' ')}`)
+  return (lines.length > 0 ? lines : [`${name}: ${message}`]).map((line) =>
+    stripVTControlCharacters(line).replaceAll(ROOT, '').replace(/\s+/g, ' ').slice(0, FAILURE_CHARACTERS_MAX),
+  )
 }
 
 function printSlowest(files) {
@@ -58,13 +70,12 @@ function printSlowest(files) {
   }
 }
 
-/** Prints the slowest files and one line of numbers, and sets the exit code. Each of `failures` counts as one failed test. */
+/** Prints the slowest files, the failures and one line of numbers, and sets the exit code. Each of `failures` counts as one failed test. */
 export function report(runs, failures = []) {
   const sum = (key) => runs.reduce((count, run) => count + run[key], 0)
   const [failedCount, skippedCount] = [failures.length + sum('failedCount'), sum('skippedCount')]
   printSlowest(runs.flatMap(({ files }) => files))
-  for (const failure of [...failures, ...runs.flatMap(({ failedNames }) => failedNames)])
-    console.error(`failed: ${failure}`)
+  for (const failure of [...failures, ...runs.flatMap((run) => run.failures)]) console.log(`failed: ${failure}`)
   console.log(
     `${sum('passedCount')} passed, ${failedCount} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`,
   )
