@@ -3,9 +3,8 @@
  * effect twice. A typed password is left out; `--password-file FILE` shows where it is missing.
  */
 
-import { loginOf, withoutPassword } from '../client/address-login.js'
+import { loginOf, withoutCredentials, withoutPassword } from '../client/address-login.js'
 import { quoteForShell } from '../client/text/quote-for-shell.js'
-import { withoutCredentials } from './talk/hide-secrets.js'
 
 export interface ResumeChanges {
   /** Words to add unless the user typed them. */

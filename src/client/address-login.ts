@@ -23,6 +23,11 @@ export function withoutLogin(address: string): string {
   return address.replace(isAddress ? /^(https?:\/\/)?[^/?#]*@/i : /^(https?:\/\/)?.*@/i, '$1')
 }
 
+/** `https://ada:secret@db1` → `https://db1`, anywhere in a text. */
+export function withoutCredentials(text: string): string {
+  return text.replace(/\b(https?:\/\/)[^\s/?#]*@/gi, '$1')
+}
+
 /** `http://ada:secret@db1` → `http://ada@db1`. */
 export function withoutPassword(address: string): string {
   const { username, password } = loginOf(address)

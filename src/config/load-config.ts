@@ -5,6 +5,7 @@
  */
 
 import { parse as parseToml, TomlError } from 'smol-toml'
+import { withoutCredentials } from '../client/address-login.js'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
 import { INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
 import { INPUT_KINDS } from './inputs/input-options.js'
@@ -134,7 +135,7 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
       if (candidate === undefined) continue
       const parsed = row.parser.parse(candidate.raw)
       if (parsed.kind === 'fault') {
-        const shown = row.isSecret ? '' : ` ${JSON.stringify(String(candidate.raw))}`
+        const shown = row.isSecret ? '' : ` ${JSON.stringify(withoutCredentials(String(candidate.raw)))}`
         findings.faults.push(`${candidate.where}${shown} is ${describeFault(parsed)}`)
         continue
       }

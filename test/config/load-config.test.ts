@@ -135,6 +135,8 @@ describe('faults', () => {
 
   test('a wrong secret is not repeated', () => {
     expect(faultsOf({ files: [file('[http]\nshared-secret = 12345')] })[0]).not.toContain('12345')
+    const [fault] = faultsOf({ files: [file('[clickhouse]\nurl = "http://a:8123,http://ada:12345@b:8123"')] })
+    expect(fault).toContain('"http://a:8123,http://b:8123" is not a list of URLs')
   })
 
   test('a profile that no file has is a fault', () => {

@@ -1,6 +1,6 @@
 /** Removes passwords from a command line, so that it can be logged: those of flags, statements and addresses. */
 
-import { withoutLogin } from '../../client/address-login.js'
+import { withoutCredentials, withoutLogin } from '../../client/address-login.js'
 
 const HIDDEN = '(hidden)'
 const SECRET_FLAG = /^--?password$/
@@ -16,9 +16,4 @@ export function hideSecrets(args: readonly string[]): string[] {
     // CREATE USER … WITH PASSWORD '…', SET PASSWORD FOR … = '…'
     return /\bpassword\b.*'/is.test(arg) ? HIDDEN : withoutCredentials(arg)
   })
-}
-
-/** `https://ada:secret@db1` → `https://db1`, anywhere in a text. */
-export function withoutCredentials(text: string): string {
-  return text.replace(/\b(https?:\/\/)[^\s/?#]*@/gi, '$1')
 }
