@@ -485,7 +485,7 @@ export const OPTIONS = {
     parser: size({ min: 0, max: TIB }),
     default: 50 * MIB,
     scope: 'start',
-    text: 'Maximum bytes per second of uploads to the bucket. 0: no limit.',
+    text: 'Maximum bytes per second of uploads to the bucket, and a tenth of it while writes or queries run. 0: no limit.',
   }),
 
   'storage.engine': option<'parquet' | 'clickhouse'>({

@@ -94,7 +94,7 @@ export class MemoryBucket implements ObjectStore {
 }
 
 export function isDataKey(key: string): boolean {
-  return /\.parquet\.[0-9a-f]{16}$/.test(key)
+  return /\.parquet\.[0-9a-f]{16}\.\d+$/.test(key)
 }
 
 function failure(fault: ObjectStoreError['fault']): ObjectStoreError {

@@ -101,6 +101,35 @@ describe('moving files', () => {
     expect([await t.db.ask(SUM), t.tier.status().garbageCount, t.filesIn('data')]).toEqual([sumOf(1), 0, []])
   })
 
+  test('a DELETE that timed out and arrives after the next upload of its file removes no data', async () => {
+    const t = await Tiered.open()
+    await t.writeCold('m v=1 1')
+    const [deleted] = t.bucket.dataKeys
+    await t.restart(NEVER)
+    await t.tier.recall(null, signal)
+    t.bucket.faultOf = ({ method }) => (method === 'delete' ? 'unavailable' : null)
+    await expect(t.settleNextDay()).rejects.toThrow()
+    t.bucket.faultOf = () => null
+    await t.restart()
+    await t.tier.settle()
+    t.bucket.objects.delete(deleted)
+    await t.restart()
+    expect([await t.db.ask(SUM), t.filesIn('data')]).toEqual([sumOf(1), []])
+  })
+
+  test('uploads keep to their rate', async () => {
+    const t = await Tiered.open({ uploadBytesPerSecond: 1 })
+    await t.db.write(`m v=1 1\nm v=2 ${WEEK_NS}`)
+    await t.db.engine.flush()
+    const moving = t.tier.settle().catch((error) => error)
+    await expect.poll(() => t.filesIn('cold')).toHaveLength(1)
+    expect(t.bucket.dataKeys).toHaveLength(1)
+    await t.restart()
+    expect(await moving).toMatchObject({ code: 'unavailable' })
+    await t.tier.settle()
+    expect([await t.db.ask(SUM), t.filesIn('data')]).toEqual([sumOf(3), []])
+  })
+
   test('tiering with ClickHouse is refused by name', async () => {
     await expect(Tiered.open({}, { clickhouse: {} as never })).rejects.toThrow(/tier\.url.*clickhouse/)
   })

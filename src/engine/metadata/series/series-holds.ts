@@ -6,6 +6,10 @@
 export class Holds {
   readonly #ends = new Set<Promise<void>>()
 
+  get count(): number {
+    return this.#ends.size
+  }
+
   /** Returns the function that releases the hold; it is idempotent. */
   take(): () => void {
     let release: () => void

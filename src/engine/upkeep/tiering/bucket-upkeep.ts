@@ -12,7 +12,14 @@ import type { MetaChange } from '../../registry/registry.js'
 import { encodeRegistry } from '../../registry/registry-dump.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
 import { unlessDamage } from '../../storage/cold/cold-objects.js'
-import { catalogKeyOf, heartbeatKeyOf, indexKeyOf, objectKeyOf, ownerOf, tokenKeyOf } from '../../tier/bucket-keys.js'
+import {
+  catalogKeyOf,
+  heartbeatKeyOf,
+  indexKeyOf,
+  objectPrefixOf,
+  ownerOf,
+  tokenKeyOf,
+} from '../../tier/bucket-keys.js'
 import type { TierTiming } from '../../tier/tier-options.js'
 
 const DELETES_AT_A_TIME = 8
@@ -76,7 +83,8 @@ export class BucketUpkeep {
       const needed = new Set([...coldFilesOf(this.#state), ...storage.files.leaving()].map(({ cold }) => cold?.key))
       // A repair of the registry may have lost the change that made a file cold. Its object is the only copy then.
       const faulty = [...storage.tables()].flatMap(({ files }) => files.filter(this.#state.fileDamages.isFaulty))
-      for (const file of faulty) needed.add(objectKeyOf(ownerOf(notes[0].key), file))
+      const prefixes = new Set(faulty.map((file) => objectPrefixOf(ownerOf(notes[0].key), file)))
+      for (const { key } of notes) if (prefixes.has(key.replace(/\d+$/, ''))) needed.add(key)
       const fresh = notes.filter(({ key, sinceMs }) => sinceMs === null && !needed.has(key))
       await commits.record(fresh.map(({ key }) => ({ kind: 'put-garbage', key, sinceMs: nowMs })))
       // The catalog may be from the moment between a drop and its record.

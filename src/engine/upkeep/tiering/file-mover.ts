@@ -9,6 +9,7 @@ import { statfs } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
+import { SerialQueue } from '../../domain/work/serial-queue.js'
 import type { EngineState } from '../../engine-state.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -16,12 +17,18 @@ import type { ColdFiles } from '../../storage/cold/cold-files.js'
 import { dataFolderOf } from '../../storage/files/data-folder.js'
 import type { FileMove } from '../../storage/write/move-files.js'
 import { objectKeyOf } from '../../tier/bucket-keys.js'
+import { timingOf } from '../../tier/tier-timing.js'
 import { uploadFile } from './upload-file.js'
 
 const FILES_AT_A_TIME = 8
 /** Files share the two synced batches of the registry. */
 const BATCH_FILES_MAX = 64
 const BATCH_BYTES_MAX = 64 * 2 ** 20
+/** While writes or queries run, uploads get a tenth of their rate. */
+const BUSY_FACTOR = 10
+/** The requests of a tiny file take about as much CPU time as this many bytes. */
+const BUSY_BYTES_MIN = 2 ** 18
+const TIMER_SLACK_MS = 10
 /** A recall leaves this share of the free space to writes. */
 const KEPT_FREE_SHARE = 0.1
 
@@ -31,6 +38,7 @@ export class FileMover {
   readonly #isHeld: (file: FileEntry) => boolean
   /** When the bytes that were sent so far fit the upload rate. */
   #pacedUntilMs = 0
+  readonly #turns = new SerialQueue()
 
   /** `isHeld`: other work needs the file where it is. */
   constructor(state: EngineState, cold: ColdFiles, isHeld: (file: FileEntry) => boolean) {
@@ -44,13 +52,15 @@ export class FileMover {
   }
 
   async upload(files: readonly FileEntry[], owner: string): Promise<void> {
-    const { storage, stores, nowMs } = this.#state
+    const { storage, stores, nowMs, options } = this.#state
     const parts = { storage, nowMs, cold: this.#cold, duckdb: stores.duckdb, pace: (n: number) => this.#pace(n) }
+    const period = Math.floor(nowMs() / Math.max(1, timingOf(options.tier!).garbageMs))
+    const keyOf = (file: FileEntry): string => objectKeyOf(owner, file, period)
     const note = (some: readonly FileEntry[]): Promise<void> =>
-      stores.registry.apply(some.map((file) => ({ kind: 'put-garbage', key: objectKeyOf(owner, file), sinceMs: null })))
+      stores.registry.apply(some.map((file) => ({ kind: 'put-garbage', key: keyOf(file), sinceMs: null })))
     await this.#move(files, note, async (from) => {
       try {
-        return { from, to: await uploadFile(parts, from, objectKeyOf(owner, from)) }
+        return { from, to: await uploadFile(parts, from, keyOf(from)) }
       } catch (error) {
         // If the local file is the cause, it becomes a damage, and the next round goes on without it.
         if (!(error instanceof HyperbyteError) || error.code !== 'unavailable')
@@ -113,9 +123,15 @@ export class FileMover {
   async #pace(byteCount: number): Promise<void> {
     const { monotonicMs, tier } = this.#state.options
     if (tier!.uploadBytesPerSecond === 0) return
-    const waitMs = Math.max(0, this.#pacedUntilMs - monotonicMs())
-    this.#pacedUntilMs = monotonicMs() + waitMs + (byteCount * 1000) / tier!.uploadBytesPerSecond
-    if (waitMs >= 1) await sleep(waitMs, null, { signal: this.#cold.requests.signal })
+    await this.#turns.run(async () => {
+      const waitMs = this.#pacedUntilMs - monotonicMs()
+      if (waitMs >= 1) await sleep(waitMs, null, { signal: this.#cold.requests.signal })
+      const { changes, queries } = this.#state.holds
+      const cost = changes.count + queries.count > 0 ? BUSY_FACTOR * Math.max(byteCount, BUSY_BYTES_MIN) : byteCount
+      // A timer that was late does not lower the rate.
+      const fromMs = Math.max(this.#pacedUntilMs, monotonicMs() - TIMER_SLACK_MS)
+      this.#pacedUntilMs = fromMs + (cost * 1000) / tier!.uploadBytesPerSecond
+    })
   }
 }
 

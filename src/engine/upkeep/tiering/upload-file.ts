@@ -33,8 +33,8 @@ export async function uploadFile(parts: UploadParts, file: FileEntry, key: strin
   const layout = await storage.layoutOf(file)
   const tailStart = chunksOf(layout, layout.names).reduce((max, { end }) => Math.max(max, end), 0)
   const sums: number[] = []
-  const series = await readSeries(duckdb, path)
   await requests.put(key, readChecked(file, path, sums, pace), file.byteCount)
+  const series = await readSeries(duckdb, path)
   const index = encodeIndex({ tailStart, series, sums: Uint32Array.from(sums) })
   await requests.put(indexKeyOf(key), index, index.length)
   const facts = await requests.head(key)
