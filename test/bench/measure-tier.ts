@@ -37,7 +37,8 @@ type Place = TierOptions & { kind: ServerKind; minio: LocalMinio; proxy: S3Proxy
 const OLD_S = 1_577_836_800
 const HOST_COUNT = 200
 const RUN_COUNT = 15
-const START_COUNT = 3
+/** Loads, starts and first queries are repeated so often, and the median counts. */
+const TURN_COUNT = 5
 const ONE_HOST = `SELECT max(a) FROM cpu WHERE host = 'h7' AND time >= ${OLD_S}s AND time < ${OLD_S + 30 * DAY_S}s GROUP BY time(1d)`
 const ALL_HOSTS = 'SELECT mean(a) FROM cpu GROUP BY host'
 
@@ -51,7 +52,7 @@ export async function measureTier(kind: ServerKind, options: TierOptions): Promi
     const rowsPerHost = Math.ceil(1500 * options.scale)
     const month = await fill(place, 'month', hostLines('cpu', OLD_S, 30, rowsPerHost), '1d')
     const beside = await measureBeside(place, month, rowsPerHost)
-    const localMs = (await timeQuery(kind, month, ALL_HOSTS, 0)).firstMs
+    const localMs = (await timeQuery(await BenchServer.start(kind, month), ALL_HOSTS, 0)).firstMs
     const oneHost = await measureCold(place, month, ONE_HOST)
     const allHosts = { localMs, ...(await measureAllHosts(place, month)) }
     options.announce('tier: the start')
@@ -82,23 +83,34 @@ async function measureBeside(place: Place, month: string, rowsPerHost: number): 
     if ('error' in outcome) throw new Error(String(outcome.error))
     const { repeatedMs } = await askOften(server, 'SELECT mean(a) FROM recent GROUP BY host', RUN_COUNT)
     await server.kill()
+    proxy.faultOf = () => null
     rmSync(folder, { recursive: true })
     return { rowsPerSecond: outcome.rowCount / outcome.seconds, queryMs: repeatedMs }
   }
-  const [off, uploading] = [await run('off'), await run('uploading')]
-  const away = await run('away')
-  proxy.faultOf = () => null
-  return { off, uploading, away }
+  const turns: TierResult['beside'][] = []
+  while (turns.length < TURN_COUNT)
+    turns.push({ off: await run('off'), uploading: await run('uploading'), away: await run('away') })
+  const middle = (name: keyof TierResult['beside']): Beside => ({
+    rowsPerSecond: median(turns.map((turn) => turn[name].rowsPerSecond)),
+    queryMs: median(turns.map((turn) => turn[name].queryMs)),
+  })
+  return { off: middle('off'), uploading: middle('uploading'), away: middle('away') }
 }
 
 /** Leaves the files of `folder` cold. */
 async function measureCold(place: Place, folder: string, text: string): Promise<ColdQuery> {
-  const local = await timeQuery(place.kind, folder, text, RUN_COUNT)
+  const timeTurns = async (start: () => Promise<BenchServer>): Promise<Runs> => {
+    const turns: Runs[] = []
+    while (turns.length < TURN_COUNT) turns.push(await timeQuery(await start(), text, RUN_COUNT))
+    return {
+      firstMs: median(turns.map((runs) => runs.firstMs)),
+      repeatedMs: median(turns.map((runs) => runs.repeatedMs)),
+    }
+  }
+  const local = await timeTurns(() => BenchServer.start(place.kind, folder))
   const { fileCount, byteCount } = await moveAll(place, folder)
-  const server = await startCold(place, folder)
-  const cold = await askOften(server, text, RUN_COUNT)
+  const cold = await timeTurns(() => startCold(place, folder))
   const gets = place.proxy.requests.filter(({ method, key }) => method === 'GET' && key.includes('/data/'))
-  await server.stop()
   const fetchedShare = gets.reduce((sum, get) => sum + get.byteCount, 0) / byteCount
   return { local, cold, fileCount, getCount: gets.length, fetchedShare }
 }
@@ -127,7 +139,7 @@ async function measureStart(place: Place): Promise<TierResult['start']> {
   const folder = await fill(place, 'many', lines, '1d')
   const timeStarts = async (kind: ServerKind): Promise<number> => {
     const times: number[] = []
-    while (times.length < START_COUNT) {
+    while (times.length < TURN_COUNT) {
       const server = await BenchServer.start(kind, folder)
       times.push(server.readyMs)
       await server.stop()
@@ -239,8 +251,8 @@ async function download({ repository, minio, proxy }: Place, folder: string) {
   return { downloadMs: performance.now() - startMs, byteCount }
 }
 
-async function timeQuery(kind: ServerKind, folder: string, text: string, repeatCount: number): Promise<Runs> {
-  const server = await BenchServer.start(kind, folder)
+/** Stops the server. */
+async function timeQuery(server: BenchServer, text: string, repeatCount: number): Promise<Runs> {
   const runs = await askOften(server, text, repeatCount)
   await server.stop()
   return runs

@@ -17,9 +17,10 @@ export async function hedgedGet(parts: GetParts, key: string, range: ByteRange |
   const ending = new AbortController()
   const timers: NodeJS.Timeout[] = []
   let stop = (): void => {}
+  let sentCount = 0
+  let isReceived = false
   try {
-    return await new Promise<Uint8Array>((resolve, reject) => {
-      let sentCount = 0
+    const bytes = await new Promise<Uint8Array>((resolve, reject) => {
       let failedCount = 0
       const send = (): void => {
         sentCount++
@@ -43,10 +44,13 @@ export async function hedgedGet(parts: GetParts, key: string, range: ByteRange |
       parts.signal.addEventListener('abort', stop)
       send()
     })
+    isReceived = true
+    return bytes
   } finally {
     parts.signal.removeEventListener('abort', stop)
     for (const timer of timers.splice(0)) clearTimeout(timer)
-    ending.abort()
+    // An abort builds an error with a stack, which a lone GET that has ended does not need.
+    if (!isReceived || sentCount > 1) ending.abort()
   }
 }
 

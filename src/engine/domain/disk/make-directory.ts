@@ -32,6 +32,17 @@ export async function makeDirectory(path: string, mode?: Mode): Promise<string[]
   return [above, ...changed]
 }
 
+/** Runs `create`, which makes a file in `directory`. Makes the directory only when it is missing, which saves two system calls. */
+export async function inDirectory(directory: string, create: () => Promise<void>): Promise<void> {
+  try {
+    await create()
+  } catch (error) {
+    if (!isMissingAbove(error)) throw error
+    await makeDirectory(directory)
+    await create()
+  }
+}
+
 /** As `makeDirectory`, synchronously, for commands. */
 export function makeDirectorySync(path: string, mode?: Mode): void {
   const directory = resolve(path)

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { crc32 } from 'node:zlib'
-import { makeDirectory } from '../../domain/disk/make-directory.js'
+import { inDirectory } from '../../domain/disk/make-directory.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -87,8 +87,7 @@ export class ColdObjects {
 
   /** It needs no sync, because the bucket has the index too. */
   async keepIndex(file: FileEntry, bytes: Uint8Array): Promise<void> {
-    await makeDirectory(this.#options.folder)
-    await writeFile(this.#pathOf(file), bytes)
+    await inDirectory(this.#options.folder, () => writeFile(this.#pathOf(file), bytes))
   }
 
   async forget(file: FileEntry): Promise<void> {

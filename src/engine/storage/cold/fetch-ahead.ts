@@ -8,6 +8,7 @@ import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import { openCodecs } from '../../parquet/open-codecs.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { ScanRequest } from '../../query/scan.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -36,7 +37,8 @@ export async function fetchAhead(context: BlockContext, read: ColdRead): Promise
   const { reader } = context
   let byteCount = diskBytesIn(files.filter(isFetchedWhole))
   if (byteCount > cold.readBytesMax) return false
-  const layouts = await fetchLayouts(reader, files, signal)
+  // The first read of a process loads the codecs while it waits for the bucket.
+  const [layouts] = await Promise.all([fetchLayouts(reader, files, signal), openCodecs()])
   const wanted: { readonly file: FileEntry; readonly ranges: readonly ByteRange[] }[] = []
   for (const [file, layout] of layouts) {
     if (layout.content !== null) continue

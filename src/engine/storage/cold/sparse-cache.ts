@@ -8,7 +8,7 @@ import { constants, renameSync, statSync } from 'node:fs'
 import { link, open, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { makeDirectory } from '../../domain/disk/make-directory.js'
+import { inDirectory } from '../../domain/disk/make-directory.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { ByteRange } from '../../tier/tier-options.js'
 import { coldNameOf } from './cold-name.js'
@@ -82,8 +82,8 @@ export class SparseCache {
   /** `newBytes`: how many of the bytes fill holes. */
   async write(file: FileEntry, start: number, bytes: Uint8Array, newBytes: number): Promise<void> {
     this.#grow(file, newBytes)
-    await Promise.all([makeDirectory(this.#folder), ...this.#removals])
-    await writeSparse(this.pathOf(file), file.byteCount, [{ start, bytes }])
+    await Promise.all(this.#removals)
+    await inDirectory(this.#folder, () => writeSparse(this.pathOf(file), file.byteCount, [{ start, bytes }]))
   }
 
   /** Takes a whole local file without copying it. Does nothing when it is too large, or on another file system. */
@@ -91,8 +91,7 @@ export class SparseCache {
     if (file.byteCount > this.byteCountMax / 2) return
     await this.load()
     const unpin = this.pin(file)
-    await makeDirectory(this.#folder)
-      .then(() => link(localPath, this.pathOf(file)))
+    await inDirectory(this.#folder, () => link(localPath, this.pathOf(file)))
       .then(() => this.#grow(file, file.byteCount))
       .catch(() => {})
     unpin()
