@@ -10,7 +10,7 @@ const CHECKS = [
   ['npx', '--no-install', 'biome', 'check', '--error-on-warnings', '.'],
   [process.execPath, 'scripts/check-imports.mjs'],
 ]
-/** Tests that compute give way to the servers of the waiting tests, which have timeouts. Both give way to the urgent ones. */
+/** Tests that compute give way to the servers of the waiting tests, which have timeouts, and even more to the urgent ones. */
 const NICENESS = { urgent: 0, waiting: 12, computing: 14 }
 
 const manifest = readManifest()
@@ -23,10 +23,12 @@ const run = (projects, niceness) =>
     projects.map((name) => `--project=${name}`),
     { mode: 'built', niceness },
   )
+// Beside the urgent tests, the servers of the waiting ones would starve.
+const urgent = run(['urgent'], NICENESS.urgent)
 const [, ...runs] = await Promise.all([
   runChecks(),
-  run(['urgent'], NICENESS.urgent),
-  run(['waiting'], NICENESS.waiting),
+  urgent,
+  urgent.then(() => run(['waiting'], NICENESS.waiting)),
   run(['fast', 'computing', 'mocking'], NICENESS.computing),
 ])
 report(runs, failures)

@@ -172,5 +172,5 @@ test('ClickHouse stops a backup when its client leaves', async () => {
   leaving.abort()
   const statuses = `SELECT groupArray(status) FROM system.backups WHERE name LIKE '%${path.basename(folder)}/slow%'`
   const ask = async () => (await Promise.all(database.options.urls.map((each) => database.ask(statuses, each)))).join()
-  await expect.poll(ask, { timeout: 20_000 }).toContain('BACKUP_CANCELLED')
+  await expect.poll(ask).toContain('BACKUP_CANCELLED')
 })

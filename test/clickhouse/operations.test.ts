@@ -106,7 +106,7 @@ test('a continuous query runs, and a subscriber gets the points', async () => {
     return [received, await ask(server, 'SELECT max FROM peak', 'live')]
   }
   await expect
-    .poll(polled, { timeout: 30_000, interval: 500 })
+    .poll(polled, { interval: 500 })
     .toEqual([expect.stringContaining('load v=42'), expect.stringContaining(',42')])
   await ask(server, 'DELETE FROM load; DROP MEASUREMENT peak; DROP DATABASE live', 'live')
   subscriber.close().closeAllConnections()
@@ -146,17 +146,17 @@ test('health, status, top and metrics name a shard that is away, until it is bac
   const metrics = async () => await (await fetch(`${server.url}/metrics`)).text()
   expect(await metrics()).toMatch(/^hyperbyte_clickhouse_inserts_total\{database="hyperbyte"\} [1-9]/m)
   await clickhouse.killShard(2)
-  await expect.poll(() => statusOf('/ready'), { timeout: 20_000 }).toBe(503)
+  await expect.poll(() => statusOf('/ready')).toBe(503)
   expect([await statusOf('/health'), await statusOf('/ready?queries'), await statusOf('/ping')]).toEqual([
     503, 503, 204,
   ])
   expect(await metrics()).toContain('hyperbyte_clickhouse_up{database="hyperbyte"} 0')
   const reason = async () => JSON.parse(await ok('debug', 'status', '--host', server.url, '--json')).reasons[0]
   await expect
-    .poll(reason, { timeout: 20_000, interval: 500 })
+    .poll(reason, { interval: 500 })
     .toMatchObject({ code: 'clickhouse_away', text: expect.stringContaining(clickhouse.urls[1]) })
   expect((await runHere(['top', '--once', '--view', 'storage', '--host', server.url])).stdout).toMatch(/ 2 away /)
   expect(await runHere(['backup', 'create', '--host', server.url, '--repo', at('tables')])).toMatchObject({ exit: 4 })
   await clickhouse.startShard(2, STRICT)
-  await expect.poll(() => statusOf('/ready'), { timeout: 20_000 }).toBe(200)
+  await expect.poll(() => statusOf('/ready')).toBe(200)
 })

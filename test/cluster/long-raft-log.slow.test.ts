@@ -20,7 +20,7 @@ test('a node that missed more changes than the others still have gets what they 
   }
   expect(await cluster.write(1, 'm v=1 1')).toBe('204')
   await cluster.startNode(3)
-  await expect.poll(() => cluster.ask(3, 'SHOW DATABASES'), { timeout: 30_000 }).toEqual([['db']])
+  await expect.poll(() => cluster.ask(3, 'SHOW DATABASES')).toEqual([['db']])
   await cluster.waitForCount(3, 1)
   const { views } = (await (await fetch(`${cluster.urlOf(3)}/api/v1/cluster`)).json()) as ClusterDocument
   for (const { raft } of views) expect(raft.snapshot_index).toBeGreaterThan(0)

@@ -72,4 +72,4 @@ test('all nodes have the same rows after clients wrote the same points through a
   expect(await cluster.write(1, 'm v="a string now" 1')).toBe('204')
   await mark(cluster, 2)
   expect(await rowsOfAll(cluster, 9)).toEqual([['1970-01-01T00:00:00.000000001Z', 'a string now']])
-}, 120_000)
+})

@@ -51,4 +51,4 @@ test('three nodes share databases and points, and one that was killed gets what 
   cluster.resume(2)
   await cluster.waitForCount(2, 22)
   expect(await cluster.write(2, 'm v=0 99', 'all')).toContain('503 {"error":"write needs 3 of 3 nodes')
-}, 120_000)
+})

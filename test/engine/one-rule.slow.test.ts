@@ -144,7 +144,7 @@ test('files with many rows keep the rule', async () => {
   const expected = new Map([...(await round.expected())].sort())
   expect(expected.size).toBe(12_000)
   for (const node of members.nodes) expect(new Map([...(await round.shownBy(node))].sort())).toEqual(expected)
-}, 100_000)
+})
 
 test('the first test finds nodes on which the last arrival wins', async () => {
   vi.spyOn(EngineState.prototype, 'beginStamps').mockResolvedValue()
@@ -161,4 +161,4 @@ test('the first test finds nodes on which the last arrival wins', async () => {
     }
   }
   expect(differing).not.toEqual([])
-}, 100_000)
+})

@@ -16,7 +16,7 @@ test('a killed query lets its files go while nobody reads its answer, and the re
   expect(await countFiles()).toBe(1)
 
   await db.ask(`KILL QUERY ${id}`)
-  await expect.poll(countFiles, { timeout: 20_000 }).toBe(0)
+  await expect.poll(countFiles).toBe(0)
   await expect.poll(() => db.engine.runningQueries()).toEqual([])
   expect((await events.next()).value).toMatchObject({ kind: 'statement-end', error: 'query interrupted' })
   expect((await events.next()).done).toBe(true)

@@ -25,7 +25,7 @@ const FAKETIME = '/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1'
 const place = openPlace('clocks')
 afterAll(() => place.close())
 
-test(`${JUMPS} jumps of the wall clock cost nothing`, { timeout: 120_000 + JUMPS * 10_000 }, async () => {
+test(`${JUMPS} jumps of the wall clock cost nothing`, { timeout: 300_000 + JUMPS * 10_000 }, async () => {
   const random = new Random(SEED)
   const clients = ['a', 'b'].map((name, i) => new Client(name, SEED * 1000 + i))
   const clockFile = path.join(place.folder, 'added-ms')
@@ -64,7 +64,7 @@ test('a clock that is weeks ahead makes no policy drop its rows, until somebody 
 
 test.runIf(existsSync(FAKETIME))(
   `${JUMPS} starts in other times cost nothing`,
-  { timeout: 120_000 + JUMPS * 60_000 },
+  { timeout: 300_000 + JUMPS * 60_000 },
   async () => {
     const random = new Random(SEED)
     const clients = ['a', 'b'].map((name, i) => new Client(name, SEED * 1000 + i))

@@ -214,13 +214,13 @@ async function startCluster(name: string, hasLinks: boolean): Promise<TestCluste
   return await TestCluster.start(environment, undefined, { directory, hasLinks })
 }
 
-test(`${FAULTS} faults of single nodes lose nothing`, { timeout: 240_000 + FAULTS * 60_000 }, async () => {
+test(`${FAULTS} faults of single nodes lose nothing`, { timeout: 300_000 + FAULTS * 60_000 }, async () => {
   const kinds = Object.entries(FAULT_KINDS).filter(([name]) => canMount || name !== 'full disk')
   await survive(kinds, FAULTS, repeatWith('cluster', 'CLUSTER_FAULTS', FAULTS))
 })
 
 test(`${LOSSES} lost disks, old copies and wrong clocks lose nothing`, {
-  timeout: 240_000 + LOSSES * 180_000,
+  timeout: 300_000 + LOSSES * 180_000,
 }, async () => {
   const kinds = Object.entries(LOSS_KINDS).filter(([name]) => hasFaketime || name !== 'clock set back')
   await survive(kinds, LOSSES, repeatWith('cluster', 'CLUSTER_LOSSES', LOSSES))

@@ -78,7 +78,7 @@ beforeAll(async () => {
 
 afterAll(() => place.close())
 
-test(`${DAMAGES} damages are told, or change no answer`, { timeout: 60_000 + DAMAGES * 10_000 }, async () => {
+test(`${DAMAGES} damages are told, or change no answer`, { timeout: 300_000 + DAMAGES * 10_000 }, async () => {
   const random = new Random(SEED)
   const counts = new Map<string, number>()
   const silent: string[] = []

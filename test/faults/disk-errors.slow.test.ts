@@ -40,7 +40,7 @@ afterAll(() => place.close())
 
 describe.runIf(canFailDisk)('a disk that fails', () => {
   for (const [name, part] of Object.entries(PARTS)) {
-    test(`for the ${name} costs nothing that was acknowledged`, { timeout: 60_000 + ROUNDS * 600_000 }, async () => {
+    test(`for the ${name} costs nothing that was acknowledged`, { timeout: 300_000 + ROUNDS * 600_000 }, async () => {
       const disk = new FailingDisk(place)
       const random = new Random(SEED)
       const clients = ['a', 'b'].map((name, i) => new Client(name, SEED * 1000 + i))
@@ -63,7 +63,7 @@ describe.runIf(canFailDisk)('a disk that fails', () => {
     })
   }
 
-  test('for a backup or a restore leaves nothing half done', { timeout: 60_000 + ROUNDS * 600_000 }, async () => {
+  test('for a backup or a restore leaves nothing half done', { timeout: 300_000 + ROUNDS * 600_000 }, async () => {
     const disk = new FailingDisk(place)
     const dataDir = place.makeFolder('source')
     const server = await serve(place, { dataDir })

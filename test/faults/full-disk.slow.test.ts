@@ -29,7 +29,7 @@ afterAll(() => place.close())
 test.runIf(canMount)(
   `a disk that is full ${FULL_DISKS} times costs nothing and has a way out`,
   {
-    timeout: 120_000 + FULL_DISKS * 120_000,
+    timeout: 300_000 + FULL_DISKS * 120_000,
   },
   async () => {
     const random = new Random(SEED)

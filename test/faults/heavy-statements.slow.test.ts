@@ -31,7 +31,7 @@ function faultsOf({ statement, lateMs, slowestPingMs, memoryBytes }: Examined): 
 
 test.runIf(isHyperbyteBuilt)(
   `${COUNT} heavy statements keep nobody waiting`,
-  { timeout: 120_000 + COUNT * 10 * TIMEOUT_MS },
+  { timeout: 300_000 + COUNT * 10 * TIMEOUT_MS },
   async () => {
     const server = await startHyperbyte({
       isMeasured: true,

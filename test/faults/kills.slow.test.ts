@@ -22,7 +22,7 @@ const place = openPlace('kills')
 afterAll(() => place.close())
 
 test(`${KILLS} kills lose nothing, double nothing and bring nothing back`, {
-  timeout: 60_000 + KILLS * 30_000,
+  timeout: 300_000 + KILLS * 30_000,
 }, async () => {
   const lanes = Array.from({ length: LANES }, (_, lane) => killInLoop(lane, Math.ceil(KILLS / LANES)))
   const startsMs = (await Promise.all(lanes)).flat().sort((a, b) => a - b)

@@ -20,7 +20,7 @@ const PAUSE_MS_MAX = 2000
 const place = openPlace('pauses')
 afterAll(() => place.close())
 
-test(`${PAUSES} pauses cost nothing`, { timeout: 120_000 + PAUSES * 30_000 }, async () => {
+test(`${PAUSES} pauses cost nothing`, { timeout: 300_000 + PAUSES * 30_000 }, async () => {
   const random = new Random(SEED)
   const clients = ['a', 'b'].map((name, i) => new Client(name, SEED * 1000 + i))
   const server = await serve(place)

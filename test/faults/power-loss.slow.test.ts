@@ -34,7 +34,7 @@ afterAll(() => place.close())
 
 describe.runIf(canMount)('power losses', () => {
   for (const [durability, promised] of Object.entries(MODES)) {
-    test(`${LOSSES} with ${durability} leave what was promised`, { timeout: 60_000 + LOSSES * 60_000 }, async () => {
+    test(`${LOSSES} with ${durability} leave what was promised`, { timeout: 300_000 + LOSSES * 60_000 }, async () => {
       for await (const [loss, faults] of loseInLoop(durability, promised, LOSSES)) {
         expect(faults, `after loss ${loss}; ${repeatWith('power', 'POWER_LOSSES', LOSSES)}`).toEqual([])
       }

@@ -197,7 +197,7 @@ test.each(Object.keys(CASES))('%s stores the points that influxd stores', async 
   expect(pointCount).toBeGreaterThan(messageCountOf(database) / 2)
   if (influxd !== undefined) {
     await send(influxd.url, influxdPorts.get(database)!, database)
-    await expect.poll(() => storedPoints(influxd!.url, database), { timeout: 20_000 }).toBe(points)
+    await expect.poll(() => storedPoints(influxd!.url, database)).toBe(points)
   }
   expect(`${pointCount} points, SHA-256 ${createHash('sha256').update(points).digest('hex')}`).toMatchSnapshot()
 })

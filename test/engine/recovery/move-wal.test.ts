@@ -142,10 +142,10 @@ test.for(['a', 'data'])('when the disk of %s is full, writes are refused until i
     await write(`m v=1,s="${randomBytes(4000).toString('hex')}" ${count}`)
     count++
   }
-  await expect.poll(() => write(first).catch(({ code }) => code), { timeout: 20_000 }).toBe('no-space')
+  await expect.poll(() => write(first).catch(({ code }) => code)).toBe('no-space')
   const second = (db = await first.reopen())
   await rm(at(name, 'ballast'))
-  await expect.poll(() => write(second).then(() => 'stored'), { timeout: 20_000 }).toBe('stored')
+  await expect.poll(() => write(second).then(() => 'stored')).toBe('stored')
   await second.engine.close()
   await expectRows(count)
 })
@@ -162,13 +162,13 @@ test('a disk that is unmounted under a running server gets no new WAL in its pla
       () => false,
     )
   // LevelDB notices it when it begins its next file.
-  await expect.poll(writeNext, { interval: 1, timeout: 20_000 }).toBe(false)
+  await expect.poll(writeNext, { interval: 1 }).toBe(false)
   // A change tries to reopen the WAL at once.
   await expect(ask('DELETE FROM m WHERE time < 0')).rejects.toThrow()
   expect(existsSync(at('a', 'wal'))).toBe(false)
   await rm(at('a'), { recursive: true })
   await rename(at('away'), at('a'))
-  await expect.poll(writeNext, { timeout: 20_000 }).toBe(true)
+  await expect.poll(writeNext).toBe(true)
   await engine.close()
   await expectRows(count)
 })
@@ -194,7 +194,7 @@ test.each([
   await ask('CREATE DATABASE db', '')
   await write('m v=1 1')
   await harm()
-  await expect.poll(() => engine.observe.databases()[0].fileCount, { timeout: 10_000 }).toBe(1)
+  await expect.poll(() => engine.observe.databases()[0].fileCount).toBe(1)
   const text = `the WAL in ${at(home, 'wal')} was ${cause}`
   expect(engine.observe.writeRefusal()).toContain(text)
   await expect(write('m v=2 2')).rejects.toThrow(text)
@@ -213,11 +213,11 @@ test.each(['a', 'data'])('a data directory that is unmounted gets no files in it
   await write('m v=1 1')
   await rename(at('data'), at('away'))
   await mkdir(at('data'))
-  await expect.poll(() => engine.observe.writeRefusal(), { timeout: 10_000 }).toContain(at('data', 'meta'))
+  await expect.poll(() => engine.observe.writeRefusal()).toContain(at('data', 'meta'))
   await expect(engine.flush()).rejects.toThrow('removed or unmounted')
   expect(await readdir(at('data'))).toEqual([])
   await rename(at('away'), at('data'))
-  await expect.poll(() => engine.observe.writeRefusal(), { timeout: 10_000 }).toBeNull()
+  await expect.poll(() => engine.observe.writeRefusal()).toBeNull()
   await write('m v=2 2')
   await engine.close()
   await expectRows(2)

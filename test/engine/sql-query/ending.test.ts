@@ -33,7 +33,7 @@ function withLimits(limits: Partial<QueryLimits>) {
 async function expectReleased(): Promise<void> {
   await expect.poll(() => db.engine.runningQueries()).toEqual([])
   await db.ask('DROP MEASUREMENT m')
-  await expect.poll(files, { timeout: 20_000 }).toEqual([])
+  await expect.poll(files).toEqual([])
 }
 
 test.each<[string, (result: SqlResult, signal: Ending) => unknown, string | null]>([

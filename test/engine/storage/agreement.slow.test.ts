@@ -30,9 +30,6 @@ const DELETE_SEEDS = Array.from(
   (_, i) => Number(process.env.HYPERBYTE_SEED ?? 11) + i,
 )
 
-/** A few seconds each on a quiet machine. */
-const TIMEOUT_MS = 90_000
-
 let opened: TestEngine | null = null
 const takenWays = new Set<string>()
 
@@ -57,7 +54,7 @@ for (const [way, seriesCount, readLimits, seeds, statements, kinds] of [
   ['SQL aggregates', 20, BY_SQL, [5], ALL, ['sql', 'sql-aggregate']],
 ] as const) {
   for (const seed of seeds) {
-    test(`answers by ${way} are the oracle's, seed ${seed}`, { timeout: TIMEOUT_MS }, async () => {
+    test(`answers by ${way} are the oracle's, seed ${seed}`, async () => {
       const db = await openTestEngine({ columnCacheBytesMax: 200_000, readLimits })
       opened = db
       const oracle = new MemoryDatabase()
@@ -85,9 +82,7 @@ const FIRST_ROWS = [1, 2, 5].flatMap((limit) =>
   ]),
 )
 
-test("the first and last rows are the oracle's when files follow each other in time", {
-  timeout: TIMEOUT_MS,
-}, async () => {
+test("the first and last rows are the oracle's when files follow each other in time", async () => {
   const db = await openTestEngine({ columnCacheBytesMax: 200_000 })
   opened = db
   const oracle = new MemoryDatabase()
@@ -107,7 +102,7 @@ test("the first and last rows are the oracle's when files follow each other in t
   expect([...takenWays]).toEqual(['first-rows'])
 })
 
-test("series that live for a short time give the oracle's answers", { timeout: TIMEOUT_MS }, async () => {
+test("series that live for a short time give the oracle's answers", async () => {
   const db = await openTestEngine()
   opened = db
   const oracle = new MemoryDatabase()
@@ -149,7 +144,7 @@ for (const [way, seriesCount, readLimits, seeds, kinds] of [
   ['SQL aggregates', 12, BY_SQL, DELETE_SEEDS, ['sql', 'sql-aggregate']],
 ] as const) {
   for (const seed of seeds) {
-    test(`after deletes the answers by ${way} are the oracle's, seed ${seed}`, { timeout: TIMEOUT_MS }, async () => {
+    test(`after deletes the answers by ${way} are the oracle's, seed ${seed}`, async () => {
       let db = await openTestEngine({ columnCacheBytesMax: 200_000, readLimits })
       opened = db
       const oracle = new MemoryDatabase()

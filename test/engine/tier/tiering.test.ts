@@ -290,7 +290,7 @@ describe('changes to cold data', () => {
     await t.restart(NEVER, { hasHousekeeping: true, scrubIntervalMs: 1 })
     await t.db.engine.warmUp(1000)
     await t.db.ask('ALTER RETENTION POLICY autogen ON db DURATION 100d')
-    await expect.poll(() => t.db.ask('SHOW SERIES'), { timeout: 10_000 }).toEqual([' | key=m'])
+    await expect.poll(() => t.db.ask('SHOW SERIES')).toEqual([' | key=m'])
     await t.settleNextDay()
     expect([t.bucket.dataGets, t.db.engine.damages.list(), t.bucket.dataKeys.length]).toEqual([[], [], 1])
   })

@@ -70,12 +70,12 @@ test('rounds of series that come and go are never refused, and the background ke
     await db.write(linesOf('m', range(round * 100_000, 10_000)))
     byteCounts.push(tableOf(db).byteCount)
     await db.ask(`DROP SERIES FROM m WHERE n != '0'`)
-    await expect.poll(() => tableOf(db).count, { timeout: 20_000 }).toBe(1)
+    await expect.poll(() => tableOf(db).count).toBe(1)
   }
   expect(byteCounts[1]).toBe(byteCounts[0])
   // The file of the remaining series has got a tombstone with the ids of each round.
   const tombstonedCount = () => db.engine.observe.inspection.shardGroups()[0].hiddenFileCount
-  await expect.poll(tombstonedCount, { timeout: 20_000 }).toBe(0)
+  await expect.poll(tombstonedCount).toBe(0)
   expect(await numbersIn(db, 'm')).toEqual([0])
 })
 
@@ -130,7 +130,7 @@ test('a stalled query keeps neither refused series in memory nor the engine from
   await expect(db.write(linesOf('x', range(0, 100)))).rejects.toThrow('limit exceeded')
   await db.ask('DROP MEASUREMENT m')
   const sweep = db.engine.freeSeries()
-  await expect.poll(() => tableOf(db).count, { timeout: 20_000 }).toBe(2)
+  await expect.poll(() => tableOf(db).count).toBe(2)
   await db.engine.close()
   await sweep
 })
