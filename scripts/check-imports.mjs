@@ -27,6 +27,7 @@ const ENGINE_ROOMS = [
   'replica',
   'sql-query',
   'clickhouse',
+  'views',
   'changes',
 ]
 

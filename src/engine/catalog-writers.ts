@@ -31,10 +31,10 @@ export function singleNodeWriter({ state, changes, deletions, disk }: WriterPart
   return {
     applyMeta,
     numberShardGroups: () => numberShardGroups(state, applyMeta),
-    dropMeasurement: (database, measurement) => {
-      const record = { kind: 'drop', scope: 'measurement', database, retentionPolicy: '', measurement } as const
-      const rows = { ...ALL_ROWS, database, measurement }
-      return disk.change(() => changes.dropMeasurement(database, measurement), { rows, record })
+    dropMeasurement: (database, measurement, retentionPolicy = '') => {
+      const record = { kind: 'drop', scope: 'measurement', database, retentionPolicy, measurement } as const
+      const rows = { ...ALL_ROWS, database, retentionPolicy, measurement }
+      return disk.change(() => changes.dropMeasurement(record), { rows, record })
     },
     deleteRows: async (each) => {
       for (const deletion of each) await disk.change(() => deletions.run(deletion), removalOf(deletion, 0))
@@ -61,7 +61,8 @@ export function clusterWriter({ state, changes }: WriterParts): Writer {
   return {
     applyMeta,
     numberShardGroups: () => numberShardGroups(state, applyMeta),
-    dropMeasurement: (database, measurement) => remove({ ...allRowsOf(database), measurement }),
+    dropMeasurement: (database, measurement, retentionPolicy = '') =>
+      remove({ ...allRowsOf(database), retentionPolicy, measurement }),
     deleteRows: (_, everywhere) => remove(everywhere()),
     dropShard: async (id) => {
       const group = numberedGroupOf(state, Number(id))

@@ -44,6 +44,7 @@ import { READ_LIMITS } from './storage/plan/read-limits.js'
 import { Storage } from './storage/storage.js'
 import { FEW_VALUES_MAX } from './storage/write/write-few-rows.js'
 import { ObjectRequests } from './tier/object-requests.js'
+import { ChangedBuckets } from './views/changed-buckets.js'
 import type { Wal } from './wal/wal.js'
 
 export interface EngineStores {
@@ -73,6 +74,7 @@ export class EngineState {
   meta: MetaState = EMPTY_META_STATE
   readonly shardGroups = new ShardGroups()
   readonly feed = new FeedHistory(this)
+  readonly changedBuckets = new ChangedBuckets(this)
   readonly received = new ReceivedPositions()
   /** Index of the last change that the cluster agreed on and `meta` has; 0 on a single node. */
   appliedIndex = 0
@@ -200,6 +202,7 @@ export class EngineState {
     runtime.fieldTypes.record(checked.newTypes)
     for (const span of checked.shardGroups) this.shardGroups.open(runtime.name, policy.name, span)
     if (runtime.fieldTypes.dormantCount > 0) wakeTypes(runtime.fieldTypes, policy.name, batch, checked.shardGroups)
+    this.changedBuckets.noteRows(runtime.name, retentionPolicy, batch.measurements)
     for (const part of batch.measurements) {
       this.indexSeries(runtime, part, client)
       this.storage.append(runtime.name, retentionPolicy, this.hasStamps ? withStamp(part, timeNs) : part, sequence)
@@ -249,7 +252,7 @@ export class EngineState {
 
   /** The changes of the registry that say: files hold all rows up to this record of the WAL. */
   flushedTo(sequence: bigint): MetaChange[] {
-    const changes: MetaChange[] = [{ kind: 'set-flushed', sequence }]
+    const changes: MetaChange[] = [{ kind: 'set-flushed', sequence }, ...this.changedBuckets.toStore()]
     const positions = this.received.upTo(sequence, this.stores.wal.truncatedSequence)
     if (positions !== null) changes.push({ kind: 'set-positions', positions })
     if (this.hasStamps) changes.push({ kind: 'set-stamp', stamp: this.clock.read(0n) })

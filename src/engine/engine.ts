@@ -19,6 +19,7 @@ import type { EngineInsight } from './observe/engine-insight.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import type { QueryInfo } from './query/running-queries.js'
+import type { ViewStatus } from './query/show/show-views.js'
 import type { Replica } from './replica/replica.js'
 import type { SqlEngine } from './sql.js'
 import type { Tier } from './tier/tier-options.js'
@@ -88,6 +89,16 @@ export interface ContinuousQueryRunner {
   list(): readonly ContinuousQueryInfo[]
 }
 
+export interface ViewRunner {
+  /**
+   * Computes waiting buckets for about a second. Returns true when more are left and no client has written meanwhile: then
+   * call it again at once. Otherwise call it each second, also on the followers of a cluster. Calls must not overlap.
+   */
+  runTurn(signal: AbortSignal): Promise<boolean>
+  /** In order of creation. */
+  list(): readonly ViewStatus[]
+}
+
 export interface Damages {
   /** Oldest first. */
   list(): readonly Damage[]
@@ -110,6 +121,7 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   /** Calls `listener` for all points written from now on, by requests and by queries. The returned function ends this. */
   onStored(listener: StoredListener): () => void
   readonly continuousQueries: ContinuousQueryRunner
+  readonly views: ViewRunner
   /** In order of their start. */
   runningQueries(): readonly QueryInfo[]
   /** Decodes the newest files into the cache at full speed, for at most about this long. Queries go first. Never rejects. */

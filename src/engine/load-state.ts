@@ -20,6 +20,7 @@ export async function loadState(state: EngineState): Promise<readonly FileEntry[
   state.clock.hear(await registry.highestStamp())
   state.meta = ((await registry.metaState()) as MetaState | null) ?? state.meta
   for (const name of state.meta.databases.keys()) state.addRuntime(name)
+  await state.changedBuckets.load()
   // LevelDB reads the entries of both in its own threads.
   const [registered] = await Promise.all([registry.allFiles(), loadSeriesAndTypes(state)])
   checkTier(state, registered)

@@ -1,7 +1,7 @@
 /** What queries may read of the engine's state. */
 
 import type { EngineState } from './engine-state.js'
-import { CALENDAR_LEVEL, SCRAM_LEVEL } from './metadata/meta-state.js'
+import { CALENDAR_LEVEL, SCRAM_LEVEL, VIEWS_LEVEL } from './metadata/meta-state.js'
 import { withNumbers } from './metadata/shard-numbers.js'
 import type { Catalog } from './query/catalog.js'
 
@@ -16,6 +16,12 @@ export function makeCatalog(state: EngineState): Catalog {
     },
     get isCalendarStored() {
       return state.options.agreement === undefined || (state.meta.level ?? 0) >= CALENDAR_LEVEL
+    },
+    get viewRefusal() {
+      const { clickhouse, agreement } = state.options
+      if (clickhouse) return 'materialized views need storage = parquet; with ClickHouse, use a continuous query'
+      if (agreement === undefined || (state.meta.level ?? 0) >= VIEWS_LEVEL) return null
+      return 'materialized views need a newer version on all nodes of the cluster; finish the upgrade first'
     },
     database: (name) => state.database(name),
     seriesTable: (database) => state.runtime(database).seriesTable,

@@ -6,10 +6,12 @@
  */
 
 import type { DatabaseRuntime } from './database-runtime.js'
+import type { TableName } from './domain/table-name.js'
 import { ALL_TIME } from './domain/time-range.js'
 import { SerialQueue } from './domain/work/serial-queue.js'
 import type { EngineState } from './engine-state.js'
 import { makePolicyId } from './metadata/clickhouse-state.js'
+import { hasViews } from './metadata/materialized-view.js'
 import { applyMetaCommand, type MetaCommand, type MetaState } from './metadata/meta-state.js'
 import { type RemovedRows, rememberRemoval } from './metadata/row-removals.js'
 import { keepShardDurations } from './metadata/shard-durations.js'
@@ -84,6 +86,7 @@ export class MetadataChanges {
       this.#state.meta = { ...this.#state.meta, removals }
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
       await this.#state.commits.recordOwed()
+      if (hasViews(meta)) await this.#addViewsFeature()
       await this.#state.stores.registry.apply([
         { kind: 'set-meta', state: meta },
         { kind: 'set-applied', index },
@@ -117,6 +120,7 @@ export class MetadataChanges {
 
   /** Changes the registry first, then memory and files. */
   async #carryOut(command: MetaCommand, state: MetaState, notes: readonly MetaChange[] = []): Promise<void> {
+    if (command.kind === 'create-view') await this.#addViewsFeature()
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
     await this.#state.stores.registry.apply([{ kind: 'set-meta', state }, ...notes, ...marks])
@@ -126,13 +130,19 @@ export class MetadataChanges {
     if (command.kind === 'drop-retention-policy') await this.#dropPolicy(command.database, command.name)
   }
 
+  /** In a turn, because tiering changes the features too. */
+  #addViewsFeature(): Promise<void> {
+    const { commits, stores } = this.#state
+    return commits.takeTurn(async () => commits.record([await stores.registry.withFeature('views')]))
+  }
+
   /** Removes the rows that are here. Their database and policy may have been made anew. */
   async #removeStored(rows: RemovedRows): Promise<void> {
     const { database, retentionPolicy, measurement, range, isDrop } = rows
     if (!this.#state.runtimes.has(database)) return
     const isWhole = isDrop && range.startNs === ALL_TIME.startNs && range.endNs === ALL_TIME.endNs
     if (!isWhole || measurement !== '') {
-      await (isWhole ? this.#forgetMeasurement(database, measurement) : this.#deletions.carryOut(rows))
+      await (isWhole ? this.#forgetMeasurement(rows) : this.#deletions.carryOut(rows))
       // Afterwards: the feed must not find a removed row for a record behind this one.
       return await this.#state.feed.logRemoval(rows)
     }
@@ -141,11 +151,11 @@ export class MetadataChanges {
     this.#state.addRuntime(database)
   }
 
-  dropMeasurement(database: string, measurement: string): Promise<void> {
+  dropMeasurement(record: DropRecord): Promise<void> {
     return this.#queue.run(async () => {
       await this.#logDrops()
-      await this.#append({ kind: 'drop', scope: 'measurement', database, retentionPolicy: '', measurement })
-      await this.#forgetMeasurement(database, measurement)
+      await this.#append(record)
+      await this.#forgetMeasurement(record)
     })
   }
 
@@ -162,7 +172,7 @@ export class MetadataChanges {
   async replayDrop({ scope, database, retentionPolicy, measurement }: DropRecord): Promise<void> {
     const runtime = this.#state.runtimes.get(database)
     if (runtime === undefined) return
-    if (scope === 'measurement') return await this.#forgetMeasurement(database, measurement)
+    if (scope === 'measurement') return await this.#forgetMeasurement({ database, retentionPolicy, measurement })
     // The replay has made these groups for rows that this drop removes.
     const { unsaved } = this.#state.shardGroups
     this.#state.forgetShardGroups(
@@ -215,15 +225,17 @@ export class MetadataChanges {
     return () => this.#deletions.recordDrop(runtime, shared, removal, facts)
   }
 
-  async #forgetMeasurement(database: string, measurement: string): Promise<void> {
+  /** `retentionPolicy` '' = all policies. */
+  async #forgetMeasurement(name: TableName): Promise<void> {
+    const { database, retentionPolicy, measurement } = name
     const runtime = this.#state.runtime(database)
-    const types = forgetTypes(runtime, (entry) => entry.measurement === measurement)
-    runtime.fieldTypes.removeMeasurement(measurement)
-    const series = forgetSeries(runtime, measurement)
-    const removal = this.#state.storage.drop(
-      (table) => table.database === database && table.measurement === measurement,
-    )
-    await this.#state.commits.recordRemoval(removal, [...types, ...series])
+    const isMeant = (each: Omit<TableName, 'database'>): boolean =>
+      each.measurement === measurement && (retentionPolicy === '' || each.retentionPolicy === retentionPolicy)
+    const facts = [...this.#state.changedBuckets.noteRange(name, ALL_TIME), ...forgetTypes(runtime, isMeant)]
+    runtime.fieldTypes.removeMeasurement(measurement, retentionPolicy)
+    const removal = this.#state.storage.drop((table) => table.database === database && isMeant(table))
+    if (this.#isStored(database, measurement)) await this.#deletions.recordDrop(runtime, [measurement], removal, facts)
+    else await this.#state.commits.recordRemoval(removal, [...facts, ...forgetSeries(runtime, measurement)])
   }
 
   /** Calls `record`, which removes the files, even when the WAL cannot be written: the drop is in force already. */

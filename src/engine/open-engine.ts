@@ -71,7 +71,7 @@ import { LocalReplica } from './replica/local-replica.js'
 import type { Replica } from './replica/replica.js'
 import { RowDeletions } from './row-deletions.js'
 import type { RowStore } from './row-store.js'
-import { runQuery } from './run-influxql.js'
+import { type QueryStage, runQuery } from './run-influxql.js'
 import { SqlRunner } from './run-sql.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { ContinuousQueries } from './upkeep/continuous-queries.js'
@@ -83,6 +83,7 @@ import { RowDigests } from './upkeep/row-digests.js'
 import { dropColdFeature } from './upkeep/tiering/bucket-upkeep.js'
 import { Tiering } from './upkeep/tiering/tiering.js'
 import { WarmUp } from './upkeep/warm-up.js'
+import { MaterializedViews } from './views/materialized-views.js'
 import { Wal } from './wal/wal.js'
 import { SmallWrites } from './write/small-writes.js'
 import type { WritePath } from './write/store-points.js'
@@ -237,6 +238,7 @@ class LocalEngine implements Engine, WritePath {
   readonly observe: EngineInsight
   readonly replica: Replica
   readonly continuousQueries: ContinuousQueries
+  readonly views: MaterializedViews
   readonly backups: BackupNotes
   readonly damages: Damages
   readonly #rows = { writtenCount: 0, rejectedCount: 0, parseMs: 0 }
@@ -307,6 +309,14 @@ class LocalEngine implements Engine, WritePath {
       store: state.stores.registry,
       meta: () => state.meta,
       propose: this.#isInCluster ? (command) => this.#changes.propose(command) : null,
+    })
+    this.views = new MaterializedViews({
+      state,
+      propose: (command) => this.#changes.propose(command),
+      // The statistics of statements are for those of clients.
+      query: (request) => runQuery(request, this.#stage()),
+      writeRows: this.#writer.writeRows,
+      writtenCount: () => this.#rows.writtenCount,
     })
     this.continuousQueries = new ContinuousQueries({
       meta: () => state.meta,
@@ -398,20 +408,24 @@ class LocalEngine implements Engine, WritePath {
   }
 
   query(request: QueryRequest): AsyncIterable<QueryEvent> {
+    return runQuery(request, { statistics: this.#statistics, ...this.#stage() })
+  }
+
+  #stage(): QueryStage {
     const { options, stores } = this.#state
-    return runQuery(request, {
+    return {
       agreement: options.agreement,
       rows: this.rows,
       log: options.log,
       catalog: this.catalog,
       writer: this.#writer,
       queries: this.#queries,
-      statistics: this.#statistics,
+      views: this.views,
       shapes: this.#shapes,
       watchSql: (signal, onSql) => stores.duckdb.onStatement(signal, onSql),
       randomBytes: options.randomBytes,
       self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },
-    })
+    }
   }
 
   readChanges(request: ChangesRequest): Promise<ChangesPage> {
@@ -502,6 +516,7 @@ class LocalEngine implements Engine, WritePath {
     await this.#housekeeping.stop()
     await this.#flusher.flushLast()
     release()
+    await this.views.dropFeature().catch((error) => this.#state.logFault('update the format of the directory', error))
     await this.#state.storage.close()
     const { duckdb, writer, spare, wal, registry } = this.#state.stores
     for (const store of [spare, writer, duckdb, wal, registry]) await store.close()

@@ -22,6 +22,7 @@ export function parquetRows(parts: WriterParts, flusher: Pick<Flusher, 'waitForR
     isExpiring: true,
     async *expire(groups) {
       for (const group of groups) {
+        await state.changedBuckets.noteExpiry(group)
         await deletions.dropShardGroup(group.id, 'expiry')
         yield group
       }

@@ -64,6 +64,7 @@ export async function replayLog(
     await removeBefore(item.kind === 'lost' ? item.firstSequence : item.sequence)
     if (item.kind === 'lost') {
       await reportLoss(state, item)
+      state.changedBuckets.noteLoss()
       if (!item.isPromised) continue
       isOutdated = true
       lastSequence = item.lastSequence

@@ -146,6 +146,9 @@ export class RowDeletions {
     const changes: (readonly MetaChange[])[] = []
     const gone: Uint32Array[] = []
     const measurements = measurement === '' ? runtime.fieldTypes.measurementsIn(retentionPolicy, range) : [measurement]
+    for (const name of measurements) {
+      changes.push(this.#state.changedBuckets.noteRange({ database, retentionPolicy, measurement: name }, range))
+    }
     if (record.shardGroupId !== 0) changes.push(this.#forgetShardGroup(runtime, record))
     for (const name of measurements) {
       gone.push(await this.#removeGone(runtime, name, series, isTotal(record)))

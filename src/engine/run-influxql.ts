@@ -21,6 +21,7 @@ import { isWritingStatement, type MetaStatementContext, runMetaStatement } from 
 import { runSelect } from './query/run-select.js'
 import type { QueryProgress, RunningQuery } from './query/running-queries.js'
 import type { SelectContext } from './query/select-context.js'
+import { sparedViewWarnings } from './query/views/spare-views.js'
 
 const STATEMENTS_PER_TURN = 16
 
@@ -32,6 +33,7 @@ export interface QueryStage extends AdmissionParts {
   readonly shapes: QueryShapes
   /** The server's answers to SHOW STATS and SHOW DIAGNOSTICS; absent: they are empty. */
   readonly self?: MetaStatementContext['self']
+  readonly views?: MetaStatementContext['views']
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
   readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
   /** Unpredictable bytes, for password salts. */
@@ -67,7 +69,7 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       record(error !== null)
       if (error === null) {
         const own = messagesFor(statement, request, stage.catalog)
-        const messages = statement.kind === 'select' ? own.concat(warnings) : own
+        const messages = own.concat(statement.kind === 'select' ? warnings : viewWarnings(statement, request, stage))
         yield { kind: 'statement-end', statementId, messages, error }
         // A text of a megabyte can have 90,000 statements that never wait, and would block the event loop.
         if (statementId % STATEMENTS_PER_TURN === STATEMENTS_PER_TURN - 1) await setImmediate()
@@ -229,6 +231,10 @@ function messagesFor(statement: Statement, request: QueryRequest, { meta }: Cata
       text: `deprecated use of '${text}' in a read only context, please use a POST request instead`,
     },
   ]
+}
+
+function viewWarnings(statement: Statement, { database }: QueryRequest, { catalog }: QueryStage): ResultMessage[] {
+  return sparedViewWarnings(statement, catalog.database(database)).map((text) => ({ level: 'warning', text }))
 }
 
 function isWriting(statement: Statement): boolean {

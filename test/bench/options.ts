@@ -26,6 +26,7 @@ const PARTS = [
   'inputs',
   'clickhouse',
   'tier',
+  'views',
   'cluster',
   'join',
   'damage',
@@ -90,6 +91,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          inputs (UDP, Graphite, collectd, OpenTSDB, Prometheus; --scale multiplies their points);
                          clickhouse (rows in ClickHouse, which it installs; --scale multiplies the points);
                          tier (old files in MinIO: minio on the PATH, or HYPERBYTE_MINIO; --scale multiplies rows and files);
+                         views (a materialized view over the load home; --scale multiplies its days and the writes);
                          and with three nodes: cluster, join, damage, idle
   --scale N            multiplies the days of fleet, home, devices and events (1)
   --hosts N            hosts in tsbs (1000)

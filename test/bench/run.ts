@@ -33,6 +33,7 @@ import { measureSql } from './measure-sql.js'
 import { measureTier } from './measure-tier.js'
 import { measureTrickle } from './measure-trickle.js'
 import { measureVersion } from './measure-version.js'
+import { measureViews } from './measure-views.js'
 import { type BenchOptions, HELP, type Part, parseOptions } from './options.js'
 import { killOwnChildren } from './own-children.js'
 import { listFailures, type Measurements, renderReport } from './report/render-report.js'
@@ -186,6 +187,9 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   }
   if (has('tier') && !run.isSelfComparison) {
     measured.tier = await measureTier(withoutStallProbe(kinds.at(-1)!), { repository: REPOSITORY, announce, ...run })
+  }
+  if (has('views') && !run.isSelfComparison) {
+    measured.views = await measureViews(withoutStallProbe(kinds.at(-1)!), { announce, ...run })
   }
   if (has('backup')) {
     announce(`backup of ${run.backupGibibytes} GiB`)

@@ -104,6 +104,8 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   await upgrade(1)
   await upgrade(2)
   await expectChangesThroughAll(cluster, 'second')
+  const view = 'CREATE MATERIALIZED VIEW counts ON db AS SELECT count(v) FROM m GROUP BY time(1d)'
+  await expect(cluster.ask(2, view)).rejects.toThrow('finish the upgrade first')
   await upgrade(3)
   await expectChangesThroughAll(cluster, 'third')
   await pollUntil(
@@ -115,6 +117,7 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
     },
     () => 'the nodes claim the types of new fields',
   )
+  await cluster.ask(3, view)
   const { exit, stderr } = await backup(3)
   expect(exit, stderr).toBe(0)
   const count = await writers.stop()

@@ -13,6 +13,7 @@ export class TestMembers {
   readonly #changes: MetaCommand[] = []
   /** These nodes hear of changes with the next records. */
   readonly late = new Set<number>()
+  leader = 1
 
   /** They have the database `db`. */
   static async open(count: number, optionsOf: (node: number) => Partial<EngineOptions> = () => ({})) {
@@ -65,10 +66,17 @@ export class TestMembers {
     this.#engines[node - 1] = await this.at(node).reopen(options)
   }
 
+  async crash(node: number): Promise<void> {
+    this.#engines[node - 1] = await this.at(node).crash()
+  }
+
   agreement(node: number): Agreement {
+    const isLeader = (): boolean => node === this.leader
     return {
       node,
-      isLeader: node === 1,
+      get isLeader() {
+        return isLeader()
+      },
       change: async (command) => {
         const index = this.#changes.push(command)
         for (let each = 1; each <= this.#engines.length; each++) {
@@ -77,7 +85,7 @@ export class TestMembers {
       },
       // As in a cluster whose nodes write at the same moment, a new field does not make a node look at the others.
       catchUp: async (_, purpose) => {
-        if (purpose !== 'this change' && purpose !== 'a copy') return []
+        if (!['this change', 'a copy', 'a materialized view'].includes(purpose)) return []
         for (let from = 1; from <= this.#engines.length; from++) if (from !== node) await this.bring(node, from)
         return []
       },

@@ -15,6 +15,7 @@ type Reads = Pick<
   | 'positions'
   | 'appliedIndex'
   | 'lateWritesDone'
+  | 'changedBuckets'
   | 'features'
   | 'withFeature'
   | 'highestStamp'
@@ -155,6 +156,10 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
 
   async appliedIndex(): Promise<number> {
     return this.#applied
+  }
+
+  async changedBuckets(): Promise<unknown> {
+    return []
   }
 
   async lateWritesDone(): Promise<LateWritesDone | null> {

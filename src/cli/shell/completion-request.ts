@@ -65,6 +65,7 @@ const SHOW_WORDS = [
   'FIELD KEY CARDINALITY',
   'FIELD KEYS',
   'GRANTS FOR',
+  'MATERIALIZED VIEWS',
   'MEASUREMENT CARDINALITY',
   'MEASUREMENTS',
   'QUERIES',
@@ -111,6 +112,7 @@ const FUNCTIONS = [
 const OBJECT_WORDS = [
   'CONTINUOUS QUERY',
   'DATABASE',
+  'MATERIALIZED VIEW',
   'MEASUREMENT',
   'RETENTION POLICY',
   'SERIES',
@@ -203,6 +205,7 @@ function afterKeyword(statement: string, measurement: string | null): Candidates
     .replace(/\s+/, ' ')
   if (clause === 'SELECT' && /(SELECT|[(,])$/i.test(statement)) return { sources: [fields, tags], words: FUNCTIONS }
   if (clause === 'GROUP BY' && statement.endsWith(',')) return { sources: [tags], words: ['time('] }
+  if (/^CREATE\s+MATERIALIZED\b/i.test(statement)) return { words: [...CLAUSE_WORDS, 'KEEP NAMES'] }
   return { words: CLAUSE_WORDS }
 }
 

@@ -295,6 +295,8 @@ export interface VerdictFacts {
   readonly refusals?: readonly unknown[]
   /** The queries that fail or have failed intervals. Each is a `ContinuousQueryState`. */
   readonly failed_continuous_queries?: readonly unknown[]
+  /** Each is a `ViewState`; absent without views. */
+  readonly materialized_views?: readonly unknown[]
   /** A `ClickHouseSample`; absent when the rows are in Parquet files. */
   readonly clickhouse?: unknown
   /** A `TierSample`; absent without tiering. */

@@ -6,11 +6,13 @@
 import { readContinuousQuery } from '../documents/continuous-query-state.js'
 import type { VerdictFacts } from '../documents/debug-documents.js'
 import { readNodeSample, readRefusalSample } from '../documents/server-sample.js'
+import { readViewState } from '../documents/view-state.js'
 import { clusterReasons } from './cluster-reasons.js'
 import { continuousQueryNotices, continuousQueryReasons } from './continuous-query-findings.js'
 import { reasonsOfOthers, type StatusNotice, type StatusReason } from './node-reasons.js'
 import { ownReasons, type StatusExpectations } from './own-reasons.js'
 import { refusalNotices } from './refusal-notices.js'
+import { viewNotices, viewReasons } from './view-findings.js'
 
 export interface Verdict {
   readonly reasons: readonly StatusReason[]
@@ -31,6 +33,7 @@ export function judgeServer(
     ofCluster.push({ code: 'not_ready', severity: 'critical', node: cluster?.node ?? 0, text: refusal, hint })
   }
   const queries = (server.failed_continuous_queries ?? []).map(readContinuousQuery)
+  const views = (server.materialized_views ?? []).map(readViewState)
   const others = cluster?.views.filter(({ node }) => node !== cluster.node) ?? []
   const refusals = [
     ...(server.refusals ?? []).map(readRefusalSample),
@@ -42,7 +45,8 @@ export function judgeServer(
       ...ownReasons(server, time, expected),
       ...(cluster === null ? [] : reasonsOfOthers(cluster)),
       ...continuousQueryReasons(queries),
+      ...viewReasons(views),
     ],
-    notices: [...refusalNotices(refusals), ...continuousQueryNotices(queries, time)],
+    notices: [...refusalNotices(refusals), ...continuousQueryNotices(queries, time), ...viewNotices(views)],
   }
 }

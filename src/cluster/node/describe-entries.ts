@@ -22,12 +22,14 @@ function describeMembers({ voters, learners, removed = [] }: Members): string {
 
 /** Returns the qualified name of the command's subject, starting with the database. */
 function namesIn(command: MetaCommand): string[] {
-  const { database, retentionPolicy, measurement, user, name, policy, query, subscription, run } = {
+  const { database, retentionPolicy, measurement, user, name, policy, query, subscription, run, definition } = {
     ...command,
     ...('rows' in command ? command.rows : {}),
   } as Record<string, unknown>
   const names = [database, retentionPolicy, measurement, user, name]
-  const parts = [policy, query, subscription, run].map((part) => (part as { name?: string } | undefined)?.name)
+  const parts = [policy, query, subscription, run, definition].map(
+    (part) => (part as { name?: string } | undefined)?.name,
+  )
   // CREATE DATABASE also carries a policy, which is not its subject.
   const meant = command.kind === 'create-database' ? names : [...names, ...parts]
   return meant.filter((text): text is string => typeof text === 'string' && text !== '')

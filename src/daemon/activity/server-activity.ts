@@ -73,7 +73,7 @@ function kindOf(fields: Record<string, unknown> = {}): string {
 }
 
 /** The fields of a log line that say whom and what it is about. */
-const SUBJECT_FIELDS = ['count', 'cause', 'user', 'client', 'database', 'query']
+const SUBJECT_FIELDS = ['count', 'cause', 'user', 'client', 'database', 'query', 'view']
 
 /** `continuous query failed (count 1, database demo, query hourly): the reason` */
 function describeLine(message: string, fields: Record<string, unknown> = {}): string {

@@ -1,5 +1,5 @@
 /**
- * The metrics of databases, of refusals and of continuous queries, on `/metrics` only. Their labels have names of clients and databases,
+ * The metrics of databases, refusals, continuous queries and views, on `/metrics` only. Their labels have names of clients and databases,
  * so they are printed for each request, from the entries that its user may see.
  */
 
@@ -7,7 +7,7 @@ import { Counter, Gauge, Registry } from 'prom-client'
 import type { ClickHouseSample } from '../../client/documents/clickhouse-sample.js'
 import { REFUSAL_CAUSES, type RefusalCause } from '../../client/documents/refusal-causes.js'
 import type { TierSample } from '../../client/documents/tier-sample.js'
-import type { ContinuousQueryInfo, DatabaseInsight } from '../../engine/index.js'
+import type { ContinuousQueryInfo, DatabaseInsight, ViewStatus } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import type { RefusedClient } from '../clients/refused-clients.js'
 import type { InputCounters } from '../inputs/input-counters.js'
@@ -21,6 +21,7 @@ export interface LabelledSources {
   readonly refused: readonly Readonly<RefusedClient>[]
   readonly databases: readonly DatabaseInsight[]
   readonly queries: readonly ContinuousQueryInfo[]
+  readonly views: readonly ViewStatus[]
   readonly inputs: readonly InputCounters[]
   readonly clickhouse: ClickHouseSample | null
   readonly tier: TierSample | null
@@ -72,6 +73,12 @@ export const LABELLED_METRICS: Readonly<Record<string, LabelledMetric>> = {
     'Time ranges whose runs failed and that no later run has computed.',
     (run) => run?.failedRanges?.length ?? 0,
   ),
+  view_buckets_waiting: ofView('Buckets that the materialized view has to compute.', (view) => view.waitingCount),
+  view_complete_timestamp_seconds: ofView(
+    'Each bucket before this time is computed, waiting or frozen; 0 before the first run.',
+    (view) => Number((view.completeNs ?? 0n) / 1_000_000_000n),
+  ),
+  view_failing: ofView('1 while the view has an error, else 0.', (view) => (view.error === null ? 0 : 1)),
 }
 
 function ofDatabase(text: string, key: 'writtenRowCount' | 'seriesCount' | 'byteCount'): LabelledMetric {
@@ -83,6 +90,14 @@ function ofQuery(text: string, read: (run: ContinuousQueryInfo['run']) => number
     labels: ['database', 'query'],
     text,
     read: ({ queries }) => queries.map(({ database, name, run }) => [[database, name], read(run)]),
+  }
+}
+
+function ofView(text: string, read: (view: ViewStatus) => number): LabelledMetric {
+  return {
+    labels: ['database', 'view'],
+    text,
+    read: ({ views }) => views.map((view) => [[view.database, view.name], read(view)]),
   }
 }
 

@@ -7,6 +7,7 @@ import { toSubscriptionSettings } from '../subscription-options.js'
 import { createSystemClock } from '../system-clock.js'
 import { type RunningService, startContinuousQueryService } from './continuous-query-service.js'
 import { SubscriptionService } from './subscriptions/subscription-service.js'
+import { startViewService } from './view-service.js'
 
 export function startServices(engine: Engine, values: ConfigValues, log: EngineLog): RunningService {
   const services: RunningService[] = []
@@ -18,8 +19,9 @@ export function startServices(engine: Engine, values: ConfigValues, log: EngineL
     reports.add(subscriptions)
     services.push(subscriptions)
   }
+  const intervalMs = values['continuous_queries.run-interval']
+  services.push(startViewService(engine.views, intervalMs, log))
   if (values['continuous_queries.enabled']) {
-    const intervalMs = values['continuous_queries.run-interval']
     const runner = engine.continuousQueries
     services.push(startContinuousQueryService({ runner, intervalMs, nowNs: createSystemClock(), log }))
   }

@@ -44,6 +44,12 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
   const troubled = engine.continuousQueries
     .list()
     .filter(({ run }) => run !== null && (run.error !== null || (run.failedRanges ?? []).length > 0))
+  const views = engine.views.list().map(({ database, name, waitingCount, error }) => ({
+    database,
+    name,
+    buckets_waiting: waitingCount,
+    last_error: error,
+  }))
   const refusals = running === null ? [] : refusalSamples(running.clients, Number(nowNs / 1_000_000n))
   return {
     data_dir: resolve(dataDir),
@@ -64,6 +70,7 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
     ),
     refusals: refusals.map((refusal) => toSnakeNames(refusal)),
     failed_continuous_queries: troubled.map((query) => toSnakeNames(continuousQueryStateOf(query))),
+    ...(views.length > 0 && { materialized_views: views }),
     ...(engine.clickhouse && { clickhouse: toSnakeNames(clickhouseSampleOf(engine)) }),
     ...(engine.tier && { tier: toSnakeNames(tierSampleOf(engine)) }),
   }

@@ -76,6 +76,9 @@ export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>
     const fileIds = fileIdsOf(state, ids)
     // Hide the files first: otherwise a running query could report them again.
     const removal = state.storage.giveUp(({ id }) => fileIds.has(id))
+    const woken = removal.removed.flatMap(({ table, minNs, maxNs }) =>
+      state.changedBuckets.noteRange(table, { startNs: minNs, endNs: maxNs + 1n }),
+    )
     const outcome: AcceptedDamage[] = []
     try {
       // The registry forgets the files last. After a crash in between, the next start reports them as missing again, so that no
@@ -86,7 +89,7 @@ export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>
     } finally {
       // A damaged object does not become garbage: an operator may still need its rows.
       const removed = removal.removed.map(({ cold: _, ...file }) => file)
-      await state.commits.recordInTurn({ ...removal, removed }, [])
+      await state.commits.recordInTurn({ ...removal, removed }, woken)
     }
     for (const { id, text, rowCount } of outcome) {
       state.options.log.warn(`accepted as lost: ${text}`, { damage: id, rows: rowCount })

@@ -46,3 +46,11 @@ export function intersection(a: TimeRange, b: TimeRange): TimeRange {
 export function rangeAround(a: TimeRange, b: TimeRange): TimeRange {
   return { startNs: a.startNs < b.startNs ? a.startNs : b.startNs, endNs: a.endNs > b.endNs ? a.endNs : b.endNs }
 }
+
+export function earlier(aNs: bigint, bNs: bigint): bigint {
+  return aNs < bNs ? aNs : bNs
+}
+
+export function later(aNs: bigint, bNs: bigint): bigint {
+  return aNs > bNs ? aNs : bNs
+}

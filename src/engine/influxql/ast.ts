@@ -175,6 +175,7 @@ export type Statement =
   | ({ readonly kind: 'show-field-key-cardinality' } & CardinalityClauses)
   | { readonly kind: 'show-retention-policies'; readonly database: string }
   | { readonly kind: 'show-continuous-queries' }
+  | { readonly kind: 'show-views' }
   | { readonly kind: 'show-users' }
   | { readonly kind: 'show-grants'; readonly user: string }
   | { readonly kind: 'show-queries' }
@@ -213,6 +214,16 @@ export type Statement =
       readonly resampleFor: Interval
     }
   | { readonly kind: 'drop-continuous-query'; readonly name: string; readonly database: string }
+  | {
+      readonly kind: 'create-view'
+      readonly name: string
+      readonly database: string
+      /** After INTO; '' = the database's default. */
+      readonly retentionPolicy: string
+      readonly source: SelectStatement
+      readonly keepsNames: boolean
+    }
+  | { readonly kind: 'drop-view'; readonly name: string; readonly database: string }
   | {
       readonly kind: 'create-subscription'
       readonly name: string

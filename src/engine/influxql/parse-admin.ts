@@ -11,6 +11,7 @@ import { canBeShorter, formatInterval, longestNs, parseInterval } from './months
 import { parseError } from './parse-error.js'
 import { parseIdent } from './parse-expr.js'
 import { parseCondition, parseSelect, parseSources } from './parse-select.js'
+import { acceptWords, parseCreateView } from './parse-view.js'
 import type { Token, TokenKind } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
 import { hasCall } from './walk-expr.js'
@@ -32,6 +33,7 @@ export function parseCreate(cursor: TokenCursor): Statement {
     case 'SUBSCRIPTION':
       return parseCreateSubscription(cursor)
     default:
+      if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEW')) return parseCreateView(cursor)
       throw cursor.unexpected(token, ['CONTINUOUS', 'DATABASE', 'USER', 'RETENTION', 'SUBSCRIPTION'])
   }
 }
@@ -238,6 +240,7 @@ export function parseDrop(cursor: TokenCursor): Statement {
     case 'USER':
       return { kind: 'drop-user', name: parseIdent(cursor) }
     default:
+      if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEW')) return { kind: 'drop-view', ...parseNameOn(cursor) }
       throw cursor.unexpected(token, DROP_KEYWORDS)
   }
 }

@@ -13,6 +13,7 @@ import {
   parseOrderBy,
   parseSources,
 } from './parse-select.js'
+import { acceptWords } from './parse-view.js'
 import type { TokenKind } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
 
@@ -57,6 +58,7 @@ export function parseShow(cursor: TokenCursor): Statement {
     case 'USERS':
       return { kind: 'show-users' }
     default:
+      if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEWS')) return { kind: 'show-views' }
       throw cursor.unexpected(token, SHOW_KEYWORDS)
   }
 }

@@ -65,6 +65,8 @@ export function printStatement(statement: Statement): string {
       return `SHOW RETENTION POLICIES${printOn(statement.database)}`
     case 'show-continuous-queries':
       return 'SHOW CONTINUOUS QUERIES'
+    case 'show-views':
+      return 'SHOW MATERIALIZED VIEWS'
     case 'show-users':
       return 'SHOW USERS'
     case 'show-grants':
@@ -104,6 +106,14 @@ export function printStatement(statement: Statement): string {
       )
     case 'drop-continuous-query':
       return `DROP CONTINUOUS QUERY ${printNameOn(statement)}`
+    case 'create-view':
+      return (
+        `CREATE MATERIALIZED VIEW ${printNameOn(statement)}` +
+        (statement.retentionPolicy === '' ? '' : ` INTO ${quoteIdent(statement.retentionPolicy)}`) +
+        ` AS ${printSelect(statement.source)}${statement.keepsNames ? ' KEEP NAMES' : ''}`
+      )
+    case 'drop-view':
+      return `DROP MATERIALIZED VIEW ${printNameOn(statement)}`
     case 'create-subscription':
       return (
         `CREATE SUBSCRIPTION ${printNameOn(statement)}.${quoteIdent(statement.retentionPolicy)} DESTINATIONS ` +

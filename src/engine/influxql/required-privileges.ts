@@ -41,6 +41,7 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
     case 'show-retention-policies':
       return [on('READ', statement.database)]
     case 'show-continuous-queries':
+    case 'show-views':
     case 'show-queries':
       return [on('READ', '')]
     case 'delete':
@@ -48,7 +49,10 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
       return [on('WRITE', ''), ...ofNamedSources(statement.sources, 'WRITE')]
     case 'drop-retention-policy':
     case 'drop-continuous-query':
+    case 'drop-view':
       return [on('WRITE', statement.database)]
+    case 'create-view':
+      return [on('READ', statement.database), on('WRITE', statement.database)]
     case 'create-continuous-query':
       return [on('READ', statement.database), ...withFallback(ofSelect(statement.source), statement.database)]
     case 'create-database':

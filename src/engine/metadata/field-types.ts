@@ -188,11 +188,12 @@ export class FieldTypes {
     return entries
   }
 
-  /** Removes the measurement from all policies, for DROP MEASUREMENT. */
-  removeMeasurement(measurement: string): void {
+  /** Removes the measurement from one policy, or from all (''), for DROP MEASUREMENT. */
+  removeMeasurement(measurement: string, retentionPolicy = ''): void {
     this.#lastTypeSets.delete(measurement)
     this.#names.clear()
     for (const [policy, groups] of this.#policies) {
+      if (retentionPolicy !== '' && policy !== retentionPolicy) continue
       for (const [startNs, group] of groups) {
         this.setDormant(policy, startNs, measurement, false)
         group.measurements.delete(measurement)

@@ -1,6 +1,6 @@
 /**
- * The metadata: users, and databases with their policies, continuous queries and subscriptions. The state is immutable,
- * and one pure function makes the next state. A command contains everything that its result depends on, so that all nodes
+ * The metadata: users, and databases with their policies, continuous queries, views and subscriptions. The state is
+ * immutable, and one pure function makes the next state. A command contains everything that its result depends on, so that all nodes
  * that apply it get the same state.
  */
 
@@ -10,6 +10,7 @@ import type { Privilege } from '../influxql/ast.js'
 import { type BackupNote, withNote } from './backup-note.js'
 import { type ClickHouseCommand, type ClickHouseState, nextClickHouseState } from './clickhouse-state.js'
 import type { ContinuousRun } from './continuous-run.js'
+import { type MaterializedView, type ViewCommand, withPolicyChange, withViewChange } from './materialized-view.js'
 import {
   type ForgetRemovals,
   forgetRemovals,
@@ -44,6 +45,8 @@ export interface Database {
   readonly continuousQueries?: readonly ContinuousQuery[]
   /** In order of creation; absent: none. */
   readonly subscriptions?: readonly Subscription[]
+  /** In order of creation; absent: none. */
+  readonly views?: readonly MaterializedView[]
 }
 
 /** The server sends the new points of a policy to these destinations. */
@@ -110,6 +113,8 @@ export const FIRST_LEVEL = 3
 export const AGREED_TYPES_LEVEL = 5
 /** From this level on, nodes know `User.scram`. */
 export const SCRAM_LEVEL = 5
+/** From this level on, nodes know materialized views. */
+export const VIEWS_LEVEL = 5
 /** From this level on, nodes can read a continuous query with months or years. */
 export const CALENDAR_LEVEL = 5
 
@@ -163,6 +168,7 @@ type Change =
       readonly retentionPolicy: string
       readonly name: string
     }
+  | ViewCommand
   | UserCommand
 
 export type UserCommand =
@@ -239,9 +245,18 @@ function withCommand(state: MetaState, command: MetaCommand): MetaState {
     case 'number-shard-groups':
       shardNumbers = numberShardGroups(shardNumbers, command)
       break
+    case 'create-view':
+    case 'drop-view':
+    case 'advance-view':
+      databases.set(command.database, withViewChange(requireDatabase(databases, command.database), command))
+      break
     case 'create-retention-policy':
     case 'alter-retention-policy':
-    case 'drop-retention-policy':
+    case 'drop-retention-policy': {
+      const before = requireDatabase(databases, command.database)
+      databases.set(command.database, withPolicyChange(before, withChange(before, command)))
+      break
+    }
     case 'create-continuous-query':
     case 'drop-continuous-query':
     case 'run-continuous-query':

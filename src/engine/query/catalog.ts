@@ -23,6 +23,8 @@ export interface Catalog {
   readonly isScramStored: boolean
   /** Whether a continuous query may have months or years. A cluster waits until all its nodes can read them. */
   readonly isCalendarStored: boolean
+  /** Why there can be no materialized views; null when there can. */
+  readonly viewRefusal: string | null
   database(name: string): Database | undefined
   /** `database` must exist. */
   seriesTable(database: string): SeriesTable
@@ -96,7 +98,8 @@ export interface CatalogWriter {
    */
   writeRows(target: WriteTarget, rows: readonly SeriesRows[], nowNs: bigint): Promise<WrittenRows>
   applyMeta(command: MetaCommand): Promise<void>
-  dropMeasurement(database: string, measurement: string): Promise<void>
+  /** Without `retentionPolicy`, in all policies. Only a database with views needs it. */
+  dropMeasurement(database: string, measurement: string, retentionPolicy?: string): Promise<void>
   /**
    * Also removes series that have no rows left from the index. Field types stay. `deletions` has the series of this node. A cluster uses
    * `everywhere` instead, which also describes rows that this node does not have yet.

@@ -14,7 +14,7 @@ import { throwIfEnded } from './pace.js'
 import type { ResultColumn, SeriesFrame } from './result.js'
 
 /** influxd's batches have the same size. */
-const BATCH_ROW_COUNT = 10_000
+export const BATCH_ROW_COUNT = 10_000
 
 export interface IntoContext {
   readonly catalog: Catalog
@@ -77,7 +77,7 @@ function placeOf(target: MeasurementRef, { catalog, request }: IntoContext): Wri
 /**
  * Splits the rows of a frame by the values of its tag columns: `top(usage, host, 3)` makes one series for each host.
  */
-function seriesOf({ tags, columns, rowCount }: SeriesFrame, measurement: string): SeriesRows[] {
+export function seriesOf({ tags, columns, rowCount }: SeriesFrame, measurement: string): SeriesRows[] {
   const [time, ...rest] = columns
   const timestamps = time.column.values as BigInt64Array
   const fields = lastOfEachName(rest.filter(({ isTag }) => isTag !== true))

@@ -19,6 +19,7 @@ import { type DeletionStatement, planDeletion, planRemoval, prepareDeletion } fr
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
 import { planCreateSubscription, planDropSubscription } from './ddl/plan-subscription-change.js'
 import { type Passwords, planUserChange, type UserStatement } from './ddl/plan-user-change.js'
+import { planCreateView, planDropView } from './ddl/plan-view-change.js'
 import type { SeriesFrame } from './result.js'
 import type { RunningQueries } from './running-queries.js'
 import type { SelfReports } from './self-report.js'
@@ -37,6 +38,8 @@ import { showSubscriptions } from './show/show-subscriptions.js'
 import { showTagKeys } from './show/show-tag-keys.js'
 import { showTagValues } from './show/show-tag-values.js'
 import { showGrants, showUsers } from './show/show-users.js'
+import { showViews, type ViewStatus } from './show/show-views.js'
+import { deletionsIn, reachOf, removalIn } from './views/spare-views.js'
 
 export type MetaStatement = Exclude<Statement, { kind: 'select' | 'explain' }>
 
@@ -45,6 +48,7 @@ export interface MetaStatementContext extends ShowContext {
   readonly queries: RunningQueries
   /** When absent, SHOW STATS and SHOW DIAGNOSTICS return nothing. */
   readonly self?: { readonly reports: SelfReports; readonly indexBytes: () => number }
+  readonly views?: { list(): readonly ViewStatus[] }
   /** Returns unpredictable bytes, for the salts of passwords. */
   readonly randomBytes: (byteCount: number) => Uint8Array
   /** The statement may create an admin only if there is none. */
@@ -109,6 +113,13 @@ export async function* runMetaStatement(
       return await applyPlan((meta) => planCreateContinuousQuery(statement, meta, context), context)
     case 'drop-continuous-query':
       return await applyPlan((meta) => planDropContinuousQuery(statement, meta), context)
+    case 'show-views':
+      yield* showViews(context.views?.list() ?? [], context)
+      return
+    case 'create-view':
+      return await applyPlan(() => planCreateView(statement, context), context)
+    case 'drop-view':
+      return await applyPlan((meta) => planDropView(statement, meta), context)
     case 'show-stats':
       if (context.self !== undefined) yield* showStats(statement.module, context.self.reports, context.self.indexBytes)
       return
@@ -141,7 +152,7 @@ export async function* runMetaStatement(
     case 'revoke-admin':
       return await applyPlan((meta) => planUser(statement, meta, context), context)
     case 'drop-measurement':
-      return await dropMeasurement(statement.name, context)
+      return await dropMeasurement(statement, context)
     case 'show-shards':
       await context.writer.numberShardGroups()
       yield* showShards(context.catalog)
@@ -194,19 +205,26 @@ async function deleteRows(statement: DeletionStatement, context: MetaStatementCo
   await context.pace.run(prepareDeletion(statement, context))
   const { deletions, fault } = planDeletion(statement, context)
   // A single node deletes up to the error, as InfluxDB does. A cluster deletes all or nothing.
-  await context.writer.deleteRows(deletions, () => {
-    if (fault !== null) throw fault
-    return planRemoval(statement, context)
-  })
+  for (const reach of reachOf(statement, context.catalog.database(context.database))) {
+    await context.writer.deleteRows(deletionsIn(reach, deletions), () => {
+      if (fault !== null) throw fault
+      return removalIn(reach, planRemoval(statement, context))
+    })
+  }
   if (fault !== null) throw fault
 }
 
-async function dropMeasurement(measurement: string, context: MetaStatementContext): Promise<void> {
+async function dropMeasurement(
+  statement: Extract<Statement, { kind: 'drop-measurement' }>,
+  context: MetaStatementContext,
+): Promise<void> {
   const { catalog, database } = context
   if (catalog.database(database) === undefined) {
     throw new HyperbyteError('database-not-found', `database not found: ${database}`)
   }
-  await context.writer.dropMeasurement(database, measurement)
+  for (const { retentionPolicy } of reachOf(statement, catalog.database(database))) {
+    await context.writer.dropMeasurement(database, statement.name, retentionPolicy)
+  }
 }
 
 function passwordsOf({ randomBytes, catalog }: MetaStatementContext): Passwords {

@@ -16,6 +16,8 @@ const FEATURES = [
   'clickhouse',
   /** Some files are in a bucket. A program that does not know this would take them for lost. */
   'cold',
+  /** There are materialized views. A program that does not know them would let them go stale, and its DELETE would erase them. */
+  'views',
 ] as const
 
 export type Feature = (typeof FEATURES)[number]

@@ -17,6 +17,7 @@
  *   | 'shard-group' 00 id as 8 hex digits | JSON, ShardGroup |
  *   | 'types' 00 shard group's key     | JSON, the types of one measurement's fields in one shard group |
  *   | 'cq' 00 database 00 name         | JSON, the last run of a continuous query |     both percent-encoded
+ *   | 'views'                          | JSON, StoredChanges of each materialized view |
  *   | 'backups'                        | JSON, notes of the last backups, newest first |
  *   | 'clock'                          | JSON, ClockNote: the clocks at the last look of retention |
  *   | 'damage' 00 id                   | JSON, rows that are lost or unreadable |     id as eight hex digits
@@ -135,6 +136,8 @@ export type MetaChange =
   | { readonly kind: 'put-series'; readonly database: string; readonly keys: Iterable<Uint8Array> }
   | { readonly kind: 'put-run'; readonly database: string; readonly name: string; readonly run: unknown }
   | { readonly kind: 'remove-run'; readonly database: string; readonly name: string }
+  /** `read` is called during the write. */
+  | { readonly kind: 'set-changed-buckets'; readonly read: () => unknown }
   | { readonly kind: 'set-backup-notes'; readonly notes: unknown }
   | { readonly kind: 'set-clock-note'; readonly note: unknown }
   | { readonly kind: 'remove-series'; readonly database: string; readonly keys: Iterable<Uint8Array> }
@@ -416,6 +419,10 @@ export class Registry {
     for await (const [, value] of this.#range('cq')) yield parseJson(bytesText(value))
   }
 
+  async changedBuckets(): Promise<unknown> {
+    return parseJson((await this.#text('views')) ?? '[]')
+  }
+
   /** null = retention has not looked at the clocks yet. */
   async clockNote(): Promise<unknown> {
     const text = await this.#text('clock')
@@ -693,6 +700,8 @@ function operationOf(
       return { type: 'del', key: keyBytes(`types\0${change.key}`) }
     case 'set-clock-note':
       return { type: 'put', key: keyBytes('clock'), value: textBytes(printJson(change.note)) }
+    case 'set-changed-buckets':
+      return { type: 'put', key: keyBytes('views'), value: textBytes(printJson(change.read())) }
     case 'set-backup-notes':
       return { type: 'put', key: keyBytes('backups'), value: textBytes(printJson(change.notes)) }
     case 'put-run':

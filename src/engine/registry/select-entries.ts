@@ -54,6 +54,7 @@ const SELECT: Readonly<Record<string, Select | undefined>> = {
   'shard-group': selectShardGroup,
   tombstone: selectTombstone,
   types: selectTypes,
+  views: selectChangedBuckets,
 }
 
 function selectFile({ key, value }: RegistryEntry, selection: RegistrySelection, fileIds: Set<number>) {
@@ -68,6 +69,14 @@ function selectFile({ key, value }: RegistryEntry, selection: RegistrySelection,
 function selectRun(entry: RegistryEntry, { databaseName }: RegistrySelection): RegistryEntry | null {
   const database = decodeURIComponent(splitKey(entry.key)[1])
   return databaseName(database) === database ? entry : null
+}
+
+function selectChangedBuckets({ key, value }: RegistryEntry, { databaseName }: RegistrySelection): RegistryEntry {
+  const views = (parse(value) as { database: string }[]).map((each) => ({
+    ...each,
+    database: databaseName(each.database),
+  }))
+  return { key, value: print(views.filter(({ database }) => database !== null)) }
 }
 
 function selectShardGroup({ key, value }: RegistryEntry, selection: RegistrySelection): RegistryEntry | null {
@@ -123,6 +132,7 @@ interface DatabaseShape {
   readonly name: string
   readonly retentionPolicies: readonly { readonly name: string }[]
   readonly defaultRetentionPolicy: string
+  readonly views?: readonly { readonly definition: { readonly sourcePolicy: string; readonly targetPolicy: string } }[]
 }
 
 /** Without notes of backups, which describe the whole database. */
@@ -139,7 +149,8 @@ function selectMeta({ backups: _, ...meta }: MetaShape, selection: RegistrySelec
     const renamedDefault = policyName(oldName, database.defaultRetentionPolicy)
     const defaultRetentionPolicy = renamedDefault ?? retentionPolicies[0]?.name ?? database.defaultRetentionPolicy
     const own = name === oldName ? {} : { continuousQueries: [], subscriptions: [] }
-    databases.set(name, { ...database, ...own, name, retentionPolicies, defaultRetentionPolicy })
+    const views = database.views && { views: selectViews(database, selection) }
+    databases.set(name, { ...database, ...own, ...views, name, retentionPolicies, defaultRetentionPolicy })
   }
   const users = hasUsers ? meta.users : new Map<string, unknown>()
   const selected = { ...meta, databases, users, ...(meta.shardNumbers && selectNumbers(meta.shardNumbers, selection)) }
@@ -151,6 +162,16 @@ function selectMeta({ backups: _, ...meta }: MetaShape, selection: RegistrySelec
     return database === null || retentionPolicy === null ? [] : { ...removal, database, retentionPolicy }
   })
   return { ...selected, removals }
+}
+
+/** A view needs both of its policies. */
+function selectViews({ name, views = [] }: DatabaseShape, { policyName }: RegistrySelection) {
+  return views.flatMap(({ definition, ...view }) => {
+    const sourcePolicy = policyName(name, definition.sourcePolicy)
+    const targetPolicy = policyName(name, definition.targetPolicy)
+    if (sourcePolicy === null || targetPolicy === null) return []
+    return { ...view, definition: { ...definition, sourcePolicy, targetPolicy } }
+  })
 }
 
 function selectNumbers(shardNumbers: ShardNumbersShape, selection: RegistrySelection): Pick<MetaShape, 'shardNumbers'> {

@@ -9,6 +9,7 @@ import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { tableKey } from '../domain/table-name.js'
+import { ALL_TIME, later } from '../domain/time-range.js'
 import { finish } from '../domain/work/steps.js'
 import type { EngineState } from '../engine-state.js'
 import type { FieldTypeEntry } from '../metadata/field-types.js'
@@ -185,8 +186,8 @@ export class LocalBuckets implements ReplicaBuckets {
       throw new HyperbyteError('unavailable', 'the nodes have discarded old deletes meanwhile; the copy starts again')
     }
     // All rows are from nodes that did not know of these.
-    const later = removalsAfter(state.meta, BigInt(appliedIndex), database, retentionPolicy)
-    const removals = copies.length === 0 ? [] : later.filter((each) => ['', measurement].includes(each.measurement))
+    const unknown = removalsAfter(state.meta, BigInt(appliedIndex), database, retentionPolicy)
+    const removals = copies.length === 0 ? [] : unknown.filter((each) => ['', measurement].includes(each.measurement))
     const series = await this.#findSeries(runtime, measurement, copies, tombstonesOf(bucket, copies))
     const tombstones = [
       ...tombstonesOf(bucket, copies),
@@ -200,7 +201,10 @@ export class LocalBuckets implements ReplicaBuckets {
       if (copies.length > 0) state.openShardGroup(bucket)
       recordTypes(runtime, types)
       const facts = rememberMeasurements(runtime, new Set([measurement]))
-      return [...facts, { kind: 'set-stamp', stamp: state.clock.read(0n) }]
+      const policy = state.policy(database, retentionPolicy)!
+      const span = state.shardGroups.spanAt(database, policy, later(bucket.bucketStartNs, ALL_TIME.startNs))
+      const woken = state.changedBuckets.noteRange(bucket.table, span)
+      return [...facts, ...woken, { kind: 'set-stamp', stamp: state.clock.read(0n) }]
     })
   }
 

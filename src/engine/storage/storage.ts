@@ -121,6 +121,10 @@ export class Storage {
     return this.#parts.tables.values()
   }
 
+  table(name: TableName): TableState | undefined {
+    return this.#parts.tables.get(tableKey(name))
+  }
+
   /** The times of rows that are not in files yet. */
   timesInMemory(table: TableState): Iterable<BigInt64Array> {
     return this.#parts.generations.timesOf(table.key)
@@ -128,7 +132,7 @@ export class Storage {
 
   /** Oldest first. */
   filesOf(table: TableName): readonly FileEntry[] {
-    return this.#parts.tables.get(tableKey(table))?.files ?? []
+    return this.table(table)?.files ?? []
   }
 
   /** The times of all rows that are not in files yet. */

@@ -90,7 +90,7 @@ function fieldTypeOf(type: ResultColumn['column']['type']): FieldType {
 }
 
 /** Whether the row has a value and no infinite one. InfluxDB also skips points with an infinite value. */
-function isStorable(fields: readonly ResultColumn[], row: number): boolean {
+export function isStorable(fields: readonly ResultColumn[], row: number): boolean {
   let valueCount = 0
   for (const { column } of fields) {
     if (!isValid(column.validity, row)) continue

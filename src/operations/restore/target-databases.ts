@@ -3,7 +3,7 @@
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
-import { type Database, HyperbyteError, type Subscription } from '../../engine/index.js'
+import { type Database, HyperbyteError, printView, type Subscription } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
 
 export class TargetDatabases {
@@ -57,9 +57,9 @@ export class TargetDatabases {
   }
 
   /**
-   * Creates the continuous queries and subscriptions that the target lacks. Resolves with those it refused, and why.
+   * Creates the continuous queries, views and subscriptions that the target lacks. Resolves with those it refused, and why.
    */
-  async define({ name, continuousQueries = [], subscriptions = [] }: Database): Promise<string[]> {
+  async define({ name, continuousQueries = [], views = [], subscriptions = [] }: Database): Promise<string[]> {
     const queries = continuousQueries.length === 0 ? [] : await this.#rowsOf('SHOW CONTINUOUS QUERIES', name)
     const knownQueries = new Set(queries.map((values) => values['name']))
     const places = subscriptions.length === 0 ? [] : await this.#rowsOf('SHOW SUBSCRIPTIONS', name)
@@ -68,6 +68,11 @@ export class TargetDatabases {
       ...continuousQueries
         .filter((query) => !knownQueries.has(query.name))
         .map((query) => ({ what: `continuous query ${query.name}`, text: query.text })),
+      // Creating the same view again is no error.
+      ...views.map(({ definition }) => ({
+        what: `materialized view ${definition.name}`,
+        text: printView(name, definition),
+      })),
       ...subscriptions
         .filter((place) => !knownPlaces.has(JSON.stringify([place.retentionPolicy, place.name])))
         .map((place) => ({ what: `subscription ${place.name}`, text: createSubscription(name, place) })),

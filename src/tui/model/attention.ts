@@ -57,6 +57,8 @@ const PLACES: Readonly<Record<string, readonly [kind: string, view: ViewId]>> = 
   backup_overdue: ['backup', 'jobs'],
   continuous_query_fails: ['continuous_query_fails', 'log'],
   continuous_query_gap: ['continuous_query_gap', 'log'],
+  view_fails: ['view_fails', 'log'],
+  view_behind: ['view_behind', 'log'],
 }
 
 export function listAttention(sample: ServerSample, rates: Rates | null): readonly AttentionItem[] {

@@ -22,6 +22,7 @@ import type { SqlResult } from '../measure-sql.js'
 import type { TierResult } from '../measure-tier.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
+import type { ViewsResult } from '../measure-views.js'
 import { clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
@@ -31,6 +32,7 @@ import { sqlRows } from './sql-rows.js'
 import { tierRows } from './tier-rows.js'
 import { backfillRows, backupRows, importRows } from './transfer-rows.js'
 import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
+import { viewRows } from './view-rows.js'
 
 /** Every list holds the reference first and ours last; with one server it holds ours alone. */
 export type Measurements = {
@@ -51,6 +53,7 @@ export type Measurements = {
   inputs?: InputResult[]
   clickhouse?: ClickHouseResult
   tier?: TierResult
+  views?: ViewsResult
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -82,6 +85,7 @@ export function renderReport(measured: Measurements): string {
     ...inputRows(measured.inputs),
     ...clickhouseRows(measured.clickhouse),
     ...tierRows(measured.tier),
+    ...viewRows(measured.views),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),

@@ -30,6 +30,8 @@ test.each([
   ['use telegraf.', ['autogen', 'one_week']],
   ['format v', ['vertical']],
   ['SHOW TAG K', []],
+  ['SHOW MAT', ['MATERIALIZED VIEWS']],
+  ['CREATE MATERIALIZED VIEW v ON db AS SELECT max(*) FROM cpu GROUP BY time(1h) K', ['KEEP NAMES']],
   ['SHOW MEAS', ['MEASUREMENT CARDINALITY', 'MEASUREMENTS']],
   ['SELECT * FROM cp', ['"cpu load"', 'cpu']],
   ['SELECT * FROM "cp', ['"cpu load"', '"cpu"']],

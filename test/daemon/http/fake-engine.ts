@@ -100,6 +100,7 @@ export class FakeEngine implements Engine {
   onStored(): () => void {
     return () => {}
   }
+  readonly views = { runTurn: async () => false, list: () => [] }
   readonly continuousQueries = { runDue: async () => {}, list: (): ContinuousQueryInfo[] => [] }
   runningQueries(): readonly QueryInfo[] {
     return []

@@ -25,10 +25,12 @@ export async function serveMetrics(context: ServerContext, exchange: Exchange, i
   const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
   const refused = isAdmin ? clients.refused() : []
   const [queries, databases] = [visibleQueries(engine, identity), visibleDatabases(engine, identity)]
+  const isVisible = visibilityOf(identity, engine.catalog)
   const labelled = await printLabelledMetrics({
     clients,
     refused,
     queries,
+    views: engine.views.list().filter(({ database }) => isVisible(database)),
     databases,
     inputs: context.inputs.all,
     clickhouse: clickhouseSampleOf(engine),

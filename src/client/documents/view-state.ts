@@ -1,0 +1,12 @@
+/** A materialized view, as the status of a server lists it. */
+
+import { count, object, optional, type Shape, text } from './read-shape.js'
+
+export const readViewState = object({
+  database: text,
+  name: text,
+  bucketsWaiting: count,
+  lastError: optional(text),
+})
+
+export type ViewState = Shape<typeof readViewState>

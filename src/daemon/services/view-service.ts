@@ -1,0 +1,31 @@
+/** Gives the materialized views a turn each second, and the next one at once while they have work and no client writes. */
+
+import type { Engine, EngineLog } from '../../engine/index.js'
+import type { RunningService } from './continuous-query-service.js'
+
+const REST_MS_MAX = 1000
+
+/** `intervalMs` can shorten the rest between two turns. */
+export function startViewService(views: Engine['views'], intervalMs: number, log: EngineLog): RunningService {
+  const restMs = Math.min(intervalMs, REST_MS_MAX)
+  const controller = new AbortController()
+  let running: Promise<void> = Promise.resolve()
+  let timer = setTimeout(turn, restMs)
+
+  function turn(): void {
+    running = views
+      .runTurn(controller.signal)
+      .catch((error) => log.error('materialized views could not run', { error }))
+      .then((isHurried) => {
+        if (!controller.signal.aborted) timer = setTimeout(turn, isHurried ? 0 : restMs)
+      })
+  }
+
+  return {
+    close: async () => {
+      clearTimeout(timer)
+      controller.abort(new Error('server is shutting down'))
+      await running
+    },
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * A materialized view in the metadata: its definition, and the progress that all nodes agree on. Any node adds changed buckets
+ * with `wake`. The leader announces its work with `begin`, and takes it off the list with `finish`. A bucket that wakes between
+ * these two stays on the list.
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME, intersection, intersects, later } from '../domain/time-range.js'
+import {
+  addBuckets,
+  type BucketList,
+  type BucketRun,
+  bucketListOf,
+  EACH_MEASUREMENT,
+  NO_BUCKETS,
+  runsOf,
+  subtractBuckets,
+} from './bucket-list.js'
+import type { Database, MetaState } from './meta-state.js'
+
+/** It does not name the database, so a restore can rename that. */
+export interface ViewDefinition {
+  readonly name: string
+  /** Tells the view from an earlier one of this name. */
+  readonly createdNs: bigint
+  readonly sourcePolicy: string
+  readonly targetPolicy: string
+  /** Canonical text without INTO. Its measurements have neither database nor policy. */
+  readonly select: string
+  readonly keepsNames: boolean
+}
+
+export interface ViewProgress {
+  /** Each bucket before this time is computed, waiting or frozen. `ALL_TIME.startNs`: the view has not run yet. */
+  readonly completeNs: bigint
+  /** The end of the source's expired data. Buckets that begin before it are frozen: they are never computed or deleted. */
+  readonly floorNs: bigint
+  readonly waiting: BucketList
+  /** The waiting buckets that a node computes, without those that have changed since it began. */
+  readonly running: { readonly runId: string; readonly buckets: BucketList } | null
+  /** It stays until its buckets are computed. */
+  readonly failure: ViewFailure | null
+}
+
+export interface ViewFailure extends BucketRun {
+  readonly error: string
+}
+
+export interface MaterializedView {
+  readonly definition: ViewDefinition
+  readonly progress: ViewProgress
+}
+
+export type ViewStep =
+  | { readonly kind: 'wake'; readonly buckets: BucketList; readonly floorNs: bigint }
+  | {
+      readonly kind: 'begin'
+      readonly runId: string
+      readonly buckets: BucketList
+      readonly completeNs: bigint
+      readonly floorNs: bigint
+    }
+  | {
+      readonly kind: 'finish'
+      readonly runId: string
+      readonly buckets: BucketList
+      /** These wait again. */
+      readonly failed: BucketList
+      readonly failure: ViewFailure | null
+    }
+
+export type ViewCommand = { readonly database: string } & (
+  | {
+      readonly kind: 'create-view'
+      readonly definition: ViewDefinition
+      /** The names of the views against which the new one was checked. */
+      readonly others: readonly string[]
+    }
+  | { readonly kind: 'drop-view'; readonly name: string }
+  | { readonly kind: 'advance-view'; readonly name: string; readonly createdNs: bigint; readonly step: ViewStep }
+)
+
+const NO_PROGRESS: ViewProgress = {
+  completeNs: ALL_TIME.startNs,
+  floorNs: ALL_TIME.startNs,
+  waiting: NO_BUCKETS,
+  running: null,
+  failure: null,
+}
+
+export function hasViews({ databases }: MetaState): boolean {
+  return [...databases.values()].some(({ views = [] }) => views.length > 0)
+}
+
+/** Throws `conflict` when another client has created a view since the checks of this one. */
+export function withViewChange(database: Database, command: ViewCommand): Database {
+  const { views = [] } = database
+  switch (command.kind) {
+    case 'create-view':
+      if (views.some(({ definition }) => !command.others.includes(definition.name))) {
+        throw new HyperbyteError('conflict', 'another client is creating a materialized view; try again')
+      }
+      return { ...database, views: [...views, { definition: command.definition, progress: NO_PROGRESS }] }
+    case 'drop-view':
+      return { ...database, views: views.filter(({ definition }) => definition.name !== command.name) }
+    case 'advance-view':
+      return mapProgress(database, ({ definition: { name, createdNs }, progress }) =>
+        name === command.name && createdNs === command.createdNs ? afterStep(progress, command.step) : progress,
+      )
+  }
+}
+
+/** The rows of a dropped source count as expired. A target that is new, or keeps rows longer, needs the history again. */
+export function withPolicyChange(before: Database, after: Database): Database {
+  if (after.views === undefined) return after
+  const durationIn = ({ retentionPolicies }: Database, policy: string): number => {
+    const durationNs = retentionPolicies.find(({ name }) => name === policy)?.durationNs
+    return durationNs === 0n ? Number.POSITIVE_INFINITY : Number(durationNs ?? 0n)
+  }
+  return mapProgress(after, ({ definition: { sourcePolicy, targetPolicy }, progress }) => {
+    if (durationIn(after, sourcePolicy) === 0) return wake(progress, NO_BUCKETS, progress.completeNs)
+    if (durationIn(after, targetPolicy) <= durationIn(before, targetPolicy)) return progress
+    return wake(progress, bucketListOf([{ measurement: EACH_MEASUREMENT, range: ALL_TIME }]))
+  })
+}
+
+/** The waiting buckets, and those that have ended between the last run and `completeNs`. */
+export function waitingUpTo(progress: ViewProgress, completeNs: bigint): BucketList {
+  const range = { startNs: progress.completeNs, endNs: completeNs }
+  return addBuckets(progress.waiting, bucketListOf([{ measurement: EACH_MEASUREMENT, range }]))
+}
+
+function mapProgress(database: Database, next: (view: MaterializedView) => ViewProgress): Database {
+  return { ...database, views: (database.views ?? []).map((view) => ({ ...view, progress: next(view) })) }
+}
+
+function afterStep(progress: ViewProgress, step: ViewStep): ViewProgress {
+  switch (step.kind) {
+    case 'wake':
+      return wake(progress, step.buckets, step.floorNs)
+    case 'begin':
+      return {
+        ...progress,
+        completeNs: later(progress.completeNs, step.completeNs),
+        floorNs: later(progress.floorNs, step.floorNs),
+        waiting: waitingUpTo(progress, step.completeNs),
+        running: { runId: step.runId, buckets: step.buckets },
+      }
+    case 'finish': {
+      const { running, failure } = progress
+      // A former leader may have written older results over those of the new one.
+      if (running?.runId !== step.runId) return wake(progress, step.buckets)
+      const isMended = runsOf(step.buckets).some(
+        ({ measurement, range }) => measurement === failure?.measurement && intersects(range, failure.range),
+      )
+      return {
+        ...progress,
+        waiting: addBuckets(subtractBuckets(progress.waiting, running.buckets), step.failed),
+        running: null,
+        failure: step.failure ?? (isMended ? null : failure),
+      }
+    }
+  }
+}
+
+/** Buckets from `completeNs` on need no entry: the leader computes them when they have ended. */
+function wake(progress: ViewProgress, buckets: BucketList, floorNs = progress.floorNs): ViewProgress {
+  const { running, completeNs } = progress
+  const past = { startNs: ALL_TIME.startNs, endNs: completeNs }
+  const woken = bucketListOf(runsOf(buckets).map((run) => ({ ...run, range: intersection(run.range, past) })))
+  return {
+    ...progress,
+    floorNs: later(progress.floorNs, floorNs),
+    waiting: addBuckets(progress.waiting, woken),
+    running: running && { ...running, buckets: subtractBuckets(running.buckets, woken) },
+  }
+}

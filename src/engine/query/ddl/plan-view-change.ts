@@ -1,0 +1,87 @@
+/** Plans CREATE and DROP MATERIALIZED VIEW: returns a command, or null when nothing has to change. */
+
+import { HyperbyteError } from '../../domain/errors.js'
+import { ALL_TIME } from '../../domain/time-range.js'
+import type { Statement } from '../../influxql/ast.js'
+import { checkSelect } from '../../influxql/check-select.js'
+import { printSelect } from '../../influxql/print-statement.js'
+import type { ViewDefinition } from '../../metadata/materialized-view.js'
+import { type Database, type MetaCommand, type MetaState, requireDatabase } from '../../metadata/meta-state.js'
+import type { Catalog } from '../catalog.js'
+import type { Pace } from '../pace.js'
+import { ColumnKinds, tableColumns } from '../plan/column-kinds.js'
+import { columnNames } from '../plan/column-names.js'
+import { expandWildcards } from '../plan/expand-wildcards.js'
+import { checkViewNeighbours, checkViewPolicies, checkViewSelect } from '../views/check-view.js'
+import { checkDistinctNames, keptName, withKeptNames } from '../views/keep-names.js'
+import { printView, type ViewQuery, viewQueryOf } from '../views/view-query.js'
+
+type CreateView = Extract<Statement, { kind: 'create-view' }>
+type DropView = Extract<Statement, { kind: 'drop-view' }>
+
+export interface ViewPlanContext {
+  readonly catalog: Catalog
+  readonly nowNs: bigint
+  readonly pace: Pace
+}
+
+/** Creating the same view again is no error. */
+export async function planCreateView(statement: CreateView, context: ViewPlanContext): Promise<MetaCommand | null> {
+  const { catalog } = context
+  if (catalog.viewRefusal !== null) throw new HyperbyteError('unsupported', catalog.viewRefusal)
+  const database = requireDatabase(catalog.meta.databases, statement.database)
+  const others = (database.views ?? []).map(({ definition }) => viewQueryOf(definition))
+  const sourceNames = (view: ViewQuery) => catalog.measurementsOf(database.name, view.sourcePolicy).filter(view.reads)
+  try {
+    const definition = define(statement, database, context.nowNs)
+    const view = viewQueryOf(definition)
+    const twin = others.find(({ name }) => name === view.name)
+    if (twin !== undefined && printView('', twin) === printView('', view)) return null
+    if (twin !== undefined) refuse('a different view has this name; drop it first')
+    refuse(checkViewPolicies(view, database) ?? checkViewNeighbours(view, others, sourceNames))
+    for (const measurement of ['', ...sourceNames(view)]) await checkColumns(view, database.name, measurement, context)
+    return { kind: 'create-view', database: database.name, definition, others: others.map(({ name }) => name) }
+  } catch (cause) {
+    if (!(cause instanceof HyperbyteError) || cause.code !== 'invalid') throw cause
+    const text = `cannot create materialized view ${statement.name}: ${cause.message}`
+    throw new HyperbyteError('invalid', text, { cause })
+  }
+}
+
+export function planDropView({ database, name }: DropView, state: MetaState): MetaCommand | null {
+  const isThere = state.databases.get(database)?.views?.some(({ definition }) => definition.name === name) ?? false
+  return isThere ? { kind: 'drop-view', database, name } : null
+}
+
+function define(statement: CreateView, database: Database, createdNs: bigint): ViewDefinition {
+  const { name, source, keepsNames } = statement
+  if (name === '') refuse('its name is empty')
+  refuse(checkViewSelect(source, keepsNames))
+  checkSelect(source)
+  const refs = source.sources.filter((each) => each.kind === 'measurement')
+  const [sourcePolicy, ...more] = new Set(refs.map((each) => each.retentionPolicy || database.defaultRetentionPolicy))
+  if (more.length > 0 || refs.some((each) => each.database !== '' && each.database !== database.name)) {
+    refuse(`a view reads one retention policy of its own database, ${database.name}`)
+  }
+  const sources = refs.map((each) => ({ ...each, database: '', retentionPolicy: '' }))
+  const targetPolicy = statement.retentionPolicy || database.defaultRetentionPolicy
+  return { name, createdNs, sourcePolicy, targetPolicy, select: printSelect({ ...source, sources }), keepsNames }
+}
+
+/** Checks the names with the fields that the measurement has now. Each run checks them again. */
+async function checkColumns(
+  { statement, keepsNames, sourcePolicy }: ViewQuery,
+  database: string,
+  measurement: string,
+  { catalog, pace }: ViewPlanContext,
+): Promise<void> {
+  const table = { database, retentionPolicy: sourcePolicy, measurement }
+  const kinds = new ColumnKinds([tableColumns(catalog, table, ALL_TIME)])
+  const named = keepsNames ? withKeptNames(statement.fields) : statement.fields
+  const { fields } = await pace.run(expandWildcards(named, statement.dimensions, kinds))
+  checkDistinctNames((await pace.run(columnNames(fields))).map(keptName))
+}
+
+function refuse(reason: string | null): void {
+  if (reason !== null) throw new HyperbyteError('invalid', reason)
+}

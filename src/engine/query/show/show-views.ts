@@ -1,0 +1,37 @@
+/** SHOW MATERIALIZED VIEWS: one series for each database that the user may see. A time that a view does not have is empty. */
+
+import { formatTime } from '../../influxql/print-expr.js'
+import type { SeriesFrame } from '../result.js'
+import { integerColumn, listFrame, textColumn } from '../text-frame.js'
+import type { ShowContext } from './show-context.js'
+
+export interface ViewStatus {
+  readonly database: string
+  readonly name: string
+  /** The statement that creates the view. */
+  readonly text: string
+  /** Each bucket before this time is computed, waiting or frozen. Null before the first run. */
+  readonly completeNs: bigint | null
+  /** Buckets that begin before this time never change. Null when no raw data can have expired. */
+  readonly frozenNs: bigint | null
+  readonly waitingCount: number
+  readonly error: string | null
+}
+
+export function* showViews(views: readonly ViewStatus[], { catalog, authorizer }: ShowContext): Iterable<SeriesFrame> {
+  const printTime = (timeNs: bigint | null): string => (timeNs === null ? '' : formatTime(timeNs))
+  for (const name of catalog.meta.databases.keys()) {
+    if (authorizer?.isDatabaseVisible(name) === false) continue
+    const own = views.filter(({ database }) => database === name)
+    const texts = (title: string, read: (view: ViewStatus) => string) => textColumn(title, own.map(read))
+    const counts = own.map(({ waitingCount }) => BigInt(waitingCount))
+    yield listFrame(name, [
+      texts('name', (view) => view.name),
+      texts('query', (view) => view.text),
+      texts('complete_up_to', (view) => printTime(view.completeNs)),
+      integerColumn('buckets_waiting', counts),
+      texts('frozen_before', (view) => printTime(view.frozenNs)),
+      texts('last_error', (view) => view.error ?? ''),
+    ])
+  }
+}

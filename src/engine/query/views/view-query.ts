@@ -1,0 +1,62 @@
+/** Reads a stored materialized view: its SELECT, its buckets, and the measurements that it reads and writes. */
+
+import { compileRegex } from '../../domain/compile-regex.js'
+import { assert } from '../../domain/errors.js'
+import type { MeasurementRef, SelectStatement } from '../../influxql/ast.js'
+import { parseQuery } from '../../influxql/parse-query.js'
+import { printStatement } from '../../influxql/print-statement.js'
+import type { ViewDefinition } from '../../metadata/materialized-view.js'
+import type { Window } from '../operators/window.js'
+import { groupWindow } from '../plan/group-window.js'
+
+export interface ViewQuery extends ViewDefinition {
+  readonly statement: SelectStatement
+  readonly sources: readonly MeasurementRef[]
+  readonly window: Window
+  /** Whether the view reads this measurement of its source policy. */
+  reads(measurement: string): boolean
+  /** The measurement of the target policy that gets the rows of this source. */
+  targetOf(source: string): string
+  /** The opposite of `targetOf`; null when the view does not write this measurement. */
+  sourceOf(target: string): string | null
+}
+
+const queries = new WeakMap<ViewDefinition, ViewQuery>()
+
+export function viewQueryOf(definition: ViewDefinition): ViewQuery {
+  const query = queries.get(definition) ?? parseView(definition)
+  queries.set(definition, query)
+  return query
+}
+
+/** The statement that creates the view. */
+export function printView(database: string, definition: ViewDefinition): string {
+  const { name, sourcePolicy, targetPolicy, keepsNames, statement, sources } = viewQueryOf(definition)
+  const source = { ...statement, sources: sources.map((each) => ({ ...each, retentionPolicy: sourcePolicy })) }
+  return printStatement({ kind: 'create-view', name, database, retentionPolicy: targetPolicy, source, keepsNames })
+}
+
+export function measurementRef(name: string, retentionPolicy = ''): MeasurementRef {
+  return { kind: 'measurement', database: '', retentionPolicy, name, regex: null }
+}
+
+function parseView(definition: ViewDefinition): ViewQuery {
+  const { name, keepsNames } = definition
+  const [statement] = parseQuery(definition.select, null)
+  assert(statement.kind === 'select', 'a view is a SELECT')
+  const sources = statement.sources.filter((source) => source.kind === 'measurement')
+  const window = groupWindow(statement.dimensions, 0n, statement.timeZone)
+  assert(window !== null, 'a view has buckets')
+  const names = new Set(sources.map((source) => source.name))
+  const regexes = sources.flatMap(({ regex }) => (regex === null ? [] : compileRegex(regex)))
+  const reads = (measurement: string) => names.has(measurement) || regexes.some((regex) => regex.test(measurement))
+  return {
+    ...definition,
+    statement,
+    sources,
+    window,
+    reads,
+    targetOf: (source) => (keepsNames ? source : name),
+    sourceOf: (target) => (keepsNames ? (reads(target) ? target : null) : target === name ? sources[0].name : null),
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * Gives the materialized views their turns, and reports their state. In a turn, each node hands its changed buckets over to the
+ * metadata. Then the leader runs steps of all views in rotation. The program that opened the engine starts a turn each second.
+ */
+
+import { rangeSetOf } from '../domain/range-set.js'
+import { ALL_TIME, earlier, later } from '../domain/time-range.js'
+import { addBuckets, bucketListOf, NO_BUCKETS, runsOf } from '../metadata/bucket-list.js'
+import { hasViews, waitingUpTo } from '../metadata/materialized-view.js'
+import { bucketCount } from '../query/operators/window.js'
+import type { ViewStatus } from '../query/show/show-views.js'
+import { checkViewPolicies } from '../query/views/check-view.js'
+import { printView, viewQueryOf } from '../query/views/view-query.js'
+import type { ViewChanges } from './changed-buckets.js'
+import { workOf } from './plan-step.js'
+import { advance, errorText, runStep, type ViewParts } from './run-step.js'
+import { boundsOf, type PlacedView } from './view-bounds.js'
+
+const TURN_MS = 1000
+/** While late rows keep coming, their buckets wait for so many turns. Otherwise each turn would compute them again. */
+const GATHER_TURNS_MAX = 10
+const RETRY_MS_MIN = 2000
+const RETRY_MS_MAX = 300_000
+/** After an error of the server, such as a missing quorum. */
+const PAUSE_MS = 2000
+
+/** What a node remembers of a view between turns. */
+class Attempts {
+  seenRevision = 0
+  gatheredTurns = 0
+  /** Buckets that have failed. They wait until `retryAtMs`. */
+  skipped = NO_BUCKETS
+  retryAtMs = 0
+  retryMs = 0
+  pausedUntilMs = 0
+  serverError: string | null = null
+  /** The number of the view's last step, among the steps of all views. */
+  lastStep = 0
+}
+
+export class MaterializedViews {
+  readonly #parts: ViewParts
+  readonly #attempts = new WeakMap<ViewChanges, Attempts>()
+  #stepCount = 0
+  #writtenCount = 0
+
+  constructor(parts: ViewParts) {
+    const writeRows: ViewParts['writeRows'] = async (...write) => {
+      const outcome = await parts.writeRows(...write)
+      this.#writtenCount += outcome.writtenCount
+      return outcome
+    }
+    this.#parts = { ...parts, writeRows }
+  }
+
+  /** In order of creation. */
+  list(): ViewStatus[] {
+    return this.#parts.state.changedBuckets.views().map((view) => this.#statusOf(view))
+  }
+
+  /** See `ViewRunner`. */
+  async runTurn(signal: AbortSignal): Promise<boolean> {
+    const { changedBuckets, catalog, options } = this.#parts.state
+    if (catalog.viewRefusal !== null) return false
+    const clientCount = (): number => this.#parts.writtenCount() - this.#writtenCount
+    const countBefore = clientCount()
+    const startMs = options.monotonicMs()
+    for (const view of changedBuckets.views()) await this.#attempt(view, signal, () => this.#handOver(view))
+    const workMs = options.monotonicMs()
+    const idle = new Set<Attempts>()
+    let isWorkLeft = false
+    while (!signal.aborted && options.agreement?.isLeader !== false) {
+      const busy = changedBuckets.views().filter((view) => !idle.has(this.#attemptsOf(view)))
+      const [next] = busy.sort((a, b) => this.#attemptsOf(a).lastStep - this.#attemptsOf(b).lastStep)
+      if (next === undefined) break
+      isWorkLeft = options.monotonicMs() >= workMs + TURN_MS
+      if (isWorkLeft) break
+      if (!(await this.#attempt(next, signal, () => this.#step(next, signal)))) idle.add(this.#attemptsOf(next))
+    }
+    for (const attempts of changedBuckets.views().map((view) => this.#attemptsOf(view))) {
+      if (attempts.pausedUntilMs <= startMs) attempts.serverError = null
+    }
+    return isWorkLeft && clientCount() === countBefore
+  }
+
+  /** Lets programs without views open the directory again, once neither the metadata nor the WAL needs them. */
+  async dropFeature(): Promise<void> {
+    const { meta, stores } = this.#parts.state
+    if (hasViews(meta) || this.#parts.state.isReadOnly) return
+    const features = await stores.registry.features()
+    if (!features.includes('views')) return
+    if (stores.wal.acknowledgedSequence > (await stores.registry.flushedSequence())) return
+    await stores.registry.apply([{ kind: 'set-features', features: features.filter((each) => each !== 'views') }])
+  }
+
+  /** Returns false when the work has failed, or the view is paused. */
+  async #attempt(view: PlacedView, signal: AbortSignal, work: () => Promise<boolean>): Promise<boolean> {
+    const { monotonicMs } = this.#parts.state.options
+    const attempts = this.#attemptsOf(view)
+    if (signal.aborted || monotonicMs() < attempts.pausedUntilMs) return false
+    try {
+      return await work()
+    } catch (error) {
+      if (signal.aborted) return false
+      if (attempts.serverError === null) this.#log(view, errorText(error))
+      attempts.serverError = errorText(error)
+      attempts.pausedUntilMs = monotonicMs() + PAUSE_MS
+      return false
+    }
+  }
+
+  async #handOver(view: PlacedView): Promise<boolean> {
+    const { changedBuckets } = this.#parts.state
+    const changes = changedBuckets.of(view.database, view.definition)
+    const attempts = this.#attemptsOf(view)
+    const { floorNs, revision } = changes
+    if (changes.buckets.size === 0 && floorNs <= view.progress.floorNs) return false
+    const isGathering = revision !== attempts.seenRevision && ++attempts.gatheredTurns < GATHER_TURNS_MAX
+    attempts.seenRevision = revision
+    if (isGathering) return false
+    attempts.gatheredTurns = 0
+    await changes.handOver((buckets) => advance(this.#parts, view, { kind: 'wake', buckets, floorNs }))
+    await changedBuckets.save()
+    return true
+  }
+
+  async #step(view: PlacedView, signal: AbortSignal): Promise<boolean> {
+    const { agreement, monotonicMs } = this.#parts.state.options
+    const attempts = this.#attemptsOf(view)
+    if (this.#obstacleOf(view) !== null) return false
+    if (monotonicMs() >= attempts.retryAtMs) attempts.skipped = NO_BUCKETS
+    if (view.progress.failure === null) attempts.retryMs = 0
+    attempts.lastStep = ++this.#stepCount
+    const runId = `${agreement?.node ?? 0}.${this.#stepCount}`
+    const failures = await runStep(this.#parts, view, { runId, skipped: attempts.skipped, signal })
+    if (failures === null || failures.length === 0) return failures !== null
+    if (attempts.skipped.size === 0) {
+      attempts.retryMs = Math.min(RETRY_MS_MAX, Math.max(RETRY_MS_MIN, 2 * attempts.retryMs))
+      attempts.retryAtMs = monotonicMs() + attempts.retryMs
+      this.#log(view, failures[0].error)
+    }
+    attempts.skipped = addBuckets(attempts.skipped, bucketListOf(failures))
+    return true
+  }
+
+  #statusOf(view: PlacedView): ViewStatus {
+    const { state } = this.#parts
+    const { database, definition, progress } = view
+    const obstacle = this.#obstacleOf(view)
+    const known = (timeNs: bigint): bigint | null => (timeNs === ALL_TIME.startNs ? null : timeNs)
+    const status = {
+      database,
+      name: definition.name,
+      text: printView(database, definition),
+      completeNs: known(progress.completeNs),
+      error: obstacle ?? progress.failure?.error ?? this.#attemptsOf(view).serverError,
+    }
+    if (obstacle !== null) return { ...status, frozenNs: known(progress.floorNs), waitingCount: 0 }
+    const { window } = viewQueryOf(definition)
+    const bounds = boundsOf(state, view, state.options.nowNs())
+    const endNs = later(progress.completeNs, bounds.openNs)
+    const runs = [waitingUpTo(progress, endNs), state.changedBuckets.of(database, definition).buckets].flatMap(runsOf)
+    const ranges = runs.flatMap(({ measurement, range }) => {
+      const ended = { startNs: range.startNs, endNs: earlier(range.endNs, endNs) }
+      return workOf({ measurement, range: ended }, window, bounds) ?? []
+    })
+    const counts = rangeSetOf(ranges).map((range) => Number(bucketCount(window, range.startNs, range.endNs - 1n)))
+    return { ...status, frozenNs: known(bounds.frozenNs), waitingCount: counts.reduce((sum, count) => sum + count, 0) }
+  }
+
+  #obstacleOf({ database, definition }: PlacedView): string | null {
+    return checkViewPolicies(viewQueryOf(definition), this.#parts.state.database(database)!)
+  }
+
+  #attemptsOf({ database, definition }: PlacedView): Attempts {
+    const changes = this.#parts.state.changedBuckets.of(database, definition)
+    return this.#attempts.get(changes) ?? this.#attempts.set(changes, new Attempts()).get(changes)!
+  }
+
+  #log({ database, definition }: PlacedView, error: string): void {
+    this.#parts.state.options.log.warn('materialized view failed', { database, view: definition.name, error })
+  }
+}

@@ -1,0 +1,65 @@
+/** Chooses the waiting buckets that a view computes next: the newest ones, as many as take about a second and fit into memory. */
+
+import { later, type TimeRange } from '../domain/time-range.js'
+import { type BucketList, type BucketRun, bucketListOf, EACH_MEASUREMENT, runsOf } from '../metadata/bucket-list.js'
+import { bucketStart, type Window } from '../query/operators/window.js'
+import { type ViewBounds, wholeBuckets } from './view-bounds.js'
+
+/** Raw values of one measurement. Its result is in memory as a whole, and has at most as many. */
+const SELECT_VALUES_MAX = 2_000_000
+const STEP_VALUES_MAX = 8_000_000
+/** Each run takes two queries and a write. */
+const STEP_RUNS_MAX = 100
+
+export interface Step {
+  /** To compute. */
+  readonly runs: readonly BucketRun[]
+  /** To take off the list: the runs, and the buckets that need no work. */
+  readonly buckets: BucketList
+}
+
+/** `valueCounts` estimates the raw values of a run, for each of its measurements. */
+export function planStep(
+  waiting: BucketList,
+  window: Window,
+  bounds: ViewBounds,
+  valueCounts: (run: BucketRun) => readonly number[],
+): Step {
+  const runs: BucketRun[] = []
+  const taken: BucketRun[] = []
+  let room = STEP_VALUES_MAX
+  for (const run of runsOf(waiting).sort((a, b) => Number(b.range.endNs - a.range.endNs))) {
+    const { measurement } = run
+    const whole = workOf(run, window, bounds)
+    if (whole === null) {
+      taken.push(run)
+      continue
+    }
+    if (room <= 0 || runs.length === STEP_RUNS_MAX) continue
+    let range = whole
+    let counts = valueCounts({ measurement, range })
+    while (sum(counts) > STEP_VALUES_MAX || counts.some((count) => count > SELECT_VALUES_MAX)) {
+      const startNs = bucketStart(window, (range.startNs + range.endNs) / 2n)
+      const lastNs = bucketStart(window, range.endNs - 1n)
+      if (lastNs <= range.startNs) break
+      range = { startNs: startNs > range.startNs ? startNs : lastNs, endNs: range.endNs }
+      counts = valueCounts({ measurement, range })
+    }
+    room -= sum(counts)
+    runs.push({ measurement, range })
+    taken.push(range === whole ? run : { measurement, range })
+  }
+  return { runs, buckets: bucketListOf(taken) }
+}
+
+/** The buckets of the run that the view may and must compute; null when there are none. */
+export function workOf({ measurement, range }: BucketRun, window: Window, bounds: ViewBounds): TimeRange | null {
+  // A run that names its measurement may follow a delete of the oldest shard group.
+  const firstNs = measurement === EACH_MEASUREMENT ? later(bounds.firstNs, bounds.oldestNs) : bounds.firstNs
+  const startNs = later(range.startNs, firstNs)
+  return startNs < range.endNs ? wholeBuckets(window, { startNs, endNs: range.endNs }) : null
+}
+
+function sum(counts: readonly number[]): number {
+  return counts.reduce((total, count) => total + count, 0)
+}
