@@ -101,7 +101,12 @@ async function engineOptionsFor(dataDir: string): Promise<EngineOptions> {
   const writerThreads = Math.min(WRITER_THREADS_MAX, values['duckdb.threads'])
   const { tier, ...options } = toEngineOptions(values, STDERR_LOG)
   // A command reads cold files, and moves none by itself: the directory may not be the one that the configuration means.
-  return { ...options, writerThreads, ...(tier && { tier: { ...tier, timing: { roundMs: NEVER_MS } } }) }
+  return {
+    ...options,
+    writerThreads,
+    isFeedSpared: true,
+    ...(tier && { tier: { ...tier, timing: { roundMs: NEVER_MS } } }),
+  }
 }
 
 /** Prints only warnings and errors of the engine. The command itself reports its progress. */

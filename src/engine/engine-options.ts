@@ -73,6 +73,8 @@ export interface EngineOptions {
   readonly keptLogBytesMax?: number
   /** What the WAL keeps for the change feed when its rows are in files. Absent: there is no feed. */
   readonly changeFeed?: KeepLimits
+  /** Without `changeFeed`, a directory that has a feed keeps all its records. For commands, which may not know the server's limits. */
+  readonly isFeedSpared?: boolean
   /** Digests for comparisons are made of files that have been the same for this long. Absent or 0: none are made. */
   readonly digestRestMs?: number
   /** Fault injection, for drills; absent in production. */

@@ -197,6 +197,7 @@ async function openStores(
     const firstSequence = flushedSequence + 1n
     await damages.report([{ kind: 'lost-records', firstSequence, lastSequence: null, rowCount: null, text: walLoss }])
   }
+  const isSpared = options.isFeedSpared === true && (await registry.feedNote()) !== null
   const wal = await Wal.open({
     directory,
     durability,
@@ -206,7 +207,7 @@ async function openStores(
     reserve,
     witness,
     keptBytesMax,
-    feedLimits: options.changeFeed,
+    feedLimits: options.changeFeed ?? (isSpared ? { ageMsMax: Infinity, byteCountMax: Infinity } : undefined),
   })
   opened.push(wal)
   return { registry, wal, reserve }

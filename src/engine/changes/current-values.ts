@@ -32,23 +32,25 @@ export function currentValues(state: EngineState, rows: RowsOfRecord, signal: En
     const fields = batch.fields.map((field) => ({ ...field, validity: new Uint32Array(validityWordCount(end)) }))
     const rowsBySeries = indexRows(state, rows)
     const groups = [{ parts: [{ series: Uint32Array.from(rowsBySeries.keys()).sort(), filter: null }] }]
-    const request = {
-      table,
-      groups,
-      fields: fields.map(({ name, type }) => ({ name, type })),
-      outputFieldCount: fields.length,
-      isDescending: false,
-      rowLimitPerGroup: 0,
-    }
+    const request = { table, groups, isDescending: false, rowLimitPerGroup: 0 }
     for (const range of rowsBySeries.size === 0 ? [] : rangesOf(batch.timestamps.slice(start, end).sort())) {
-      for await (const found of state.storage.reader.scan({ range, ...request }, signal)) {
+      // After a drop, a field may have another type. A scan would convert its numbers.
+      const types = state.runtimes.has(table.database) ? state.catalog.fieldTypes(table, range) : null
+      const wanted = fields.filter(({ name, type }) => types?.get(name)?.has(type))
+      if (wanted.length === 0) continue
+      const scanned = {
+        range,
+        fields: wanted.map(({ name, type }) => ({ name, type })),
+        outputFieldCount: wanted.length,
+      }
+      for await (const found of state.storage.reader.scan({ ...scanned, ...request }, signal)) {
         for (let from = 0; from < found.rowCount; from++) {
           const row = rowsBySeries.get(found.series[from])!.get(found.timestamps[from])
           if (row === undefined) continue
           for (const [i, { values, validity }] of found.columns.entries()) {
             if (!isValid(validity, from)) continue
-            fields[i].values[row] = values[from]
-            setValid(fields[i].validity, row)
+            wanted[i].values[row] = values[from]
+            setValid(wanted[i].validity, row)
           }
         }
       }

@@ -63,7 +63,7 @@ export class FeedHistory {
     const { runs } = this.#note!
     const index = runs.findIndex(({ id }) => id === run)
     if (index < 0) {
-      const usual = 'it is from another server or node, or from before a restore, a repair or an offline import'
+      const usual = 'it is from another server or node, or from before a restore, repair, downgrade or offline import'
       return this.#cause === null ? usual : `${this.#cause}, or ${usual}`
     }
     const ends = [...runs.slice(index + 1).map(({ after }) => after), this.#state.stores.wal.acknowledgedSequence]

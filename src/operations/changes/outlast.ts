@@ -1,4 +1,4 @@
-/** Repeats a request until its server is back. The request must be safe to repeat. */
+/** Repeats a request until its server is back, and has disk space. The request must be safe to repeat. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClientError } from '../../client/client-error.js'
@@ -13,11 +13,15 @@ export async function outlast<T>(request: () => Promise<T>, warn: (text: string)
     try {
       return await request()
     } catch (error) {
-      // A proxy responds with 502 while its server is down.
-      if (!(error instanceof ClientError) || (error.kind !== 'unreachable' && error.status !== 502)) throw error
-      if (error.message !== told) warn(`${error.message}; trying again until it responds`)
+      if (!(error instanceof ClientError) || !mayPass(error)) throw error
+      if (error.message !== told) warn(`${error.message}; trying again`)
       told = error.message
     }
     await sleep(waitMs)
   }
+}
+
+/** A proxy responds with 502 while its server is down. */
+function mayPass({ kind, status }: ClientError): boolean {
+  return kind === 'unreachable' || kind === 'no-space' || status === 502
 }

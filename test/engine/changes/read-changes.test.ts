@@ -203,6 +203,15 @@ test('files that a member copies end its positions, also after a restart', async
   await expect(readFeed(members.at(1).engine, next)).rejects.toThrow('gone')
 })
 
+test('a command without the options of the server cuts no record', async () => {
+  const source = await openSource()
+  await source.now.write('cpu v=1 1')
+  source.now = await source.now.reopen({ changeFeed: undefined, isFeedSpared: true })
+  await source.now.write('cpu v=2 2')
+  source.now = await source.now.reopen(FEED)
+  expect((await readFeed(source.now.engine, 'oldest')).lines).toHaveLength(4)
+})
+
 test('a server without a feed says what to set', async () => {
   const source = await openSource({ changeFeed: undefined })
   await expect(readPage(source.now.engine, 'now')).rejects.toThrow('set data.log-keep-age or data.log-keep-size')

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type FieldColumn, parseHeader } from '../../../src/engine/index.js'
-import { TEST_NOW_NS } from '../../engine/open-test-engine.js'
+import { BY_SQL, TEST_NOW_NS } from '../../engine/open-test-engine.js'
 import { TestMembers } from '../../engine/test-members.js'
 import { FEED, openCopy, openSource, readFeed, valuesOf } from './open-feed.js'
 
@@ -86,9 +86,11 @@ test('the copy of a member ends with the values that win by stamp, and without r
   await two.write('cpu,host=a v=1,only=1 1\ncpu,host=gone v=1 1\ncpu,host=a v=1 900000000000000000')
   await one.write('cpu,host=a v=2 1\ncpu,host=b v=2 1')
   await two.write('cpu,host=b v=3 1')
+  await copy.follow(one.engine)
+  await members.bring(1, 2)
   members.late.add(2)
   await one.ask("DELETE FROM cpu WHERE host = 'gone'")
-  await copy.follow(one.engine)
+  await two.write('cpu,host=gone v=2 2')
   await members.bring(1, 2)
   await members.forgetRemovals()
   await members.restart(1)
@@ -102,6 +104,41 @@ test('the copy of a member ends with the values that win by stamp, and without r
   expect(await valuesOf(members.at(1).engine)).toEqual(expected)
   expect(await valuesOf(copy.target.engine)).toEqual(expected)
   await expect(readFeed(two.engine, copy.position)).rejects.toThrow('another server or node')
+})
+
+test('a late record from before a drop does not give the copy its old field type', async () => {
+  const members = await TestMembers.open(2, () => FEED)
+  const [one, copy] = [members.at(1), await openCopy()]
+  members.late.add(2)
+  await one.ask('DROP MEASUREMENT cpu')
+  await members.at(2).write('cpu v=1.5 1')
+  await members.bring(1, 2)
+  await one.write('cpu v=2i 1')
+  await copy.follow(one.engine)
+  expect(await valuesOf(copy.target.engine)).toEqual([['autogen', 'cpu', undefined, 1n, 'v', 'integer', 2n]])
+})
+
+test.each([
+  ['its own decoder', {}],
+  ['DuckDB', BY_SQL],
+])('the copy of a member equals it after a random history, with files read by %s', async (_, readLimits) => {
+  let nowNs = TEST_NOW_NS
+  const members = await TestMembers.open(2, () => ({ ...FEED, readLimits, nowNs: () => (nowNs += 1_000_000n) }))
+  const [one, copy] = [members.at(1), await openCopy()]
+  const numbers = fc.sample(fc.noBias(fc.nat(2 ** 20)), { seed: 1, numRuns: 2000 })
+  const next = (count: number) => numbers.pop()! % count
+  const line = () => `cpu,host=h${next(5)} ${next(2) ? `v=${next(99)}` : `s="${next(99)}"`} ${next(4)}`
+  members.late.add(2)
+  for (let step = 1; step <= 40; step++) {
+    await members.at(1 + next(2)).write(Array.from({ length: 4 }, line).join('\n'))
+    if (next(6) === 0) await one.ask(`DELETE FROM cpu WHERE host = 'h${next(5)}' AND time > ${next(3)}`)
+    if (next(4) === 0) await members.bring(1, 2)
+    if (next(8) === 0) await members.bring(2, 1)
+    if (next(12) === 0) await one.engine.flush()
+    if (step % 10 !== 0) continue
+    await copy.follow(one.engine, { byteCountMax: 200 })
+    expect(await valuesOf(copy.target.engine)).toEqual(await valuesOf(one.engine))
+  }
 })
 
 test('an input that is cut anywhere writes no half change, and the saved position continues it', async () => {
