@@ -70,9 +70,12 @@ describe.runIf(isMounted)('on a full disk', () => {
     await again.remove()
   })
 
-  test('records that are kept for other nodes give their space back before rows are refused', async () => {
+  test.each([
+    ['other nodes', { keptLogBytesMax: 2 ** 30 }],
+    ['a change feed without limits', { changeFeed: { ageMsMax: Infinity, byteCountMax: Infinity } }],
+  ])('records that are kept for %s give their space back before rows are refused', async (_, options) => {
     resize(LARGE_DISK_MIB)
-    const db = await openAt(path.join(disk, 'data'), { keptLogBytesMax: 2 ** 30 })
+    const db = await openAt(path.join(disk, 'data'), options)
     await db.ask('CREATE DATABASE old', '')
     // Files and records take more than the whole disk together.
     for (let mib = 0; mib < (LARGE_DISK_MIB * 5) / 8; mib++) {
