@@ -288,3 +288,11 @@ test('files that a node copies wake their buckets, also through a crash', async 
   db = members.at(1)
   expect(await sums()).toBe('1')
 })
+
+test('a view and SELECT INTO write many rows of a series that lacks most fields', async () => {
+  const wide = `m,h=c ${Array.from({ length: 100 }, (_, i) => `f${i}=1`).join(',')} ${ago(1)}`
+  const narrow = Array.from({ length: 1000 }, (_, i) => `m,h=b v=1 ${ago(1) + BigInt(i) * 1_000_000_000n}`)
+  await open([...narrow, wide].join('\n'), SUMS.replace('1h', '1s'))
+  expect(await db.ask('SELECT count(v) FROM years.m')).toEqual(['m | time=0 count=1000'])
+  expect(await db.ask('SELECT * INTO years.copy FROM m GROUP BY *')).toEqual(['result | time=0 written=1001'])
+})
