@@ -117,7 +117,6 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
     },
     () => 'the nodes claim the types of new fields',
   )
-  await cluster.ask(3, view)
   const { exit, stderr } = await backup(3)
   expect(exit, stderr).toBe(0)
   const count = await writers.stop()
@@ -130,4 +129,6 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
     () => `the older version is told what to do: ${cluster.logOf(1)}`,
   )
   expect(await cluster.readinessOf(1)).toBe(503)
+  // Last, because an older version does not open a directory with a view.
+  await expect.poll(() => cluster.ask(3, view)).toBeUndefined()
 }, 900_000)
