@@ -55,14 +55,19 @@ export async function measureClickHouse(kinds: readonly ServerKind[], options: O
   const clickhouse = await LocalClickHouse.start(2)
   try {
     const bench = new Bench(clickhouse, ours, workDir)
-    const parquet = await bench.withServer(ours, (server) => bench.send([server], load))
+    const parquet = await bench.withServer(ours, async (server) =>
+      bench.warmed(await bench.send([server], load), [server], load),
+    )
     const one = await bench.withServer(bench.kindOf('one', 1), async (server) => {
-      const oneNode = await bench.send([server], load)
+      const first = await bench.send([server], load)
       const bytes = await askClickHouse(
         clickhouse.urls[0]!,
         `SELECT total_bytes FROM system.tables WHERE database = 'one' AND name = 'points'`,
       )
-      return { oneNode, bytesPerPoint: Number(bytes) / load.rowCount, queries: await bench.query(server, 'one', shape) }
+      const queries = await bench.query(server, 'one', shape)
+      const plainMicros = await bench.insertPlainly('one', shape, load.rowCount)
+      const oneNode = await bench.warmed(first, [server], load)
+      return { oneNode, plainMicros, bytesPerPoint: Number(bytes) / load.rowCount, queries }
     })
     const sharded = await bench.withServer(bench.kindOf('two', 2), async (server) => {
       await bench.send([server], load)
@@ -70,13 +75,15 @@ export async function measureClickHouse(kinds: readonly ServerKind[], options: O
     })
     const cluster = await BenchCluster.start(bench.kindOf('three', 1), join(workDir, 'three'))
     await cluster.nodes[0]!.execute(`CREATE DATABASE ${DATABASE}`)
-    const threeNodes = await bench.send(cluster.nodes, load).finally(() => cluster.stop())
+    const threeNodes = await bench
+      .send(cluster.nodes, load)
+      .then((first) => bench.warmed(first, cluster.nodes, load))
+      .finally(() => cluster.stop())
     return {
       ...one,
       parquet,
       threeNodes,
       manyMeasurements: await bench.withServer(bench.kindOf('many', 1), (server) => bench.send([server], spread)),
-      plainMicros: await bench.insertPlainly('one', shape, load.rowCount),
       queries: one.queries.map((query, i) => ({ ...query, shardCpuMs: sharded[i]!.cpuMs })),
       ...(kinds.length > 1 && { fleet: await measureFleet(bench, kinds[0]!, options) }),
     }
@@ -155,6 +162,11 @@ class Bench {
     }
     console.error(`  ${nodes[0]!.kind.name}: ${load.rowCount} points in ${seconds.toFixed(1)} s`)
     return cost
+  }
+
+  /** Takes the nodes' time from a second pass of the load. In the first, each node spends about a second on compiling its code. */
+  async warmed(first: Cost, nodes: readonly BenchServer[], load: LoadFile): Promise<Cost> {
+    return { ...first, nodeMicros: (await this.send(nodes, load)).nodeMicros }
   }
 
   /** Copies the table in ready blocks of the same size as our requests. */
