@@ -83,3 +83,17 @@ test('a measurement can be written onto itself, in more rows than one batch', as
     `m | time=0 v=${count} w=${count * (count - 1)}`,
   ])
 })
+
+test('fields that many rows lack do not count as new columns for each of them', async () => {
+  const wide = Array.from({ length: 50 }, (_, i) => `f${i}=${i}`)
+  const rows = Array.from({ length: 2000 }, (_, i) => `narrow v=1 ${i}\nlate v=1 ${i}`)
+  await db.write([...rows, `late ${wide} 2000`].join('\n'))
+  await db.ask('CREATE DATABASE other')
+  expect(await db.ask('SELECT * INTO other.autogen.:MEASUREMENT FROM /.*/ GROUP BY *')).toEqual([
+    'result | time=0 written=4001',
+  ])
+  expect(await db.ask('SELECT sum(v), sum(f49) FROM late, narrow', 'other')).toEqual([
+    'late | time=0 sum=2000 sum_1=49',
+    'narrow | time=0 sum=2000 sum_1=null',
+  ])
+})

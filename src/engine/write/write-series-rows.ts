@@ -67,7 +67,9 @@ function admit(
 }
 
 function appendRows(batch: PointBatchBuilder, series: number, part: SeriesRows): void {
-  const { measurement, rowCount, timestamps, fields } = part
+  const { measurement, rowCount, timestamps } = part
+  // A wildcard over many measurements gives each of them the columns of all.
+  const fields = part.fields.filter(({ column }) => column.validity?.some((bits) => bits !== 0) ?? true)
   const halves = new Int32Array(timestamps.buffer, timestamps.byteOffset, rowCount * 2)
   const newFields = fields.map(({ name, column }): NewField => ({ name, type: fieldTypeOf(column.type) }))
   const isDense = fields.every(({ column }) => column.validity === null)
@@ -79,8 +81,9 @@ function appendRows(batch: PointBatchBuilder, series: number, part: SeriesRows):
     if (builder === null) throw new HyperbyteError('limit-exceeded', 'too many fields in one result')
     for (let i = 0; i < fields.length; i++) {
       const { column } = fields[i]
-      if (!isValid(column.validity, row)) continue
+      // The batch counts a field as new in each row, until it has a column.
       const target = builder.column(newFields[i].name, newFields[i].type)
+      if (!isValid(column.validity, row)) continue
       setValue(target, builder.rowCount, column, row)
       target.markValid(builder.rowCount, builder.rowCapacity)
     }
