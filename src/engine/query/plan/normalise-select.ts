@@ -6,7 +6,7 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { FieldType } from '../../domain/field-type.js'
-import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { intersection, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
 import { localToUtcOf } from '../../domain/zone-offset.js'
 import type { Expr, MeasurementRef, SelectStatement, Source, SubQuery } from '../../influxql/ast.js'
@@ -140,13 +140,6 @@ function timeOf(
   return {
     condition,
     range: { startNs: bounds.startNs ?? TIMESTAMP_NS_MIN, endNs: bounds.endNs ?? latestNs + 1n },
-  }
-}
-
-function intersection(a: TimeRange, b: TimeRange): TimeRange {
-  return {
-    startNs: a.startNs > b.startNs ? a.startNs : b.startNs,
-    endNs: a.endNs < b.endNs ? a.endNs : b.endNs,
   }
 }
 
