@@ -39,7 +39,9 @@ export async function planCut(
       (await bytesBehind(sequence)) >= Math.min(byteCountMax, roomBytes) || (await isOld(sequence))
     end = await lastWhere(truncated, end, isSurplus)
   }
-  return { end, keptByteCount: await bytesBehind(end) }
+  // The oldest record reaches over the limit. Counting all of it would ask for the next cut at once.
+  const keptBytesMax = Math.min(roomBytes, Math.max(...limits.map(({ byteCountMax }) => byteCountMax)))
+  return { end, keptByteCount: Math.min(await bytesBehind(end), keptBytesMax) }
 }
 
 /** A binary search in `(after, last]`. Returns `after` when the test holds for none. */
