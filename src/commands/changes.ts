@@ -13,7 +13,8 @@ export default class Changes extends BaseCommand {
     `Prints line protocol, with comments as headers for positions, databases, policies and deletes. "write --changes" applies it to another server. The server needs data.log-keep-age or data.log-keep-size.
 
 EXIT CODES
-  0 done   4 server unreachable   5 not allowed   6 no such database   7 changes after the position are no longer available`
+  0 done   1 the position is invalid, or the feed is off   4 server unreachable   5 not allowed   6 no such database
+  7 changes after the position are no longer available`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf --from now --follow',
     '<%= config.bin %> <%= command.id %> -d telegraf --follow --state pos | <%= config.bin %> write --changes --state pos --host http://copy:8086 -',

@@ -21,6 +21,7 @@ import { isWritingStatement, type MetaStatementContext, runMetaStatement } from 
 import { runSelect } from './query/run-select.js'
 import type { QueryProgress, RunningQuery } from './query/running-queries.js'
 import type { SelectContext } from './query/select-context.js'
+import { missingSourceWarnings } from './query/views/missing-sources.js'
 import { sparedViewWarnings } from './query/views/spare-views.js'
 
 const STATEMENTS_PER_TURN = 16
@@ -234,7 +235,11 @@ function messagesFor(statement: Statement, request: QueryRequest, { meta }: Cata
 }
 
 function viewWarnings(statement: Statement, { database }: QueryRequest, { catalog }: QueryStage): ResultMessage[] {
-  return sparedViewWarnings(statement, catalog.database(database)).map((text) => ({ level: 'warning', text }))
+  const texts = [
+    ...sparedViewWarnings(statement, catalog.database(database)),
+    ...missingSourceWarnings(statement, catalog),
+  ]
+  return texts.map((text) => ({ level: 'warning', text }))
 }
 
 function isWriting(statement: Statement): boolean {

@@ -25,7 +25,7 @@ export function parseCreateView(cursor: TokenCursor): Statement {
   const database = parseIdent(cursor)
   const retentionPolicy = cursor.accept('INTO') ? parseIdent(cursor) : ''
   cursor.expectAll('AS', 'SELECT')
-  const source = parseSelect(cursor, 'none')
+  const source = parseSelect(cursor, 'optional')
   const keepsNames = acceptWords(cursor, cursor.next(), 'KEEP', 'NAMES')
   if (!keepsNames) cursor.takeBack()
   return { kind: 'create-view', name, database, retentionPolicy, source, keepsNames }

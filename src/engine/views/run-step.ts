@@ -21,6 +21,7 @@ import { checkViewPolicies } from '../query/views/check-view.js'
 import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
 import { type ComputeContext, computeBuckets } from './compute-buckets.js'
 import { planStep } from './plan-step.js'
+import { splitByTypes } from './split-by-types.js'
 import { boundsOf, type PlacedView } from './view-bounds.js'
 
 /** Each further query or write might wait for a timeout. */
@@ -91,18 +92,22 @@ export function errorText(error: unknown): string {
 /** A measurement that fails does not stop the others. After an outage, the older buckets fail without a try. */
 async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, context: ComputeContext) {
   const { state, database, view } = context
+  const { fieldTypes } = state.runtime(database)
   const failures: ViewFailure[] = []
   let outage: HyperbyteError | null = null
   for (const run of runs) {
-    for (const measurement of measurementsOf(state, database, view, run)) {
+    const parts = measurementsOf(state, database, view, run).flatMap((measurement) =>
+      splitByTypes({ ...run, measurement }, view, fieldTypes).map((range) => ({ measurement, range })),
+    )
+    for (const { measurement, range } of parts) {
       try {
         if (outage !== null) throw outage
         checkOnlyWriter(context, measurement)
-        await computeBuckets({ measurement, range: run.range }, context)
+        await computeBuckets({ measurement, range }, context)
       } catch (error) {
         if (signal.aborted) throw error
         if (error instanceof HyperbyteError && OUTAGES.has(error.code)) outage = error
-        failures.push({ measurement, range: run.range, error: errorText(`${measurement}: ${errorText(error)}`) })
+        failures.push({ measurement, range, error: errorText(`${measurement}: ${errorText(error)}`) })
       }
     }
   }

@@ -72,12 +72,9 @@ function appendRows(batch: PointBatchBuilder, series: number, part: SeriesRows):
   const fields = part.fields.filter(({ column }) => column.validity?.some((bits) => bits !== 0) ?? true)
   const halves = new Int32Array(timestamps.buffer, timestamps.byteOffset, rowCount * 2)
   const newFields = fields.map(({ name, column }): NewField => ({ name, type: fieldTypeOf(column.type) }))
-  const isDense = fields.every(({ column }) => column.validity === null)
   for (let row = 0; row < rowCount; row++) {
     if (!isStorable(fields, row)) continue
-    // The batch counts each announced field that has no column yet, so a missing value must not be announced.
-    const isPresent = (_: NewField, i: number): boolean => isValid(fields[i].column.validity, row)
-    const builder = batch.builderFor(measurement, rowCount, isDense ? newFields : newFields.filter(isPresent))
+    const builder = batch.builderFor(measurement, rowCount, newFields)
     if (builder === null) throw new HyperbyteError('limit-exceeded', 'too many fields in one result')
     for (let i = 0; i < fields.length; i++) {
       const { column } = fields[i]

@@ -296,3 +296,20 @@ test('a view and SELECT INTO write many rows of a series that lacks most fields'
   expect(await db.ask('SELECT count(v) FROM years.m')).toEqual(['m | time=0 count=1000'])
   expect(await db.ask('SELECT * INTO years.copy FROM m GROUP BY *')).toEqual(['result | time=0 written=1001'])
 })
+
+test('the history keeps the strings and booleans of a field that has changed its type', async () => {
+  const lines = [`m v="x" ${ago(1000)}`, `m v=1.5 ${ago(500)}`, `m v=true ${ago(2)}`, `m v="y" ${ago(1500)}`]
+  await open(lines.join('\n'), SUMS.replace('sum', 'last'))
+  const stored = [1500, 1000, 500, 2].map((hours) => db.ask(`SELECT v FROM years.m WHERE time = ${ago(hours)}`))
+  expect((await Promise.all(stored)).flat().map((row) => row.split('v=')[1])).toEqual(['y', 'x', '1.5', 'true'])
+  expect(status()).toMatchObject({ waitingCount: 0, error: null })
+})
+
+test('CREATE says where INTO belongs, and warns of a source without points', async () => {
+  await open(`m v=1 ${ago(1)}`)
+  const create = (rest: string) => `CREATE MATERIALIZED VIEW other ON db AS SELECT sum(v) ${rest} GROUP BY time(1h)`
+  await expect(db.ask(create('INTO years.n FROM m'))).rejects.toThrow('INTO stands before AS')
+  const events = []
+  for await (const event of db.engine.query(queryRequestOf(create('FROM typo')))) events.push(event)
+  expect(JSON.stringify(events)).toContain('autogen.typo has no points')
+})

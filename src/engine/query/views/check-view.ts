@@ -15,6 +15,8 @@ const MONTH_NS_MAX = 31n * 86_400_000_000_000n
 export function checkViewSelect(select: SelectStatement, keepsNames: boolean): string | null {
   const { fields, sources, dimensions, condition, fill } = select
   const [first] = sources
+  if (select.target !== null)
+    return 'INTO stands before AS and names only a policy: … ON database INTO policy AS SELECT …'
   if (first.kind === 'subquery' || sources.some(({ kind }) => kind === 'subquery')) {
     return 'it has a subquery; create a view for the subquery, and a second view that reads the first'
   }
