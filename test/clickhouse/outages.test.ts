@@ -71,9 +71,10 @@ test('while a shard is away, writes and queries get 503, and metadata works; the
   await expect
     .poll(() => database.ask('SELECT state FROM $db.meta ORDER BY revision DESC LIMIT 1'))
     .toContain('"name":"u"')
+  // Each new cause gets a line: a probe may be reset by the kill, before the next one is refused.
   await expect
-    .poll(() => node.log().match(/ClickHouse is (not usable|back)/g))
-    .toEqual(['ClickHouse is not usable', 'ClickHouse is back'])
+    .poll(() => String(node.log().match(/(?<=ClickHouse is )(not usable|back)/g)))
+    .toMatch(/^(not usable,){1,3}back$/)
 })
 
 test('a shard that stands still ends the write and the query that wait for it', async () => {
