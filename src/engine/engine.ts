@@ -92,7 +92,7 @@ export interface ContinuousQueryRunner {
 export interface ViewRunner {
   /**
    * Computes waiting buckets for about a second. Returns true when more are left and no client has written meanwhile: then
-   * call it again at once. Otherwise call it each second, also on the followers of a cluster. Calls must not overlap.
+   * call it again at once. Otherwise call it after a rest, also on the followers of a cluster. Calls must not overlap.
    */
   runTurn(signal: AbortSignal): Promise<boolean>
   /** In order of creation. */

@@ -17,7 +17,8 @@ export type ViewsResult = { historySeconds: number[]; besideRowsPerSecond: numbe
 type ViewsOptions = { workDir: string; scale: number; seed: number; announce(step: string): void }
 
 const HOST_COUNT = 1000
-const ROUND_COUNT = 3
+const BESIDE_ROUND_COUNT = 3
+const ROUND_COUNT = 9
 const POLICY = `CREATE RETENTION POLICY years ON ${DATABASE} DURATION INF REPLICATION 1`
 const VIEW = `CREATE MATERIALIZED VIEW hourly ON ${DATABASE} INTO years AS SELECT mean(*) FROM /.*/ GROUP BY time(1h), * KEEP NAMES`
 const INTO = `SELECT mean(*) INTO ${DATABASE}.years.:MEASUREMENT FROM ${DATABASE}.autogen./.*/ GROUP BY time(1h), *`
@@ -54,16 +55,18 @@ export async function measureViews(kind: ServerKind, options: ViewsOptions): Pro
 
   announce('views: writes meanwhile')
   const load = writeRequests(join(workDir, 'views-now.txt'), inRequestsOf(5000, currentLines(options.scale)))
-  const besideRowsPerSecond = [
-    await onCopy(year, (server) => rateOf(server, load)),
-    await onCopy(year, async (server) => {
-      await server.execute(VIEW)
-      while ((await statusOf(server)).completeUpTo === '') await sleep(20)
-      const rate = await rateOf(server, load)
-      if ((await statusOf(server)).waitingCount === 0) announce('views: the history was complete before the writes')
-      return rate
-    }),
-  ]
+  const besideHistory = async (server: BenchServer): Promise<number> => {
+    await server.execute(VIEW)
+    while ((await statusOf(server)).completeUpTo === '') await sleep(20)
+    const rate = await rateOf(server, load)
+    if ((await statusOf(server)).waitingCount === 0) announce('views: the history was complete before the writes')
+    return rate
+  }
+  const beside: number[][] = [[], []]
+  for (let round = 0; round < BESIDE_ROUND_COUNT; round++) {
+    beside[0].push(await onCopy(year, (server) => rateOf(server, load)))
+    beside[1].push(await onCopy(year, besideHistory))
+  }
 
   announce('views: ingest in time order')
   const rates: number[][] = [[], []]
@@ -71,7 +74,7 @@ export async function measureViews(kind: ServerKind, options: ViewsOptions): Pro
     rates[0].push(await onCopy(empty, (server) => rateOf(server, load)))
     rates[1].push(await onCopy(empty, (server) => complete(server).then(() => rateOf(server, load))))
   }
-  return { historySeconds, besideRowsPerSecond, ingestRowsPerSecond: rates.map(median) }
+  return { historySeconds, besideRowsPerSecond: beside.map(median), ingestRowsPerSecond: rates.map(median) }
 }
 
 /** A millisecond apart, from now on, so that they are not late. */

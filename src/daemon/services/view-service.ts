@@ -3,20 +3,25 @@
 import type { Engine, EngineLog } from '../../engine/index.js'
 import type { RunningService } from './continuous-query-service.js'
 
-const REST_MS_MAX = 1000
+const INTERVAL_MS_MAX = 1000
+/** While clients write, a long turn is followed by a rest of twice its length. */
+const REST_FACTOR = 2
+const REST_MS_MAX = 5000
 
 /** `intervalMs` can shorten the rest between two turns. */
 export function startViewService(views: Engine['views'], intervalMs: number, log: EngineLog): RunningService {
-  const restMs = Math.min(intervalMs, REST_MS_MAX)
+  const restMsMin = Math.min(intervalMs, INTERVAL_MS_MAX)
   const controller = new AbortController()
   let running: Promise<void> = Promise.resolve()
-  let timer = setTimeout(turn, restMs)
+  let timer = setTimeout(turn, restMsMin)
 
   function turn(): void {
+    const startMs = performance.now()
     running = views
       .runTurn(controller.signal)
       .catch((error) => log.error('materialized views could not run', { error }))
       .then((isHurried) => {
+        const restMs = Math.max(restMsMin, Math.min(REST_FACTOR * (performance.now() - startMs), REST_MS_MAX))
         if (!controller.signal.aborted) timer = setTimeout(turn, isHurried ? 0 : restMs)
       })
   }
