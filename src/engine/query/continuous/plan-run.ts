@@ -8,7 +8,7 @@
  * points, even if the interval does not divide a day, as a week does not.
  */
 
-import type { TimeRange } from '../../domain/time-range.js'
+import { earlier, later, type TimeRange } from '../../domain/time-range.js'
 import type { Interval } from '../../influxql/ast.js'
 import { longestNs } from '../../influxql/months.js'
 import type { CalendarWindow } from '../operators/calendar-window.js'
@@ -68,7 +68,7 @@ function calendarRange(window: CalendarWindow, { resampleFor }: RunSchedule, tim
       ? firstDueNs - resampleFor
       : movedStart({ ...window, months: 1 }, firstDueNs - 1n, 1 - resampleFor.count)
   return {
-    startNs: minOf(bucketStart(window, sinceNs), bucketEnd(window, coveredFromNs - 1n)),
+    startNs: earlier(bucketStart(window, sinceNs), bucketEnd(window, coveredFromNs - 1n)),
     endNs: bucketEnd(window, dueNs - 1n),
   }
 }
@@ -76,20 +76,12 @@ function calendarRange(window: CalendarWindow, { resampleFor }: RunSchedule, tim
 function fixedRange(window: FixedWindow, schedule: RunSchedule, { firstDueNs, nowNs }: RunTimes): TimeRange {
   const { intervalNs } = window
   const stepNs = longestNs(schedule.resampleEvery) || intervalNs
-  const coveredNs = longestNs(schedule.resampleFor) || maxOf(intervalNs, stepNs)
+  const coveredNs = longestNs(schedule.resampleFor) || later(intervalNs, stepNs)
   // With a step shorter than the interval, the current bucket is computed too.
-  const endNs = bucketStart(window, nowNs + intervalNs - minOf(intervalNs, stepNs))
-  const startNs = maxOf(
+  const endNs = bucketStart(window, nowNs + intervalNs - earlier(intervalNs, stepNs))
+  const startNs = later(
     bucketStart(window, firstDueNs + intervalNs - coveredNs - 1n),
-    bucketStart(window, endNs - maxOf(CAUGHT_UP_INTERVALS_MAX * intervalNs, coveredNs)),
+    bucketStart(window, endNs - later(CAUGHT_UP_INTERVALS_MAX * intervalNs, coveredNs)),
   )
   return { startNs, endNs }
-}
-
-function maxOf(a: bigint, b: bigint): bigint {
-  return a > b ? a : b
-}
-
-function minOf(a: bigint, b: bigint): bigint {
-  return a < b ? a : b
 }
