@@ -1,6 +1,7 @@
 /** Every parser gets seeded messages with flipped, inserted and missing bytes. Its lines then go through the engine's parser. */
 
 import { expect, test } from 'vitest'
+import { decodeSnappy, encodeSnappy } from '../../../src/client/codec/snappy.js'
 import { readTypes } from '../../../src/config/inputs/read-input-files.js'
 import { CollectdParser } from '../../../src/daemon/inputs/parsers/collectd-parser.js'
 import { GraphiteParser } from '../../../src/daemon/inputs/parsers/graphite-parser.js'
@@ -9,7 +10,6 @@ import { parsePutBody, TelnetParser } from '../../../src/daemon/inputs/parsers/o
 import { parseDatagram } from '../../../src/daemon/inputs/parsers/parse-datagram.js'
 import { parseWriteRequest } from '../../../src/daemon/inputs/prometheus/parse-write-request.js'
 import { parseReadRequest } from '../../../src/daemon/inputs/prometheus/remote-read.js'
-import { decodeSnappy, encodeSnappy } from '../../../src/daemon/inputs/prometheus/snappy.js'
 import { HyperbyteError } from '../../../src/engine/index.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'

@@ -1,5 +1,6 @@
 /** `/api/v1/prom/write` and `/api/v1/prom/read`: remote storage for Prometheus, with the logins, privileges and limits of `/write` and `/query`. */
 
+import { decodeSnappy, encodeSnappy } from '../../../client/codec/snappy.js'
 import { Ending, HyperbyteError, type WriteOutcome, type WriteRequest } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
@@ -8,7 +9,6 @@ import { withParseFaults } from '../../inputs/input-counters.js'
 import { Lines } from '../../inputs/parsers/lines.js'
 import { parseWriteRequest } from '../../inputs/prometheus/parse-write-request.js'
 import { encodeResult, parseReadRequest } from '../../inputs/prometheus/remote-read.js'
-import { decodeSnappy, encodeSnappy } from '../../inputs/prometheus/snappy.js'
 import type { Exchange } from '../exchange.js'
 import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'

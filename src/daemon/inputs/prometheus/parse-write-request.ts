@@ -6,10 +6,10 @@
  *   Label { 1: name, 2: value }         Sample { 1: double, 2: milliseconds }
  */
 
+import { bytesKey, doubleKey, integerKey, ProtobufReader } from '../../../client/codec/protobuf.js'
 import type { Tag } from '../../../config/inputs/graphite-template.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import { Lines, spellFloat, spellSeries, UNSPELLABLE } from '../parsers/lines.js'
-import { bytesKey, doubleKey, integerKey, ProtobufReader } from './protobuf.js'
 
 export const NAME_LABEL = '__name__'
 /** InfluxDB's measurement for a series without that label. */

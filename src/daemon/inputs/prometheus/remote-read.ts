@@ -6,9 +6,16 @@
  *   ReadResponse { 1: QueryResult … }   QueryResult { 1: TimeSeries … }, as in parse-write-request.ts
  */
 
+import {
+  bytesKey,
+  delimited,
+  doubleKey,
+  integerKey,
+  ProtobufReader,
+  putVarint,
+} from '../../../client/codec/protobuf.js'
 import { type BindValue, HyperbyteError, isValid, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
 import { NAME_LABEL, UNNAMED } from './parse-write-request.js'
-import { bytesKey, delimited, doubleKey, integerKey, ProtobufReader, putVarint } from './protobuf.js'
 
 const OPERATORS = ['=', '!=', '=~', '!~']
 /** Nanoseconds have 64 bits. Prometheus asks for more when it means all time. */

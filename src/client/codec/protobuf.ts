@@ -1,9 +1,9 @@
 /**
- * The wire format of Protocol Buffers, as far as Prometheus uses it. A message is a list of fields, each `| key varint | value |`. The key
+ * The wire format of Protocol Buffers, as far as Prometheus and InfluxDB use it. A message is a list of fields, each `| key varint | value |`. The key
  * is the number of the field, and in its low three bits the wire type.
  */
 
-import { HyperbyteError } from '../../../engine/index.js'
+import { HyperbyteError } from '../../engine/index.js'
 
 const [VARINT, FIXED_64, DELIMITED, FIXED_32] = [0, 1, 2, 5]
 

@@ -1,0 +1,80 @@
+/** What a data directory and a backup of InfluxDB 1.x have in common. */
+
+import type { TimeRange } from '../../engine/index.js'
+import type { ShardFiles, SourceDamage } from './shard.js'
+
+/** Where the files are. It is stored as JSON; the paths are absolute. */
+export interface InfluxPlace {
+  readonly path: string
+  /** The WAL, if it is not beside the data. */
+  readonly walPath?: string
+  /** `meta.db` or its directory, if it is not beside the data. */
+  readonly metaPath?: string
+  /** The timestamp in the name of the last backup to read, if the directory has several full ones. */
+  readonly backup?: string
+}
+
+export interface InfluxFiles {
+  readonly kind: 'directory' | 'backup'
+  /** Without `_internal`. */
+  readonly databases: readonly InfluxDatabase[]
+  readonly users: readonly InfluxUser[]
+  /** Sentences for the user, about things that lose no points. */
+  readonly warnings: readonly string[]
+  /** Files with points that are lost or left out as a whole. */
+  readonly damages: readonly (SourceDamage & { readonly database: string })[]
+}
+
+export interface InfluxDatabase {
+  readonly name: string
+  readonly defaultPolicy: string
+  readonly policies: readonly InfluxPolicy[]
+  readonly continuousQueries: readonly { readonly name: string; readonly text: string }[]
+}
+
+export interface InfluxPolicy {
+  readonly name: string
+  /** 0 = forever. */
+  readonly durationNs: bigint
+  readonly shardDurationNs: bigint
+  readonly subscriptions: readonly string[]
+  /** Those that have files, by time. */
+  readonly shards: readonly InfluxShard[]
+}
+
+export interface InfluxUser {
+  readonly name: string
+  /** bcrypt. */
+  readonly passwordHash: string
+  readonly isAdmin: boolean
+  /** By database. */
+  readonly privileges: ReadonlyMap<string, 'READ' | 'WRITE' | 'ALL PRIVILEGES'>
+}
+
+export interface InfluxShard {
+  readonly id: number
+  /** Of its shard group. Null without `meta.db`. */
+  readonly range: TimeRange | null
+  readonly byteCount: number
+  readonly hasOnlyWal: boolean
+  /**
+   * The state of the shard when it was listed: a string for each layer of files, from the oldest. A string changes with the
+   * names, sizes and times of its files.
+   */
+  readonly layers: readonly string[]
+  /**
+   * Opens the present files, which may be newer than `layers`. It may leave out the first layers that are as in `copied`:
+   * writing the points of the others over the earlier copy gives the same points. A backup is unpacked into `scratch`.
+   */
+  open(options: { copied: readonly string[]; scratch: string; signal: AbortSignal }): Promise<OpenShard>
+}
+
+export interface OpenShard {
+  readonly files: ShardFiles
+  /** All of them, also those that are left out. */
+  readonly layers: readonly string[]
+  /** What was lost before the files could be read, such as the end of an archive. */
+  readonly damages: readonly SourceDamage[]
+  /** Closes the files, and removes what was unpacked. */
+  close(): void
+}
