@@ -77,7 +77,7 @@ export { openColumnCollector, openEngine } from './load-engine.js'
 export type { BackupNote } from './metadata/backup-note.js'
 export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
 export { AGREED_TYPES_LEVEL, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
-export { hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
+export { DECOY_HASH, decoyOf, hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
 export { type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
 export {
   makeScramVerifier,

@@ -1,26 +1,29 @@
 /** What queries may read of the engine's state. */
 
 import type { EngineState } from './engine-state.js'
-import { CALENDAR_LEVEL, SCRAM_LEVEL, VIEWS_LEVEL } from './metadata/meta-state.js'
+import { BCRYPT_LEVEL, CALENDAR_LEVEL, SCRAM_LEVEL, VIEWS_LEVEL } from './metadata/meta-state.js'
 import { withNumbers } from './metadata/shard-numbers.js'
 import type { Catalog } from './query/catalog.js'
 
 export function makeCatalog(state: EngineState): Catalog {
+  const hasLevel = (level: number): boolean => state.options.agreement === undefined || (state.meta.level ?? 0) >= level
   return {
     get meta() {
       return state.meta
     },
     get isScramStored() {
-      const { isScramWanted = false, agreement } = state.options
-      return isScramWanted && (agreement === undefined || (state.meta.level ?? 0) >= SCRAM_LEVEL)
+      return state.options.isScramWanted === true && hasLevel(SCRAM_LEVEL)
+    },
+    get isBcryptStored() {
+      return hasLevel(BCRYPT_LEVEL)
     },
     get isCalendarStored() {
-      return state.options.agreement === undefined || (state.meta.level ?? 0) >= CALENDAR_LEVEL
+      return hasLevel(CALENDAR_LEVEL)
     },
     get viewRefusal() {
-      const { clickhouse, agreement } = state.options
-      if (clickhouse) return 'materialized views need storage = parquet; with ClickHouse, use a continuous query'
-      if (agreement === undefined || (state.meta.level ?? 0) >= VIEWS_LEVEL) return null
+      if (state.options.clickhouse)
+        return 'materialized views need storage = parquet; with ClickHouse, use a continuous query'
+      if (hasLevel(VIEWS_LEVEL)) return null
       return 'materialized views need a newer version on all nodes of the cluster; finish the upgrade first'
     },
     database: (name) => state.database(name),

@@ -9,6 +9,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { BIN, requireBuild } from '../support/built-bin.js'
+import { SECRET_HASH } from '../support/influxdb-hashes.js'
 import { pollUntil } from '../support/poll-until.js'
 import { runHere } from '../support/run-here.js'
 import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
@@ -106,6 +107,8 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   await expectChangesThroughAll(cluster, 'second')
   const view = 'CREATE MATERIALIZED VIEW counts ON db AS SELECT count(v) FROM m GROUP BY time(1d)'
   await expect(cluster.ask(2, view)).rejects.toThrow('finish the upgrade first')
+  const user = `CREATE USER ann WITH PASSWORD HASH '${SECRET_HASH}'`
+  await expect(cluster.ask(2, user)).rejects.toThrow('finish the upgrade first')
   await upgrade(3)
   await expectChangesThroughAll(cluster, 'third')
   await pollUntil(
@@ -117,6 +120,10 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
     },
     () => 'the nodes claim the types of new fields',
   )
+  await cluster.ask(3, user)
+  // The password is checked against the hash.
+  await cluster.ask(1, "CREATE USER ann WITH PASSWORD 'secret'")
+  await expect(cluster.ask(2, "CREATE USER ann WITH PASSWORD 'other'")).rejects.toThrow('user already exists')
   const { exit, stderr } = await backup(3)
   expect(exit, stderr).toBe(0)
   const count = await writers.stop()

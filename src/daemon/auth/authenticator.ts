@@ -8,7 +8,7 @@
  * could not be checked in time, the answer is 503, and clients try again.
  */
 
-import { hasAdmin, type MetaState, type User } from '../../engine/index.js'
+import { DECOY_HASH, decoyOf, hasAdmin, type MetaState, type User } from '../../engine/index.js'
 import type { Params } from '../http/parse-target.js'
 import { CheckedPasswords } from './checked-passwords.js'
 import { FailureThrottle } from './failure-throttle.js'
@@ -62,9 +62,6 @@ const PATIENCE_MS = 3000
 
 /** Half of the thread pool. The other half stays free for files, however many passwords are being checked. */
 const VERIFYING_COUNT_MAX = 2
-
-/** Checked when the user does not exist, so that both failures take the same time. No known password matches it. */
-const DECOY_HASH = `scrypt$14$8$1$${'A'.repeat(22)}$${'A'.repeat(43)}`
 
 export class Authenticator {
   readonly #options: AuthenticatorOptions
@@ -169,6 +166,7 @@ export class Authenticator {
     const storedHash = hashOf(user)
     const isRight = await this.#options.verify(password, storedHash)
     if (user === undefined || !isRight) {
+      for (const decoy of otherDecoys(storedHash, this.#options.meta())) await this.#options.verify(password, decoy)
       this.#throttle.fail(address, username, performance.now())
       this.#wrong.add(username, password, storedHash)
       return FAILED
@@ -198,4 +196,12 @@ async function waitPatiently(waitMs: number, startMs: number): Promise<boolean> 
 
 function hashOf(user: User | undefined): string {
   return user?.passwordHash ?? DECOY_HASH
+}
+
+/** A failed login checks one hash of each scheme and cost in use, so that its duration does not tell whether the user exists. */
+function otherDecoys(checkedHash: string, { users }: MetaState): Set<string> {
+  const decoys = new Set([DECOY_HASH])
+  for (const { passwordHash } of users.values()) decoys.add(decoyOf(passwordHash))
+  decoys.delete(decoyOf(checkedHash))
+  return decoys
 }

@@ -1,5 +1,5 @@
 /**
- * Remembers passwords that were checked recently with the same result. A scrypt check takes tens of milliseconds, and
+ * Remembers passwords that were checked recently with the same result. A check takes tens of milliseconds, and
  * clients send credentials with every write. So a keyed hash of name and password is kept with the stored hash that it
  * was checked against; never the password itself. A new password changes the stored hash, so the old entry no longer
  * counts. The number of entries is bounded.

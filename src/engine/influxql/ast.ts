@@ -238,7 +238,14 @@ export type Statement =
       readonly database: string
       readonly retentionPolicy: string
     }
-  | { readonly kind: 'create-user'; readonly name: string; readonly password: string; readonly isAdmin: boolean }
+  | {
+      readonly kind: 'create-user'
+      readonly name: string
+      readonly password: string
+      /** WITH PASSWORD HASH: `password` is a hash of the password. */
+      readonly isHashed: boolean
+      readonly isAdmin: boolean
+    }
   | { readonly kind: 'drop-user'; readonly name: string }
   | { readonly kind: 'set-password'; readonly name: string; readonly password: string }
   | { readonly kind: 'grant'; readonly privilege: Privilege; readonly database: string; readonly user: string }

@@ -11,7 +11,7 @@ import { canBeShorter, formatInterval, longestNs, parseInterval } from './months
 import { parseError } from './parse-error.js'
 import { parseIdent } from './parse-expr.js'
 import { parseCondition, parseSelect, parseSources } from './parse-select.js'
-import { acceptWords, parseCreateView } from './parse-view.js'
+import { acceptWords, isWord, parseCreateView } from './parse-view.js'
 import type { Token, TokenKind } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
 import { hasCall } from './walk-expr.js'
@@ -186,10 +186,12 @@ function limitedSideOf({ kind, literal }: Token): LimitedSide | null {
 function parseCreateUser(cursor: TokenCursor): Statement {
   const name = parseIdent(cursor)
   cursor.expectAll('WITH', 'PASSWORD')
+  const isHashed = isWord(cursor.next(), 'HASH')
+  if (!isHashed) cursor.takeBack()
   const password = parseString(cursor)
   const isAdmin = cursor.accept('WITH')
   if (isAdmin) cursor.expectAll('ALL', 'PRIVILEGES')
-  return { kind: 'create-user', name, password, isAdmin }
+  return { kind: 'create-user', name, password, isHashed, isAdmin }
 }
 
 function parseString(cursor: TokenCursor): string {

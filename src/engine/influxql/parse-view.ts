@@ -31,6 +31,7 @@ export function parseCreateView(cursor: TokenCursor): Statement {
   return { kind: 'create-view', name, database, retentionPolicy, source, keepsNames }
 }
 
-function isWord({ kind, literal }: Token, word: string): boolean {
+/** For words that are not reserved. */
+export function isWord({ kind, literal }: Token, word: string): boolean {
   return kind === 'IDENT' && literal.toUpperCase() === word
 }

@@ -123,7 +123,7 @@ export function printStatement(statement: Statement): string {
       return `DROP SUBSCRIPTION ${printNameOn(statement)}.${quoteIdent(statement.retentionPolicy)}`
     case 'create-user':
       return (
-        `CREATE USER ${quoteIdent(statement.name)} WITH PASSWORD [REDACTED]` +
+        `CREATE USER ${quoteIdent(statement.name)} WITH PASSWORD ${statement.isHashed ? 'HASH ' : ''}[REDACTED]` +
         (statement.isAdmin ? ' WITH ALL PRIVILEGES' : '')
       )
     case 'drop-user':

@@ -73,7 +73,7 @@ export type GrantedPrivilege = Privilege | 'NO PRIVILEGES'
 
 export interface User {
   readonly name: string
-  /** As made by `hashPassword`; never the password. */
+  /** As made by `hashPassword`, or a bcrypt hash; never the password. */
   readonly passwordHash: string
   /** Of the same password, as made by `makeScramVerifier`. Absent: the user cannot log in over the PostgreSQL protocol yet. */
   readonly scram?: string
@@ -113,6 +113,8 @@ export const FIRST_LEVEL = 3
 export const AGREED_TYPES_LEVEL = 5
 /** From this level on, nodes know `User.scram`. */
 export const SCRAM_LEVEL = 5
+/** From this level on, nodes can check a password against a bcrypt hash. */
+export const BCRYPT_LEVEL = 5
 /** From this level on, nodes know materialized views. */
 export const VIEWS_LEVEL = 5
 /** From this level on, nodes can read a continuous query with months or years. */

@@ -21,6 +21,8 @@ export interface Catalog {
   readonly meta: MetaState
   /** Whether passwords get a SCRAM verifier. A cluster waits until all its nodes know verifiers. */
   readonly isScramStored: boolean
+  /** Whether a user may have a bcrypt hash. A cluster waits until all its nodes can check one. */
+  readonly isBcryptStored: boolean
   /** Whether a continuous query may have months or years. A cluster waits until all its nodes can read them. */
   readonly isCalendarStored: boolean
   /** Why there can be no materialized views; null when there can. */

@@ -234,5 +234,6 @@ function passwordsOf({ randomBytes, catalog }: MetaStatementContext): Passwords 
       ...(catalog.isScramStored && { scram: await makeScramVerifier(password, randomBytes(SALT_BYTES)) }),
     }),
     verify: verifyPassword,
+    isBcryptStored: catalog.isBcryptStored,
   }
 }

@@ -17,7 +17,11 @@ export const USUAL_POLICY = 'autogen'
 export interface CarryOptions {
   readonly database: string
   readonly areUsersCarried: boolean
-  /** Makes passwords for new users, because the source does not give out theirs. */
+  /** The bcrypt hash of a user's password. InfluxDB's files have it, but a running server does not give it out. */
+  readonly passwordHashOf?: (user: string) => string | undefined
+  /** Called for each user who was created with their hash. */
+  readonly onKeptPassword?: (user: string) => void
+  /** Makes the passwords of new users without a hash. */
   readonly makePassword: () => string
   readonly onWarning: (text: string) => void
 }
@@ -106,7 +110,7 @@ async function createDatabase(target: Target, { policies }: BackfillPlan, databa
   await ask(target, `CREATE DATABASE ${quoteName(database)}${policy}`)
 }
 
-/** Carries over continuous queries and users. Resolves with the new users and their passwords. */
+/** Carries over continuous queries and users. Resolves with the users who got a new password. */
 export async function carryTheRest(target: Target, plan: BackfillPlan, options: CarryOptions): Promise<NewUser[]> {
   const { database, onWarning } = options
   const known = await ask(target, 'SHOW CONTINUOUS QUERIES')
@@ -119,20 +123,34 @@ export async function carryTheRest(target: Target, plan: BackfillPlan, options: 
 }
 
 async function carryUsers(target: Target, plan: BackfillPlan, options: CarryOptions): Promise<NewUser[]> {
-  const { database, onWarning, makePassword } = options
+  const { database, onWarning, makePassword, passwordHashOf, onKeptPassword } = options
   const users: NewUser[] = []
   const existing = await usersOf(target)
-  for (const user of plan.users) {
-    const isThere = existing.has(user.name)
-    const password = makePassword()
-    const isCreated =
-      !isThere && (await warnIfRefused(`user ${user.name}`, onWarning, () => createUser(target, user, password)))
-    if (isCreated) users.push({ name: user.name, password })
-    if (isThere || isCreated) {
-      await warnIfRefused(`a privilege of user ${user.name}`, onWarning, () => grantRights(target, user, database))
+  // The first user of a server has to be an admin.
+  for (const user of plan.users.toSorted((a, b) => Number(b.isAdmin) - Number(a.isAdmin))) {
+    const { name } = user
+    if (!existing.has(name)) {
+      const hash = passwordHashOf?.(name)
+      if (hash === undefined) {
+        const password = makePassword()
+        const create = () => createUser(target, user, `PASSWORD ${quoteText(password)}`)
+        if (!(await warnIfRefused(`user ${name}`, onWarning, create))) continue
+        users.push({ name, password })
+      } else {
+        const create = () => createUser(target, user, `PASSWORD HASH ${quoteText(hash)}`)
+        if (!(await warnIfRefused(`user ${name}`, onWarning, create, explainRefusedHash))) continue
+        onKeptPassword?.(name)
+      }
     }
+    await warnIfRefused(`a privilege of user ${name}`, onWarning, () => grantRights(target, user, database))
   }
   return users
+}
+
+function explainRefusedHash(message: string): string {
+  const isTooOld = message.includes('found HASH, expected string')
+  const cause = isTooOld ? 'the target is too old to accept a password hash; upgrade it first' : message
+  return `${cause}. Fix this, or create the user with \`hyperbyte user create\`. Then run this command again`
 }
 
 /** Users of the plan that the target does not have. */
@@ -181,10 +199,8 @@ function escapeRegExp(text: string): string {
   return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
 }
 
-async function createUser(target: Target, { name, isAdmin }: PlannedUser, password: string): Promise<void> {
-  // The first user of a server has to be an admin from the start.
-  const rights = isAdmin ? ' WITH ALL PRIVILEGES' : ''
-  await ask(target, `CREATE USER ${quoteName(name)} WITH PASSWORD ${quoteText(password)}${rights}`)
+async function createUser(target: Target, { name, isAdmin }: PlannedUser, passwordClause: string): Promise<void> {
+  await ask(target, `CREATE USER ${quoteName(name)} WITH ${passwordClause}${isAdmin ? ' WITH ALL PRIVILEGES' : ''}`)
 }
 
 async function grantRights(target: Target, { name, isAdmin, privilege }: PlannedUser, database: string): Promise<void> {
@@ -198,6 +214,7 @@ async function warnIfRefused(
   what: string,
   onWarning: (text: string) => void,
   run: () => Promise<unknown>,
+  explain = (message: string) => message,
 ): Promise<boolean> {
   try {
     await run()
@@ -205,7 +222,7 @@ async function warnIfRefused(
   } catch (error) {
     const isRefusal = error instanceof ClientError ? error.kind !== 'unreachable' : error instanceof HyperbyteError
     if (!isRefusal) throw error
-    onWarning(`${what} is not carried over: ${(error as Error).message}`)
+    onWarning(`${what} is not carried over: ${explain((error as Error).message)}`)
     return false
   }
 }

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Authenticator } from '../../../src/daemon/auth/authenticator.js'
-import { EMPTY_META_STATE, type User } from '../../../src/engine/index.js'
+import { DECOY_HASH, EMPTY_META_STATE, type User } from '../../../src/engine/index.js'
+import { EMPTY_HASH, SECRET_HASH } from '../../support/influxdb-hashes.js'
 
 const checking = { count: 0, atOnceCount: 0, atOnceCountMax: 0 }
 
@@ -68,4 +69,28 @@ test('a wrong password that comes again and again is refused without being check
 test('one right password of many connections is checked once or twice', async () => {
   expect(new Set(await kindsOf(Array.from({ length: 50 }, () => 'pw')))).toEqual(new Set(['user']))
   expect(checking.count).toBeLessThan(3)
+})
+
+test('every failed login checks the same schemes and costs, and a right password only its own', async () => {
+  const hashes = { admin: DECOY_HASH, ann: SECRET_HASH, bob: EMPTY_HASH, eve: SECRET_HASH.replace('$10$', '$04$') }
+  const users = new Map(Object.entries(hashes).map(([name, passwordHash]) => [name, { ...ADMIN, name, passwordHash }]))
+  const checked: string[] = []
+  const mixed = new Authenticator({
+    isEnabled: true,
+    sharedSecret: '',
+    meta: () => ({ ...EMPTY_META_STATE, users }),
+    verify: async (password, hash) => {
+      checked.push(hash.slice(0, 7))
+      return password === 'right'
+    },
+  })
+  const checksOf = async (login: string) => {
+    await mixed.authenticate({ authorization: `Token ${login}`, params: new Map(), address: '192.0.2.1' })
+    return checked.splice(0).sort()
+  }
+  for (const name of [...users.keys(), 'unknown']) {
+    expect(await checksOf(`${name}:wrong`)).toEqual(['$2a$04$', '$2a$10$', 'scrypt$'])
+  }
+  expect(await checksOf('ann:right')).toEqual(['$2a$10$'])
+  expect(await checksOf('ann:right')).toEqual([])
 })

@@ -5,6 +5,7 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
+import { checkBcryptHash } from '../../metadata/bcrypt-hash.js'
 import type { MetaState, User, UserCommand } from '../../metadata/meta-state.js'
 
 export type UserStatement = Extract<
@@ -16,6 +17,7 @@ export interface Passwords {
   /** What is stored in place of the password. */
   hash(password: string): Promise<Pick<User, 'passwordHash' | 'scram'>>
   verify(password: string, hash: string): Promise<boolean>
+  readonly isBcryptStored: boolean
 }
 
 export async function planUserChange(
@@ -53,19 +55,35 @@ export async function planUserChange(
 
 type CreateUser = Extract<Statement, { kind: 'create-user' }>
 
-/** Creating the same user with the same password again is no error. */
+/** Creating the same user with the same password or hash again is no error. */
 async function planCreateUser(
   statement: CreateUser,
   state: MetaState,
   passwords: Passwords,
 ): Promise<UserCommand | null> {
-  const { name, password, isAdmin } = statement
+  const { name, password, isHashed, isAdmin } = statement
   if (name === '') throw new HyperbyteError('invalid', 'username required')
+  if (isHashed) requireUsableHash(password, passwords)
   const existing = state.users.get(name)
-  if (existing === undefined) return { kind: 'create-user', name, ...(await passwords.hash(password)), isAdmin }
-  const isSame = existing.isAdmin === isAdmin && (await passwords.verify(password, existing.passwordHash))
+  if (existing === undefined) {
+    const stored = isHashed ? { passwordHash: password } : await passwords.hash(password)
+    return { kind: 'create-user', name, ...stored, isAdmin }
+  }
+  const isSame =
+    existing.isAdmin === isAdmin &&
+    (isHashed ? password === existing.passwordHash : await passwords.verify(password, existing.passwordHash))
   if (!isSame) throw new HyperbyteError('conflict', 'user already exists')
   return null
+}
+
+function requireUsableHash(hash: string, { isBcryptStored }: Passwords): void {
+  const fault = checkBcryptHash(hash)
+  if (fault !== null) throw new HyperbyteError('invalid', fault)
+  if (isBcryptStored) return
+  throw new HyperbyteError(
+    'unsupported',
+    'WITH PASSWORD HASH needs a newer version on all nodes of the cluster; finish the upgrade first',
+  )
 }
 
 function findUser(state: MetaState, name: string): User {
