@@ -27,11 +27,11 @@ export function decodeSnappy(packed: Buffer, bytesMax: number): Buffer {
   for (let pos = head.pos; pos < packed.length; ) {
     const kind = packed[pos] & 3
     const high = packed[pos++] >>> 2
-    const extraCount = kind === LITERAL ? Math.max(0, high - 59) : 1 << (kind - 1)
+    const extraCount = extraCountOf(kind, high)
     if (pos + extraCount > packed.length) throw corrupt()
     const extra = extraCount === 0 ? high : packed.readUIntLE(pos, extraCount)
     pos += extraCount
-    const count = kind === LITERAL ? extra + 1 : kind === COPY_1 ? (high & 7) + 4 : high + 1
+    const count = countOf(kind, high, extra)
     const end = at + count
     if (end > length) throw corrupt()
     if (kind === LITERAL) {
@@ -45,6 +45,33 @@ export function decodeSnappy(packed: Buffer, bytesMax: number): Buffer {
   }
   if (at !== length) throw corrupt()
   return out
+}
+
+/** Whether the bytes start with all elements of a block. It does not check what they copy. */
+export function startsWithSnappy(bytes: Buffer): boolean {
+  let pos = bytes.subarray(0, 5).findIndex((byte) => byte < 0x80) + 1
+  if (pos === 0) return false
+  let missing = new ProtobufReader(bytes).integer()
+  while (missing > 0 && pos < bytes.length) {
+    const kind = bytes[pos] & 3
+    const high = bytes[pos++] >>> 2
+    const extraCount = extraCountOf(kind, high)
+    if (pos + extraCount > bytes.length) return false
+    const count = countOf(kind, high, extraCount === 0 ? high : bytes.readUIntLE(pos, extraCount))
+    pos += extraCount + (kind === LITERAL ? count : 0)
+    missing -= count
+  }
+  return missing === 0 && pos <= bytes.length
+}
+
+/** The bytes after the first one of an element, with a literal's length or a copy's offset. */
+function extraCountOf(kind: number, high: number): number {
+  return kind === LITERAL ? Math.max(0, high - 59) : 1 << (kind - 1)
+}
+
+/** The bytes that an element makes. */
+function countOf(kind: number, high: number, extra: number): number {
+  return kind === LITERAL ? extra + 1 : kind === COPY_1 ? (high & 7) + 4 : high + 1
 }
 
 function corrupt(): HyperbyteError {

@@ -1,0 +1,50 @@
+/** A block of a TSM file, after its checksum: `| type u8 | length of the times varint | times | values |`. */
+
+import { decodeSnappy } from '../../../client/codec/snappy.js'
+import type { FieldType } from '../../../engine/index.js'
+import { ByteReader, malformed } from './byte-reader.js'
+import { decodeFloats } from './decode-floats.js'
+import { decodeIntegers, decodeTimes } from './decode-integers.js'
+import { PART_BYTES_MAX } from './file-reader.js'
+import { allocateHalves, countOf, type RawString, type Run, rawString } from './run.js'
+
+/** By their numbers in blocks and in the index. */
+export const TSM_TYPES: readonly FieldType[] = ['float', 'integer', 'boolean', 'string', 'unsigned']
+
+/** Throws `malformed()`, also for a block of another type. */
+export function decodeBlock(bytes: Buffer, type: FieldType): Run {
+  const reader = new ByteReader(bytes)
+  if (TSM_TYPES[reader.unsigned(1)] !== type) throw malformed()
+  const times = decodeTimes(new ByteReader(bytes.subarray(reader.skip(reader.varint()), reader.pos)))
+  return { times, values: decodeValues(reader, type, countOf(times)) }
+}
+
+function decodeValues(reader: ByteReader, type: FieldType, count: number): Run['values'] {
+  if (type === 'integer' || type === 'unsigned') {
+    const values = decodeIntegers(reader)
+    if (countOf(values) !== count) throw malformed()
+    return values
+  }
+  // The other types have one encoding each.
+  if (reader.unsigned(1) >>> 4 !== 1) throw malformed()
+  if (type === 'float') return decodeFloats(reader, count)
+  return type === 'boolean' ? decodeBooleans(reader, count) : decodeStrings(reader, count)
+}
+
+/** `| count varint | a bit each, the highest first |` */
+function decodeBooleans(reader: ByteReader, count: number): Int32Array {
+  if (reader.varint() !== count) throw malformed()
+  const start = reader.skip(Math.ceil(count / 8))
+  const values = allocateHalves(count)
+  for (let i = 0; i < count; i++) values[2 * i] = (reader.bytes[start + (i >>> 3)] >>> (7 - (i & 7))) & 1
+  return values
+}
+
+/** Snappy of `| length varint | bytes |` for each. */
+function decodeStrings(packed: ByteReader, count: number): RawString[] {
+  const reader = new ByteReader(decodeSnappy(packed.bytes.subarray(packed.pos), PART_BYTES_MAX))
+  const values: RawString[] = []
+  while (values.length < count) values.push(rawString(reader.bytes, reader.skip(reader.varint()), reader.pos))
+  if (reader.restCount > 0) throw malformed()
+  return values
+}

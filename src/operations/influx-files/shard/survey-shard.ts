@@ -1,0 +1,83 @@
+/** Lists the measurements, tags and fields that a shard has after its deletes, from its indexes, tombstones and WAL. */
+
+import type { FieldType } from '../../../engine/index.js'
+import { hashText } from '../../hash-values.js'
+import { SAMPLE_STEP, type ShardFiles, type ShardSurvey, type SurveyedMeasurement } from '../shard.js'
+import { DamageLog } from './damage-log.js'
+import type { Series } from './key-names.js'
+import { openFields } from './open-fields.js'
+import type { Span } from './run.js'
+import type { Source } from './source.js'
+
+/** A key costs as much as `KEY_WORK` blocks. */
+const STEP_WORK = 100_000
+const KEY_WORK = 20
+
+interface Found {
+  readonly valueSamples: Map<string, Set<number>>
+  readonly types: Map<string, Set<FieldType>>
+}
+
+/** Yields between steps of some milliseconds. Throws an I/O error with its path. */
+export function* surveyShard(files: ShardFiles): Generator<void, ShardSurvey> {
+  const damages = new DamageLog()
+  const measurements = new Map<string, Found>()
+  const seriesSample = new Set<number>()
+  let span: Span | null = null
+  let last: Series | null = null
+  let work = 0
+  for (const field of (yield* openFields(files, damages)).fields) {
+    work += KEY_WORK
+    if (work >= STEP_WORK) {
+      work = 0
+      yield
+    }
+    const sources = field?.sources.filter((source) => source.hasValues()) ?? []
+    if (field === null || sources.length === 0) continue
+    for (const source of sources) {
+      span = widen(span, source)
+      work += KEY_WORK + source.blockCount
+    }
+    const { series } = field
+    const found = measurements.get(series.measurement) ?? { valueSamples: new Map(), types: new Map() }
+    setOf(found.types, field.name).add(field.type)
+    if (series === last) continue
+    last = series
+    measurements.set(series.measurement, found)
+    sample(seriesSample, series.key)
+    for (const [key, value] of series.tags) sample(setOf(found.valueSamples, key), value)
+  }
+  return {
+    measurements: Array.from(measurements, ([name, found]) => describe(name, found)),
+    seriesSample: [...seriesSample],
+    times: span && { firstNs: String(span.firstNs), lastNs: String(span.lastNs) },
+    damages: damages.finish(),
+  }
+}
+
+function widen(span: Span | null, source: Source): Span {
+  let { firstNs, lastNs } = span ?? source.span(0)
+  for (let block = 0; block < source.blockCount; block++) {
+    const other = source.span(block)
+    if (other.firstNs < firstNs) firstNs = other.firstNs
+    if (other.lastNs > lastNs) lastNs = other.lastNs
+  }
+  return { firstNs, lastNs }
+}
+
+function setOf<T>(sets: Map<string, Set<T>>, key: string): Set<T> {
+  return sets.get(key) ?? sets.set(key, new Set()).get(key)!
+}
+
+function sample(hashes: Set<number>, text: string): void {
+  const hash = hashText(text) >>> 0
+  if (hash % SAMPLE_STEP === 0) hashes.add(hash)
+}
+
+function describe(name: string, { valueSamples, types }: Found): SurveyedMeasurement {
+  return {
+    name,
+    tags: Array.from(valueSamples, ([key, hashes]) => ({ key, valueSample: [...hashes] })),
+    fields: [...types].flatMap(([name, ofName]) => Array.from(ofName, (type) => ({ name, type }))),
+  }
+}

@@ -1,0 +1,79 @@
+/** The blocks of one key in one TSM file, without the values that the file's tombstones delete. */
+
+import { crc32 } from 'node:zlib'
+import type { FieldType } from '../../../engine/index.js'
+import { unlessMalformed } from './byte-reader.js'
+import type { DamageLog } from './damage-log.js'
+import { decodeBlock } from './decode-block.js'
+import type { FileReader } from './file-reader.js'
+import { type Run, removeSpan, type Span, spanOf } from './run.js'
+import type { Source } from './source.js'
+import type { Tombstones } from './tombstones.js'
+import { type BlockList, extentOf, type IndexEntry } from './tsm-index.js'
+
+export interface TsmContext {
+  readonly path: string
+  readonly rank: number
+  readonly reader: FileReader
+  readonly tombstones: Tombstones
+  readonly damages: DamageLog
+}
+
+export class TsmSource implements Source {
+  readonly key: string
+  readonly type: FieldType
+  readonly path: string
+  readonly rank: number
+  readonly byteCount: number
+  readonly blockCount: number
+  readonly #file: TsmContext
+  readonly #blocks: BlockList
+  readonly #deletes: readonly Span[]
+
+  constructor(file: TsmContext, { key, type, blocks }: IndexEntry) {
+    this.key = key
+    this.type = type
+    this.path = file.path
+    this.rank = file.rank
+    this.#file = file
+    this.#deletes = (file.tombstones.size > 0 && file.tombstones.get(key)) || []
+    this.#blocks = this.#deletes.length === 0 ? blocks : blocks.filter((block) => !this.#isDeleted(blocks.span(block)))
+    this.byteCount = extentOf(blocks).byteCount
+    this.blockCount = this.#blocks.count
+  }
+
+  span(block: number): Span {
+    return this.#blocks.span(block)
+  }
+
+  read(block: number): Run | null {
+    const bytes = this.#file.reader.read(this.#blocks.offset(block), this.#blocks.size(block))
+    const content = bytes.subarray(4)
+    if (crc32(content) !== bytes.readUInt32BE()) return this.#lose(block, 'a block has a wrong checksum')
+    const run = unlessMalformed(() => decodeBlock(content, this.type))
+    if (run === null) return this.#lose(block, `a block cannot be decoded as ${this.type}`)
+    const found = spanOf(run.times)
+    const { firstNs, lastNs } = this.span(block)
+    if (found.firstNs === firstNs && found.lastNs === lastNs) return this.#deletes.reduce(removeSpan, run)
+    return this.#lose(block, 'a block has other times than the index says')
+  }
+
+  hasValues(): boolean {
+    if (this.#deletes.length === 0) return true
+    const blocks = Array.from({ length: this.blockCount }, (_, block) => block)
+    const isKept = (timeNs: bigint) => !this.#isDeleted({ firstNs: timeNs, lastNs: timeNs })
+    return (
+      blocks.some((block) => isKept(this.span(block).firstNs) || isKept(this.span(block).lastNs)) ||
+      blocks.some((block) => (this.read(block)?.times.length ?? 0) > 0)
+    )
+  }
+
+  #isDeleted({ firstNs, lastNs }: Span): boolean {
+    return this.#deletes.some((deleted) => deleted.firstNs <= firstNs && lastNs <= deleted.lastNs)
+  }
+
+  #lose(block: number, reason: string): null {
+    this.#file.damages.add(this.path, reason, this.key, this.span(block))
+    return null
+  }
+}
