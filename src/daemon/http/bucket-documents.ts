@@ -26,12 +26,19 @@ export interface BucketOrder {
   readonly shardSeconds: number
 }
 
-/** Throws `invalid`. Keys that have no meaning here, such as `orgID`, are ignored. */
+/** A caller who sends such a key in place of a rule does not want to keep points forever. */
+const RETENTION_KEY = /retention|duration|seconds|expir|ttl/i
+
+/** Throws `invalid`. As in InfluxDB, other keys are ignored, such as `orgID`. A `RETENTION_KEY` without a rule is refused. */
 export function parseBucketOrder(body: Uint8Array): BucketOrder {
-  const { name, rp, schemaType, retentionRules } = parseObject(body)
+  const { name, rp, schemaType, retentionRules, ...others } = parseObject(body)
   if (schemaType && schemaType !== 'implicit') throw invalid('schemaType must be "implicit"')
   const rules = retentionRules ?? []
   if (!Array.isArray(rules) || rules.length > 1) throw invalid('retentionRules must be an array of at most one rule')
+  const stray = rules.length === 0 ? Object.keys(others).find((key) => RETENTION_KEY.test(key)) : undefined
+  if (stray !== undefined) {
+    throw invalid(`unknown key ${JSON.stringify(stray)}; set the retention with "retentionRules":[{"everySeconds":N}]`)
+  }
   const [rule = { everySeconds: 0 }] = rules
   if ((rule?.type || 'expire') !== 'expire') throw invalid('the type of a retention rule must be "expire"')
   return {
