@@ -8,6 +8,7 @@ import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
+import { earlier, later } from '../../engine/domain/time-range.js'
 import type { PastQuery, TimeRange } from '../../engine/index.js'
 import { ask } from '../ask.js'
 
@@ -47,14 +48,14 @@ const NS_PER_MS = 1_000_000n
 export async function planPastRun(request: PastRunRequest): Promise<PastRunPlan> {
   const { query, range, nowNs } = request
   const startNs = query.bucketAt(range.startNs).startNs
-  const endNs = minOf(query.bucketAt(range.endNs - 1n).endNs, query.bucketAt(nowNs()).startNs)
+  const endNs = earlier(query.bucketAt(range.endNs - 1n).endNs, query.bucketAt(nowNs()).startNs)
   const retained = await readRetention(request)
   const source = (await readSourceStart(request, startNs)) ?? { startNs: endNs, floor: null }
   const [floor] = [retained(), source.floor]
     .filter((each) => each !== null)
     .sort((a, b) => Number(b.startNs - a.startNs))
-  const firstNs = maxOf(maxOf(startNs, source.startNs), floor?.startNs ?? startNs)
-  const skippedEndNs = minOf(floor?.startNs ?? startNs, endNs)
+  const firstNs = later(later(startNs, source.startNs), floor?.startNs ?? startNs)
+  const skippedEndNs = earlier(floor?.startNs ?? startNs, endNs)
   return {
     slices: cutSlices(request, { startNs: firstNs, endNs }),
     skipped: startNs < skippedEndNs ? { startNs, endNs: skippedEndNs, reason: floor.reason } : null,
@@ -97,7 +98,7 @@ async function readSourceStart(request: PastRunRequest, askedNs: bigint) {
 
 async function readOldest({ target, database, signal }: PastRunRequest, from: string): Promise<bigint | null> {
   const rows = await ask(target, `SELECT *::field FROM ${from} LIMIT 1`, database, signal)
-  return rows.length === 0 ? null : rows.map(({ values }) => BigInt(values['time']!)).reduce(minOf)
+  return rows.length === 0 ? null : rows.map(({ values }) => BigInt(values['time']!)).reduce(earlier)
 }
 
 /** Returns the start of the first bucket that needs no point before `keptNs`. */
@@ -109,7 +110,7 @@ function firstWholeBucket(query: PastQuery, keptNs: bigint): bigint {
 function cutSlices({ query, sliceNs }: PastRunRequest, range: TimeRange): TimeRange[] {
   const slices: TimeRange[] = []
   for (let { startNs } = range; startNs < range.endNs; ) {
-    const longestNs = query.bucketAt(minOf(startNs + sliceNs, range.endNs)).startNs
+    const longestNs = query.bucketAt(earlier(startNs + sliceNs, range.endNs)).startNs
     const endNs = longestNs > startNs ? longestNs : query.bucketAt(startNs).endNs
     if (slices.push({ startNs, endNs }) > SLICE_COUNT_MAX) {
       throw new ClientError('usage', `the time range has more than ${SLICE_COUNT_MAX} slices`, {
@@ -119,12 +120,4 @@ function cutSlices({ query, sliceNs }: PastRunRequest, range: TimeRange): TimeRa
     startNs = endNs
   }
   return slices
-}
-
-function minOf(a: bigint, b: bigint): bigint {
-  return a < b ? a : b
-}
-
-function maxOf(a: bigint, b: bigint): bigint {
-  return a > b ? a : b
 }

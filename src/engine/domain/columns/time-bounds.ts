@@ -1,4 +1,4 @@
-/** Finds the earliest and the latest timestamp. Compares 32-bit halves, to avoid a bigint per row. */
+/** Finds the earliest and the latest timestamp, or the bounds of other 64-bit integers. Compares 32-bit halves, to avoid a bigint per row. */
 
 import { endianness } from 'node:os'
 import { assert } from '../errors.js'
@@ -12,18 +12,26 @@ export interface TimeBounds {
 
 /** Looks at the first `rowCount` timestamps; there must be at least one. */
 export function timeBoundsOf(timestamps: BigInt64Array, rowCount: number): TimeBounds {
-  const halves = new Int32Array(timestamps.buffer, timestamps.byteOffset, rowCount * 2)
-  let min = 0
-  let max = 0
-  for (let row = 1; row < rowCount; row++) {
-    if (isLess(halves, row, min)) min = row
-    else if (isLess(halves, max, row)) max = row
-  }
-  return { minNs: timestamps[min], maxNs: timestamps[max] }
+  const { min, max } = integerBoundsOf(timestamps, rowCount)
+  return { minNs: min, maxNs: max }
 }
 
-function isLess(halves: Int32Array, a: number, b: number): boolean {
-  const highA = halves[2 * a + 1]
-  const highB = halves[2 * b + 1]
+/** Looks at the first `count` values; there must be at least one. */
+export function integerBoundsOf(values: BigInt64Array | BigUint64Array, count: number): { min: bigint; max: bigint } {
+  const halves = new Int32Array(values.buffer, values.byteOffset, count * 2)
+  // With its highest bit flipped, an unsigned half compares like a signed one.
+  const flip = values instanceof BigUint64Array ? 1 << 31 : 0
+  let min = 0
+  let max = 0
+  for (let row = 1; row < count; row++) {
+    if (isLess(halves, row, min, flip)) min = row
+    else if (isLess(halves, max, row, flip)) max = row
+  }
+  return { min: values[min], max: values[max] }
+}
+
+function isLess(halves: Int32Array, a: number, b: number, flip: number): boolean {
+  const highA = halves[2 * a + 1] ^ flip
+  const highB = halves[2 * b + 1] ^ flip
   return highA !== highB ? highA < highB : halves[2 * a] >>> 0 < halves[2 * b] >>> 0
 }

@@ -8,6 +8,7 @@ import { ByteWriter } from '../../domain/collections/byte-writer.js'
 import { type Column, isValid } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { takeValues } from '../../domain/columns/take-values.js'
+import { integerBoundsOf } from '../../domain/columns/time-bounds.js'
 import { ENCODING } from '../format.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../kernel/kernel.js'
 
@@ -44,7 +45,7 @@ export function encodePages(column: Column): ChunkPages {
     case 'string':
       return { ...pages, ...writeEntries(listTexts(present.values)) }
     default: {
-      const bounds = boundsOf(present.values)
+      const bounds = present.values.length === 0 ? null : integerBoundsOf(present.values, present.values.length)
       writeDeltas(present.values)
       return { ...pages, encoding: ENCODING.deltaBinaryPacked, data: data.finish(), bounds }
     }
@@ -104,25 +105,6 @@ function writeDeltas(values: BigInt64Array | BigUint64Array): void {
   const target = placeValues(values, 0, values.length, KERNEL_START)
   placeAfter(target, values.length * DELTA_BYTES_MAX + DELTA_BLOCK_BYTES)
   data.bytes(kernelBytes().subarray(target, kernel.packDeltas(KERNEL_START, values.length, target)))
-}
-
-/** Compares halves, to avoid a bigint for each value. */
-function boundsOf(values: BigInt64Array | BigUint64Array): ChunkPages['bounds'] {
-  if (values.length === 0) return null
-  const halves = halvesOf(values)
-  // With its highest bit flipped, an unsigned half compares like a signed one.
-  const flip = values instanceof BigUint64Array ? 1 << 31 : 0
-  let min = 0
-  let max = 0
-  for (let i = 1; i < values.length; i++) {
-    const high = halves[2 * i + 1] ^ flip
-    const low = halves[2 * i] >>> 0
-    const minHigh = halves[2 * min + 1] ^ flip
-    const maxHigh = halves[2 * max + 1] ^ flip
-    if (high < minHigh || (high === minHigh && low < halves[2 * min] >>> 0)) min = i
-    else if (high > maxHigh || (high === maxHigh && low > halves[2 * max] >>> 0)) max = i
-  }
-  return { min: values[min], max: values[max] }
 }
 
 /** The place of each value in the dictionary, which has been written. */
