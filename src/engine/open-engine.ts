@@ -322,7 +322,7 @@ class LocalEngine implements Engine, WritePath {
     this.continuousQueries = new ContinuousQueries({
       meta: () => state.meta,
       store: state.stores.registry,
-      query: (request) => this.query(request),
+      query: (request) => runQuery(request, { statistics: this.#statistics, ...this.#stage() }),
       monotonicMs,
       log,
       saveRun: (run) => this.#saveRun(run),
@@ -409,7 +409,11 @@ class LocalEngine implements Engine, WritePath {
   }
 
   query(request: QueryRequest): AsyncIterable<QueryEvent> {
-    return runQuery(request, { statistics: this.#statistics, ...this.#stage() })
+    return runQuery(request, {
+      statistics: this.#statistics,
+      onCopy: (select, nowNs) => this.continuousQueries.noteCopy(select, nowNs),
+      ...this.#stage(),
+    })
   }
 
   #stage(): QueryStage {

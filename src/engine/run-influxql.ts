@@ -8,7 +8,7 @@ import { type AdmissionParts, type AdmittedQuery, admitQuery, type QueryDemands 
 import { HyperbyteError } from './domain/errors.js'
 import type { EndSignal } from './domain/work/ending.js'
 import type { EngineLog } from './engine-options.js'
-import type { Statement } from './influxql/ast.js'
+import type { SelectStatement, Statement } from './influxql/ast.js'
 import { printStatement } from './influxql/print-statement.js'
 import type { QueryShapes } from './influxql/query-shapes.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
@@ -37,6 +37,8 @@ export interface QueryStage extends AdmissionParts {
   readonly views?: MetaStatementContext['views']
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
   readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
+  /** Called after a SELECT … INTO has succeeded. */
+  readonly onCopy?: (select: SelectStatement, nowNs: bigint) => Promise<void>
   /** Unpredictable bytes, for password salts. */
   readonly randomBytes: (byteCount: number) => Uint8Array
 }
@@ -150,6 +152,7 @@ async function* runStatement(
       }
       if (isClosed) throw reasonOfEnd(request.signal)
     }
+    if (statement.kind === 'select' && isInto(statement)) await stage.onCopy?.(statement, request.nowNs)
     return null
   } catch (error) {
     if (!(error instanceof HyperbyteError) || error.code === 'internal') throw error

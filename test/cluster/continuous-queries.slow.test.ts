@@ -7,6 +7,7 @@ import type { ClusterDocument } from '../../src/client/documents/cluster-documen
 import type { DebugServer } from '../../src/client/documents/debug-documents.js'
 import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
+import { runHere } from '../support/run-here.js'
 import { TestCluster } from './test-cluster.js'
 
 const WINDOW_MS = 4000
@@ -64,7 +65,29 @@ test('a continuous query computes every window, whenever its leader stops', { ti
   )
   expect(expected.length).toBeGreaterThan(5)
   await expectFailuresOnAllNodes(cluster)
+  await expectGapsFilledThroughFollower(cluster)
 })
+
+async function expectGapsFilledThroughFollower(cluster: TestCluster): Promise<void> {
+  const hasGaps = async (node: number): Promise<boolean> =>
+    (await (await fetch(`${cluster.urlOf(node)}/api/v1/continuous-queries`)).text()).includes('"failedIntervals":[{')
+  await cluster.write(1, 'taken v="text"')
+  const query = 'SELECT count(v) AS v INTO taken FROM late GROUP BY time(1s) fill(none)'
+  await cluster.ask(1, `CREATE CONTINUOUS QUERY gaps ON db BEGIN ${query} END`)
+  await pollUntil(
+    () => cluster.write(1, 'late v=1').then(() => hasGaps(1)),
+    () => 'a run fails',
+  )
+  await cluster.ask(1, 'DROP MEASUREMENT taken')
+  const follower = ((await leaderOf(cluster))! % 3) + 1
+  await pollUntil(
+    async () => {
+      await runHere(['cq', 'run', 'gaps', '--start=-1h', '--host', cluster.urlOf(follower)])
+      return !(await Promise.all(NODES.map(hasGaps))).includes(true)
+    },
+    () => 'no node lists a failed interval',
+  )
+}
 
 /** Only the leader runs the query, and only node 1 refuses the write. */
 async function expectFailuresOnAllNodes(cluster: TestCluster): Promise<void> {

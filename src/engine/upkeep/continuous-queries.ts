@@ -6,11 +6,13 @@
  */
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
+import { intersects } from '../domain/time-range.js'
 import type { EngineLog } from '../engine-options.js'
-import type { ContinuousRun } from '../metadata/continuous-run.js'
+import type { SelectStatement } from '../influxql/ast.js'
+import type { ContinuousRun, FailedRange } from '../metadata/continuous-run.js'
 import type { ContinuousQuery, MetaState } from '../metadata/meta-state.js'
 import type { QueryRequest } from '../query/catalog.js'
-import { parseContinuousQuery, scheduleOf, selectOver } from '../query/continuous/due-statement.js'
+import { parseContinuousQuery, rangeComputedBy, scheduleOf, selectOver } from '../query/continuous/due-statement.js'
 import { withFailed, withoutComputed } from '../query/continuous/failed-ranges.js'
 import { type DueRun, planRun } from '../query/continuous/plan-run.js'
 import type { QueryEvent } from '../query/result.js'
@@ -81,6 +83,20 @@ export class ContinuousQueries {
     }
   }
 
+  /**
+   * Call this after a client's SELECT … INTO has succeeded. If it is a continuous query over a time range, as `hyperbyte cq run` sends
+   * it, that range no longer counts as failed.
+   */
+  async noteCopy(select: SelectStatement, nowNs: bigint): Promise<void> {
+    for (const query of this.list()) {
+      if (!query.run?.failedRanges?.length) continue
+      const failed = this.#failedRangesOf(query)
+      const range = rangeComputedBy(select, query.text, nowNs)
+      if (range === null || !failed.some((each) => intersects(each, range))) continue
+      await this.#remember({ ...this.#currentRun(query)!, failedRanges: withoutComputed(failed, range) })
+    }
+  }
+
   async #runIfDue(query: ContinuousQueryInfo, nowNs: bigint, signal: AbortSignal): Promise<void> {
     const { database, run: before } = query
     const startedMs = this.#parts.monotonicMs()
@@ -91,19 +107,19 @@ export class ContinuousQueries {
       due = planRun(scheduleOf(statement, nowNs), before?.lastRunNs ?? null, nowNs)
       if (due === null) return
       const { dueNs: lastRunNs, range } = due
-      if (range === null) return await this.#remember(nextRun(query, { lastRunNs }))
+      if (range === null) return await this.#remember(this.#nextRun(query, { lastRunNs }))
       // A run without rows would succeed also on a leader with a wrong clock, and the next one would skip intervals.
       this.#parts.agreement?.checkWrite()
       const text = selectOver(statement.source, range, nowNs)
       const writtenCount = await this.#run(database, text, nowNs, signal)
       const last = { ...range, durationMs: this.#parts.monotonicMs() - startedMs, writtenCount, ranNs: nowNs }
       const okCount = (before?.okCount ?? 0) + 1
-      const failedRanges = withoutComputed(before?.failedRanges ?? [], range)
+      const failedRanges = withoutComputed(this.#failedRangesOf(query), range)
       // A run without rows does not show that the cause is gone.
       const isStillFailing = writtenCount === 0 && failedRanges.some(({ error }) => error === before?.error)
-      if (isStillFailing) return await this.#remember(nextRun(query, { lastRunNs }))
+      if (isStillFailing) return await this.#remember(this.#nextRun(query, { lastRunNs }))
       await this.#remember(
-        nextRun(query, { lastRunNs, last, error: null, okCount, failingSinceNs: null, failedRanges }),
+        this.#nextRun(query, { lastRunNs, last, error: null, okCount, failingSinceNs: null, failedRanges }),
       )
     } catch (error) {
       // The next leader runs it.
@@ -142,10 +158,10 @@ export class ContinuousQueries {
   async #fail(query: ContinuousQueryInfo, { dueNs, range }: DueRun, nowNs: bigint, thrown: unknown): Promise<void> {
     const { run: before } = query
     const error = (thrown instanceof Error ? thrown.message : String(thrown)).slice(0, ERROR_CHARACTERS_MAX)
-    const failedBefore = before?.failedRanges ?? []
+    const failedBefore = this.#failedRangesOf(query)
     const isRepeated = thrown instanceof HyperbyteError && PASSING_ERRORS.has(thrown.code)
     if (isRepeated) this.#retryAtMs.set(keyOf(query.database, query.name), this.#parts.monotonicMs() + RETRY_MS)
-    const run = nextRun(query, {
+    const run = this.#nextRun(query, {
       lastRunNs: isRepeated ? (before?.lastRunNs ?? dueNs - 1n) : dueNs,
       error,
       failCount: (before?.failCount ?? 0) + 1,
@@ -191,6 +207,35 @@ export class ContinuousQueries {
     }
   }
 
+  #nextRun(
+    query: ContinuousQueryInfo,
+    change: Partial<ContinuousRun> & Pick<ContinuousRun, 'lastRunNs'>,
+  ): ContinuousRun {
+    const { database, name, text } = query
+    return {
+      database,
+      name,
+      text,
+      last: null,
+      error: null,
+      okCount: 0,
+      failCount: 0,
+      ...this.#currentRun(query),
+      ...change,
+    }
+  }
+
+  #failedRangesOf(query: ContinuousQueryInfo): readonly FailedRange[] {
+    return this.#currentRun(query)?.failedRanges ?? []
+  }
+
+  /** `noteCopy` may have changed the run since the query was listed. */
+  #currentRun({ database, name, text, run }: ContinuousQueryInfo): ContinuousRun | null {
+    const queries = this.#parts.meta().databases.get(database)?.continuousQueries
+    const query = queries?.find((each) => each.name === name && each.text === text)
+    return query === undefined ? run : this.#runOf(database, query)
+  }
+
   #runOf(database: string, { name, text, run: agreed }: ContinuousQuery): ContinuousRun | null {
     const run = agreed ?? this.#runs.get(keyOf(database, name))
     return run?.text === text ? run : null
@@ -208,13 +253,6 @@ const NO_LIMITS: QueryRequest['limits'] = {
 /** False when the clock was set back. */
 function isWithin(elapsedNs: bigint, spanNs: bigint): boolean {
   return elapsedNs >= 0n && elapsedNs < spanNs
-}
-
-function nextRun(
-  { database, name, text, run }: ContinuousQueryInfo,
-  change: Partial<ContinuousRun> & Pick<ContinuousRun, 'lastRunNs'>,
-): ContinuousRun {
-  return { database, name, text, last: null, error: null, okCount: 0, failCount: 0, ...run, ...change }
 }
 
 function keyOf(database: string, name: string): string {

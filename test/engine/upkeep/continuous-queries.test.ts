@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { EngineFaults } from '../../../src/engine/index.js'
+import { type EngineFaults, readPastQuery } from '../../../src/engine/index.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 let db: TestEngine
@@ -99,6 +99,28 @@ test('the intervals of failed runs stay after a success and a restart, until a r
     { failedRanges: [{ startNs: 0n, endNs: 2n * MINUTE, error }], ...works },
     { failedRanges: [{ startNs: -MINUTE, endNs: MINUTE, error }], ...works },
   ])
+})
+
+const failedRanges = () => db.engine.continuousQueries.list()[0].run?.failedRanges
+const selectOver = (startNs: bigint, endNs: bigint) =>
+  readPastQuery(db.engine.continuousQueries.list()[0].text).selectOver({ startNs, endNs }, 0n)
+
+test('a range that a client computes with the query no longer counts as failed', async () => {
+  await db.ask(
+    CREATE.replace('GROUP', "WHERE host = 'a' OR v > 1.5 GROUP").replace('host END', "host tz('Europe/Berlin') END"),
+  )
+  await db.write('mean_v mean="text" 1')
+  await runAt(MINUTE)
+  await runAt(2n * MINUTE)
+  await expect(db.ask(selectOver(0n, MINUTE))).rejects.toThrow('field type conflict')
+  await db.ask('DROP MEASUREMENT mean_v')
+  await db.ask(selectOver(0n, MINUTE).replace('mean(v)', 'max(v)'))
+  expect(failedRanges()).toMatchObject([{ startNs: 0n, endNs: 2n * MINUTE }])
+  await db.ask(selectOver(0n, MINUTE))
+  db = await db.reopen()
+  expect(failedRanges()).toMatchObject([{ startNs: MINUTE, endNs: 2n * MINUTE }])
+  await Promise.all([db.ask(selectOver(MINUTE, 2n * MINUTE)), runAt(3n * MINUTE)])
+  expect(db.engine.continuousQueries.list()[0].run).toMatchObject({ failedRanges: [], lastRunNs: 3n * MINUTE })
 })
 
 test('a run without rows does not end a failure', async () => {

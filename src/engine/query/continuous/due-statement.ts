@@ -41,4 +41,18 @@ export function selectOver(source: SelectStatement, range: TimeRange, nowNs: big
   })
 }
 
+/** Returns the range for which `selectOver` makes `select` from the continuous query; null when there is none. */
+export function rangeComputedBy(select: SelectStatement, queryText: string, nowNs: bigint): TimeRange | null {
+  try {
+    const { startNs, endNs } = splitTime(select.condition, { nowNs, localToUtc: null }).bounds
+    if (startNs === null || endNs === null || startNs >= endNs) return null
+    const range = { startNs, endNs }
+    return printSelect(select) === selectOver(parseContinuousQuery(queryText).source, range, nowNs) ? range : null
+  } catch (error) {
+    // A query with an invalid condition never computes a range.
+    if (error instanceof HyperbyteError) return null
+    throw error
+  }
+}
+
 const TIME: Expr = { kind: 'varref', name: 'time', type: null }
