@@ -46,6 +46,17 @@ export class ProtobufReader {
     throw damaged()
   }
 
+  /** A signed 64-bit integer, exact. */
+  bigint(): bigint {
+    let value = 0n
+    for (let shift = 0n; shift < 70n; shift += 7n) {
+      const byte = this.#bytes[this.#take(1)]
+      value |= BigInt(byte & 0x7f) << shift
+      if (byte < 0x80) return BigInt.asIntN(64, value)
+    }
+    throw damaged()
+  }
+
   double(): number {
     return this.#bytes.readDoubleLE(this.#take(8))
   }

@@ -10,7 +10,10 @@ export interface InfluxPlace {
   readonly walPath?: string
   /** `meta.db` or its directory, if it is not beside the data. */
   readonly metaPath?: string
-  /** The timestamp in the name of the last backup to read, if the directory has several full ones. */
+  /**
+   * The timestamp in the name of the last backup to read, if the directory has several full ones. `FIRST..LAST` reads
+   * exactly these backups and those between them, whether they look full or not.
+   */
   readonly backup?: string
 }
 

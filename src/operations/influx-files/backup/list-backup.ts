@@ -1,0 +1,55 @@
+/** Lists what a backup of InfluxDB 1.x, or a chain of backups, holds. The last backup's `meta.db` says what exists. */
+
+import { basename } from 'node:path'
+import { BackupError } from '../../backup/backup-error.js'
+import type { InfluxPlace } from '../influx-files.js'
+import { type Found, type FoundShard, INTERNAL } from '../join-meta.js'
+import { HINT_OF_DAMAGED_META, readMeta } from '../read-meta.js'
+import { statOf } from '../source-disk.js'
+import { chooseChain, hasFiles, type Link } from './choose-chain.js'
+import { findBackups } from './find-backups.js'
+import { unpackShard } from './unpack-shard.js'
+
+export async function listBackup(place: InfluxPlace, folders: readonly string[]): Promise<Found> {
+  const chain = await chooseChain(place.path, findBackups(place.path, folders), place.backup)
+  const shards = chain.shards.map(shardOf)
+  const meta = place.metaPath === undefined ? chain.last.meta : readMeta(place.metaPath)
+  if (meta === null) {
+    if (place.metaPath !== undefined) return { meta, shards, warnings: chain.warnings }
+    throw new BackupError('damaged', `the meta file of backup ${chain.last.stamp} is missing or damaged`, {
+      hint: HINT_OF_DAMAGED_META,
+    })
+  }
+  // Even a backup of one database has the `meta.db` of all.
+  const saved = new Set(shards.map(({ id }) => id))
+  const unsaved = meta.databases.filter(({ name, policies }) => {
+    const ids = policies.flatMap((policy) => policy.shards.map(({ id }) => id))
+    return name !== INTERNAL && ids.length > 0 && !ids.some((id) => saved.has(id))
+  })
+  const warnings = [...chain.warnings]
+  if (unsaved.length > 0)
+    warnings.push(`these databases are not in the backup: ${unsaved.map(({ name }) => name).join(', ')}`)
+  return {
+    meta: { ...meta, databases: meta.databases.filter((database) => !unsaved.includes(database)) },
+    shards,
+    warnings,
+  }
+}
+
+function shardOf(links: readonly Link[]): FoundShard {
+  const [{ database, policy, id, path }] = links
+  const listed = links.filter(hasFiles).map((link) => ({ path: link.path, facts: statOf(link.path) }))
+  const lost = listed
+    .filter(({ facts }) => !facts?.isFile())
+    .map((link) => ({ path: link.path, reason: 'the archive is missing' }))
+  const present = listed.flatMap((link) => (link.facts?.isFile() ? [{ path: link.path, facts: link.facts }] : []))
+  const archives = present.map((archive) => archive.path)
+  const layers = present.map((archive) => `${basename(archive.path)} ${archive.facts.size} ${archive.facts.mtimeMs}`)
+  const content: FoundShard['content'] = {
+    byteCount: present.reduce((sum, { facts }) => sum + facts.size, 0),
+    hasOnlyWal: false,
+    layers,
+    open: async (options) => ({ layers, ...(await unpackShard(archives, options)) }),
+  }
+  return { database, policy, id, path, content, lost }
+}

@@ -1,0 +1,125 @@
+/**
+ * One shard of a data directory, which a running influxd may change at any time. It has no lock. influxd adds a new TSM file
+ * before it removes the WAL segments or TSM files that the new file replaces. So a set of open files is complete if the
+ * TSM files and tombstones were the same before the WAL was listed and after all files were opened.
+ */
+
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { BackupError } from '../backup/backup-error.js'
+import type { OpenShard } from './influx-files.js'
+import type { FoundShard } from './join-meta.js'
+import type { OpenFile } from './shard.js'
+import { closeFiles, namesIn, openFile, statOf } from './source-disk.js'
+
+const ATTEMPTS_MAX = 200
+const PAUSE_MS = 25
+
+interface ShardFolders {
+  readonly data: string
+  readonly wal: string | null
+}
+
+interface ListedFile {
+  readonly path: string
+  readonly byteCount: number
+  /** Changes with the file. */
+  readonly state: string
+}
+
+/** A TSM file, followed by its tombstones if it has any; or all segments of the WAL. */
+type Layer = readonly ListedFile[]
+
+export function directoryShard(folders: ShardFolders): Pick<FoundShard, 'path' | 'content' | 'lost'> {
+  // The WAL comes first, so that points that move into a TSM file meanwhile are in one of the lists.
+  const wal = listWal(folders)
+  const tsm = listTsm(folders)
+  const lost = namesIn(folders.data)
+    .filter((name) => name.endsWith('.tsm.bad'))
+    .map((name) => ({ path: join(folders.data, name), reason: 'influxd found the file damaged and set it aside' }))
+  if (statOf(folders.data)?.isFile()) lost.push({ path: folders.data, reason: 'the shard has a format older than TSM' })
+  return {
+    path: folders.data,
+    lost,
+    content: {
+      byteCount: [...tsm.flat(), ...wal].reduce((sum, file) => sum + file.byteCount, 0),
+      hasOnlyWal: tsm.length === 0 && wal.length > 0,
+      layers: statesOf([...tsm, wal]),
+      open: ({ copied, signal }) => openShard(folders, copied, signal),
+    },
+  }
+}
+
+async function openShard(folders: ShardFolders, copied: readonly string[], signal: AbortSignal): Promise<OpenShard> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    signal.throwIfAborted()
+    const opened: (OpenFile | null)[] = []
+    let shard: OpenShard | null = null
+    try {
+      shard = openOnce(folders, copied, opened)
+      if (shard !== null) return shard
+    } finally {
+      if (shard === null) closeFiles(opened)
+    }
+    await sleep(PAUSE_MS)
+  }
+  throw new BackupError('conflict', `the files in ${folders.data} change faster than they can be opened`, {
+    hint: 'run the command again, or stop influxd first',
+  })
+}
+
+/** Null if the files changed meanwhile. Adds every file that it opens to `opened`. */
+function openOnce(folders: ShardFolders, copied: readonly string[], opened: (OpenFile | null)[]): OpenShard | null {
+  const tsm = listTsm(folders)
+  const wal = listWal(folders)
+  const layers = statesOf([...tsm, wal])
+  const changedAt = layers.findIndex((layer, index) => layer !== copied[index])
+  const open = ({ path }: { path: string }): OpenFile | null => opened[opened.push(openFile(path)) - 1]
+  const segments = changedAt === -1 ? [] : wal.map(open)
+  const pairs = changedAt === -1 ? [] : tsm.slice(changedAt).map((layer) => layer.map(open))
+  if (!areOpen(segments) || !pairs.every(areOpen)) return null
+  const fieldsIndex = open({ path: join(folders.data, 'fields.idx') })
+  if (statesOf(listTsm(folders)).join() !== statesOf(tsm).join()) return null
+  const tsmFiles = pairs.map(([file, tombstones = null]) => ({ tombstones, ...file }))
+  return {
+    files: { tsmFiles, walSegments: segments, fieldsIndex },
+    layers,
+    damages: [],
+    close: () => closeFiles(opened.splice(0)),
+  }
+}
+
+function areOpen(files: (OpenFile | null)[]): files is OpenFile[] {
+  return !files.includes(null)
+}
+
+function listTsm({ data }: ShardFolders): Layer[] {
+  return namesIn(data)
+    .filter((name) => /^\d+-\d+\.tsm$/.test(name))
+    .map((name) => {
+      // influxd removes the TSM file first. In this order, a file never appears without its tombstones.
+      const tombstones = listFile(data, name.replace(/tsm$/, 'tombstone'))
+      return listFile(data, name).flatMap((file) => [file, ...tombstones])
+    })
+    .filter((layer) => layer.length > 0)
+}
+
+function listWal({ wal }: ShardFolders): Layer {
+  if (wal === null) return []
+  return namesIn(wal)
+    .filter((name) => /^_\d+\.wal$/.test(name))
+    .sort((a, b) => a.length - b.length)
+    .flatMap((name) => listFile(wal, name))
+    .filter(({ byteCount }) => byteCount > 0)
+}
+
+/** Empty if the file is gone. */
+function listFile(folder: string, name: string): ListedFile[] {
+  const path = join(folder, name)
+  const facts = statOf(path)
+  return facts?.isFile() ? [{ path, byteCount: facts.size, state: `${name} ${facts.size} ${facts.mtimeMs}` }] : []
+}
+
+function statesOf(layers: readonly Layer[]): string[] {
+  return layers.filter((layer) => layer.length > 0).map((layer) => layer.map(({ state }) => state).join(' '))
+}

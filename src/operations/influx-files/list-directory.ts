@@ -1,0 +1,40 @@
+/** Lists a data directory of InfluxDB 1.x: `meta/meta.db`, `data/DATABASE/POLICY/ID` and `wal/DATABASE/POLICY/ID`. */
+
+import { join } from 'node:path'
+import { BackupError } from '../backup/backup-error.js'
+import { directoryShard } from './directory-shard.js'
+import type { InfluxPlace } from './influx-files.js'
+import { type Found, INTERNAL } from './join-meta.js'
+import { readMeta } from './read-meta.js'
+import { shardsIn } from './recognise-influx-files.js'
+import { statOf } from './source-disk.js'
+
+const NO_WAL =
+  'the WAL was not found, so the newest points may be missing: influxd leaves them there even after a clean stop. ' +
+  'Name data.wal-dir of influxdb.conf with --source-wal'
+
+export function listDirectory(place: InfluxPlace, layout: { data: string; homes: readonly string[] }): Found {
+  const { data, homes } = layout
+  if (statOf(data) === null) {
+    throw new BackupError('missing', `${place.path} has meta.db, but no data folder`, {
+      hint: 'name data.dir, data.wal-dir and meta.dir of influxdb.conf with --source, --source-wal and --source-meta',
+    })
+  }
+  const wal = place.walPath ?? beside(homes, 'wal')
+  // influxd adds a shard to meta.db before it creates the folder. In this order, meta.db knows every folder.
+  const paths = [...shardsIn(data)].filter(([database]) => database !== INTERNAL)
+  const metaPath = place.metaPath ?? beside(homes, 'meta')
+  const meta = metaPath === null ? null : readMeta(metaPath)
+  const shards = paths.map((path) => ({
+    database: path[0],
+    policy: path[1],
+    id: Number(path[2]),
+    ...directoryShard({ data: join(data, ...path), wal: wal === null ? null : join(wal, ...path) }),
+  }))
+  const hasWal = wal !== null && paths.some((path) => statOf(join(wal, ...path)) !== null)
+  return { meta, shards, warnings: hasWal || paths.length === 0 ? [] : [NO_WAL] }
+}
+
+function beside(homes: readonly string[], name: string): string | null {
+  return homes.map((home) => join(home, name)).find((path) => statOf(path) !== null) ?? null
+}

@@ -1,0 +1,102 @@
+/** Tells from the names in a directory whether it holds files of InfluxDB, and where their parts are. It opens no file. */
+
+import { existsSync, realpathSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { foldersIn, namesIn } from './source-disk.js'
+
+export type InfluxLayout =
+  /** `homes` may hold the folders `meta` and `wal`. */
+  | { readonly kind: 'directory'; readonly data: string; readonly homes: readonly string[] }
+  | { readonly kind: 'backup'; readonly folders: readonly string[] }
+  | { readonly kind: '2.x' }
+
+export const MANIFEST = /^(\d{8}T\d{6}Z)\.manifest$/
+export const PORTABLE_ARCHIVE = /^(\d{8}T\d{6}Z)\.s\d+\.tar\.gz$/
+export const LEGACY_META = /^meta\.\d{2,}$/
+
+/** `backfill` needs SHOW SHARD GROUPS, which the 1.x API of 2.x does not implement. `export` does not need it. */
+export const HINT_OF_VERSION_2 =
+  'copy each database from the running server through its 1.x API, with an API token in HYPERBYTE_PASSWORD: ' +
+  'hyperbyte export --host URL --username NAME -d DATABASE --all-policies --out DIR, then hyperbyte import DIR. ' +
+  'Without a server, influxd inspect export-lp writes a bucket to a file that hyperbyte import reads'
+
+const OF_VERSION_2 = /^(?:influxd\.bolt|\d{8}T\d{6}Z\.bolt(?:\.gz)?)$/
+const OF_A_SHARD = /^(?:\d+-\d+\.tsm|fields\.idx)$/
+
+/** Null also for a path that cannot be read. */
+export function recogniseInfluxFiles(path: string): InfluxLayout['kind'] | null {
+  try {
+    return layoutOf(path)?.kind ?? null
+  } catch {
+    return null
+  }
+}
+
+/** The path itself, or the directory that it is a part of, such as the WAL, one database or one file of a backup. */
+export function influxFilesAround(path: string): { path: string; kind: InfluxLayout['kind'] } | null {
+  // The deepest part is data/DATABASE/POLICY/ID/FILE.
+  const levels = isPart(path, 3) ? 5 : 1
+  for (let level = 0, place = path; level < levels; level++, place = join(place, '..')) {
+    const kind = recogniseInfluxFiles(place)
+    if (kind !== null) return { path: place, kind }
+  }
+  return null
+}
+
+function isPart(path: string, depth: number): boolean {
+  const name = basename(path)
+  if (OF_A_SHARD.test(name) || isOfBackup(name) || /^(?:meta\.db|_\d+\.wal)$/.test(name)) return true
+  try {
+    return depth >= 0 && namesIn(path).some((child) => isPart(join(path, child), depth - 1))
+  } catch {
+    return false
+  }
+}
+
+/** Throws for a directory that cannot be read. */
+export function layoutOf(path: string): InfluxLayout | null {
+  const names = namesIn(path)
+  if (names.some((name) => OF_VERSION_2.test(name))) return { kind: '2.x' }
+  if (names.some(isOfBackup)) return { kind: 'backup', folders: backupFoldersIn(path) }
+  const data = join(path, 'data')
+  if (existsSync(join(path, 'meta', 'meta.db')) || hasShards(data)) return directoryOf(data, [path])
+  if (hasShards(path)) return directoryOf(path, [dirname(path), dirname(realpathSync(path))])
+  if (hasShards(join(path, 'engine', 'data'))) return { kind: '2.x' }
+  const folders = backupFoldersIn(path)
+  if (folders.some((folder) => namesIn(folder).some((name) => OF_VERSION_2.test(name)))) return { kind: '2.x' }
+  return folders.length > 0 ? { kind: 'backup', folders } : null
+}
+
+/** The paths `DATABASE/POLICY/ID` in a data folder. */
+export function* shardsIn(data: string): Generator<readonly [database: string, policy: string, id: string]> {
+  for (const database of foldersIn(data)) {
+    for (const policy of foldersIn(join(data, database))) {
+      if (policy === '_series') continue
+      for (const id of namesIn(join(data, database, policy))) if (/^\d+$/.test(id)) yield [database, policy, id]
+    }
+  }
+}
+
+function hasShards(data: string): boolean {
+  for (const shard of shardsIn(data)) {
+    if (namesIn(join(data, ...shard)).some((name) => OF_A_SHARD.test(name))) return true
+  }
+  return false
+}
+
+/** 2.x has the same folders below `engine`, but its databases are named by the 16 hexadecimal digits of a bucket. */
+function directoryOf(data: string, homes: readonly string[]): InfluxLayout {
+  const hasMeta = homes.some((home) => existsSync(join(home, 'meta', 'meta.db')))
+  const databases = hasMeta ? [] : foldersIn(data)
+  const isVersion2 = databases.length > 0 && databases.every((name) => /^[0-9a-f]{16}$/.test(name))
+  return isVersion2 ? { kind: '2.x' } : { kind: 'directory', data, homes }
+}
+
+function backupFoldersIn(path: string): string[] {
+  const folders = [path, ...foldersIn(path).map((name) => join(path, name))]
+  return folders.filter((folder) => namesIn(folder).some(isOfBackup))
+}
+
+function isOfBackup(name: string): boolean {
+  return MANIFEST.test(name) || PORTABLE_ARCHIVE.test(name) || LEGACY_META.test(name)
+}

@@ -1,0 +1,75 @@
+/**
+ * Reads the source's file system. A path that does not exist is an expected outcome, because a running influxd removes files
+ * at any time. A path that cannot be read is a failure, and never counts as empty.
+ */
+
+import { closeSync, fstatSync, lstatSync, openSync, readdirSync, readFileSync, type Stats, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { HyperbyteError } from '../../engine/index.js'
+import { BackupError } from '../backup/backup-error.js'
+import type { OpenFile } from './shard.js'
+
+/** Of `meta.db` or a manifest. A million shards take 30 MB of the first, and 200 MB of the second. */
+const DOCUMENT_BYTES_MAX = 256 * 2 ** 20
+
+/** Sorted. Empty for a path that is no directory. */
+export function namesIn(folder: string): string[] {
+  return (attempt(folder, () => readdirSync(folder)) ?? []).filter((name) => name !== 'lost+found').sort()
+}
+
+/** Follows symbolic links. A broken link is a failure: it usually points to a disk that is not mounted. */
+export function statOf(path: string): Stats | null {
+  const facts = attempt(path, () => statSync(path))
+  if (facts !== null || !attempt(path, () => lstatSync(path))?.isSymbolicLink()) return facts
+  throw new BackupError('missing', `${path} is a link to something that does not exist`, {
+    hint: `mount the disk that it points to: ls -l ${quoteForShell(path)}`,
+  })
+}
+
+export function foldersIn(folder: string): string[] {
+  return namesIn(folder).filter((name) => statOf(join(folder, name))?.isDirectory())
+}
+
+export function openFile(path: string): OpenFile | null {
+  const descriptor = attempt(path, () => openSync(path, 'r'))
+  return descriptor === null ? null : { path, descriptor, byteCount: fstatSync(descriptor).size }
+}
+
+export function closeFiles(files: readonly (OpenFile | null)[]): void {
+  for (const file of files) if (file !== null) closeSync(file.descriptor)
+}
+
+/** Empty for a path that is no regular file. */
+export function readDocument(path: string): Buffer {
+  const facts = statOf(path)
+  if (!facts?.isFile()) return Buffer.alloc(0)
+  if (facts.size > DOCUMENT_BYTES_MAX) {
+    throw new BackupError('damaged', `${path} is larger than 256 MiB`, { hint: 'replace it with an intact copy' })
+  }
+  return attempt(path, () => readFileSync(path)) ?? Buffer.alloc(0)
+}
+
+function attempt<T>(path: string, action: () => T): T | null {
+  try {
+    return action()
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'ENOTDIR') return null
+    if (code !== 'EACCES' && code !== 'EPERM') {
+      const hint = `check the file and its disk: ls -ld ${quoteForShell(path)}`
+      throw new HyperbyteError('internal', `cannot read ${path}: ${message}`, { cause, hint })
+    }
+    const hint = `run the command as the owner of the files: sudo -u ${quoteForShell(ownerOf(path))} hyperbyte ...`
+    throw new HyperbyteError('internal', `cannot read ${path}: permission denied`, { cause, hint })
+  }
+}
+
+/** Of the path, or of the nearest directory above it that this user can see. */
+function ownerOf(path: string): string {
+  try {
+    return `#${statSync(path).uid}`
+  } catch {
+    return dirname(path) === path ? 'root' : ownerOf(dirname(path))
+  }
+}
