@@ -1,37 +1,37 @@
-/** Recognises a directory with InfluxDB's own files, which only influxd can read, and names the way to their points. */
+/** For commands that were given InfluxDB's own files: prints the command that reads them. */
 
-import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { quoteForShell } from '../client/text/quote-for-shell.js'
+import { resolve } from 'node:path'
+import { HINT_OF_VERSION_2, influxFilesAround } from '../operations/influx-files/recognise-influx-files.js'
 import type { ExitName } from './failure/exit-codes.js'
 import { OperationError } from './failure/operation-error.js'
+import { connectionFlagsOf, resumeCommand } from './resume-command.js'
 
-const BACKFILL = 'hyperbyte backfill run --source http://HOST:8086'
+const CONTENTS = {
+  directory: 'data files of InfluxDB',
+  backup: 'a backup of InfluxDB',
+  '2.x': 'files of InfluxDB 2.x',
+}
 
 /** Does nothing for any other path. */
 export function refuseInfluxFiles(path: string, exit: ExitName = 'usage'): void {
-  if (hasFile(path, /^\d{8}T\d{6}Z\.manifest$/, 0)) {
-    throw new OperationError(`${path} is a portable backup of InfluxDB, which only influxd can read`, {
-      exit,
-      hint: `restore it into a running influxd with influxd restore -portable ${quoteForShell(path)}, then ${BACKFILL}`,
-    })
-  }
-  // data/DATABASE/POLICY/SHARD/FILE
-  if (hasFile(path, /^(?:meta\.db|\d{9}-\d{9}\.tsm|fields\.idx)$/, 4)) {
-    throw new OperationError(`${path} holds the data files of InfluxDB, which only influxd can read`, {
-      exit,
-      hint: `start influxd on them, then ${BACKFILL}`,
-    })
-  }
+  const found = influxFilesAround(path)
+  if (found === null) return
+  const hint = found.kind === '2.x' ? HINT_OF_VERSION_2 : backfillCommand(found.path, path, process.argv.slice(2))
+  throw new OperationError(`${path} holds ${CONTENTS[found.kind]}, which this command cannot use`, { exit, hint })
 }
 
-/** `depth`: how many levels of folders to look into. False for a path that is no readable directory. */
-function hasFile(folder: string, name: RegExp, depth: number): boolean {
-  try {
-    return readdirSync(folder, { withFileTypes: true }).some((entry) =>
-      entry.isDirectory() ? depth > 0 && hasFile(join(folder, entry.name), name, depth - 1) : name.test(entry.name),
-    )
-  } catch {
-    return false
-  }
+/** Keeps the target that was typed, unless it is the refused directory itself. */
+function backfillCommand(source: string, refused: string, args: readonly string[]): string {
+  const command = (target: readonly string[]): string =>
+    resumeCommand(['backfill', 'run', '--source', source, ...target, '--users'])
+  const directory = typedValue(args, '--into') ?? typedValue(args, '--data-dir')
+  if (directory !== undefined && resolve(directory) !== resolve(refused)) return command(['--data-dir', directory])
+  const connection = connectionFlagsOf(args).map((word) => word.replace(/^(?:--host|-H)(?==|$)/, '--to'))
+  if (connection.length > 0) return command(connection)
+  return `${command(['--data-dir', 'NEW'])} fills a new data directory; use --to URL instead for a running server`
+}
+
+function typedValue(args: readonly string[], flag: string): string | undefined {
+  if (args.includes(flag)) return args[args.indexOf(flag) + 1]
+  return args.find((word) => word.startsWith(`${flag}=`))?.slice(flag.length + 1)
 }

@@ -50,7 +50,13 @@ EXIT CODES
       this.error('--clickhouse needs --storage clickhouse', { exit: 2 })
     }
     const { refuseForeignDirectory } = await import('../daemon/foreign-directory.js')
-    if (!flags.dev) await refuseForeignDirectory(resolve(config.values['data.dir']))
+    if (!flags.dev) {
+      await refuseForeignDirectory(resolve(config.values['data.dir'])).catch(async (error) => {
+        const { refuseInfluxFiles } = await import('../cli/refuse-influx-files.js')
+        refuseInfluxFiles(config.values['data.dir'], 'conflict')
+        throw error
+      })
+    }
     if (flags.check) {
       for (const warning of config.warnings) this.trouble(`warning: ${warning}`)
       const { describeInputsOff } = await import('../config/inputs/load-inputs.js')

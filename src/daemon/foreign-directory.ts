@@ -33,7 +33,7 @@ export async function refuseForeignDirectory(dataDir: string): Promise<void> {
     if ((await missingRegistry(dataDir)) !== null) return
   }
   const owner = program === null ? `holds files of another program (${first})` : `belongs to ${program}`
-  const copy = program === 'InfluxDB' ? '; hyperbyte backfill copies the data of a running InfluxDB' : ''
+  const copy = program === 'InfluxDB' ? '; hyperbyte backfill run --source DIR copies the files of InfluxDB' : ''
   throw new HyperbyteError('conflict', `${dataDir} ${owner}: name an empty directory with --data-dir${copy}`)
 }
 

@@ -3,7 +3,9 @@
  * with other data.
  */
 
+import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
@@ -11,7 +13,7 @@ import type { DirectoryTarget } from '../../daemon/directory-target.js'
 import { type Checkpoint, ROWS_IN_CLICKHOUSE, type TierOptions } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
-import { Repository } from '../../operations/backup/repository/repository.js'
+import { Repository, ROOT_KEY } from '../../operations/backup/repository/repository.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
 import { ClickHouseSetError, chooseSet, type SetChoice } from '../../operations/restore/choose-set.js'
@@ -25,6 +27,7 @@ import { type RestoreRowsOutcome, restoreRows } from '../../operations/restore/r
 import { OperationError } from '../failure/operation-error.js'
 import { type OpenDirectoryOptions, type TargetFlagValues, withDirectory, withTarget } from '../open-target.js'
 import { type ProgressMode, ProgressReporter } from '../progress/progress-reporter.js'
+import { refuseInfluxFiles } from '../refuse-influx-files.js'
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
 import { type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
@@ -83,6 +86,8 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
     })
   }
   const selection = toSelection(toSelectionFlags(flags))
+  // A repository may have a folder with backups of InfluxDB beside its own files.
+  if (!existsSync(join(flags.repo, ROOT_KEY))) refuseInfluxFiles(flags.repo, 'missing')
   const store = await openStore(flags.repo, process.env)
   const progress = ProgressReporter.fromFlags(flags)
   try {

@@ -8,7 +8,11 @@ import { type FileFormat, formatOfName } from './file-format.js'
 
 /** `format`: the one that the user named; null = all that can be imported. */
 export function filesOf(paths: readonly string[], format: FileFormat | null): string[] {
-  return paths.flatMap((path) => (isDirectory(path) ? filesIn(path, format) : [path]))
+  return paths.flatMap((path) => {
+    if (isDirectory(path)) return filesIn(path, format)
+    if (format === null) refuseInfluxFiles(path)
+    return [path]
+  })
 }
 
 function isDirectory(path: string): boolean {

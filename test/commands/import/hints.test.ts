@@ -2,7 +2,6 @@
 
 import { createServer } from 'node:http'
 import { expect, onTestFinished, test } from 'vitest'
-import BackfillLoad from '../../../src/commands/backfill/load.js'
 import BackfillRun from '../../../src/commands/backfill/run.js'
 import Import from '../../../src/commands/import.js'
 import { selectParquet } from '../../operations/transfer/table/make-parquet.js'
@@ -267,29 +266,10 @@ test('--direct is refused with a pointer to --data-dir', async () => {
   expect(await place.run('m.csv --direct')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--data-dir') })
 })
 
-const INFLUX_FILES = {
-  'saved/20250501T080000Z.manifest': '{}',
-  'saved/20250501T080000Z.s1.tar.gz': '',
-  'old/meta/meta.db': '',
-  'old/data/db/autogen/1/000000001-000000001.tsm': '',
-  'notes/a.txt': '',
-}
-
-test.each([
-  ['saved', 'influxd restore -portable saved, then hyperbyte backfill run'],
-  ['old', 'start influxd on them'],
-  ['old/data', 'start influxd on them'],
-])("InfluxDB's own files in %s are recognised", async (path, way) => {
-  const { folder, run } = await open(INFLUX_FILES)
-  expect((await run(path)).hint).toContain(way)
-  expect((await runCommand(BackfillLoad, [], ['--from-dir', path, '--data-dir', 'new'], folder)).hint).toContain(way)
-  expect((await runCommand(BackfillRun, [], ['--source', path, '--data-dir', 'new'], folder)).hint).toContain(way)
-})
-
 test.each(['notes/a.txt', 'notes/gone', './gone', '../gone', '/gone/data', '~/gone'])(
   'the path %s is not taken for a host',
   async (path) => {
-    const { folder } = await open(INFLUX_FILES)
+    const { folder } = await open({ 'notes/a.txt': '' })
     const outcome = await runCommand(BackfillRun, [], ['--source', path, '--data-dir', 'new'], folder)
     expect(outcome).toMatchObject({ exit: 2, stderr: expect.stringContaining(`${path} is a path`) })
   },

@@ -17,7 +17,7 @@ import { BackupError } from '../backup-error.js'
 import type { Manifest, MissingFile } from './manifest.js'
 import { seal, unseal } from './sealed-document.js'
 
-const ROOT_KEY = 'hyperbyte-backup'
+export const ROOT_KEY = 'hyperbyte-backup'
 const SET_KEY = /^sets\/([^/]+)\.(json|partial|pin|check)$/
 const BLOB_KEY = /^blobs\/([0-9a-f]{2})\/([0-9a-f]{64})$/
 
