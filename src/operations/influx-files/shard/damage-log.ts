@@ -8,7 +8,7 @@ const LISTED_PER_FILE_MAX = 100
 
 export class DamageLog {
   readonly #counts = new Map<string, number>()
-  #listed: SourceDamage[] = []
+  readonly #listed: SourceDamage[] = []
 
   add(path: string, reason: string, key?: string, span?: Span): void {
     const count = (this.#counts.get(path) ?? 0) + 1

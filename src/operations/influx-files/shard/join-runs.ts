@@ -77,13 +77,19 @@ function mergeTimes(a: Int32Array, b: Int32Array): Int32Array {
   while (same < a.length && same < b.length && a[same] === b[same]) same++
   if (same === a.length || same === b.length) return same === a.length ? b : a
   const merged = allocateHalves(countOf(a) + countOf(b))
-  let at = 0
-  for (let i = 0, j = 0; i < countOf(a) || j < countOf(b); ) {
-    const order = i === countOf(a) ? 1 : j === countOf(b) ? -1 : compareTimes(a, i, b, j)
+  // Blocks mostly follow each other, so the start and the end are copied as a whole.
+  let i = countBefore(a, timeAt(b, 0))
+  let j = 0
+  let at = 2 * i
+  merged.set(a.subarray(0, at))
+  while (i < countOf(a) && j < countOf(b)) {
+    const order = compareTimes(a, i, b, j)
     merged[at++] = order <= 0 ? a[2 * i] : b[2 * j]
     merged[at++] = order <= 0 ? a[2 * i + 1] : b[2 * j + 1]
     if (order <= 0) i++
     if (order >= 0) j++
   }
-  return merged.subarray(0, at)
+  const rest = i < countOf(a) ? a.subarray(2 * i) : b.subarray(2 * j)
+  merged.set(rest, at)
+  return merged.subarray(0, at + rest.length)
 }

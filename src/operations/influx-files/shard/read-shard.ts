@@ -17,8 +17,8 @@ const JOINED_FIELDS_MAX = 1000
 const KEY_WORK = 30
 
 /**
- * The last piece has a `fractionDone` of 1. Damaged blocks are reported only inside the scope, all other damages whatever
- * the scope is. Throws an I/O error with its path.
+ * The last piece has a `fractionDone` of 1. It reports damaged blocks and values only inside the scope, and damaged files,
+ * indexes and names whatever the scope is. Throws an I/O error with its path.
  */
 export function* readShard(files: ShardFiles, scope: ShardScope): Generator<ShardPiece> {
   const damages = new DamageLog()

@@ -95,34 +95,49 @@ function* readEntries(file: OpenFile, indexOffset: number, damages: DamageLog): 
   const reader = new FileReader(file)
   const end = file.byteCount - FOOTER_BYTES
   let pos = indexOffset
-  let nextOffset: number | null = HEADER.length
-  while (pos < end) {
-    const headBytes = 2 + reader.read(pos, 2).readUInt16BE() + 3
-    if (pos + headBytes > end) break
-    const head = reader.read(pos, headBytes)
-    const listBytes = head.readUInt16BE(headBytes - 2) * PLACE_BYTES
-    if (pos + headBytes + listBytes > end) break
-    const key = head.toString('latin1', 2, headBytes - 3)
-    const type: FieldType | undefined = TSM_TYPES[head[headBytes - 3]]
-    const listed = new BlockList(reader.read(pos + headBytes, listBytes))
-    const blocks = possibleBlocks(listed, indexOffset)
+  // Where the next block should start. Null after a damaged entry.
+  let expected: number | null = HEADER.length
+  for (let entry = readEntry(reader, pos, end); entry !== null; entry = readEntry(reader, pos, end)) {
+    const { key, type, listed } = entry
+    let blocks = possibleBlocks(listed, indexOffset)
     // After a wrong length, all entries are noise.
-    if (blocks.count === 0 && nextOffset === null) break
-    pos += headBytes + listBytes
+    if (blocks.count === 0 && expected === null) break
+    pos = entry.end
     const extent = extentOf(blocks)
-    if (type === undefined || blocks.count === 0 || blocks !== listed) {
-      damages.add(file.path, 'an entry of the index is damaged, so blocks are lost', key)
-      nextOffset = null
-    } else {
-      const isInPlace = (nextOffset ?? extent.start) === extent.start && extent.end - extent.start === extent.byteCount
-      if (!isInPlace) damages.add(file.path, 'the index does not match the positions of the blocks', key)
-      nextOffset = extent.end
+    const isWhole = type !== undefined && blocks.count > 0 && blocks === listed
+    if (!isWhole || (expected ?? extent.start) !== extent.start || extent.end - extent.start !== extent.byteCount) {
+      damages.add(file.path, 'an entry of the index is damaged, so blocks may be lost', key)
+      const next = readEntry(reader, pos, end)?.listed
+      blocks = possibleBlocks(adjacentBlocks(listed, expected, next?.count ? next.offset(0) : indexOffset), indexOffset)
     }
+    expected = isWhole ? extent.end : null
     if (type !== undefined && blocks.count > 0) yield { key, type, blocks }
   }
-  if (pos < end || (nextOffset ?? indexOffset) !== indexOffset) {
+  if (pos < end || (expected ?? indexOffset) !== indexOffset) {
     damages.add(file.path, `the index is damaged at byte ${pos}, so all later keys are lost`)
   }
+}
+
+/** Null if no entry fits before `end`. */
+function readEntry(reader: FileReader, pos: number, end: number) {
+  const listStart = pos + 2 + reader.read(pos, 2).readUInt16BE() + 3
+  if (listStart > end) return null
+  const head = reader.read(pos, listStart - pos)
+  const listBytes = head.readUInt16BE(head.length - 2) * PLACE_BYTES
+  if (listStart + listBytes > end) return null
+  return {
+    key: head.toString('latin1', 2, head.length - 3),
+    type: TSM_TYPES.at(head[head.length - 3]),
+    listed: new BlockList(reader.read(listStart, listBytes)),
+    end: listStart + listBytes,
+  }
+}
+
+/** Those that touch a neighbour. A wrong offset may point to an intact block of another key, with the same times. */
+function adjacentBlocks(blocks: BlockList, start: number | null, end: number): BlockList {
+  const endOf = (block: number) => (block < 0 ? start : blocks.offset(block) + blocks.size(block))
+  const startOf = (block: number) => (block === blocks.count ? end : blocks.offset(block))
+  return blocks.filter((block) => endOf(block - 1) === startOf(block) || endOf(block) === startOf(block + 1))
 }
 
 function possibleBlocks(blocks: BlockList, indexOffset: number): BlockList {

@@ -54,8 +54,10 @@ export class TsmSource implements Source {
     if (run === null) return this.#lose(block, `a block cannot be decoded as ${this.type}`)
     const found = spanOf(run.times)
     const { firstNs, lastNs } = this.span(block)
-    if (found.firstNs === firstNs && found.lastNs === lastNs) return this.#deletes.reduce(removeSpan, run)
-    return this.#lose(block, 'a block has other times than the index says')
+    if (found.firstNs !== firstNs || found.lastNs !== lastNs) {
+      return this.#lose(block, 'a block has other times than the index says')
+    }
+    return this.#deletes.filter((span) => span.firstNs <= lastNs && firstNs <= span.lastNs).reduce(removeSpan, run)
   }
 
   hasValues(): boolean {

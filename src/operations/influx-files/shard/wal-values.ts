@@ -21,7 +21,9 @@ import {
 import type { Source } from './source.js'
 import { readSegment, type WalWrite } from './wal-records.js'
 
-const STEP_CHANGES = 20_000
+/** A key costs as much as `KEY_WORK` values. */
+const STEP_WORK = 200_000
+const KEY_WORK = 20
 /** For progress: about the size of a value in a TSM file. */
 const VALUE_BYTES = 4
 
@@ -49,15 +51,17 @@ export class WalValues {
 
   *replay(segments: readonly OpenFile[], damages: DamageLog): Generator<void> {
     const last = segments.findLast((segment) => segment.byteCount > 0)
-    let changeCount = 0
+    let work = 0
     for (const segment of segments) {
       this.#directory = path.dirname(segment.path)
       for (const change of readSegment(segment, segment === last, damages)) {
         if (change.kind === 'write') this.#write(change)
         else this.#delete(change.key, change.span)
-        if (++changeCount % STEP_CHANGES === 0) yield
+        work += KEY_WORK + (change.kind === 'write' ? change.count : 0)
+        if (work < STEP_WORK) continue
+        work = 0
+        yield
       }
-      yield
     }
   }
 

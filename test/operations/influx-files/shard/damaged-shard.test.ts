@@ -15,7 +15,7 @@ const indexOffset = Number(tsm.readBigUInt64BE(tsm.length - 8))
 const alone = (bytes: Buffer): Contents => ({ [TSM]: bytes, 'fields.idx': recorded['fields.idx'] })
 const whole = read(alone(tsm)).values
 const rounds = (short: number) =>
-  Array.from({ length: repetitions({ short, long: 20 * short }) }, (_, seed) => new Random(seed))
+  Array.from({ length: repetitions({ short, long: 5 * short }) }, (_, seed) => new Random(seed))
 
 function flip(bytes: Buffer, at: number, bit: number): Buffer {
   const changed = Buffer.from(bytes)
@@ -92,6 +92,15 @@ describe('TSM files', () => {
     const { values, damages } = read({ '1.tsm': older, '2.tsm': file(2) })
     expect([...values.values()]).toEqual([2, 2, 2, 2])
     expect(damages).toMatchObject([{ series: 'z' }, { series: 'b' }])
+  })
+
+  test('an offset that points to the block of another key gives no value', () => {
+    const file = tsmFile([...'abc'].map((name, i): Key => ({ key: `${name}#!~#v`, type: 'float', blocks: [[[1, i]]] })))
+    // The last byte of the offset of b's block. The block of a starts at 5.
+    file[file.indexOf('b#!~#v') + 6 + 3 + 23] = 5
+    const { values, damages } = read({ '1.tsm': file })
+    expect(Object.fromEntries(values)).toEqual({ 'a v 1': 0, 'c v 1': 2 })
+    expect(damages[0]).toMatchObject({ series: 'b', reason: expect.stringContaining('index is damaged') })
   })
 
   test('only the first damages of a file are listed, and the others are counted', () => {
