@@ -59,6 +59,9 @@ const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 const COUNT_MAX = 2 ** 31 - 1
 
+/** Defaults that the plan of a backfill warns of. */
+export const SERIES_LIMITS = { 'data.max-series-per-database': 1_000_000, 'data.max-values-per-tag': 100_000 }
+
 /** Makes a row. Its type parameter is explicit, so that a default of a wrong type does not compile. */
 function option<T>(
   row: Omit<OptionRow<T>, 'default'> & { readonly default: T | OptionRow<T>['default'] },
@@ -407,7 +410,7 @@ export const OPTIONS = {
   }),
   'data.max-series-per-database': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),
-    default: 1_000_000,
+    default: SERIES_LIMITS['data.max-series-per-database'],
     scope: 'start',
     text: 'Maximum series per database; points of further series are rejected. The server warns at 80%. 0: no limit.',
   }),
@@ -419,7 +422,7 @@ export const OPTIONS = {
   }),
   'data.max-values-per-tag': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),
-    default: 100_000,
+    default: SERIES_LIMITS['data.max-values-per-tag'],
     scope: 'start',
     text: 'Maximum values per tag and measurement; points with further values are rejected. The server warns at 80%. 0: no limit.',
   }),

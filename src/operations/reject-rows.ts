@@ -11,6 +11,8 @@ import { retryBusy } from './retry-busy.js'
 
 export interface RejectRowsOptions extends Omit<ColumnWriterOptions, 'refusals'> {
   readonly rejected: RejectedLines
+  /** Gets each line that the target has refused. */
+  readonly onRefused?: (line: string) => void
 }
 
 export function rejectRows(options: RejectRowsOptions): RefusalHandler {
@@ -32,7 +34,10 @@ export function rejectRows(options: RejectRowsOptions): RefusalHandler {
             const body = Buffer.from(lines.join('\n') + '\n')
             return retryBusy(() => target.write({ ...place, body }), signal)
           },
-          onRejected: ({ line, reason }) => rejected.add(line, reason),
+          onRejected: ({ line, reason }) => {
+            rejected.add(line, reason)
+            options.onRefused?.(line)
+          },
         },
       )
     },

@@ -95,7 +95,7 @@ async function timeReading(server: BenchServer): Promise<number> {
   return (performance.now() - startMs) / 1000
 }
 
-async function checkRowCount(server: BenchServer, rowCount: number): Promise<void> {
+export async function checkRowCount(server: BenchServer, rowCount: number): Promise<void> {
   const { body } = await server.query('SELECT count(usage_user) FROM cpu')
   if (!body.includes(`,${rowCount}]`)) throw new Error(`${server.kind.name}: not ${rowCount} rows: ${body}`)
 }

@@ -22,6 +22,7 @@ const PARTS = [
   'backup',
   'import',
   'backfill',
+  'influx-files',
   'sql',
   'inputs',
   'clickhouse',
@@ -87,6 +88,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          growth (of reads, with rows and fields); shapes (tz, top, max-select-point and the start,
                          against their plain forms); writes (single points); visible (a point and its query);
                          version (time of --version); backup; import; backfill;
+                         influx-files (backfill from InfluxDB's files; --scale multiplies the rows);
                          sql (beside PostgreSQL 15; needs psycopg2; --scale multiplies its rows);
                          inputs (UDP, Graphite, collectd, OpenTSDB, Prometheus; --scale multiplies their points);
                          clickhouse (rows in ClickHouse, which it installs; --scale multiplies the points);

@@ -33,11 +33,17 @@ export function readProcessUsage(pid: number): ProcessUsage | undefined {
   }
 }
 
-function readCpuSeconds(path: string): number {
+/** Of all children of this process that have ended. */
+export function readEndedChildrenSeconds(): number {
+  return readCpuSeconds('/proc/self/stat', 16)
+}
+
+/** `field` has the user time, and the next one the system time. */
+function readCpuSeconds(path: string, field = 14): number {
   const stat = readFileSync(path, 'utf8')
-  // The second field is the command in parentheses and may hold spaces; user and system time are fields 14 and 15.
+  // The second field is the command in parentheses and may hold spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
+  return (Number(fields[field - 3]) + Number(fields[field - 2])) / TICKS_PER_SECOND
 }
 
 /** True when the socket listening on the TCP port belongs to this process. */

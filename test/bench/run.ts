@@ -21,6 +21,7 @@ import { measureDamage, measureJoins } from './measure-healing.js'
 import { measureHistory } from './measure-history.js'
 import { measureIdle } from './measure-idle.js'
 import { measureImport } from './measure-import.js'
+import { measureInfluxFiles } from './measure-influx-files.js'
 import { measureIngest } from './measure-ingest.js'
 import { measureInputs } from './measure-inputs.js'
 import { measureLoad } from './measure-load.js'
@@ -228,6 +229,11 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
       repository: REPOSITORY,
       rowCount: run.backfillRowCount,
     })
+  }
+  if (has('influx-files') && kinds.length > 1 && !run.isSelfComparison) {
+    announce("backfill from InfluxDB's files")
+    const options = { ...run, repository: REPOSITORY }
+    measured.influxFiles = await measureInfluxFiles(kinds[0]!, withoutStallProbe(kinds.at(-1)!), options)
   }
   if (has('writes')) {
     announce('single-point writes')

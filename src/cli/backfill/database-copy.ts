@@ -3,8 +3,8 @@
  * of `--follow`, refreshes the plan from the source, so that new measurements and shard groups are copied too.
  */
 
-import type { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
+import { assert } from '../../engine/index.js'
 import {
   type BackfillPlan,
   conflictsOf,
@@ -13,27 +13,34 @@ import {
 } from '../../operations/backfill/backfill-plan.js'
 import { carryPolicies, carryTheRest, missingUsers, type NewUser } from '../../operations/backfill/carry-metadata.js'
 import { copyMissing, type MissingOptions } from '../../operations/backfill/copy-missing.js'
+import { copyShards } from '../../operations/backfill/files/copy-shards.js'
+import type { FileSource } from '../../operations/backfill/files/file-source.js'
 import type { Followed } from '../../operations/backfill/follow-source.js'
 import { followedUntilMs, type Journal } from '../../operations/backfill/journal.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import { type RunTally, runBackfill } from '../../operations/backfill/run-backfill.js'
+import type { ServerSource } from '../../operations/backfill/server-source.js'
 import type { BackfillSettings, StateDirectory } from '../../operations/backfill/state-directory.js'
 import { TargetSink } from '../../operations/backfill/target-sink.js'
 import type { Slice } from '../../operations/backfill/work-list.js'
 import { windowOf } from '../flags/source-flags.js'
 import { describeConflict } from './describe-conflict.js'
+import type { Source } from './open-source.js'
 import type { ScopeFlagValues } from './plan-from-flags.js'
 import type { ReadingOptions } from './reading-options.js'
 import type { Surroundings } from './run-locked.js'
 
 export interface DatabaseCopyOptions extends Surroundings {
-  readonly source: HttpClient
+  readonly source: Source
   /** The target, which all databases share. */
   readonly opening: Promise<Target>
   readonly reading: ReadingOptions
   readonly flags: ScopeFlagValues & { readonly gzip: boolean; readonly users: boolean }
   readonly makePassword: () => string
   readonly onNewUsers: (users: readonly NewUser[]) => void
+  readonly onKeptPassword: (user: string) => void
+  /** The user reads each warning once. */
+  readonly warnOnce: (text: string) => void
 }
 
 export class DatabaseCopy implements Followed {
@@ -42,8 +49,6 @@ export class DatabaseCopy implements Followed {
   readonly #state: StateDirectory
   readonly #settings: BackfillSettings
   #plan: BackfillPlan
-  /** The user reads each warning once. */
-  readonly #told = new Set<string>()
   /** The target, once it has the database and the policies of the plan. */
   #ready: Promise<Target>
   fromMs: number
@@ -89,7 +94,9 @@ export class DatabaseCopy implements Followed {
 
   /** Copies unfinished slices, then points that arrived in the meantime or since an earlier run. */
   async copy(): Promise<RunTally> {
-    const options = this.#runOptions()
+    const { source } = this.#options
+    if (source.kind === 'files') return await this.#copyShards(source)
+    const options = this.#runOptions(source)
     const tally = await runBackfill(options)
     const target = await this.#ready
     await this.#carryTheRest(target)
@@ -105,6 +112,7 @@ export class DatabaseCopy implements Followed {
   /** Refreshes the plan before each look of `--follow`. */
   readonly refresh = async (): Promise<Omit<MissingOptions, 'nowMs'>> => {
     const { source, flags } = this.#options
+    assert(source.kind === 'server', 'only a server can be followed')
     const plan = await refreshPlan(source, this.#plan, scopeOf(flags))
     if (JSON.stringify(plan) !== JSON.stringify(this.#plan)) {
       this.#plan = plan
@@ -114,7 +122,7 @@ export class DatabaseCopy implements Followed {
       await this.#carryTheRest(await this.#ready)
     }
     const { targetDatabase } = this.#settings
-    return { ...this.#runOptions(), target: await this.#ready, targetDatabase }
+    return { ...this.#runOptions(source), target: await this.#ready, targetDatabase }
   }
 
   /** Users of the source that the target lacks; none when the target does not list its users. */
@@ -128,7 +136,7 @@ export class DatabaseCopy implements Followed {
 
   #prepare(): Promise<Target> {
     const ready = this.#options.opening.then(async (target) => {
-      await carryPolicies(target, this.#plan, this.#settings.targetDatabase, (text) => this.#warnOnce(text))
+      await carryPolicies(target, this.#plan, this.#settings.targetDatabase, this.#options.warnOnce)
       return target
     })
     // The first write awaits the promise and gets the failure. This handler only prevents an unhandled rejection.
@@ -137,23 +145,38 @@ export class DatabaseCopy implements Followed {
   }
 
   #tellConflicts(): void {
-    for (const conflict of this.conflicts) this.#warnOnce(describeConflict(conflict))
+    for (const conflict of this.conflicts) this.#options.warnOnce(describeConflict(conflict))
   }
 
-  #warnOnce(text: string): void {
-    if (this.#told.has(text)) return
-    this.#told.add(text)
-    this.#options.reporter.warn(text)
+  async #copyShards(source: FileSource): Promise<RunTally> {
+    const { flags, rejected, warnOnce } = this.#options
+    for (const warning of this.#plan.warnings) warnOnce(warning)
+    const target = await this.#ready
+    const { targetDatabase } = this.#settings
+    const tally = await copyShards({
+      ...this.#work(),
+      source,
+      target,
+      targetDatabase,
+      isCompressed: flags.gzip,
+      rejected,
+    })
+    await this.#carryTheRest(target)
+    return tally
   }
 
-  #runOptions() {
-    const { reading, flags, rejected, signal } = this.#options
-    const { choice, targetDatabase: database } = this.#settings
+  #work() {
+    const { choice } = this.#settings
+    const plan = choice === 'fail' ? withoutConflicts(this.#plan) : this.#plan
+    return { ...this.#options.reading, plan, journal: this.journal, choice }
+  }
+
+  #runOptions({ client }: ServerSource) {
+    const { flags, rejected, signal } = this.#options
+    const { targetDatabase: database } = this.#settings
     return {
-      ...reading,
-      plan: choice === 'fail' ? withoutConflicts(this.#plan) : this.#plan,
-      journal: this.journal,
-      choice,
+      ...this.#work(),
+      source: client,
       openSink: async ({ retentionPolicy }: Slice) =>
         new TargetSink({
           target: await this.#ready,
@@ -168,12 +191,14 @@ export class DatabaseCopy implements Followed {
   }
 
   async #carryTheRest(target: Target): Promise<void> {
-    const { flags, reporter, makePassword, onNewUsers } = this.#options
+    const { source, flags, warnOnce, makePassword, onNewUsers, onKeptPassword } = this.#options
     const users = await carryTheRest(target, this.#plan, {
       database: this.#settings.targetDatabase,
       areUsersCarried: flags.users,
       makePassword,
-      onWarning: (text) => reporter.warn(text),
+      ...(source.kind === 'files' && { passwordHashOf: (user: string) => source.passwordHashOf(user) }),
+      onKeptPassword,
+      onWarning: warnOnce,
     })
     if (users.length > 0) onNewUsers(users)
   }

@@ -4,9 +4,8 @@
  */
 
 import { existsSync } from 'node:fs'
-import type { HttpClient } from '../../client/http-client.js'
 import { type BackfillPlan, parsePlan } from '../../operations/backfill/backfill-plan.js'
-import { planBackfill } from '../../operations/backfill/plan-backfill.js'
+import type { BackfillSource } from '../../operations/backfill/backfill-source.js'
 import type { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { OperationError } from '../failure/operation-error.js'
 import { readNamedFile } from '../flags/connection-flags.js'
@@ -22,11 +21,11 @@ export interface ScopeFlagValues {
 
 /** `isOnly`: no other database is copied, and nothing is waited for, so this one must have the measurements that flags name. */
 export async function planFromFlags(
-  source: HttpClient,
+  source: BackfillSource,
   flags: ScopeFlagValues,
   { database, isOnly }: { readonly database: string; readonly isOnly: boolean },
 ): Promise<BackfillPlan> {
-  return await planBackfill(source, {
+  return await source.plan({
     database,
     retentionPolicies: flags.rp ?? [],
     measurements: flags.measurement ?? [],

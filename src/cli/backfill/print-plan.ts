@@ -1,17 +1,31 @@
 /** Prints a plan on one screen. Pure. */
 
-import { type BackfillPlan, conflictsOf, sliceCountOf } from '../../operations/backfill/backfill-plan.js'
-import { formatCount } from '../progress/format-quantity.js'
+import {
+  type BackfillPlan,
+  conflictsOf,
+  type PlannedFiles,
+  sliceCountOf,
+} from '../../operations/backfill/backfill-plan.js'
+import { formatBytes, formatCount } from '../progress/format-quantity.js'
 
 const SHOWN_MAX = 5
 
-export function printPlan(plan: BackfillPlan): string {
+/** Prints a warning that several plans have only once. */
+export function printPlans(plans: readonly BackfillPlan[]): string[] {
+  const isNew = (warning: string, index: number) =>
+    plans.findIndex(({ warnings }) => warnings.includes(warning)) === index
+  return plans.map((plan, index) =>
+    printPlan({ ...plan, warnings: plan.warnings.filter((warning) => isNew(warning, index)) }),
+  )
+}
+
+function printPlan(plan: BackfillPlan): string {
   const { source, policies, measurements, continuousQueries, users, subscriptions, warnings } = plan
   const fieldCount = measurements.reduce((sum, { fields }) => sum + fields.length, 0)
   const conflicts = conflictsOf(plan)
   const rangeCount = policies.reduce((sum, { ranges }) => sum + ranges.length, 0)
   const lines = [
-    `source  InfluxDB ${source.version}   ${source.database}   ${count(policies.length, 'policy', 'policies')} · ${count(measurements.length, 'measurement')} · ${count(fieldCount, 'field')}`,
+    `source  InfluxDB ${source.version}${source.files === undefined ? '' : ` ${source.files.kind}`}   ${source.database}   ${count(policies.length, 'policy', 'policies')} · ${count(measurements.length, 'measurement')} · ${count(fieldCount, 'field')}`,
     `carry   ${count(policies.length, 'policy', 'policies')}   ${count(continuousQueries.length, 'continuous query', 'continuous queries')}   ${count(users.length, 'user')}${users.length > 0 ? ' (use --users)' : ''}`,
   ]
   if (subscriptions.length > 0) lines.push(`leave   subscriptions ${list(subscriptions)}`)
@@ -24,9 +38,16 @@ export function printPlan(plan: BackfillPlan): string {
   }
   const estimate = plan.estimatedPointCount === null ? '' : `   about ${formatCount(plan.estimatedPointCount)} values`
   const split = `${count(measurements.length, 'measurement')} in ${count(rangeCount, 'shard group')}`
-  lines.push(`slices  ${sliceCountOf(plan)}  (${split})${estimate}`)
+  lines.push(
+    source.files === undefined ? `slices  ${sliceCountOf(plan)}  (${split})${estimate}` : shardsLine(source.files),
+  )
   for (const warning of warnings) lines.push(`warning ${warning}`)
   return lines.join('\n')
+}
+
+function shardsLine({ shardCount, byteCount, walOnlyShardCount }: PlannedFiles): string {
+  const walOnly = walOnlyShardCount === 0 ? '' : `; ${walOnlyShardCount} with points only in the WAL`
+  return `shards  ${shardCount}  (${formatBytes(byteCount)}${walOnly})`
 }
 
 function count(number: number, one: string, many = `${one}s`): string {

@@ -64,7 +64,10 @@ function nextSteps(
     (what === 'count' && Number(source) > Number(target))
   if (differences.some(isMissing)) return [`next: ${resumeCommand(run)} copies the missing points`]
   const changed = differences.filter(({ what }) => !['count', 'extra', 'policy'].includes(what))
-  if (changed.length === 0) return ['only the target has more; with --end TIME only older points are compared']
+  if (changed.length === 0)
+    return [
+      'only the target has more: points that were written there, or deleted on the source since the copy; with --end TIME only older points are compared',
+    ]
   const computed = changed.find((difference) => writerOf(difference) !== null)
   const copied = changed.find((difference) => writerOf(difference) === null)
   const steps: string[] = []

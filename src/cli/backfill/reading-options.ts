@@ -1,7 +1,6 @@
 /** Options for reading the source of a backfill or dump: speed, pauses, and progress. */
 
-import type { HttpClient } from '../../client/http-client.js'
-import { ask } from '../../operations/ask.js'
+import type { BackfillSource } from '../../operations/backfill/backfill-source.js'
 import { parseQuietHours } from '../../operations/backfill/quiet-hours.js'
 import type { RunOptions } from '../../operations/backfill/run-backfill.js'
 import { SourceGuard } from '../../operations/backfill/source-guard.js'
@@ -19,17 +18,18 @@ export interface PaceFlagValues {
 
 export type ReadingOptions = Pick<
   RunOptions,
-  'source' | 'jobCount' | 'slicePointCount' | 'limiter' | 'guard' | 'progress' | 'signal' | 'rejectedCount'
+  'jobCount' | 'slicePointCount' | 'limiter' | 'guard' | 'progress' | 'signal' | 'rejectedCount'
 >
+
+type Probed = Pick<BackfillSource, 'listDatabases'>
 
 /** Throws for flags with an invalid value. */
 export function readingOptions(
-  source: HttpClient,
+  source: Probed,
   flags: PaceFlagValues,
   { reporter, rejected, signal }: Surroundings,
 ): ReadingOptions {
   return {
-    source,
     jobCount: flags['source-jobs'],
     slicePointCount: flags['slice-points'],
     limiter: flags.rate === undefined ? null : new RateLimiter(flags.rate),
@@ -41,7 +41,7 @@ export function readingOptions(
 }
 
 function guardOf(
-  source: HttpClient,
+  source: Probed,
   flags: Pick<PaceFlagValues, 'max-source-load' | 'quiet-hours'>,
   onWait: (text: string) => void,
 ): SourceGuard {
@@ -57,7 +57,7 @@ function guardOf(
     })
   }
   const probe = async () => {
-    await ask(source, 'SHOW DATABASES')
+    await source.listDatabases()
   }
   return new SourceGuard({ probe, loadMax, quietHours, clock: SYSTEM_CLOCK, nowDate: () => new Date(), onWait })
 }

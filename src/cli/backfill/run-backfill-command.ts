@@ -4,26 +4,23 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import { type BackfillPlan, withoutConflicts } from '../../operations/backfill/backfill-plan.js'
 import type { NewUser } from '../../operations/backfill/carry-metadata.js'
-import { listDatabases } from '../../operations/backfill/discover-source.js'
 import { followSource } from '../../operations/backfill/follow-source.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
-import type { RunTally } from '../../operations/backfill/run-backfill.js'
+import { addTallies, NO_TALLY, type RunTally } from '../../operations/backfill/run-backfill.js'
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { OperationError } from '../failure/operation-error.js'
-import { requireFlag } from '../flags/require-flag.js'
-import { type SourceFlagValues, withSource } from '../flags/source-flags.js'
-import { openTarget, type TargetFlagValues } from '../open-target.js'
+import { BULK, openTarget, type TargetFlagValues } from '../open-target.js'
 import type { OperationSummary } from '../operation-summary.js'
 import type { ProgressMode } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
 import { DatabaseCopy, type DatabaseCopyOptions, scopeOf } from './database-copy.js'
+import { type OpenSourceFlags, refuseWritingSource, type Source, withBackfillSource } from './open-source.js'
 import { parseRedo } from './parse-redo.js'
 import { planFromFlags, readPlanFile, refuseOtherScope, type ScopeFlagValues } from './plan-from-flags.js'
 import { type PaceFlagValues, readingOptions } from './reading-options.js'
@@ -32,8 +29,8 @@ import { rememberedTarget } from './remembered-target.js'
 import { runLocked, type Surroundings } from './run-locked.js'
 import { summariseRun } from './summarise-run.js'
 
-export interface RunFlags extends TargetFlagValues, SourceFlagValues, ScopeFlagValues, PaceFlagValues {
-  readonly source?: string
+export interface RunFlags extends TargetFlagValues, OpenSourceFlags, ScopeFlagValues, PaceFlagValues {
+  readonly 'source-jobs': number
   /** Empty: all databases of the source. */
   readonly databases: readonly string[]
   readonly 'to-database'?: string
@@ -56,6 +53,11 @@ export async function runBackfillCommand(flags: RunFlags): Promise<OperationSumm
   const state = new StateDirectory(flags.state)
   // Read the plan first, so that a broken file leaves no state directory behind.
   const named = state.hasPlan || flags.plan === undefined ? null : readPlanFile(flags.plan)
+  refuseWritingSource(flags.source ?? named?.source.url, {
+    '--state': flags.state,
+    '--data-dir': flags['data-dir'],
+    '--errors-file': flags['errors-file'],
+  })
   return await runLocked(
     { state, flags, resume: () => resumeCommand(process.argv.slice(2), { drop: ['--redo', '--same-target'] }) },
     (around) => openAndRun(flags, state, named, around),
@@ -70,24 +72,56 @@ async function openAndRun(
 ): Promise<OperationSummary> {
   const [begun] = state.begun()
   if (state.hasPlan) refuseOtherScope(flags, state.readPlan(), state)
-  const url = flags.source ?? begun?.readPlan().source.url ?? named?.source.url
-  return await withSource(requireFlag(url, '--source URL'), flags, async (source) => {
-    const target = rememberedTarget(flags, state)
-    if (!flags.yes) {
-      const database = (begun?.readPlan() ?? named)?.source.database ?? flags.databases[0]
-      const copyName = flags['to-database'] ?? begun?.readSettings().targetDatabase ?? database
-      await refuseMixUp(source, target, { isRenamed: copyName !== database })
-    }
-    const places = await choosePlaces(flags, state, named, source)
-    return await closing(openTarget(target, { isCreated: true }), around, async (signal, opening) => {
-      const run = new Run({ flags, state, named, target }, { ...around, signal, source, opening })
-      try {
-        return await run.run(places)
-      } finally {
-        run.close()
+  // A process that was killed has left its files there.
+  rmSync(state.scratchFolder, { recursive: true, force: true })
+  const saved = (begun?.readPlan() ?? named)?.source
+  return await withBackfillSource(
+    flags,
+    { saved, state, progress: around.reporter, signal: around.signal },
+    async (source) => {
+      refuseOtherKind(source, flags, begun === undefined || begun.readJournal().length === 0 ? undefined : saved)
+      const target = rememberedTarget(flags, state)
+      if (source.kind === 'server' && !flags.yes) {
+        const database = saved?.database ?? flags.databases[0]
+        const copyName = flags['to-database'] ?? begun?.readSettings().targetDatabase ?? database
+        await refuseMixUp(source.client, target, { isRenamed: copyName !== database })
       }
+      const places = await choosePlaces(flags, state, named, source)
+      // A pass over a shard ends with a flush, and begins again after a crash.
+      const how = source.kind === 'files' ? BULK : { isCreated: true }
+      return await closing(openTarget(target, how), around, async (signal, opening) => {
+        const run = new Run({ flags, state, named, target }, { ...around, signal, source, opening })
+        try {
+          return await run.run(places)
+        } finally {
+          run.close()
+        }
+      })
+    },
+  )
+}
+
+/** `begun`: the source from which something is copied already. */
+function refuseOtherKind({ kind }: Source, flags: RunFlags, begun: BackfillPlan['source'] | undefined): void {
+  if (begun !== undefined && (begun.files === undefined) !== (kind === 'server')) {
+    throw new OperationError(`${flags.state} belongs to a backfill from ${begun.url}`, {
+      exit: 'conflict',
+      hint: 'name another directory with --state',
     })
-  })
+  }
+  if (kind === 'server') return
+  if (flags.follow) {
+    throw new OperationError('--follow needs a running InfluxDB as --source', {
+      exit: 'usage',
+      hint: 'run the command again without it; each run copies only the files that have changed',
+    })
+  }
+  if (Number(flags['max-source-load']) > 0) {
+    throw new OperationError('--max-source-load needs a running InfluxDB as --source', {
+      exit: 'usage',
+      hint: '--rate and --quiet-hours limit the reading of files',
+    })
+  }
 }
 
 /** A database of the source, and the directory with the progress of its backfill. */
@@ -101,7 +135,7 @@ async function choosePlaces(
   flags: Pick<RunFlags, 'databases' | 'to-database'>,
   state: StateDirectory,
   named: BackfillPlan | null,
-  source: HttpClient,
+  source: Source,
 ): Promise<Place[]> {
   if (state.hasPlan) return [{ database: state.readPlan().source.database, state }]
   if (named !== null) return [{ database: named.source.database, state }]
@@ -115,7 +149,7 @@ async function choosePlaces(
   }
   // Only the first run decides for later ones. Databases named later hold for that run only.
   if (state.begun().length === 0) state.saveChosen(chosen)
-  return (chosen ?? (await listDatabases(source))).map((database) => ({ database, state: state.partOf(database) }))
+  return (chosen ?? (await source.listDatabases())).map((database) => ({ database, state: state.partOf(database) }))
 }
 
 interface RunPlace {
@@ -132,6 +166,8 @@ class Run {
   readonly #place: RunPlace
   readonly #options: DatabaseCopyOptions
   readonly #copies = new Map<string, DatabaseCopy>()
+  readonly #warnings = new Set<string>()
+  #keptPasswordCount = 0
 
   constructor(place: RunPlace, around: RunSurroundings) {
     this.#place = place
@@ -141,12 +177,17 @@ class Run {
       reading: readingOptions(around.source, place.flags, around),
       makePassword: () => randomBytes(18).toString('base64url'),
       onNewUsers: (users) => this.#keepPasswords(users),
+      onKeptPassword: () => this.#keptPasswordCount++,
+      warnOnce: (text) => {
+        if (!this.#warnings.has(text)) around.reporter.warn(text)
+        this.#warnings.add(text)
+      },
     }
   }
 
   async run(places: readonly Place[]): Promise<OperationSummary> {
     const { flags } = this.#place
-    const { reporter } = this.#options
+    const { reporter, source } = this.#options
     for (const place of places) await this.#begin(place)
     this.#refuseNothing()
     await this.#redo(flags.redo ?? [])
@@ -158,9 +199,10 @@ class Run {
     if (!flags.users) await this.#tellUsers()
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)
-    return summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NOTHING), {
+    return summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {
       ...this.#options,
       conflicts,
+      files: source.kind === 'files' ? { damages: source.damages, keptPasswordCount: this.#keptPasswordCount } : null,
     })
   }
 
@@ -233,7 +275,7 @@ class Run {
   async #beginNew(): Promise<void> {
     const { state } = this.#place
     if (state.hasPlan || state.readChosen() !== null) return
-    for (const database of await listDatabases(this.#options.source)) {
+    for (const database of await this.#options.source.listDatabases()) {
       if (this.#copies.has(database)) continue
       await (await this.#begin({ database, state: state.partOf(database) })).copy()
     }
@@ -262,17 +304,6 @@ function refuseOtherName(name: string | undefined, saved: string | undefined, st
     exit: 'conflict',
     hint: 'name another directory with --state',
   })
-}
-
-const NOTHING: RunTally = { sliceCount: 0, rowCount: 0, pointCount: 0, splitCount: 0 }
-
-function addTallies(a: RunTally, b: RunTally): RunTally {
-  return {
-    sliceCount: a.sliceCount + b.sliceCount,
-    rowCount: a.rowCount + b.rowCount,
-    pointCount: a.pointCount + b.pointCount,
-    splitCount: a.splitCount + b.splitCount,
-  }
 }
 
 /** Lets `run` read the source while the target still opens, aborts it when the target cannot be opened, closes the target. */

@@ -2,6 +2,7 @@
 
 import { DumpSink, dumpFileOf } from '../../operations/backfill/dump-sink.js'
 import { runBackfill } from '../../operations/backfill/run-backfill.js'
+import { ServerSource } from '../../operations/backfill/server-source.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { requireFlag } from '../flags/require-flag.js'
 import { type SourceFlagValues, withSource } from '../flags/source-flags.js'
@@ -28,7 +29,8 @@ export async function runDumpCommand(flags: DumpFlags): Promise<OperationSummary
     if (saved !== null)
       refuseOtherScope({ databases: flags.database === undefined ? [] : [flags.database] }, saved, state)
     const url = requireFlag(flags.source ?? saved?.source.url, '--source URL')
-    return await withSource(url, flags, async (source) => {
+    return await withSource(url, flags, async (client) => {
+      const source = new ServerSource(client)
       const database = requireFlag(flags.database ?? saved?.source.database, '--database NAME')
       const plan = saved ?? (await planFromFlags(source, flags, { database, isOnly: true }))
       state.save(plan, { hosts: null, dataDir: null, targetDatabase: plan.source.database, choice: 'keep' })
@@ -36,6 +38,7 @@ export async function runDumpCommand(flags: DumpFlags): Promise<OperationSummary
       try {
         const tally = await runBackfill({
           ...readingOptions(source, flags, around),
+          source: client,
           plan,
           journal,
           choice: 'keep',
@@ -48,7 +51,7 @@ export async function runDumpCommand(flags: DumpFlags): Promise<OperationSummary
             }),
           fileOf: dumpFileOf,
         })
-        return summariseRun('hyperbyte.backfill.dump/1', tally, { ...around, conflicts: [] })
+        return summariseRun('hyperbyte.backfill.dump/1', tally, { ...around, conflicts: [], files: null })
       } finally {
         journal.close()
       }

@@ -1,22 +1,21 @@
 /** Runs `backfill verify`: compares all databases of the state directory and returns the differences. */
 
-import type { Target } from '../../client/target.js'
-import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
-import { discoverSource, listDatabases } from '../../operations/backfill/discover-source.js'
+import { type BackfillPlan, toRange } from '../../operations/backfill/backfill-plan.js'
 import { outputsOf } from '../../operations/backfill/query-outputs.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
 import type { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { clipRanges, type TimeRange } from '../../operations/backfill/time-ranges.js'
 import { type Verification, verifyBackfill } from '../../operations/backfill/verify-backfill.js'
-import { type SourceFlagValues, windowOf, withSource } from '../flags/source-flags.js'
+import type { SourceDamage } from '../../operations/influx-files/shard.js'
+import { windowOf } from '../flags/source-flags.js'
 import { type TargetFlagValues, withTarget } from '../open-target.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'
+import { type OpenSourceFlags, type Source, withBackfillSource } from './open-source.js'
 import type { NextStepFacts } from './print-verification.js'
 import { targetToCheck } from './remembered-target.js'
 
-export interface VerifyFlags extends TargetFlagValues, SourceFlagValues {
-  readonly source?: string
+export interface VerifyFlags extends TargetFlagValues, OpenSourceFlags {
   readonly start?: bigint
   readonly end?: bigint
 }
@@ -37,25 +36,31 @@ interface Checked {
 export interface Verified {
   readonly verification: Verification
   readonly writerOf: NextStepFacts['writerOf']
+  /** Points of the source's files that could not be compared. */
+  readonly damages: readonly SourceDamage[]
 }
 
 export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags, call: VerifyCall): Promise<Verified> {
   const [first] = state.begun()
   const place = targetToCheck(flags, first.readSettings(), (text) => call.progress.warn(text))
-  return await withSource(flags.source ?? first.readPlan().source.url, flags, (source) =>
+  return await withBackfillSource(flags, { ...call, saved: first.readPlan().source, state }, (source) =>
     withTarget(place, async (target) => {
       const checks: Verification[] = []
       const databases = await chooseDatabases(state, source, windowOf(flags))
       for (const checked of databases) {
         checks.push(await verifyBackfill({ ...call, ...checked, source, target }))
       }
-      return { verification: checks.reduce(addVerifications), writerOf: outputsOf(databases.map(({ plan }) => plan)) }
+      return {
+        verification: checks.reduce(addVerifications),
+        writerOf: outputsOf(databases.map(({ plan }) => plan)),
+        damages: source.kind === 'files' ? source.damages : [],
+      }
     }),
   )
 }
 
 /** The databases of the backfill. If it copies all databases, also those that are new on the source. */
-async function chooseDatabases(state: StateDirectory, source: Target, window: TimeRange): Promise<Checked[]> {
+async function chooseDatabases(state: StateDirectory, source: Source, window: TimeRange): Promise<Checked[]> {
   const chosen: Checked[] = []
   for (const part of state.begun()) {
     const saved = part.readPlan()
@@ -66,17 +71,17 @@ async function chooseDatabases(state: StateDirectory, source: Target, window: Ti
   if (state.hasPlan || state.readChosen() !== null) return chosen
   const chosenNames = new Set(chosen.map(({ plan }) => plan.source.database))
   const { version } = chosen[0].plan.source
-  for (const database of await listDatabases(source)) {
+  for (const database of await source.listDatabases()) {
     if (chosenNames.has(database)) continue
     const scope = { database, retentionPolicies: [], measurements: [], window, version, nowMs: Date.now() }
-    chosen.push({ plan: await discoverSource(source, scope), targetDatabase: database, choice: 'fail' })
+    chosen.push({ plan: await source.discover(scope), targetDatabase: database, choice: 'fail' })
   }
   return chosen
 }
 
 function narrow(plan: BackfillPlan, window: TimeRange): BackfillPlan {
   if (plan.window === undefined) return plan
-  const asked = { startNs: BigInt(plan.window.startNs), endNs: BigInt(plan.window.endNs) }
+  const asked = toRange(plan.window)
   const [{ startNs, endNs } = { startNs: asked.startNs, endNs: asked.startNs }] = clipRanges([asked], window)
   return { ...plan, window: { startNs: `${startNs}`, endNs: `${endNs}` } }
 }

@@ -2,36 +2,47 @@
 
 import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
 import type { RunTally } from '../../operations/backfill/run-backfill.js'
+import type { SourceDamage } from '../../operations/influx-files/shard.js'
 import { exitCode } from '../failure/exit-codes.js'
 import type { OperationSummary } from '../operation-summary.js'
 import { formatCount, formatCounted, formatSeconds } from '../progress/format-quantity.js'
+import { damageDocuments, describeDamages } from './describe-damages.js'
 import type { Surroundings } from './run-locked.js'
 
 export interface RunFacts extends Surroundings {
   /** Fields whose measurements were not copied. */
   readonly conflicts: readonly TypeConflict[]
+  /** Null when the source is a server. */
+  readonly files: FileFacts | null
+}
+
+interface FileFacts {
+  readonly damages: readonly SourceDamage[]
+  readonly keptPasswordCount: number
 }
 
 export function summariseRun(
   schema: string,
   tally: RunTally,
-  { rejected, startedMs, conflicts }: RunFacts,
+  { rejected, startedMs, conflicts, files }: RunFacts,
 ): OperationSummary {
   const seconds = (performance.now() - startedMs) / 1000
   const rate = Math.round(tally.pointCount / seconds)
   const lines = [
-    `copied ${formatCounted(tally.rowCount, 'point')} with ${formatCounted(tally.pointCount, 'value')}, ${formatCounted(tally.sliceCount, 'slice')}` +
-      `${tally.splitCount === 0 ? '' : `, ${tally.splitCount} times halved`}, ${formatSeconds(seconds)}, ${formatCount(rate)} values/s`,
+    `copied ${formatCounted(tally.rowCount, 'point')} with ${formatCounted(tally.pointCount, 'value')}, ${files === null ? slicesText(tally) : shardsText(tally)}` +
+      `, ${formatSeconds(seconds)}, ${formatCount(rate)} values/s`,
     ...rejected.reasons.map(({ reason, count }) => `rejected ${count}: ${reason}`),
     ...(conflicts.length === 0
       ? []
       : [
           `left out ${formatCounted(conflicts.length, 'field')} of several types, with their measurements; see the warnings`,
         ]),
+    ...(files === null ? [] : fileLines(tally, files)),
   ]
+  const lostCount = rejected.count + conflicts.length + tally.expiredShardCount + (files?.damages.length ?? 0)
   return {
     lines,
-    exitCode: rejected.count > 0 || conflicts.length > 0 ? exitCode('partial') : 0,
+    exitCode: lostCount > 0 ? exitCode('partial') : 0,
     document: {
       schema,
       points: tally.pointCount,
@@ -45,6 +56,45 @@ export function summariseRun(
       ...(conflicts.length > 0 && {
         left_out: conflicts.map(({ database, place, types }) => ({ database, field: place, types })),
       }),
+      ...(files !== null && {
+        files: {
+          shards: tally.shardCount,
+          unchanged_shards: tally.unchangedShardCount,
+          expired_shards: tally.expiredShardCount,
+          expired_rows: tally.expiredRowCount,
+          kept_passwords: files.keptPasswordCount,
+          damages: damageDocuments(files.damages),
+        },
+      }),
     },
   }
+}
+
+function slicesText({ sliceCount, splitCount }: RunTally): string {
+  return formatCounted(sliceCount, 'slice') + (splitCount === 0 ? '' : `, ${splitCount} times halved`)
+}
+
+function shardsText({ shardCount, unchangedShardCount }: RunTally): string {
+  return (
+    formatCounted(shardCount, 'shard') + (unchangedShardCount === 0 ? '' : ` (${unchangedShardCount} more unchanged)`)
+  )
+}
+
+function fileLines(
+  { expiredShardCount, expiredRowCount }: RunTally,
+  { damages, keptPasswordCount }: FileFacts,
+): string[] {
+  const expired = [
+    ...(expiredShardCount === 0 ? [] : [formatCounted(expiredShardCount, 'shard')]),
+    ...(expiredRowCount === 0 ? [] : [formatCounted(expiredRowCount, 'point')]),
+  ]
+  const users =
+    keptPasswordCount === 1 ? '1 user keeps their password' : `${keptPasswordCount} users keep their passwords`
+  return [
+    ...(keptPasswordCount === 0 ? [] : [users]),
+    ...(expired.length === 0
+      ? []
+      : [`left out ${expired.join(' and ')} past the duration of the policy; --keep-expired copies them`]),
+    ...describeDamages(damages),
+  ]
 }

@@ -1,12 +1,12 @@
 /** The flags that name an InfluxDB 1.x to read from, and the client for it. */
 
-import { existsSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { Flags } from '@oclif/core'
 import { HttpClient } from '../../client/http-client.js'
 import type { Consistency } from '../../engine/index.js'
 import type { TimeRange } from '../../operations/backfill/time-ranges.js'
+import { recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
 import { OperationError } from '../failure/operation-error.js'
-import { refuseInfluxFiles } from '../refuse-influx-files.js'
 import { talk } from '../talk/talk.js'
 import { toClientOptions } from './connection-flags.js'
 import { parseDurationFlag } from './parse-duration-flag.js'
@@ -48,6 +48,38 @@ export const sourceFlags = {
   'source-insecure': Flags.boolean({ helpGroup: GROUP, summary: "Do not verify the source's certificate." }),
 }
 
+/** For the commands that also read InfluxDB's files. */
+export const fileSourceFlags = {
+  source: Flags.string({
+    helpGroup: GROUP,
+    helpValue: 'URL|DIR',
+    summary:
+      'The InfluxDB 1.x to read from: http://[NAME:PASSWORD@]HOST:8086, its data directory, or a directory with its backups.',
+  }),
+  'source-wal': Flags.string({
+    helpGroup: GROUP,
+    helpValue: 'DIR',
+    summary: "InfluxDB's WAL directory, if it is not beside the data.",
+  }),
+  'source-meta': Flags.string({
+    helpGroup: GROUP,
+    helpValue: 'PATH',
+    summary: "InfluxDB's meta.db, if it is not beside the data.",
+  }),
+  'source-backup': Flags.string({
+    helpGroup: GROUP,
+    helpValue: '[FIRST..]LAST',
+    summary: 'Which of several backups to read, by the timestamps in their names, such as 20260105T020000Z.',
+  }),
+}
+
+export const keepExpiredFlag = {
+  'keep-expired': Flags.boolean({
+    helpGroup: GROUP,
+    summary: 'From files: also copy points that are older than their retention policy, and make that policy endless.',
+  }),
+}
+
 /** Limit a backfill to a part of the source. */
 export const scopeFlags = {
   rp: Flags.string({
@@ -76,7 +108,7 @@ export const paceFlags = {
     min: 1,
     max: 64,
     helpValue: 'N',
-    summary: 'Slices to read at the same time.',
+    summary: 'Slices or shards to read at the same time.',
   }),
   'slice-points': Flags.integer({
     default: 5_000_000,
@@ -110,26 +142,39 @@ function hintOfDenied(message: string): string {
 
 /**
  * `influxdb/data` and `influxdb` may also be a host, with and without a path. A folder of that name wins when the address has
- * a path, or when the folder holds InfluxDB's files.
+ * a path, when the folder holds InfluxDB's files, or when it cannot be read.
  */
-function refusePath(source: string): void {
-  if (/^https?:\/\//.test(source)) return
-  refuseInfluxFiles(source)
+export function isSourcePath(source: string): boolean {
+  if (/^https?:\/\//.test(source)) return false
   const [first, ...rest] = source.split('/')
-  const isFile = existsSync(source) && statSync(source).isFile()
-  if (!isFile && !(rest.length > 0 && existsSync(first || '/'))) return
-  throw new OperationError(`--source ${source} is a path, not the address of a running InfluxDB`, {
-    exit: 'usage',
-    hint: 'give --source http://HOST:8086; hyperbyte backfill load reads dumps and exports',
-  })
+  if (rest.length > 0) return first === '~' || existsSync(first || '/')
+  if (!existsSync(source)) return false
+  return (
+    /^\.\.?$/.test(source) || statSync(source).isFile() || !isReadable(source) || recogniseInfluxFiles(source) !== null
+  )
 }
 
+function isReadable(folder: string): boolean {
+  try {
+    accessSync(folder, constants.R_OK | constants.X_OK)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** For a running server. */
 export async function withSource<T>(
   url: string,
   flags: SourceFlagValues,
   run: (source: HttpClient) => Promise<T>,
 ): Promise<T> {
-  refusePath(url)
+  if (isSourcePath(url)) {
+    throw new OperationError(`--source ${url} is a path, not the address of a running InfluxDB`, {
+      exit: 'usage',
+      hint: "give --source http://HOST:8086; hyperbyte backfill run reads InfluxDB's files, and backfill load reads dumps and exports",
+    })
+  }
   const connection = {
     host: [url],
     username: flags['source-username'],

@@ -1,31 +1,36 @@
-/** Shows what a backfill from an InfluxDB 1.x would copy. Reads the schema and counts points of a sample. */
+/** Shows what a backfill from an InfluxDB 1.x would copy. Reads the schema, and from a server counts the points of a sample. */
 
 import { writeFileSync } from 'node:fs'
 import { Flags } from '@oclif/core'
-import { printPlan } from '../../cli/backfill/print-plan.js'
+import { damageDocuments, describeDamages } from '../../cli/backfill/describe-damages.js'
+import { printPlans } from '../../cli/backfill/print-plan.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { fileFailure } from '../../cli/failure/file-failure.js'
-import { requireFlag } from '../../cli/flags/require-flag.js'
-import { scopeFlags, sourceFlags, windowOf, withSource } from '../../cli/flags/source-flags.js'
+import { fileSourceFlags, keepExpiredFlag, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
+import { progressFlags } from '../../cli/progress/progress-reporter.js'
 import { connectionFlagsOf, resumeCommand } from '../../cli/resume-command.js'
-import { type BackfillPlan as Plan, planDocument, sliceCountOf } from '../../operations/backfill/backfill-plan.js'
+import { planDocument, sliceCountOf } from '../../operations/backfill/backfill-plan.js'
 
 export default class BackfillPlan extends BaseCommand {
   static override summary = 'Show what a backfill from InfluxDB 1.x would copy'
   static override description =
-    `Lists the source's retention policies, shard groups, measurements, fields, continuous queries and users. Estimates the amount of data
-by counting for a few seconds. Writes nothing except the --save file.
+    `Lists the source's retention policies, shard groups, measurements, fields, continuous queries and users. Of a server, it estimates the
+amount of data by counting for a few seconds. Of files, it reads the indexes and the WAL, and unpacks each shard of a backup in TMPDIR.
+Writes nothing else, except the --save file.
 
 EXIT CODES
-  0 done   2 wrong flag   4 source unreachable   5 not allowed   6 no such database`
+  0 done   2 wrong flag   4 source unreachable   5 not allowed   6 no such database   130 stopped by Ctrl-C`
   static override examples = [
+    '<%= config.bin %> <%= command.id %> --source /var/lib/influxdb',
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --database telegraf',
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --database telegraf --start -90d --save plan.json',
   ]
   static override flags = {
     ...sourceFlags,
+    ...fileSourceFlags,
     database: Flags.string({ char: 'd', helpGroup: 'SOURCE', helpValue: 'NAME', summary: 'Only this database.' }),
     ...scopeFlags,
+    ...keepExpiredFlag,
     save: Flags.string({
       helpValue: 'FILE',
       dependsOn: ['database'],
@@ -36,39 +41,23 @@ EXIT CODES
       allowNo: true,
       summary: 'Estimate the number of points by counting a sample.',
     }),
+    ...progressFlags,
   }
 
   async run() {
     const { flags } = await this.parse(BackfillPlan)
-    const url = requireFlag(flags.source, '--source URL')
-    const { planBackfill } = await import('../../operations/backfill/plan-backfill.js')
-    const { listDatabases } = await import('../../operations/backfill/discover-source.js')
-    const plans = await withSource(url, flags, async (source) => {
-      const databases = flags.database === undefined ? await listDatabases(source) : [flags.database]
-      const plans: Plan[] = []
-      for (const database of databases) {
-        plans.push(
-          await planBackfill(source, {
-            database,
-            retentionPolicies: flags.rp ?? [],
-            measurements: flags.measurement ?? [],
-            window: windowOf(flags),
-            isEstimated: flags.estimate,
-            areNamesChecked: flags.database !== undefined,
-          }),
-        )
-      }
-      return plans
-    })
-    for (const plan of plans) this.log(printPlan(plan))
+    const { runPlanCommand } = await import('../../cli/backfill/run-plan-command.js')
+    const { plans, damages } = await runPlanCommand(flags)
+    for (const text of [...printPlans(plans), ...describeDamages(damages)]) this.log(text)
+    const damaged = damages.length > 0 && { damages: damageDocuments(damages) }
     const documents = plans.map((plan) => ({ ...planDocument(plan), slices: sliceCountOf(plan) }))
     if (flags.database === undefined) {
       this.log(`next    ${runCommand(process.argv.slice(2), undefined)}`)
-      return { schema: 'hyperbyte.backfill.plans/1', plans: documents }
+      return { schema: 'hyperbyte.backfill.plans/1', plans: documents, ...damaged }
     }
     if (flags.save !== undefined) savePlan(flags.save, planDocument(plans[0]))
     this.log(`next    ${runCommand(process.argv.slice(2), flags.save)}`)
-    return documents[0]
+    return { ...documents[0], ...damaged }
   }
 }
 

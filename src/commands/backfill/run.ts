@@ -5,7 +5,7 @@ import { runBackfillCommand } from '../../cli/backfill/run-backfill-command.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { copyConsistencyFlag, hostFlag } from '../../cli/flags/connection-flags.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
-import { paceFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
+import { fileSourceFlags, keepExpiredFlag, paceFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
 import { TYPE_CHOICES } from '../../operations/backfill/settle-types.js'
@@ -13,16 +13,20 @@ import { TYPE_CHOICES } from '../../operations/backfill/settle-types.js'
 export default class BackfillRun extends BaseCommand {
   static override summary = 'Copy databases from InfluxDB 1.x'
   static override description =
-    `Copies all databases of the source, or those in --database, with their retention policies and continuous queries. Reads one
-measurement and shard group at a time, and smaller slices if the source times out. The progress is saved in --state: run the same
-command again to resume, and to copy points that have arrived since. You can interrupt it at any time. Writing a point twice changes
-nothing, so no point is lost or duplicated.
+    `Copies all databases of the source, or those in --database, with their retention policies and continuous queries. The source is a
+running InfluxDB, its data directory, or a directory with its backups. From a server it reads one measurement and shard group at a time,
+and smaller slices if the server times out. Files are read shard by shard, need no influxd, and are never written.
+
+The progress is saved in --state: run the same command again to resume, and to copy points that have arrived since. You can interrupt
+it at any time. Writing a point twice changes nothing, so no point is lost or duplicated.
 
 EXIT CODES
-  0 done   2 wrong flag   3 done, some points were rejected or left out   4 source or target unreachable   5 not allowed
+  0 done   2 wrong flag   3 done, some points were rejected, damaged or left out   4 source or target unreachable   5 not allowed
   6 no such database   7 source and target seem to be swapped, or the state belongs to another target   9 the state or the data directory is
   in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
+    '<%= config.bin %> <%= command.id %> --source /var/lib/influxdb --data-dir ./data --users',
+    '<%= config.bin %> <%= command.id %> --source ./portable-backup --to http://new:8086 --keep-expired',
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --database telegraf --to http://new:8086',
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --to http://new:8086 --users --follow',
     '<%= config.bin %> <%= command.id %> --plan plan.json --state ./bf --data-dir /var/lib/hyperbyte --errors-file rejected.lp',
@@ -30,6 +34,7 @@ EXIT CODES
   ]
   static override flags = {
     ...sourceFlags,
+    ...fileSourceFlags,
     database: Flags.string({
       char: 'd',
       multiple: true,
@@ -39,6 +44,7 @@ EXIT CODES
       summary: 'Only this database; may be repeated.',
     }),
     ...scopeFlags,
+    ...keepExpiredFlag,
     plan: Flags.string({ helpValue: 'FILE', helpGroup: 'SOURCE', summary: 'A plan saved by `backfill plan`.' }),
     ...targetFlags,
     ...copyConsistencyFlag,
@@ -69,7 +75,7 @@ EXIT CODES
     gzip: Flags.boolean({ summary: 'Compress the requests to the target.' }),
     users: Flags.boolean({
       summary:
-        'Create the users with their privileges and new passwords, and write the passwords to STATE/new-passwords.',
+        'Create the users with their privileges. From files they keep their passwords; from a server they get new ones, in STATE/new-passwords.',
     }),
     redo: Flags.string({
       multiple: true,

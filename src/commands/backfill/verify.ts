@@ -1,13 +1,14 @@
 /** Compares source and target of a backfill. Ends with 8 when they differ. */
 
 import { Flags } from '@oclif/core'
+import { damageDocuments, describeDamages } from '../../cli/backfill/describe-damages.js'
 import { printVerification } from '../../cli/backfill/print-verification.js'
 import { openState, stateFlag } from '../../cli/backfill/state-flag.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { copyConsistencyFlag, hostFlag } from '../../cli/flags/connection-flags.js'
-import { scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
+import { fileSourceFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { connectionFlagsOf } from '../../cli/resume-command.js'
@@ -23,14 +24,15 @@ Rejected points count as differences, and so do points that arrived since the la
 missing points. --sample 10% compares the values in a tenth of the slices, and only the counts in the others.
 
 EXIT CODES
-  0 no difference   2 wrong flag   4 source or target unreachable   5 not allowed   6 no such backfill or database
-  8 something differs   9 the data directory is in use   130 stopped by Ctrl-C`
+  0 no difference   2 wrong flag   3 no difference, but files of the source are damaged   4 source or target unreachable   5 not allowed
+  6 no such backfill or database   8 something differs   9 the data directory is in use   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --state ./bf',
     '<%= config.bin %> <%= command.id %> --state ./bf --sample 100% --json',
   ]
   static override flags = {
     ...sourceFlags,
+    ...fileSourceFlags,
     ...targetFlags,
     ...copyConsistencyFlag,
     host: hostFlag(['to']),
@@ -52,15 +54,21 @@ EXIT CODES
     const sample = parseShare(flags.sample)
     const reporter = ProgressReporter.fromFlags(flags)
     try {
-      const { verification: outcome, writerOf } = await runInterruptible(
+      const {
+        verification: outcome,
+        writerOf,
+        damages,
+      } = await runInterruptible(
         () => null,
         (signal) => runVerifyCommand(state, flags, { sample, progress: reporter, signal }),
       )
       reporter.finish({ differences: outcome.differences.length })
       const connectionFlags = connectionFlagsOf(process.argv.slice(2))
       this.log(printVerification(outcome, { state: flags.state, connectionFlags, writerOf }))
+      for (const line of describeDamages(damages)) this.log(line)
       if (outcome.differences.length > 0) process.exitCode = exitCode('mismatch')
-      return toDocument(outcome)
+      else if (damages.length > 0) process.exitCode = exitCode('partial')
+      return { ...toDocument(outcome), ...(damages.length > 0 && { damages: damageDocuments(damages) }) }
     } finally {
       reporter.finish()
     }

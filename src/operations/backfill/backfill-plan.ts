@@ -6,7 +6,8 @@
 
 import { createHash } from 'node:crypto'
 import { toCamelNames, toSnakeNames } from '../../client/documents/read-shape.js'
-import type { FieldType } from '../../engine/index.js'
+import { ALL_TIME, type FieldType, type TimeRange } from '../../engine/index.js'
+import type { InfluxFiles, InfluxPlace } from '../influx-files/influx-files.js'
 
 const PLAN_SCHEMA = 'hyperbyte.backfill.plan/2'
 /** The older form, with names in camelCase: `plannedAt`. */
@@ -14,9 +15,11 @@ const CAMEL_SCHEMA = 'hyperbyte.backfill.plan/1'
 
 export interface BackfillPlan {
   readonly source: {
+    /** With `files`, an absolute path. */
     readonly url: string
     readonly version: string
     readonly database: string
+    readonly files?: PlannedFiles
   }
   /** RFC 3339; taken before the source was asked, so the plan may lack what came in later. */
   readonly plannedAt: string
@@ -40,6 +43,20 @@ export interface BackfillPlan {
   readonly warnings: readonly string[]
   /** Number of field values, estimated from a sample; null when no estimate was asked for. */
   readonly estimatedPointCount: number | null
+}
+
+/** Which files of InfluxDB to read, and how. */
+export interface FileChoices extends InfluxPlace {
+  /** Points that are older than the duration of their policy are copied too, and that policy becomes endless. */
+  readonly isExpiredKept: boolean
+}
+
+export interface PlannedFiles extends Omit<FileChoices, 'path'> {
+  readonly kind: InfluxFiles['kind']
+  readonly shardCount: number
+  readonly byteCount: number
+  /** Shards without a TSM file. */
+  readonly walOnlyShardCount: number
 }
 
 export interface PlannedPolicy {
@@ -81,6 +98,14 @@ export interface PlannedUser {
   readonly isAdmin: boolean
   /** The privilege on the database of the plan. */
   readonly privilege: string | null
+}
+
+export function toRange({ startNs, endNs }: PlannedRange): TimeRange {
+  return { startNs: BigInt(startNs), endNs: BigInt(endNs) }
+}
+
+export function windowOfPlan({ window }: BackfillPlan): TimeRange {
+  return window === undefined ? ALL_TIME : toRange(window)
 }
 
 export function namesDigestOf({ policies, measurements }: Pick<BackfillPlan, 'policies' | 'measurements'>): string {

@@ -1,8 +1,8 @@
 /** Computes from plan and journal how far a backfill is, by measurement. Pure. */
 
-import type { BackfillPlan } from './backfill-plan.js'
-import { doneSlices, type JournalEntry } from './journal.js'
-import { plannedWork } from './run-backfill.js'
+import { upsert } from '../upsert.js'
+import { type BackfillPlan, toRange } from './backfill-plan.js'
+import { type DonePass, doneSlices, type JournalEntry } from './journal.js'
 import { subtractRanges, type TimeRange } from './time-ranges.js'
 
 export interface BackfillStatus {
@@ -26,43 +26,73 @@ export interface MeasurementStatus {
   readonly rejectedCount: number
 }
 
+type Counts = Pick<MeasurementStatus, 'rowCount' | 'pointCount' | 'rejectedCount'>
+
+/** What is copied of a measurement in one range. */
+interface Done extends Counts, TimeRange {}
+
 export function statusOf(plan: BackfillPlan, entries: readonly JournalEntry[]): BackfillStatus {
-  const done = doneSlices(entries)
-  const measurements = plannedWork(plan, { entries: [...entries] }).map((work): MeasurementStatus => {
-    const slices = done.filter(
-      (slice) => slice.measurement === work.measurement && slice.retentionPolicy === work.retentionPolicy,
-    )
-    const remaining = subtractRanges(work.ranges, work.done)
-    const totalNs = lengthOf(work.ranges)
+  const doneOf = plan.source.files === undefined ? doneInSlices(entries) : doneInPasses(entries)
+  const policies = new Map(plan.policies.map(({ name, ranges }) => [name, ranges.map(toRange)]))
+  const measurements = plan.measurements.map(({ retentionPolicy, name }): MeasurementStatus => {
+    const ranges = policies.get(retentionPolicy) ?? []
+    const done = doneOf(retentionPolicy, name)
+    const remaining = subtractRanges(ranges, done)
+    const totalNs = lengthOf(ranges)
     return {
       database: plan.source.database,
-      retentionPolicy: work.retentionPolicy,
-      measurement: work.measurement,
+      retentionPolicy,
+      measurement: name,
       fractionDone: totalNs === 0 ? 1 : 1 - lengthOf(remaining) / totalNs,
       isDone: remaining.length === 0,
-      rowCount: slices.reduce((sum, { rowCount }) => sum + rowCount, 0),
-      pointCount: slices.reduce((sum, { pointCount }) => sum + pointCount, 0),
-      rejectedCount: slices.reduce((sum, { rejectedCount }) => sum + rejectedCount, 0),
+      ...addCounts(done),
     }
   })
-  return {
-    database: plan.source.database,
-    measurements,
-    pointCount: done.reduce((sum, { pointCount }) => sum + pointCount, 0),
-    rowCount: done.reduce((sum, { rowCount }) => sum + rowCount, 0),
-    rejectedCount: done.reduce((sum, { rejectedCount }) => sum + rejectedCount, 0),
+  return { database: plan.source.database, measurements, ...addCounts(measurements) }
+}
+
+type DoneOf = (retentionPolicy: string, measurement: string) => Done[]
+
+function doneInSlices(entries: readonly JournalEntry[]): DoneOf {
+  const slices = new Map<string, Done[]>()
+  for (const slice of doneSlices(entries))
+    upsert(slices, `${slice.retentionPolicy}\0${slice.measurement}`, () => []).push(slice)
+  return (retentionPolicy, measurement) => slices.get(`${retentionPolicy}\0${measurement}`) ?? []
+}
+
+/** A shard that has had a pass is done also for the measurements that it does not have. */
+function doneInPasses(entries: readonly JournalEntry[]): DoneOf {
+  const shards = new Map<number, { pass: DonePass; counts: Map<string, Counts> }>()
+  for (const pass of entries) {
+    if (pass.kind !== 'pass') continue
+    const counts = shards.get(pass.shardId)?.counts ?? new Map<string, Counts>()
+    for (const passed of pass.measurements) {
+      const earlier = pass.isFromStart ? undefined : counts.get(passed.name)
+      counts.set(passed.name, addCounts(earlier === undefined ? [passed] : [earlier, passed]))
+    }
+    shards.set(pass.shardId, { pass, counts })
   }
+  return (retentionPolicy, measurement) =>
+    [...shards.values()]
+      .filter(({ pass }) => pass.retentionPolicy === retentionPolicy)
+      .map(({ pass: { startNs, endNs }, counts }) => ({
+        startNs,
+        endNs,
+        ...(counts.get(measurement) ?? addCounts([])),
+      }))
+}
+
+function addCounts(all: readonly Counts[]): Counts {
+  const sum = (name: keyof Counts) => all.reduce((total, counts) => total + counts[name], 0)
+  return { rowCount: sum('rowCount'), pointCount: sum('pointCount'), rejectedCount: sum('rejectedCount') }
 }
 
 /** Adds up the statuses of a backfill's databases; there is at least one. */
 export function addStatuses(statuses: readonly BackfillStatus[]): BackfillStatus {
-  const sum = (read: (status: BackfillStatus) => number) => statuses.reduce((all, status) => all + read(status), 0)
   return {
     database: statuses.length === 1 ? statuses[0].database : null,
     measurements: statuses.flatMap(({ measurements }) => measurements),
-    pointCount: sum(({ pointCount }) => pointCount),
-    rowCount: sum(({ rowCount }) => rowCount),
-    rejectedCount: sum(({ rejectedCount }) => rejectedCount),
+    ...addCounts(statuses),
   }
 }
 

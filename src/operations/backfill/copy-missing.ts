@@ -9,7 +9,7 @@
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import { HyperbyteError } from '../../engine/index.js'
-import type { PlannedMeasurement, PlannedPolicy } from './backfill-plan.js'
+import { type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
 import { toDurationMs } from './carry-metadata.js'
 import { copySlice } from './copy-slice.js'
 import { countFields, type Side } from './count-values.js'
@@ -58,7 +58,7 @@ function comparableRanges(
     (slice) => slice.rejectedCount > 0 && slice.measurement === name && slice.retentionPolicy === retentionPolicy,
   )
   const expired = { startNs: -(2n ** 63n), endNs: expiryNs(policy, nowMs) }
-  const ranges = policy.ranges.map(({ startNs, endNs }) => ({ startNs: BigInt(startNs), endNs: BigInt(endNs) }))
+  const ranges = policy.ranges.map(toRange)
   return subtractRanges(ranges, [...refused, expired])
 }
 

@@ -7,7 +7,7 @@ import type { RateLimiter } from '../rate-limiter.js'
 import type { PlannedMeasurement } from './backfill-plan.js'
 import { selectRowsText } from './influxql-text.js'
 import { readByTags } from './read-by-tags.js'
-import { settleTypes, type TypeChoice } from './settle-types.js'
+import { conflictingFields, settleTypes, type TypeChoice } from './settle-types.js'
 import type { Slice } from './work-list.js'
 
 /** Takes the rows of one slice. */
@@ -56,9 +56,7 @@ export class SourceFailure extends Error {
  */
 export async function copySlice(slice: Slice, openSink: OpenSink, options: CopyOptions): Promise<CopyTally> {
   const { measurement, choice, limiter, signal, onRows } = options
-  const conflicts = new Map(
-    measurement.fields.filter(({ types }) => types.length > 1).map(({ name, types }) => [name, types]),
-  )
+  const conflicts = conflictingFields(measurement)
   let rowCount = 0
   let pointCount = 0
   let sink: SliceSink | null = null

@@ -9,6 +9,7 @@ import type { Target } from '../../client/target.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
 import type { FieldType } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
+import { upsert } from '../upsert.js'
 import {
   type BackfillPlan,
   namesDigestOf,
@@ -52,29 +53,13 @@ function someOf(names: readonly string[]): string {
 /** Throws `missing` when the source has no such database. */
 export async function discoverSource(source: Target, options: DiscoverOptions): Promise<BackfillPlan> {
   const { database } = options
-  const warnings: string[] = []
-  const databases = await listDatabases(source)
-  if (!databases.includes(database)) {
-    const hint = databases.length === 0 ? 'it has no database' : `it has ${someOf(databases)}`
-    throw new ClientError('missing', `${source.name} has no database ${quoteName(database)}`, { hint })
-  }
+  refuseUnknownDatabase(source.name, database, await listDatabases(source))
   const policies = await discoverPolicies(source, options)
   const measurements: PlannedMeasurement[] = []
   for (const { name } of policies) measurements.push(...(await discoverMeasurements(source, database, name)))
-  if (options.areNamesChecked) {
-    refuseUnknown('measurement', options.measurements, [...new Set(measurements.map(({ name }) => name))])
-  }
-  const requestedNames = new Set(options.measurements)
-  const chosenMeasurements = measurements.filter(({ name }) => requestedNames.size === 0 || requestedNames.has(name))
+  const chosenMeasurements = chooseMeasurements(measurements, options)
   const continuousQueries = await discoverContinuousQueries(source, database)
-  for (const { name, text } of continuousQueries) {
-    const again = /\bRESAMPLE\b[^(]*?\bFOR\s+(\w+)/i.exec(text)?.[1]
-    if (again === undefined) continue
-    warnings.push(
-      `the continuous query ${name} computes the last ${again} again each time (RESAMPLE FOR): the target will replace the copied ` +
-        'results of that time, so copy the measurements that it reads as well',
-    )
-  }
+  const warnings = resampleWarnings(continuousQueries)
   return {
     source: { url: source.name, version: options.version, database },
     plannedAt: new Date(options.nowMs).toISOString(),
@@ -92,7 +77,35 @@ export async function discoverSource(source: Target, options: DiscoverOptions): 
   }
 }
 
-function refuseUnknown(what: string, wanted: readonly string[], existing: readonly string[]): void {
+export function refuseUnknownDatabase(sourceName: string, database: string, databases: readonly string[]): void {
+  if (databases.includes(database)) return
+  const hint = databases.length === 0 ? 'it has no database' : `it has ${someOf(databases)}`
+  throw new ClientError('missing', `${sourceName} has no database ${quoteName(database)}`, { hint })
+}
+
+export function chooseMeasurements(
+  found: readonly PlannedMeasurement[],
+  options: DiscoverOptions,
+): PlannedMeasurement[] {
+  if (options.areNamesChecked) {
+    refuseUnknown('measurement', options.measurements, [...new Set(found.map(({ name }) => name))])
+  }
+  const wanted = new Set(options.measurements)
+  return found.filter(({ name }) => wanted.size === 0 || wanted.has(name))
+}
+
+export function resampleWarnings(continuousQueries: readonly PlannedContinuousQuery[]): string[] {
+  return continuousQueries.flatMap(({ name, text }) => {
+    const again = /\bRESAMPLE\b[^(]*?\bFOR\s+(\w+)/i.exec(text)?.[1]
+    if (again === undefined) return []
+    return (
+      `the continuous query ${name} computes the last ${again} again each time (RESAMPLE FOR): the target will replace the copied ` +
+      'results of that time, so copy the measurements that it reads as well'
+    )
+  })
+}
+
+export function refuseUnknown(what: string, wanted: readonly string[], existing: readonly string[]): void {
   const unknown = wanted.find((name) => !existing.includes(name))
   if (unknown === undefined) return
   const hint = existing.length === 0 ? 'there is none' : `there are ${someOf(existing)}`
@@ -195,7 +208,7 @@ function warnInstead(error: unknown, what: string, warnings: string[]): [] {
   return []
 }
 
-function inOrder(types: ReadonlySet<FieldType>): FieldType[] {
+export function inOrder(types: ReadonlySet<FieldType>): FieldType[] {
   return TYPE_ORDER.filter((type) => types.has(type))
 }
 
@@ -212,10 +225,4 @@ export function parseTime(value: AnswerValue | undefined): bigint {
   date.setUTCFullYear(Number(year), Number(month) - 1, Number(day))
   date.setUTCHours(Number(hour), Number(minute), Number(second))
   return BigInt(date.getTime()) * 1_000_000n + BigInt(fraction.padEnd(9, '0').slice(0, 9))
-}
-
-function upsert<K, V>(map: Map<K, V>, key: K, make: () => V): V {
-  let value = map.get(key)
-  if (value === undefined) map.set(key, (value = make()))
-  return value
 }

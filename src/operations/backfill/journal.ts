@@ -1,11 +1,12 @@
 /**
- * The journal of a backfill: `journal.jsonl` in its state directory, with a JSON line for each finished slice and for
- * each round of following the source. A line is on disk before the next piece of work begins. Lines are only ever
+ * The journal of a backfill: `journal.jsonl` in its state directory, with a JSON line for each finished slice, each
+ * pass over the files of a shard, and each round of following the source. A line is on disk before the next piece of work begins. Lines are only ever
  * appended. A line that a crash cut off is dropped at the next start, and its slice is copied again. That changes
  * nothing: writing a point twice stores it once.
  */
 
 import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs'
+import type { SourceDamage } from '../influx-files/shard.js'
 import type { TimeRange } from './time-ranges.js'
 
 export interface DoneSlice extends TimeRange {
@@ -20,7 +21,28 @@ export interface DoneSlice extends TimeRange {
   readonly file?: string
 }
 
+/** Some measurements of one shard of InfluxDB's files are copied. */
+export interface DonePass extends TimeRange {
+  readonly retentionPolicy: string
+  readonly shardId: number
+  /** The state of the files that were read: see `InfluxShard`. */
+  readonly layers: readonly string[]
+  /** False: the pass has left out layers that an earlier one had copied. */
+  readonly isFromStart: boolean
+  /** Whether it has left out points that were older than the duration of the policy. */
+  readonly hasExpired: boolean
+  readonly measurements: readonly PassedMeasurement[]
+  readonly damages: readonly SourceDamage[]
+}
+
+export interface PassedMeasurement extends Pick<DoneSlice, 'rowCount' | 'pointCount' | 'rejectedCount'> {
+  readonly name: string
+  /** Whether the target has refused points, which it may take next time. */
+  readonly isRefused: boolean
+}
+
 export type JournalEntry =
+  | ({ readonly kind: 'pass' } & DonePass)
   | ({ readonly kind: 'done' } & DoneSlice)
   /** The slices in this span have to be copied again. */
   | ({ readonly kind: 'redo'; readonly retentionPolicy: string; readonly measurement: string } & TimeRange)

@@ -4,9 +4,8 @@
  * measurements that it names stay.
  */
 
-import type { Target } from '../../client/target.js'
-import { type BackfillPlan, isEdited, type PlannedMeasurement } from './backfill-plan.js'
-import { discoverSource } from './discover-source.js'
+import { type BackfillPlan, isEdited, type PlannedMeasurement, toRange } from './backfill-plan.js'
+import type { BackfillSource } from './backfill-source.js'
 import type { TimeRange } from './time-ranges.js'
 
 /** What the user chose, for plans of versions that did not store it. */
@@ -15,14 +14,18 @@ export interface PlanScope {
   readonly window: TimeRange
 }
 
-export async function refreshPlan(source: Target, saved: BackfillPlan, scope: PlanScope): Promise<BackfillPlan> {
+export async function refreshPlan(
+  source: Pick<BackfillSource, 'discover'>,
+  saved: BackfillPlan,
+  scope: PlanScope,
+): Promise<BackfillPlan> {
   const { wantedPolicies, wantedMeasurements = [], window } = saved
-  const found = await discoverSource(source, {
+  const found = await source.discover({
     database: saved.source.database,
     version: saved.source.version,
     retentionPolicies: wantedPolicies ?? scope.retentionPolicies,
     measurements: wantedMeasurements,
-    window: window === undefined ? scope.window : { startNs: BigInt(window.startNs), endNs: BigInt(window.endNs) },
+    window: window === undefined ? scope.window : toRange(window),
     nowMs: Date.parse(saved.plannedAt),
   })
   const { estimatedPointCount } = saved

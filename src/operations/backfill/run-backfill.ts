@@ -8,7 +8,7 @@ import type { Target } from '../../client/target.js'
 import type { ProgressSink } from '../progress.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import type { BackfillPlan, PlannedMeasurement } from './backfill-plan.js'
-import { sliceCountOf } from './backfill-plan.js'
+import { sliceCountOf, toRange } from './backfill-plan.js'
 import { copySlice, type OpenSink, SourceFailure } from './copy-slice.js'
 import { doneSlices, type Journal } from './journal.js'
 import type { TypeChoice } from './settle-types.js'
@@ -37,11 +37,24 @@ export interface RunOptions {
   readonly fileOf: (slice: Slice) => string | undefined
 }
 
-export interface RunTally {
-  sliceCount: number
-  rowCount: number
-  pointCount: number
-  splitCount: number
+export const NO_TALLY = {
+  sliceCount: 0,
+  rowCount: 0,
+  pointCount: 0,
+  splitCount: 0,
+  // The others count only with files as the source.
+  shardCount: 0,
+  unchangedShardCount: 0,
+  expiredShardCount: 0,
+  /** In shards that have not expired as a whole. */
+  expiredRowCount: 0,
+}
+
+export type RunTally = typeof NO_TALLY
+
+export function addTallies(a: RunTally, b: RunTally): RunTally {
+  const names = Object.keys(NO_TALLY) as (keyof RunTally)[]
+  return Object.fromEntries(names.map((name) => [name, a[name] + b[name]])) as RunTally
 }
 
 /**
@@ -52,7 +65,7 @@ export async function runBackfill(options: RunOptions): Promise<RunTally> {
   return await run.run()
 }
 
-export function plannedWork(plan: BackfillPlan, journal: Pick<Journal, 'entries'>): PlannedWork[] {
+function plannedWork(plan: BackfillPlan, journal: Pick<Journal, 'entries'>): PlannedWork[] {
   const done = new Map<string, TimeRange[]>()
   for (const slice of doneSlices(journal.entries)) {
     const key = keyOf(slice.retentionPolicy, slice.measurement)
@@ -69,10 +82,6 @@ export function plannedWork(plan: BackfillPlan, journal: Pick<Journal, 'entries'
   }))
 }
 
-function toRange({ startNs, endNs }: { readonly startNs: string; readonly endNs: string }): TimeRange {
-  return { startNs: BigInt(startNs), endNs: BigInt(endNs) }
-}
-
 function keyOf(retentionPolicy: string, measurement: string): string {
   return `${retentionPolicy}\0${measurement}`
 }
@@ -81,7 +90,7 @@ class Run {
   readonly #options: RunOptions
   readonly #work: WorkList
   readonly #measurements: ReadonlyMap<string, PlannedMeasurement>
-  readonly #tally: RunTally = { sliceCount: 0, rowCount: 0, pointCount: 0, splitCount: 0 }
+  readonly #tally: RunTally = { ...NO_TALLY }
   readonly #plannedCount: number
   readonly #patience: SlicePatience
   /** Stops all jobs when one of them fails. */

@@ -9,6 +9,7 @@
  */
 
 import { type FieldColumn, type FieldType, isValid, type PointColumns } from '../../engine/index.js'
+import type { PlannedMeasurement } from './backfill-plan.js'
 
 export const TYPE_CHOICES = ['fail', 'keep', 'float', 'suffix', 'skip'] as const
 export type TypeChoice = (typeof TYPE_CHOICES)[number]
@@ -19,7 +20,11 @@ export interface SettledColumns {
   readonly skipped: PointColumns | null
 }
 
-/** `conflicts`: for each field of several types, these types in order of precedence. */
+/** For each field of several types, these types in order of precedence. */
+export function conflictingFields({ fields }: PlannedMeasurement): Map<string, readonly FieldType[]> {
+  return new Map(fields.filter(({ types }) => types.length > 1).map(({ name, types }) => [name, types]))
+}
+
 export function settleTypes(
   columns: PointColumns,
   conflicts: ReadonlyMap<string, readonly FieldType[]>,

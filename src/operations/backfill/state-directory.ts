@@ -4,6 +4,8 @@
  *   plan.json      what is to be copied       journal.jsonl   which slices are done
  *   settings.json  from where to where        lock            the process that works on it
  *
+ * With InfluxDB's files as the source, `surveys` has what each shard holds, and `unpacked` the shards of a backup that are being read.
+ *
  * A backfill of several databases has such a directory for each of them in `databases`. `chosen.json` lists the
  * databases that the user chose. One lock covers them all.
  */
@@ -36,6 +38,14 @@ export class StateDirectory {
 
   get hasPlan(): boolean {
     return existsSync(join(this.path, 'plan.json'))
+  }
+
+  get surveyFolder(): string {
+    return join(this.path, 'surveys')
+  }
+
+  get scratchFolder(): string {
+    return join(this.path, 'unpacked')
   }
 
   /** The directory of one database, when a backfill has several. */

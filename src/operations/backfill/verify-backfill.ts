@@ -6,20 +6,22 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
-import { ALL_TIME, type FieldType, HyperbyteError } from '../../engine/index.js'
+import { ALL_TIME, HyperbyteError } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
-import type { BackfillPlan, PlannedMeasurement, PlannedPolicy } from './backfill-plan.js'
+import { type BackfillPlan, type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
+import type { BackfillSource } from './backfill-source.js'
 import { toDurationMs } from './carry-metadata.js'
 import { readSlice } from './copy-slice.js'
 import { countFields } from './count-values.js'
-import { compareDigests, type Difference, SliceDigest } from './digest.js'
+import { compareDigests, type Difference, type FieldDigest, SliceDigest } from './digest.js'
+import { discoverSource } from './discover-source.js'
 import { refreshPlan } from './refresh-plan.js'
-import { settleTypes, type TypeChoice } from './settle-types.js'
-import { clipRanges, subtractRanges, type TimeRange } from './time-ranges.js'
+import type { TypeChoice } from './settle-types.js'
+import { clipRanges, oldestKeptNs, subtractRanges, type TimeRange } from './time-ranges.js'
 import type { Slice } from './work-list.js'
 
 export interface VerifyOptions {
-  readonly source: Target
+  readonly source: BackfillSource
   readonly target: Target
   /** The plan, updated to the present state of the source. */
   readonly plan: BackfillPlan
@@ -56,11 +58,11 @@ export async function verifyBackfill(options: VerifyOptions): Promise<Verificati
   const { plan, sample, progress, signal } = options
   const { database } = plan.source
   const there = await planOfTarget(options)
-  const differences: SliceDifference[] = comparePolicies(plan, there)
-  const slices = [...slicesOf(plan, there)]
-  let readSliceCount = 0
-  let pointCount = 0
-  for (const [index, compared] of slices.entries()) {
+  const slices = [...slicesOf(plan, there, Date.now())]
+  const found: SliceDifference[][] = []
+  const ofPolicies = comparePolicies(plan, there)
+  let [done, readSliceCount, pointCount, differenceCount] = [0, 0, 0, ofPolicies.length]
+  for (const [index, compared] of [...slices.entries()].sort(([, a], [, b]) => byRange(a.slice, b.slice))) {
     signal.throwIfAborted()
     // Spread evenly: 10 % means every tenth slice, not the first ones.
     const isRead =
@@ -69,18 +71,19 @@ export async function verifyBackfill(options: VerifyOptions): Promise<Verificati
     const outcome = isRead ? await compareRows(compared, options) : await compareCounts(compared, options)
     if (isRead) readSliceCount++
     pointCount += outcome.pointCount
+    differenceCount += outcome.differences.length
     const { retentionPolicy, measurement, startNs, endNs } = compared.slice
     const place = { database, retentionPolicy, measurement, startNs: `${startNs}`, endNs: `${endNs}` }
-    for (const difference of outcome.differences) differences.push({ ...place, ...difference })
-    progress.update({
-      phase: 'verify',
-      done: index + 1,
-      total: slices.length,
-      unit: 'slices',
-      details: [{ name: 'differences', value: differences.length }],
-    })
+    found[index] = outcome.differences.map((difference) => ({ ...place, ...difference }))
+    const details = [{ name: 'differences', value: differenceCount }]
+    progress.update({ phase: 'verify', done: ++done, total: slices.length, unit: 'slices', details })
   }
-  return { sliceCount: slices.length, readSliceCount, pointCount, differences }
+  return { sliceCount: slices.length, readSliceCount, pointCount, differences: [...ofPolicies, ...found.flat()] }
+}
+
+function byRange(a: Slice, b: Slice): number {
+  if (a.retentionPolicy !== b.retentionPolicy) return a.retentionPolicy < b.retentionPolicy ? -1 : 1
+  return Number(a.startNs - b.startNs)
 }
 
 /** The plan of the target within the same scope; empty when the target lacks the database. */
@@ -88,7 +91,7 @@ async function planOfTarget({ target, plan, targetDatabase }: VerifyOptions): Pr
   const asked = { ...plan, source: { ...plan.source, database: targetDatabase } }
   const scope = { retentionPolicies: [], window: ALL_TIME }
   try {
-    return await refreshPlan(target, asked, scope)
+    return await refreshPlan({ discover: (options) => discoverSource(target, options) }, asked, scope)
   } catch (error) {
     const isMissing =
       (error instanceof ClientError && error.kind === 'missing') ||
@@ -131,7 +134,7 @@ interface Compared {
 }
 
 /** Slices for the shard groups of the source, and for times that only shard groups of the target cover. */
-function* slicesOf(plan: BackfillPlan, there: BackfillPlan): Generator<Compared> {
+function* slicesOf(plan: BackfillPlan, there: BackfillPlan, nowMs: number): Generator<Compared> {
   const keyOf = ({ retentionPolicy, name }: PlannedMeasurement): string => `${retentionPolicy}\0${name}`
   const here = new Map(plan.measurements.map((measurement) => [keyOf(measurement), measurement]))
   const others = new Map(there.measurements.map((measurement) => [keyOf(measurement), measurement]))
@@ -140,7 +143,7 @@ function* slicesOf(plan: BackfillPlan, there: BackfillPlan): Generator<Compared>
     const measurement = here.get(key) ?? { ...found, fields: [] }
     const names = new Set(measurement.fields.map(({ name }) => name))
     const extraFields = (others.get(key)?.fields ?? []).filter(({ name }) => !names.has(name))
-    const kept = keptBy([plan, there], found.retentionPolicy)
+    const kept = keptBy([plan, there], found.retentionPolicy, nowMs)
     const ranges = clipRanges(rangesOf(plan, found.retentionPolicy), kept)
     const outside = subtractRanges(clipRanges(rangesOf(there, found.retentionPolicy), kept), ranges)
     for (const range of [...ranges, ...outside]) {
@@ -151,17 +154,17 @@ function* slicesOf(plan: BackfillPlan, there: BackfillPlan): Generator<Compared>
 }
 
 /** The time in which both sides keep points. A side may still have older ones, until it drops their shard group. */
-function keptBy(plans: readonly BackfillPlan[], retentionPolicy: string): TimeRange {
+function keptBy(plans: readonly BackfillPlan[], retentionPolicy: string, nowMs: number): TimeRange {
   const durations = plans
     .map(({ policies }) => toDurationMs(policies.find(({ name }) => name === retentionPolicy)?.duration ?? '0s'))
     .filter((ms) => ms > 0)
   if (durations.length === 0) return ALL_TIME
-  return { ...ALL_TIME, startNs: BigInt(Date.now() - Math.min(...durations)) * 1_000_000n }
+  return { ...ALL_TIME, startNs: oldestKeptNs(Math.min(...durations), nowMs) }
 }
 
 function rangesOf(plan: BackfillPlan, retentionPolicy: string): TimeRange[] {
   const policy = plan.policies.find(({ name }) => name === retentionPolicy)
-  return (policy?.ranges ?? []).map(({ startNs, endNs }) => ({ startNs: BigInt(startNs), endNs: BigInt(endNs) }))
+  return (policy?.ranges ?? []).map(toRange)
 }
 
 /** After the copy renamed or left out values of a field, its counts cannot be compared. */
@@ -171,12 +174,12 @@ function needsReading({ fields }: PlannedMeasurement, choice: TypeChoice): boole
 
 async function compareCounts(
   { slice, measurement, extraFields, isHere, isThere }: Compared,
-  { source, target, plan, targetDatabase }: VerifyOptions,
+  { source, target, plan, targetDatabase, choice, signal }: VerifyOptions,
 ): Promise<Comparison> {
   const names = [...measurement.fields, ...extraFields].map(({ name }) => name)
   const none = names.map(() => 0)
   const [expected, actual] = await Promise.all([
-    isHere ? countFields({ target: source, database: plan.source.database }, measurement, names, slice) : none,
+    isHere ? source.count({ plan, measurement, slice, choice, signal }, names) : none,
     isThere ? countFields({ target, database: targetDatabase }, measurement, names, slice) : none,
   ])
   const differences: Difference[] = []
@@ -192,22 +195,15 @@ async function compareRows(
   options: VerifyOptions,
 ): Promise<Comparison> {
   const { source, target, plan, targetDatabase, choice, signal } = options
-  const conflicts = new Map<string, readonly FieldType[]>(
-    measurement.fields.filter(({ types }) => types.length > 1).map(({ name, types }) => [name, types]),
-  )
-  const expected = new SliceDigest()
-  if (isHere) {
-    for await (const part of readSlice(slice, { source, database: plan.source.database, measurement, signal })) {
-      expected.add(settleTypes(part, conflicts, choice).columns)
-    }
-  }
+  const digests = isHere
+    ? await source.digest({ plan, measurement, slice, choice, signal })
+    : new Map<string, FieldDigest>()
   const actual = new SliceDigest()
   const settled = settledMeasurement(measurement, choice)
   const names = new Set(settled.fields.map(({ name }) => name))
   const fields = [...settled.fields, ...extraFields.filter(({ name }) => !names.has(name))]
   const there = { source: target, database: targetDatabase, measurement: { ...settled, fields }, signal }
   if (isThere) for await (const part of readSlice(slice, there)) actual.add(part)
-  const digests = expected.fields()
   let pointCount = 0
   for (const { count } of digests.values()) pointCount += count
   return { pointCount, differences: compareDigests(digests, actual.fields()) }

@@ -10,6 +10,7 @@ import type { DamageResult, JoinResult } from '../measure-healing.js'
 import type { HistoryResult } from '../measure-history.js'
 import type { IdleResult } from '../measure-idle.js'
 import type { ImportResult } from '../measure-import.js'
+import type { InfluxFilesResult } from '../measure-influx-files.js'
 import type { IngestResult } from '../measure-ingest.js'
 import type { InputResult } from '../measure-inputs.js'
 import type { LoadResult } from '../measure-load.js'
@@ -30,7 +31,7 @@ import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-row
 import { diskRows, growthRows, pointRows, restartRows, shapeRows, slowReaderRows, versionRows } from './server-rows.js'
 import { sqlRows } from './sql-rows.js'
 import { tierRows } from './tier-rows.js'
-import { backfillRows, backupRows, importRows } from './transfer-rows.js'
+import { backfillRows, backupRows, importRows, influxFilesRows } from './transfer-rows.js'
 import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
 import { viewRows } from './view-rows.js'
 
@@ -61,6 +62,7 @@ export type Measurements = {
   backup?: BackupResult
   import?: ImportResult
   backfill?: BackfillResult
+  influxFiles?: InfluxFilesResult
   cluster?: ClusterResult
   joins?: JoinResult[]
   damage?: DamageResult
@@ -92,6 +94,7 @@ export function renderReport(measured: Measurements): string {
     ...backupRows(measured.backup),
     ...importRows(measured.import),
     ...backfillRows(measured.backfill),
+    ...influxFilesRows(measured.influxFiles),
     ...clusterRows(measured.cluster),
     ...healingRows(measured.joins ?? [], measured.damage),
     ...idleRows(measured.idle),

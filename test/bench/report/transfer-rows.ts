@@ -1,8 +1,10 @@
 /** The rows for the commands that move whole databases. */
+
 import type { BackfillResult } from '../measure-backfill.js'
 import type { BackupResult } from '../measure-backup.js'
 import type { ImportResult } from '../measure-import.js'
-import { type Asked, askRate, faster, figures, percent, type Row, rate } from './row.js'
+import type { InfluxFilesResult } from '../measure-influx-files.js'
+import { type Asked, askRate, faster, figures, percent, type Row, rate, shorter } from './row.js'
 
 const FULL_IMPORT_ROWS = 1_250_000
 
@@ -81,5 +83,22 @@ export function backfillRows(result: BackfillResult | undefined): Row[] {
     ),
     against('the same until the server has it in files, rows/s', overHttpIntoFilesRowsPerSecond),
     against('backfill into a directory, against reading alone, rows/s', intoDirectoryRowsPerSecond),
+  ]
+}
+
+/** The reference is the backfill from a running influxd into a server. */
+export function influxFilesRows(result: InfluxFilesResult | undefined): Row[] {
+  if (result === undefined) return []
+  const { rowCount, fromInfluxd, intoServer, intoDirectory, withOneJob } = result
+  return [
+    shorter(
+      `${rate(rowCount)} rows from files into a server, CPU s`,
+      [fromInfluxd.cpuSeconds, intoServer.cpuSeconds],
+      2,
+    ),
+    shorter('the same, s', [fromInfluxd.seconds, intoServer.seconds], undefined),
+    shorter('from files into a directory, CPU s', [fromInfluxd.cpuSeconds, intoDirectory.cpuSeconds], 3.33),
+    shorter('the same, s', [fromInfluxd.seconds, intoDirectory.seconds], undefined),
+    shorter('into a directory, two jobs against one, s', [withOneJob.seconds, intoDirectory.seconds], 1.6),
   ]
 }

@@ -271,7 +271,8 @@ test.each(['notes/a.txt', 'notes/gone', './gone', '../gone', '/gone/data', '~/go
   async (path) => {
     const { folder } = await open({ 'notes/a.txt': '' })
     const outcome = await runCommand(BackfillRun, [], ['--source', path, '--data-dir', 'new'], folder)
-    expect(outcome).toMatchObject({ exit: 2, stderr: expect.stringContaining(`${path} is a path`) })
+    const [exit, message] = path.endsWith('gone') || path.endsWith('data') ? [6, 'does not exist'] : [2, 'is a file']
+    expect(outcome).toMatchObject({ exit, stderr: expect.stringContaining(message) })
   },
 )
 

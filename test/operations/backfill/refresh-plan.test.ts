@@ -3,6 +3,7 @@ import type { HttpClient } from '../../../src/client/http-client.js'
 import { type BackfillPlan, parsePlan, planDocument } from '../../../src/operations/backfill/backfill-plan.js'
 import { planBackfill } from '../../../src/operations/backfill/plan-backfill.js'
 import { refreshPlan } from '../../../src/operations/backfill/refresh-plan.js'
+import { ServerSource } from '../../../src/operations/backfill/server-source.js'
 import { fakeSource, table } from './fake-source.js'
 
 const ALL = { startNs: -(2n ** 63n), endNs: 2n ** 63n - 1n }
@@ -49,7 +50,7 @@ test('the estimate counts every shard group as long as there is time', async () 
 
 test('a plan gets the measurements that the source has got since, one that was edited does not', async () => {
   const saved = parsePlan(JSON.stringify(planDocument(await planOf(['cpu', 'mem']))))
-  const later = sourceOf(['cpu', 'disk', 'mem'])
+  const later = new ServerSource(sourceOf(['cpu', 'disk', 'mem']))
   const scope = { retentionPolicies: [], window: ALL }
   expect(namesOf(await refreshPlan(later, saved, scope))).toEqual(['cpu', 'disk', 'mem'])
   const edited = { ...saved, measurements: saved.measurements.slice(0, 1) }

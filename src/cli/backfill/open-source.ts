@@ -1,0 +1,118 @@
+/** Opens the source of a backfill: a running InfluxDB, or a directory with its files. */
+
+import { mkdtempSync, realpathSync, rmSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, dirname, join, resolve, sep } from 'node:path'
+import { makeDirectorySync } from '../../engine/index.js'
+import type { BackfillPlan, FileChoices } from '../../operations/backfill/backfill-plan.js'
+import type { FileSource } from '../../operations/backfill/files/file-source.js'
+import { ServerSource } from '../../operations/backfill/server-source.js'
+import type { StateDirectory } from '../../operations/backfill/state-directory.js'
+import type { ProgressSink } from '../../operations/progress.js'
+import { OperationError } from '../failure/operation-error.js'
+import { requireFlag } from '../flags/require-flag.js'
+import { isSourcePath, type SourceFlagValues, withSource } from '../flags/source-flags.js'
+
+export type Source = ServerSource | FileSource
+
+export interface OpenSourceFlags extends SourceFlagValues {
+  readonly source?: string
+  readonly 'source-wal'?: string
+  readonly 'source-meta'?: string
+  readonly 'source-backup'?: string
+  readonly 'keep-expired'?: boolean
+  readonly 'source-jobs'?: number
+}
+
+export interface SourceCall {
+  /** The source of an earlier plan. It holds as far as the flags are silent. */
+  readonly saved: BackfillPlan['source'] | undefined
+  /** Null: nothing is kept, and backups are unpacked among the temporary files. */
+  readonly state: StateDirectory | null
+  readonly progress: ProgressSink
+  readonly signal: AbortSignal
+}
+
+const FILE_FLAGS = ['source-wal', 'source-meta', 'source-backup', 'keep-expired'] as const
+const DEFAULT_JOB_COUNT = 2
+
+export async function withBackfillSource<T>(
+  flags: OpenSourceFlags,
+  call: SourceCall,
+  run: (source: Source) => Promise<T>,
+): Promise<T> {
+  const name = requireFlag(flags.source ?? call.saved?.url, '--source URL|DIR')
+  if (isSourcePath(name)) return await withFiles(choicesOf(name, flags, call.saved), flags, call, run)
+  const given = FILE_FLAGS.find((flag) => flags[flag])
+  if (given !== undefined) {
+    throw new OperationError(`--${given} needs a directory as --source, and ${name} is none`, { exit: 'usage' })
+  }
+  return await withSource(name, flags, (client) => run(new ServerSource(client)))
+}
+
+/** Throws before anything is written when one of `paths` lies in the source. The keys are flags. */
+export function refuseWritingSource(source: string | undefined, paths: Record<string, string | undefined>): void {
+  if (source === undefined || !isSourcePath(source)) return
+  const root = join(realPathOf(source), sep)
+  for (const [flag, path] of Object.entries(paths)) {
+    if (path === undefined || !join(realPathOf(path), sep).startsWith(root)) continue
+    throw new OperationError(`${flag} ${path} lies in the source, which is never written`, {
+      exit: 'usage',
+      hint: `give ${flag} a path outside ${root}`,
+    })
+  }
+}
+
+/** Also of a path that does not exist yet. */
+function realPathOf(path: string): string {
+  const absolute = resolve(path)
+  try {
+    return realpathSync(absolute)
+  } catch {
+    return join(realPathOf(dirname(absolute)), basename(absolute))
+  }
+}
+
+function choicesOf(name: string, flags: OpenSourceFlags, saved: SourceCall['saved']): FileChoices {
+  const path = resolve(name)
+  const earlier = saved?.url === path ? saved.files : undefined
+  const [walPath, metaPath] = [flags['source-wal'] ?? earlier?.walPath, flags['source-meta'] ?? earlier?.metaPath]
+  const backup = flags['source-backup'] ?? earlier?.backup
+  return {
+    path,
+    ...(walPath !== undefined && { walPath: resolve(walPath) }),
+    ...(metaPath !== undefined && { metaPath: resolve(metaPath) }),
+    ...(backup !== undefined && { backup }),
+    isExpiredKept: flags['keep-expired'] === true || saved?.files?.isExpiredKept === true,
+  }
+}
+
+async function withFiles<T>(
+  choices: FileChoices,
+  flags: OpenSourceFlags,
+  { state, progress, signal }: SourceCall,
+  run: (source: Source) => Promise<T>,
+): Promise<T> {
+  if (statSync(choices.path, { throwIfNoEntry: false })?.isFile()) {
+    throw new OperationError(`--source ${choices.path} is a file`, {
+      exit: 'usage',
+      hint: "give InfluxDB's data directory, or the directory of its backup; hyperbyte backfill load reads dumps and exports",
+    })
+  }
+  const { FileSource } = await import('../../operations/backfill/files/file-source.js')
+  const parent = state?.scratchFolder ?? tmpdir()
+  makeDirectorySync(parent)
+  const scratch = mkdtempSync(join(parent, 'hyperbyte-'))
+  try {
+    const jobCount = flags['source-jobs'] ?? DEFAULT_JOB_COUNT
+    const surveyFolder = state?.surveyFolder ?? null
+    const source = await FileSource.open({ choices, jobCount, surveyFolder, scratch, progress, signal })
+    try {
+      return await run(source)
+    } finally {
+      await source.close()
+    }
+  } finally {
+    rmSync(scratch, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,54 @@
+/** Runs `backfill plan`: makes the plan of one database of the source, or of each. */
+
+import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
+import type { SourceDamage } from '../../operations/influx-files/shard.js'
+import { isSourcePath, windowOf } from '../flags/source-flags.js'
+import { type ProgressMode, ProgressReporter } from '../progress/progress-reporter.js'
+import { runInterruptible } from '../run-interruptible.js'
+import { type OpenSourceFlags, type SourceCall, withBackfillSource } from './open-source.js'
+import type { ScopeFlagValues } from './plan-from-flags.js'
+
+export interface PlanFlags extends OpenSourceFlags, ScopeFlagValues {
+  readonly database?: string
+  readonly estimate: boolean
+  readonly progress: ProgressMode
+  readonly quiet: boolean
+}
+
+export interface Planned {
+  readonly plans: readonly BackfillPlan[]
+  /** As far as the indexes and the WAL of the source's files show them. */
+  readonly damages: readonly SourceDamage[]
+}
+
+export async function runPlanCommand(flags: PlanFlags): Promise<Planned> {
+  const progress = ProgressReporter.fromFlags(flags)
+  const run = (signal: AbortSignal) => planAll(flags, { progress, signal })
+  try {
+    // Only unpacked files must be removed after Ctrl-C. With a server it ends the process at once.
+    return await (isSourcePath(flags.source ?? '')
+      ? runInterruptible(() => null, run)
+      : run(new AbortController().signal))
+  } finally {
+    progress.finish()
+  }
+}
+
+function planAll(flags: PlanFlags, call: Pick<SourceCall, 'progress' | 'signal'>): Promise<Planned> {
+  return withBackfillSource(flags, { ...call, saved: undefined, state: null }, async (source) => {
+    const plans: BackfillPlan[] = []
+    for (const database of flags.database === undefined ? await source.listDatabases() : [flags.database]) {
+      plans.push(
+        await source.plan({
+          database,
+          retentionPolicies: flags.rp ?? [],
+          measurements: flags.measurement ?? [],
+          window: windowOf(flags),
+          isEstimated: flags.estimate,
+          areNamesChecked: flags.database !== undefined,
+        }),
+      )
+    }
+    return { plans, damages: source.kind === 'files' ? source.damages : [] }
+  })
+}

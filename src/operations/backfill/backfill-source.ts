@@ -1,0 +1,29 @@
+/** What a backfill reads from: a running InfluxDB (`ServerSource`), or its files (`FileSource`). Each has its own way to copy. */
+
+import type { BackfillPlan, PlannedMeasurement } from './backfill-plan.js'
+import type { FieldDigest } from './digest.js'
+import type { DiscoverOptions } from './discover-source.js'
+import type { PlanOptions } from './plan-backfill.js'
+import type { TypeChoice } from './settle-types.js'
+import type { Slice } from './work-list.js'
+
+export interface BackfillSource {
+  /** Without `_internal`. */
+  listDatabases(): Promise<string[]>
+  /** The first plan of a database. This and `discover` throw `missing` when the source does not have it. */
+  plan(options: PlanOptions): Promise<BackfillPlan>
+  /** What a database has now. */
+  discover(options: DiscoverOptions): Promise<BackfillPlan>
+  /** Of the values as the copy writes them. Ask for all slices of one time range before those of the next. */
+  digest(call: SliceCall): Promise<ReadonlyMap<string, FieldDigest>>
+  /** The number of values of each field, in the order of `fields`. */
+  count(call: SliceCall, fields: readonly string[]): Promise<number[]>
+}
+
+export interface SliceCall {
+  readonly plan: BackfillPlan
+  readonly measurement: PlannedMeasurement
+  readonly slice: Slice
+  readonly choice: TypeChoice
+  readonly signal: AbortSignal
+}

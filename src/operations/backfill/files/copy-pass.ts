@@ -1,0 +1,122 @@
+/** Performs one pass over a shard: reads its measurements, settles their types, and writes them to the target. */
+
+import type { Target } from '../../../client/target.js'
+import type { FieldType, PointColumns, TimeRange } from '../../../engine/index.js'
+import type { SourceDamage } from '../../influx-files/shard.js'
+import type { RateLimiter } from '../../rate-limiter.js'
+import type { RejectedLines } from '../../rejected-lines.js'
+import { countValues } from '../copy-slice.js'
+import type { DonePass, PassedMeasurement } from '../journal.js'
+import { settleTypes, type TypeChoice } from '../settle-types.js'
+import { TargetSink } from '../target-sink.js'
+import { oldestKeptNs } from '../time-ranges.js'
+import { dropExpired } from './drop-expired.js'
+import type { FileSource } from './file-source.js'
+import type { SurveyedShard } from './plan-from-files.js'
+import type { Pass } from './plan-passes.js'
+
+export interface PassOptions {
+  readonly source: FileSource
+  readonly target: Target
+  readonly targetDatabase: string
+  readonly window: TimeRange
+  /** Of the policy in the target; 0 = forever. */
+  readonly durationMs: number
+  /** By measurement, its fields of several types. */
+  readonly conflicts: ReadonlyMap<string, ReadonlyMap<string, readonly FieldType[]>>
+  readonly choice: TypeChoice
+  readonly isCompressed: boolean
+  readonly limiter: RateLimiter | null
+  readonly rejected: RejectedLines
+  readonly signal: AbortSignal
+  /** Called before each piece; the pass waits for it. */
+  readonly onPiece: (fractionDone: number) => Promise<void>
+  readonly onRows: (counts: { rowCount: number; pointCount: number; expiredRowCount: number }) => void
+}
+
+type Tally = { -readonly [K in keyof PassedMeasurement]: PassedMeasurement[K] }
+
+/** Resolves with the entry for the journal, when all rows are durable. */
+export function copyPass(shard: SurveyedShard, pass: Pass, options: PassOptions): Promise<DonePass> {
+  return new PassCopy(shard, pass, options).run()
+}
+
+class PassCopy {
+  readonly #shard: SurveyedShard
+  readonly #pass: Pass
+  readonly #options: PassOptions
+  readonly #sink: TargetSink
+  readonly #tallies: ReadonlyMap<string, Tally>
+  #hasExpired = false
+
+  constructor(shard: SurveyedShard, pass: Pass, options: PassOptions) {
+    this.#shard = shard
+    this.#pass = pass
+    this.#options = options
+    this.#tallies = new Map(
+      pass.measurements.map((name) => [name, { name, rowCount: 0, pointCount: 0, rejectedCount: 0, isRefused: false }]),
+    )
+    const place = { database: options.targetDatabase, retentionPolicy: shard.policy.name }
+    this.#sink = new TargetSink({ ...options, ...place, onRefused: (line) => this.#noteRefusal(line) })
+  }
+
+  async run(): Promise<DonePass> {
+    const { source, target, signal, onPiece } = this.#options
+    const { shard, policy, range } = this.#shard
+    const { copied } = this.#pass
+    const { files, layers, close, damages: lost } = await source.openShard(shard, copied, signal)
+    const damages: SourceDamage[] = [...lost]
+    try {
+      const scope = { measurements: new Set(this.#tallies.keys()), window: this.#options.window }
+      for await (const piece of source.readers.read(files, scope, signal)) {
+        await onPiece(piece.fractionDone)
+        damages.push(...piece.damages)
+        for (const columns of piece.columns) await this.#write(columns)
+      }
+      await this.#sink.finish()
+    } catch (error) {
+      await this.#sink.abandon()
+      throw error
+    } finally {
+      close()
+    }
+    await target.flush()
+    return {
+      retentionPolicy: policy.name,
+      shardId: shard.id,
+      ...range,
+      layers,
+      isFromStart: source.isBackup || copied[0] === undefined || copied[0] !== layers[0],
+      hasExpired: this.#hasExpired,
+      measurements: [...this.#tallies.values()],
+      damages,
+    }
+  }
+
+  async #write(read: PointColumns): Promise<void> {
+    const { durationMs, conflicts, choice, limiter, signal, onRows } = this.#options
+    const { columns: kept, droppedRowCount } =
+      durationMs === 0 ? { columns: read, droppedRowCount: 0 } : dropExpired(read, oldestKeptNs(durationMs, Date.now()))
+    const [rowCount, pointCount] = [kept.rowCount - droppedRowCount, countValues(kept)]
+    await limiter?.take(pointCount, signal)
+    const tally = this.#tallies.get(read.measurement)!
+    const { columns, skipped } = settleTypes(kept, conflicts.get(read.measurement)!, choice)
+    if (skipped !== null) tally.rejectedCount += this.#sink.skip(skipped)
+    await this.#sink.write(columns)
+    tally.rowCount += rowCount
+    tally.pointCount += pointCount
+    this.#hasExpired ||= droppedRowCount > 0
+    onRows({ rowCount, pointCount, expiredRowCount: droppedRowCount })
+  }
+
+  #noteRefusal(line: string): void {
+    const tally = this.#tallies.get(measurementOfLine(line))!
+    tally.rejectedCount++
+    tally.isRefused = true
+  }
+}
+
+/** Our own lines escape only commas and spaces in it, and have no name that ends with a backslash. */
+function measurementOfLine(line: string): string {
+  return line.slice(0, line.search(/(?<!\\)[, ]/)).replace(/\\([, ])/g, '$1')
+}

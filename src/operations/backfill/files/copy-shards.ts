@@ -1,0 +1,108 @@
+/**
+ * Copies the shards of a plan, a few at a time, and notes each pass in the journal when its rows are durable. Running it again
+ * copies what has changed in the files since, and the measurements of which the target rejected points.
+ */
+
+import { runParallel } from '../../run-parallel.js'
+import { type BackfillPlan, windowOfPlan } from '../backfill-plan.js'
+import { toDurationMs } from '../carry-metadata.js'
+import { NO_TALLY, type RunOptions, type RunTally } from '../run-backfill.js'
+import { conflictingFields } from '../settle-types.js'
+import { copyPass, type PassOptions } from './copy-pass.js'
+import type { SurveyedShard } from './plan-from-files.js'
+import { lastPasses, type Pass, planPasses } from './plan-passes.js'
+
+export interface ShardsOptions
+  extends Pick<RunOptions, 'plan' | 'journal' | 'guard' | 'progress'>,
+    Omit<PassOptions, keyof PolicyFacts | 'window' | 'onPiece' | 'onRows'> {}
+
+type PolicyFacts = Pick<PassOptions, 'durationMs' | 'conflicts'>
+
+interface Work {
+  readonly shard: SurveyedShard
+  readonly policy: PolicyFacts
+  readonly passes: readonly Pass[]
+}
+
+/** Rejects with the signal's reason, or with the first failure. */
+export async function copyShards(options: ShardsOptions): Promise<RunTally> {
+  const { source, plan, journal, guard, progress, rejected } = options
+  const all = planWork(options)
+  const due = all.filter(({ passes }) => passes.length > 0)
+  const { expiredCount } = source.shardsOf(plan)
+  const tally = { ...NO_TALLY, unchangedShardCount: all.length - due.length, expiredShardCount: expiredCount }
+  const total = due.reduce((sum, { shard }) => sum + shard.shard.byteCount, 0)
+  let done = 0
+  const report = (): void => {
+    const details = [
+      { name: 'shards', value: `${tally.shardCount}/${due.length}` },
+      { name: 'points', word: 'values', value: tally.pointCount },
+      { name: 'rejected', value: rejected.count },
+    ]
+    progress.update({ phase: 'copy', done: Math.round(done), total, unit: 'bytes', details })
+  }
+  const onRows: PassOptions['onRows'] = (counts) => {
+    tally.rowCount += counts.rowCount
+    tally.pointCount += counts.pointCount
+    tally.expiredRowCount += counts.expiredRowCount
+  }
+  const failed = new AbortController()
+  const signal = AbortSignal.any([options.signal, failed.signal])
+  const copy = async ({ shard, policy, passes }: Work): Promise<void> => {
+    for (const pass of passes) {
+      let counted = 0
+      const onPiece = (fractionDone: number): Promise<void> => {
+        done += ((fractionDone - counted) * shard.shard.byteCount) / passes.length
+        counted = fractionDone
+        report()
+        return guard.pass(signal)
+      }
+      await onPiece(0)
+      const entry = await copyPass(shard, pass, {
+        ...options,
+        ...policy,
+        window: windowOfPlan(plan),
+        signal,
+        onPiece,
+        onRows,
+      })
+      journal.append({ kind: 'pass', ...entry })
+      source.noteDamages(entry.damages)
+      tally.sliceCount += pass.measurements.length
+      if (pass === passes.at(-1)) tally.shardCount++
+      await onPiece(1)
+    }
+  }
+  await runParallel(due, source.readers.jobCount, (work) =>
+    copy(work).catch((error) => {
+      failed.abort(error)
+      throw error
+    }),
+  )
+  return tally
+}
+
+/** The shards that have a measurement of the plan. */
+function planWork({ source, plan, journal }: ShardsOptions): Work[] {
+  const last = lastPasses(journal.entries)
+  const policies = policiesOf(plan)
+  return source.shardsOf(plan).shards.flatMap((shard) => {
+    const policy = policies.get(shard.policy.name)
+    const measurements = shard.survey.measurements.map(({ name }) => name).filter((name) => policy?.conflicts.has(name))
+    if (policy === undefined || measurements.length === 0) return []
+    const { id, layers } = shard.shard
+    const { passes, damages } = planPasses({ id, layers, measurements, isEndless: policy.durationMs === 0 }, last)
+    source.noteDamages(damages)
+    return [{ shard, policy, passes }]
+  })
+}
+
+function policiesOf({ policies, measurements }: BackfillPlan): Map<string, PolicyFacts> {
+  return new Map(
+    policies.map(({ name, duration }) => {
+      const own = measurements.filter(({ retentionPolicy }) => retentionPolicy === name)
+      const conflicts = new Map(own.map((measurement) => [measurement.name, conflictingFields(measurement)]))
+      return [name, { durationMs: toDurationMs(duration), conflicts }]
+    }),
+  )
+}

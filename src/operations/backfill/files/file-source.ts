@@ -1,0 +1,169 @@
+/** The files of InfluxDB 1.x as the source of a backfill: a data directory, or backups. They are listed once, and never written. */
+
+import { ALL_TIME, type TimeRange } from '../../../engine/index.js'
+import { findInfluxFiles } from '../../influx-files/find-influx-files.js'
+import type { InfluxFiles, InfluxShard, OpenShard } from '../../influx-files/influx-files.js'
+import type { SourceDamage } from '../../influx-files/shard.js'
+import type { ProgressSink } from '../../progress.js'
+import { runParallel } from '../../run-parallel.js'
+import { upsert } from '../../upsert.js'
+import type { BackfillPlan, FileChoices } from '../backfill-plan.js'
+import type { BackfillSource, SliceCall } from '../backfill-source.js'
+import { type FieldDigest, SliceDigest } from '../digest.js'
+import { type DiscoverOptions, refuseUnknown, refuseUnknownDatabase } from '../discover-source.js'
+import type { PlanOptions } from '../plan-backfill.js'
+import { conflictingFields, settleTypes } from '../settle-types.js'
+import { clipRanges } from '../time-ranges.js'
+import { isExpired, planFromFiles, rangesOfShard, type SurveyedShard } from './plan-from-files.js'
+import { ShardReaders } from './shard-readers.js'
+import { surveyOf } from './shard-surveys.js'
+
+export interface FileSourceOptions {
+  readonly choices: FileChoices
+  readonly jobCount: number
+  /** Where surveys are kept; null = nowhere. */
+  readonly surveyFolder: string | null
+  /** An existing folder, into which the shards of a backup are unpacked. */
+  readonly scratch: string
+  readonly progress: ProgressSink
+  readonly signal: AbortSignal
+}
+
+/** The shards of a database as of its last plan. */
+export interface PlannedShards {
+  readonly shards: readonly SurveyedShard[]
+  readonly expiredCount: number
+}
+
+export class FileSource implements BackfillSource {
+  readonly kind = 'files'
+  readonly readers: ShardReaders
+  readonly #files: InfluxFiles
+  readonly #options: FileSourceOptions
+  readonly #planned = new Map<string, PlannedShards>()
+  /** By their JSON text. */
+  readonly #damages = new Map<string, SourceDamage>()
+  /** One pass over the shards of a time range gives the digests of all measurements. */
+  #digested: { readonly key: string; readonly digests: Map<string, SliceDigest> } | null = null
+
+  private constructor(files: InfluxFiles, options: FileSourceOptions) {
+    this.#files = files
+    this.#options = options
+    this.readers = new ShardReaders(options.jobCount)
+  }
+
+  static async open(options: FileSourceOptions): Promise<FileSource> {
+    return new FileSource(await findInfluxFiles(options.choices), options)
+  }
+
+  /** A shard of a backup is always read with all its layers. */
+  get isBackup(): boolean {
+    return this.#files.kind === 'backup'
+  }
+
+  /** All that were found so far. */
+  get damages(): SourceDamage[] {
+    return [...this.#damages.values()]
+  }
+
+  noteDamages(damages: readonly SourceDamage[]): void {
+    for (const { path, reason, series, field, firstNs, lastNs } of damages) {
+      const text = JSON.stringify({ path, reason, series, field, firstNs, lastNs })
+      this.#damages.set(text, JSON.parse(text))
+    }
+  }
+
+  passwordHashOf(user: string): string | undefined {
+    return this.#files.users.find(({ name }) => name === user)?.passwordHash
+  }
+
+  shardsOf({ source }: BackfillPlan): PlannedShards {
+    return this.#planned.get(source.database)!
+  }
+
+  openShard(shard: InfluxShard, copied: readonly string[], signal: AbortSignal): Promise<OpenShard> {
+    return shard.open({ copied, scratch: this.#options.scratch, signal })
+  }
+
+  async listDatabases(): Promise<string[]> {
+    return this.#files.databases.map(({ name }) => name)
+  }
+
+  plan(options: PlanOptions): Promise<BackfillPlan> {
+    return this.discover({ ...options, version: '', nowMs: Date.now() })
+  }
+
+  async discover(options: DiscoverOptions): Promise<BackfillPlan> {
+    const { choices } = this.#options
+    const { retentionPolicies: wanted } = options
+    refuseUnknownDatabase(choices.path, options.database, await this.listDatabases())
+    const database = this.#files.databases.find(({ name }) => name === options.database)!
+    const names = database.policies.map(({ name }) => name)
+    if (options.areNamesChecked) refuseUnknown('retention policy', wanted, names)
+    const policies = database.policies.filter(({ name }) => wanted.length === 0 || wanted.includes(name))
+    this.noteDamages(this.#files.damages.filter((damage) => damage.database === database.name))
+    const listed = policies.flatMap((policy) => policy.shards.map((shard) => ({ policy, shard })))
+    const shards = await this.#survey(listed, options.window)
+    const nowNs = BigInt(Date.now()) * 1_000_000n
+    const kept = shards.filter((shard) => choices.isExpiredKept || !isExpired(shard, nowNs))
+    this.#planned.set(database.name, { shards: kept, expiredCount: shards.length - kept.length })
+    return planFromFiles({ files: this.#files, choices, database, policies, shards, nowNs }, options)
+  }
+
+  async digest(call: SliceCall): Promise<Map<string, FieldDigest>> {
+    const { retentionPolicy, measurement, startNs, endNs } = call.slice
+    const key = JSON.stringify([call.plan.source.database, retentionPolicy, `${startNs}`, `${endNs}`])
+    if (this.#digested?.key !== key) this.#digested = { key, digests: await this.#digestAll(call) }
+    return this.#digested.digests.get(measurement)?.fields() ?? new Map()
+  }
+
+  async count(call: SliceCall, fields: readonly string[]): Promise<number[]> {
+    const counts = new Map<string, number>()
+    for (const [nameAndType, { count }] of await this.digest(call)) {
+      const name = nameAndType.slice(0, nameAndType.lastIndexOf(' '))
+      counts.set(name, (counts.get(name) ?? 0) + count)
+    }
+    return fields.map((name) => counts.get(name) ?? 0)
+  }
+
+  close(): Promise<void> {
+    return this.readers.close()
+  }
+
+  async #survey(all: readonly Pick<SurveyedShard, 'policy' | 'shard'>[], window: TimeRange): Promise<SurveyedShard[]> {
+    const { surveyFolder: folder, scratch, progress, signal } = this.#options
+    const listed = all.filter(({ shard }) => clipRanges([shard.range ?? ALL_TIME], window).length > 0)
+    const found: SurveyedShard[][] = []
+    let done = 0
+    await runParallel([...listed.entries()], this.readers.jobCount, async ([index, { policy, shard }]) => {
+      const survey = await surveyOf(shard, { readers: this.readers, folder, scratch, signal })
+      this.noteDamages(survey.damages)
+      found[index] = rangesOfShard(shard, survey, window).map((range) => ({ policy, shard, range, survey }))
+      progress.update({ phase: 'plan', done: ++done, total: listed.length, unit: 'shards', details: [] })
+    })
+    return found.flat()
+  }
+
+  async #digestAll({ plan, slice, choice, signal }: SliceCall): Promise<Map<string, SliceDigest>> {
+    const planned = plan.measurements.filter(({ retentionPolicy }) => retentionPolicy === slice.retentionPolicy)
+    const conflicts = new Map(planned.map((measurement) => [measurement.name, conflictingFields(measurement)]))
+    const scope = { measurements: new Set(conflicts.keys()), window: { startNs: slice.startNs, endNs: slice.endNs } }
+    const digests = new Map<string, SliceDigest>()
+    for (const { policy, shard, range } of this.shardsOf(plan).shards) {
+      if (policy.name !== slice.retentionPolicy || clipRanges([range], slice).length === 0) continue
+      const opened = await this.openShard(shard, [], signal)
+      try {
+        for await (const { columns, damages } of this.readers.read(opened.files, scope, signal)) {
+          this.noteDamages(damages)
+          for (const part of columns) {
+            const settled = settleTypes(part, conflicts.get(part.measurement)!, choice).columns
+            upsert(digests, part.measurement, () => new SliceDigest()).add(settled)
+          }
+        }
+      } finally {
+        opened.close()
+      }
+    }
+    return digests
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * Finds out what shards have. A backfill keeps each survey in its state directory, as `surveys/SHARD.json`, so that a later
+ * run reads only the indexes of the shards that have changed.
+ */
+
+import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { makeDirectorySync } from '../../../engine/index.js'
+import type { InfluxShard } from '../../influx-files/influx-files.js'
+import type { ShardSurvey } from '../../influx-files/shard.js'
+import type { ShardReaders } from './shard-readers.js'
+
+export interface SurveyOptions {
+  readonly readers: ShardReaders
+  /** Null: surveys are not kept. */
+  readonly folder: string | null
+  readonly scratch: string
+  readonly signal: AbortSignal
+}
+
+interface KeptSurvey {
+  readonly layers: readonly string[]
+  readonly survey: ShardSurvey
+}
+
+export async function surveyOf(shard: InfluxShard, options: SurveyOptions): Promise<ShardSurvey> {
+  const { folder } = options
+  if (folder === null) return (await surveyAnew(shard, options)).survey
+  const path = join(folder, `${shard.id}.json`)
+  const kept = readKept(path)
+  if (kept !== null && isDeepStrictEqual(kept.layers, shard.layers)) return kept.survey
+  const found = await surveyAnew(shard, options)
+  makeDirectorySync(folder)
+  writeFileSync(`${path}.${process.pid}`, JSON.stringify(found))
+  renameSync(`${path}.${process.pid}`, path)
+  return found.survey
+}
+
+async function surveyAnew(shard: InfluxShard, { readers, scratch, signal }: SurveyOptions): Promise<KeptSurvey> {
+  const { files, layers, damages, close } = await shard.open({ copied: [], scratch, signal })
+  try {
+    const survey = await readers.survey(files, signal)
+    return { layers, survey: { ...survey, damages: [...damages, ...survey.damages] } }
+  } finally {
+    close()
+  }
+}
+
+/** A file that is missing, or that a power loss has cut, only costs the time of a survey. */
+function readKept(path: string): KeptSurvey | null {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')) as KeptSurvey
+  } catch {
+    return null
+  }
+}

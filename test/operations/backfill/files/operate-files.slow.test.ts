@@ -1,0 +1,171 @@
+/** What an operator meets in a backfill from the files of a real influxd: choices, second runs, limits, damage and wrong flags. */
+
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { ServerProcess } from '../../../conformance/harness/server-process.js'
+import { isHyperbyteBuilt, startHyperbyte } from '../../../conformance/hyperbyte.js'
+import { isInfluxdInstalled, startInfluxd } from '../../../conformance/influxd.js'
+import { faultsOf, parseShape } from '../../../support/json-shape.js'
+import { pollUntil } from '../../../support/poll-until.js'
+import { runHere } from '../../../support/run-here.js'
+import { query, write } from '../from-influxd.js'
+
+const HOUR_NS = 3_600_000_000_000n
+const NOW_NS = BigInt(Date.now()) * 1_000_000n
+const THIS_WEEK = 1_700_000_000_000_000_000n
+const LAST_YEAR = 1_670_000_000_000_000_000n
+
+describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a backfill from InfluxDB's files", () => {
+  let folder: string
+  let source: ServerProcess
+  let target: ServerProcess
+
+  const filesIn = (path: string, ending: string) =>
+    readdirSync(join(folder, path), { recursive: true, encoding: 'utf8' })
+      .filter((name) => name.endsWith(ending))
+      .map((name) => join(folder, path, name))
+  /** Waits until influxd has moved all points into TSM files. */
+  const settle = () =>
+    pollUntil(
+      () => filesIn('old/wal', '.wal').every((path) => !statSync(path, { throwIfNoEntry: false })?.size),
+      () => source.output(),
+    )
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'hyperbyte-files-'))
+    const env = {
+      INFLUXDB_META_DIR: join(folder, 'old/meta'),
+      INFLUXDB_DATA_DIR: join(folder, 'old/data'),
+      INFLUXDB_DATA_WAL_DIR: join(folder, 'old/wal'),
+      INFLUXDB_DATA_CACHE_SNAPSHOT_MEMORY_SIZE: '1',
+      INFLUXDB_RETENTION_ENABLED: 'false',
+    }
+    ;[source, target] = await Promise.all([startInfluxd('inmem', '', env), startHyperbyte()])
+    for (const database of ['mixed', 'growing', 'tags']) await query(source, `CREATE DATABASE ${database}`)
+    await write(source, '', [`power v=1i ${LAST_YEAR}`, `power v=1.5 ${THIS_WEEK}`, `cpu v=1 ${THIS_WEEK}`], 'mixed')
+    await write(source, '', [`m v=1 ${LAST_YEAR}`, `m v=2 ${THIS_WEEK}`, `m v=3 ${THIS_WEEK + 1n}`], 'growing')
+    await write(source, '', ['a', 'b', 'c'].map((id) => `two\\ words,id=${id} v=1 1`).concat('few v=1 1'), 'tags')
+    await query(source, 'CREATE DATABASE aged WITH SHARD DURATION 1h NAME short')
+    const minutes = Array.from({ length: 300 }, (_, i) => `m v=${i} ${NOW_NS - (BigInt(i) * HOUR_NS) / 60n}`)
+    await write(source, '', minutes, 'aged')
+    await query(source, 'ALTER RETENTION POLICY short ON aged DURATION 2h')
+    await settle()
+  })
+
+  afterAll(async () => {
+    await Promise.all([source.stop(), target.stop()])
+    rmSync(folder, { recursive: true, force: true })
+  })
+
+  async function backfill(words: string, environment = {}) {
+    const {
+      exit: code,
+      stdout,
+      stderr,
+    } = await runHere(['backfill', ...words.split(' '), '--json'], {
+      cwd: folder,
+      environment,
+    })
+    return { code, stderr, ...JSON.parse(stdout || '{}') }
+  }
+  const answerOf = async (database: string, text: string) =>
+    ((await query(target, text, database)) as { results: { series: { values: unknown[][] }[] }[] }).results[0].series[0]
+      .values
+
+  test('a field of several types waits for a choice, and then only its measurement is copied', async () => {
+    const first = await backfill(`run --source old -d mixed --to ${target.url} --state s-mixed`)
+    expect(first).toMatchObject({ code: 3, rows: 1, left_out: [{ field: 'power.v', types: ['float', 'integer'] }] })
+    expect(await backfill('run --state s-mixed --on-type-conflict float')).toMatchObject({ code: 0, rows: 2 })
+    expect(await answerOf('mixed', 'SHOW FIELD KEYS FROM power')).toEqual([['v', 'float']])
+    expect(await backfill('verify --state s-mixed')).toMatchObject({ code: 0, points: 3 })
+    expect(await backfill('verify --state s-mixed --sample 0%')).toMatchObject({ code: 0, points: 3 })
+    const { measurements } = await backfill('status --state s-mixed')
+    expect(measurements).toMatchObject([
+      { measurement: 'cpu', done: true, points: 1 },
+      { measurement: 'power', done: true, points: 2 },
+    ])
+  })
+
+  test('a second run reads only the new files, and verify names a delete between the runs', async () => {
+    const run = 'run --source old -d growing --data-dir growing --state s-growing --source-jobs 1'
+    expect(await backfill(run)).toMatchObject({ code: 0, rows: 3, files: { shards: 2, unchanged_shards: 0 } })
+    expect(await backfill(run)).toMatchObject({ code: 0, rows: 0, files: { shards: 0, unchanged_shards: 2 } })
+    await write(source, '', [`m v=4 ${THIS_WEEK}`], 'growing')
+    await settle()
+    expect(await backfill('verify --state s-growing')).toMatchObject({ code: 8, differences: [{ what: 'sum' }] })
+    expect(await backfill(run)).toMatchObject({ code: 0, rows: 1, files: { shards: 1, unchanged_shards: 1 } })
+    expect(await backfill('verify --state s-growing')).toMatchObject({ code: 0, points: 3 })
+    expect(await backfill(`${run} --redo m@2023-01-01..2024-01-01`)).toMatchObject({ code: 0, rows: 2 })
+    await query(source, `DELETE FROM m WHERE time = ${LAST_YEAR}`, 'growing')
+    expect(await backfill(run)).toMatchObject({ code: 0 })
+    expect(await backfill('verify --state s-growing')).toMatchObject({ code: 8, differences: [{ what: 'extra' }] })
+  })
+
+  test('expired points are counted, and --keep-expired copies them later', async () => {
+    const plan = await backfill('plan --source old -d aged')
+    expect(plan.warnings).toEqual([expect.stringMatching(/shards of aged\.short .* past the duration of 2h/)])
+    expect(faultsIn(plan)).toEqual([])
+    const first = await backfill(`run --source old -d aged --to ${target.url} --state s-aged`)
+    expect(first).toMatchObject({ code: 3, rejected: 0 })
+    expect(first.files.expired_shards).toBeGreaterThan(1)
+    expect(await answerOf('aged', 'SELECT count(v) FROM m')).toEqual([[0, first.rows]])
+    expect(first.rows).toBeLessThanOrEqual(120)
+    expect(await backfill('run --state s-aged --keep-expired')).toMatchObject({ code: 0 })
+    expect(await answerOf('aged', 'SELECT count(v) FROM m')).toEqual([[0, 300]])
+    expect(await backfill('run --state s-aged')).toMatchObject({ code: 0, rows: 0 })
+    expect(await answerOf('aged', 'SHOW RETENTION POLICIES')).toEqual([['short', '0s', '1h0m0s', 1, true]])
+    expect(await backfill('verify --state s-aged')).toMatchObject({ code: 0, points: 300 })
+  })
+
+  test('points that a limit has rejected are copied when it is raised', async () => {
+    const run = 'run --source old -d tags --data-dir tags --state s-tags'
+    expect(await backfill(run, { HYPERBYTE_DATA_MAX_VALUES_PER_TAG: '2' })).toMatchObject({ code: 3, rejected: 1 })
+    expect(await backfill(run)).toMatchObject({ code: 0, rows: 3 })
+    expect(await backfill('verify --state s-tags')).toMatchObject({ code: 0, points: 4 })
+  })
+
+  test('a damaged block is named by each run, until the file is replaced', async () => {
+    for (const part of ['meta', 'data/tags', 'wal/tags'])
+      cpSync(join(folder, 'old', part), join(folder, 'hurt', part), { recursive: true })
+    const [path] = filesIn('hurt/data', '.tsm')
+    const intact = readFileSync(path)
+    writeFileSync(
+      path,
+      intact.map((byte, at) => (at === 12 ? byte ^ 1 : byte)),
+    )
+    const run = 'run --source hurt -d tags --data-dir healed --state s-hurt'
+    const damages = [{ path, series: 'few', field: 'v', first: '1970-01-01T00:00:00.000000001Z' }]
+    const first = await backfill(run)
+    expect(first).toMatchObject({ code: 3, rows: 3, files: { damages } })
+    expect(faultsIn(first)).toEqual([])
+    expect(await backfill(run)).toMatchObject({ code: 3, rows: 0, files: { damages } })
+    expect(await backfill('verify --state s-hurt')).toMatchObject({ code: 3, differences: [], damages })
+    writeFileSync(path, intact)
+    expect(await backfill(run)).toMatchObject({ code: 0, files: { damages: [] } })
+    expect(await backfill('verify --state s-hurt')).toMatchObject({ code: 0, points: 4 })
+  })
+
+  test.each([
+    ['run --source old --data-dir old/new --state s', 2, 'lies in the source'],
+    ['run --source old --data-dir new --state old/new', 2, 'lies in the source'],
+    ['run --source old --data-dir new --state s --follow', 2, '--follow needs a running InfluxDB'],
+    ['run --source old --data-dir new --state s -d gone', 6, 'has no database'],
+    ['run --source old/meta/meta.db --data-dir new --state s', 2, 'is a file'],
+    ['run --source SOURCE --data-dir new --state s --keep-expired', 2, 'needs a directory as --source'],
+    ['run --source SOURCE --state s-mixed', 7, 'belongs to a backfill from'],
+    ['dump --source old -d tags --out dump', 2, 'is a path'],
+  ])('%s is refused', async (words, code, message) => {
+    const outcome = await runHere(['backfill', ...words.replace('SOURCE', source.url).split(' ')], { cwd: folder })
+    expect(outcome).toMatchObject({ exit: code, stderr: expect.stringContaining(message) })
+    expect(existsSync(join(folder, 'old/new'))).toBe(false)
+  })
+})
+
+/** Against docs/json-output.md. */
+function faultsIn({ code, stderr, schema, ...document }: Record<string, unknown>): string[] {
+  const page = readFileSync(new URL('../../../../docs/json-output.md', import.meta.url), 'utf8')
+  const lines = /```text\n(.*?)\n```/s.exec(page.slice(page.indexOf(`## ${schema}\n`)))![1].split('\n')
+  return faultsOf(document, parseShape(lines))
+}
