@@ -87,7 +87,7 @@ async function openAndRun(
         await refuseMixUp(source.client, target, { isRenamed: copyName !== database })
       }
       const places = await choosePlaces(flags, state, named, source)
-      // A pass over a shard ends with a flush, and begins again after a crash.
+      // The journal notes a pass over a shard only after a flush.
       const how = source.kind === 'files' ? BULK : { isCreated: true }
       return await closing(openTarget(target, how), around, async (signal, opening) => {
         const run = new Run({ flags, state, named, target }, { ...around, signal, source, opening })

@@ -36,7 +36,7 @@ export interface PassOptions {
 
 type Tally = { -readonly [K in keyof PassedMeasurement]: PassedMeasurement[K] }
 
-/** Resolves with the entry for the journal, when all rows are durable. */
+/** Resolves with the entry for the journal, when the target has all rows. */
 export function copyPass(shard: SurveyedShard, pass: Pass, options: PassOptions): Promise<DonePass> {
   return new PassCopy(shard, pass, options).run()
 }
@@ -61,7 +61,7 @@ class PassCopy {
   }
 
   async run(): Promise<DonePass> {
-    const { source, target, signal, onPiece } = this.#options
+    const { source, signal, onPiece } = this.#options
     const { shard, policy, range } = this.#shard
     const { copied } = this.#pass
     const { files, layers, close, damages: lost } = await source.openShard(shard, copied, signal)
@@ -80,7 +80,6 @@ class PassCopy {
     } finally {
       close()
     }
-    await target.flush()
     return {
       retentionPolicy: policy.name,
       shardId: shard.id,

@@ -9,6 +9,7 @@ import { toDurationMs } from '../carry-metadata.js'
 import { NO_TALLY, type RunOptions, type RunTally } from '../run-backfill.js'
 import { conflictingFields } from '../settle-types.js'
 import { copyPass, type PassOptions } from './copy-pass.js'
+import { PassCommits } from './pass-commits.js'
 import type { SurveyedShard } from './plan-from-files.js'
 import { lastPasses, type Pass, planPasses } from './plan-passes.js'
 
@@ -46,6 +47,7 @@ export async function copyShards(options: ShardsOptions): Promise<RunTally> {
     tally.pointCount += counts.pointCount
     tally.expiredRowCount += counts.expiredRowCount
   }
+  const commits = new PassCommits(options.target, journal)
   const failed = new AbortController()
   const signal = AbortSignal.any([options.signal, failed.signal])
   const copy = async ({ shard, policy, passes }: Work): Promise<void> => {
@@ -57,6 +59,7 @@ export async function copyShards(options: ShardsOptions): Promise<RunTally> {
         report()
         return guard.pass(signal)
       }
+      signal.throwIfAborted()
       await onPiece(0)
       const entry = await copyPass(shard, pass, {
         ...options,
@@ -66,19 +69,17 @@ export async function copyShards(options: ShardsOptions): Promise<RunTally> {
         onPiece,
         onRows,
       })
-      journal.append({ kind: 'pass', ...entry })
+      await commits.add(entry)
       source.noteDamages(entry.damages)
       tally.sliceCount += pass.measurements.length
       if (pass === passes.at(-1)) tally.shardCount++
       await onPiece(1)
     }
   }
-  await runParallel(due, source.readers.jobCount, (work) =>
-    copy(work).catch((error) => {
-      failed.abort(error)
-      throw error
-    }),
-  )
+  await runParallel(due, source.readers.jobCount, (work) => copy(work).catch((error) => failed.abort(error)))
+  // Also after Ctrl-C or a failure, so that the next run skips the finished shards.
+  await commits.commit().catch((error) => failed.abort(error))
+  failed.signal.throwIfAborted()
   return tally
 }
 

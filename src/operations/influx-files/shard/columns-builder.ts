@@ -74,9 +74,9 @@ export class ColumnsBuilder {
     return {
       measurement: this.#last.measurement,
       series: Array.from(this.#series.values(), ({ tags }) => tags),
-      seriesOfRow: this.#series.size === 1 ? null : new Uint32Array(this.#seriesOfRow.buffer.slice(0, 4 * rowCount)),
+      seriesOfRow: this.#series.size === 1 ? null : new Uint32Array(this.#seriesOfRow.buffer, 0, rowCount),
       rowCount,
-      timestamps: new BigInt64Array(this.#times.buffer.slice(0, 8 * rowCount)),
+      timestamps: new BigInt64Array(this.#times.buffer, 0, rowCount),
       fields: Array.from(this.#columns, ([name, column]) => finishColumn(name, column, rowCount)),
     }
   }
@@ -91,6 +91,12 @@ function reserve(column: Column, rowCount: number): void {
 /** Puts each value into the row that has its time. `rowTimes` starts at `firstRow`. */
 function scatter({ times, values }: Run, rowTimes: Int32Array, column: Column, firstRow: number): void {
   const { halves, strings, validity } = column
+  if (times.length === rowTimes.length && !Array.isArray(values)) {
+    // The run has every row.
+    halves.set(values, 2 * firstRow)
+    setBits(validity, firstRow, firstRow + countOf(times))
+    return
+  }
   for (let i = 0, at = 0; i < countOf(times); i++, at++) {
     if (compareTimes(rowTimes, at, times, i) !== 0) at = findRow(rowTimes, at + 1, times, i)
     const row = firstRow + at
@@ -100,6 +106,12 @@ function scatter({ times, values }: Run, rowTimes: Int32Array, column: Column, f
       halves[2 * row] = values[2 * i]
       halves[2 * row + 1] = values[2 * i + 1]
     }
+  }
+}
+
+function setBits(words: Int32Array, start: number, end: number): void {
+  for (let row = start; row < end; row = (row | 31) + 1) {
+    words[row >>> 5] |= (-1 >>> (32 - Math.min(32, end - row))) << (row & 31)
   }
 }
 
@@ -119,8 +131,8 @@ function finishColumn(name: string, column: Column, rowCount: number): FieldColu
   if (type === 'string') return { name, type, values: column.strings, validity }
   if (type === 'boolean')
     return { name, type, values: new Uint8Array(rowCount).map((_, row) => halves[2 * row]), validity }
-  const buffer = halves.buffer.slice(0, 8 * rowCount)
-  if (type === 'float') return { name, type, values: new Float64Array(buffer), validity }
-  if (type === 'integer') return { name, type, values: new BigInt64Array(buffer), validity }
-  return { name, type, values: new BigUint64Array(buffer), validity }
+  const { buffer } = halves
+  if (type === 'float') return { name, type, values: new Float64Array(buffer, 0, rowCount), validity }
+  if (type === 'integer') return { name, type, values: new BigInt64Array(buffer, 0, rowCount), validity }
+  return { name, type, values: new BigUint64Array(buffer, 0, rowCount), validity }
 }

@@ -11,12 +11,25 @@ import { allocateHalves, countOf, type RawString, type Run, rawString } from './
 /** By their numbers in blocks and in the index. */
 export const TSM_TYPES: readonly FieldType[] = ['float', 'integer', 'boolean', 'string', 'unsigned']
 
-/** Throws `malformed()`, also for a block of another type. */
+/** Fewer times are decoded faster than they are remembered. */
+const SHARED_TIMES_MIN = 64
+
+/** The fields of a series mostly have the same times, and their blocks are read one after the other. */
+let last: { readonly bytes: Buffer; readonly times: Int32Array } | null = null
+
+/** Throws `malformed()`, also for a block of another type. The times may be those of an earlier run, and must not be changed. */
 export function decodeBlock(bytes: Buffer, type: FieldType): Run {
   const reader = new ByteReader(bytes)
   if (TSM_TYPES[reader.unsigned(1)] !== type) throw malformed()
-  const times = decodeTimes(new ByteReader(bytes.subarray(reader.skip(reader.varint()), reader.pos)))
+  const times = timesOf(bytes.subarray(reader.skip(reader.varint()), reader.pos))
   return { times, values: decodeValues(reader, type, countOf(times)) }
+}
+
+function timesOf(bytes: Buffer): Int32Array {
+  if (last?.bytes.equals(bytes)) return last.times
+  const times = decodeTimes(new ByteReader(bytes))
+  last = countOf(times) < SHARED_TIMES_MIN ? null : { bytes: Buffer.from(bytes), times }
+  return times
 }
 
 function decodeValues(reader: ByteReader, type: FieldType, count: number): Run['values'] {

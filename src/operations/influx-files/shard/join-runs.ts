@@ -1,7 +1,7 @@
 /** Finds the rows that the runs of a series make, in parts that are neither too large nor too sparse for columns. */
 
 import type { SeriesField } from './open-fields.js'
-import { allocateHalves, compareTimes, countBefore, countOf, type Run, sliceRun, timeAt } from './run.js'
+import { allocateHalves, compareTimes, countBefore, countOf, isSameView, type Run, sliceRun, timeAt } from './run.js'
 
 /** Rows × fields of one `PointColumns`. */
 export const CELLS_MAX = 200_000
@@ -73,6 +73,7 @@ function uniteTimes(runs: readonly FieldRun[], start: number, end: number): Int3
 }
 
 function mergeTimes(a: Int32Array, b: Int32Array): Int32Array {
+  if (isSameView(a, b)) return a
   let same = 0
   while (same < a.length && same < b.length && a[same] === b[same]) same++
   if (same === a.length || same === b.length) return same === a.length ? b : a

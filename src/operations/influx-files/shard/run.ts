@@ -57,6 +57,11 @@ export function compareTimes(a: Int32Array, i: number, b: Int32Array, j: number)
   return a[2 * i] === b[2 * j] ? 0 : a[2 * i] >>> 0 < b[2 * j] >>> 0 ? -1 : 1
 }
 
+/** Whether both are the same memory, as the times of the fields of a series mostly are. */
+export function isSameView(a: Int32Array, b: Int32Array): boolean {
+  return a === b || (a.length === b.length && a.byteOffset === b.byteOffset && a.buffer === b.buffer)
+}
+
 export function countBefore(times: Int32Array, timeNs: bigint): number {
   return firstIndexWhere(0, countOf(times), (index) => timeAt(times, index) >= timeNs)
 }

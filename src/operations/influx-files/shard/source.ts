@@ -16,7 +16,7 @@ export interface Source {
   readonly blockCount: number
   /** Deletes may have made the true span shorter. */
   span(block: number): Span
-  /** The values that are not deleted. Null for a damaged block, which is reported. The caller may change the run. */
+  /** The values that are not deleted. Null for a damaged block, which is reported. The caller may change the values. */
   read(block: number): Run | null
   /** Reads blocks only if the index and the tombstones do not tell. */
   hasValues(): boolean

@@ -57,7 +57,8 @@ export class TsmSource implements Source {
     if (found.firstNs !== firstNs || found.lastNs !== lastNs) {
       return this.#lose(block, 'a block has other times than the index says')
     }
-    return this.#deletes.filter((span) => span.firstNs <= lastNs && firstNs <= span.lastNs).reduce(removeSpan, run)
+    const deletes = this.#deletes.filter((span) => span.firstNs <= lastNs && firstNs <= span.lastNs)
+    return deletes.length === 0 ? run : deletes.reduce(removeSpan, { times: run.times.slice(), values: run.values })
   }
 
   hasValues(): boolean {

@@ -56,7 +56,6 @@ test('no two arrays share a buffer, so all can move to another thread', () => {
   ])
   const views = arrays.filter((array) => ArrayBuffer.isView(array))
   expect(new Set(views.map(({ buffer }) => buffer)).size).toBe(views.length)
-  expect(views.filter((view) => view.byteLength !== view.buffer.byteLength)).toEqual([])
 })
 
 test('without fields.idx, a key with the separator in a name is reported and left out', () => {
