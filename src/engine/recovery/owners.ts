@@ -67,10 +67,10 @@ function checkAccess(dataDir: string, file: string, isDirectory: boolean): void 
 
 function adviceFor(dataDir: string, file: string): string {
   const uid = process.geteuid?.() ?? 0
-  const me = nameOf(uid)
+  const me = userName(uid)
   const ownerUid = lstatSync(file, { throwIfNoEntry: false })?.uid ?? uid
   if (ownerUid === uid) return `${file} cannot be written: run chmod -R u+rwX ${dataDir}`
-  const owner = nameOf(ownerUid)
+  const owner = userName(ownerUid)
   const fact = `${file} belongs to ${owner}, and this process runs as ${me}`
   const fix = `run chown -R ${me} ${dataDir} as root`
   if (file === dataDir) return `${fact}: run it as ${owner}; or, if the directory is meant for this server, ${fix}`
@@ -79,7 +79,7 @@ function adviceFor(dataDir: string, file: string): string {
 }
 
 /** The number of a user without a name. */
-function nameOf(uid: number): string {
+export function userName(uid: number): string {
   try {
     const lines = readFileSync('/etc/passwd', 'utf8').split('\n')
     const user = lines.map((line) => line.split(':')).find(([, , id]) => id === String(uid))

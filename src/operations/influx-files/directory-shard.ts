@@ -94,14 +94,18 @@ function areOpen(files: (OpenFile | null)[]): files is OpenFile[] {
 }
 
 function listTsm({ data }: ShardFolders): Layer[] {
-  return namesIn(data)
-    .filter((name) => /^\d+-\d+\.tsm$/.test(name))
-    .map((name) => {
+  const list = (): string[] => namesIn(data).filter((name) => /^\d+-\d+\.tsm$/.test(name))
+  for (;;) {
+    const names = list()
+    const layers = names.map((name) => {
       // influxd removes the TSM file first. In this order, a file never appears without its tombstones.
       const tombstones = listFile(data, name.replace(/tsm$/, 'tombstone'))
       return listFile(data, name).flatMap((file) => [file, ...tombstones])
     })
-    .filter((layer) => layer.length > 0)
+    const present = layers.filter((layer) => layer.length > 0)
+    // A file that is gone has a successor, which the first list may lack.
+    if (present.length === names.length || list().join() === names.join()) return present
+  }
 }
 
 function listWal({ wal }: ShardFolders): Layer {

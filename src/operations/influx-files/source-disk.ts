@@ -6,7 +6,7 @@
 import { closeSync, fstatSync, lstatSync, openSync, readdirSync, readFileSync, type Stats, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
-import { HyperbyteError } from '../../engine/index.js'
+import { HyperbyteError, userName } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { OpenFile } from './shard.js'
 
@@ -65,10 +65,10 @@ function attempt<T>(path: string, action: () => T): T | null {
   }
 }
 
-/** Of the path, or of the nearest directory above it that this user can see. */
+/** Of the path, or of the nearest directory above it that this user can see. sudo takes a number as `#ID`. */
 function ownerOf(path: string): string {
   try {
-    return `#${statSync(path).uid}`
+    return userName(statSync(path).uid).replace(/^\d+$/, '#$&')
   } catch {
     return dirname(path) === path ? 'root' : ownerOf(dirname(path))
   }

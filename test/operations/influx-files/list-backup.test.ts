@@ -128,6 +128,13 @@ test('a legacy chain is read, although each shard has its own count and names ha
   expect(await read(files, { backup: 'meta.00' })).toEqual({ texts: ['a'], warnings: '', damages: [] })
 })
 
+test('a legacy backup without -db has no shards, and is refused', async () => {
+  expect(await failureOf({ 'meta.00': legacyMeta(META) })).toMatchObject({
+    exit: 6,
+    hint: expect.stringContaining('-portable'),
+  })
+})
+
 test('a missing archive, manifest or meta file is named', async () => {
   const without = (name: string): Files => Object.fromEntries(Object.entries(FULL).filter(([key]) => key !== name))
   expect(await read(without(`${MON}.s1.tar.gz`))).toMatchObject({ texts: ['x'], damages: ['the archive is missing'] })

@@ -1,6 +1,8 @@
+import { once } from 'node:events'
 import { appendFileSync, chmodSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { Worker } from 'node:worker_threads'
+import { expect, onTestFinished, test } from 'vitest'
 import { describeFailure } from '../../../src/cli/failure/describe-failure.js'
 import { findInfluxFiles } from '../../../src/operations/influx-files/find-influx-files.js'
 import type { InfluxPlace } from '../../../src/operations/influx-files/influx-files.js'
@@ -119,6 +121,43 @@ test('an open shard outlives its files, and a dropped shard is empty', async () 
   open.close()
   open.close()
   expect(await contentsOf(shard)).toEqual({ texts: [], damages: [] })
+})
+
+/** As influxd does, but without rest: each point goes to the WAL, then to a TSM file, then to a merged one. */
+const CHURN = `
+  const fs = require('node:fs')
+  const { parentPort, workerData: root } = require('node:worker_threads')
+  const tsm = (generation, sequence) => root + '/data/db/rp/1/' + (1e8 + generation) + '-' + sequence + '.tsm'
+  const put = (path, text) => (fs.writeFileSync(path + '.tmp', text), fs.renameSync(path + '.tmp', path))
+  put(tsm(0, 2), '0 0')
+  parentPort.postMessage('started')
+  for (let n = 1; ; n++) {
+    const segment = root + '/wal/db/rp/1/_' + n + '.wal'
+    put(segment, n + ' ' + n)
+    put(tsm(n, 1), n + ' ' + n)
+    fs.unlinkSync(segment)
+    put(tsm(n, 2), '0 ' + n)
+    fs.unlinkSync(tsm(n - 1, 2))
+    fs.unlinkSync(tsm(n, 1))
+    if (n % 4 === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)
+  }`
+
+test('a shard under snapshots and compactions is always found, and opens without a gap', async () => {
+  const path = folderWith({ 'meta/meta.db': META, 'data/db/rp/1/fields.idx': '', 'wal/db/rp/1/_0.wal': '' })
+  const influxd = new Worker(CHURN, { eval: true, workerData: path })
+  onTestFinished(async () => void (await influxd.terminate()))
+  await once(influxd, 'message')
+  let lastBefore = 0
+  for (let round = 0; round < 100; round++) {
+    const [shard] = shardsOf(await findInfluxFiles({ path }))
+    let last = -1
+    for (const text of (await contentsOf(shard)).texts) {
+      const [from, to] = text.split(' ').map(Number)
+      if (from <= last + 1) last = Math.max(last, to)
+    }
+    expect(last).toBeGreaterThanOrEqual(lastBefore)
+    lastBefore = last
+  }
 })
 
 test('a wrong path is refused with its exit code and the next step', async () => {

@@ -26,6 +26,11 @@ export async function listBackup(place: InfluxPlace, folders: readonly string[])
     const ids = policies.flatMap((policy) => policy.shards.map(({ id }) => id))
     return name !== INTERNAL && ids.length > 0 && !ids.some((id) => saved.has(id))
   })
+  if (unsaved.length > 0 && shards.length === 0) {
+    throw new BackupError('missing', `the backup in ${place.path} has only meta.db, and no shards`, {
+      hint: 'make one with influxd backup -portable DIR',
+    })
+  }
   const warnings = [...chain.warnings]
   if (unsaved.length > 0)
     warnings.push(`these databases are not in the backup: ${unsaved.map(({ name }) => name).join(', ')}`)
