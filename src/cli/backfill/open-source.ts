@@ -1,6 +1,6 @@
 /** Opens the source of a backfill: a running InfluxDB, or a directory with its files. */
 
-import { mkdtempSync, realpathSync, rmSync, statSync } from 'node:fs'
+import { existsSync, mkdtempSync, realpathSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { makeDirectorySync } from '../../engine/index.js'
@@ -47,6 +47,8 @@ export async function withBackfillSource<T>(
   if (given !== undefined) {
     throw new OperationError(`--${given} needs a directory as --source, and ${name} is none`, { exit: 'usage' })
   }
+  if (existsSync(name))
+    call.progress.warn(`the directory ${name} has no files of InfluxDB, so ${name} is taken for a host`)
   return await withSource(name, flags, (client) => run(new ServerSource(client)))
 }
 

@@ -1,5 +1,6 @@
 /** Prints the result of a verification. Pure. */
 
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { formatTime } from '../../engine/index.js'
 import type { Place } from '../../operations/backfill/query-outputs.js'
 import type { SliceDifference, Verification } from '../../operations/backfill/verify-backfill.js'
@@ -9,6 +10,7 @@ import { resumeCommand } from '../resume-command.js'
 
 export interface NextStepFacts {
   readonly state: string
+  readonly isFromFiles?: boolean
   /** The typed flags that say how to reach source and target. */
   readonly connectionFlags: readonly string[]
   /** Names the continuous query that writes a measurement; null = none does. */
@@ -54,7 +56,7 @@ export function printVerification(
 /** Suggests what to do. Only differences in counts show that the source has more values than the target. */
 function nextSteps(
   differences: readonly SliceDifference[],
-  { state, connectionFlags, writerOf }: NextStepFacts,
+  { state, connectionFlags, writerOf, isFromFiles }: NextStepFacts,
 ): string[] {
   const run = ['backfill', 'run', '--state', state, ...connectionFlags]
   // A policy that only the target has stays as it is.
@@ -62,7 +64,14 @@ function nextSteps(
     (what === 'policy' && source !== 'none') ||
     what === 'missing' ||
     (what === 'count' && Number(source) > Number(target))
-  if (differences.some(isMissing)) return [`next: ${resumeCommand(run)} copies the missing points`]
+  const missing = differences.find(isMissing)
+  if (missing !== undefined && isFromFiles && missing.what !== 'policy') {
+    return [
+      `next: ${resumeCommand(run)} copies the files that have changed;`,
+      `      if points are still missing, add --redo ${quoteForShell(missing.measurement)}, or copy everything again with a new --state`,
+    ]
+  }
+  if (missing !== undefined) return [`next: ${resumeCommand(run)} copies the missing points`]
   const changed = differences.filter(({ what }) => !['count', 'extra', 'policy'].includes(what))
   if (changed.length === 0)
     return [

@@ -13,6 +13,7 @@ import { followSource } from '../../operations/backfill/follow-source.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import { addTallies, NO_TALLY, type RunTally } from '../../operations/backfill/run-backfill.js'
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
+import { describeSourceChanges } from '../../operations/backfill/source-changes.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { OperationError } from '../failure/operation-error.js'
 import { BULK, openTarget, type TargetFlagValues } from '../open-target.js'
@@ -149,7 +150,10 @@ async function choosePlaces(
   }
   // Only the first run decides for later ones. Databases named later hold for that run only.
   if (state.begun().length === 0) state.saveChosen(chosen)
-  return (chosen ?? (await source.listDatabases())).map((database) => ({ database, state: state.partOf(database) }))
+  const present = await source.listDatabases()
+  const places = (chosen ?? present).map((database) => ({ database, state: state.partOf(database) }))
+  // A database that was dropped since the last run must not stop the others.
+  return places.filter((place) => present.includes(place.database) || !place.state.hasPlan)
 }
 
 interface RunPlace {
@@ -189,6 +193,7 @@ class Run {
     const { flags } = this.#place
     const { reporter, source } = this.#options
     for (const place of places) await this.#begin(place)
+    await this.#tellDropped()
     this.#refuseNothing()
     await this.#redo(flags.redo ?? [])
     const tallies: RunTally[] = []
@@ -220,6 +225,10 @@ class Run {
         ? await planFromFlags(source, flags, { database, isOnly: flags.databases.length === 1 && !flags.follow })
         : await refreshPlan(source, earlierPlan, scopeOf(flags))
     refuseOtherName(flags['to-database'], saved?.settings.targetDatabase, state)
+    if (saved !== null) {
+      const options = { targetDatabase: saved.settings.targetDatabase, areUsersCarried: flags.users }
+      for (const change of describeSourceChanges(saved.plan, plan, options)) this.#options.warnOnce(change)
+    }
     // The choice may still change while it is `fail`, because then no field with several types was copied yet.
     const isChosen = saved !== null && saved.settings.choice !== 'fail'
     const copy = DatabaseCopy.begin(this.#options, state, plan, {
@@ -230,6 +239,15 @@ class Run {
     })
     this.#copies.set(database, copy)
     return copy
+  }
+
+  async #tellDropped(): Promise<void> {
+    const present = await this.#options.source.listDatabases()
+    for (const part of this.#place.state.begun()) {
+      const { database } = part.readPlan().source
+      if (!present.includes(database))
+        this.#options.warnOnce(`the source no longer has the database ${database}; its copy stays`)
+    }
   }
 
   /** Throws when fields of several types keep the run from copying anything. */

@@ -1,6 +1,6 @@
 /** Runs `backfill verify`: compares all databases of the state directory and returns the differences. */
 
-import { type BackfillPlan, toRange } from '../../operations/backfill/backfill-plan.js'
+import { type BackfillPlan, namesDigestOf, toRange } from '../../operations/backfill/backfill-plan.js'
 import { outputsOf } from '../../operations/backfill/query-outputs.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
@@ -36,6 +36,7 @@ interface Checked {
 export interface Verified {
   readonly verification: Verification
   readonly writerOf: NextStepFacts['writerOf']
+  readonly isFromFiles: boolean
   /** Points of the source's files that could not be compared. */
   readonly damages: readonly SourceDamage[]
 }
@@ -47,12 +48,15 @@ export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags
     withTarget(place, async (target) => {
       const checks: Verification[] = []
       const databases = await chooseDatabases(state, source, windowOf(flags))
+      const warnings = source.kind === 'files' ? databases.flatMap(({ plan }) => plan.warnings) : []
+      for (const warning of new Set(warnings)) call.progress.warn(warning)
       for (const checked of databases) {
         checks.push(await verifyBackfill({ ...call, ...checked, source, target }))
       }
       return {
         verification: checks.reduce(addVerifications),
         writerOf: outputsOf(databases.map(({ plan }) => plan)),
+        isFromFiles: source.kind === 'files',
         damages: source.kind === 'files' ? source.damages : [],
       }
     }),
@@ -62,16 +66,27 @@ export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags
 /** The databases of the backfill. If it copies all databases, also those that are new on the source. */
 async function chooseDatabases(state: StateDirectory, source: Source, window: TimeRange): Promise<Checked[]> {
   const chosen: Checked[] = []
+  const present = await source.listDatabases()
   for (const part of state.begun()) {
     const saved = part.readPlan()
     const { targetDatabase, choice } = part.readSettings()
-    const plan = await refreshPlan(source, narrow(saved, window), { retentionPolicies: [], window })
+    // One of several databases may have been dropped. All that its copy still has is then a difference.
+    const isDropped = !state.hasPlan && !present.includes(saved.source.database)
+    const plan = isDropped
+      ? {
+          ...narrow(saved, window),
+          policies: [],
+          measurements: [],
+          warnings: [],
+          namesDigest: namesDigestOf({ policies: [], measurements: [] }),
+        }
+      : await refreshPlan(source, narrow(saved, window), { retentionPolicies: [], window })
     chosen.push({ plan, targetDatabase, choice })
   }
   if (state.hasPlan || state.readChosen() !== null) return chosen
   const chosenNames = new Set(chosen.map(({ plan }) => plan.source.database))
   const { version } = chosen[0].plan.source
-  for (const database of await source.listDatabases()) {
+  for (const database of present) {
     if (chosenNames.has(database)) continue
     const scope = { database, retentionPolicies: [], measurements: [], window, version, nowMs: Date.now() }
     chosen.push({ plan: await source.discover(scope), targetDatabase: database, choice: 'fail' })

@@ -57,6 +57,7 @@ EXIT CODES
       const {
         verification: outcome,
         writerOf,
+        isFromFiles,
         damages,
       } = await runInterruptible(
         () => null,
@@ -64,7 +65,7 @@ EXIT CODES
       )
       reporter.finish({ differences: outcome.differences.length })
       const connectionFlags = connectionFlagsOf(process.argv.slice(2))
-      this.log(printVerification(outcome, { state: flags.state, connectionFlags, writerOf }))
+      this.log(printVerification(outcome, { state: flags.state, connectionFlags, writerOf, isFromFiles }))
       for (const line of describeDamages(damages)) this.log(line)
       if (outcome.differences.length > 0) process.exitCode = exitCode('mismatch')
       else if (damages.length > 0) process.exitCode = exitCode('partial')

@@ -98,6 +98,8 @@ export interface PlannedUser {
   readonly isAdmin: boolean
   /** The privilege on the database of the plan. */
   readonly privilege: string | null
+  /** Only from files. It changes with the password, and cannot be used to guess it. */
+  readonly passwordDigest?: string
 }
 
 export function toRange({ startNs, endNs }: PlannedRange): TimeRange {

@@ -38,9 +38,20 @@ export function influxFilesAround(path: string): { path: string; kind: InfluxLay
   const levels = isPart(path, 3) ? 5 : 1
   for (let level = 0, place = path; level < levels; level++, place = join(place, '..')) {
     const kind = recogniseInfluxFiles(place)
-    if (kind !== null) return { path: place, kind }
+    // Backups beside a WAL or a meta.db have nothing to do with it.
+    const isRelated = kind !== 'backup' || level === 0 || isOfBackup(basename(path))
+    if (kind !== null && isRelated) return { path: place, kind }
   }
   return null
+}
+
+/** Whether the folders `meta` and `wal` of a data directory are in their usual places. */
+export function hasAllParts(path: string): boolean {
+  const layout = layoutOf(path)
+  return (
+    layout?.kind !== 'directory' ||
+    ['meta', 'wal'].every((part) => layout.homes.some((home) => existsSync(join(home, part))))
+  )
 }
 
 function isPart(path: string, depth: number): boolean {

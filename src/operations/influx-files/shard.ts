@@ -51,7 +51,7 @@ export interface SurveyedMeasurement {
   readonly name: string
   /** `valueSample` is for the values of the tag what `seriesSample` is for the series. */
   readonly tags: readonly { readonly key: string; readonly valueSample: readonly number[] }[]
-  /** A name occurs twice if the shard has it with two types. */
+  /** A name occurs twice if the shard has it with two types. The type that influxd answers with comes first. */
   readonly fields: readonly { readonly name: string; readonly type: FieldType }[]
 }
 

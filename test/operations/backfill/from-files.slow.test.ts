@@ -9,7 +9,6 @@ import { Random } from '../../conformance/harness/random.js'
 import { isHyperbyteBuilt } from '../../conformance/hyperbyte.js'
 import { isInfluxdInstalled } from '../../conformance/influxd.js'
 import { outcomeOf, spawnBin } from '../../support/built-bin.js'
-import { pollUntil } from '../../support/poll-until.js'
 import { repetitions } from '../../support/repetitions.js'
 import { runHere } from '../../support/run-here.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
@@ -19,7 +18,7 @@ import { fingerprintOf, OldServer, RESTLESS } from './old-server.js'
 
 const SERVER_COUNT = repetitions({ short: 1, long: 5 })
 const HISTORIES_PER_SERVER = repetitions({ short: 2, long: 10 })
-const KILL_COUNT = repetitions({ short: 2, long: 20 })
+const KILL_COUNT = repetitions({ short: 1, long: 20 })
 const FIRST_SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1) * 1000
 
 const TSM = /\.tsm$/
@@ -98,10 +97,10 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a copy of InfluxDB's fil
     }
   }
 
+  // With tsi1, deletes can take a series out of the index while its points stay. influxd then answers less than its files hold.
   test.each(Array.from({ length: SERVER_COUNT }, (_, index) => index))(
     'random histories arrive from the directory and from a portable backup, with their users (server %i)',
     async (index) => {
-      old = new OldServer(old.folder, index % 2 === 0 ? 'inmem' : 'tsi1')
       const seeds = Array.from({ length: HISTORIES_PER_SERVER }, (_, at) => FIRST_SEED + index * 100 + at)
       const histories = seeds.map((seed) => new InfluxHistory(seed))
       const live = async (stepCount: number): Promise<void> => {
@@ -175,37 +174,47 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a copy of InfluxDB's fil
     await write(old.process, '', lines, 'much')
   }
 
-  test('a copy that is killed again and again ends equal', async () => {
-    await old.start()
-    await query(old.process, 'CREATE DATABASE much WITH SHARD DURATION 1h')
-    for (let round = 0; round < 3; round++) await writeRound(round, repetitions({ short: 12, long: 60 }))
-    await old.stop()
-    const before = fingerprintOf(old.folder)
-    const random = new Random(FIRST_SEED)
-    const names = ['copy-0']
-    for (let killCount = 0; killCount < KILL_COUNT; ) {
-      const name = names[names.length - 1]
-      const journaled = journalBytesOf(join(folder, `${name}-state`))
-      const child = spawnBin(copyArgs('influxdb', name), { cwd: folder })
-      const ended = outcomeOf(child)
-      await pollUntil(
-        () => child.exitCode !== null || journalBytesOf(join(folder, `${name}-state`)) !== journaled,
-        () => 'the journal stays as it is',
-      )
-      await sleep(random.below(100))
-      child.kill('SIGKILL')
-      const { exit, signal, stderr } = await ended
-      if (signal === 'SIGKILL') killCount++
-      else {
-        expect(exit, stderr).toBe(0)
-        names.push(`copy-${names.length}`)
+  test.each(['a directory', 'a server'])(
+    'a copy into %s that is killed again and again ends equal',
+    async (kind) => {
+      await old.start()
+      await query(old.process, 'CREATE DATABASE much WITH SHARD DURATION 1h')
+      for (let round = 0; round < 3; round++) await writeRound(round, repetitions({ short: 30, long: 120 }))
+      await old.stop()
+      const before = fingerprintOf(old.folder)
+      const random = new Random(FIRST_SEED)
+      const names: string[] = []
+      for (let killCount = 0; killCount < KILL_COUNT; ) {
+        const name = `copy-${names.length}`
+        names.push(name)
+        const served = kind === 'a server' ? await serveBin(['--data-dir', join(folder, name)]) : null
+        const args = ['backfill', 'run', '--source', 'influxdb', '--state', `${name}-state`]
+        args.push(...(served === null ? ['--data-dir', name] : ['--to', served.url]))
+        // A directory gets its files before the journal gets their passes, so the kill hits a flush.
+        const progress = () =>
+          served === null ? parquetCountOf(join(folder, name)) : journalBytesOf(join(folder, `${name}-state`))
+        for (let isKilled = true; isKilled && killCount < KILL_COUNT; ) {
+          const reached = progress()
+          const child = spawnBin(args, { cwd: folder })
+          const ended = outcomeOf(child)
+          while (child.exitCode === null && progress() <= reached) await sleep(2)
+          await sleep(random.below(10))
+          child.kill('SIGKILL')
+          const { exit, signal, stderr } = await ended
+          isKilled = signal === 'SIGKILL'
+          if (isKilled) killCount++
+          else expect(exit, stderr).toBe(0)
+        }
+        await succeed(args)
+        await succeed(['backfill', 'verify', '--state', `${name}-state`])
+        if (served !== null) await stopServed(served)
       }
-    }
-    for (const name of names) await copyAndVerify('influxdb', name)
-    expect(fingerprintOf(old.folder)).toBe(before)
-    await old.start()
-    for (const name of names) await expectEqual(name)
-  }, 1_800_000)
+      expect(fingerprintOf(old.folder)).toBe(before)
+      await old.start()
+      for (const name of names) await expectEqual(name)
+    },
+    1_800_000,
+  )
 
   test('a source under writes and compaction is equal after a last run', async () => {
     await old.start(RESTLESS)
@@ -237,7 +246,15 @@ function nextSecond(): Promise<void> {
 }
 
 function journalBytesOf(state: string): number {
-  if (statSync(state, { throwIfNoEntry: false }) === undefined) return 0
-  const journals = readdirSync(state, { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('journal'))
-  return journals.reduce((sum, name) => sum + (statSync(join(state, name), { throwIfNoEntry: false })?.size ?? 0), 0)
+  return statSync(join(state, 'databases/much/journal.jsonl'), { throwIfNoEntry: false })?.size ?? 0
+}
+
+/** 0 while folders appear or vanish. */
+function parquetCountOf(dataDir: string): number {
+  try {
+    return readdirSync(dataDir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.parquet'))
+      .length
+  } catch {
+    return 0
+  }
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { listeningPorts } from '../../conformance/harness/listening-ports.js'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
-import { type IndexVersion, startInfluxd } from '../../conformance/influxd.js'
+import { startInfluxd } from '../../conformance/influxd.js'
 
 /** Every second, influxd then writes its cache to a TSM file and merges the files of idle shards. */
 export const RESTLESS = {
@@ -17,12 +17,10 @@ export const RESTLESS = {
 
 export class OldServer {
   readonly folder: string
-  readonly #index: IndexVersion
   #process: ServerProcess | null = null
 
-  constructor(folder: string, index: IndexVersion = 'inmem') {
+  constructor(folder: string) {
     this.folder = folder
-    this.#index = index
   }
 
   get process(): ServerProcess {
@@ -31,7 +29,7 @@ export class OldServer {
   }
 
   async start(settings: Readonly<Record<string, string>> = {}): Promise<void> {
-    this.#process = await startInfluxd(this.#index, '', {
+    this.#process = await startInfluxd('inmem', '', {
       INFLUXDB_META_DIR: join(this.folder, 'meta'),
       INFLUXDB_DATA_DIR: join(this.folder, 'data'),
       INFLUXDB_DATA_WAL_DIR: join(this.folder, 'wal'),

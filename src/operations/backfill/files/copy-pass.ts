@@ -2,12 +2,13 @@
 
 import type { Target } from '../../../client/target.js'
 import type { FieldType, PointColumns, TimeRange } from '../../../engine/index.js'
-import type { SourceDamage } from '../../influx-files/shard.js'
+import type { SourceDamage, SurveyedMeasurement } from '../../influx-files/shard.js'
 import type { RateLimiter } from '../../rate-limiter.js'
 import type { RejectedLines } from '../../rejected-lines.js'
+import { upsert } from '../../upsert.js'
 import { countValues } from '../copy-slice.js'
 import type { DonePass, PassedMeasurement } from '../journal.js'
-import { settleTypes, type TypeChoice } from '../settle-types.js'
+import { type SettledColumns, settleTypes, type TypeChoice } from '../settle-types.js'
 import { TargetSink } from '../target-sink.js'
 import { oldestKeptNs } from '../time-ranges.js'
 import { dropExpired } from './drop-expired.js'
@@ -47,6 +48,8 @@ class PassCopy {
   readonly #options: PassOptions
   readonly #sink: TargetSink
   readonly #tallies: ReadonlyMap<string, Tally>
+  /** By measurement, the fields with several types in this shard. */
+  readonly #ownConflicts: PassOptions['conflicts']
   #hasExpired = false
 
   constructor(shard: SurveyedShard, pass: Pass, options: PassOptions) {
@@ -55,6 +58,9 @@ class PassCopy {
     this.#options = options
     this.#tallies = new Map(
       pass.measurements.map((name) => [name, { name, rowCount: 0, pointCount: 0, rejectedCount: 0, isRefused: false }]),
+    )
+    this.#ownConflicts = new Map(
+      shard.survey.measurements.map((measurement) => [measurement.name, conflictsIn(measurement)]),
     )
     const place = { database: options.targetDatabase, retentionPolicy: shard.policy.name }
     this.#sink = new TargetSink({ ...options, ...place, onRefused: (line) => this.#noteRefusal(line) })
@@ -93,13 +99,13 @@ class PassCopy {
   }
 
   async #write(read: PointColumns): Promise<void> {
-    const { durationMs, conflicts, choice, limiter, signal, onRows } = this.#options
+    const { durationMs, limiter, signal, onRows } = this.#options
     const { columns: kept, droppedRowCount } =
       durationMs === 0 ? { columns: read, droppedRowCount: 0 } : dropExpired(read, oldestKeptNs(durationMs, Date.now()))
     const [rowCount, pointCount] = [kept.rowCount - droppedRowCount, countValues(kept)]
     await limiter?.take(pointCount, signal)
     const tally = this.#tallies.get(read.measurement)!
-    const { columns, skipped } = settleTypes(kept, conflicts.get(read.measurement)!, choice)
+    const { columns, skipped } = this.#settle(kept)
     if (skipped !== null) tally.rejectedCount += this.#sink.skip(skipped)
     await this.#sink.write(columns)
     tally.rowCount += rowCount
@@ -108,11 +114,24 @@ class PassCopy {
     onRows({ rowCount, pointCount, expiredRowCount: droppedRowCount })
   }
 
+  /** A shard group of the target holds one type of a field. So `keep` has to skip the other types that a shard has. */
+  #settle(columns: PointColumns): SettledColumns {
+    const { conflicts, choice } = this.#options
+    if (choice !== 'keep') return settleTypes(columns, conflicts.get(columns.measurement)!, choice)
+    return settleTypes(columns, this.#ownConflicts.get(columns.measurement) ?? new Map(), 'skip')
+  }
+
   #noteRefusal(line: string): void {
     const tally = this.#tallies.get(measurementOfLine(line))!
     tally.rejectedCount++
     tally.isRefused = true
   }
+}
+
+function conflictsIn({ fields }: SurveyedMeasurement): Map<string, FieldType[]> {
+  const types = new Map<string, FieldType[]>()
+  for (const { name, type } of fields) upsert(types, name, () => []).push(type)
+  return new Map([...types].filter(([, ofField]) => ofField.length > 1))
 }
 
 /** Our own lines escape only commas and spaces in it, and have no name that ends with a backslash. */

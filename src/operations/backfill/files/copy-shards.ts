@@ -6,9 +6,11 @@
 import { runParallel } from '../../run-parallel.js'
 import { type BackfillPlan, windowOfPlan } from '../backfill-plan.js'
 import { toDurationMs } from '../carry-metadata.js'
+import type { DonePass } from '../journal.js'
 import { NO_TALLY, type RunOptions, type RunTally } from '../run-backfill.js'
 import { conflictingFields } from '../settle-types.js'
 import { copyPass, type PassOptions } from './copy-pass.js'
+import { findLost } from './find-lost.js'
 import { PassCommits } from './pass-commits.js'
 import type { SurveyedShard } from './plan-from-files.js'
 import { lastPasses, type Pass, planPasses } from './plan-passes.js'
@@ -28,6 +30,7 @@ interface Work {
 /** Rejects with the signal's reason, or with the first failure. */
 export async function copyShards(options: ShardsOptions): Promise<RunTally> {
   const { source, plan, journal, guard, progress, rejected } = options
+  await redoLost(options)
   const all = planWork(options)
   const due = all.filter(({ passes }) => passes.length > 0)
   const { expiredCount } = source.shardsOf(plan)
@@ -81,6 +84,23 @@ export async function copyShards(options: ShardsOptions): Promise<RunTally> {
   await commits.commit().catch((error) => failed.abort(error))
   failed.signal.throwIfAborted()
   return tally
+}
+
+/** The journal gets the loss first, because a run that is interrupted would hide it. */
+async function redoLost({ source, plan, journal, target, targetDatabase, progress }: ShardsOptions): Promise<void> {
+  const last = lastPasses(journal.entries)
+  const passes = source.shardsOf(plan).shards.flatMap(({ shard, survey }) => {
+    const names = new Set(survey.measurements.map(({ name }) => name))
+    const ofShard = last.get(shard.id) ?? new Map<string, DonePass>()
+    return [...new Set(ofShard.values())].map((pass) => ({
+      ...pass,
+      measurements: pass.measurements.filter(({ name }) => names.has(name) && ofShard.get(name) === pass),
+    }))
+  })
+  const lost = await findLost(target, targetDatabase, passes)
+  if (lost.length > 0)
+    progress.warn(`the target lacks points of ${targetDatabase} that were copied before; copying them again`)
+  for (const slice of lost) journal.append({ kind: 'redo', ...slice })
 }
 
 /** The shards that have a measurement of the plan. */

@@ -1,5 +1,6 @@
 /** Makes the plan of a database from its metadata and the surveys of its shards. Pure. */
 
+import { createHash } from 'node:crypto'
 import { formatBytes, formatCount } from '../../../client/text/format-number.js'
 import { SERIES_LIMITS } from '../../../config/option-table.js'
 import { type FieldType, formatGoDuration, type TimeRange } from '../../../engine/index.js'
@@ -68,10 +69,11 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
     window: { startNs: `${options.window.startNs}`, endNs: `${options.window.endNs}` },
     namesDigest: namesDigestOf({ policies, measurements }),
     continuousQueries: database.continuousQueries,
-    users: files.users.map(({ name, isAdmin, privileges }) => ({
+    users: files.users.map(({ name, isAdmin, privileges, passwordHash }) => ({
       name,
       isAdmin,
       privilege: privileges.get(database.name) ?? null,
+      passwordDigest: createHash('sha256').update(passwordHash).digest('hex').slice(0, 16),
     })),
     subscriptions: surveyed.policies.flatMap(({ subscriptions }) => subscriptions),
     warnings: [

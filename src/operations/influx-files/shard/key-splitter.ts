@@ -2,7 +2,7 @@
 
 import type { OpenFile } from '../shard.js'
 import type { DamageLog } from './damage-log.js'
-import { readFieldsIndex } from './fields-index.js'
+import { type FieldsIndex, readFieldsIndex } from './fields-index.js'
 import { FIELD_SEPARATOR, isUtf8Key, parseSeries, type Series, separatorsOf, textOf } from './key-names.js'
 import type { Source } from './source.js'
 
@@ -11,7 +11,7 @@ export class KeySplitter {
   readonly #damages: DamageLog
   /** By measurement. */
   readonly #spellings = new Map<string, string>()
-  #fields: ReturnType<typeof readFieldsIndex> | undefined
+  #fields: FieldsIndex | undefined
   #last: Series | null = null
 
   constructor(fieldsIndex: OpenFile | null, damages: DamageLog) {

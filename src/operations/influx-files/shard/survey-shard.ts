@@ -4,6 +4,7 @@ import type { FieldType } from '../../../engine/index.js'
 import { hashText } from '../../hash-values.js'
 import { SAMPLE_STEP, type ShardFiles, type ShardSurvey, type SurveyedMeasurement } from '../shard.js'
 import { DamageLog } from './damage-log.js'
+import { type FieldsIndex, readFieldsIndex } from './fields-index.js'
 import type { Series } from './key-names.js'
 import { openFields } from './open-fields.js'
 import type { Span } from './run.js'
@@ -47,8 +48,10 @@ export function* surveyShard(files: ShardFiles): Generator<void, ShardSurvey> {
     sample(seriesSample, series.key)
     for (const [key, value] of series.tags) sample(setOf(found.valueSamples, key), value)
   }
+  const isInDoubt = [...measurements.values()].some(({ types }) => [...types.values()].some(({ size }) => size > 1))
+  const listed = readFieldsIndex(isInDoubt ? files.fieldsIndex : null)
   return {
-    measurements: Array.from(measurements, ([name, found]) => describe(name, found)),
+    measurements: Array.from(measurements, ([name, found]) => describe(name, found, listed)),
     seriesSample: [...seriesSample],
     times: span && { firstNs: String(span.firstNs), lastNs: String(span.lastNs) },
     damages: damages.finish(),
@@ -74,10 +77,14 @@ function sample(hashes: Set<number>, text: string): void {
   if (hash % SAMPLE_STEP === 0) hashes.add(hash)
 }
 
-function describe(name: string, { valueSamples, types }: Found): SurveyedMeasurement {
+function describe(name: string, { valueSamples, types }: Found, listed: FieldsIndex): SurveyedMeasurement {
+  const listedFirst = (field: string, ofField: ReadonlySet<FieldType>): FieldType[] => {
+    const first = listed.get(name)?.get(field)
+    return [...ofField].sort((a, b) => Number(b === first) - Number(a === first))
+  }
   return {
     name,
     tags: Array.from(valueSamples, ([key, hashes]) => ({ key, valueSample: [...hashes] })),
-    fields: [...types].flatMap(([name, ofName]) => Array.from(ofName, (type) => ({ name, type }))),
+    fields: [...types].flatMap(([name, ofName]) => listedFirst(name, ofName).map((type) => ({ name, type }))),
   }
 }

@@ -1,6 +1,16 @@
 /** What an operator meets in a backfill from the files of a real influxd: choices, second runs, limits, damage and wrong flags. */
 
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -10,6 +20,7 @@ import { isInfluxdInstalled, startInfluxd } from '../../../conformance/influxd.j
 import { faultsOf, parseShape } from '../../../support/json-shape.js'
 import { pollUntil } from '../../../support/poll-until.js'
 import { runHere } from '../../../support/run-here.js'
+import { tsmFile } from '../../influx-files/shard/write-files.js'
 import { query, write } from '../from-influxd.js'
 
 const HOUR_NS = 3_600_000_000_000n
@@ -42,7 +53,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a backfill from InfluxDB
       INFLUXDB_DATA_CACHE_SNAPSHOT_MEMORY_SIZE: '1',
       INFLUXDB_RETENTION_ENABLED: 'false',
     }
-    ;[source, target] = await Promise.all([startInfluxd('inmem', '', env), startHyperbyte()])
+    ;[source, target] = await Promise.all([startInfluxd('tsi1', '', env), startHyperbyte()])
     for (const database of ['mixed', 'growing', 'tags']) await query(source, `CREATE DATABASE ${database}`)
     await write(source, '', [`power v=1i ${LAST_YEAR}`, `power v=1.5 ${THIS_WEEK}`, `cpu v=1 ${THIS_WEEK}`], 'mixed')
     await write(source, '', [`m v=1 ${LAST_YEAR}`, `m v=2 ${THIS_WEEK}`, `m v=3 ${THIS_WEEK + 1n}`], 'growing')
@@ -124,6 +135,58 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a backfill from InfluxDB
     expect(await backfill(run, { HYPERBYTE_DATA_MAX_VALUES_PER_TAG: '2' })).toMatchObject({ code: 3, rejected: 1 })
     expect(await backfill(run)).toMatchObject({ code: 0, rows: 3 })
     expect(await backfill('verify --state s-tags')).toMatchObject({ code: 0, points: 4 })
+  })
+
+  test('a target that was wiped gets everything again, and a dropped measurement only itself', async () => {
+    const run = 'run --source old -d tags --data-dir wiped --state s-wiped'
+    expect(await backfill(run)).toMatchObject({ code: 0, rows: 4 })
+    rmSync(join(folder, 'wiped'), { recursive: true })
+    expect(await backfill(run)).toMatchObject({ code: 0, rows: 4, stderr: expect.stringContaining('copied before') })
+    await runHere(['query', '--data-dir', 'wiped', '-d', 'tags', '-e', 'DROP MEASUREMENT few'], { cwd: folder })
+    expect(await backfill(run)).toMatchObject({ code: 0, rows: 1 })
+    expect(await backfill(run)).toMatchObject({ code: 0, rows: 0 })
+  })
+
+  test('a later run names what was dropped or changed on the source, and verify outlives a dropped database', async () => {
+    const view = (name: string) =>
+      `CREATE CONTINUOUS QUERY q ON tags BEGIN SELECT ${name}(v) INTO o FROM few GROUP BY time(100w) END`
+    const users = ['ann', 'bob', 'eve'].map(
+      (name) => `CREATE USER ${name} WITH PASSWORD 'one'; GRANT ALL ON tags TO ${name}`,
+    )
+    await query(source, ['CREATE DATABASE brief', view('min'), ...users].join(';'))
+    const run = 'run --source old -d tags -d brief --data-dir changed --state s-changed --users'
+    expect(await backfill(run)).toMatchObject({ code: 0, files: { kept_passwords: 3 } })
+    await query(source, `DROP CONTINUOUS QUERY q ON tags; ${view('max')}; DROP USER ann; REVOKE ALL ON tags FROM bob`)
+    await query(source, "SET PASSWORD FOR eve = 'two'")
+    const { stderr } = await backfill(run)
+    expect(stderr.match(/(?<=run )[A-Z].*(?= there)/g)).toEqual([
+      'DROP CONTINUOUS QUERY "q" ON "tags"',
+      'DROP USER "ann"',
+      'REVOKE ALL ON "tags" FROM "bob"',
+      'DROP USER "eve"',
+    ])
+    await query(source, 'DROP DATABASE brief')
+    expect(await backfill('run --state s-changed')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('no longer has the database brief'),
+    })
+    const differences = [{ database: 'brief', what: 'policy', source: 'none' }]
+    expect(await backfill('verify --state s-changed')).toMatchObject({ code: 8, differences })
+  })
+
+  test('of two types in one shard, keep copies the one that influxd shows', async () => {
+    const shard = join(folder, 'twice/data/d/autogen/1')
+    mkdirSync(shard, { recursive: true })
+    const lost = { key: 'm,id=a#!~#v', type: 'float' as const, blocks: [[[1, 1.5] as const]] }
+    const shown = { key: 'm,id=b#!~#v', type: 'integer' as const, blocks: [[[1, 7n] as const]] }
+    writeFileSync(join(shard, '000000001-000000001.tsm'), tsmFile([lost, shown]))
+    writeFileSync(
+      join(shard, 'fields.idx'),
+      Buffer.from('\0\x06\x01\x03\n\x0a\n\x01m\x12\x05\n\x01v\x10\x02', 'latin1'),
+    )
+    const run = `run --source twice --to ${target.url} --state s-twice --on-type-conflict keep`
+    expect(await backfill(run)).toMatchObject({ code: 3, rejected: 1 })
+    expect(await answerOf('d', 'SELECT id, v FROM m')).toEqual([[1, 'b', 7]])
   })
 
   test('a damaged block is named by each run, until the file is replaced', async () => {
