@@ -81,7 +81,10 @@ export class InfluxHistory {
         lines.push(`${measurement.replace(/[, ]/g, '\\$&')}${tags} ${values} ${startNs + BigInt(at) * stepNs}`)
       }
     }
-    await write(server, random.pick([POLICIES[0], ...POLICIES]), lines, this.database)
+    // influxd sometimes remembers the types of a dropped measurement. Its refusal is then a part of the history.
+    await write(server, random.pick([POLICIES[0], ...POLICIES]), lines, this.database).catch((error: Error) => {
+      if (!error.message.includes('field type conflict')) throw error
+    })
   }
 
   async delete(server: ServerProcess): Promise<void> {
