@@ -37,6 +37,7 @@ export type { FieldColumn } from './domain/points/point-batch.js'
 export { ColumnBuilder, MeasurementBuilder } from './domain/points/point-batch-builder.js'
 export type { PointColumns, TagSet } from './domain/points/point-columns.js'
 export type { Precision } from './domain/points/precision.js'
+export { rangeSetOf, subtractRanges as subtractRangeSet } from './domain/range-set.js'
 export type {
   SqlChunk,
   SqlColumn,

@@ -22,7 +22,8 @@ export function rangeAt(set: RangeSet, timeNs: bigint): TimeRange | null {
   return range !== undefined && isInside(range, timeNs) ? range : null
 }
 
-export function subtractRanges(set: RangeSet, removed: RangeSet): RangeSet {
+/** The ranges of `set` may also touch or overlap, and then stay apart. */
+export function subtractRanges(set: RangeSet, removed: RangeSet): TimeRange[] {
   const left: TimeRange[] = []
   let first = 0
   for (let { startNs, endNs } of set) {

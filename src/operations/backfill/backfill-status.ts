@@ -3,7 +3,7 @@
 import { upsert } from '../upsert.js'
 import { type BackfillPlan, toRange } from './backfill-plan.js'
 import { type DonePass, doneSlices, type JournalEntry } from './journal.js'
-import { subtractRanges, type TimeRange } from './time-ranges.js'
+import { clipRanges, subtractRanges, type TimeRange } from './time-ranges.js'
 
 export interface BackfillStatus {
   /** null = several databases. */
@@ -27,6 +27,8 @@ export interface MeasurementStatus {
 }
 
 type Counts = Pick<MeasurementStatus, 'rowCount' | 'pointCount' | 'rejectedCount'>
+
+const NO_COUNTS: Counts = { rowCount: 0, pointCount: 0, rejectedCount: 0 }
 
 /** What is copied of a measurement in one range. */
 interface Done extends Counts, TimeRange {}
@@ -60,26 +62,37 @@ function doneInSlices(entries: readonly JournalEntry[]): DoneOf {
   return (retentionPolicy, measurement) => slices.get(`${retentionPolicy}\0${measurement}`) ?? []
 }
 
+interface PassedShard {
+  readonly pass: DonePass
+  /** By measurement; null = it has to be copied again. */
+  readonly counts: Map<string, Counts | null>
+}
+
 /** A shard that has had a pass is done also for the measurements that it does not have. */
 function doneInPasses(entries: readonly JournalEntry[]): DoneOf {
-  const shards = new Map<number, { pass: DonePass; counts: Map<string, Counts> }>()
-  for (const pass of entries) {
-    if (pass.kind !== 'pass') continue
-    const counts = shards.get(pass.shardId)?.counts ?? new Map<string, Counts>()
-    for (const passed of pass.measurements) {
-      const earlier = pass.isFromStart ? undefined : counts.get(passed.name)
-      counts.set(passed.name, addCounts(earlier === undefined ? [passed] : [earlier, passed]))
+  const shards = new Map<number, PassedShard>()
+  const shardsOf = (retentionPolicy: string) =>
+    [...shards.values()].filter(({ pass }) => pass.retentionPolicy === retentionPolicy)
+  for (const entry of entries) {
+    if (entry.kind === 'pass') shards.set(entry.shardId, addPass(shards.get(entry.shardId), entry))
+    if (entry.kind !== 'redo') continue
+    for (const { pass, counts } of shardsOf(entry.retentionPolicy)) {
+      if (counts.has(entry.measurement) && clipRanges([pass], entry).length > 0) counts.set(entry.measurement, null)
     }
-    shards.set(pass.shardId, { pass, counts })
   }
   return (retentionPolicy, measurement) =>
-    [...shards.values()]
-      .filter(({ pass }) => pass.retentionPolicy === retentionPolicy)
-      .map(({ pass: { startNs, endNs }, counts }) => ({
-        startNs,
-        endNs,
-        ...(counts.get(measurement) ?? addCounts([])),
-      }))
+    shardsOf(retentionPolicy)
+      .filter(({ counts }) => counts.get(measurement) !== null)
+      .map(({ pass: { startNs, endNs }, counts }) => ({ startNs, endNs, ...(counts.get(measurement) ?? NO_COUNTS) }))
+}
+
+function addPass(shard: PassedShard | undefined, pass: DonePass): PassedShard {
+  const counts = shard?.counts ?? new Map<string, Counts | null>()
+  for (const passed of pass.measurements) {
+    const earlier = pass.isFromStart ? null : counts.get(passed.name)
+    counts.set(passed.name, addCounts([earlier ?? NO_COUNTS, passed]))
+  }
+  return { pass, counts }
 }
 
 function addCounts(all: readonly Counts[]): Counts {

@@ -1,6 +1,6 @@
 /** Computes with sets of time ranges, half-open, in nanoseconds. Pure. */
 
-import type { TimeRange } from '../../engine/index.js'
+import { rangeSetOf, subtractRangeSet, type TimeRange } from '../../engine/index.js'
 
 export type { TimeRange }
 
@@ -9,8 +9,7 @@ export type { TimeRange }
  * joined.
  */
 export function subtractRanges(ranges: readonly TimeRange[], done: readonly TimeRange[]): TimeRange[] {
-  const sorted = joinRanges(done)
-  return ranges.flatMap((range) => subtractFrom(range, sorted))
+  return subtractRangeSet([...ranges].sort(byStart), rangeSetOf(done))
 }
 
 /** Joins ranges that touch or overlap. The result is ascending and disjoint. */
@@ -49,18 +48,6 @@ export function clipRanges(ranges: readonly TimeRange[], window: TimeRange): Tim
       endNs: endNs > window.endNs ? window.endNs : endNs,
     }))
     .filter(({ startNs, endNs }) => startNs < endNs)
-}
-
-function subtractFrom({ startNs, endNs }: TimeRange, done: readonly TimeRange[]): TimeRange[] {
-  const remaining: TimeRange[] = []
-  let fromNs = startNs
-  for (const part of done) {
-    if (part.endNs <= fromNs || part.startNs >= endNs) continue
-    if (part.startNs > fromNs) remaining.push({ startNs: fromNs, endNs: part.startNs })
-    fromNs = part.endNs
-  }
-  if (fromNs < endNs) remaining.push({ startNs: fromNs, endNs })
-  return remaining
 }
 
 function byStart(a: TimeRange, b: TimeRange): number {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { clipRanges, joinRanges, subtractRanges, type TimeRange } from '../../../src/operations/backfill/time-ranges.js'
+import { clipRanges, subtractRanges, type TimeRange } from '../../../src/operations/backfill/time-ranges.js'
 import { fc } from '../../support/fixed-random.js'
 
 function range(startNs: number, endNs: number): TimeRange {
@@ -27,7 +27,7 @@ test('what is left and what is done are together what was planned', () => {
   )
   fc.assert(
     fc.property(ranges, ranges, (planned, done) => {
-      const left = subtractRanges(joinRanges(planned), done)
+      const left = subtractRanges(planned, done)
       for (let at = 0; at < 90; at++) {
         const isIn = (list: readonly TimeRange[]) =>
           list.some((one) => one.startNs <= BigInt(at) && BigInt(at) < one.endNs)
