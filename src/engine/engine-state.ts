@@ -263,6 +263,11 @@ export class EngineState {
     this.options.log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
   }
 
+  /** With the durability `none`, the WAL lacks the rows. */
+  logFlushFault(action: string, error: unknown): void {
+    this.logFault(this.options.durability === 'none' ? action : `${action}; the WAL has the rows`, error)
+  }
+
   /** Makes the shard group of these rows, if there is none. */
   openShardGroup({ table: { database, retentionPolicy }, bucketStartNs }: Bucket): void {
     const policy = this.policy(database, retentionPolicy)

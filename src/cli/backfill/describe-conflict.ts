@@ -1,11 +1,21 @@
-/** Says which measurement is not copied because of a field of several types, and which flag copies it. Pure. */
+/** Says what a copy lacks because of fields of several types. Pure. */
 
 import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
+import type { TypeChoice } from '../../operations/backfill/settle-types.js'
 
-export function describeConflict({ database, place, types }: TypeConflict): string {
-  const measurement = place.slice(0, place.lastIndexOf('.'))
+export function describeConflict({ database, measurement, place, types }: TypeConflict): string {
   return (
     `${database}: ${measurement} is not copied, because the field ${place} has several types (${types.join(', ')}); ` +
     '--on-type-conflict keep copies each shard group with its type; float, suffix and skip make one type'
   )
+}
+
+/** For `verify`, which expects in the target only what the choice lets through. */
+export function describeUncompared({ database, place, types }: TypeConflict, choice: TypeChoice): string[] {
+  if (choice !== 'skip' && choice !== 'float') return []
+  const skipped = types.slice(1).filter((type) => choice === 'skip' || type === 'string' || type === 'boolean')
+  if (skipped.length === 0) return []
+  return [
+    `${database}: the ${skipped.join(' and ')} values of ${place} are not compared, because --on-type-conflict ${choice} leaves them out`,
+  ]
 }

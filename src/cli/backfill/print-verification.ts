@@ -2,6 +2,7 @@
 
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { formatTime } from '../../engine/index.js'
+import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
 import type { Place } from '../../operations/backfill/query-outputs.js'
 import type { SliceDifference, Verification } from '../../operations/backfill/verify-backfill.js'
 import { renderTable } from '../output/render-table.js'
@@ -11,6 +12,8 @@ import { resumeCommand } from '../resume-command.js'
 export interface NextStepFacts {
   readonly state: string
   readonly isFromFiles?: boolean
+  /** Fields of several types, whose measurements wait for `--on-type-conflict`. */
+  readonly undecided?: readonly TypeConflict[]
   /** The typed flags that say how to reach source and target. */
   readonly connectionFlags: readonly string[]
   /** Names the continuous query that writes a measurement; null = none does. */
@@ -56,7 +59,7 @@ export function printVerification(
 /** Suggests what to do. Only differences in counts show that the source has more values than the target. */
 function nextSteps(
   differences: readonly SliceDifference[],
-  { state, connectionFlags, writerOf, isFromFiles }: NextStepFacts,
+  { state, connectionFlags, writerOf, isFromFiles, undecided = [] }: NextStepFacts,
 ): string[] {
   const run = ['backfill', 'run', '--state', state, ...connectionFlags]
   // A policy that only the target has stays as it is.
@@ -65,6 +68,13 @@ function nextSteps(
     what === 'missing' ||
     (what === 'count' && Number(source) > Number(target))
   const missing = differences.find(isMissing)
+  const conflict = undecided.find(
+    (each) => each.database === missing?.database && each.measurement === missing.measurement,
+  )
+  if (conflict !== undefined) {
+    const command = resumeCommand([...run, '--on-type-conflict', 'keep'])
+    return [`next: ${command} copies ${conflict.measurement}, which has a field of several types`]
+  }
   if (missing !== undefined && isFromFiles && missing.what !== 'policy') {
     return [
       `next: ${resumeCommand(run)} copies the files that have changed;`,

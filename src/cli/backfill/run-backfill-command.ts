@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Target } from '../../client/target.js'
-import { type BackfillPlan, withoutConflicts } from '../../operations/backfill/backfill-plan.js'
+import { type BackfillPlan, conflictsOf, withoutConflicts } from '../../operations/backfill/backfill-plan.js'
 import type { NewUser } from '../../operations/backfill/carry-metadata.js'
 import { followSource } from '../../operations/backfill/follow-source.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
@@ -16,6 +16,7 @@ import type { TypeChoice } from '../../operations/backfill/settle-types.js'
 import { describeSourceChanges } from '../../operations/backfill/source-changes.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { OperationError } from '../failure/operation-error.js'
+import { withFreeSpace } from '../failure/with-free-space.js'
 import { BULK, openTarget, type TargetFlagValues } from '../open-target.js'
 import type { OperationSummary } from '../operation-summary.js'
 import type { ProgressMode } from '../progress/progress-reporter.js'
@@ -62,7 +63,10 @@ export async function runBackfillCommand(flags: RunFlags): Promise<OperationSumm
   return await runLocked(
     { state, flags, resume: () => resumeCommand(process.argv.slice(2), { drop: ['--redo', '--same-target'] }) },
     (around) => openAndRun(flags, state, named, around),
-  )
+  ).catch((error) => {
+    const dataDir = flags['data-dir'] ?? state.begun()[0]?.readSettings().dataDir
+    throw withFreeSpace(error, [dataDir, flags.state, flags['errors-file']])
+  })
 }
 
 async function openAndRun(
@@ -229,13 +233,11 @@ class Run {
       const options = { targetDatabase: saved.settings.targetDatabase, areUsersCarried: flags.users }
       for (const change of describeSourceChanges(saved.plan, plan, options)) this.#options.warnOnce(change)
     }
-    // The choice may still change while it is `fail`, because then no field with several types was copied yet.
-    const isChosen = saved !== null && saved.settings.choice !== 'fail'
     const copy = DatabaseCopy.begin(this.#options, state, plan, {
       hosts: target.host === undefined ? null : [...target.host],
       dataDir: target['data-dir'] ?? null,
       targetDatabase: flags['to-database'] ?? saved?.settings.targetDatabase ?? database,
-      choice: isChosen ? saved.settings.choice : flags['on-type-conflict'],
+      choice: chooseTypes(flags['on-type-conflict'], state),
     })
     this.#copies.set(database, copy)
     return copy
@@ -321,6 +323,18 @@ function refuseOtherName(name: string | undefined, saved: string | undefined, st
   throw new OperationError(`${state.path} belongs to a backfill into the database ${saved}`, {
     exit: 'conflict',
     hint: 'name another directory with --state',
+  })
+}
+
+/** A choice holds for later runs. It can change until a field of several types may have been copied with it. */
+function chooseTypes(given: TypeChoice, state: StateDirectory): TypeChoice {
+  const saved = state.hasPlan ? state.readSettings().choice : 'fail'
+  if (given === 'fail' || given === saved) return saved
+  const [conflict] = saved === 'fail' || state.readJournal().length === 0 ? [] : conflictsOf(state.readPlan())
+  if (conflict === undefined) return given
+  throw new OperationError(`${state.path} belongs to a backfill with --on-type-conflict ${saved}`, {
+    exit: 'conflict',
+    hint: `to choose again, drop ${conflict.measurement} in the target, and name another directory with --state`,
   })
 }
 

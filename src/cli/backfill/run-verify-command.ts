@@ -1,6 +1,6 @@
 /** Runs `backfill verify`: compares all databases of the state directory and returns the differences. */
 
-import { type BackfillPlan, namesDigestOf, toRange } from '../../operations/backfill/backfill-plan.js'
+import { type BackfillPlan, conflictsOf, namesDigestOf, toRange } from '../../operations/backfill/backfill-plan.js'
 import { outputsOf } from '../../operations/backfill/query-outputs.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
@@ -11,6 +11,7 @@ import type { SourceDamage } from '../../operations/influx-files/shard.js'
 import { windowOf } from '../flags/source-flags.js'
 import { type TargetFlagValues, withTarget } from '../open-target.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'
+import { describeUncompared } from './describe-conflict.js'
 import { type OpenSourceFlags, type Source, withBackfillSource } from './open-source.js'
 import type { NextStepFacts } from './print-verification.js'
 import { targetToCheck } from './remembered-target.js'
@@ -33,10 +34,8 @@ interface Checked {
   readonly choice: TypeChoice
 }
 
-export interface Verified {
+export interface Verified extends Pick<NextStepFacts, 'writerOf' | 'isFromFiles' | 'undecided'> {
   readonly verification: Verification
-  readonly writerOf: NextStepFacts['writerOf']
-  readonly isFromFiles: boolean
   /** Points of the source's files that could not be compared. */
   readonly damages: readonly SourceDamage[]
 }
@@ -49,7 +48,10 @@ export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags
       const checks: Verification[] = []
       const databases = await chooseDatabases(state, source, windowOf(flags))
       const warnings = source.kind === 'files' ? databases.flatMap(({ plan }) => plan.warnings) : []
-      for (const warning of new Set(warnings)) call.progress.warn(warning)
+      const uncompared = databases.flatMap(({ plan, choice }) =>
+        conflictsOf(plan).flatMap((conflict) => describeUncompared(conflict, choice)),
+      )
+      for (const warning of new Set([...warnings, ...uncompared])) call.progress.warn(warning)
       for (const checked of databases) {
         checks.push(await verifyBackfill({ ...call, ...checked, source, target }))
       }
@@ -57,6 +59,7 @@ export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags
         verification: checks.reduce(addVerifications),
         writerOf: outputsOf(databases.map(({ plan }) => plan)),
         isFromFiles: source.kind === 'files',
+        undecided: databases.flatMap(({ plan, choice }) => (choice === 'fail' ? conflictsOf(plan) : [])),
         damages: source.kind === 'files' ? source.damages : [],
       }
     }),

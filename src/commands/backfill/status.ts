@@ -31,6 +31,8 @@ EXIT CODES
     const { conflictsOf, withoutConflicts } = await import('../../operations/backfill/backfill-plan.js')
     const state = await openState(flags.state)
     for (;;) {
+      // Read before the journal, so that a run that has just finished does not look stopped.
+      const { isInUse } = state
       const parts = state.begun().map((part) => {
         const plan = part.readPlan()
         const isUndecided = part.readSettings().choice === 'fail'
@@ -40,9 +42,9 @@ EXIT CODES
       const status = addStatuses(parts.map((part) => part.status))
       this.log(printStatus(status))
       for (const conflict of parts.flatMap(({ conflicts }) => conflicts)) this.log(describeConflict(conflict))
-      if (!flags.watch || status.measurements.every(({ isDone }) => isDone)) {
-        return toDocument(status)
-      }
+      const isDone = status.measurements.every((each) => each.isDone)
+      if (!isDone && !isInUse) this.logToStderr('the backfill is not running; its command continues it')
+      if (!flags.watch || isDone) return toDocument(status)
       await sleep(WATCH_MS)
     }
   }

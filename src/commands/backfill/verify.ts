@@ -56,16 +56,15 @@ EXIT CODES
     try {
       const {
         verification: outcome,
-        writerOf,
-        isFromFiles,
         damages,
+        ...facts
       } = await runInterruptible(
         () => null,
         (signal) => runVerifyCommand(state, flags, { sample, progress: reporter, signal }),
       )
       reporter.finish({ differences: outcome.differences.length })
       const connectionFlags = connectionFlagsOf(process.argv.slice(2))
-      this.log(printVerification(outcome, { state: flags.state, connectionFlags, writerOf, isFromFiles }))
+      this.log(printVerification(outcome, { ...facts, state: flags.state, connectionFlags }))
       for (const line of describeDamages(damages)) this.log(line)
       if (outcome.differences.length > 0) process.exitCode = exitCode('mismatch')
       else if (damages.length > 0) process.exitCode = exitCode('partial')

@@ -196,7 +196,7 @@ export class DiskRecovery {
       if (storage.memoryRowCount === 0) await this.#forgetRecords(stores.wal.acknowledgedSequence)
       return await stores.wal.reopen()
     } catch (error) {
-      if (!isNoSpace(error)) this.#state.logFault('flush to Parquet on a full disk; the WAL has the rows', error)
+      if (!isNoSpace(error)) this.#state.logFlushFault('flush to Parquet on a full disk', error)
       return false
     }
   }
@@ -270,7 +270,7 @@ export class DiskRecovery {
       // All remaining records belong to rows that were dropped.
       if (storage.memoryRowCount === 0) await this.#forgetRecords(stores.wal.acknowledgedSequence)
     } catch (error) {
-      this.#state.logFault('flush to Parquet on a full disk; the WAL has the rows', error)
+      this.#state.logFlushFault('flush to Parquet on a full disk', error)
     }
   }
 

@@ -143,7 +143,7 @@ export class Flusher {
       await this.flushAll()
     } catch (error) {
       if (this.#hasGivenUp) return
-      this.#state.logFault('flush before the stop; the WAL has the rows', error)
+      this.#state.logFlushFault('flush before the stop', error)
     }
   }
 

@@ -125,6 +125,7 @@ export function isEdited(plan: BackfillPlan): boolean {
 
 export interface TypeConflict {
   readonly database: string
+  readonly measurement: string
   /** `measurement.field`. */
   readonly place: string
   readonly types: readonly FieldType[]
@@ -135,7 +136,12 @@ export function conflictsOf({ source, measurements }: BackfillPlan): TypeConflic
   return measurements.flatMap(({ name, fields }) =>
     fields
       .filter(({ types }) => types.length > 1)
-      .map((field) => ({ database: source.database, place: `${name}.${field.name}`, types: field.types })),
+      .map((field) => ({
+        database: source.database,
+        measurement: name,
+        place: `${name}.${field.name}`,
+        types: field.types,
+      })),
   )
 }
 

@@ -1,13 +1,13 @@
 /** Copies one slice: reads it from the source, settles the types of its fields, and writes it to a sink. */
 
 import type { Target } from '../../client/target.js'
-import type { FieldType, PointColumns } from '../../engine/index.js'
+import type { PointColumns } from '../../engine/index.js'
 import { isValid } from '../../engine/index.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import type { PlannedMeasurement } from './backfill-plan.js'
 import { selectRowsText } from './influxql-text.js'
 import { readByTags } from './read-by-tags.js'
-import { conflictingFields, settleTypes, type TypeChoice } from './settle-types.js'
+import { fieldTypesOf, settleTypes, type TypeChoice } from './settle-types.js'
 import type { Slice } from './work-list.js'
 
 /** Takes the rows of one slice. */
@@ -56,7 +56,7 @@ export class SourceFailure extends Error {
  */
 export async function copySlice(slice: Slice, openSink: OpenSink, options: CopyOptions): Promise<CopyTally> {
   const { measurement, choice, limiter, signal, onRows } = options
-  const conflicts = conflictingFields(measurement)
+  const fieldTypes = fieldTypesOf(measurement)
   let rowCount = 0
   let pointCount = 0
   let sink: SliceSink | null = null
@@ -66,7 +66,7 @@ export async function copySlice(slice: Slice, openSink: OpenSink, options: CopyO
       sink ??= await openSink(slice)
       const points = countValues(part)
       await limiter?.take(points, signal)
-      const { columns, skipped } = settleTypes(part, conflicts, choice)
+      const { columns, skipped } = settleTypes(part, fieldTypes, choice)
       if (skipped !== null) sink.skip(skipped)
       await sink.write(columns)
       rowCount += part.rowCount
@@ -87,7 +87,7 @@ export async function* readSlice(
   { source, database, measurement, signal }: Pick<CopyOptions, 'source' | 'database' | 'measurement' | 'signal'>,
 ): AsyncGenerator<PointColumns> {
   const fields = measurement.fields.map(({ name }) => name)
-  const types = new Map<string, readonly FieldType[]>(measurement.fields.map((field) => [field.name, field.types]))
+  const types = fieldTypesOf(measurement)
   const read = (tagCondition: string) =>
     source.readColumns({
       text: selectRowsText({ ...slice, fields, range: slice, tagCondition }),

@@ -37,6 +37,8 @@ export interface DonePass extends TimeRange {
 
 export interface PassedMeasurement extends Pick<DoneSlice, 'rowCount' | 'pointCount' | 'rejectedCount'> {
   readonly name: string
+  /** Values that were sent to the target. `pointCount` also has those that were skipped for their type. */
+  readonly sentCount: number
   /** Whether the target has refused points, which it may take next time. */
   readonly isRefused: boolean
 }

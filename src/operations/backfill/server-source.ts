@@ -8,7 +8,7 @@ import { countFields } from './count-values.js'
 import { type FieldDigest, SliceDigest } from './digest.js'
 import { type DiscoverOptions, discoverSource, listDatabases } from './discover-source.js'
 import { type PlanOptions, planBackfill } from './plan-backfill.js'
-import { conflictingFields, settleTypes } from './settle-types.js'
+import { fieldTypesOf, settleTypes } from './settle-types.js'
 
 export class ServerSource implements BackfillSource {
   readonly kind = 'server'
@@ -31,10 +31,10 @@ export class ServerSource implements BackfillSource {
   }
 
   async digest({ plan, measurement, slice, choice, signal }: SliceCall): Promise<Map<string, FieldDigest>> {
-    const conflicts = conflictingFields(measurement)
+    const fieldTypes = fieldTypesOf(measurement)
     const digest = new SliceDigest()
     const reading = { source: this.client, database: plan.source.database, measurement, signal }
-    for await (const part of readSlice(slice, reading)) digest.add(settleTypes(part, conflicts, choice).columns)
+    for await (const part of readSlice(slice, reading)) digest.add(settleTypes(part, fieldTypes, choice).columns)
     return digest.fields()
   }
 

@@ -20,22 +20,26 @@ export interface SettledColumns {
   readonly skipped: PointColumns | null
 }
 
-/** For each field of several types, these types in order of precedence. */
-export function conflictingFields({ fields }: PlannedMeasurement): Map<string, readonly FieldType[]> {
-  return new Map(fields.filter(({ types }) => types.length > 1).map(({ name, types }) => [name, types]))
+/** For each field of a measurement, its types in order of precedence. */
+export type FieldTypes = ReadonlyMap<string, readonly FieldType[]>
+
+export function fieldTypesOf({ fields }: PlannedMeasurement): FieldTypes {
+  return new Map(fields.map(({ name, types }) => [name, types]))
 }
 
-export function settleTypes(
-  columns: PointColumns,
-  conflicts: ReadonlyMap<string, readonly FieldType[]>,
-  choice: TypeChoice,
-): SettledColumns {
-  if (conflicts.size === 0 || choice === 'keep' || choice === 'fail') return { columns, skipped: null }
+/** `v_string`, or `v_string_2` if the measurement has a field of that name already. */
+export function suffixedName(name: string, type: FieldType, taken: FieldTypes): string {
+  let suffixed = `${name}_${type}`
+  for (let number = 2; taken.has(suffixed); number++) suffixed = `${name}_${type}_${number}`
+  return suffixed
+}
+
+export function settleTypes(columns: PointColumns, fieldTypes: FieldTypes, choice: TypeChoice): SettledColumns {
+  if (choice === 'keep' || choice === 'fail') return { columns, skipped: null }
   const kept: FieldColumn[] = []
   const skipped: FieldColumn[] = []
   for (const field of columns.fields) {
-    const types = conflicts.get(field.name)
-    const settled = types === undefined ? field : settle(field, types, choice, columns.rowCount)
+    const settled = settle(field, fieldTypes, choice, columns.rowCount)
     if (settled === null) skipped.push(field)
     else kept.push(settled)
   }
@@ -47,10 +51,12 @@ export function settleTypes(
 
 function settle(
   field: FieldColumn,
-  types: readonly FieldType[],
+  fieldTypes: FieldTypes,
   choice: 'float' | 'suffix' | 'skip',
   rowCount: number,
 ): FieldColumn | null {
+  const types = fieldTypes.get(field.name) ?? []
+  if (types.length < 2) return field
   const isFirst = field.type === types[0]
   switch (choice) {
     case 'float':
@@ -58,7 +64,7 @@ function settle(
       if (field.type === 'integer' || field.type === 'unsigned') return toFloat(field, rowCount)
       return isFirst ? field : null
     case 'suffix':
-      return isFirst ? field : { ...field, name: `${field.name}_${field.type}` }
+      return isFirst ? field : { ...field, name: suffixedName(field.name, field.type, fieldTypes) }
     case 'skip':
       return isFirst ? field : null
   }

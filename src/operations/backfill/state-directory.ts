@@ -40,6 +40,12 @@ export class StateDirectory {
     return existsSync(join(this.path, 'plan.json'))
   }
 
+  /** Whether a process works with the directory, or may do so on another machine. */
+  get isInUse(): boolean {
+    const owner = readLock(join(this.path, 'lock'))
+    return owner !== null && livenessOf(owner) !== 'gone'
+  }
+
   get surveyFolder(): string {
     return join(this.path, 'surveys')
   }

@@ -16,7 +16,7 @@ import { countFields } from './count-values.js'
 import { compareDigests, type Difference, type FieldDigest, SliceDigest } from './digest.js'
 import { discoverSource } from './discover-source.js'
 import { refreshPlan } from './refresh-plan.js'
-import type { TypeChoice } from './settle-types.js'
+import { fieldTypesOf, suffixedName, type TypeChoice } from './settle-types.js'
 import { clipRanges, oldestKeptNs, subtractRanges, type TimeRange } from './time-ranges.js'
 import type { Slice } from './work-list.js'
 
@@ -212,9 +212,11 @@ async function compareRows(
 /** The measurement with the fields and types that the copy gave it in the target. */
 function settledMeasurement(measurement: PlannedMeasurement, choice: TypeChoice): PlannedMeasurement {
   if (choice === 'keep' || choice === 'fail') return measurement
+  const taken = fieldTypesOf(measurement)
   const fields = measurement.fields.flatMap(({ name, types }) => {
     const [first, ...others] = types
-    const suffixed = choice === 'suffix' ? others.map((type) => ({ name: `${name}_${type}`, types: [type] })) : []
+    const suffixed =
+      choice === 'suffix' ? others.map((type) => ({ name: suffixedName(name, type, taken), types: [type] })) : []
     const isNumber = first === 'integer' || first === 'unsigned'
     const kept = choice === 'float' && types.length > 1 && isNumber ? ('float' as const) : first
     return [{ name, types: [kept] }, ...suffixed]

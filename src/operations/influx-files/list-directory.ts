@@ -13,6 +13,10 @@ const NO_WAL =
   'the WAL was not found, so the newest points may be missing: influxd leaves them there even after a clean stop. ' +
   'Name data.wal-dir of influxdb.conf with --source-wal'
 
+const DISK_INDEX =
+  'influxd uses the tsi1 index, which can hide deleted points that its files still have, and such points are copied. ' +
+  'If you have used DELETE or DROP, compare the running influxd and the copy with hyperbyte debug diff'
+
 export function listDirectory(place: InfluxPlace, layout: { data: string; homes: readonly string[] }): Found {
   const { data, homes } = layout
   if (statOf(data) === null) {
@@ -32,7 +36,9 @@ export function listDirectory(place: InfluxPlace, layout: { data: string; homes:
     ...directoryShard({ data: join(data, ...path), wal: wal === null ? null : join(wal, ...path) }),
   }))
   const hasWal = wal !== null && paths.some((path) => statOf(join(wal, ...path)) !== null)
-  return { meta, shards, warnings: hasWal || paths.length === 0 ? [] : [NO_WAL] }
+  const warnings = hasWal || paths.length === 0 ? [] : [NO_WAL]
+  if (paths.some((path) => statOf(join(data, ...path, 'index')) !== null)) warnings.push(DISK_INDEX)
+  return { meta, shards, warnings }
 }
 
 function beside(homes: readonly string[], name: string): string | null {

@@ -340,7 +340,7 @@ class RowRestore {
     for (const database of databases) leftOut.push(...(await this.#target.define(database)))
     const users = [...this.#engine.catalog.meta.users.keys()]
     for (const user of await this.#target.missingUsers(users)) {
-      leftOut.push(`user ${user}: the set has only a hash of the password, and no statement takes a hash`)
+      leftOut.push(`user ${user}: a restore into a running server creates no users; --into restores them`)
     }
     for (const text of leftOut) this.#options.pace.warn(`left out: ${text}`)
     return leftOut

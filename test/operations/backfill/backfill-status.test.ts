@@ -11,7 +11,14 @@ const PLAN = {
 
 /** Each shard spans 10 ns. */
 function pass(shardId: number, names: readonly string[], isFromStart = true): JournalEntry {
-  const measurements = names.map((name) => ({ name, rowCount: 1, pointCount: 3, rejectedCount: 0, isRefused: false }))
+  const measurements = names.map((name) => ({
+    name,
+    rowCount: 1,
+    pointCount: 3,
+    rejectedCount: 0,
+    sentCount: 3,
+    isRefused: false,
+  }))
   const range = { startNs: BigInt(shardId) * 10n, endNs: BigInt(shardId + 1) * 10n }
   const facts = { layers: [], isFromStart, hasExpired: false, damages: [] }
   return { kind: 'pass', retentionPolicy: 'rp', shardId, ...range, ...facts, measurements }

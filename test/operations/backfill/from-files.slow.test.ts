@@ -97,7 +97,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a copy of InfluxDB's fil
     }
   }
 
-  // With tsi1, deletes can take a series out of the index while its points stay. influxd then answers less than its files hold.
+  // The index is inmem. influxd records some deletes only in its index, so with tsi1 it answers less than its files hold.
   test.each(Array.from({ length: SERVER_COUNT }, (_, index) => index))(
     'random histories arrive from the directory and from a portable backup, with their users (server %i)',
     async (index) => {

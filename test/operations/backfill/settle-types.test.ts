@@ -18,6 +18,7 @@ const ROWS: PointColumns = {
 const CONFLICTS = new Map<string, FieldType[]>([
   ['f', ['float', 'integer']],
   ['s', ['float', 'string']],
+  ['other', ['boolean']],
 ])
 
 function settle(choice: TypeChoice) {
@@ -41,6 +42,16 @@ test('suffix gives other types names of their own', () => {
     'm f_integer:integer=7 other:boolean=1 s_string:string=a 1',
     'm other:boolean=0 s_string:string=b 2',
   ])
+})
+
+test('suffix never takes the name of another field', () => {
+  const taken = new Map<string, FieldType[]>([...CONFLICTS, ['s_string', ['string']], ['s_string_2', ['float']]])
+  const names = settleTypes(ROWS, taken, 'suffix').columns.fields.map(({ name }) => name)
+  expect(names).toEqual(['f_integer', 's_string_3', 'other'])
+})
+
+test('float leaves an integer field of one type as it is', () => {
+  expect(settleTypes(ROWS, new Map([['f', ['integer']]]), 'float').columns).toEqual(ROWS)
 })
 
 test('skip leaves out other types than the first', () => {

@@ -21,7 +21,9 @@ afterEach(() => {
 
 test('one process at a time, and one that was killed is no process', () => {
   writeFileSync(lock, JSON.stringify({ ...ownIdentity(), processStart: '1' }))
+  expect(new StateDirectory(directory).isInUse).toBe(false)
   const unlock = new StateDirectory(directory).lock()
+  expect(new StateDirectory(directory).isInUse).toBe(true)
   expect(() => new StateDirectory(directory).lock()).toThrow(`process ${process.pid}`)
   unlock()
   expect(readdirSync(directory)).toEqual([])

@@ -8,7 +8,7 @@ import type { RejectedLines } from '../../rejected-lines.js'
 import { upsert } from '../../upsert.js'
 import { countValues } from '../copy-slice.js'
 import type { DonePass, PassedMeasurement } from '../journal.js'
-import { type SettledColumns, settleTypes, type TypeChoice } from '../settle-types.js'
+import { type FieldTypes, type SettledColumns, settleTypes, type TypeChoice } from '../settle-types.js'
 import { TargetSink } from '../target-sink.js'
 import { oldestKeptNs } from '../time-ranges.js'
 import { dropExpired } from './drop-expired.js'
@@ -23,14 +23,14 @@ export interface PassOptions {
   readonly window: TimeRange
   /** Of the policy in the target; 0 = forever. */
   readonly durationMs: number
-  /** By measurement, its fields of several types. */
-  readonly conflicts: ReadonlyMap<string, ReadonlyMap<string, readonly FieldType[]>>
+  /** By measurement. */
+  readonly fieldTypes: ReadonlyMap<string, FieldTypes>
   readonly choice: TypeChoice
   readonly isCompressed: boolean
   readonly limiter: RateLimiter | null
   readonly rejected: RejectedLines
   readonly signal: AbortSignal
-  /** Called before each piece; the pass waits for it. */
+  /** Called after each piece; the pass waits for it. */
   readonly onPiece: (fractionDone: number) => Promise<void>
   readonly onRows: (counts: { rowCount: number; pointCount: number; expiredRowCount: number }) => void
 }
@@ -48,8 +48,8 @@ class PassCopy {
   readonly #options: PassOptions
   readonly #sink: TargetSink
   readonly #tallies: ReadonlyMap<string, Tally>
-  /** By measurement, the fields with several types in this shard. */
-  readonly #ownConflicts: PassOptions['conflicts']
+  /** Those in this shard. */
+  readonly #ownTypes: PassOptions['fieldTypes']
   #hasExpired = false
 
   constructor(shard: SurveyedShard, pass: Pass, options: PassOptions) {
@@ -57,10 +57,13 @@ class PassCopy {
     this.#pass = pass
     this.#options = options
     this.#tallies = new Map(
-      pass.measurements.map((name) => [name, { name, rowCount: 0, pointCount: 0, rejectedCount: 0, isRefused: false }]),
+      pass.measurements.map((name) => [
+        name,
+        { name, rowCount: 0, pointCount: 0, rejectedCount: 0, sentCount: 0, isRefused: false },
+      ]),
     )
-    this.#ownConflicts = new Map(
-      shard.survey.measurements.map((measurement) => [measurement.name, conflictsIn(measurement)]),
+    this.#ownTypes = new Map(
+      shard.survey.measurements.map((measurement) => [measurement.name, fieldTypesIn(measurement)]),
     )
     const place = { database: options.targetDatabase, retentionPolicy: shard.policy.name }
     this.#sink = new TargetSink({ ...options, ...place, onRefused: (line) => this.#noteRefusal(line) })
@@ -75,9 +78,9 @@ class PassCopy {
     try {
       const scope = { measurements: new Set(this.#tallies.keys()), window: this.#options.window }
       for await (const piece of source.readers.read(files, scope, signal)) {
-        await onPiece(piece.fractionDone)
         damages.push(...piece.damages)
         for (const columns of piece.columns) await this.#write(columns)
+        await onPiece(piece.fractionDone)
       }
       await this.#sink.finish()
     } catch (error) {
@@ -110,15 +113,16 @@ class PassCopy {
     await this.#sink.write(columns)
     tally.rowCount += rowCount
     tally.pointCount += pointCount
+    tally.sentCount += skipped === null ? pointCount : countValues(columns)
     this.#hasExpired ||= droppedRowCount > 0
     onRows({ rowCount, pointCount, expiredRowCount: droppedRowCount })
   }
 
   /** A shard group of the target holds one type of a field. So `keep` has to skip the other types that a shard has. */
   #settle(columns: PointColumns): SettledColumns {
-    const { conflicts, choice } = this.#options
-    if (choice !== 'keep') return settleTypes(columns, conflicts.get(columns.measurement)!, choice)
-    return settleTypes(columns, this.#ownConflicts.get(columns.measurement) ?? new Map(), 'skip')
+    const { fieldTypes, choice } = this.#options
+    if (choice !== 'keep') return settleTypes(columns, fieldTypes.get(columns.measurement)!, choice)
+    return settleTypes(columns, this.#ownTypes.get(columns.measurement) ?? new Map(), 'skip')
   }
 
   #noteRefusal(line: string): void {
@@ -128,10 +132,10 @@ class PassCopy {
   }
 }
 
-function conflictsIn({ fields }: SurveyedMeasurement): Map<string, FieldType[]> {
+function fieldTypesIn({ fields }: SurveyedMeasurement): FieldTypes {
   const types = new Map<string, FieldType[]>()
   for (const { name, type } of fields) upsert(types, name, () => []).push(type)
-  return new Map([...types].filter(([, ofField]) => ofField.length > 1))
+  return types
 }
 
 /** Our own lines escape only commas and spaces in it, and have no name that ends with a backslash. */

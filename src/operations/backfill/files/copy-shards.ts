@@ -8,7 +8,7 @@ import { type BackfillPlan, windowOfPlan } from '../backfill-plan.js'
 import { toDurationMs } from '../carry-metadata.js'
 import type { DonePass } from '../journal.js'
 import { NO_TALLY, type RunOptions, type RunTally } from '../run-backfill.js'
-import { conflictingFields } from '../settle-types.js'
+import { fieldTypesOf } from '../settle-types.js'
 import { copyPass, type PassOptions } from './copy-pass.js'
 import { findLost } from './find-lost.js'
 import { PassCommits } from './pass-commits.js'
@@ -19,7 +19,7 @@ export interface ShardsOptions
   extends Pick<RunOptions, 'plan' | 'journal' | 'guard' | 'progress'>,
     Omit<PassOptions, keyof PolicyFacts | 'window' | 'onPiece' | 'onRows'> {}
 
-type PolicyFacts = Pick<PassOptions, 'durationMs' | 'conflicts'>
+type PolicyFacts = Pick<PassOptions, 'durationMs' | 'fieldTypes'>
 
 interface Work {
   readonly shard: SurveyedShard
@@ -109,7 +109,9 @@ function planWork({ source, plan, journal }: ShardsOptions): Work[] {
   const policies = policiesOf(plan)
   return source.shardsOf(plan).shards.flatMap((shard) => {
     const policy = policies.get(shard.policy.name)
-    const measurements = shard.survey.measurements.map(({ name }) => name).filter((name) => policy?.conflicts.has(name))
+    const measurements = shard.survey.measurements
+      .map(({ name }) => name)
+      .filter((name) => policy?.fieldTypes.has(name))
     if (policy === undefined || measurements.length === 0) return []
     const { id, layers } = shard.shard
     const { passes, damages } = planPasses({ id, layers, measurements, isEndless: policy.durationMs === 0 }, last)
@@ -122,8 +124,8 @@ function policiesOf({ policies, measurements }: BackfillPlan): Map<string, Polic
   return new Map(
     policies.map(({ name, duration }) => {
       const own = measurements.filter(({ retentionPolicy }) => retentionPolicy === name)
-      const conflicts = new Map(own.map((measurement) => [measurement.name, conflictingFields(measurement)]))
-      return [name, { durationMs: toDurationMs(duration), conflicts }]
+      const fieldTypes = new Map(own.map((measurement) => [measurement.name, fieldTypesOf(measurement)]))
+      return [name, { durationMs: toDurationMs(duration), fieldTypes }]
     }),
   )
 }

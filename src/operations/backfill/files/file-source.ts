@@ -12,7 +12,7 @@ import type { BackfillSource, SliceCall } from '../backfill-source.js'
 import { type FieldDigest, SliceDigest } from '../digest.js'
 import { type DiscoverOptions, refuseUnknown, refuseUnknownDatabase } from '../discover-source.js'
 import type { PlanOptions } from '../plan-backfill.js'
-import { conflictingFields, settleTypes } from '../settle-types.js'
+import { fieldTypesOf, settleTypes } from '../settle-types.js'
 import { clipRanges } from '../time-ranges.js'
 import { isExpired, planFromFiles, rangesOfShard, type SurveyedShard } from './plan-from-files.js'
 import { ShardReaders } from './shard-readers.js'
@@ -146,8 +146,8 @@ export class FileSource implements BackfillSource {
 
   async #digestAll({ plan, slice, choice, signal }: SliceCall): Promise<Map<string, SliceDigest>> {
     const planned = plan.measurements.filter(({ retentionPolicy }) => retentionPolicy === slice.retentionPolicy)
-    const conflicts = new Map(planned.map((measurement) => [measurement.name, conflictingFields(measurement)]))
-    const scope = { measurements: new Set(conflicts.keys()), window: { startNs: slice.startNs, endNs: slice.endNs } }
+    const fieldTypes = new Map(planned.map((measurement) => [measurement.name, fieldTypesOf(measurement)]))
+    const scope = { measurements: new Set(fieldTypes.keys()), window: { startNs: slice.startNs, endNs: slice.endNs } }
     const digests = new Map<string, SliceDigest>()
     for (const { policy, shard, range } of this.shardsOf(plan).shards) {
       if (policy.name !== slice.retentionPolicy || clipRanges([range], slice).length === 0) continue
@@ -156,7 +156,7 @@ export class FileSource implements BackfillSource {
         for await (const { columns, damages } of this.readers.read(opened.files, scope, signal)) {
           this.noteDamages(damages)
           for (const part of columns) {
-            const settled = settleTypes(part, conflicts.get(part.measurement)!, choice).columns
+            const settled = settleTypes(part, fieldTypes.get(part.measurement)!, choice).columns
             upsert(digests, part.measurement, () => new SliceDigest()).add(settled)
           }
         }

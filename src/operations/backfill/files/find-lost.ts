@@ -21,9 +21,9 @@ export async function findLost(target: Target, database: string, passes: readonl
   const lost = new Map<string, Slice>()
   for (const { retentionPolicy, startNs, endNs, isFromStart, measurements } of passes) {
     const hasGroup = clipRanges(groups.get(retentionPolicy) ?? [], { startNs, endNs }).length > 0
-    for (const { name, rowCount } of measurements) {
+    for (const { name, sentCount } of measurements) {
       const key = `${retentionPolicy}\0${name}`
-      if ((rowCount === 0 && isFromStart) || (hasGroup && names.has(key))) continue
+      if ((sentCount === 0 && isFromStart) || (hasGroup && names.has(key))) continue
       const range = names.has(key) ? { startNs, endNs } : ALL_TIME
       lost.set(`${key}\0${range.startNs}`, { retentionPolicy, measurement: name, ...range })
     }

@@ -54,8 +54,9 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a backfill from InfluxDB
       INFLUXDB_RETENTION_ENABLED: 'false',
     }
     ;[source, target] = await Promise.all([startInfluxd('tsi1', '', env), startHyperbyte()])
-    for (const database of ['mixed', 'growing', 'tags']) await query(source, `CREATE DATABASE ${database}`)
+    for (const database of ['mixed', 'clash', 'growing', 'tags']) await query(source, `CREATE DATABASE ${database}`)
     await write(source, '', [`power v=1i ${LAST_YEAR}`, `power v=1.5 ${THIS_WEEK}`, `cpu v=1 ${THIS_WEEK}`], 'mixed')
+    await write(source, '', [`m v=1.5 ${LAST_YEAR}`, `m v="new",v_string="own" ${THIS_WEEK}`], 'clash')
     await write(source, '', [`m v=1 ${LAST_YEAR}`, `m v=2 ${THIS_WEEK}`, `m v=3 ${THIS_WEEK + 1n}`], 'growing')
     await write(source, '', ['a', 'b', 'c'].map((id) => `two\\ words,id=${id} v=1 1`).concat('few v=1 1'), 'tags')
     await query(source, 'CREATE DATABASE aged WITH SHARD DURATION 1h NAME short')
@@ -88,6 +89,8 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a backfill from InfluxDB
   test('a field of several types waits for a choice, and then only its measurement is copied', async () => {
     const first = await backfill(`run --source old -d mixed --to ${target.url} --state s-mixed`)
     expect(first).toMatchObject({ code: 3, rows: 1, left_out: [{ field: 'power.v', types: ['float', 'integer'] }] })
+    const verified = await runHere(['backfill', 'verify', '--state', 's-mixed'], { cwd: folder })
+    expect(verified.stdout).toContain('--on-type-conflict keep copies power')
     expect(await backfill('run --state s-mixed --on-type-conflict float')).toMatchObject({ code: 0, rows: 2 })
     expect(await answerOf('mixed', 'SHOW FIELD KEYS FROM power')).toEqual([['v', 'float']])
     expect(await backfill('verify --state s-mixed')).toMatchObject({ code: 0, points: 3 })
@@ -97,6 +100,31 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a backfill from InfluxDB
       { measurement: 'cpu', done: true, points: 1 },
       { measurement: 'power', done: true, points: 2 },
     ])
+  })
+
+  test.each(['old', 'SOURCE'])('suffix keeps a field that has the new name already, from %s', async (from) => {
+    const name = `clash_${from}`
+    const place = `--source ${from.replace('SOURCE', source.url)} -d clash --to ${target.url} --to-database ${name}`
+    expect(await backfill(`run ${place} --state s-${name} --on-type-conflict suffix`)).toMatchObject({ code: 0 })
+    expect(await answerOf(name, 'SELECT v, v_string, v_string_2 FROM m')).toEqual([
+      [Number(LAST_YEAR), 1.5, null, null],
+      [Number(THIS_WEEK), null, 'own', 'new'],
+    ])
+    expect(await backfill(`verify --state s-${name}`)).toMatchObject({ code: 0, points: 3 })
+  })
+
+  test('skipped values are rejected once, verify names them, and the choice cannot change afterwards', async () => {
+    const run = 'run --source old -d mixed -m power --data-dir skipped --state s-skip --on-type-conflict'
+    expect(await backfill(`${run} skip`)).toMatchObject({ code: 3, rejected: 1 })
+    expect(await backfill(`${run} skip`)).toMatchObject({ code: 0, rows: 0, rejected: 0 })
+    expect(await backfill('verify --state s-skip')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('the integer values of power.v are not compared'),
+    })
+    expect(await backfill(`${run} suffix`)).toMatchObject({
+      code: 7,
+      error: { message: expect.stringContaining('--on-type-conflict skip') },
+    })
   })
 
   test('a second run reads only the new files, and verify names a delete between the runs', async () => {
@@ -116,7 +144,10 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a backfill from InfluxDB
 
   test('expired points are counted, and --keep-expired copies them later', async () => {
     const plan = await backfill('plan --source old -d aged')
-    expect(plan.warnings).toEqual([expect.stringMatching(/shards of aged\.short .* past the duration of 2h/)])
+    expect(plan.warnings).toEqual([
+      expect.stringContaining('tsi1 index, which can hide deleted points'),
+      expect.stringMatching(/shards of aged\.short .* past the duration of 2h/),
+    ])
     expect(faultsIn(plan)).toEqual([])
     const first = await backfill(`run --source old -d aged --to ${target.url} --state s-aged`)
     expect(first).toMatchObject({ code: 3, rejected: 0 })

@@ -10,6 +10,7 @@ function pass(names: readonly string[], layers: readonly string[], more: Partial
     rowCount: 1,
     pointCount: 1,
     rejectedCount: 0,
+    sentCount: 1,
     isRefused: name === 'refused',
   }))
   const place = { retentionPolicy: 'rp', shardId: 7, startNs: 0n, endNs: 10n }
@@ -38,7 +39,7 @@ test('a measurement that no pass has had is read from all layers, also when they
 
 test('a refusal of the target also undoes the passes before it', () => {
   const earlier = pass([], ['1'], {
-    measurements: [{ name: 'refused', rowCount: 1, pointCount: 1, rejectedCount: 0, isRefused: false }],
+    measurements: [{ name: 'refused', rowCount: 1, pointCount: 1, rejectedCount: 0, sentCount: 1, isRefused: false }],
   })
   const { passes } = workOf([earlier, pass(['a', 'refused'], ['1', '2'])], ['a', 'refused'], ['1', '2'])
   expect(passes).toEqual([{ measurements: ['refused'], copied: [] }])
