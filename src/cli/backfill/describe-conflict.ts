@@ -1,7 +1,7 @@
 /** Says what a copy lacks because of fields of several types. Pure. */
 
 import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
-import type { TypeChoice } from '../../operations/backfill/settle-types.js'
+import { settledField, type TypeChoice } from '../../operations/backfill/settle-types.js'
 
 export function describeConflict({ database, measurement, place, types }: TypeConflict): string {
   return (
@@ -12,8 +12,8 @@ export function describeConflict({ database, measurement, place, types }: TypeCo
 
 /** For `verify`, which expects in the target only what the choice lets through. */
 export function describeUncompared({ database, place, types }: TypeConflict, choice: TypeChoice): string[] {
-  if (choice !== 'skip' && choice !== 'float') return []
-  const skipped = types.slice(1).filter((type) => choice === 'skip' || type === 'string' || type === 'boolean')
+  const fieldTypes = new Map([[place, types]])
+  const skipped = types.filter((type) => settledField({ name: place, type }, fieldTypes, choice) === null)
   if (skipped.length === 0) return []
   return [
     `${database}: the ${skipped.join(' and ')} values of ${place} are not compared, because --on-type-conflict ${choice} leaves them out`,

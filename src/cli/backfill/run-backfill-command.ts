@@ -91,7 +91,7 @@ async function openAndRun(
         const copyName = flags['to-database'] ?? begun?.readSettings().targetDatabase ?? database
         await refuseMixUp(source.client, target, { isRenamed: copyName !== database })
       }
-      const places = await choosePlaces(flags, state, named, source)
+      const places = await choosePlaces(flags, state, named, source, (text) => around.reporter.warn(text))
       // The journal notes a pass over a shard only after a flush.
       const how = source.kind === 'files' ? BULK : { isCreated: true }
       return await closing(openTarget(target, how), around, async (signal, opening) => {
@@ -141,6 +141,7 @@ async function choosePlaces(
   state: StateDirectory,
   named: BackfillPlan | null,
   source: Source,
+  warn: (text: string) => void,
 ): Promise<Place[]> {
   if (state.hasPlan) return [{ database: state.readPlan().source.database, state }]
   if (named !== null) return [{ database: named.source.database, state }]
@@ -155,6 +156,9 @@ async function choosePlaces(
   // Only the first run decides for later ones. Databases named later hold for that run only.
   if (state.begun().length === 0) state.saveChosen(chosen)
   const present = await source.listDatabases()
+  for (const { database } of state.begun().map((part) => part.readPlan().source)) {
+    if (!present.includes(database)) warn(`the source no longer has the database ${database}; its copy stays`)
+  }
   const places = (chosen ?? present).map((database) => ({ database, state: state.partOf(database) }))
   // A database that was dropped since the last run must not stop the others.
   return places.filter((place) => present.includes(place.database) || !place.state.hasPlan)
@@ -197,7 +201,6 @@ class Run {
     const { flags } = this.#place
     const { reporter, source } = this.#options
     for (const place of places) await this.#begin(place)
-    await this.#tellDropped()
     this.#refuseNothing()
     await this.#redo(flags.redo ?? [])
     const tallies: RunTally[] = []
@@ -237,19 +240,13 @@ class Run {
       hosts: target.host === undefined ? null : [...target.host],
       dataDir: target['data-dir'] ?? null,
       targetDatabase: flags['to-database'] ?? saved?.settings.targetDatabase ?? database,
-      choice: chooseTypes(flags['on-type-conflict'], state),
+      choice:
+        saved === null
+          ? flags['on-type-conflict']
+          : chooseTypes(flags['on-type-conflict'], saved.settings.choice, saved.plan, state),
     })
     this.#copies.set(database, copy)
     return copy
-  }
-
-  async #tellDropped(): Promise<void> {
-    const present = await this.#options.source.listDatabases()
-    for (const part of this.#place.state.begun()) {
-      const { database } = part.readPlan().source
-      if (!present.includes(database))
-        this.#options.warnOnce(`the source no longer has the database ${database}; its copy stays`)
-    }
   }
 
   /** Throws when fields of several types keep the run from copying anything. */
@@ -327,10 +324,9 @@ function refuseOtherName(name: string | undefined, saved: string | undefined, st
 }
 
 /** A choice holds for later runs. It can change until a field of several types may have been copied with it. */
-function chooseTypes(given: TypeChoice, state: StateDirectory): TypeChoice {
-  const saved = state.hasPlan ? state.readSettings().choice : 'fail'
+function chooseTypes(given: TypeChoice, saved: TypeChoice, plan: BackfillPlan, state: StateDirectory): TypeChoice {
   if (given === 'fail' || given === saved) return saved
-  const [conflict] = saved === 'fail' || state.readJournal().length === 0 ? [] : conflictsOf(state.readPlan())
+  const [conflict] = saved === 'fail' || state.readJournal().length === 0 ? [] : conflictsOf(plan)
   if (conflict === undefined) return given
   throw new OperationError(`${state.path} belongs to a backfill with --on-type-conflict ${saved}`, {
     exit: 'conflict',

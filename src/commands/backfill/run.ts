@@ -22,7 +22,7 @@ it at any time. Writing a point twice changes nothing, so no point is lost or du
 
 EXIT CODES
   0 done   2 wrong flag   3 done, some points were rejected, damaged or left out   4 source or target unreachable   5 not allowed
-  6 no such database   7 source and target seem to be swapped, or the state belongs to another target   9 the state or the data directory is
+  6 no such database   7 source and target seem to be swapped, or the state belongs to another backfill   9 the state or the data directory is
   in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --source /var/lib/influxdb --data-dir ./data --users',

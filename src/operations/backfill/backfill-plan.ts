@@ -102,6 +102,10 @@ export interface PlannedUser {
   readonly passwordDigest?: string
 }
 
+export function hasPrivilege({ privilege }: PlannedUser): boolean {
+  return privilege !== null && privilege !== 'NO PRIVILEGES'
+}
+
 export function toRange({ startNs, endNs }: PlannedRange): TimeRange {
   return { startNs: BigInt(startNs), endNs: BigInt(endNs) }
 }

@@ -2,8 +2,8 @@
 
 import { upsert } from '../upsert.js'
 import { type BackfillPlan, toRange } from './backfill-plan.js'
-import { type DonePass, doneSlices, type JournalEntry } from './journal.js'
-import { clipRanges, subtractRanges, type TimeRange } from './time-ranges.js'
+import { type DonePass, doneSlices, isRedone, type JournalEntry } from './journal.js'
+import { subtractRanges, type TimeRange } from './time-ranges.js'
 
 export interface BackfillStatus {
   /** null = several databases. */
@@ -71,18 +71,16 @@ interface PassedShard {
 /** A shard that has had a pass is done also for the measurements that it does not have. */
 function doneInPasses(entries: readonly JournalEntry[]): DoneOf {
   const shards = new Map<number, PassedShard>()
-  const shardsOf = (retentionPolicy: string) =>
-    [...shards.values()].filter(({ pass }) => pass.retentionPolicy === retentionPolicy)
   for (const entry of entries) {
     if (entry.kind === 'pass') shards.set(entry.shardId, addPass(shards.get(entry.shardId), entry))
     if (entry.kind !== 'redo') continue
-    for (const { pass, counts } of shardsOf(entry.retentionPolicy)) {
-      if (counts.has(entry.measurement) && clipRanges([pass], entry).length > 0) counts.set(entry.measurement, null)
+    for (const { pass, counts } of shards.values()) {
+      if (counts.has(entry.measurement) && isRedone(pass, entry)) counts.set(entry.measurement, null)
     }
   }
   return (retentionPolicy, measurement) =>
-    shardsOf(retentionPolicy)
-      .filter(({ counts }) => counts.get(measurement) !== null)
+    [...shards.values()]
+      .filter(({ pass, counts }) => pass.retentionPolicy === retentionPolicy && counts.get(measurement) !== null)
       .map(({ pass: { startNs, endNs }, counts }) => ({ startNs, endNs, ...(counts.get(measurement) ?? NO_COUNTS) }))
 }
 

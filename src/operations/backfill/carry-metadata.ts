@@ -9,7 +9,7 @@ import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
 import { HyperbyteError } from '../../engine/index.js'
 import { ask } from '../ask.js'
-import type { BackfillPlan, PlannedPolicy, PlannedUser } from './backfill-plan.js'
+import { type BackfillPlan, hasPrivilege, type PlannedPolicy, type PlannedUser } from './backfill-plan.js'
 
 /** InfluxDB creates it with each database, to keep points for ever. */
 export const USUAL_POLICY = 'autogen'
@@ -203,9 +203,10 @@ async function createUser(target: Target, { name, isAdmin }: PlannedUser, passwo
   await ask(target, `CREATE USER ${quoteName(name)} WITH ${passwordClause}${isAdmin ? ' WITH ALL PRIVILEGES' : ''}`)
 }
 
-async function grantRights(target: Target, { name, isAdmin, privilege }: PlannedUser, database: string): Promise<void> {
+async function grantRights(target: Target, user: PlannedUser, database: string): Promise<void> {
+  const { name, isAdmin, privilege } = user
   if (isAdmin) await ask(target, `GRANT ALL PRIVILEGES TO ${quoteName(name)}`)
-  if (privilege === null || privilege === 'NO PRIVILEGES') return
+  if (!hasPrivilege(user)) return
   const right = privilege === 'ALL PRIVILEGES' ? 'ALL' : privilege
   await ask(target, `GRANT ${right} ON ${quoteName(database)} TO ${quoteName(name)}`)
 }

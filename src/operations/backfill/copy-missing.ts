@@ -8,7 +8,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
-import { HyperbyteError } from '../../engine/index.js'
+import { HyperbyteError, rangeSetOf } from '../../engine/index.js'
 import { type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
 import { toDurationMs } from './carry-metadata.js'
 import { copySlice } from './copy-slice.js'
@@ -16,7 +16,7 @@ import { countFields, type Side } from './count-values.js'
 import { doneSlices } from './journal.js'
 import { outputsOf, type Place } from './query-outputs.js'
 import type { RunOptions } from './run-backfill.js'
-import { joinRanges, subtractRanges, type TimeRange } from './time-ranges.js'
+import { subtractRanges, type TimeRange } from './time-ranges.js'
 
 export interface MissingOptions extends RunOptions {
   readonly target: Target
@@ -41,7 +41,7 @@ export async function copyMissing(options: MissingOptions): Promise<CopiedCounts
     const ranges = comparableRanges(measurement, options)
     if (ranges.length === 0) continue
     await guard.pass(signal)
-    for (const part of search.isComputed(measurement) ? ranges.map((range) => [range]) : [joinRanges(ranges)]) {
+    for (const part of search.isComputed(measurement) ? ranges.map((range) => [range]) : [rangeSetOf(ranges)]) {
       await search.compare(measurement, part)
     }
   }

@@ -90,7 +90,7 @@ export function doneSlices(entries: readonly JournalEntry[]): DoneSlice[] {
   for (const entry of entries) {
     if (entry.kind === 'done') done.push(entry)
     else if (entry.kind === 'redo') {
-      const kept = done.filter((slice) => !isRedone(slice, entry))
+      const kept = done.filter((slice) => slice.measurement !== entry.measurement || !isRedone(slice, entry))
       done.splice(0, done.length, ...kept)
     }
   }
@@ -103,9 +103,9 @@ export function followedUntilMs(entries: readonly JournalEntry[]): number | null
   return last?.kind === 'followed' ? last.untilMs : null
 }
 
-function isRedone(slice: DoneSlice, redo: Extract<JournalEntry, { kind: 'redo' }>): boolean {
-  const isSame = slice.measurement === redo.measurement && slice.retentionPolicy === redo.retentionPolicy
-  return isSame && slice.startNs < redo.endNs && redo.startNs < slice.endNs
+/** Whether `redo` means this slice or pass, if it has the measurement. */
+export function isRedone(done: DoneSlice | DonePass, redo: Extract<JournalEntry, { kind: 'redo' }>): boolean {
+  return done.retentionPolicy === redo.retentionPolicy && done.startNs < redo.endNs && redo.startNs < done.endNs
 }
 
 function readJournalBytes(path: string): { entries: JournalEntry[]; wholeBytes: number } {

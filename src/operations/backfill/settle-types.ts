@@ -27,8 +27,23 @@ export function fieldTypesOf({ fields }: PlannedMeasurement): FieldTypes {
   return new Map(fields.map(({ name, types }) => [name, types]))
 }
 
+type NameAndType = Pick<FieldColumn, 'name' | 'type'>
+
+/** The field of the target that gets the values of this type; null = they are left out. */
+export function settledField(
+  { name, type }: NameAndType,
+  fieldTypes: FieldTypes,
+  choice: TypeChoice,
+): NameAndType | null {
+  const types = fieldTypes.get(name) ?? []
+  if (types.length < 2 || choice === 'keep' || choice === 'fail') return { name, type }
+  if (choice === 'float' && type !== 'string' && type !== 'boolean') return { name, type: 'float' }
+  if (type === types[0]) return { name, type }
+  return choice === 'suffix' ? { name: suffixedName(name, type, fieldTypes), type } : null
+}
+
 /** `v_string`, or `v_string_2` if the measurement has a field of that name already. */
-export function suffixedName(name: string, type: FieldType, taken: FieldTypes): string {
+function suffixedName(name: string, type: FieldType, taken: FieldTypes): string {
   let suffixed = `${name}_${type}`
   for (let number = 2; taken.has(suffixed); number++) suffixed = `${name}_${type}_${number}`
   return suffixed
@@ -39,9 +54,10 @@ export function settleTypes(columns: PointColumns, fieldTypes: FieldTypes, choic
   const kept: FieldColumn[] = []
   const skipped: FieldColumn[] = []
   for (const field of columns.fields) {
-    const settled = settle(field, fieldTypes, choice, columns.rowCount)
+    const settled = settledField(field, fieldTypes, choice)
     if (settled === null) skipped.push(field)
-    else kept.push(settled)
+    else if (settled.type === field.type) kept.push({ ...field, name: settled.name })
+    else kept.push(toFloat(field, columns.rowCount))
   }
   return {
     columns: { ...columns, fields: kept },
@@ -49,28 +65,7 @@ export function settleTypes(columns: PointColumns, fieldTypes: FieldTypes, choic
   }
 }
 
-function settle(
-  field: FieldColumn,
-  fieldTypes: FieldTypes,
-  choice: 'float' | 'suffix' | 'skip',
-  rowCount: number,
-): FieldColumn | null {
-  const types = fieldTypes.get(field.name) ?? []
-  if (types.length < 2) return field
-  const isFirst = field.type === types[0]
-  switch (choice) {
-    case 'float':
-      if (field.type === 'float') return field
-      if (field.type === 'integer' || field.type === 'unsigned') return toFloat(field, rowCount)
-      return isFirst ? field : null
-    case 'suffix':
-      return isFirst ? field : { ...field, name: suffixedName(field.name, field.type, fieldTypes) }
-    case 'skip':
-      return isFirst ? field : null
-  }
-}
-
-function toFloat(field: Extract<FieldColumn, { type: 'integer' | 'unsigned' }>, rowCount: number): FieldColumn {
+function toFloat(field: FieldColumn, rowCount: number): FieldColumn {
   const values = new Float64Array(rowCount)
   for (let row = 0; row < rowCount; row++) {
     if (isValid(field.validity, row)) values[row] = Number(field.values[row])

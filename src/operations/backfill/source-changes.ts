@@ -4,7 +4,7 @@
  */
 
 import { quoteName } from '../../client/text/quote-influxql.js'
-import type { BackfillPlan, PlannedUser } from './backfill-plan.js'
+import { type BackfillPlan, hasPrivilege, type PlannedUser } from './backfill-plan.js'
 
 export interface ChangeOptions {
   readonly targetDatabase: string
@@ -45,10 +45,6 @@ function userChanges(before: PlannedUser, now: PlannedUser | undefined, database
     changes.push(...advise(`${subject} lost a privilege`, `REVOKE ALL ON ${database} FROM ${name}`))
   }
   return changes
-}
-
-function hasPrivilege({ privilege }: PlannedUser): boolean {
-  return privilege !== null && privilege !== 'NO PRIVILEGES'
 }
 
 function advise(change: string, statement: string, then = ''): string[] {

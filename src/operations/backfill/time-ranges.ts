@@ -12,14 +12,15 @@ export function subtractRanges(ranges: readonly TimeRange[], done: readonly Time
   return subtractRangeSet([...ranges].sort(byStart), rangeSetOf(done))
 }
 
-/** Joins ranges that touch or overlap. The result is ascending and disjoint. */
-export function joinRanges(ranges: readonly TimeRange[]): TimeRange[] {
-  return join(ranges, 0n)
-}
-
-/** As `joinRanges`, but ranges that only touch stay apart. */
+/** Joins ranges that overlap. Those that only touch stay apart. The result is ascending. */
 export function joinOverlapping(ranges: readonly TimeRange[]): TimeRange[] {
-  return join(ranges, 1n)
+  const joined: { startNs: bigint; endNs: bigint }[] = []
+  for (const { startNs, endNs } of [...ranges].sort(byStart)) {
+    const last = joined[joined.length - 1]
+    if (last === undefined || startNs >= last.endNs) joined.push({ startNs, endNs })
+    else if (endNs > last.endNs) last.endNs = endNs
+  }
+  return joined
 }
 
 /** The target takes its own time for the present, a moment later. */
@@ -28,16 +29,6 @@ const EXPIRY_MARGIN_MS = 60_000
 /** The oldest time that a policy is sure to accept and to keep for now. */
 export function oldestKeptNs(durationMs: number, nowMs: number): bigint {
   return BigInt(nowMs - durationMs + EXPIRY_MARGIN_MS) * 1_000_000n
-}
-
-function join(ranges: readonly TimeRange[], overlapNsMin: bigint): TimeRange[] {
-  const joined: { startNs: bigint; endNs: bigint }[] = []
-  for (const { startNs, endNs } of [...ranges].sort(byStart)) {
-    const last = joined[joined.length - 1]
-    if (last === undefined || startNs + overlapNsMin > last.endNs) joined.push({ startNs, endNs })
-    else if (endNs > last.endNs) last.endNs = endNs
-  }
-  return joined
 }
 
 /** The parts of `ranges` inside `window`. */

@@ -6,8 +6,9 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
-import { ALL_TIME, HyperbyteError } from '../../engine/index.js'
+import { ALL_TIME, type FieldType, HyperbyteError } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
+import { upsert } from '../upsert.js'
 import { type BackfillPlan, type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
 import type { BackfillSource } from './backfill-source.js'
 import { toDurationMs } from './carry-metadata.js'
@@ -16,7 +17,7 @@ import { countFields } from './count-values.js'
 import { compareDigests, type Difference, type FieldDigest, SliceDigest } from './digest.js'
 import { discoverSource } from './discover-source.js'
 import { refreshPlan } from './refresh-plan.js'
-import { fieldTypesOf, suffixedName, type TypeChoice } from './settle-types.js'
+import { fieldTypesOf, settledField, type TypeChoice } from './settle-types.js'
 import { clipRanges, oldestKeptNs, subtractRanges, type TimeRange } from './time-ranges.js'
 import type { Slice } from './work-list.js'
 
@@ -211,15 +212,13 @@ async function compareRows(
 
 /** The measurement with the fields and types that the copy gave it in the target. */
 function settledMeasurement(measurement: PlannedMeasurement, choice: TypeChoice): PlannedMeasurement {
-  if (choice === 'keep' || choice === 'fail') return measurement
-  const taken = fieldTypesOf(measurement)
-  const fields = measurement.fields.flatMap(({ name, types }) => {
-    const [first, ...others] = types
-    const suffixed =
-      choice === 'suffix' ? others.map((type) => ({ name: suffixedName(name, type, taken), types: [type] })) : []
-    const isNumber = first === 'integer' || first === 'unsigned'
-    const kept = choice === 'float' && types.length > 1 && isNumber ? ('float' as const) : first
-    return [{ name, types: [kept] }, ...suffixed]
-  })
-  return { ...measurement, fields }
+  const fieldTypes = fieldTypesOf(measurement)
+  const settled = new Map<string, Set<FieldType>>()
+  for (const [name, types] of fieldTypes) {
+    for (const type of types) {
+      const field = settledField({ name, type }, fieldTypes, choice)
+      if (field !== null) upsert(settled, field.name, () => new Set()).add(field.type)
+    }
+  }
+  return { ...measurement, fields: Array.from(settled, ([name, types]) => ({ name, types: [...types] })) }
 }

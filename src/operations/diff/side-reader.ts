@@ -7,13 +7,13 @@
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
-import type { PointColumns } from '../../engine/index.js'
+import { type PointColumns, rangeSetOf } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
 import { SourceFailure } from '../backfill/copy-slice.js'
 import { shardRanges } from '../backfill/discover-source.js'
 import { selectSeriesText } from '../backfill/influxql-text.js'
 import { SlicePatience } from '../backfill/slice-patience.js'
-import { clipRanges, joinRanges, type TimeRange } from '../backfill/time-ranges.js'
+import { clipRanges, type TimeRange } from '../backfill/time-ranges.js'
 import { type Slice, WorkList } from '../backfill/work-list.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import { retryBusy } from '../retry-busy.js'
@@ -98,7 +98,7 @@ export class SideReader {
       const [startNs, lastNs] = [await edge('ASC'), await edge('DESC')]
       if (startNs !== null && lastNs !== null) ranges.push({ startNs, endNs: lastNs + 1n })
     }
-    return clipRanges(joinRanges(ranges), window)
+    return clipRanges(rangeSetOf(ranges), window)
   }
 
   /** Null when the user may not list them, because only admins may. */

@@ -6,8 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SourceDamage } from '../../influx-files/shard.js'
 import { upsert } from '../../upsert.js'
-import type { DonePass, JournalEntry } from '../journal.js'
-import { clipRanges } from '../time-ranges.js'
+import { type DonePass, isRedone, type JournalEntry } from '../journal.js'
 
 export interface ShardState {
   readonly id: number
@@ -47,8 +46,7 @@ export function lastPasses(entries: readonly JournalEntry[]): LastPasses {
     } else if (entry.kind === 'redo') {
       for (const passes of shards.values()) {
         const pass = passes.get(entry.measurement)
-        const isMeant = pass?.retentionPolicy === entry.retentionPolicy && clipRanges([pass], entry).length > 0
-        if (isMeant) passes.delete(entry.measurement)
+        if (pass !== undefined && isRedone(pass, entry)) passes.delete(entry.measurement)
       }
     }
   }

@@ -1,6 +1,12 @@
 /** Collects rows of one measurement into one `PointColumns`, in which each series has one stretch of ascending times. */
 
-import { type FieldColumn, type FieldType, type PointColumns, validityWordCount } from '../../../engine/index.js'
+import {
+  type FieldColumn,
+  type FieldType,
+  type PointColumns,
+  setBits,
+  validityWordCount,
+} from '../../../engine/index.js'
 import { CELLS_MAX, isSparse, type Rows } from './join-runs.js'
 import type { Series } from './key-names.js'
 import { compareTimes, countOf, firstIndexWhere, grown, isFiniteAt, type Run } from './run.js'
@@ -94,7 +100,7 @@ function scatter({ times, values }: Run, rowTimes: Int32Array, column: Column, f
   if (times.length === rowTimes.length && !Array.isArray(values)) {
     // The run has every row.
     halves.set(values, 2 * firstRow)
-    setBits(validity, firstRow, firstRow + countOf(times))
+    setBits(validity, firstRow, countOf(times))
     return
   }
   for (let i = 0, at = 0; i < countOf(times); i++, at++) {
@@ -106,12 +112,6 @@ function scatter({ times, values }: Run, rowTimes: Int32Array, column: Column, f
       halves[2 * row] = values[2 * i]
       halves[2 * row + 1] = values[2 * i + 1]
     }
-  }
-}
-
-function setBits(words: Int32Array, start: number, end: number): void {
-  for (let row = start; row < end; row = (row | 31) + 1) {
-    words[row >>> 5] |= (-1 >>> (32 - Math.min(32, end - row))) << (row & 31)
   }
 }
 
