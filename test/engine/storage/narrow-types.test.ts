@@ -45,3 +45,25 @@ test('a type is chosen only when both bounds fit', () => {
     'BIGINT',
   ])
 })
+
+const WEEK_NS = 604_800_000_000_000
+
+test.each([2, 200, 40_000, 3_000_000_000])('aggregates read the integer %i from a file as a float', async (value) => {
+  db = await openTestEngine()
+  const lines = (name: string, field: string, startNs: number) =>
+    Array.from({ length: 100 }, (_, i) => `${name} v=${field} ${startNs + i}`).join('\n')
+  await db.write([lines('floats', '1.5', 0), lines('integers', `${value}i`, 0)].join('\n'))
+  await db.write([lines('both', `${value}i`, 0), lines('both', '1.5', WEEK_NS)].join('\n'))
+  await db.engine.flush()
+  expect(await db.ask('SELECT count(v), sum(v), mean(v) FROM /.*/')).toEqual([
+    `both | time=0 count=200 sum=${100 * value + 150} mean=${(value + 1.5) / 2}`,
+    'floats | time=0 count=100 sum=150 mean=1.5',
+    `integers | time=0 count=100 sum=${100 * value} mean=${value}`,
+  ])
+  expect(await db.ask('SELECT mean(v), min(v) FROM floats, integers WHERE time < 100 GROUP BY time(60ns)')).toEqual([
+    'floats | time=0 mean=1.5 min=1.5',
+    'floats | time=60 mean=1.5 min=1.5',
+    `integers | time=0 mean=${value} min=${value}`,
+    `integers | time=60 mean=${value} min=${value}`,
+  ])
+})

@@ -1,5 +1,6 @@
 /** Loads what the files in `assembly` were compiled to, and gives them data. All work there is done before the call returns. */
 
+import { assert } from '../../domain/errors.js'
 import { KERNEL } from './compiled.js'
 
 /** The part of the platform's interface that is needed here. */
@@ -71,6 +72,18 @@ const MEMORY_PAGE_BYTES = 65_536
 const SLACK_BYTES = 16
 
 let memory = new Uint8Array(kernel.memory.buffer)
+/** The memory before this place holds unfinished results. */
+let keptEnd = 0
+
+/** All users of the kernel share its memory. If `work` calls one that would overwrite the places before `end`, that one throws. */
+export function keepingUpTo(end: number, work: () => void): void {
+  keptEnd = end
+  try {
+    work()
+  } finally {
+    keptEnd = 0
+  }
+}
 
 /** All of the kernel's memory. Valid until it grows. */
 export function kernelBytes(): Uint8Array<ArrayBuffer> {
@@ -92,6 +105,7 @@ export function place(bytes: Uint8Array, at: number): number {
 
 /** Makes room for so many bytes, and returns the next place for values of 8 bytes. What was there stays. */
 export function placeAfter(at: number, byteCount: number): number {
+  assert(at >= keptEnd, 'unfinished results in the kernel are not overwritten')
   const next = Math.ceil((at + byteCount + SLACK_BYTES) / 8) * 8
   if (next > memory.length) {
     kernel.memory.grow(Math.ceil((next - memory.length) / MEMORY_PAGE_BYTES))

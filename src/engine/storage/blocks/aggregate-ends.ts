@@ -1,6 +1,5 @@
 /** Computes `first` and `last` from the ends of the series: "the last value of every host", however many rows there are. */
 
-import { castColumn } from '../../domain/columns/cast-column.js'
 import { isValid } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'
 import { PackedTexts } from '../../parquet/decode-texts.js'
@@ -9,7 +8,7 @@ import type { AggregateCall, AggregateRequest, GroupAggregates, ScanField } from
 import { weighStrings } from '../plan/estimate-blocks.js'
 import { rowCountOf, type SourceSet } from '../source-set.js'
 import { timeReader } from './block-times.js'
-import { type BlockColumn, expandColumn } from './compact-column.js'
+import { type BlockColumn, castRows, expandColumn } from './compact-column.js'
 import { type RowSlice, sliceOf } from './row-slice.js'
 import { type BlockContext, SeriesReader } from './series-reader.js'
 
@@ -87,7 +86,8 @@ function valueAt(column: BlockColumn, row: number, { type }: ScanField): Candida
   if (column.type === type && !(column.values instanceof PackedTexts)) {
     return type === 'integer' ? BigInt(column.values[row]) : column.values[row]
   }
-  const { values, validity } = castColumn(expandColumn(column, row, row + 1), type)
+  const { values, validity } =
+    column.type === type ? expandColumn(column, row, row + 1) : castRows(column, row, row + 1, type)
   return isValid(validity, 0) ? values[0] : null
 }
 

@@ -5,12 +5,21 @@
 
 import { type Column, validityWordCount } from '../../domain/columns/column.js'
 import type { Steps } from '../../domain/work/steps.js'
-import { KERNEL_START, kernel, kernelBytes, place, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
+import {
+  KERNEL_START,
+  keepingUpTo,
+  kernel,
+  kernelBytes,
+  place,
+  placeAfter,
+  placeValues,
+} from '../../parquet/kernel/kernel.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 import { reducedType } from '../../query/operators/reduce.js'
 import type { AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
 import { placeTimes } from './block-times.js'
-import { columnOf, type RowSlice } from './row-slice.js'
+import { castRows } from './compact-column.js'
+import type { RowSlice } from './row-slice.js'
 
 /** In the order of the kernel's numbers. */
 export const FOLDED_FUNCTIONS: readonly PushableFunction[] = ['count', 'sum', 'mean', 'min', 'max', 'first', 'last']
@@ -42,7 +51,7 @@ export function* foldSlices(
   for (const { times, columns, from: start, to: end } of slices) {
     for (let from = start; from < end; from += ROWS_AT_ONCE) {
       const to = Math.min(end, from + ROWS_AT_ONCE)
-      addRows({ times, columns, from, to }, request, buckets, free)
+      keepingUpTo(free, () => addRows({ times, columns, from, to }, request, buckets, free))
       valueCount += (to - from + VALUES_PER_COLUMN) * (request.calls.length + 1)
       if (valueCount < VALUES_PER_STEP) continue
       valueCount = 0
@@ -68,7 +77,8 @@ function addRows(slice: RowSlice, { calls, fields }: AggregateRequest, buckets: 
     const { field, function: name } = calls[i]
     const stored = slice.columns[field]
     if (stored === null) continue
-    const column = stored.type === fields[field].type ? stored : columnOf(slice, field, fields[field])
+    const { type } = fields[field]
+    const column = stored.type === type ? stored : castRows(stored, slice.from, slice.to, type)
     const from = column === stored ? slice.from : 0
     const values = column.values as Float64Array
     const presenceAt = placeValues(values, from, from + rowCount, valuesAt)

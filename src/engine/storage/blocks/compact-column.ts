@@ -3,8 +3,11 @@
  * small numbers, so a block of percentages takes an eighth of its int64 size.
  */
 
+import { castColumn } from '../../domain/columns/cast-column.js'
 import type { Column } from '../../domain/columns/column.js'
+import { missingColumn } from '../../domain/columns/empty-column.js'
 import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
+import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import type { CollectedColumn } from '../../duckdb/column-collector.js'
 import type { PackedTexts } from '../../parquet/decode-texts.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
@@ -53,6 +56,13 @@ export function expandColumn(column: BlockColumn, from: number, to: number): Col
     return { type, values: widen(values as Int32Array, from, to), validity }
   }
   return { type, values: values.slice(from, to), validity } as Column
+}
+
+/** Returns rows `[from, to)` in a type other than the stored one. It does not use the kernel, so the kernel's callers may call it. */
+export function castRows(column: BlockColumn, from: number, to: number, type: FieldType): Column {
+  if (!isNumeric(column.type) || !isNumeric(type)) return missingColumn(type, to - from)
+  const values = (column.values as Float64Array).subarray(from, to)
+  return castColumn({ type: column.type, values, validity: sliceValidity(column.validity, from, to) } as Column, type)
 }
 
 function narrowest(values: BigInt64Array): BigInt64Array | Int8Array | Int16Array | Int32Array {

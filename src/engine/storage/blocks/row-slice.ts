@@ -1,11 +1,10 @@
 /** Neighbouring rows of one series, ascending in time, left where they are: mostly in a block of the cache. */
 
-import { castColumn } from '../../domain/columns/cast-column.js'
 import type { Column } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import type { ScanField } from '../../query/scan.js'
 import { type BlockTimes, timesOf } from './block-times.js'
-import { type BlockColumn, expandColumn } from './compact-column.js'
+import { type BlockColumn, castRows, expandColumn } from './compact-column.js'
 import type { SeriesSegment } from './series-segment.js'
 import type { RowRun } from './visible-runs.js'
 
@@ -40,5 +39,6 @@ export function timesIn({ times, from, to, isCopy }: RowSlice): BigInt64Array {
 export function columnOf({ columns, from, to, isCopy }: RowSlice, index: number, { type }: ScanField): Column {
   const column = columns[index]
   if (isCopy && column?.values.length === to - from) return column as Column
-  return column === null ? missingColumn(type, to - from) : castColumn(expandColumn(column, from, to), type)
+  if (column === null) return missingColumn(type, to - from)
+  return column.type === type ? expandColumn(column, from, to) : castRows(column, from, to, type)
 }
