@@ -30,7 +30,7 @@ points, in every format except xlsx. For CSV and JSON Lines, a sidecar file (.cp
 For a spreadsheet, use --format xlsx: times are dates in UTC, and no string is evaluated as a formula. A file holds 1,048,575 rows.
 
 EXIT CODES
-  0 done   2 wrong flag   3 done, but line protocol cannot hold some rows   4 server unreachable   5 not allowed
+  0 done   2 wrong flag   3 done, but some rows or types are lost   4 server unreachable   5 not allowed
   6 no such database or measurement   7 the format cannot hold the data   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf --start -7d --out ./telegraf --compress gzip --partition day',
@@ -132,6 +132,7 @@ EXIT CODES
         this.trouble(`${totals.lostCount} rows have a name that line protocol cannot represent`)
         process.exitCode = exitCode('partial')
       }
+      if (totals.convertedCount > 0) process.exitCode = exitCode('partial')
       return {
         schema: 'hyperbyte.export/1',
         rows: totals.rowCount,

@@ -5,7 +5,8 @@ import type { PointColumns } from '../../engine/index.js'
 import { isValid } from '../../engine/index.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import type { PlannedMeasurement } from './backfill-plan.js'
-import { selectRowsText } from './influxql-text.js'
+import { fromText, selectRowsText } from './influxql-text.js'
+import { markUnsigned } from './mark-unsigned.js'
 import { readByTags } from './read-by-tags.js'
 import { fieldTypesOf, settleTypes, type TypeChoice } from './settle-types.js'
 import type { Slice } from './work-list.js'
@@ -88,13 +89,12 @@ export async function* readSlice(
 ): AsyncGenerator<PointColumns> {
   const fields = measurement.fields.map(({ name }) => name)
   const types = fieldTypesOf(measurement)
-  const read = (tagCondition: string) =>
-    source.readColumns({
-      text: selectRowsText({ ...slice, fields, range: slice, tagCondition }),
-      database,
-      types,
-      signal,
-    })
+  const read = (tagCondition: string) => {
+    const parts = { ...slice, fields, range: slice, tagCondition }
+    const textOf = (selection: string) => `SELECT ${selection} ${fromText(parts)}`
+    const rows = source.readColumns({ text: selectRowsText(parts), database, types, signal })
+    return markUnsigned(rows, { source, database, types, textOf, signal })
+  }
   try {
     yield* readByTags({ ...slice, source, database, tagKeys: measurement.tagKeys }, read)
   } catch (error) {

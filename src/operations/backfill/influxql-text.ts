@@ -32,7 +32,12 @@ export function selectCountsText({ fields, ...place }: SelectParts): string {
   return `SELECT ${counts.join(', ')} ${fromText(place)}`
 }
 
-function fromText({ retentionPolicy, measurement, range, tagCondition = '' }: Omit<SelectParts, 'fields'>): string {
+export function fromText({
+  retentionPolicy,
+  measurement,
+  range,
+  tagCondition = '',
+}: Omit<SelectParts, 'fields'>): string {
   const startNs = range.startNs < TIME_NS_MIN ? TIME_NS_MIN : range.startNs
   const lastNs = range.endNs - 1n > TIME_NS_MAX ? TIME_NS_MAX : range.endNs - 1n
   const tags = tagCondition === '' ? '' : ` AND ${tagCondition}`

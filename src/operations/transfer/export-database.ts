@@ -1,6 +1,8 @@
 /**
  * Exports a database to files: one for each measurement, or for each measurement and day; or everything to stdout. A
  * file that exists is complete, so the same export run again goes on after a stop.
+ *
+ * A field may have several types. Line protocol tells the type of each value; the other formats get a column for each type.
  */
 
 import { existsSync } from 'node:fs'
@@ -10,15 +12,20 @@ import type { Target } from '../../client/target.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
 import type { FieldType, PointColumns } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
+import { inOrder, shardRanges } from '../backfill/discover-source.js'
+import { markUnsigned } from '../backfill/mark-unsigned.js'
+import { type FieldTypes, settledField, settleTypes } from '../backfill/settle-types.js'
 import type { TimeRange } from '../backfill/time-ranges.js'
 import type { ProgressSink } from '../progress.js'
+import { upsert } from '../upsert.js'
 import { type ExportFormat, type ExportTable, FORMATTERS, type TextFormat, tagColumnNames } from './export-format.js'
 import { fileNameOf } from './measurement-file.js'
 import { OutputFile } from './output-file.js'
 import { ParquetOutput } from './parquet-output.js'
+import { convertedFields, planReads, type Read, type StoredTable } from './plan-reads.js'
 import { printPolicySettings } from './policy-settings.js'
 import { type CellCounts, cellWarnings, formulaWarning } from './spreadsheet-cells.js'
-import { noteColumns, writeNote } from './table/exported-columns.js'
+import { type FieldColumnName, noteColumns, writeNote } from './table/exported-columns.js'
 import { WorkbookOutput } from './workbook-output.js'
 
 export interface ExportOptions {
@@ -48,6 +55,8 @@ export interface ExportTotals extends CellCounts {
   fileCount: number
   skippedFileCount: number
   lostCount: number
+  /** Fields whose numbers were converted to one type. */
+  convertedCount: number
   /** Rows of line protocol whose strings have line breaks. */
   brokenCount: number
   /** Cells of CSV that a spreadsheet may compute. */
@@ -56,20 +65,16 @@ export interface ExportTotals extends CellCounts {
   leftOutPolicies: readonly string[]
 }
 
-interface TableFields extends ExportTable {
-  /** The queries that read the table, one after the other. */
-  readonly passes: readonly Pass[]
+interface TableFields extends ExportTable, StoredTable {
+  readonly columns: readonly FieldColumnName[]
 }
-
-/** Name of a field → its type, and the type to cast it to in the query. */
-type Pass = ReadonlyMap<string, { readonly type: FieldType; readonly cast: FieldType | 'field' }>
 
 const DAY_NS = 86_400_000_000_000n
 const TIME_NS_MAX = 9_223_372_036_854_775_806n
 
 export async function exportDatabase(options: ExportOptions): Promise<ExportTotals> {
   const { signal } = options
-  const counts = { rowCount: 0, fileCount: 0, skippedFileCount: 0, lostCount: 0, brokenCount: 0 }
+  const counts = { rowCount: 0, fileCount: 0, skippedFileCount: 0, lostCount: 0, convertedCount: 0, brokenCount: 0 }
   const { tables, leftOutPolicies } = await chooseTables(options)
   const totals: ExportTotals = { ...counts, formulaCount: 0, textNumberCount: 0, cutTimeCount: 0, leftOutPolicies }
   if (options.directory === null && options.format === 'csv' && tables.length > 1) {
@@ -79,6 +84,7 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
   }
   for (const table of tables) {
     noteTable(table, options)
+    warnAboutTypes(table, options, totals)
     const ranges = options.isDaily ? await daysOf(table, options) : [options.window]
     for (const range of ranges) {
       signal.throwIfAborted()
@@ -97,18 +103,28 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
 
 /** Writes a note beside the file with its tags and the types of its fields, which text formats do not tell. */
 function noteTable(table: TableFields, options: ExportOptions): void {
-  const { format, progress } = options
+  const { format } = options
   const directory = directoryOf(table, options)
   if (directory === null || (format !== 'csv' && format !== 'jsonl')) return
-  const { measurement, tagKeys, fields, passes } = table
+  const { measurement, tagKeys, fields, columns } = table
   const tags = [...tagColumnNames(tagKeys, fields)].map(([key, column]) => [column, key] as const)
-  const types = fields.map((name) => [name, passes[0].get(name)!.type] as const)
-  writeNote(join(directory, fileNameOf(measurement)), noteColumns({ measurement, tags, fields: types }))
-  const mixed = passes.length > 1 ? [...passes[1].keys()] : []
-  if (mixed.length === 0) return
-  progress.warn(
-    `${measurement}: ${mixed.join(', ')} has values of several types; only --format line brings all of them back`,
-  )
+  writeNote(join(directory, fileNameOf(measurement)), noteColumns({ measurement, tags, fields: columns }))
+}
+
+function warnAboutTypes(table: TableFields, { format, progress }: ExportOptions, totals: ExportTotals): void {
+  const { measurement, types, columns } = table
+  for (const name of convertedFields(table)) {
+    totals.convertedCount++
+    progress.warn(
+      `${measurement}: ${name} has numbers of several types, and all are exported as ${types.get(name)![0]}, which may round them. ` +
+        'To keep their types, export as an admin, who may list shard groups',
+    )
+  }
+  for (const [name, all] of format === 'line' ? [] : types) {
+    if (all.length === 1) continue
+    const listed = columns.filter((column) => column.name === name).map(({ column, type }) => `${column} (${type})`)
+    progress.warn(`${measurement}: ${name} has several types, and each has a column: ${listed.join(', ')}`)
+  }
 }
 
 async function chooseTables(
@@ -137,17 +153,19 @@ async function chooseTables(
 
 async function tablesOf(
   { values: policy }: AnswerRow,
-  { source, database, measurements, directory }: ExportOptions,
+  { source, database, measurements, directory, window }: ExportOptions,
 ): Promise<TableFields[]> {
   const name = String(policy['name'])
   const place = `ON ${quoteName(database)} FROM ${quoteName(name)}./.*/`
-  const types = new Map<string, Map<string, FieldType[]>>()
+  const found = new Map<string, Map<string, Set<FieldType>>>()
   for (const { series, values } of await ask(source, `SHOW FIELD KEYS ${place}`)) {
-    const byName = types.get(series) ?? new Map<string, FieldType[]>()
-    types.set(series, byName)
-    const field = String(values['fieldKey'])
-    byName.set(field, [...(byName.get(field) ?? []), values['fieldType'] as FieldType])
+    if (measurements.length > 0 && !measurements.includes(series)) continue
+    const byName = upsert(found, series, () => new Map<string, Set<FieldType>>())
+    upsert(byName, String(values['fieldKey']), () => new Set<FieldType>()).add(values['fieldType'] as FieldType)
   }
+  const isMixed = (byName: Map<string, Set<FieldType>>) => [...byName.values()].some(({ size }) => size > 1)
+  const groups = [...found.values()].some(isMixed) ? await listShardGroups(source) : null
+  const shardGroups = groups && shardRanges(groups, { database, policy: name, window })
   const tagKeys = new Map<string, string[]>()
   for (const { series, values } of await ask(source, `SHOW TAG KEYS ${place}`)) {
     tagKeys.set(series, [...(tagKeys.get(series) ?? []), String(values['tagKey'])])
@@ -157,49 +175,47 @@ async function tablesOf(
     shardGroupDuration: String(policy['shardGroupDuration']),
     isDefault: policy['default'] === true,
   }
-  return [...types]
-    .filter(([measurement]) => measurements.length === 0 || measurements.includes(measurement))
-    .map(([measurement, byName]) => ({
+  return [...found].map(([measurement, byName]) => {
+    const types = new Map([...byName].map(([field, all]) => [field, inOrder(all)]))
+    const columns = columnsOf(types)
+    return {
       database,
       retentionPolicy: name,
       policySettings: printPolicySettings(settings),
       measurement,
       tagKeys: tagKeys.get(measurement) ?? [],
-      fields: [...byName.keys()],
+      fields: columns.map(({ column }) => column),
       isMeasurementNamed: directory === null,
-      passes: passesOf(byName),
-    }))
-}
-
-/**
- * A query returns a field as one type only. So a field with several types in different shards takes a query for each
- * type.
- */
-function passesOf(types: ReadonlyMap<string, readonly FieldType[]>): Pass[] {
-  const passes: Map<string, { type: FieldType; cast: FieldType | 'field' }>[] = []
-  for (const [name, all] of types) {
-    const kinds = kindsOf(all)
-    for (const [i, type] of kinds.entries()) {
-      passes[i] ??= new Map()
-      passes[i].set(name, { type, cast: kinds.length === 1 ? 'field' : type })
+      columns,
+      types,
+      shardGroups: isMixed(byName) ? shardGroups : null,
     }
-  }
-  return passes
+  })
 }
 
-/** A query that reads a field as a number returns numbers of all types, so number types need only one query. */
-function kindsOf(types: readonly FieldType[]): FieldType[] {
-  const isNumber = (type: FieldType): boolean => type !== 'string' && type !== 'boolean'
-  const number = types.includes('float') ? 'float' : types.find(isNumber)
-  return [...(number === undefined ? [] : [number]), ...types.filter((type) => !isNumber(type))]
+/** null when the user is no admin. */
+async function listShardGroups(source: Target): Promise<readonly AnswerRow[] | null> {
+  try {
+    return await ask(source, 'SHOW SHARD GROUPS')
+  } catch (error) {
+    if (error instanceof ClientError && error.kind === 'denied') return null
+    throw error
+  }
+}
+
+/** The first type of a field keeps its name; the others are `v_integer`, `v_string`, …. */
+function columnsOf(types: FieldTypes): FieldColumnName[] {
+  return [...types].flatMap(([name, all]) =>
+    all.map((type) => ({ column: settledField({ name, type }, types, 'suffix')!.name, name, type })),
+  )
 }
 
 /** The days between the first and the last row. */
 async function daysOf(table: TableFields, options: ExportOptions): Promise<TimeRange[]> {
   const edges: bigint[] = []
-  for (const pass of table.passes) {
+  for (const read of planReads(table, options.window)) {
     for (const order of ['ASC', 'DESC']) {
-      const text = `${selectText(table, pass, options.window, options.where, '')} ORDER BY time ${order} LIMIT 1`
+      const text = `${selectText(table, read, options.where)} ORDER BY time ${order} LIMIT 1`
       for (const { values } of await ask(options.source, text, table.database)) {
         edges.push(BigInt(values['time'] as number | bigint))
       }
@@ -236,7 +252,7 @@ async function exportRange(
     totals.skippedFileCount++
     return
   }
-  const output = await openOutput(table, path, options, totals)
+  const output: Output = await openOutput(table, path, options, totals)
   let rowCount = 0
   try {
     for await (const points of readRows(table, range, options)) {
@@ -263,21 +279,11 @@ interface Output {
 }
 
 async function openOutput(table: TableFields, path: string | null, options: ExportOptions, totals: ExportTotals) {
-  if (options.format === 'parquet') return await openParquet(table, path!, options)
-  return options.format === 'xlsx' ? new WorkbookOutput(table, path!, totals) : openText(table, path, options, totals)
-}
-
-async function openParquet(
-  { tagKeys, fields, passes }: TableFields,
-  path: string,
-  { tempDir }: ExportOptions,
-): Promise<Output> {
-  return await ParquetOutput.open({
-    path,
-    tempDir,
-    tagKeys,
-    fields: fields.map((name) => ({ name, type: passes[0].get(name)!.type })),
-  })
+  const { format, tempDir } = options
+  if (format === 'parquet') {
+    return await ParquetOutput.open({ path: path!, tempDir, tagKeys: table.tagKeys, fields: table.columns })
+  }
+  return format === 'xlsx' ? new WorkbookOutput(table, path!, totals) : openText(table, path, options, totals)
 }
 
 function openText(table: TableFields, path: string | null, options: ExportOptions, totals: ExportTotals): Output {
@@ -306,22 +312,24 @@ function openText(table: TableFields, path: string | null, options: ExportOption
 }
 
 async function* readRows(table: TableFields, range: TimeRange, options: ExportOptions): AsyncGenerator<PointColumns> {
-  const { source, signal, where } = options
-  for (const pass of table.passes) {
-    const types = new Map([...pass].map(([name, { type }]) => [name, [type]]))
-    const text = selectText(table, pass, range, where, ' GROUP BY *')
-    yield* source.readColumns({ text, database: table.database, types, signal })
+  const { source, signal, where, format } = options
+  for (const read of planReads(table, range)) {
+    const call = { database: table.database, types: read.types, signal }
+    const textOf = (selection: string) => selectText(table, { ...read, selection }, where)
+    const rows = source.readColumns({ text: `${textOf(read.selection)} GROUP BY *`, ...call })
+    for await (const points of markUnsigned(rows, { source, textOf, ...call })) {
+      yield settleTypes(points, table.types, format === 'line' ? 'keep' : 'suffix').columns
+    }
   }
 }
 
-function selectText(table: TableFields, pass: Pass, range: TimeRange, where: string, tail: string): string {
-  const fields = [...pass].map(([name, { cast }]) => `${quoteName(name)}::${cast}`).join(', ')
+function selectText(table: TableFields, { selection, range }: Read, where: string): string {
   const lastNs = range.endNs - 1n > TIME_NS_MAX ? TIME_NS_MAX : range.endNs - 1n
   const startNs = range.startNs < -TIME_NS_MAX ? -TIME_NS_MAX : range.startNs
   const condition = where === '' ? '' : ` AND (${where})`
   return (
-    `SELECT ${fields} FROM ${quoteName(table.retentionPolicy)}.${quoteName(table.measurement)} ` +
-    `WHERE time >= ${startNs} AND time <= ${lastNs}${condition}${tail}`
+    `SELECT ${selection} FROM ${quoteName(table.retentionPolicy)}.${quoteName(table.measurement)} ` +
+    `WHERE time >= ${startNs} AND time <= ${lastNs}${condition}`
   )
 }
 

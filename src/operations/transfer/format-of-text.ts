@@ -28,9 +28,10 @@ const UNIT_OF_DIGITS: ReadonlyMap<number, 's' | 'ms' | 'u'> = new Map([
 
 /** The unit in which the first time of a file of line protocol is between 2001 and 2286; null when that is nanoseconds, or none. */
 export function coarseUnitOf(path: string): 's' | 'ms' | 'u' | null {
-  const line = readStart(path)
-    .split('\n')
-    .find((each) => LINE.test(each))
+  const lines = readStart(path).split('\n')
+  // Only `export` writes this comment, and its times are always nanoseconds.
+  if (lines.some((each) => each.startsWith('# POLICY-SETTINGS: '))) return null
+  const line = lines.find((each) => LINE.test(each))
   const [, time = ''] = LINE_TIME.exec(line ?? '') ?? []
   return UNIT_OF_DIGITS.get(time.length) ?? null
 }

@@ -12,6 +12,7 @@ import { runParallel } from '../run-parallel.js'
 import type { ImportState } from './import-state.js'
 import { planRows, type RepeatWishes } from './repeats/plan-rows.js'
 import type { RowFates } from './repeats/row-fates.js'
+import { splitByType } from './split-by-type.js'
 import { DamagedFiles } from './table/damaged-files.js'
 import { openTables, type ReadingWishes, type TableFile } from './table/open-tables.js'
 import type { PointTable } from './table/point-table.js'
@@ -181,8 +182,10 @@ async function importTable(
       row += batch.rowCount
       tally.skippedCount += batch.rowCount - columns.rowCount
       await limiter?.take(columns.rowCount, signal)
-      tally.watch(columns)
-      await writer?.add(columns)
+      for (const part of splitByType(columns)) {
+        tally.watch(part)
+        await writer?.add(part)
+      }
       tally.add(columns.rowCount)
     }
     await writer?.drain()

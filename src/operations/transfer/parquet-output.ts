@@ -26,7 +26,8 @@ export interface ParquetOutputOptions {
   readonly path: string
   readonly tempDir: string
   readonly tagKeys: readonly string[]
-  readonly fields: readonly { readonly name: string; readonly type: FieldType }[]
+  /** `column`: the field's name in the points and in the file, if it differs from the name that an import gives it. */
+  readonly fields: readonly { readonly name: string; readonly type: FieldType; readonly column?: string }[]
 }
 
 /** In the table the columns are `c0`, `c1`, … in the order of this list; the file has tags first. */
@@ -68,7 +69,7 @@ export class ParquetOutput {
     const output = new ParquetOutput(options, instance, connection)
     await output.#add([
       ...tagKeys.map((name) => ({ kind: 'tag', name }) as const),
-      ...fields.map(({ name, type }) => ({ kind: 'field', name, type }) as const),
+      ...fields.map(({ name, type, column = name }) => ({ kind: 'field', name: column, type }) as const),
     ])
     return output
   }
@@ -137,8 +138,9 @@ export class ParquetOutput {
   /** The note from which an import makes the same points again. */
   #note(): string {
     const tags = [...this.#tagNames()].map(([key, column]) => [column, key] as const)
-    const fields = this.#columns.flatMap((column) =>
-      column.kind === 'field' ? [[column.name, column.type] as const] : [],
+    const names = new Map(this.#options.fields.map(({ column, name }) => [column, name]))
+    const fields = this.#columns.flatMap((one) =>
+      one.kind === 'field' ? [{ column: one.name, name: names.get(one.name) ?? one.name, type: one.type }] : [],
     )
     return JSON.stringify(noteColumns({ measurement: this.#measurement, tags, fields }))
   }

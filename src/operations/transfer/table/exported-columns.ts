@@ -37,7 +37,14 @@ export interface ExportedColumns {
 export interface ExportedNames {
   readonly measurement: string
   readonly tags: readonly (readonly [column: string, key: string])[]
-  readonly fields: readonly (readonly [column: string, type: FieldType])[]
+  readonly fields: readonly FieldColumnName[]
+}
+
+/** A field with several types has a column for each. */
+export interface FieldColumnName {
+  readonly column: string
+  readonly name: string
+  readonly type: FieldType
 }
 
 export function noteColumns({ measurement, tags, fields }: ExportedNames): ExportedColumns {
@@ -45,7 +52,7 @@ export function noteColumns({ measurement, tags, fields }: ExportedNames): Expor
     schema: SCHEMA,
     measurement,
     tags: Object.fromEntries(tags),
-    fields: Object.fromEntries(fields.map(([name, type]) => [name, { name, type }])),
+    fields: Object.fromEntries(fields.map(({ column, name, type }) => [column, { name, type }])),
   }
 }
 
@@ -114,6 +121,12 @@ export function rolesIn(note: ExportedColumns, names: readonly string[]): readon
     return Object.hasOwn(note.fields, name) ? { kind: 'field', ...note.fields[name] } : null
   })
   return roles.includes(null) ? null : (roles as Role[])
+}
+
+/** The fields that have several columns. */
+export function mixedFieldsIn({ fields }: ExportedColumns): string[] {
+  const names = Object.values(fields).map(({ name }) => name)
+  return names.filter((name, index) => names.indexOf(name) !== index)
 }
 
 export function explainHeading(heading: Heading, note: ExportedColumns): Heading {

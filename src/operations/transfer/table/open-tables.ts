@@ -12,7 +12,7 @@ import { readStart } from '../read-head.js'
 import { namesIn, type RoleWishes, TIMESTAMP_NAMES } from './assign-roles.js'
 import { type Heading, TableFault, type TableSource } from './cell.js'
 import type { DamagedFiles } from './damaged-files.js'
-import { explainHeading, readNote, readParquetNote, rolesIn } from './exported-columns.js'
+import { explainHeading, mixedFieldsIn, readNote, readParquetNote, rolesIn } from './exported-columns.js'
 import type { DecimalSign } from './fields/column-profile.js'
 import { type ExistingTypes, FieldSurvey } from './fields/field-types.js'
 import { dataSetOf, partitionsOf } from './parquet/data-set.js'
@@ -82,7 +82,7 @@ export async function openTables(
   const survey = new FieldSurvey(wishes.decimalSign)
   for (const file of files) {
     await naming(file.path, async () => {
-      const table = await openTable(file, wishes, place)
+      const table = await openTable(file, wishes, place, survey)
       try {
         await table.survey(survey, signal)
       } finally {
@@ -113,7 +113,12 @@ async function naming(path: string, run: () => Promise<void>): Promise<void> {
   }
 }
 
-async function openTable(file: TableFile, wishes: ReadingWishes, place: TablePlace | null): Promise<PointTable> {
+async function openTable(
+  file: TableFile,
+  wishes: ReadingWishes,
+  place: TablePlace | null,
+  survey: FieldSurvey,
+): Promise<PointTable> {
   const { path, format } = file
   const { measurement: told, roles } = wishes
   const note = format === 'parquet' ? await readParquetNote(path) : readNote(path)
@@ -126,6 +131,7 @@ async function openTable(file: TableFile, wishes: ReadingWishes, place: TablePla
   const dataSet = isForeignParquet ? dataSetOf(path) : null
   const partitions = isForeignParquet ? partitionsOf(path) : new Map<string, string | null>()
   const measurement = told || note?.measurement || dataSet || measurementOf(path)
+  for (const field of note === null ? [] : mixedFieldsIn(note)) survey.profileOf(measurement, field).isMixed = true
   const tagKeys = await tagKeysIn(place, measurement, dataSet === null ? [] : [...partitions.keys()])
   const explain = (heading: Heading): Heading => (note === null ? heading : explainHeading(heading, note))
   const named = new Set([...namesIn(roles), ...tagKeys].flatMap((name) => [name, name.replaceAll('.', '_')]))

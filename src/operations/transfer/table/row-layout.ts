@@ -28,7 +28,7 @@ export interface FieldPlace {
   readonly type: FieldType | null
 }
 
-export function layOut({ names }: Heading, roles: readonly Role[]): RowLayout {
+export function layOut({ names, roles: said }: Heading, roles: readonly Role[]): RowLayout {
   const indexOf = (kind: Role['kind']): number => roles.findIndex((role) => role.kind === kind)
   const tags: { index: number; key: string }[] = []
   const fields: FieldPlace[] = []
@@ -37,8 +37,14 @@ export function layOut({ names }: Heading, roles: readonly Role[]): RowLayout {
     if (role.kind === 'field') fields.push({ index, name: role.name, type: role.type })
     if (role.kind === 'fieldValue') fields.push({ index, name: '', type: role.type })
   }
+  // The file itself may give a field a column for each of its types.
+  const isOtherType = ({ index, name, type }: FieldPlace): boolean =>
+    roles[index] === said[index] &&
+    fields.some(
+      (one) => one.index < index && one.name === name && one.type !== type && roles[one.index] === said[one.index],
+    )
   refuseTwice(
-    fields.map(({ name }) => name),
+    fields.filter((field) => !isOtherType(field)).map(({ name }) => name),
     'field',
     names,
   )

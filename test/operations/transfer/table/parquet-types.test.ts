@@ -158,6 +158,16 @@ test('a long decimal is a float with its digits, or is refused; as text it keeps
   await fc.assert(check, { seed: 24, numRuns: 6, endOnFailure: true })
 })
 
+test('decimals without a fraction are integers when a float would change a digit and all of them fit', async () => {
+  const file = (value: bigint) => makeParquet({ time: SECOND, v: [decimalType(38, 0), [value]] })
+  const valuesOf = async (files: Parameters<typeof readTables>[0]) =>
+    (await readTables(files, { measurement: 'm' })).rows.map(({ v }) => v)
+  expect(await valuesOf({ 'a.parquet': file(7n) })).toEqual([7])
+  expect(await valuesOf({ 'a.parquet': file(-(2n ** 63n) + 1n) })).toEqual([-(2n ** 63n) + 1n])
+  expect(await valuesOf({ 'a.parquet': file(7n), 'b.parquet': file(2n ** 53n + 1n) })).toEqual([7n, 2n ** 53n + 1n])
+  expect(await refusalOf({ 'a.parquet': file(2n ** 63n + 1n) })).toContain('v has more digits than a float keeps')
+})
+
 test('members of structs are fields, and lists and maps are JSON', async () => {
   const item = fc.tuple(
     fc.integer(),

@@ -44,6 +44,10 @@ export class ColumnProfile {
   isPointExpected = true
   /** A file writes a whole number of the column as a float: `21.0`. */
   isWrittenAsFloat = false
+  /** A float would change a digit of a number in a Parquet file. */
+  isRoundedByFloat = false
+  /** An export says that the field has several types, each in shard groups of its own. */
+  isMixed = false
   readonly #counts = new Uint32Array(KIND_COUNT)
   readonly #specials = new Map<Special, { count: number; readonly first: OddCell }>()
   #least = 0

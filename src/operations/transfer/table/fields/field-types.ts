@@ -57,14 +57,20 @@ export class FieldSurvey {
     const profile = this.profileOf(measurement, field)
     const known = existing.get(field) ?? []
     const { sign, doubt: signDoubt } = told === 'string' || told === 'boolean' ? POINT : this.#signOf(question, profile)
-    if (told !== null) return { type: asKnown(question, told, known), sign, isTold: true, oddity: signDoubt }
+    if (told !== null) {
+      return { type: profile.isMixed ? told : asKnown(question, told, known), sign, isTold: true, oddity: signDoubt }
+    }
     const doubt = signDoubt ?? doubtOfMark(field, profile.least)
     const number = profile.type(sign)
     const isCode = number !== null && number !== 'string' && number !== 'boolean' && profile.code(sign) !== null
     // The target knows better than the cells whether 007 is a number.
     const isText = isCode && !known.some((type) => canHold(type, number))
     // 21.0 makes a new field a float, and still fits into an integer field.
-    const isFloat = number === 'integer' && profile.isWrittenAsFloat && known.length === 0
+    const isFloat =
+      number === 'integer' &&
+      profile.isWrittenAsFloat &&
+      !profile.isRoundedByFloat &&
+      (known.length === 0 || known.includes('float'))
     const own = isText ? 'string' : isFloat ? 'float' : number
     if (own === null) {
       if (known.includes('string')) return { type: 'string', sign, isTold: false, oddity: null }

@@ -62,6 +62,11 @@ export function roundedSql(column: ParquetColumn): string {
   return `any_value(CASE WHEN ${back} IS DISTINCT FROM ${value} THEN ${text} END)`
 }
 
+/** Selects whether the column has decimals without a fraction that all fit into an integer field. */
+export function fitsIntegerSql({ type, value }: ParquetColumn): string {
+  return /^DECIMAL\(\d+,0\)$/.test(type) ? `count(${value}) = count(TRY_CAST(${value} AS BIGINT))` : 'false'
+}
+
 const NS_PER_UNIT = { s: 1_000_000_000n, ms: 1_000_000n, us: 1000n, ns: 1n } as const
 const INT64_MAX = 2n ** 63n - 1n
 

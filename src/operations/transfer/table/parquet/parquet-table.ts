@@ -19,7 +19,7 @@ import { timeCellOf } from '../values/time-cell.js'
 import { readBatches } from './parquet-batches.js'
 import { listColumns, makeExact, type ParquetColumn, partitionColumn } from './parquet-columns.js'
 import { ParquetReader, type ParquetReaderOptions } from './parquet-reader.js'
-import { fieldTypeOf, isInstantType, isNumberType, roundedSql, valueSql } from './parquet-sql.js'
+import { fieldTypeOf, fitsIntegerSql, isInstantType, isNumberType, roundedSql, valueSql } from './parquet-sql.js'
 
 export interface ParquetTableOptions extends ParquetReaderOptions, TableColumnsOptions {
   readonly measurement: string
@@ -124,15 +124,18 @@ export class ParquetTable implements PointTable {
       open.flatMap(({ index }) => {
         const column = this.#columns[index]
         const value = valueSql(column, fieldTypeOf(column.type))
-        return [`min(${value})`, `max(${value})`, roundedSql(column)]
+        return [`min(${value})`, `max(${value})`, roundedSql(column), fitsIntegerSql(column)]
       }),
     )
     const isEmpty = (cell: Cell): boolean => isNoValue(cell) || (isMark?.(cell) ?? false)
     for (const [at, { index, name }] of open.entries()) {
-      const [least, most, rounded] = facts.slice(3 * at)
+      const [least, most, rounded, isWhole] = facts.slice(4 * at)
       const type = fieldTypeOf(this.#columns[index].type)
       const profile = fields.profileOf(measurement, name)
-      if (rounded !== null) this.#rounded.set(index, String(rounded))
+      if (rounded !== null) {
+        this.#rounded.set(index, String(rounded))
+        profile.isRoundedByFloat = true
+      }
       if (isEmpty(least) && isEmpty(most)) {
         const cells = (
           await this.#rows([`DISTINCT ${valueSql(this.#columns[index], type)}`], `LIMIT ${MARKS_MAX}`)
@@ -142,8 +145,12 @@ export class ParquetTable implements PointTable {
           continue
         }
       }
+      if (isWhole) profile.isWrittenAsFloat = true
       // Behind a mark there may be other negative numbers.
-      profile.addType(type, type === 'string' ? 0 : isMark?.(least) ? Math.sign(Number(least)) : Number(least))
+      profile.addType(
+        isWhole ? 'integer' : type,
+        type === 'string' ? 0 : isMark?.(least) ? Math.sign(Number(least)) : Number(least),
+      )
     }
   }
 
