@@ -28,6 +28,7 @@ import { OperationError } from '../failure/operation-error.js'
 import { type OpenDirectoryOptions, type TargetFlagValues, withDirectory, withTarget } from '../open-target.js'
 import { type ProgressMode, ProgressReporter } from '../progress/progress-reporter.js'
 import { refuseInfluxFiles } from '../refuse-influx-files.js'
+import { connectionFlagsOf, resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
 import { type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
@@ -174,10 +175,16 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
         talk.note(`the old data is backed up as ${manifest.id}`)
         return manifest.id
       },
+      undoCommand: (id) => undoCommand(flags, id),
       forgetSafeguard: async (id) => (await Repository.open(parts.store)).removeSet(id),
     })
     return { ...rowOutcome, place: target.name, rowOutcome }
   })
+}
+
+function undoCommand({ repo = '', 'data-dir': dataDir }: RestoreFlags, set: string): string {
+  const target = dataDir === undefined ? connectionFlagsOf(process.argv.slice(2)) : ['--data-dir', dataDir]
+  return resumeCommand(['restore', '--repo', repo, '--set', set, '--if-exists', 'replace', ...target])
 }
 
 async function fillDirectory(flags: RestoreFlags, parts: RestoreParts): Promise<Restored> {

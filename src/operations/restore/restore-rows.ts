@@ -37,6 +37,8 @@ export interface RestoreRowsOptions extends Omit<RestoreDirectoryOptions, 'into'
   readonly stageIn: string
   /** Copies databases that the restore is about to replace; resolves with the place of the copy. */
   readonly safeguard: (databases: readonly string[]) => Promise<string>
+  /** The command that restores that copy. */
+  readonly undoCommand: (place: string) => string
   /** Removes that copy, after everything went well. */
   readonly forgetSafeguard: (place: string) => Promise<void>
   /** Share of the written slices that the restore reads back and compares by value, 0 to 1. */
@@ -141,8 +143,13 @@ async function writeRows(options: RestoreRowsOptions, stage: string, dataDir: st
     return await options.withEngine(dataDir, (engine) => new RowRestore(options, engine, stage).run())
   } catch (error) {
     options.pace.warn(`the set stays in ${stage}: run the same restore again to resume, or remove that directory`)
-    const copy = (await readBegun(stage))?.copy ?? null
-    if (copy !== null) options.pace.warn(`the replaced databases are backed up as the set ${copy}`)
+    const { copy = null, replaced = [] } = (await readBegun(stage)) ?? {}
+    if (copy !== null) {
+      options.pace.warn(
+        `the restore has dropped ${replaced.join(', ')} in ${options.target.name}, and has not finished the replacement. ` +
+          `To get the old data back, remove ${stage} and run: ${options.undoCommand(copy)}`,
+      )
+    }
     throw error
   }
 }
@@ -168,6 +175,8 @@ function digestOf({ store, choice, selection, renames, target }: RestoreRowsOpti
 interface Begun {
   readonly copy: string | null
   readonly replaced: readonly string[]
+  /** The privileges on them, as statements. A stage of an earlier version has none. */
+  readonly grants?: readonly string[]
 }
 
 async function readBegun(stage: string): Promise<Begun | null> {
@@ -210,8 +219,9 @@ class RowRestore {
     const slices = await this.#staged.slices()
     const databases = [...this.#engine.catalog.meta.databases.values()]
     const done = await this.#readJournal()
-    const { copy, replaced } = await this.#makeRoom(databases, done.size > 0)
+    const { copy, replaced, grants = [] } = await this.#makeRoom(databases, done.size > 0)
     for (const database of databases) await this.#target.create(database)
+    await this.#target.grant(grants)
     const skippedSlices = done.size
     await this.#writeSlices(slices, done)
     const { isVerified, readShare } = this.#options
@@ -239,7 +249,8 @@ class RowRestore {
     const existing = await this.#target.existing(databases.map(({ name }) => name))
     if (ifExists === 'fail') await refuseExisting(target, existing)
     const copy = existing.length > 0 && ifExists === 'replace' ? await safeguard(existing) : null
-    const made = { copy, replaced: copy === null ? [] : existing }
+    const replaced = copy === null ? [] : existing
+    const made = { copy, replaced, grants: await this.#target.grantsOn(replaced) }
     await writeFile(path.join(this.#stage, BEGUN), JSON.stringify(made), { flush: true })
     await this.#target.drop(made.replaced)
     return made

@@ -84,7 +84,8 @@ export class StagedRows {
     } finally {
       await checkpoint.release()
     }
-    return [...slices.values()]
+    // A cold file stays when deletes have removed all its rows, and its fields with them.
+    return [...slices.values()].filter((slice) => this.typesOf(slice).size > 0)
   }
 
   /** Field name → its type, as a list of one. */

@@ -26,6 +26,24 @@ export class TargetDatabases {
     return texts.join(', ')
   }
 
+  /** The statements that give users their present privileges on these databases again: a drop revokes them. */
+  async grantsOn(names: readonly string[]): Promise<string[]> {
+    const grants: string[] = []
+    for (const user of names.length === 0 ? [] : await this.#column('SHOW USERS', 'user')) {
+      for (const { values } of await ask(this.#target, `SHOW GRANTS FOR ${quoteName(user)}`)) {
+        const [database, privilege] = [String(values['database']), values['privilege']]
+        if (!names.includes(database) || privilege === 'NO PRIVILEGES') continue
+        grants.push(`GRANT ${privilege} ON ${quoteName(database)} TO ${quoteName(user)}`)
+      }
+    }
+    return grants
+  }
+
+  /** Passes over users that were dropped meanwhile. */
+  async grant(statements: readonly string[]): Promise<void> {
+    for (const text of statements) await this.#refusalOf(text)
+  }
+
   async drop(names: readonly string[]): Promise<void> {
     for (const name of names) await ask(this.#target, `DROP DATABASE ${quoteName(name)}`)
   }

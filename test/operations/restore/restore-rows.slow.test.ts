@@ -51,6 +51,7 @@ function restore(options: Partial<RestoreRowsOptions> = {}): Promise<RestoreRows
     ifExists: 'fail',
     stageIn: repo.folder,
     safeguard: async () => 'nowhere',
+    undoCommand: () => '',
     forgetSafeguard: async () => undefined,
     readShare: 0,
     now: () => TEST_NOW_NS,

@@ -1,0 +1,54 @@
+import path from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import Restore from '../../../src/commands/restore.js'
+import { runCommand } from '../../commands/import/run-import.js'
+import { openServerFor } from '../../daemon/http/open-test-server.js'
+import { openTestEngine } from '../../engine/open-test-engine.js'
+import { Tiered } from '../../engine/tier/open-tiered.js'
+import { splitShellWords } from '../../support/split-shell-words.js'
+import { openTestRepository } from '../backup/open-test-repository.js'
+
+async function openPlaces() {
+  const repo = await openTestRepository()
+  const target = await openTestEngine()
+  const { server } = await openServerFor(target.engine)
+  onTestFinished(async () => {
+    await server.close()
+    await target.remove()
+    await repo.remove()
+  })
+  const run = (args: readonly string[]) =>
+    runCommand(Restore, ['restore'], [...args, '--quiet', '--temp-dir', repo.folder], repo.folder)
+  const args = ['--repo', path.join(repo.folder, 'repo'), '--host', server.url, '--if-exists', 'replace']
+  return { repo, target, run, args }
+}
+
+test('a restore into a server passes over a cold file whose rows are all deleted', async () => {
+  const { repo, target, run, args } = await openPlaces()
+  const source = await Tiered.open()
+  await source.writeCold(
+    'cpu,host=a v=1 1600000000000000000\ncpu,host=b v=2 1600000060000000000\ncpu,host=a v=3 1610000000000000000',
+  )
+  await source.db.ask(`DELETE FROM cpu WHERE host = 'a' AND time < 1601000000s; DROP SERIES FROM cpu WHERE host = 'b'`)
+  await repo.create({ openCheckpoint: () => source.db.engine.checkpoint() })
+  expect(await run([...args, '--read-data', '100%'])).toMatchObject({ exit: 0 })
+  expect(await target.ask('SELECT * FROM cpu')).toEqual(['cpu | time=1610000000000000000 host=a v=3'])
+})
+
+test('a replacement that fails names the dropped database, and the command that brings it back', async () => {
+  const { repo, target, run, args } = await openPlaces()
+  await repo.source.write('new v=1 1')
+  await repo.create()
+  await target.write('old v=2 2')
+  await target.ask(`CREATE USER ann WITH PASSWORD 'secret'; GRANT ALL ON db TO ann`)
+  const { writeColumns, write } = target.engine
+  const fail = () => Promise.reject(new Error('broken'))
+  Object.assign(target.engine, { writeColumns: fail, write: fail })
+  const { exit, stderr } = await run(args)
+  expect(exit).not.toBe(0)
+  expect(stderr).toContain('the restore has dropped db in')
+  Object.assign(target.engine, { writeColumns, write })
+  expect(await run(splitShellWords(/ and run: hyperbyte restore (.*)/.exec(stderr)![1]))).toMatchObject({ exit: 0 })
+  expect(await target.ask('SELECT * FROM /./')).toEqual(['old | time=2 v=2'])
+  expect(await target.ask('SHOW GRANTS FOR ann')).toEqual([expect.stringContaining('ALL PRIVILEGES')])
+})
