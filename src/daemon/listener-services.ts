@@ -43,6 +43,8 @@ export interface ListenerServices extends ServerParts {
   readonly rateLimits: RateLimits
   readonly postgresCounts: PostgresCounts
   readonly inputs: InputList
+  /** Says which listeners are not bound. While it has a text, the server is not ready. The texts are public, so they have no addresses. */
+  readonly unbound: Set<string>
 }
 
 export function makeListenerServices(parts: ServerParts, settings: ServiceSettings): ListenerServices {
@@ -57,6 +59,7 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
     }),
     postgresCounts: zeroCounts(POSTGRES_COUNTERS),
     inputs: new InputList(),
+    unbound: new Set(),
     bodyBudget: new BodyBudget(settings.bodiesInFlightBytesMax),
     rateLimits: new RateLimits(settings.rates, () => performance.now()),
     writeThrottle: new WriteThrottle({

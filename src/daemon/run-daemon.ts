@@ -214,6 +214,8 @@ async function serveClients(
     if (first !== null) renewals.push(new CertificateRenewal(first, read, server.setCertificate, log))
     return server.url
   }
+  const starting = 'the server is starting its listeners'
+  services.unbound.add(starting)
   try {
     const httpSettings = { ...http, certificate, accessLog, cluster: cluster ?? undefined }
     const url = keep(await parts.startHttpServer(services, httpSettings), certificate, readCertificate)
@@ -229,6 +231,7 @@ async function serveClients(
       const running = await parts.startInput(services, input, values)
       if (running !== null) keep(running, running.certificate, running.readCertificate)
     }
+    services.unbound.delete(starting)
     void services.engine.warmUp(values['data.warm-up-max'])
     for (const { reload } of renewals) reloads.add(reload)
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)

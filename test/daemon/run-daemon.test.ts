@@ -4,19 +4,20 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { type LoadedConfig, loadConfig } from '../../src/config/load-config.js'
 import type { ConfigKey } from '../../src/config/option-table.js'
+import { startHttpServer } from '../../src/daemon/http/start-http-server.js'
 import { type DaemonParts, runDaemon } from '../../src/daemon/run-daemon.js'
-import type { Engine } from '../../src/engine/index.js'
+import { type Engine, openEngine } from '../../src/engine/index.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'run-daemon-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-function quietConfig(): LoadedConfig {
+function quietConfig(environment: Record<string, string> = {}): LoadedConfig {
   return loadConfig({
     flags: new Map<ConfigKey, string>([
       ['logging.level', 'error'],
       ['data.dir', folder],
     ]),
-    environment: {},
+    environment,
     files: [],
     profile: null,
     machine: { memoryBytes: 2 ** 30, cpuCount: 1 },
@@ -63,8 +64,7 @@ function recordParts(failing: 'engine' | 'http' | null = null, duringOpen: () =>
   return recording
 }
 
-function run({ parts }: Recording, isDev = false): Promise<void> {
-  const config = quietConfig()
+function run({ parts }: Pick<Recording, 'parts'>, isDev = false, config = quietConfig()): Promise<void> {
   const options = { version: '0', isDev, isTerminal: false, isColored: false, reloadConfig: async () => config }
   return runDaemon(config, options, parts)
 }
@@ -104,4 +104,36 @@ test('development mode has a directory of its own that is gone afterwards', asyn
   await run(recording, true)
   expect(recording.dataDir).toContain('hyperbyte-dev-')
   expect(existsSync(recording.dataDir)).toBe(false)
+})
+
+test('the server is ready only when its last listener is bound', async () => {
+  let url = ''
+  const readiness = () =>
+    Promise.all(['/ready', '/health/ready?queries'].map(async (route) => (await fetch(url + route)).status))
+  const whileBinding: number[] = []
+  const bind = async () => {
+    whileBinding.push(...(await readiness()))
+    return { url: '', certificate: null, readCertificate: () => null, setCertificate: () => {}, close: async () => {} }
+  }
+  const parts: DaemonParts = {
+    ...recordParts().parts,
+    openEngine,
+    startHttpServer: async (services, settings) => {
+      const server = await startHttpServer(services, { ...settings, bindPort: 0 })
+      url = server.url
+      return server
+    },
+    startPostgresServer: bind,
+    startInput: bind,
+  }
+  const config = quietConfig({
+    HYPERBYTE_POSTGRES_BIND_ADDRESS: '127.0.0.1:0',
+    HYPERBYTE_UDP_0_ENABLED: 'true',
+    HYPERBYTE_UDP_0_BIND_ADDRESS: '127.0.0.1:0',
+  })
+  const running = run({ parts }, true, config)
+  await expect.poll(readiness).toEqual([200, 200])
+  process.emit('SIGTERM')
+  await running
+  expect(whileBinding).toEqual([503, 503, 503, 503])
 })

@@ -128,6 +128,7 @@ async function openUnixSocket(context: ServerContext, isClosing: () => boolean):
   try {
     await listenOnSocket(server, settings.unixSocket)
   } catch (error) {
+    context.unbound.add('the Unix socket cannot be opened; see the log')
     log.error('the Unix socket stays off; check http.bind-socket', { path, reason: (error as Error).message })
     return []
   }

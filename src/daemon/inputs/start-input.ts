@@ -57,6 +57,7 @@ export async function startInput(
   } catch (error) {
     const reason = (error as Error).message
     counters.fault = reason
+    services.unbound.add(`the input ${kind} cannot listen; see hyperbyte debug status`)
     services.log.error('input cannot listen, and stays off', { input: kind, address: counters.address, reason })
     return null
   }

@@ -46,5 +46,6 @@ test('another file of that name stays, and the server runs without the socket', 
   const { send, logged } = await open()
   expect(logged.join()).toContain('the Unix socket stays off')
   expect((await send('GET', '/ping')).status).toBe(204)
+  expect((await send('GET', '/ready')).status).toBe(503)
   expect(await readFile(socket, 'utf8')).toBe('mine')
 })

@@ -165,6 +165,11 @@ describe('Graphite', () => {
     const second = await open('graphite', { 'bind-address': `127.0.0.1:${first.port}` })
     expect(second.logged).toEqual([expect.stringMatching(/^input cannot listen, and stays off.*EADDRINUSE/)])
     expect(second.counters.isListening).toBe(false)
+    expect((await fetch(`${first.url}/ready`)).status).toBe(200)
+    expect(await (await fetch(`${second.url}/ready`)).json()).toEqual({
+      status: 'not ready',
+      reason: expect.stringContaining('graphite cannot listen'),
+    })
     const { stdout } = await runHere(['debug', 'status', '--host', second.url])
     expect(stdout).toMatch(/the input graphite on \S+ stays off: .*EADDRINUSE/)
     expect(await (await fetch(`${second.url}/api/v1/top`)).text()).toContain('EADDRINUSE')

@@ -1,8 +1,8 @@
 /**
  * `/health`, in InfluxDB's form: "fail" while writes are refused, and while stored rows are lost or unreadable. Only
  * the first case has status 503, for clients that look at the status, such as load balancers: a server that misses a
- * file still takes writes and answers for everything else. `/health/ready` and `/ready`, for load balancers: 503 while writes are
- * refused, or while a node of a cluster is far behind the others. All three fail while ClickHouse is not usable.
+ * file still takes writes and answers for everything else. `/health/ready` and `/ready`, for load balancers: 503 while a listener is not
+ * bound, writes are refused, or a node of a cluster is far behind the others. All three fail while ClickHouse is not usable.
  */
 
 import type { Engine } from '../../../engine/index.js'
@@ -61,11 +61,12 @@ function clickhouseFaultOf({ clickhouse }: Engine): string | null {
 }
 
 /** With `?queries`, a server is ready when it answers queries, even if it refuses writes. */
-export function serveReady({ engine, settings }: ServerContext, exchange: Exchange): void {
+export function serveReady({ engine, settings, unbound }: ServerContext, exchange: Exchange): void {
   const use = exchange.params.has('queries') ? 'queries' : 'writes'
   const isRefused = use === 'writes' && engine.observe.stats().isReadOnly
   const text = `writes are refused until the disk recovers: ${engine.observe.writeRefusal()}`
-  const reason = settings.cluster?.refusalOf(use) ?? clickhouseFaultOf(engine) ?? (isRefused ? text : null)
+  const [listener] = unbound
+  const reason = listener ?? settings.cluster?.refusalOf(use) ?? clickhouseFaultOf(engine) ?? (isRefused ? text : null)
   const isReady = reason === null
   const body = { status: isReady ? 'ready' : 'not ready', ...(reason === null ? {} : { reason }) }
   exchange.json(isReady ? 200 : 503, `${JSON.stringify(body)}\n`)
