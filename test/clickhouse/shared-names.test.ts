@@ -30,6 +30,18 @@ test('a node sees the series, fields and shard groups of another one, and refuse
   expect(await nodes.at(1).ask('SHOW SHARDS')).toEqual(await nodes.at(2).ask('SHOW SHARDS'))
 })
 
+test('a shard group keeps its width and its types on a node that has changed the shard duration without knowing it', async () => {
+  const nodes = await TestNodes.open(2)
+  const listing = nodes.hold(2, /^INSERT INTO \S+\.names/)
+  const writing = nodes.at(2).write(`m v=1i ${WEEK_NS}\nm v=2i ${WEEK_NS + WEEK_NS / 7n}`)
+  await listing.reached
+  await nodes.at(1).ask('ALTER RETENTION POLICY autogen ON db SHARD DURATION 1h')
+  listing.release()
+  await writing
+  await expectEverywhere(nodes, 'SELECT count(v), sum(v) FROM m', ['m | time=0 count=2 sum=3'])
+  await expect(nodes.at(1).write(`m v="x" ${WEEK_NS + 1n}`)).rejects.toThrow('field type conflict')
+})
+
 test.each(['DROP SERIES FROM m', 'DROP MEASUREMENT m', 'DROP SHARD 1'])(
   'a write keeps its names when all of "%s" happens before its insert, and its node hears nothing',
   async (text) => {

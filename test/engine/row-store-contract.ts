@@ -77,6 +77,37 @@ export function testRowStore(
     expect(await db.ask('SELECT count(v), min(v) FROM m')).toEqual(['m | time=0 count=3 min=1'])
   })
 
+  test('each measurement and shard group keeps its own type of a field, in aggregates and across a restart', async () => {
+    const db = await open()
+    const oracle = new MemoryDatabase()
+    const literals = [
+      (n: number) => `${n}.5`,
+      (n: number) => `${n}i`,
+      (n: number) => `"s${n}"`,
+      (n: number) => `${n > 4}`,
+    ]
+    const lines = Array.from({ length: 4 * 4 * 100 }, (_, i) => {
+      const [measurement, week, row] = [i % 4, (i >> 2) % 4, i >> 4]
+      const v = literals[measurement](row % 9)
+      const w = literals[(measurement + week) % (measurement === 3 ? 2 : 4)](row % 7)
+      return `m${measurement},h=${row % 2} v=${v},w=${w} ${BigInt(week) * 7n * DAY_NS + BigInt(row)}`
+    }).join('\n')
+    await db.write(lines)
+    oracle.write('db', lines)
+    await db.restart()
+    for (const calls of [
+      'count(*)',
+      'sum(*), mean(*), spread(*)',
+      'min(*), max(*)',
+      'first(*), last(*)',
+      'sum(w::integer), count(w::string), sum(w)',
+    ]) {
+      for (const rest of ['', 'WHERE v > 2 GROUP BY h', 'WHERE time >= 7d AND time < 28d GROUP BY time(7d)']) {
+        for (const from of ['m1, m0', 'm2, m3']) await askBoth(db, oracle, `SELECT ${calls} FROM ${from} ${rest}`)
+      }
+    }
+  })
+
   test('hundreds of sparse fields of all types are read, filtered, limited and aggregated', async () => {
     const db = await open()
     const oracle = new MemoryDatabase()

@@ -19,6 +19,7 @@ import { isWithin } from '../metadata/field-types.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
 import { allRowsOf } from '../metadata/row-removals.js'
+import { firstAfter } from '../metadata/shard-groups.js'
 import type { Block } from './native-format.js'
 import { FIELD_TYPES, FIRST_SHARD } from './schema.js'
 import type { Servers } from './servers.js'
@@ -202,10 +203,7 @@ export class NameMirror {
       const fields = stored.flat().filter(({ type }) => type > 0)
       this.#takeTypes(fields)
       const policies = this.#policies()
-      for (const { policy: id, startNs, measurement } of fields) {
-        const policy = policies.get(id)
-        policy?.runtime.fieldTypes.setDormant(policy.name, this.#groupOf(policy, startNs), measurement, true)
-      }
+      for (const field of fields) this.#setDormant(policies.get(field.policy), field, true)
       this.#takeTypes([...stored, ...arrived].flat())
     })
   }
@@ -264,33 +262,44 @@ export class NameMirror {
   /** A series shows its measurement's types in its group again. */
   #takeTypes(names: readonly Name[]): void {
     const policies = this.#policies()
-    for (const { policy: id, measurement, startNs, type, name } of names) {
-      const policy = policies.get(id)
-      if (policy === undefined) continue
+    for (const each of names) {
+      const { measurement, type, name } = each
+      const policy = policies.get(each.policy)
+      if (type === 0) this.#setDormant(policy, each, false)
+      if (type === 0 || policy === undefined) continue
       const { runtime, name: retentionPolicy } = policy
-      if (type === 0) {
-        runtime.fieldTypes.setDormant(retentionPolicy, this.#groupOf(policy, startNs), measurement, false)
-        continue
+      for (const group of this.#groupsOf(policy, each)) {
+        this.#state.shardGroups.open(runtime.name, retentionPolicy, group)
+        runtime.fieldTypes.record([
+          { ...group, retentionPolicy, measurement, field: bytesText(name), type: FIELD_TYPES[type - 1] },
+        ])
       }
-      const group = this.#spanAt(policy, startNs)
-      this.#state.shardGroups.open(runtime.name, retentionPolicy, group)
-      runtime.fieldTypes.record([
-        { ...group, retentionPolicy, measurement, field: bytesText(name), type: FIELD_TYPES[type - 1] },
-      ])
     }
   }
 
-  #groupOf(policy: Policy, startNs: bigint): bigint {
-    return this.#spanAt(policy, startNs).startNs
+  #setDormant(policy: Policy | undefined, name: Name, isDormant: boolean): void {
+    if (policy === undefined) return
+    for (const { startNs } of this.#groupsOf(policy, name))
+      policy.runtime.fieldTypes.setDormant(policy.name, startNs, name.measurement, isDormant)
   }
 
-  #spanAt({ runtime, name }: Policy, timeNs: bigint): TimeRange {
-    const { startNs, endNs } = this.#state.shardGroups.spanAt(
-      runtime.name,
-      this.#state.policy(runtime.name, name)!,
-      timeNs,
-    )
-    return { startNs, endNs }
+  /**
+   * The shard groups that have the times of a name; they may not exist yet. There is one, unless the shard duration became shorter
+   * while another node listed the name. Then a new group keeps the name's width, as far as the existing groups leave room.
+   */
+  #groupsOf({ runtime, name: retentionPolicy }: Policy, { startNs, endNs }: Name): TimeRange[] {
+    const { shardGroups } = this.#state
+    const policy = this.#state.policy(runtime.name, retentionPolicy)!
+    const existing = shardGroups.ofPolicy(runtime.name, retentionPolicy)
+    const groups: TimeRange[] = []
+    for (let timeNs = startNs; timeNs < endNs; timeNs = groups.at(-1)!.endNs) {
+      const span = shardGroups.spanAt(runtime.name, policy, timeNs)
+      const next = firstAfter(existing, timeNs)
+      const isWidened = span !== existing[next - 1] && span.endNs < endNs
+      const roomEndNs = next < existing.length && existing[next].startNs < endNs ? existing[next].startNs : endNs
+      groups.push({ startNs: span.startNs, endNs: isWidened ? roomEndNs : span.endNs })
+    }
+    return groups
   }
 
   async #readIds(column: string, rest: string): Promise<Set<bigint>> {
