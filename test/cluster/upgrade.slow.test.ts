@@ -1,6 +1,6 @@
 /**
  * A cluster of an older version gets a new one, one node after the other, while all nodes take writes. `npm run test:upgrade` builds the
- * release for it, and names it in HYPERBYTE_RELEASED_BIN. Otherwise this build speaks the release's protocol.
+ * releases for it, and names them in HYPERBYTE_RELEASED_BINS. Otherwise this build speaks the first release's protocol.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -15,7 +15,7 @@ import { runHere } from '../support/run-here.js'
 import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
-const RELEASED_BIN = process.env['HYPERBYTE_RELEASED_BIN']
+const [RELEASED_BIN, ...BINS_WITH_VIEWS] = process.env['HYPERBYTE_RELEASED_BINS']?.split(path.delimiter) ?? []
 const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
 const OLDER = { bin: RELEASED_BIN ?? BIN, environment: RELEASED_BIN === undefined ? SPEAK_OLDER : {} }
 const NEWER = { environment: { HYPERBYTE_POSTGRES_BIND_ADDRESS: '127.0.0.1:0' } }
@@ -83,16 +83,18 @@ async function expectChangesThroughAll(cluster: TestCluster, step: string): Prom
   }
 }
 
+async function restart(cluster: TestCluster, node: number, version: Partial<typeof OLDER>): Promise<void> {
+  await cluster.stop(node, 'SIGTERM')
+  await cluster.startNode(node, version)
+  await cluster.waitForReady(node)
+}
+
 test('nodes are upgraded one after the other, no write is lost, and what is new works after the last one', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'hyperbyte-upgrade-'))
   onTestFinished(() => rm(folder, { recursive: true, force: true }))
   const backup = (node: number) =>
     runHere(['backup', '--repo', path.join(folder, 'repo'), '--host', cluster.urlOf(node)])
-  const upgrade = async (node: number, version: Partial<typeof OLDER> = NEWER): Promise<void> => {
-    await cluster.stop(node, 'SIGTERM')
-    await cluster.startNode(node, version)
-    await cluster.waitForReady(node)
-  }
+  const upgrade = (node: number, version: Partial<typeof OLDER> = NEWER) => restart(cluster, node, version)
   const cluster = await TestCluster.start(OLDER.environment, undefined, OLDER)
   await cluster.ask(1, 'CREATE DATABASE db')
   const writers = writeThroughAll(cluster)
@@ -139,3 +141,59 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   // Last, because an older version does not open a directory with a view.
   await expect.poll(() => cluster.ask(3, view)).toBeUndefined()
 }, 900_000)
+
+/** The nodes may just elect a leader. */
+async function expectEverywhere(cluster: TestCluster, text: string, rows: unknown): Promise<void> {
+  for (const node of NODES) {
+    await expect
+      .poll(() => cluster.ask(node, text).catch(String), { message: `node ${node}`, interval: 200 })
+      .toEqual(rows)
+  }
+}
+
+test.for(BINS_WITH_VIEWS)(
+  'a view follows writes and deletes, and keeps its frozen buckets, during an upgrade from %s',
+  { timeout: 900_000 },
+  async (bin) => {
+    const older = { bin, environment: {} }
+    const cluster = await TestCluster.start({}, undefined, older)
+    await cluster.ask(1, 'CREATE DATABASE db; CREATE RETENTION POLICY years ON db DURATION INF REPLICATION 1')
+    await change(
+      cluster,
+      1,
+      'CREATE MATERIALIZED VIEW sums ON db INTO years AS SELECT sum(v) FROM /.*/ GROUP BY time(1d) KEEP NAMES',
+    )
+    const frozen = [['1960-01-01T00:00:00Z', 7]]
+    await cluster.writeSurely(1, `old v=7 ${Date.parse('1960-01-01')}000000`)
+    await expectEverywhere(cluster, 'SELECT v FROM years.old', frozen)
+    // The policy now ends in 1965.
+    await change(
+      cluster,
+      1,
+      `ALTER RETENTION POLICY autogen ON db DURATION ${Math.round((Date.now() - Date.parse('1965-01-01')) / 86_400_000)}d`,
+    )
+    await expectEverywhere(cluster, 'SHOW FIELD KEYS FROM autogen.old', undefined)
+    const writers = writeThroughAll(cluster)
+    // The second step goes back.
+    const steps = [
+      [2, NEWER],
+      [2, older],
+      [1, NEWER],
+      [2, NEWER],
+      [3, NEWER],
+    ] as const
+    for (const [step, [node, version]] of steps.entries()) {
+      // The view has these changes still before it when the node stops.
+      await cluster.writeSurely(node, `late v=1 ${2 * step}\nlate v=100 ${2 * step + 1}`)
+      await change(cluster, node, `DELETE FROM late WHERE time = ${2 * step + 1}`)
+      await restart(cluster, node, version)
+      await expectEverywhere(cluster, 'SELECT v FROM years.late', [['1970-01-01T00:00:00Z', step + 1]])
+      await expectEverywhere(cluster, 'SELECT v FROM years.old', frozen)
+    }
+    await expectChangesThroughAll(cluster, 'upgraded')
+    const count = await writers.stop()
+    for (const node of NODES) await cluster.waitForCount(node, count)
+    await expectEverywhere(cluster, 'SELECT v FROM years.m', [['1970-01-01T00:00:00Z', count]])
+    await expectEverywhere(cluster, 'SELECT v FROM years.old', frozen)
+  },
+)

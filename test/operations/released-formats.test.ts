@@ -1,10 +1,16 @@
 /**
- * A data directory and a backup repository written by the released version (commit 3293569), opened by this one. The
- * directory was left by `kill -9`: one week is in files, one delete hides rows of a file, later writes are in the log only.
- * Its subscription points to 127.0.0.1:9, so open the directory with the engine and not with a server.
+ * Data directories and a backup repository written by released versions, opened by this one. Both directories were left by `kill -9`.
+ *
+ * Commit 3293569 wrote `data-directory` and `repository`. One week is in files, one delete hides rows of a file, later writes are in the
+ * log only. Its subscription points to 127.0.0.1:9, so open the directory with the engine and not with a server.
+ *
+ * Commit 2f0555ec wrote `views-cold-feed`, on 2026-12-27. Of three days of raw data, the first has expired, the second is in a bucket,
+ * and the third is in the log only. A view has all three. The file `position` is from before the last write and the delete.
  */
 
 import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -14,6 +20,9 @@ import { NO_RENAMES } from '../../src/operations/backup/selection.js'
 import { DirectoryStore } from '../../src/operations/backup/store/directory-store.js'
 import { restoreDirectory } from '../../src/operations/restore/restore-directory.js'
 import { openAt, type TestEngine } from '../engine/open-test-engine.js'
+import { MemoryBucket } from '../engine/tier/memory-bucket.js'
+import { DAY_MS, tierOptionsOf } from '../engine/tier/open-tiered.js'
+import { runTurns } from '../engine/views/run-turns.js'
 import { testPace, withEngine } from './backup/open-test-repository.js'
 
 const FIXTURES = fileURLToPath(new URL('../fixtures/released', import.meta.url))
@@ -109,3 +118,64 @@ test('a backup of the released version restores', async () => {
     await restored.engine.close()
   }
 })
+
+async function withViewsColdFeed(use: (opened: TestEngine) => Promise<void>): Promise<void> {
+  unpack('views-cold-feed.tar.gz')
+  const bucket = new MemoryBucket()
+  for (const key of readdirSync(path.join(folder, 'bucket'), { recursive: true, encoding: 'utf8' })) {
+    const file = path.join(folder, 'bucket', key)
+    if (statSync(file).isFile()) bucket.objects.set(key, readFileSync(file))
+  }
+  const opened = await openAt(path.join(folder, 'data'), {
+    randomBytes,
+    nowNs: () => BigInt(Date.parse('2026-12-27T12:00:00Z')) * 1_000_000n,
+    tier: tierOptionsOf(bucket, { afterMs: 30 * DAY_MS }),
+    changeFeed: { ageMsMax: Number.POSITIVE_INFINITY, byteCountMax: Number.POSITIVE_INFINITY },
+  })
+  await use(opened).finally(() => opened.engine.close())
+}
+
+test('a released directory with cold files and a view has all rows, and its view goes on without touching frozen buckets', () =>
+  withViewsColdFeed(async (opened) => {
+    const { ask, write } = opened
+    expect(await ask('SELECT count(note), sum(temp), sum(starts) FROM boiler GROUP BY unit', 'plant')).toEqual([
+      'boiler unit=a | time=0 count=23 sum=289 sum_1=277',
+      'boiler unit=b | time=0 count=24 sum=290.5 sum_1=278',
+    ])
+    expect(await ask('SHOW MATERIALIZED VIEWS', '')).toEqual([
+      expect.stringMatching(/name=daily .*frozen_before=2025-12-22T00:00:00Z/),
+    ])
+    const daily = async () =>
+      (await ask('SELECT temp FROM years.boiler GROUP BY unit', 'plant')).map((row) => Number(row.split('temp=')[1]))
+    expect(await daily()).toEqual([288, 287.5, 1.5, 288, 288, 2.5])
+    await write('boiler,unit=a temp=100 1793491200000000001', 'plant')
+    await ask("DELETE FROM boiler WHERE unit = 'b'", 'plant')
+    await runTurns(opened)
+    expect(await daily()).toEqual([288, 387.5, 1.5, 288])
+  }))
+
+test('a position of the released change feed gives the changes after it, and those of this version', () =>
+  withViewsColdFeed(async ({ engine, write }) => {
+    await write('valve open=true 1798243200000000000', 'plant')
+    const from = readFileSync(path.join(folder, 'position'), 'utf8').trim()
+    const filter = { database: 'plant', retentionPolicy: 'autogen', measurement: '' }
+    const page = await engine.readChanges({
+      from,
+      ...filter,
+      byteCountMax: 2 ** 20,
+      signal: new AbortController().signal,
+    })
+    const text = page.kind === 'changes' ? Buffer.concat(page.pieces).toString() : page.cause
+    expect(
+      text
+        .replace(/position=\S+ /g, '')
+        .trim()
+        .split('\n'),
+    ).toEqual([
+      '# db=plant rp=autogen',
+      'boiler,unit=b temp=2.5,starts=2i 1798243200000000000',
+      '# db=plant rp=autogen delete measurement=boiler start=1793491200000000000 end=1793491200000000001 series=boiler,unit=a',
+      '# db=plant rp=autogen',
+      'valve open=true 1798243200000000000',
+    ])
+  }))
