@@ -86,7 +86,7 @@ describe.skipIf(MINIO === null)('tiering (needs MinIO)', () => {
   })
 
   test.each([
-    [urlOf('doctor'), {}, 'ok', /PUT, range GET, LIST, DELETE work/],
+    [urlOf('doctor'), {}, 'ok', /PUT, HEAD, range GET, LIST, DELETE work/],
     ['s3://absent/x', {}, 'fail', /there is no bucket absent.*check tier.url/],
     [urlOf('doctor'), { AWS_SECRET_ACCESS_KEY: 'wrong' }, 'fail', /secret key does not match/],
   ])('doctor judges %s with %j', async (url, variables, state, text) => {

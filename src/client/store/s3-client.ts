@@ -32,7 +32,7 @@ export async function openS3Client(
     endpoint,
     requestHandler,
     credentials: ownKeys(settings) ?? (await temporaryKeys(location, settings, requestHandler)),
-    forcePathStyle: true,
+    forcePathStyle: !settings.isVirtualHosted,
     // The SDK refuses these together with an endpoint, and a profile may set them for other tools.
     useFipsEndpoint: false,
     useDualstackEndpoint: false,

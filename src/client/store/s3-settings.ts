@@ -28,6 +28,8 @@ export interface S3Settings {
   readonly credentialsFile: string
   readonly region: string
   readonly endpoint: string
+  /** The bucket is a part of the host name, not of the path. */
+  readonly isVirtualHosted: boolean
   /** PEM file of the CAs to trust; null = those of Node. */
   readonly caFile: string | null
   /** How long the server may be silent. */
@@ -65,8 +67,9 @@ export async function readS3Settings(environment: Environment): Promise<S3Settin
   }
   const caFile = variable('AWS_CA_BUNDLE') ?? profile?.get('ca_bundle') ?? null
   const timeoutMs = parseTimeout(variable('HYPERBYTE_S3_TIMEOUT') ?? '10s')
+  const isVirtualHosted = profile?.get('s3.addressing_style') === 'virtual'
   const keys = { profileName, profile, credentialSource: credentialSourceOf(profile, profileOf) }
-  return { environment, configFile, credentialsFile, region, endpoint, caFile, timeoutMs, ...keys }
+  return { environment, configFile, credentialsFile, region, endpoint, isVirtualHosted, caFile, timeoutMs, ...keys }
 }
 
 function credentialSourceOf(first: Section | null, profileOf: (name: string) => Section | null): string | null {

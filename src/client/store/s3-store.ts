@@ -48,6 +48,8 @@ export interface S3Object {
   readonly byteCount: number
   /** Without quotes; '' = the server has none. */
   readonly etag: string
+  /** Only `head` says so. A delete then leaves the bytes as a noncurrent version. */
+  readonly isVersioned?: true
 }
 
 interface Range {
@@ -113,11 +115,13 @@ export class S3Store implements BlobStore {
   async head(key: string, abortSignal?: AbortSignal): Promise<S3Object | null> {
     try {
       const command = new HeadObjectCommand(this.#name(key))
-      const { ContentLength = 0, ETag } = await this.#trying(
-        () => this.#client.send(command, { abortSignal }),
-        abortSignal,
-      )
-      return { byteCount: ContentLength, etag: unquoted(ETag) }
+      const {
+        ContentLength = 0,
+        ETag,
+        VersionId = 'null',
+      } = await this.#trying(() => this.#client.send(command, { abortSignal }), abortSignal)
+      // While versioning is suspended, new objects have the version `null`, and a delete removes them.
+      return { byteCount: ContentLength, etag: unquoted(ETag), ...(VersionId !== 'null' && { isVersioned: true }) }
     } catch (error) {
       if (statusOf(error) === 404) return null
       throw this.#translate(await this.#explained(key, error, abortSignal))

@@ -40,6 +40,8 @@ export interface ObjectFacts {
   readonly byteCount: number
   /** Without quotes; '' = the store has none. */
   readonly etag: string
+  /** The bucket keeps the object's bytes after a delete. */
+  readonly isVersioned?: true
 }
 
 /**

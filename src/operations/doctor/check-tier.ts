@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { bytesOf, piecesOf } from '../../client/store/bytes-of.js'
 import type { ObjectStore } from '../../engine/index.js'
-import { type Finding, fail, ok } from './finding.js'
+import { type Finding, fail, ok, warn } from './finding.js'
 
 const CHECK = 'tier'
 const WAIT_MS_MAX = 20_000
@@ -19,8 +19,13 @@ export async function checkTier(store: ObjectStore): Promise<Finding> {
     for await (const listed of store.list(key, signal)) if (listed.key === key) return
     throw new Error(`${store.location} does not list a new object`)
   }
+  let isVersioned = false
+  const head = async (signal: AbortSignal): Promise<void> => {
+    isVersioned = (await store.head(key, signal))?.isVersioned ?? false
+  }
   const steps = new Map<string, typeof get>([
     ['PUT', (signal) => store.put(key, piecesOf(bytes), bytes.length, signal)],
+    ['HEAD', head],
     ['range GET', get],
     ['LIST', list],
     ['DELETE', (signal) => store.delete(key, signal)],
@@ -35,5 +40,8 @@ export async function checkTier(store: ObjectStore): Promise<Finding> {
       return fail(CHECK, `${name} fails: ${(error as Error).message}`, hint)
     }
   }
-  return ok(CHECK, `${store.location}: ${[...steps.keys()].join(', ')} work`)
+  const text = `${store.location}: ${[...steps.keys()].join(', ')} work`
+  if (!isVersioned) return ok(CHECK, text)
+  const hint = 'unless it has one, add a lifecycle rule that expires noncurrent versions'
+  return warn(CHECK, `${text}, but the bucket has versioning, so it keeps deleted and expired data`, hint)
 }

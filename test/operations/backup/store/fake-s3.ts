@@ -39,6 +39,10 @@ export class FakeS3 {
   detour: string | null = null
   /** Without this token nobody is let in; null = nobody may bring one. */
   sessionToken: string | null = null
+  /** Of every object; null = the bucket has no versioning. */
+  versionId: string | null = null
+  /** Refuses a bucket in the path. A client reaches `bucket.HOST` by using this server as its proxy. */
+  isVirtualHosted = false
   /** Keys of a listing's page. */
   pageCount = 1000
   requestCount = 0
@@ -77,6 +81,9 @@ export class FakeS3 {
       return
     }
     const body = Buffer.concat(parts)
+    req.url = req.url!.replace(/^http:\/\/[^/]*/, '')
+    if (this.isVirtualHosted && !req.headers.host!.startsWith('bucket.'))
+      return refuse(res, { status: 403, code: 'SecondLevelDomainForbidden' })
     const problem = this.#problemOf(req, body)
     if (problem !== null) return refuse(res, { status: 403, code: problem })
     const isReading = req.method === 'GET' || req.method === 'HEAD'
@@ -88,7 +95,7 @@ export class FakeS3 {
     if (digest !== undefined && digest !== createHash('md5').update(body).digest('base64')) {
       return refuse(res, { status: 400, code: 'BadDigest' })
     }
-    const url = new URL(req.url ?? '/', this.endpoint)
+    const url = new URL((this.isVirtualHosted ? '/bucket' : '') + req.url, this.endpoint)
     if (!url.pathname.startsWith('/bucket')) return refuse(res, { status: 404, code: 'NoSuchBucket' })
     const key = decodeURIComponent(url.pathname).replace(/^\/bucket\/?/, '')
     if (key === '') return this.#list(url.searchParams, res)
@@ -133,6 +140,7 @@ export class FakeS3 {
 
   #object(req: IncomingMessage, key: string, body: Buffer, res: ServerResponse): void {
     const found = this.objects.get(key)
+    if (this.versionId !== null) res.setHeader('x-amz-version-id', this.versionId)
     switch (req.method) {
       case 'PUT':
         this.objects.set(key, { bytes: body, modified: new Date() })
