@@ -17,6 +17,7 @@ const PROCESSORS = { amd64: 'x64', arm64: 'arm64' }
 const ARCHITECTURES = { 62: 'amd64', 183: 'arm64' }
 const HOME = 'usr/lib/hyperbyte'
 const DOC = 'usr/share/doc/hyperbyte'
+const MAINTAINER = process.env.DEBEMAIL ?? 'HyperbyteDB maintainers <root@localhost>'
 /** The files of deploy/debian, where they go, and their modes. */
 const FILES = [
   ...['preinst', 'postinst', 'prerm', 'postrm'].map((name) => [name, `DEBIAN/${name}`, 0o755]),
@@ -86,6 +87,7 @@ async function buildPackage({ program, architecture, license }, { revision, out 
   write(path.join(tree, HOME, 'runtime/LICENSE'), fs.readFileSync(license))
   addProgram(tree, PROCESSORS[architecture])
   addManuals(tree)
+  addChangelog(tree, version)
   await addCompletion(tree)
   // The modes of a clone depend on its owner's umask.
   run('chmod', ['-R', 'u=rwX,go=rX', tree])
@@ -125,6 +127,13 @@ function addManuals(tree) {
   }
 }
 
+/** Debian Policy 12.7 asks for this file. */
+function addChangelog(tree, version) {
+  const date = new Date().toUTCString().replace('GMT', '+0000')
+  const text = `hyperbyte (${version}) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- ${MAINTAINER}  ${date}\n`
+  write(path.join(tree, DOC, 'changelog.Debian.gz'), gzipSync(text, { level: 9 }))
+}
+
 async function addCompletion(tree) {
   const { bash, zsh, fish } = (await import('../dist/cli/complete/shell-scripts.js')).SHELL_SCRIPTS
   write(path.join(tree, 'usr/share/bash-completion/completions/hyperbyte'), bash)
@@ -142,7 +151,7 @@ function addControlFiles(tree, fields) {
   const conffiles = names.filter(isConfiguration).map((name) => `/${name}\n`)
   const all = {
     ...fields,
-    MAINTAINER: process.env.DEBEMAIL ?? 'HyperbyteDB maintainers <root@localhost>',
+    MAINTAINER,
     SIZE: names.reduce((sum, name) => sum + Math.ceil(fs.statSync(path.join(tree, name)).size / 1024), 0),
   }
   const control = read('deploy/debian/control').replace(/@([A-Z]+)@/g, (_, name) => all[name])

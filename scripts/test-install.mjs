@@ -2,7 +2,7 @@
 // uses the program. Also checks that the forms which cannot work fail. It needs the package registry, and a few minutes.
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -23,7 +23,7 @@ const env = {
 
 function run(commands) {
   console.error(commands)
-  return spawnSync('sh', ['-ec', commands], { cwd: folder, env, encoding: 'utf8' })
+  return spawnSync('sh', ['-ec', commands], { cwd: folder, env, encoding: 'utf8', maxBuffer: 2 ** 26 })
 }
 
 function succeed(commands) {
@@ -38,12 +38,27 @@ function fail(commands, advice) {
   assert.match(stderr, advice)
 }
 
+/** The file must carry the libraries themselves: npm 12 ignores a lock in a package. A range could bring one that needs a newer Node.js. */
+function checkLibraries() {
+  const { packages } = JSON.parse(readFileSync(path.join(ROOT, 'package-lock.json'), 'utf8'))
+  const packed = new Set(succeed('tar -tzf hyperbyte-*.tgz').split('\n'))
+  for (const [place, { version, dev, devOptional, optional }] of Object.entries(packages)) {
+    if (place === '' || dev || devOptional || optional) continue
+    const file = path.join(prefix, 'lib/node_modules/hyperbyte', place, 'package.json')
+    assert.ok(existsSync(file), `${place} is not installed`)
+    if (/@duckdb|detect-libc/.test(place)) continue
+    assert.ok(packed.has(`package/${place}/package.json`), `${place} is not in the file`)
+    assert.equal(JSON.parse(readFileSync(file, 'utf8')).version, version, place)
+  }
+}
+
 try {
   const url = `${pathToFileURL(ROOT).href.replace(/\/$/, '')}#${succeed('git -C "$ROOT" rev-parse HEAD').trim()}`
   fail('git clone -q "$ROOT" clone; cd clone; npm pack', /run "npm ci" first/)
   fail(`npm install --global --prefix other 'git+${url}'`, /run "npm pack" with the git address/)
   const [, documented] = /```sh\n(.*?)\n```/s.exec(readFileSync(path.join(ROOT, 'docs/installing.md'), 'utf8'))
   succeed(documented.replace('git+URL', `'git+${url}'`))
+  checkLibraries()
   succeed('echo "m v=42 1" > m.lp; prefix/bin/hyperbyte import m.lp --data-dir data -d db --create-database')
   assert.match(succeed('prefix/bin/hyperbyte query --data-dir data -d db "SELECT v FROM m"'), /\b42\b/)
   console.log('the installed package works')

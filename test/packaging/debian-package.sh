@@ -97,6 +97,14 @@ is "$(status_of 'http://127.0.0.1:8086/query?q=SHOW+USERS')" 401
 is "$(count)" 3
 is "$(unit hyperbyte-backup.timer ActiveState)" active
 
+step 'an upgrade obeys policy-rc.d, and the package has a changelog'
+printf '#!/bin/sh\n[ "$2" = stop ] || exit 101\n' > /usr/sbin/policy-rc.d
+chmod +x /usr/sbin/policy-rc.d
+dpkg --install hyperbyte_*-2_*.deb
+is "$(unit hyperbyte ActiveState)" inactive
+rm /usr/sbin/policy-rc.d
+zgrep -q '^hyperbyte (.*-2) ' /usr/share/doc/hyperbyte/changelog.Debian.gz
+
 step 'an upgrade does not start a stopped server'
 systemctl stop hyperbyte
 dpkg --install hyperbyte_*-2_*.deb
