@@ -155,7 +155,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'ClickHouse at {{ $labels.server }} is unreachable, or lacks the tables.'
+          summary: 'ClickHouse at {{ $labels.server }} is unreachable, read-only or behind, or lacks the tables.'
           description: Run hyperbyte doctor.
 
       - alert: HyperbyteClickHouseInsertsFail
@@ -173,6 +173,14 @@ groups:
         annotations:
           summary: 'ClickHouse at {{ $labels.server }} has {{ $value | humanize1024 }}B of disk free.'
           description: Free disk space there, or shorten a retention policy.
+
+      - alert: HyperbyteClickHousePartitionParts
+        expr: max by (job, server) (hyperbyte_clickhouse_server_partition_parts) > 500
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'ClickHouse at {{ $labels.server }} has {{ $value }} parts in one partition. By default it delays inserts at 1,000.'
+          description: Raise clickhouse.insert-interval, and look at system.merges there.
 
       - alert: HyperbyteClickHouseParts
         expr: max by (job, server) (hyperbyte_clickhouse_server_parts) > 50000

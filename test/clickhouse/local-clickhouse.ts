@@ -20,22 +20,30 @@ interface Ports {
   readonly tcp: number
 }
 
+/** With `replicas`, all servers are of one shard. */
+type Layout = 'shards' | 'replicas'
+
 /** Shards are numbered from 1. */
 export class LocalClickHouse {
   /** Has a folder for each shard. ClickHouse may write backups anywhere in the temporary folder. */
   readonly folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-clickhouse-'))
   readonly #ports: readonly Ports[]
   readonly #processes = new Map<number, ChildProcess>()
+  readonly #layout: Layout
 
-  private constructor(ports: readonly Ports[]) {
+  private constructor(ports: readonly Ports[], layout: Layout) {
+    this.#layout = layout
     this.#ports = ports
   }
 
-  static async start(shardCount: number, more = ''): Promise<LocalClickHouse> {
+  static async start(shardCount: number, more = '', layout: Layout = 'shards'): Promise<LocalClickHouse> {
     const free = new Set<number>()
     while (free.size < 2 * shardCount) free.add(await lastingPort())
     const ports = [...free]
-    const clickhouse = new LocalClickHouse(ports.slice(shardCount).map((tcp, i) => ({ tcp, http: ports[i] })))
+    const clickhouse = new LocalClickHouse(
+      ports.slice(shardCount).map((tcp, i) => ({ tcp, http: ports[i] })),
+      layout,
+    )
     await Promise.all(clickhouse.urls.map((_, i) => clickhouse.startShard(i + 1, more)))
     return clickhouse
   }
@@ -51,9 +59,8 @@ export class LocalClickHouse {
   /** `more`: further elements of its configuration. */
   async startShard(shard: number, more = ''): Promise<void> {
     const { http, tcp } = this.#ports[shard - 1]
-    const shards = this.#ports.map(
-      ({ tcp }) => `<shard><replica><host>127.0.0.1</host><port>${tcp}</port></replica></shard>`,
-    )
+    const replicas = this.#ports.map(({ tcp }) => `<replica><host>127.0.0.1</host><port>${tcp}</port></replica>`)
+    const shards = (this.#layout === 'shards' ? replicas : [replicas.join('')]).map((each) => `<shard>${each}</shard>`)
     const file = path.join(this.folder, `${shard}.xml`)
     writeFileSync(
       file,

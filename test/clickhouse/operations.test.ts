@@ -112,6 +112,28 @@ test('a continuous query runs, and a subscriber gets the points', async () => {
   subscriber.close().closeAllConnections()
 })
 
+test('deleted values leave the disks of all shards, with the documented privileges', async () => {
+  await ask(server, 'CREATE DATABASE erased')
+  const lines = Array.from(
+    { length: 40 },
+    (_, i) => `secret,h=${i} s="erase me" ${(i % 2) * 1e15}\nkept,h=${i} s="keep me" ${(i % 2) * 1e15}`,
+  )
+  await write(server, 'db=erased', lines.join('\n'))
+  const stored = (text: string) =>
+    new TestDatabase(clickhouse.urls).ask(
+      `SELECT count() FROM hyperbyte.points WHERE s = '${text}' SETTINGS apply_deleted_mask = 0`,
+    )
+  expect(await stored('erase me')).toBe('40')
+  await ask(server, 'DROP MEASUREMENT secret', 'erased')
+  await expect.poll(() => stored('erase me')).toBe('0')
+  expect(await stored('keep me')).toBe('40')
+  await expect
+    .poll(() =>
+      new TestDatabase(clickhouse.urls).ask('SELECT countIf(has_lightweight_delete) FROM system.parts WHERE active'),
+    )
+    .toBe('0')
+})
+
 test('commands about files say that the rows are in ClickHouse', async () => {
   for (const command of [['manifest'], ['wal'], ['compact'], ['verify'], ['fault', 'flush-fails']]) {
     const { exit, stderr } = await runHere(['debug', ...command, '--host', server.url])
@@ -145,6 +167,7 @@ test('health, status, top and metrics name a shard that is away, until it is bac
   const statusOf = async (route: string) => (await fetch(server.url + route)).status
   const metrics = async () => await (await fetch(`${server.url}/metrics`)).text()
   expect(await metrics()).toMatch(/^hyperbyte_clickhouse_inserts_total\{database="hyperbyte"\} [1-9]/m)
+  expect(await metrics()).toMatch(/^hyperbyte_clickhouse_server_partition_parts\{.*\} [1-9]/m)
   await clickhouse.killShard(2)
   await expect.poll(() => statusOf('/ready')).toBe(503)
   expect([await statusOf('/health'), await statusOf('/ready?queries'), await statusOf('/ping')]).toEqual([

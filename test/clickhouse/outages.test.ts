@@ -146,6 +146,12 @@ test('a directory starts only with its own storage, its own ClickHouse and all i
   )
 })
 
+test('two servers without a cluster are refused, because each would get half of the points', async () => {
+  const database = new TestDatabase(clickhouse.urls, '')
+  expect(await refusalOf(database.environment)).toContain('names 2 servers, but clickhouse.cluster is empty')
+  expect(await database.ask('EXISTS DATABASE $db')).toBe('0')
+})
+
 test('an old ClickHouse is refused at the start', async () => {
   const old = createServer((request, response) => request.resume().on('end', () => response.end('24.8.1.1\n')))
   onTestFinished(() => void old.close())
@@ -184,7 +190,8 @@ test('a policy of weeks has a partition for each, which expiry drops without a m
   // From Monday, 6 November 2023.
   await node.write(Array.from({ length: 28 }, (_, day) => `n v=1 ${1_699_228_800 + day * 86_400}000000000`).join('\n'))
   await node.ask('DROP MEASUREMENT m')
-  const countMutations = () => database.ask("SELECT count() FROM system.mutations WHERE database = '$db'")
+  const countMutations = () =>
+    database.ask("SELECT count() FROM system.mutations WHERE database = '$db' AND command NOT LIKE '%MASK%'")
   const mutationCount = await countMutations()
   expect(await database.ask('SELECT uniqExact(_partition_id) FROM $db.points')).toBe('4')
   await node.ask('ALTER RETENTION POLICY autogen ON db DURATION 30d')

@@ -10,6 +10,8 @@ const server = object({
   version: text,
   shard: count,
   partCount: count,
+  /** Of the fullest partition. */
+  partitionPartCount: count,
   byteCount: count,
   valueCount: count,
   freeBytes: count,

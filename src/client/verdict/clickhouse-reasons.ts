@@ -11,6 +11,8 @@ const FREE_CRITICAL = 1024 * MIB
 const FREE_SHARE_WARNED = 0.1
 /** Half of the default of `max_parts_in_total`, at which ClickHouse refuses inserts. */
 const PART_COUNT_WARNED = 50_000
+/** Half of the default of `parts_to_delay_insert`. ClickHouse refuses inserts at 3,000 parts in a partition. */
+const PARTITION_PART_COUNT_WARNED = 500
 
 export function clickhouseReasons({ fault, servers }: ClickHouseSample): Trouble[] {
   const hint = 'check ClickHouse, and run hyperbyte doctor; the node retries each second'
@@ -18,6 +20,9 @@ export function clickhouseReasons({ fault, servers }: ClickHouseSample): Trouble
     return [{ code: 'clickhouse_away', severity: 'critical', text: `writes and queries fail: ${fault}`, hint }]
   return servers.flatMap((server): Trouble[] => {
     if (server.fault === null) return serverTroubles(server)
+    // Otherwise the shard has only replicas that are behind. They take writes.
+    if (!servers.some(({ shard, fault }) => fault === null && (shard === server.shard || server.shard === 0)))
+      return [{ code: 'clickhouse_away', severity: 'critical', text: `queries fail: ${server.fault}`, hint }]
     return [{ code: 'clickhouse_replica_away', severity: 'warning', text: server.fault, hint }]
   })
 }
@@ -27,6 +32,7 @@ export function serverTroubles({
   freeBytes,
   byteCount,
   partCount,
+  partitionPartCount,
 }: Omit<ClickHouseServerSample, 'fault'>): Trouble[] {
   const troubles: Trouble[] = []
   if (freeBytes < Math.max(FREE_CRITICAL, byteCount * FREE_SHARE_WARNED)) {
@@ -37,12 +43,13 @@ export function serverTroubles({
       hint: 'free disk space there, or shorten a retention policy',
     })
   }
-  if (partCount > PART_COUNT_WARNED) {
+  const isCrowded = partitionPartCount > PARTITION_PART_COUNT_WARNED
+  if (isCrowded || partCount > PART_COUNT_WARNED) {
     const hint = 'raise clickhouse.insert-interval, and look at system.merges there'
     troubles.push({
       code: 'clickhouse_parts',
       severity: 'warning',
-      text: `ClickHouse at ${url} has ${partCount} parts`,
+      text: `ClickHouse at ${url} has ${isCrowded ? `${partitionPartCount} parts in one partition` : `${partCount} parts`}`,
       hint,
     })
   }

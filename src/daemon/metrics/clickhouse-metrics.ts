@@ -14,11 +14,12 @@ export const CLICKHOUSE_METRICS: Readonly<Record<string, LabelledMetric>> = {
   clickhouse_waiting_bytes: ofNode('Memory of the points that wait for an insert.', (node) => node.waitingBytes),
   clickhouse_server_up: {
     labels: ['server'],
-    text: '1 when the server responds and has the tables.',
+    text: '1 when the server responds, has the tables, and is neither read-only nor behind.',
     read: ({ clickhouse }) => clickhouse?.servers.map(({ url, fault }) => [[url], Number(fault === null)]) ?? [],
   },
   clickhouse_server_parts: ofServer('Active parts of the table of points.', 'partCount'),
   clickhouse_server_bytes: ofServer('Size of these parts.', 'byteCount'),
+  clickhouse_server_partition_parts: ofServer('Active parts of the fullest partition.', 'partitionPartCount'),
   clickhouse_server_values: ofServer('Values in them, with overwritten ones until a merge.', 'valueCount'),
   clickhouse_server_free_bytes: ofServer('Free space on its fullest disk.', 'freeBytes'),
 }

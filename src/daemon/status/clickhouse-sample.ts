@@ -12,8 +12,8 @@ export function clickhouseSampleOf({ clickhouse }: Pick<Engine, 'clickhouse'>): 
     ...{ valueCount, waitingBytes },
     servers: servers.map(({ url, fault, facts }) => {
       const { version = '', shard = 0, partCount = 0, byteCount = 0, valueCount = 0, freeBytes = 0 } = facts ?? {}
-      const lack = facts?.hasTables ? null : `ClickHouse at ${url} has no tables of this database`
-      return { url, fault: fault ?? lack, version, shard, partCount, byteCount, valueCount, freeBytes }
+      const { partitionPartCount = 0 } = facts ?? {}
+      return { url, fault, version, shard, partCount, partitionPartCount, byteCount, valueCount, freeBytes }
     }),
   }
 }

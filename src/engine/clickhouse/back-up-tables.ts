@@ -7,6 +7,7 @@
 import type { EngineState } from '../engine-state.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
 import { type BackupPlaces, BackupTasks, backupTablesOf, type TaskProgress } from './backup-tasks.js'
+import { syncReplica } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'
 import type { Settings } from './server.js'
 import type { Servers } from './servers.js'
@@ -83,10 +84,7 @@ async function* backUpTables(parts: BackupParts, request: TableBackupRequest): A
   try {
     for (const tables of [points, [names], [metaTable]]) {
       for (const table of tables) {
-        if (servers.replicaCount > 0) {
-          const sql = `SYSTEM SYNC REPLICA ${table.table} LIGHTWEIGHT`
-          await servers.use(table.shard, (server) => server.run({ sql }))
-        }
+        if (servers.replicaCount > 0) await servers.use(table.shard, (server) => syncReplica(server, table.table))
         await tasks.backUp(table, settings)
       }
       for await (last of tasks.until('isCopying')) yield { kind: 'progress', tasks: last }

@@ -16,11 +16,14 @@ import { rowsOfGroup } from '../row-deletions.js'
 import type { CheckedRows, RowStore } from '../row-store.js'
 import { type TableBackups, tableBackupsOf } from './back-up-tables.js'
 import { ClickHouseReader } from './clickhouse-reader.js'
+import { DeletedMasks } from './deleted-masks.js'
 import { type InsertCounts, Inserts } from './inserts.js'
 import { NameListing } from './name-listing.js'
 import { NameMirror } from './name-mirror.js'
+import type { ServerFacts } from './read-facts.js'
 import { Removals } from './removals.js'
-import { type ServerFacts, Servers } from './servers.js'
+import { FIRST_SHARD } from './schema.js'
+import { Servers, troubleOf } from './servers.js'
 import { isInRange } from './sql-text.js'
 import { StoredMeta } from './stored-meta.js'
 import type { SharedNames } from './with-rows-in-clickhouse.js'
@@ -53,6 +56,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
   readonly #listing: NameListing
   readonly #inserts: Inserts
   readonly #removals: Removals
+  readonly #masks: DeletedMasks
   /** Background work that runs, and the last error of each. */
   readonly #chores = new Map<string, Promise<void>>()
   readonly #lastErrors = new Map<string, string>()
@@ -72,6 +76,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     this.#listing = new NameListing(state, servers, meta, mirror)
     this.#inserts = new Inserts(state, servers, this.#listing)
     this.#removals = removals
+    this.#masks = new DeletedMasks(servers, state.options.monotonicMs)
     this.reader = new ClickHouseReader(state, servers)
     this.backups = tableBackupsOf({ state, servers, meta })
     const applyMeta = (command: MetaCommand) => this.#applyMeta(command)
@@ -94,7 +99,10 @@ export class ClickHouseRows implements RowStore, SharedNames {
     const { ifOwned, database } = options.clickhouse!
     await this.#servers.probe()
     if (ifOwned !== 'adopt') await this.#servers.createTables(meta.databases.size === 0)
-    this.#servers.check()
+    this.#servers.checkCurrent(FIRST_SHARD)
+    for (const { creationFault } of this.#servers.states) {
+      if (creationFault !== null) options.log.warn('a replica of ClickHouse is left out', { error: creationFault })
+    }
     const isNew = meta.databases.size === 0 && meta.users.size === 0
     if (ifOwned === 'adopt' && isNew) await this.#takeMeta(await this.#meta.adopt(this.#newId()))
     else if (meta.clickhouse === undefined) {
@@ -128,7 +136,11 @@ export class ClickHouseRows implements RowStore, SharedNames {
       database: this.#state.options.clickhouse!.database,
       fault: this.#fault,
       waitingBytes: this.#inserts.waitingBytes,
-      servers: this.#servers.states.map(({ server, fault, facts }) => ({ url: server.url, fault, facts })),
+      servers: this.#servers.states.map((each) => ({
+        url: each.server.url,
+        fault: troubleOf(each),
+        facts: each.facts,
+      })),
     }
   }
 
@@ -241,6 +253,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     if (!(agreement?.isLeader ?? true) || this.#meta.revision < 0) return
     this.#begin('save the metadata in ClickHouse', () => this.#meta.save())
     this.#begin('remove the rows of dropped policies', () => this.#removals.purge())
+    this.#begin('free the disk space of deleted values', () => this.#masks.apply())
   }
 
   /** Logs an error once, and not while ClickHouse is known to be away. */

@@ -1,10 +1,11 @@
-/** Deletes values from the table `points`, on one replica of each shard. Each function resolves when no query sees them any more. */
+/** Deletes values from the table `points`, through one replica of each shard. A replica that is down follows when it is back. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { TimeRange } from '../domain/time-range.js'
 import { isWithin } from '../metadata/field-types.js'
+import { syncReplica } from './replicas.js'
 import { rangeOfPartition } from './schema.js'
-import type { Server } from './server.js'
+import type { Server, Statement } from './server.js'
 import type { Servers } from './servers.js'
 import { isIn, isInRange, stringLiteral } from './sql-text.js'
 
@@ -12,26 +13,39 @@ import { isIn, isInRange, stringLiteral } from './sql-text.js'
 const NAMED_PARTITIONS_MAX = 8
 const ATTEMPTS_MAX = 10
 const RETRY_MS = 200
-/** By default ClickHouse refuses to drop more than 50 GB. */
-const DROP_SETTINGS = { max_partition_size_to_drop: 0, alter_sync: 2 }
+/** By default ClickHouse refuses to drop more than 50 GB. A drop waits for this replica only: the next sync brings it to the others. */
+const DROP_SETTINGS = { max_partition_size_to_drop: 0, alter_sync: 1 }
 
 export async function deleteWhere(servers: Servers, condition: string): Promise<void> {
   const table = servers.tables.localPoints
-  await onEachShard(servers, async (server) => {
+  await onEachShard(servers, async (server, shard) => {
     const found = await server.rows<{ id: string }>(
       `SELECT DISTINCT _partition_id AS id FROM ${table} WHERE ${condition} LIMIT ${NAMED_PARTITIONS_MAX + 1}`,
     )
     const places =
       found.length > NAMED_PARTITIONS_MAX ? [''] : found.map(({ id }) => `IN PARTITION ID ${stringLiteral(id)}`)
-    for (const place of places) await runDelete(server, `DELETE FROM ${table} ${place} WHERE ${condition}`)
+    for (const place of places)
+      await runDelete(servers, server, shard, `DELETE FROM ${table} ${place} WHERE ${condition}`)
   })
 }
 
+/** ClickHouse stops waiting at the first replica that is down, and reports a failure. Then each live replica confirms the delete by itself. */
+async function runDelete(servers: Servers, server: Server, shard: number, sql: string): Promise<void> {
+  try {
+    await runMutation(server, { sql, settings: { lightweight_deletes_sync: 2 } })
+  } catch (error) {
+    if (!(error as Error).message.includes('replicas are inactive')) throw error
+    for (const replica of new Set([server, ...servers.liveOf(shard)])) {
+      await runMutation(replica, { sql, settings: { lightweight_deletes_sync: 1 } })
+    }
+  }
+}
+
 /** A DROP PARTITION interrupts all mutations of its table. ClickHouse reports that as a failure, although it goes on with them. */
-async function runDelete(server: Server, sql: string): Promise<void> {
+export async function runMutation(server: Server, statement: Statement): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
-      await server.run({ sql, settings: { lightweight_deletes_sync: 2 } })
+      await server.run(statement)
       return
     } catch (error) {
       if (attempt === ATTEMPTS_MAX || !(error as Error).message.includes('(ABORTED)')) throw error
@@ -64,9 +78,14 @@ export async function deleteRange(
 
 /** Returns the key of each partition. */
 export async function listPartitions(server: Server, table: string): Promise<bigint[][]> {
-  const [database, name] = table.replaceAll('`', '').split('.').map(stringLiteral)
-  const sql = `SELECT DISTINCT partition FROM system.parts WHERE database = ${database} AND table = ${name} AND active`
+  const sql = `SELECT DISTINCT partition FROM ${activePartsOf(table)}`
   return (await server.rows<{ partition: string }>(sql)).map(({ partition }) => partition.match(/-?\d+/g)!.map(BigInt))
+}
+
+/** Returns what follows FROM, with a WHERE. */
+export function activePartsOf(table: string): string {
+  const [database, name] = table.replaceAll('`', '').split('.').map(stringLiteral)
+  return `system.parts WHERE database = ${database} AND table = ${name} AND active`
 }
 
 export async function dropPartitions(server: Server, table: string, keys: readonly bigint[][]): Promise<void> {
@@ -75,7 +94,14 @@ export async function dropPartitions(server: Server, table: string, keys: readon
   await server.run({ sql: `ALTER TABLE ${table} ${drops.join(', ')}`, settings: DROP_SETTINGS })
 }
 
-async function onEachShard(servers: Servers, work: (server: Server) => Promise<void>): Promise<void> {
-  const results = await Promise.allSettled(servers.shards.map((shard) => servers.use(shard, work)))
+/** The replica is synced first, because a delete skips the partitions that it lacks. */
+async function onEachShard(servers: Servers, work: (server: Server, shard: number) => Promise<void>): Promise<void> {
+  const workOn = (shard: number) =>
+    servers.use(shard, async (server) => {
+      servers.checkCurrent(shard)
+      if (servers.replicaCount > 1) await syncReplica(server, servers.tables.localPoints)
+      await work(server, shard)
+    })
+  const results = await Promise.allSettled(servers.shards.map(workOn))
   for (const result of results) if (result.status === 'rejected') throw result.reason
 }

@@ -1,12 +1,15 @@
 /** Asks each server of a ClickHouse for its facts and the user's privileges. Changes nothing. */
 
 import type { ClickHouseAccess } from './clickhouse-options.js'
+import type { ServerFacts } from './read-facts.js'
 import type { Server } from './server.js'
-import { type ServerFacts, Servers } from './servers.js'
+import { Servers } from './servers.js'
 
 export interface ExaminedServer {
   readonly url: string
   readonly fault: string | null
+  /** Says that the replica is behind the others. */
+  readonly lag: string | null
   readonly facts: ServerFacts | null
   /** Each as GRANT takes it. */
   readonly missing: { readonly serving: readonly string[]; readonly backups: readonly string[] }
@@ -18,13 +21,13 @@ export async function examineServers(access: ClickHouseAccess): Promise<Examined
   const servers = new Servers(access)
   await servers.probe()
   return await Promise.all(
-    servers.states.map(async ({ server, fault, facts }) => {
+    servers.states.map(async ({ server, fault, lag, facts }) => {
       const { serving, backups } = privilegesOf(access, facts)
       // A missing privilege also fails the probe.
       const isAsked = fault === null || fault.includes('Not enough privileges')
       const missingOf = async (privileges: readonly string[]) => (isAsked ? await notGranted(server, privileges) : [])
       const missing = { serving: await missingOf(serving), backups: await missingOf(backups) }
-      return { url: server.url, fault, facts, missing }
+      return { url: server.url, fault, lag, facts, missing }
     }),
   )
 }

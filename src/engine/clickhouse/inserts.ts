@@ -4,7 +4,6 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Consistency } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EngineState } from '../engine-state.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
@@ -12,6 +11,7 @@ import type { CheckedRows } from '../row-store.js'
 import type { ClickHouseOptions } from './clickhouse-options.js'
 import { countValues, encodeValues, VALUE_BYTES } from './encode-values.js'
 import type { NameListing } from './name-listing.js'
+import { type Quorum, quorumOf } from './replicas.js'
 import { ClickHouseError, type Settings } from './server.js'
 import type { Servers } from './servers.js'
 
@@ -163,7 +163,7 @@ export class Inserts {
   }
 
   async #list(writes: readonly CheckedRows[]): Promise<number> {
-    const epoch = await this.#listing.list(writes).catch((error) => {
+    const epoch = await this.#listing.list(writes, this.#quorumOf(writes)).catch((error) => {
       throw isDiskFull(error) ? asFullDisk(error) : error
     })
     for (const { runtime, policy, batch, order } of writes) {
@@ -197,12 +197,13 @@ export class Inserts {
     }
   }
 
-  #settingsOf(writes: readonly CheckedRows[]): Settings {
-    const { writeConsistency } = this.#options
-    const asked = new Set(writes.map(({ order }) => order.consistency ?? writeConsistency))
+  #quorumOf(writes: readonly CheckedRows[]): Quorum {
+    const asked = new Set(writes.map(({ order }) => order.consistency ?? this.#options.writeConsistency))
     const strongest = (['all', 'quorum'] as const).find((each) => asked.has(each)) ?? 'one'
-    const { replicaCount } = this.#servers
-    const quorums: Record<Consistency, string | number> = { one: 0, quorum: 'auto', all: replicaCount }
+    return quorumOf(strongest, this.#servers.replicaCount)
+  }
+
+  #settingsOf(writes: readonly CheckedRows[]): Settings {
     return {
       // Without a token ClickHouse drops a block that equals an earlier one: writing 1, 2, 1 would leave 2. With it, a retry undoes no later write.
       insert_deduplication_token: Buffer.from(this.#state.options.randomBytes(16)).toString('hex'),
@@ -211,7 +212,10 @@ export class Inserts {
       async_insert: 0,
       distributed_foreground_insert: 1,
       max_partitions_per_insert_block: 0,
-      ...(replicaCount > 1 && { insert_quorum: quorums[strongest], prefer_localhost_replica: 0 }),
+      // A replica that is behind can take rows, unlike one that is read-only.
+      fallback_to_stale_replicas_for_distributed_queries: 1,
+      distributed_insert_skip_read_only_replicas: 1,
+      ...(this.#servers.replicaCount > 1 && { insert_quorum: this.#quorumOf(writes), prefer_localhost_replica: 0 }),
     }
   }
 }

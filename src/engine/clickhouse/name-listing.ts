@@ -13,6 +13,7 @@ import { splitByGroup } from '../metadata/types-in-batch.js'
 import type { CheckedRows } from '../row-store.js'
 import { type Name, type NameMirror, renewalsAfter } from './name-mirror.js'
 import { encodeBlock, encodeStrings } from './native-format.js'
+import type { Quorum } from './replicas.js'
 import { FIRST_SHARD, fieldIdOf, TYPE_NUMBERS } from './schema.js'
 import type { Servers } from './servers.js'
 import { clampTime } from './sql-text.js'
@@ -26,7 +27,7 @@ const LISTING_MS_MAX = 20_000
 const KEPT_COUNT_MAX = 2 ** 21
 const IDLE_MS = 60_000
 
-/** The names of one measurement in one shard group. */
+/** The names of one measurement in one shard group, which were listed with one quorum. */
 interface Listed extends TimeRange {
   readonly database: string
   readonly measurement: string
@@ -53,17 +54,17 @@ export class NameListing {
     this.#mirror = mirror
   }
 
-  /** Resolves when ClickHouse has the names of the rows. Returns the epoch from which on they are safe from removal. */
-  async list(writes: readonly CheckedRows[]): Promise<number> {
+  /** Resolves when the quorum of the rows has their names. Returns the epoch from which on they are safe from removal. */
+  async list(writes: readonly CheckedRows[], quorum: Quorum): Promise<number> {
     const epoch = this.#followRenewals()
     const found: NewNames = new Map()
-    for (const rows of writes) this.#findNew(rows, found)
+    for (const rows of writes) this.#findNew(rows, quorum, found)
     const names = [...found.values()].flatMap((each) => [...each.values()])
     if (names.length === 0) return epoch
     // Without the id of their policy, nobody could find the rows after a loss of all nodes.
     await this.#meta.save()
     for (let at = 0; at < names.length; at += LISTING_NAMES_MAX)
-      await this.#insert(names.slice(at, at + LISTING_NAMES_MAX), epoch)
+      await this.#insert(names.slice(at, at + LISTING_NAMES_MAX), epoch, quorum)
     // A renewal may have removed these sets from the map meanwhile. Then they count no more.
     for (const [{ series, fields }, each] of found) {
       for (const { type, id, name } of each.values()) type === 0 ? series.add(id) : fields.set(bytesText(name), type)
@@ -91,7 +92,7 @@ export class NameListing {
     return this.#epoch
   }
 
-  #findNew({ runtime, policy, batch }: CheckedRows, found: NewNames): void {
+  #findNew({ runtime, policy, batch }: CheckedRows, quorum: Quorum, found: NewNames): void {
     const { shardGroups, options } = this.#state
     const { name: database, seriesTable } = runtime
     const usedMs = options.monotonicMs()
@@ -99,7 +100,7 @@ export class NameListing {
     for (const { group, part } of batch.measurements.flatMap((part) => splitByGroup(part, groupAt))) {
       const { measurement } = part
       const { startNs, endNs } = group
-      const key = `${policy.id} ${startNs} ${measurement}`
+      const key = `${policy.id} ${startNs} ${quorum} ${measurement}`
       const listed = this.#listed.get(key) ?? {
         database,
         measurement,
@@ -126,7 +127,7 @@ export class NameListing {
   }
 
   /** Each policy is a partition, and appears by itself. So each gets its own number of the listing. */
-  async #insert(names: readonly Name[], epoch: number): Promise<void> {
+  async #insert(names: readonly Name[], epoch: number, quorum: Quorum): Promise<void> {
     const base = Buffer.from(this.#state.options.randomBytes(8)).readBigUint64LE()
     const listings = BigUint64Array.from(names, ({ policy }) => base ^ policy)
     const body = encodeBlock(names.length, [
@@ -141,7 +142,8 @@ export class NameListing {
       ['listing', 'UInt64', listings],
     ])
     const sql = `INSERT INTO ${this.#servers.tables.names} (policy, measurement, startNs, endNs, type, id, name, version, listing) FORMAT Native`
-    const statement = { sql, body, settings: plainInsert(this.#servers), timeoutMs: LISTING_MS_MAX }
+    const settings = { ...plainInsert(this.#servers), ...(quorum !== 0 && { insert_quorum: quorum }) }
+    const statement = { sql, body, settings, timeoutMs: LISTING_MS_MAX }
     await this.#servers.use(FIRST_SHARD, (server) => server.run(statement))
   }
 }

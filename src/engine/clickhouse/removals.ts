@@ -16,6 +16,7 @@ import type { MetadataChanges } from '../metadata-changes.js'
 import type { RowDeletion } from '../query/catalog.js'
 import { deleteRange, deleteWhere, dropPartitions, listPartitions } from './delete-values.js'
 import { conditionOf, type NameMirror } from './name-mirror.js'
+import { syncReplica } from './replicas.js'
 import { FIRST_SHARD, fieldIdOf } from './schema.js'
 import type { Servers } from './servers.js'
 import { clampTime, isIn, isInRange } from './sql-text.js'
@@ -154,8 +155,7 @@ export class Removals {
     await meta.save()
     await mirror.look()
     if (servers.replicaCount > 1) {
-      const sql = `SYSTEM SYNC REPLICA ${servers.tables.localPoints} LIGHTWEIGHT`
-      for (const server of servers.live) await server.run({ sql })
+      for (const server of servers.live) await syncReplica(server, servers.tables.localPoints)
     }
     for (const policy of this.#policiesOf(rows)) {
       const groups = state.shardGroups

@@ -13,6 +13,7 @@ import {
   type TaskProgress,
 } from './backup-tasks.js'
 import type { ClickHouseAccess } from './clickhouse-options.js'
+import { syncReplica } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'
 import { Servers } from './servers.js'
 import { stringLiteral } from './sql-text.js'
@@ -43,6 +44,8 @@ export async function restoreTables(access: ClickHouseAccess, request: TableRest
   await checkEmpty(servers, access.database)
   if (request.isDryRun) return 0
   await servers.createTables(true)
+  for (const { creationFault } of servers.states)
+    if (creationFault !== null) throw new HyperbyteError('conflict', creationFault)
   const { points, names, meta } = backupTablesOf(servers)
   const tasks = new BackupTasks(servers, request, prefix + request.id)
   const restore = async (tables: readonly BackupTable[]): Promise<void> => {
@@ -71,7 +74,8 @@ export async function restoreTables(access: ClickHouseAccess, request: TableRest
 }
 
 /** The weights decide which shard has a series. */
-function checkShards({ states, shards }: Servers, weights: readonly number[]): void {
+function checkShards({ states, shards, surplus }: Servers, weights: readonly number[]): void {
+  if (surplus !== null) throw new HyperbyteError('invalid', surplus)
   for (const { server, facts, fault } of states) {
     if (fault !== null) throw new HyperbyteError('unavailable', fault)
     if (facts!.weights.join() === weights.join()) continue
@@ -91,14 +95,14 @@ async function checkEmpty({ states }: Servers, database: string): Promise<void> 
   const filled = found.flat().flatMap(({ name, hasRows }) => (hasRows ? name : []))
   const isUnfinished = found.flat().some(({ name }) => name === 'restoring') && !filled.includes('meta')
   if (filled.length === 0 || isUnfinished) return
-  const hint = 'name another one with clickhouse.database, or drop it on each server'
+  const hint = `name another one with clickhouse.database, or run DROP DATABASE ${database} SYNC on each server`
   throw new HyperbyteError('conflict', `the database ${database} in ClickHouse is not empty`, { hint })
 }
 
 async function syncReplicas({ states }: Servers, tables: readonly BackupTable[], signal: AbortSignal): Promise<void> {
   for (const { server, facts } of states) {
     for (const { shard, table } of tables) {
-      if (shard === facts!.shard) await server.run({ sql: `SYSTEM SYNC REPLICA ${table} LIGHTWEIGHT`, signal })
+      if (shard === facts!.shard) await syncReplica(server, table, { signal })
     }
   }
 }

@@ -78,13 +78,17 @@ export function layoutOf({ shard, weights }: Place): string {
   return `format 1, shard ${shard} of ${weights.length}, weights ${weights.join(':')}`
 }
 
+export function keeperPathOf(database: string, shard: number, table: string): string {
+  return `/hyperbyte/${database}/${shard}/${table}`
+}
+
 /** The statements can be repeated. The last one makes the table that has the layout, so a server with that table is complete. */
 export function createStatements(access: ClickHouseAccess, place: Place): string[] {
   const { database, cluster } = access
   const tables = tableNamesOf(access)
   const engine = (table: string, version: string[]): string => {
     if (place.replica === null) return `ReplacingMergeTree(${version})`
-    const keeper = [`/hyperbyte/${database}/${place.shard}/${table}`, place.replica].map(stringLiteral)
+    const keeper = [keeperPathOf(database, place.shard, table), place.replica].map(stringLiteral)
     return `ReplicatedReplacingMergeTree(${[...keeper, ...version]})`
   }
   const ofFirstShard = [

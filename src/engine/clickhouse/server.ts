@@ -64,6 +64,9 @@ const SETTINGS: Settings = {
   use_query_condition_cache: 0,
   // Writes and reads use the same replica while it lives.
   load_balancing: 'in_order',
+  // A replica that lacks rows is passed over. ClickHouse counts whole seconds, so 1 would also pass over replicas that are up to date.
+  max_replica_delay_for_distributed_queries: 2,
+  fallback_to_stale_replicas_for_distributed_queries: 0,
   http_write_exception_in_output_format: 0,
   max_query_size: 2 ** 26,
   max_ast_elements: 2 ** 24,

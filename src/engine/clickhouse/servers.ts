@@ -1,38 +1,18 @@
 /**
  * All servers of a ClickHouse. A probe finds out which of them respond, and which shard each has. ClickHouse is usable while each
- * shard has a server. Otherwise statements fail at once, and those that run are ended.
+ * shard has a server. Otherwise statements fail at once, and those that run are ended. A replica that is behind takes writes,
+ * but nothing is read from it.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { ClickHouseAccess } from './clickhouse-options.js'
 import type { Block } from './native-format.js'
-import {
-  createStatements,
-  createView,
-  FIRST_SHARD,
-  layoutOf,
-  type Place,
-  type TableNames,
-  tableNamesOf,
-} from './schema.js'
+import { readFacts, type ServerFacts } from './read-facts.js'
+import { explainCreation, findLag } from './replicas.js'
+import { createStatements, createView, FIRST_SHARD, type TableNames, tableNamesOf } from './schema.js'
 import { ClickHouseError, Server, type Statement } from './server.js'
-import { stringLiteral } from './sql-text.js'
 
-export const CLICKHOUSE_VERSION_MIN = [25, 8] as const
-/** A server that is silent for this long counts as down. */
-const PROBE = { timeoutMs: 10_000, isProbe: true }
 const CLOSED = 'this server is stopping'
-
-export interface ServerFacts extends Place {
-  readonly version: string
-  readonly replicaCount: number
-  readonly hasTables: boolean
-  /** Of the table of points on this server. */
-  readonly partCount: number
-  readonly byteCount: number
-  readonly valueCount: number
-  readonly freeBytes: number
-}
 
 export interface ServerState {
   readonly server: Server
@@ -40,6 +20,10 @@ export interface ServerState {
   facts: ServerFacts | null
   /** Why the server is not used. */
   fault: string | null
+  /** Says that the replica is behind the others; null = it is not. */
+  lag: string | null
+  /** Why `createTables` has failed on this replica. */
+  creationFault: string | null
 }
 
 export class Servers {
@@ -57,6 +41,8 @@ export class Servers {
       server: new Server(url, access),
       facts: null,
       fault: `${url} was not asked yet`,
+      lag: null,
+      creationFault: null,
     }))
   }
 
@@ -77,18 +63,39 @@ export class Servers {
     return this.states.filter(isUsable).map(({ server }) => server)
   }
 
+  liveOf(shard: number): Server[] {
+    return this.#usableOf(shard).map(({ server }) => server)
+  }
+
   /** Why ClickHouse is not usable; null = it is. */
   get fault(): string | null {
     if (this.#isClosed) return CLOSED
-    const shard = this.shards.find((each) => this.#stateOf(each) === undefined)
+    const { surplus } = this
+    if (surplus !== null) return surplus
+    const shard = this.shards.find((each) => this.stateOf(each) === undefined)
     if (shard === undefined) return null
     const candidates = this.states.filter(({ facts }) => facts === null || facts.shard === shard)
-    const reasons = candidates.map(
-      ({ server, fault }) =>
-        fault ??
-        `ClickHouse at ${server.url} has no tables of this server: check clickhouse.cluster and clickhouse.database, and whether its disk was emptied`,
-    )
-    return reasons.join('; ') || `clickhouse.url names no server of shard ${shard}`
+    return candidates.map(troubleOf).join('; ') || `clickhouse.url names no server of shard ${shard}`
+  }
+
+  /** Says that a shard has more addresses than replicas. Unrelated servers would each get a part of the rows. */
+  get surplus(): string | null {
+    const { urls, cluster } = this.#access
+    if (cluster === '' && urls.length > 1) {
+      return `clickhouse.url names ${urls.length} servers, but clickhouse.cluster is empty: set it to their cluster in remote_servers, or name one server`
+    }
+    for (const { facts } of this.states) {
+      const count = this.states.filter((other) => other.facts?.shard === facts?.shard).length
+      if (facts === null || count <= facts.replicaCount) continue
+      return `clickhouse.url names ${count} servers of shard ${facts.shard}, but clickhouse.cluster has ${facts.replicaCount}: name each server of that cluster once, and no other`
+    }
+    return null
+  }
+
+  /** The shard's first usable server, if possible one that is not behind. */
+  stateOf(shard: number): ServerState | undefined {
+    const usable = this.#usableOf(shard)
+    return usable.find(({ lag }) => lag === null) ?? usable[0]
   }
 
   /** Throws `unavailable`. */
@@ -97,7 +104,14 @@ export class Servers {
     if (fault !== null) throw new HyperbyteError('unavailable', fault)
   }
 
-  /** Calls `use` with the shard's first server that responds; without a shard, with each server in turn. Throws `unavailable`. */
+  /** As `check`. It also throws while all replicas of the shard are behind. */
+  checkCurrent(shard: number): void {
+    this.check()
+    const { lag } = this.stateOf(shard)!
+    if (lag !== null) throw new HyperbyteError('unavailable', lag)
+  }
+
+  /** Calls `use` with the server of `stateOf`; without a shard, with each server in turn. Throws `unavailable`. */
   async use<T>(shard: number | null, use: (server: Server) => Promise<T>): Promise<T> {
     const server = this.#choose(shard)
     try {
@@ -111,6 +125,7 @@ export class Servers {
   /** As `use`, for a SELECT. It is repeated once when the connection fails before the first block. */
   async *blocks(shard: number | null, statement: Statement): AsyncGenerator<Block> {
     for (let mayRepeat = true; ; mayRepeat = false) {
+      if (shard !== null) this.checkCurrent(shard)
       const server = this.#choose(shard)
       try {
         for await (const block of server.blocks(statement)) {
@@ -139,17 +154,26 @@ export class Servers {
 
   /**
    * Makes the tables on the servers that lack them. Once the database is in use, that is only done on a new replica: a shard that has
-   * lost its tables has lost rows.
+   * lost its tables has lost rows. A replica that does not get its tables is left out.
    */
   async createTables(isNodeNew: boolean): Promise<void> {
+    if (this.surplus !== null) return
+    const { database } = this.#access
     const isNew = isNodeNew && (await this.#isUnused())
     const lacking = this.states.filter(({ facts, fault }) => fault === null && !facts!.hasTables)
-    const allowed = lacking.filter(({ facts }) => isNew || (facts!.replica !== null && this.#stateOf(facts!.shard)))
-    for (const { server, facts } of allowed) {
-      for (const sql of createStatements(this.#access, facts!)) await server.run({ sql })
+    const allowed = lacking.filter(({ facts }) => isNew || (facts!.replica !== null && this.stateOf(facts!.shard)))
+    for (const state of allowed) {
+      const { server, facts } = state
+      try {
+        for (const sql of createStatements(this.#access, facts!)) await server.run({ sql })
+      } catch (error) {
+        if (facts!.replica === null) throw error
+        state.creationFault = explainCreation(error as Error, server.url, facts!, database)
+      }
     }
-    for (const { server, facts } of allowed) {
-      if (facts!.shard === FIRST_SHARD) await server.run({ sql: createView(this.tables, this.#access.database) })
+    for (const { server, facts, creationFault } of allowed) {
+      if (facts!.shard === FIRST_SHARD && creationFault === null)
+        await server.run({ sql: createView(this.tables, database) })
     }
     if (allowed.length > 0) await this.probe()
   }
@@ -160,17 +184,20 @@ export class Servers {
     for (const { server } of this.states) server.interrupt(CLOSED, 'all')
   }
 
+  /** Asks all replicas, because one of them may have a new disk. */
   async #isUnused(): Promise<boolean> {
-    const first = this.states.find(({ facts, fault }) => fault === null && facts!.shard === FIRST_SHARD)
-    if (first === undefined) return false
     const { meta } = this.tables
-    const exists = (await first.server.run({ sql: `EXISTS ${meta}` })).trim() === '1'
-    return !exists || (await first.server.rows(`SELECT 1 FROM ${meta} LIMIT 1`)).length === 0
+    const replicas = this.states.filter(({ facts }) => facts?.shard === FIRST_SHARD)
+    for (const { server } of replicas) {
+      const exists = (await server.run({ sql: `EXISTS ${meta}` })).trim() === '1'
+      if (exists && (await server.rows(`SELECT 1 FROM ${meta} LIMIT 1`)).length > 0) return false
+    }
+    return replicas.length > 0
   }
 
   #choose(shard: number | null): Server {
     this.check()
-    if (shard !== null) return this.#stateOf(shard)!.server
+    if (shard !== null) return this.stateOf(shard)!.server
     const { live } = this
     return live[this.#turn++ % live.length]
   }
@@ -180,13 +207,18 @@ export class Servers {
     if (error instanceof ClickHouseError && error.isUnsent) state.fault = error.message
   }
 
-  #stateOf(shard: number): ServerState | undefined {
-    return this.states.find((state) => isUsable(state) && state.facts!.shard === shard)
+  #usableOf(shard: number): ServerState[] {
+    return this.states.filter((state) => isUsable(state) && state.facts!.shard === shard)
   }
 
   async #probeOne(state: ServerState): Promise<void> {
+    const { server } = state
     try {
-      state.facts = await readFacts(state.server, this.#access, state.facts === null || state.fault !== null)
+      const facts = await readFacts(server, this.#access, state.facts === null || state.fault !== null)
+      // New tables may be a replica that still copies the others. It is not usable before its first sync.
+      if (!isUsable(state) && facts.hasTables) state.fault ??= `ClickHouse at ${server.url} is catching up`
+      state.facts = facts
+      state.lag = facts.hasTables && facts.replica !== null ? await findLag(server, facts, this.tables) : null
       state.fault = null
     } catch (error) {
       const wasUsable = isUsable(state)
@@ -203,60 +235,11 @@ function isUsable({ facts, fault }: ServerState): boolean {
   return fault === null && facts !== null && facts.hasTables
 }
 
-interface ProbeRow {
-  readonly version: string
-  readonly layout: string
-  readonly engine: string
-  readonly hasKeeper: number
-  /** Shard, weight, whether it is this server, and address of each replica. */
-  readonly replicas: readonly (readonly [number, number, number, string])[]
-  readonly totals: readonly [parts: string, bytes: string, values: string]
-  readonly freeBytes: string
-}
-
-async function readFacts(
-  server: Server,
-  { database, cluster }: ClickHouseAccess,
-  isNew: boolean,
-): Promise<ServerFacts> {
-  const refuse = (text: string): never => {
-    throw new HyperbyteError('unsupported', `ClickHouse at ${server.url} ${text}`)
-  }
-  if (isNew) {
-    const version = await server.version(PROBE)
-    const [year, month] = version.split('.').map(Number)
-    const [yearMin, monthMin] = CLICKHOUSE_VERSION_MIN
-    if (!(year * 100 + month >= yearMin * 100 + monthMin))
-      refuse(`has version ${version}; ${yearMin}.${monthMin} or newer is needed`)
-  }
-  const table = `system.tables WHERE database = ${stringLiteral(database)} AND name = '${cluster === '' ? 'points' : 'points_local'}'`
-  const [row] = await server.rows<ProbeRow>(
-    `SELECT version() AS version, any(comment) AS layout, any(engine) AS engine,
-      (sum(ifNull(active_parts, 0)), sum(ifNull(total_bytes, 0)), sum(ifNull(total_rows, 0))) AS totals,
-      (SELECT count() > 0 FROM system.tables WHERE database = 'system' AND name = 'zookeeper') AS hasKeeper,
-      (SELECT groupArray((shard_num, shard_weight, is_local, host_name || ':' || toString(port))) FROM system.clusters
-        WHERE cluster = ${stringLiteral(cluster)}) AS replicas,
-      (SELECT min(unreserved_space) FROM system.disks) AS freeBytes FROM ${table}`,
-    PROBE,
+/** Why the server is not used, or not for everything; null = it is. */
+export function troubleOf({ server, facts, fault, lag, creationFault }: ServerState): string | null {
+  if (fault !== null || facts!.hasTables) return fault ?? lag
+  return (
+    creationFault ??
+    `ClickHouse at ${server.url} has no tables of this server: check clickhouse.cluster and clickhouse.database, and whether its disk was emptied`
   )
-  const replicas = cluster === '' ? ([[FIRST_SHARD, 1, 1, '']] as const) : row.replicas
-  const [shard, , , address] =
-    replicas.find(([, , isLocal]) => isLocal) ?? refuse(`is no member of a cluster "${cluster}" in its remote_servers`)
-  const replicaCount = replicas.filter(([each]) => each === shard).length
-  const isReplicated = row.layout === '' ? cluster !== '' && row.hasKeeper === 1 : row.engine.startsWith('Replicated')
-  if (replicaCount > 1 && !isReplicated) {
-    refuse(
-      row.layout === ''
-        ? 'has replicas, but shows no Keeper; hyperbyte doctor checks the privileges'
-        : 'has replicas, but its tables were made without a Keeper',
-    )
-  }
-  const weights = [...new Map(replicas.map(([each, weight]) => [each, weight])).values()]
-  const place = { shard, weights, replica: isReplicated ? address : null }
-  if (row.layout !== '' && row.layout !== layoutOf(place)) {
-    refuse(`has the tables of "${row.layout}", and is now "${layoutOf(place)}": shards cannot be added or moved`)
-  }
-  const [partCount, byteCount, valueCount] = row.totals.map(Number)
-  const sizes = { partCount, byteCount, valueCount, freeBytes: Number(row.freeBytes) }
-  return { ...place, ...sizes, version: row.version, replicaCount, hasTables: row.layout !== '' }
 }

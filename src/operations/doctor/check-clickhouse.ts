@@ -10,7 +10,7 @@ export function judgeClickHouse(servers: readonly ExaminedServer[], username: st
   return [...servers.flatMap((server) => judgeServer(server, username)), ...judgeShards(servers)]
 }
 
-function judgeServer({ url, fault, facts, missing }: ExaminedServer, username: string): Finding[] {
+function judgeServer({ url, fault, lag, facts, missing }: ExaminedServer, username: string): Finding[] {
   const lack = (privileges: readonly string[]) => `${username} lacks privileges at ${url}: ${privileges.join(', ')}`
   const hint = 'grant them in ClickHouse; deploy/clickhouse/users.xml has the statements'
   if (missing.serving.length > 0) return [fail(CHECK, lack(missing.serving), hint)]
@@ -24,6 +24,16 @@ function judgeServer({ url, fault, facts, missing }: ExaminedServer, username: s
     ...serverTroubles({ url, ...facts }).map(({ severity, text, hint }) =>
       (severity === 'critical' ? fail : warn)(CHECK, text, hint),
     ),
+    ...(lag === null ? [] : [warn(CHECK, lag, 'queries pass over this replica until it has caught up')]),
+    ...(facts.replicaCount > 1 && !facts.isReplicationInternal
+      ? [
+          warn(
+            CHECK,
+            `at ${url}, inserts fail while any replica of shard ${shard} is down`,
+            'set internal_replication to true for each shard in remote_servers',
+          ),
+        ]
+      : []),
     ...(missing.backups.length > 0 ? [warn(CHECK, `for backup and restore, ${lack(missing.backups)}`, hint)] : []),
   ]
 }
@@ -41,5 +51,6 @@ function judgeShards(servers: readonly ExaminedServer[]): Finding[] {
   if (uneven === undefined) return [ok('shards', `${weights.length}, on ${all.length} servers`)]
   const { shard, replicaCount } = uneven
   const text = `shard ${shard} has ${replicaCount} replicas, and clickhouse.url names ${countOf(shard)}`
-  return [(countOf(shard) > replicaCount ? fail : warn)('shards', text, hint)]
+  if (countOf(shard) < replicaCount) return [warn('shards', text, hint)]
+  return [fail('shards', text, 'set clickhouse.cluster to the cluster of these servers, and name each of them once')]
 }

@@ -1,0 +1,51 @@
+/**
+ * Removes deleted values from ClickHouse's disks. A DELETE only masks them until the next merge, and a partition of one part gets no
+ * merge. The probes find the masks, so none is forgotten in a crash.
+ */
+
+import { activePartsOf, runMutation } from './delete-values.js'
+import type { Servers } from './servers.js'
+import { stringLiteral } from './sql-text.js'
+
+/** Applying a mask rewrites whole parts. So it takes at most a fifth of the time, however often a client deletes. */
+const REST_FACTOR = 4
+/** ClickHouse keeps a mutation that fails, and tries it again. Each further one would join its queue. */
+const RETRY_MS = 3_600_000
+
+export class DeletedMasks {
+  readonly #servers: Servers
+  readonly #monotonicMs: () => number
+  #dueMs = Number.NEGATIVE_INFINITY
+
+  constructor(servers: Servers, monotonicMs: () => number) {
+    this.#servers = servers
+    this.#monotonicMs = monotonicMs
+  }
+
+  /** Rewrites one partition of each shard, unless it is resting. So a DELETE waits for at most one partition. */
+  async apply(): Promise<void> {
+    const servers = this.#servers
+    const startedMs = this.#monotonicMs()
+    if (startedMs < this.#dueMs) return
+    const results = await Promise.allSettled(servers.shards.map((shard) => this.#applyOn(shard)))
+    this.#dueMs = startedMs + (1 + REST_FACTOR) * (this.#monotonicMs() - startedMs)
+    const failure = results.find((result) => result.status === 'rejected')
+    if (failure === undefined) return
+    this.#dueMs += RETRY_MS
+    throw failure.reason
+  }
+
+  async #applyOn(shard: number): Promise<void> {
+    const servers = this.#servers
+    if (!servers.stateOf(shard)?.facts?.hasMasks) return
+    const table = servers.tables.localPoints
+    await servers.use(shard, async (server) => {
+      const [oldest] = await server.rows<{ id: string }>(
+        `SELECT partition_id AS id FROM ${activePartsOf(table)} AND has_lightweight_delete ORDER BY modification_time LIMIT 1`,
+      )
+      if (oldest === undefined) return
+      const sql = `ALTER TABLE ${table} APPLY DELETED MASK IN PARTITION ID ${stringLiteral(oldest.id)}`
+      await runMutation(server, { sql, settings: { mutations_sync: 1 } })
+    })
+  }
+}

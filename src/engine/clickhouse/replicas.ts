@@ -1,0 +1,58 @@
+/**
+ * What replicated tables need. A replica that responds may be read-only, because it has lost its Keeper, or behind, because it was away.
+ * SYSTEM SYNC REPLICA shows both. It also needs no privilege for `system.replicas`.
+ */
+
+import type { Consistency } from '../domain/consistency.js'
+import { HyperbyteError } from '../domain/errors.js'
+import { PROBE } from './read-facts.js'
+import { FIRST_SHARD, keeperPathOf, type Place, type TableNames } from './schema.js'
+import { ClickHouseError, type Server, type Statement } from './server.js'
+
+/** Shorter than the timeout of a probe, so that ClickHouse ends the wait. */
+const SYNC_SECONDS_MAX = 5
+const TIMEOUT_EXCEEDED = 159
+const TABLE_IS_READ_ONLY = 242
+const REPLICA_ALREADY_EXISTS = 253
+
+/** Resolves when the replica has all inserts and drops of partitions that the others had at the call. */
+export async function syncReplica(server: Server, table: string, manner: Omit<Statement, 'sql'> = {}): Promise<void> {
+  await server.run({ sql: `SYSTEM SYNC REPLICA ${table} LIGHTWEIGHT`, ...manner })
+}
+
+/** Syncs all tables of a replica. Returns a text when it is still behind, otherwise null. Throws `unavailable` when it is read-only. */
+export async function findLag(
+  server: Server,
+  { shard }: Place,
+  { localPoints, names, meta }: TableNames,
+): Promise<string | null> {
+  const manner = { settings: { receive_timeout: SYNC_SECONDS_MAX }, ...PROBE }
+  const tables = shard === FIRST_SHARD ? [localPoints, names, meta] : [localPoints]
+  const results = await Promise.allSettled(tables.map((table) => syncReplica(server, table, manner)))
+  const errors = results.flatMap((result) => (result.status === 'rejected' ? (result.reason as ClickHouseError) : []))
+  const cause = errors.find(({ number }) => number !== TIMEOUT_EXCEEDED)
+  if (cause?.number === TABLE_IS_READ_ONLY) {
+    const text = `ClickHouse at ${server.url} is read-only: check its connection to the Keeper, and system.replicas there`
+    throw new HyperbyteError('unavailable', text, { cause })
+  }
+  if (cause !== undefined) throw cause
+  if (errors.length === 0) return null
+  return `ClickHouse at ${server.url} lacks rows of another replica: start that replica, or look at system.replication_queue`
+}
+
+/** Says why a replica has not got its tables, and what to do. */
+export function explainCreation(error: Error, url: string, { shard, replica }: Place, database: string): string {
+  if (!(error instanceof ClickHouseError) || error.number !== REPLICA_ALREADY_EXISTS) return error.message
+  const drops = (shard === FIRST_SHARD ? ['meta', 'names', 'points'] : ['points']).map(
+    (table) => `SYSTEM DROP REPLICA '${replica}' FROM ZKPATH '${keeperPathOf(database, shard, table)}'`,
+  )
+  return `ClickHouse at ${url} has no tables, but the Keeper still has this replica. Run this there, then try again or restart a node: ${drops.join('; ')}`
+}
+
+/** ClickHouse's `insert_quorum`. */
+export type Quorum = number | 'auto'
+
+export function quorumOf(consistency: Consistency, replicaCount: number): Quorum {
+  const quorums = { one: 0, quorum: 'auto', all: replicaCount } as const satisfies Record<Consistency, Quorum>
+  return replicaCount > 1 ? quorums[consistency] : 0
+}

@@ -1,0 +1,70 @@
+/** Two real replicas with Debian's ZooKeeper. The ClickHouse of our tests cannot replicate, so their tables stay read-only. */
+
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { Servers, troubleOf } from '../../src/engine/clickhouse/servers.js'
+import { lastingPort } from '../support/lasting-port.js'
+import { pollUntil } from '../support/poll-until.js'
+import { LocalClickHouse } from './local-clickhouse.js'
+import { TestDatabase } from './test-database.js'
+
+const JAR = '/usr/share/java/zookeeper.jar'
+
+/** Returns the section of ClickHouse's configuration. */
+async function startZooKeeper(): Promise<string> {
+  const [folder, port] = [mkdtempSync(path.join(tmpdir(), 'hyperbyte-keeper-')), await lastingPort()]
+  const file = path.join(folder, 'zoo.cfg')
+  writeFileSync(file, `dataDir=${folder}\nclientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n`)
+  const child = spawn('java', ['-cp', JAR, 'org.apache.zookeeper.server.ZooKeeperServerMain', file], {
+    stdio: 'ignore',
+  })
+  onTestFinished(async () => {
+    if (child.kill('SIGKILL')) await once(child, 'exit')
+    rmSync(folder, { recursive: true })
+  })
+  const isListening = async (): Promise<boolean> => {
+    const socket = connect(port, '127.0.0.1')
+    return await once(socket, 'connect').then(
+      () => Boolean(socket.destroy()),
+      () => false,
+    )
+  }
+  await pollUntil(isListening, () => 'ZooKeeper does not listen')
+  return `<zookeeper><node><host>127.0.0.1</host><port>${port}</port></node></zookeeper>`
+}
+
+test.skipIf(!existsSync(JAR))(
+  'a read-only replica is not used, and the advice for a replica with a new disk works',
+  async () => {
+    const keeper = await startZooKeeper()
+    const clickhouse = await LocalClickHouse.start(2, keeper, 'replicas')
+    onTestFinished(() => clickhouse.stop())
+    const database = new TestDatabase(clickhouse.urls)
+    // A probe looks for this table, which only a full server has.
+    const showKeeper = (url: string) => database.ask('CREATE TABLE system.zookeeper (x UInt8) ENGINE = Memory', url)
+    const troubles = async () => {
+      const servers = new Servers(database.options)
+      await servers.probe()
+      await servers.createTables(true)
+      return servers.states.map(troubleOf)
+    }
+    const readOnly = expect.stringContaining('is read-only')
+    for (const url of clickhouse.urls) await showKeeper(url)
+    expect(await troubles()).toEqual([readOnly, readOnly])
+
+    await clickhouse.killShard(2)
+    rmSync(path.join(clickhouse.folder, '2'), { recursive: true })
+    await clickhouse.startShard(2, keeper)
+    await showKeeper(clickhouse.urls[1])
+    const [, advice] = await troubles()
+    const statements = advice!.match(/SYSTEM DROP REPLICA [^;]*/g)!
+    expect(statements).toHaveLength(3)
+    for (const sql of statements) await database.ask(sql, clickhouse.urls[1])
+    expect(await troubles()).toEqual([readOnly, readOnly])
+  },
+)

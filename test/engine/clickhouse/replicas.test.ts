@@ -1,0 +1,219 @@
+/** An engine in front of a fake shard of two replicas. The ClickHouse of our tests cannot replicate. */
+
+import { randomBytes } from 'node:crypto'
+import { expect, onTestFinished, test } from 'vitest'
+import { clickhouseReasons } from '../../../src/client/verdict/clickhouse-reasons.js'
+import { clickhouseSampleOf } from '../../../src/daemon/status/clickhouse-sample.js'
+import { DeletedMasks } from '../../../src/engine/clickhouse/deleted-masks.js'
+import { Servers } from '../../../src/engine/clickhouse/servers.js'
+import { type ClickHouseOptions, examineServers, type HttpPost } from '../../../src/engine/index.js'
+import { judgeClickHouse } from '../../../src/operations/doctor/check-clickhouse.js'
+import { openTestEngine } from '../open-test-engine.js'
+
+const READ_ONLY = 'Code: 242. DB::Exception: Table is in readonly mode. (TABLE_IS_READ_ONLY)'
+const BEHIND = 'Code: 159. DB::Exception: SYNC REPLICA: command timed out. (TIMEOUT_EXCEEDED)'
+const REMEMBERED = 'Code: 253. DB::Exception: Replica /hyperbyte/hb/1/meta/replicas/b:9000 already exists.'
+const INACTIVE = 'Code: 341. DB::Exception: Mutation is not finished because some replicas are inactive right now: b'
+
+interface Sent {
+  readonly host: string
+  readonly sql: string
+  readonly settings: Record<string, string>
+}
+
+class FakeShard {
+  readonly sent: Sent[] = []
+  readonly withoutTables = new Set<string>()
+  partitionPartCount = 1
+  isInternal = 1
+  hasMasks = 0
+  /** Returns ClickHouse's error for a statement. */
+  refuse: (sent: Sent) => string | false = () => false
+  #head = ''
+
+  options(more: Partial<ClickHouseOptions> = {}): ClickHouseOptions {
+    const access = { urls: ['http://a', 'http://b'], database: 'hb', username: 'u', password: '', cluster: 'main' }
+    return { ...access, post: this.#post, insertIntervalMs: 0, writeConsistency: 'one', ifOwned: 'refuse', ...more }
+  }
+
+  async open(more: Partial<ClickHouseOptions> = {}) {
+    const db = await openTestEngine({ randomBytes, clickhouse: this.options(more) })
+    onTestFinished(() => db.remove())
+    return { ...db, reasons: () => clickhouseReasons(clickhouseSampleOf(db.engine)!) }
+  }
+
+  last(pattern: RegExp): Sent {
+    return this.sent.findLast(({ sql }) => pattern.test(sql))!
+  }
+
+  readonly #post: HttpPost = async ({ url, body }) => {
+    const { host, searchParams } = new URL(url)
+    const sent = { host, sql: Buffer.from(body[0]).toString().trim(), settings: Object.fromEntries(searchParams) }
+    this.sent.push(sent)
+    const error = this.refuse(sent)
+    const text = error || this.#answer(sent, Buffer.concat(body).toString())
+    return {
+      status: error ? 500 : 200,
+      body: (async function* () {
+        yield Buffer.from(text)
+      })(),
+    }
+  }
+
+  #answer({ host, sql }: Sent, body: string): string {
+    if (sql.startsWith('INSERT INTO `hb`.meta')) this.#head = `{${/"owner":"\w+","revision":\d+/.exec(body)![0]}}`
+    if (sql.startsWith('SELECT owner, revision')) return this.#head
+    if (/^SELECT (DISTINCT _)?partition_id/.test(sql)) return '{"id":"1-0"}'
+    if (sql.startsWith('CHECK GRANT')) return '1'
+    if (sql === 'SELECT version()') return '26.7.1'
+    if (!sql.startsWith('SELECT version() AS')) return ''
+    return JSON.stringify({
+      version: '26.7.1',
+      layout: this.withoutTables.has(host) ? '' : 'format 1, shard 1 of 1, weights 1',
+      engine: 'ReplicatedReplacingMergeTree',
+      hasKeeper: 1,
+      replicas: ['a', 'b'].map((name) => [1, 1, Number(host.startsWith(name)), `${name}:9000`, this.isInternal]),
+      partitions: [String(this.partitionPartCount), this.hasMasks],
+      totals: [String(this.partitionPartCount), '0', '0'],
+      freeBytes: String(2 ** 40),
+    })
+  }
+}
+
+const syncOn =
+  (hosts: string, error: string): FakeShard['refuse'] =>
+  ({ host, sql }) =>
+    hosts.includes(host) && sql.startsWith('SYSTEM SYNC REPLICA') && error
+
+test.each([
+  [{ cluster: '' }, 'names 2 servers, but clickhouse.cluster is empty'],
+  [{ urls: ['http://a', 'http://b', 'http://b2'] }, 'names 3 servers of shard 1, but clickhouse.cluster has 2'],
+])('more addresses than replicas are refused before a table is made: %j', async (more, text) => {
+  const shard = new FakeShard()
+  shard.withoutTables.add('a').add('b').add('b2')
+  await expect(shard.open(more)).rejects.toThrow(text)
+  expect(shard.last(/^CREATE/)).toBeUndefined()
+})
+
+test('a node starts without a replica that has a new disk, and names the remedy', async () => {
+  const shard = new FakeShard()
+  shard.withoutTables.add('b')
+  shard.refuse = ({ sql }) => sql.startsWith('CREATE TABLE') && REMEMBERED
+  const db = await shard.open()
+  await db.write('m v=1 1')
+  expect(shard.last(/^INSERT INTO `hb`.points/).host).toBe('a')
+  const text = expect.stringContaining("SYSTEM DROP REPLICA 'b:9000' FROM ZKPATH '/hyperbyte/hb/1/points'")
+  expect(db.reasons()).toMatchObject([{ code: 'clickhouse_replica_away', text }])
+})
+
+test.each([
+  [READ_ONLY, 'is read-only'],
+  [BEHIND, 'lacks rows of another replica'],
+])('names come from the second replica until the first one is synced: %s', async (error, text) => {
+  const shard = new FakeShard()
+  shard.refuse = syncOn('a', error)
+  const db = await shard.open()
+  const ofNames = shard.sent.filter(({ sql }) => /FROM `hb`.(names|meta ORDER)/.test(sql))
+  expect(new Set(ofNames.map(({ host }) => host))).toEqual(new Set(['b']))
+  expect(db.reasons()).toMatchObject([{ code: 'clickhouse_replica_away', text: expect.stringContaining(text) }])
+  shard.refuse = () => false
+  await expect.poll(db.reasons).toEqual([])
+  await db.write('m v=1 1')
+  expect(shard.last(/^INSERT INTO `hb`.names/).host).toBe('a')
+})
+
+test('a shard whose replicas are all behind takes writes, but no delete and no new node; a read-only one takes nothing', async () => {
+  const shard = new FakeShard()
+  const db = await shard.open()
+  shard.refuse = syncOn('ab', BEHIND)
+  await expect.poll(() => db.reasons().map(({ severity }) => severity)).toEqual(['critical', 'critical'])
+  await db.write('m v=1 1')
+  await expect(db.ask('DELETE FROM m')).rejects.toThrow('lacks rows')
+  await expect(shard.open()).rejects.toThrow('lacks rows')
+  shard.refuse = syncOn('ab', READ_ONLY)
+  await expect.poll(() => db.engine.clickhouse!.status.fault).toContain('is read-only')
+  await expect(db.write('m v=1 2')).rejects.toThrow('is read-only')
+})
+
+test('a query never falls back to a replica that is behind, and an insert does', async () => {
+  const shard = new FakeShard()
+  const db = await shard.open()
+  await db.write('m v=1 1')
+  await db.ask('SELECT v FROM m')
+  const settingsOf = (fallback: string) => ({
+    max_replica_delay_for_distributed_queries: '2',
+    fallback_to_stale_replicas_for_distributed_queries: fallback,
+  })
+  expect(shard.last(/FROM `hb`.points FINAL/).settings).toMatchObject(settingsOf('0'))
+  expect(shard.last(/^INSERT INTO `hb`.points/).settings).toMatchObject(settingsOf('1'))
+})
+
+test('names have the quorum of their values, also after a weaker write has listed them', async () => {
+  const shard = new FakeShard()
+  const db = await shard.open()
+  for (const consistency of ['one', 'all', 'all'] as const) {
+    await db.engine.write({
+      database: 'db',
+      retentionPolicy: '',
+      precision: 'ns',
+      format: 'line-protocol',
+      nowNs: 0n,
+      body: Buffer.from('m v=1 1'),
+      consistency,
+    })
+  }
+  const quorumsOf = (table: string) =>
+    shard.sent.flatMap(({ sql, settings }) =>
+      sql.startsWith(`INSERT INTO \`hb\`.${table}`) ? (settings['insert_quorum'] ?? '0') : [],
+    )
+  expect([quorumsOf('names'), quorumsOf('points')]).toEqual([
+    ['0', '2'],
+    ['0', '2', '2'],
+  ])
+})
+
+test('a delete succeeds while a replica is down, on a replica that was synced first', async () => {
+  const shard = new FakeShard()
+  shard.refuse = ({ host, settings }) =>
+    host === 'b' ? 'ECONNREFUSED' : settings['lightweight_deletes_sync'] === '2' && INACTIVE
+  const db = await shard.open()
+  await db.write('m v=1 1')
+  shard.sent.length = 0
+  await db.ask('DROP MEASUREMENT m')
+  const steps = shard.sent.flatMap(({ sql, settings }) =>
+    settings['receive_timeout']
+      ? []
+      : (/^(SYSTEM SYNC|SELECT DISTINCT _partition_id|DELETE|INSERT INTO `hb`.names)/.exec(sql)?.[0] ?? []),
+  )
+  expect(steps).toEqual([
+    'SYSTEM SYNC',
+    'SELECT DISTINCT _partition_id',
+    'DELETE',
+    'DELETE',
+    'SYSTEM SYNC',
+    'INSERT INTO `hb`.names',
+  ])
+  expect(shard.last(/^DELETE/)).toMatchObject({ host: 'a', settings: { lightweight_deletes_sync: '1' } })
+})
+
+test('status and doctor warn of a crowded partition, and doctor of a shard without internal_replication', async () => {
+  const shard = Object.assign(new FakeShard(), { partitionPartCount: 501, isInternal: 0 })
+  const text = 'ClickHouse at http://a has 501 parts in one partition'
+  expect((await shard.open()).reasons()[0]).toMatchObject({ code: 'clickhouse_parts', text })
+  const findings = judgeClickHouse(await examineServers(shard.options()), 'u')
+  expect(findings.slice(1, 3)).toMatchObject([{ text }, { hint: expect.stringContaining('internal_replication') }])
+})
+
+test('a rewrite of deleted values that fails is repeated after an hour, not at each tick', async () => {
+  const shard = Object.assign(new FakeShard(), { hasMasks: 1 })
+  shard.refuse = ({ sql }) => sql.includes('APPLY DELETED MASK') && 'Code: 341. DB::Exception: Memory limit exceeded'
+  const servers = new Servers(shard.options())
+  await servers.probe()
+  let nowMs = 0
+  const masks = new DeletedMasks(servers, () => nowMs)
+  await expect(masks.apply()).rejects.toThrow('Memory limit')
+  nowMs = 3_599_000
+  await masks.apply()
+  nowMs = 3_600_000
+  await expect(masks.apply()).rejects.toThrow('Memory limit')
+})
