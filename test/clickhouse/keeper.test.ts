@@ -35,7 +35,7 @@ async function startZooKeeper(): Promise<string> {
     )
   }
   await pollUntil(isListening, () => 'ZooKeeper does not listen')
-  return `<zookeeper><node><host>127.0.0.1</host><port>${port}</port></node></zookeeper>`
+  return `<zookeeper><node><host>127.0.0.1</host><port>${port}</port></node><connection_timeout_ms>30000</connection_timeout_ms></zookeeper>`
 }
 
 test.skipIf(!existsSync(JAR))(
@@ -55,16 +55,17 @@ test.skipIf(!existsSync(JAR))(
     }
     const readOnly = expect.stringContaining('is read-only')
     for (const url of clickhouse.urls) await showKeeper(url)
-    expect(await troubles()).toEqual([readOnly, readOnly])
+    await expect.poll(troubles).toEqual([readOnly, readOnly])
 
     await clickhouse.killShard(2)
     rmSync(path.join(clickhouse.folder, '2'), { recursive: true })
     await clickhouse.startShard(2, keeper)
     await showKeeper(clickhouse.urls[1])
-    const [, advice] = await troubles()
+    let advice: string | null = null
+    await expect.poll(async () => (advice = (await troubles())[1])).toContain('SYSTEM DROP REPLICA')
     const statements = advice!.match(/SYSTEM DROP REPLICA [^;]*/g)!
     expect(statements).toHaveLength(3)
     for (const sql of statements) await database.ask(sql, clickhouse.urls[1])
-    expect(await troubles()).toEqual([readOnly, readOnly])
+    await expect.poll(troubles).toEqual([readOnly, readOnly])
   },
 )
