@@ -5,9 +5,9 @@
 
 import { ALL_TIME } from './domain/time-range.js'
 import type { EngineState } from './engine-state.js'
-import type { MetaCommand } from './metadata/meta-state.js'
+import { FREED_TYPES_LEVEL, type MetaCommand } from './metadata/meta-state.js'
 import type { RemovedRows } from './metadata/row-removals.js'
-import { allRowsOf } from './metadata/row-removals.js'
+import { allRowsOf, freesTypes } from './metadata/row-removals.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
 import { planShardNumbers } from './metadata/shard-numbers.js'
 import type { MetadataChanges } from './metadata-changes.js'
@@ -63,7 +63,11 @@ export function clusterWriter({ state, changes }: WriterParts): Writer {
     numberShardGroups: () => numberShardGroups(state, applyMeta),
     dropMeasurement: (database, measurement, retentionPolicy = '') =>
       remove({ ...allRowsOf(database), retentionPolicy, measurement }),
-    deleteRows: (_, everywhere) => remove(everywhere()),
+    deleteRows: (_, everywhere) => {
+      const rows = everywhere()
+      const isKnown = (state.meta.level ?? 0) >= FREED_TYPES_LEVEL
+      return remove({ ...rows, isDrop: isKnown && rows.condition === null && freesTypes(rows) })
+    },
     dropShard: async (id) => {
       const group = numberedGroupOf(state, Number(id))
       if (group !== undefined) await remove(rowsOfGroup(group))

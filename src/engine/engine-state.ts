@@ -195,6 +195,8 @@ export class EngineState {
       const left = leaveOutLate(runtime, { retentionPolicy, written, removals, shardGroupAt })
       batch = left.batch
       this.commits.owe(left.changes)
+      const shortened = written.measurements.filter((part) => !left.batch.measurements.includes(part))
+      this.changedBuckets.noteRows(runtime.name, retentionPolicy, shortened, 'deleted')
     }
     const checked = this.hasStamps
       ? typesInBatch(policy.name, batch, shardGroupAt)

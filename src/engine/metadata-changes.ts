@@ -19,6 +19,7 @@ import { rememberClaims } from './metadata/type-claims.js'
 import type { MetaChange } from './registry/registry.js'
 import type { RowDeletions } from './row-deletions.js'
 import { forgetDatabase, forgetSeries, forgetTypes } from './stored-facts.js'
+import { startView } from './views/start-view.js'
 import { encodeRecord, NO_SERIES, type WalRecord } from './wal/wal-record.js'
 
 export type DropRecord = Extract<WalRecord, { kind: 'drop' }>
@@ -110,6 +111,7 @@ export class MetadataChanges {
     if (clickhouse && (command.kind === 'create-database' || command.kind === 'create-retention-policy')) {
       return { ...command, policy: { ...command.policy, id: makePolicyId(command.policy, randomBytes(8)) } }
     }
+    if (command.kind === 'create-view') return startView(this.#state, command)
     if (command.kind !== 'alter-retention-policy') return command
     const { database, policy } = command
     const existing = this.#state.policy(database, policy.name)
@@ -123,8 +125,11 @@ export class MetadataChanges {
     if (command.kind === 'create-view') await this.#addViewsFeature()
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
-    await this.#state.stores.registry.apply([{ kind: 'set-meta', state }, ...notes, ...marks])
+    const lists =
+      command.kind === 'drop-view' ? this.#state.changedBuckets.noteDrop(command.database, command.name) : []
+    await this.#state.stores.registry.apply([{ kind: 'set-meta', state }, ...notes, ...marks, ...lists])
     this.#state.meta = state
+    if (command.kind === 'drop-view') this.#state.changedBuckets.forgetDropped()
     if (command.kind === 'create-database') this.#state.addRuntime(command.name)
     if (command.kind === 'drop-database') await this.#dropDatabase(command.name)
     if (command.kind === 'drop-retention-policy') await this.#dropPolicy(command.database, command.name)
@@ -231,7 +236,7 @@ export class MetadataChanges {
     const runtime = this.#state.runtime(database)
     const isMeant = (each: Omit<TableName, 'database'>): boolean =>
       each.measurement === measurement && (retentionPolicy === '' || each.retentionPolicy === retentionPolicy)
-    const facts = [...this.#state.changedBuckets.noteRange(name, ALL_TIME), ...forgetTypes(runtime, isMeant)]
+    const facts = [...this.#state.changedBuckets.noteRange(name, ALL_TIME, 'deleted'), ...forgetTypes(runtime, isMeant)]
     runtime.fieldTypes.removeMeasurement(measurement, retentionPolicy)
     const removal = this.#state.storage.drop((table) => table.database === database && isMeant(table))
     if (this.#isStored(database, measurement)) await this.#deletions.recordDrop(runtime, [measurement], removal, facts)

@@ -43,7 +43,9 @@ async function logAndStore(state: EngineState, { runtime, policy, batch, order }
   const sequence = await (wal.isKept ? wal.append(encodeRecord(record, runtime.seriesTable), mark.timeNs) : wal.skip())
   // No pause follows, so rows enter the memtable in the order of the WAL.
   const isStored = state.store(runtime, policy.name, batch, { sequence, ...mark }, order.client ?? '')
-  if (isStored) runtime.writtenRowCount += batch.rowCount
+  if (!isStored) return
+  runtime.writtenRowCount += batch.rowCount
+  if (!order.isView) state.changedBuckets.noteViewRows(runtime.name, policy.name, batch.measurements)
 }
 
 async function countRows({ storage }: EngineState, groups: readonly ShardGroup[]): Promise<readonly number[]> {

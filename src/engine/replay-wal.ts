@@ -38,6 +38,7 @@ export async function replayLog(
   /** The WAL has records that a later replay must not see again: drops, rows without a database, gaps. */
   let isOutdated = false
   let hasRoom = true
+  let hasLostRows = false
   const keysOf = keysInTurn(state)
   // On a full disk the rows stay in memory: a start must not fail because the disk is full.
   const flush = async (): Promise<void> => {
@@ -64,7 +65,9 @@ export async function replayLog(
     await removeBefore(item.kind === 'lost' ? item.firstSequence : item.sequence)
     if (item.kind === 'lost') {
       await reportLoss(state, item)
-      state.changedBuckets.noteLoss()
+      state.changedBuckets.noteAll()
+      // A node of a cluster gets lost rows from the others.
+      hasLostRows ||= state.options.agreement === undefined
       if (!item.isPromised) continue
       isOutdated = true
       lastSequence = item.lastSequence
@@ -79,6 +82,11 @@ export async function replayLog(
     state.clock.hear(timeNs)
     const stored = await applyRecord({ state, changes, deletions }, record, { sequence, timeNs })
     isOutdated ||= stored === null
+    if (record.kind === 'points' && stored !== null) {
+      // A record does not say whether a view has written it. After a loss, a view may have computed it from the lost rows.
+      const { database, retentionPolicy, measurements } = record
+      state.changedBuckets.noteViewRows(database, retentionPolicy, measurements, hasLostRows ? 'lost' : null)
+    }
     rows += stored ?? 0
     records++
     lastSequence = sequence

@@ -13,7 +13,7 @@ import type { EngineState } from './engine-state.js'
 import { isWithin } from './metadata/field-types.js'
 import { seriesMeant } from './metadata/leave-out-removed.js'
 import type { MetaCommand } from './metadata/meta-state.js'
-import { type RemovedRows, rowsRemovedBy } from './metadata/row-removals.js'
+import { freesTypes, type RemovedRows, rowsRemovedBy } from './metadata/row-removals.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
 import type { RowDeletion } from './query/catalog.js'
 import type { MetaChange } from './registry/registry.js'
@@ -97,10 +97,12 @@ export class RowDeletions {
     const series = choosing && (await finishWith(choosing, storage.pause))
     if (series?.length === 0) return
     await this.#state.commits.takeTurn(async () => {
-      const group = shardGroups.ofPolicy(database, retentionPolicy).find((one) => isDrop && isWithin(one, range))
+      const group = shardGroups
+        .ofPolicy(database, retentionPolicy)
+        .find((one) => isDrop && measurement === '' && isWithin(one, range))
       const shardGroupId = group?.id ?? 0
       const record = { kind: 'delete', database, retentionPolicy, measurement, range, series, shardGroupId } as const
-      await this.#hide(runtime, record)
+      await this.#hide(runtime, record, isDrop && measurement !== '')
     })
   }
 
@@ -134,7 +136,11 @@ export class RowDeletions {
     })
   }
 
-  async #hide(runtime: DatabaseRuntime, record: DeleteRecord): Promise<void> {
+  async #hide(
+    runtime: DatabaseRuntime,
+    record: DeleteRecord,
+    isFreeing = record.series === null && freesTypes(record),
+  ): Promise<void> {
     const { database, retentionPolicy, measurement, range, series } = record
     const seriesIds =
       series === null ? null : new Set(Array.from(series, (ordinal) => runtime.seriesTable.idOf(ordinal)))
@@ -147,8 +153,11 @@ export class RowDeletions {
     const gone: Uint32Array[] = []
     const measurements = measurement === '' ? runtime.fieldTypes.measurementsIn(retentionPolicy, range) : [measurement]
     for (const name of measurements) {
-      changes.push(this.#state.changedBuckets.noteRange({ database, retentionPolicy, measurement: name }, range))
+      changes.push(
+        this.#state.changedBuckets.noteRange({ database, retentionPolicy, measurement: name }, range, 'deleted'),
+      )
     }
+    if (isFreeing) changes.push(freeTypes(runtime, record))
     if (record.shardGroupId !== 0) changes.push(this.#forgetShardGroup(runtime, record))
     for (const name of measurements) {
       gone.push(await this.#removeGone(runtime, name, series, isTotal(record)))
@@ -271,6 +280,18 @@ export class RowDeletions {
     const policies = this.#state.database(database)?.retentionPolicies ?? []
     return policies.map(({ name: retentionPolicy }) => ({ database, retentionPolicy, measurement }))
   }
+}
+
+/** Removes the types of the measurement from the shard groups that the delete has emptied. */
+function freeTypes(runtime: DatabaseRuntime, { retentionPolicy, measurement, range }: DeleteRecord): MetaChange[] {
+  const groups = runtime.fieldTypes.groupsIn(retentionPolicy, measurement, range).filter((one) => isWithin(one, range))
+  if (groups.length === 0) return []
+  const changes = forgetTypes(
+    runtime,
+    (entry) => entry.retentionPolicy === retentionPolicy && entry.measurement === measurement && isWithin(entry, range),
+  )
+  for (const { startNs } of groups) runtime.fieldTypes.removeFrom(retentionPolicy, startNs, measurement)
+  return changes
 }
 
 /** Call it in the moment of the record: a flush may have told the registry of a series that has come back since. */

@@ -6,7 +6,7 @@ import { openTestEngine, TEST_NOW_NS } from '../engine/open-test-engine.js'
 import { runTurns } from '../engine/views/run-turns.js'
 
 const PAGE = readFileSync(new URL('../../docs/downsampling.md', import.meta.url), 'utf8')
-const [CREATE, SHORTEN] = [...PAGE.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) => text.split('\n'))
+const [RECIPE] = [...PAGE.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) => text.split('\n'))
 const DAY_NS = 86_400_000_000_000n
 
 test('the recipe keeps averages of expired raw data under the same names', async () => {
@@ -16,12 +16,11 @@ test('the recipe keeps averages of expired raw data under the same names', async
   const dayNs = (TEST_NOW_NS / DAY_NS - 100n) * DAY_NS
   await ask('CREATE DATABASE telegraf')
   await db.write(`cpu,host=a usage_idle=10,state="ok" ${dayNs}\ncpu,host=a usage_idle=20 ${dayNs + 1n}`, 'telegraf')
-  for (const statement of CREATE) await ask(statement)
-  await runTurns(db)
-  expect(await ask(CREATE[2])).toEqual([expect.stringMatching(/buckets_waiting=0 .*last_error=$/)])
-  await ask(SHORTEN[0])
+  for (const statement of RECIPE) await ask(statement)
   await db.engine.retention.acceptClock()
   await runTurns(db)
+  expect(await ask('SHOW MATERIALIZED VIEWS')).toEqual([expect.stringMatching(/buckets_waiting=0 .*last_error=$/)])
+  await db.engine.retention.acceptClock()
   expect(await ask('SELECT * FROM cpu')).toEqual([])
-  expect(await ask(SHORTEN[1])).toEqual([`cpu host=a | time=${dayNs} mean=15`])
+  expect(await ask(RECIPE.at(-1)!)).toEqual([`cpu host=a | time=${dayNs} mean=15`])
 })

@@ -7,6 +7,9 @@ export const readViewState = object({
   name: text,
   bucketsWaiting: count,
   lastError: optional(text),
+  /** Expired raw data that stays until the view has computed it. */
+  heldShardGroups: count,
+  heldBytes: count,
 })
 
 export type ViewState = Shape<typeof readViewState>

@@ -79,6 +79,10 @@ export const LABELLED_METRICS: Readonly<Record<string, LabelledMetric>> = {
     (view) => Number((view.completeNs ?? 0n) / 1_000_000_000n),
   ),
   view_failing: ofView('1 while the view has an error, else 0.', (view) => (view.error === null ? 0 : 1)),
+  view_held_bytes: ofView(
+    'Files of expired raw data that stay until the view has computed them.',
+    (view) => view.heldByteCount,
+  ),
 }
 
 function ofDatabase(text: string, key: 'writtenRowCount' | 'seriesCount' | 'byteCount'): LabelledMetric {

@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
 import type { VerdictFacts } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
-import type { BackupNote, Engine } from '../../engine/index.js'
+import { type BackupNote, type Engine, formatTime } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import { describeDamages } from '../debug/make-damage.js'
 import { newestNote, toDebugBackup } from '../debug/to-debug-backup.js'
@@ -44,11 +44,14 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
   const troubled = engine.continuousQueries
     .list()
     .filter(({ run }) => run !== null && (run.error !== null || (run.failedRanges ?? []).length > 0))
-  const views = engine.views.list().map(({ database, name, waitingCount, error }) => ({
-    database,
-    name,
-    buckets_waiting: waitingCount,
-    last_error: error,
+  const views = engine.views.list().map((view) => ({
+    database: view.database,
+    name: view.name,
+    buckets_waiting: view.waitingCount,
+    last_error: view.error,
+    held_shard_groups: view.heldGroupCount,
+    held_bytes: view.heldByteCount,
+    kept_rows: view.keptRanges.map(({ startNs, endNs }) => ({ from: formatTime(startNs), to: formatTime(endNs) })),
   }))
   const refusals = running === null ? [] : refusalSamples(running.clients, Number(nowNs / 1_000_000n))
   return {

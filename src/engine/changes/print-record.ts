@@ -122,7 +122,7 @@ function narrow(rows: RemovedRows, filter: ChangeFilter): RemovedRows | null {
   const retentionPolicy = rows.retentionPolicy || filter.retentionPolicy
   const measurement = rows.measurement || filter.measurement
   const isAllTime = rows.range.startNs <= ALL_TIME.startNs && rows.range.endNs >= ALL_TIME.endNs
-  // No statement drops a measurement in one policy.
+  // A DELETE that names the policy drops a measurement there.
   const isDrop = rows.isDrop && isAllTime && (retentionPolicy === '' || measurement === '')
   return { ...rows, retentionPolicy, measurement, isDrop }
 }

@@ -77,7 +77,7 @@ export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>
     // Hide the files first: otherwise a running query could report them again.
     const removal = state.storage.giveUp(({ id }) => fileIds.has(id))
     const woken = removal.removed.flatMap(({ table, minNs, maxNs }) =>
-      state.changedBuckets.noteRange(table, { startNs: minNs, endNs: maxNs + 1n }),
+      state.changedBuckets.noteRange(table, { startNs: minNs, endNs: maxNs + 1n }, 'lost'),
     )
     const outcome: AcceptedDamage[] = []
     try {

@@ -146,6 +146,14 @@ export interface TagKeyFilter {
 
 export type Privilege = 'READ' | 'WRITE' | 'ALL PRIVILEGES'
 
+/** Where the raw data of a materialized view is missing. */
+export interface ViewHistory {
+  /** FROZEN BEFORE. */
+  readonly frozenNs: bigint | null
+  /** KEEP ROWS. */
+  readonly keptRanges: readonly { readonly startNs: bigint; readonly endNs: bigint }[]
+}
+
 export type Statement =
   | SelectStatement
   | { readonly kind: 'explain'; readonly statement: SelectStatement; readonly isAnalyze: boolean }
@@ -214,7 +222,7 @@ export type Statement =
       readonly resampleFor: Interval
     }
   | { readonly kind: 'drop-continuous-query'; readonly name: string; readonly database: string }
-  | {
+  | ({
       readonly kind: 'create-view'
       readonly name: string
       readonly database: string
@@ -222,7 +230,7 @@ export type Statement =
       readonly retentionPolicy: string
       readonly source: SelectStatement
       readonly keepsNames: boolean
-    }
+    } & ViewHistory)
   | { readonly kind: 'drop-view'; readonly name: string; readonly database: string }
   | {
       readonly kind: 'create-subscription'

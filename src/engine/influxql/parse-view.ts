@@ -1,12 +1,14 @@
 /**
  * The statements of materialized views. Their words are identifiers, and not keywords, so that they stay valid as names.
  *
- *   CREATE MATERIALIZED VIEW name ON database [INTO policy] AS SELECT … [KEEP NAMES]
+ *   CREATE MATERIALIZED VIEW name ON database [INTO policy] AS SELECT … [KEEP NAMES] [KEEP ROWS FROM 'time' TO 'time']… [FROZEN BEFORE 'time']
  */
 
+import { ALL_TIME, isInside, type TimeRange } from '../domain/time-range.js'
 import type { Statement } from './ast.js'
 import { parseIdent } from './parse-expr.js'
 import { parseSelect } from './parse-select.js'
+import { parseTimeLiteral } from './time-literal.js'
 import type { Token } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
 
@@ -26,9 +28,34 @@ export function parseCreateView(cursor: TokenCursor): Statement {
   const retentionPolicy = cursor.accept('INTO') ? parseIdent(cursor) : ''
   cursor.expectAll('AS', 'SELECT')
   const source = parseSelect(cursor, 'optional')
-  const keepsNames = acceptWords(cursor, cursor.next(), 'KEEP', 'NAMES')
-  if (!keepsNames) cursor.takeBack()
-  return { kind: 'create-view', name, database, retentionPolicy, source, keepsNames }
+  let keepsNames = false
+  const keptRanges: TimeRange[] = []
+  let token = cursor.next()
+  for (; isWord(token, 'KEEP'); token = cursor.next()) {
+    const what = cursor.next()
+    if (isWord(what, 'NAMES')) keepsNames = true
+    else if (isWord(what, 'ROWS')) keptRanges.push(parseKeptRange(cursor))
+    else throw cursor.unexpected(what, ['NAMES', 'ROWS'])
+  }
+  const frozenNs = acceptWords(cursor, token, 'FROZEN', 'BEFORE') ? parseTime(cursor) : null
+  if (frozenNs === null) cursor.takeBack()
+  return { kind: 'create-view', name, database, retentionPolicy, source, keepsNames, frozenNs, keptRanges }
+}
+
+function parseKeptRange(cursor: TokenCursor): TimeRange {
+  const from = cursor.expect('FROM')
+  const startNs = parseTime(cursor)
+  cursor.expect('TO')
+  const endNs = parseTime(cursor)
+  if (endNs <= startNs) throw cursor.errorAt(from, 'KEEP ROWS must end after its start')
+  return { startNs, endNs }
+}
+
+function parseTime(cursor: TokenCursor): bigint {
+  const token = cursor.expect('STRING', 'string')
+  const timeNs = parseTimeLiteral(token.literal, null)
+  if (timeNs !== null && isInside(ALL_TIME, timeNs)) return timeNs
+  throw cursor.errorAt(token, "invalid time, expected one such as '2025-01-31T00:00:00Z'")
 }
 
 /** For words that are not reserved. */

@@ -19,7 +19,7 @@ import type {
 } from './ast.js'
 import { formatDuration, formatGoDuration } from './duration.js'
 import { formatInterval } from './months.js'
-import { printDecimal, printExpr, printRegex, quoteIdent, quoteString } from './print-expr.js'
+import { formatTime, printDecimal, printExpr, printRegex, quoteIdent, quoteString } from './print-expr.js'
 
 export function printStatement(statement: Statement): string {
   switch (statement.kind) {
@@ -110,7 +110,11 @@ export function printStatement(statement: Statement): string {
       return (
         `CREATE MATERIALIZED VIEW ${printNameOn(statement)}` +
         (statement.retentionPolicy === '' ? '' : ` INTO ${quoteIdent(statement.retentionPolicy)}`) +
-        ` AS ${printSelect(statement.source)}${statement.keepsNames ? ' KEEP NAMES' : ''}`
+        ` AS ${printSelect(statement.source)}${statement.keepsNames ? ' KEEP NAMES' : ''}` +
+        statement.keptRanges
+          .map(({ startNs, endNs }) => ` KEEP ROWS FROM '${formatTime(startNs)}' TO '${formatTime(endNs)}'`)
+          .join('') +
+        (statement.frozenNs === null ? '' : ` FROZEN BEFORE '${formatTime(statement.frozenNs)}'`)
       )
     case 'drop-view':
       return `DROP MATERIALIZED VIEW ${printNameOn(statement)}`

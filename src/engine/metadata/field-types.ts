@@ -2,7 +2,7 @@
  * The type of each field, by retention policy, shard group and measurement. A field has one type within a shard group and
  * may have another in the next. Only `record` and `load` add types.
  *
- * Field types stay when their rows are deleted. A measurement is dormant in a shard group that has no row of it left. Its types
+ * Field types stay when their rows are deleted, unless `freesTypes` of row-removals.ts says otherwise. A measurement is dormant in a shard group that has no row of it left. Its types
  * there still apply to new points, but queries and SHOW statements do not see them.
  */
 
@@ -200,6 +200,15 @@ export class FieldTypes {
         group.changed.delete(measurement)
       }
     }
+  }
+
+  /** Removes the measurement from one shard group. */
+  removeFrom(retentionPolicy: string, startNs: bigint, measurement: string): void {
+    const group = this.#policies.get(retentionPolicy)?.get(startNs)
+    this.setDormant(retentionPolicy, startNs, measurement, false)
+    group?.measurements.delete(measurement)
+    group?.changed.delete(measurement)
+    this.#names.delete(retentionPolicy)
   }
 
   removePolicy(retentionPolicy: string): void {

@@ -5,7 +5,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { ALL_TIME, intersection, intersects, later } from '../domain/time-range.js'
+import { ALL_TIME, intersection, intersects, later, type TimeRange } from '../domain/time-range.js'
 import {
   addBuckets,
   type BucketList,
@@ -16,6 +16,7 @@ import {
   runsOf,
   subtractBuckets,
 } from './bucket-list.js'
+import { addKept, keptInEachGroup } from './kept-list.js'
 import type { Database, MetaState } from './meta-state.js'
 
 /** It does not name the database, so a restore can rename that. */
@@ -36,6 +37,10 @@ export interface ViewProgress {
   /** The end of the source's expired data. Buckets that begin before it are frozen: they are never computed or deleted. */
   readonly floorNs: bigint
   readonly waiting: BucketList
+  /** The waiting buckets in which a statement has deleted raw points. Absent below `KEPT_ROWS_LEVEL`: all of them. */
+  readonly deleted?: BucketList
+  /** See kept-list.ts. Absent below `KEPT_ROWS_LEVEL`. */
+  readonly kept?: BucketList
   /** The waiting buckets that a node computes, without those that have changed since it began. */
   readonly running: { readonly runId: string; readonly buckets: BucketList } | null
   /** It stays until its buckets are computed. */
@@ -51,7 +56,20 @@ export interface MaterializedView {
   readonly progress: ViewProgress
 }
 
-export type ViewStep =
+/** What a step says about missing raw data. */
+export interface MissingRows {
+  /** Buckets in which a statement has deleted raw points. */
+  readonly deleted: BucketList
+  /** To add to the kept list. */
+  readonly kept: BucketList
+  /** To take off the kept list before that. */
+  readonly released: BucketList
+}
+
+export const NOTHING_MISSING: MissingRows = { deleted: NO_BUCKETS, kept: NO_BUCKETS, released: NO_BUCKETS }
+
+/** `missing` is absent below `KEPT_ROWS_LEVEL`. */
+export type ViewStep = { readonly missing?: MissingRows } & (
   | { readonly kind: 'wake'; readonly buckets: BucketList; readonly floorNs: bigint }
   | {
       readonly kind: 'begin'
@@ -68,17 +86,26 @@ export type ViewStep =
       readonly failed: BucketList
       readonly failure: ViewFailure | null
     }
-
-export type ViewCommand = { readonly database: string } & (
-  | {
-      readonly kind: 'create-view'
-      readonly definition: ViewDefinition
-      /** The names of the views against which the new one was checked. */
-      readonly others: readonly string[]
-    }
-  | { readonly kind: 'drop-view'; readonly name: string }
-  | { readonly kind: 'advance-view'; readonly name: string; readonly createdNs: bigint; readonly step: ViewStep }
 )
+
+export interface CreateView {
+  readonly kind: 'create-view'
+  readonly database: string
+  readonly definition: ViewDefinition
+  /** The names of the views against which the new one was checked. */
+  readonly others: readonly string[]
+  /** FROZEN BEFORE and KEEP ROWS of the statement. The engine replaces it by `start`. */
+  readonly asked?: { readonly frozenNs: bigint | null; readonly keptRanges: readonly TimeRange[] }
+  /** `lost`: buckets that may lack raw data. Absent below `KEPT_ROWS_LEVEL`. */
+  readonly start?: { readonly floorNs: bigint; readonly lost: BucketList }
+}
+
+export type ViewCommand =
+  | CreateView
+  | ({ readonly database: string; readonly name: string } & (
+      | { readonly kind: 'drop-view' }
+      | { readonly kind: 'advance-view'; readonly createdNs: bigint; readonly step: ViewStep }
+    ))
 
 const NO_PROGRESS: ViewProgress = {
   completeNs: ALL_TIME.startNs,
@@ -100,7 +127,7 @@ export function withViewChange(database: Database, command: ViewCommand): Databa
       if (views.some(({ definition }) => !command.others.includes(definition.name))) {
         throw new HyperbyteError('conflict', 'another client is creating a materialized view; try again')
       }
-      return { ...database, views: [...views, { definition: command.definition, progress: NO_PROGRESS }] }
+      return { ...database, views: [...views, { definition: command.definition, progress: firstProgress(command) }] }
     case 'drop-view':
       return { ...database, views: views.filter(({ definition }) => definition.name !== command.name) }
     case 'advance-view':
@@ -134,7 +161,27 @@ function mapProgress(database: Database, next: (view: MaterializedView) => ViewP
   return { ...database, views: (database.views ?? []).map((view) => ({ ...view, progress: next(view) })) }
 }
 
-function afterStep(progress: ViewProgress, step: ViewStep): ViewProgress {
+function firstProgress({ start }: CreateView): ViewProgress {
+  if (start === undefined) return NO_PROGRESS
+  return { ...NO_PROGRESS, floorNs: start.floorNs, deleted: NO_BUCKETS, kept: keptInEachGroup(start.lost) }
+}
+
+function afterStep(before: ViewProgress, step: ViewStep): ViewProgress {
+  const progress = withWaiting(before, step)
+  const { missing } = step
+  if (missing === undefined) return progress
+  // A delete counts until its buckets are computed.
+  const deleted = addBuckets(before.deleted ?? before.waiting, missing.deleted)
+  const frozen = [{ startNs: ALL_TIME.startNs, endNs: progress.floorNs }]
+  const kept = addKept(subtractBuckets(before.kept ?? NO_BUCKETS, missing.released), missing.kept)
+  return {
+    ...progress,
+    deleted: subtractBuckets(deleted, subtractBuckets(deleted, progress.waiting)),
+    kept: subtractBuckets(kept, new Map(Array.from(kept.keys(), (key) => [key, frozen]))),
+  }
+}
+
+function withWaiting(progress: ViewProgress, step: ViewStep): ViewProgress {
   switch (step.kind) {
     case 'wake':
       return wake(progress, step.buckets, step.floorNs)

@@ -119,6 +119,10 @@ export const BCRYPT_LEVEL = 5
 export const VIEWS_LEVEL = 5
 /** From this level on, nodes can read a continuous query with months or years. */
 export const CALENDAR_LEVEL = 5
+/** From this level on, nodes know the lists `deleted` and `kept` of a view. */
+export const KEPT_ROWS_LEVEL = 6
+/** From this level on, nodes can drop the types of one measurement in some shard groups. */
+export const FREED_TYPES_LEVEL = 6
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 

@@ -19,7 +19,7 @@ export interface RemovedRows {
   readonly range: TimeRange
   /** InfluxQL about tags; null = all series. */
   readonly condition: string | null
-  /** The types of the fields go too. */
+  /** The types of the fields go too, in the shard groups that lie wholly in the range. */
   readonly isDrop: boolean
 }
 
@@ -41,6 +41,17 @@ export interface RowRemoval extends RemovedRows {
 /** What a DROP of the whole database removes. Name a policy or a measurement in it for less. */
 export function allRowsOf(database: string): RemovedRows {
   return { database, retentionPolicy: '', measurement: '', range: ALL_TIME, condition: null, isDrop: true }
+}
+
+/**
+ * Whether a delete of all series counts as a drop. A DELETE keeps field types, as in InfluxDB, unless it names a policy. That is
+ * the only way to free the types of a measurement in one policy: for a view, and for a copy that follows the change feed.
+ */
+export function freesTypes({
+  retentionPolicy,
+  measurement,
+}: Pick<RemovedRows, 'retentionPolicy' | 'measurement'>): boolean {
+  return retentionPolicy !== '' && measurement !== ''
 }
 
 /** The rows that the command removes; null for most commands. */

@@ -74,6 +74,8 @@ export interface WriteTarget {
   readonly database: string
   /** '' = the database's default. */
   readonly retentionPolicy: string
+  /** A materialized view writes its own rows. */
+  readonly isView?: boolean
 }
 
 export interface WrittenRows {

@@ -203,7 +203,7 @@ export class LocalBuckets implements ReplicaBuckets {
       const facts = rememberMeasurements(runtime, new Set([measurement]))
       const policy = state.policy(database, retentionPolicy)!
       const span = state.shardGroups.spanAt(database, policy, later(bucket.bucketStartNs, ALL_TIME.startNs))
-      const woken = state.changedBuckets.noteRange(bucket.table, span)
+      const woken = state.changedBuckets.noteRange(bucket.table, span, 'replaced')
       return [...facts, ...woken, { kind: 'set-stamp', stamp: state.clock.read(0n) }]
     })
   }

@@ -1,11 +1,13 @@
 /**
  * Drops shard groups that their policy no longer keeps, and logs it. After a jump of the clock these groups wait, see
  * retention-clock.ts. An operator who knows that the clock is right can end the wait. A node of a cluster also asks the others for the time.
+ * A group also waits while a materialized view has to compute it.
  */
 
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { EngineState } from '../engine-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
+import { groupsHeldBy } from '../views/expiry-hold.js'
 import {
   type ClockNote,
   type ClockReading,
@@ -101,7 +103,10 @@ export class Retention implements RetentionControl {
 
   async #groupsToDrop(note: ClockNote): Promise<readonly ShardGroup[]> {
     const { agreement } = this.#state.options
-    const expired = (): ShardGroup[] => this.#expiredGroups(note, ({ isHeld }) => !isHeld)
+    const expired = (): ShardGroup[] => {
+      const needed = new Set(this.#state.changedBuckets.views().flatMap((view) => groupsHeldBy(this.#state, view)))
+      return this.#expiredGroups(note, ({ isHeld }) => !isHeld).filter((group) => !needed.has(group))
+    }
     this.isUnconfirmed = false
     if (agreement?.readTimeNs === undefined || expired().length === 0) return expired()
     const agreedNs = await agreement.readTimeNs()

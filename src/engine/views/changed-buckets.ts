@@ -1,100 +1,43 @@
 /**
- * The buckets whose raw data has changed on this node, until it hands them over to the metadata. The list is fed where rows enter or
- * leave the node. The registry gets it in the batch of each flush, delete and copied file, and a replay of the WAL makes the rest anew.
+ * Notes which buckets of which views change on this node, and why. It is fed where rows enter or leave the node. The registry gets the
+ * lists in the batch of each flush, delete and copied file, and a replay of the WAL makes the rest anew.
  */
 
-import { timeBoundsOf } from '../domain/columns/time-bounds.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
-import { coarsenRanges, type RangeSet, rangeAt, rangeSetOf } from '../domain/range-set.js'
+import { type RangeSet, rangeSetOf } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
-import { ALL_TIME, intersection, isInside, later, rangeAround, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, intersection, later, type TimeRange } from '../domain/time-range.js'
 import type { EngineState } from '../engine-state.js'
-import { addBuckets, type BucketList, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
+import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
+import { keptByMeasurement } from '../metadata/kept-list.js'
 import { hasViews, type MaterializedView, type ViewDefinition } from '../metadata/materialized-view.js'
+import { KEPT_ROWS_LEVEL } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
-import { bucketAt, type Window } from '../query/operators/window.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import type { MetaChange } from '../registry/registry.js'
-import { wholeBuckets } from './view-bounds.js'
+import { wholeBuckets } from './bucket-cuts.js'
+import { type DroppedView, DroppedViews } from './dropped-views.js'
+import { ViewChanges } from './view-changes.js'
 
-/** For each measurement. Above it, close ranges are joined. */
-const RANGE_COUNT_MAX = 256
+/** Why stored rows have gone: a statement or expiry, an accepted loss, or files of another node in their place. */
+export type RemovalCause = 'deleted' | 'lost' | 'replaced'
 
-/** As the registry stores it. */
-export interface StoredChanges extends Pick<ViewDefinition, 'name' | 'createdNs'> {
+/** As the registry stores it. See `ViewChanges`. */
+interface StoredChanges extends Pick<ViewDefinition, 'name' | 'createdNs'> {
   readonly database: string
   readonly buckets: BucketList
-  /** The end of the last shard group of the source that has expired on this node. */
+  /** Absent: all of `buckets`. */
+  readonly deleted?: BucketList
+  readonly lost?: BucketList
   readonly floorNs: bigint
   /** The length of `MetaState.restores`. */
   readonly restoreCount: number
-}
-
-export class ViewChanges {
-  #buckets = new Map<string, RangeSet>()
-  /** These are on their way into the metadata. */
-  #leaving = NO_BUCKETS
-  #open: TimeRange = { startNs: 0n, endNs: 0n }
-  floorNs = ALL_TIME.startNs
-  /** Rises with each change of raw data. */
-  revision = 0
-
-  get buckets(): BucketList {
-    return addBuckets(this.#buckets, this.#leaving)
-  }
-
-  add(measurement: string, ranges: readonly TimeRange[]): void {
-    this.revision++
-    if (ranges.length === 0) return
-    const set = rangeSetOf([...(this.#buckets.get(measurement) ?? []), ...ranges])
-    this.#buckets.set(measurement, coarsenRanges(set, RANGE_COUNT_MAX))
-  }
-
-  addAll(buckets: BucketList): void {
-    for (const [measurement, set] of buckets) this.add(measurement, set)
-  }
-
-  /**
-   * Adds the buckets of rows that are late. The clock counts beside `completeNs`, because the leader may be computing a bucket before
-   * this node hears of that.
-   */
-  addRows({ measurement, timestamps, rowCount }: MeasurementBatch, window: Window, completeNs: bigint, nowNs: bigint) {
-    if (!isInside(this.#open, nowNs)) this.#open = bucketAt(window, nowNs)
-    const endNs = later(completeNs, this.#open.startNs)
-    if (rowCount === 0 || timeBoundsOf(timestamps, rowCount).minNs >= endNs) return
-    const known = this.#buckets.get(measurement) ?? []
-    this.add(measurement, newBuckets(timestamps.subarray(0, rowCount), endNs, known, window))
-  }
-
-  /** Empties the list when `send` succeeds. Buckets that change meanwhile stay. */
-  async handOver(send: (buckets: BucketList) => Promise<void>): Promise<void> {
-    this.#leaving = this.#buckets
-    this.#buckets = new Map()
-    try {
-      await send(this.#leaving)
-    } catch (error) {
-      this.addAll(this.#leaving)
-      throw error
-    } finally {
-      this.#leaving = NO_BUCKETS
-    }
-  }
-}
-
-function newBuckets(timestamps: BigInt64Array, endNs: bigint, known: RangeSet, window: Window): TimeRange[] {
-  const found = new Map<bigint, TimeRange>()
-  let last: TimeRange = { startNs: 0n, endNs: 0n }
-  for (let row = 0; row < timestamps.length; row++) {
-    const timeNs = timestamps[row]
-    if (timeNs >= endNs || (timeNs >= last.startNs && timeNs < last.endNs)) continue
-    const listed = rangeAt(known, timeNs)
-    last = listed ?? bucketAt(window, timeNs)
-    if (listed === null) found.set(last.startNs, last)
-  }
-  return [...found.values()]
+  /** Present in the entry of a dropped view. */
+  readonly dropped?: Pick<DroppedView, 'sourcePolicy' | 'targetPolicy'>
 }
 
 export class ChangedBuckets {
+  readonly droppedViews = new DroppedViews()
   readonly #state: EngineState
   /** By `keyOf`. A snapshot of the metadata replaces the objects of all definitions, so they cannot be the keys. */
   readonly #byView = new Map<string, ViewChanges>()
@@ -104,22 +47,33 @@ export class ChangedBuckets {
     this.#state = state
   }
 
+  /** False in a cluster with older nodes. They take each waiting bucket for a deleted one, and know no kept rows. */
+  get areRowsKept(): boolean {
+    const { options, meta } = this.#state
+    return options.agreement === undefined || (meta.level ?? 0) >= KEPT_ROWS_LEVEL
+  }
+
   /** Call it before the replay of the WAL. */
   async load(): Promise<void> {
-    const stored = (await this.#state.stores.registry.changedBuckets()) as readonly StoredChanges[]
+    const { stores, meta, hasStamps } = this.#state
+    const stored = (await stores.registry.changedBuckets()) as readonly StoredChanges[]
     this.#isAnyStored = stored.length > 0
-    for (const { database, buckets, floorNs, ...view } of stored) {
-      const changes = this.of(database, view)
-      changes.addAll(buckets)
+    for (const { database, name, createdNs, buckets, deleted, lost = NO_BUCKETS, floorNs, dropped } of stored) {
+      if (dropped !== undefined) this.droppedViews.add({ database, name, createdNs, lost, ...dropped })
+      if (dropped !== undefined) continue
+      const changes = this.of(database, { name, createdNs })
+      changes.changed.addAll(buckets)
+      changes.deleted.addAll(deleted ?? buckets)
+      changes.lost.addAll(lost)
       changes.floorNs = floorNs
     }
     // This node may have written rows that the next leader has not seen.
     for (const { database, definition, progress } of this.views()) {
-      this.of(database, definition).addAll(progress.running?.buckets ?? NO_BUCKETS)
+      this.of(database, definition).changed.addAll(progress.running?.buckets ?? NO_BUCKETS)
     }
-    // The backup of a node may have the end of a step without its rows. Without a WAL, each crash loses rows.
-    const isRestored = this.#state.hasStamps && this.#restoreCount !== (stored[0]?.restoreCount ?? 0)
-    if (isRestored || !this.#state.stores.wal.isKept) this.noteLoss()
+    // Only the whole backup of a single node has all rows that its progress counts. Without a WAL, each crash loses rows.
+    const restores = meta.restores?.slice(stored[0]?.restoreCount ?? 0) ?? []
+    if (restores.some(({ lastSequence }) => hasStamps || lastSequence === null) || !stores.wal.isKept) this.noteAll()
   }
 
   /** The views of all databases, in order of creation. */
@@ -133,39 +87,68 @@ export class ChangedBuckets {
     return this.#byView.get(key) ?? this.#byView.set(key, new ViewChanges()).get(key)!
   }
 
-  noteRows(database: string, retentionPolicy: string, parts: readonly MeasurementBatch[]): void {
+  /** Notes late rows of a source. `deleted`: a delete has overtaken these rows, but another node may have counted them. */
+  noteRows(
+    database: string,
+    retentionPolicy: string,
+    parts: readonly MeasurementBatch[],
+    cause: 'deleted' | null = null,
+  ): void {
     for (const { definition, progress } of this.#viewsOf(database)) {
       if (definition.sourcePolicy !== retentionPolicy) continue
       const { reads, window } = viewQueryOf(definition)
       const changes = this.of(database, definition)
-      const nowNs = this.#state.options.nowNs()
-      for (const part of parts) if (reads(part.measurement)) changes.addRows(part, window, progress.completeNs, nowNs)
+      const endNs = changes.lateBefore(window, progress.completeNs, this.#state.options.nowNs())
+      for (const part of parts) if (reads(part.measurement)) changes.addRows(part, window, endNs, cause)
+    }
+  }
+
+  /** Notes rows in the measurements of views that others may have written. `lost`: their raw points may be lost. */
+  noteViewRows(
+    database: string,
+    retentionPolicy: string,
+    parts: readonly MeasurementBatch[],
+    cause: 'lost' | null = null,
+  ): void {
+    for (const { definition } of this.#viewsOf(database)) {
+      if (definition.targetPolicy !== retentionPolicy || !this.areRowsKept) continue
+      const { sourceOf, window } = viewQueryOf(definition)
+      const changes = this.of(database, definition)
+      for (const part of parts) {
+        const measurement = sourceOf(part.measurement)
+        if (measurement !== null) changes.addRows({ ...part, measurement }, window, ALL_TIME.endNs, cause)
+      }
     }
   }
 
   /**
-   * Notes that rows of a source or of a view were deleted or replaced. Call it while their field types exist, and record the returned
-   * changes together with that. `retentionPolicy` '' = all policies.
+   * Notes that rows of a source or of a view have gone. Call it while their field types exist, and record the returned changes together
+   * with that. `retentionPolicy` '' = all policies.
    */
-  noteRange({ database, retentionPolicy, measurement }: TableName, range: TimeRange): MetaChange[] {
+  noteRange(table: TableName, range: TimeRange, cause: RemovalCause): MetaChange[] {
+    const { database, retentionPolicy, measurement } = table
     const views = this.#viewsOf(database)
     for (const { definition } of views) {
       const { sourcePolicy, targetPolicy, reads, sourceOf, window } = viewQueryOf(definition)
       const isSource = ['', sourcePolicy].includes(retentionPolicy) && reads(measurement)
       const source = isSource ? measurement : ['', targetPolicy].includes(retentionPolicy) && sourceOf(measurement)
       if (!source) continue
-      const groups: readonly TimeRange[] = this.#state
-        .runtime(database)
-        .fieldTypes.groupsIn(sourcePolicy, source, range)
-      if (groups.length === 0) continue
-      const changed = intersection(intersection(range, ALL_TIME), groups.reduce(rangeAround))
-      this.of(database, definition).add(source, [wholeBuckets(window, changed)])
+      // Older nodes would delete the rows of a waiting bucket without raw data.
+      const isByTarget = !isSource && this.areRowsKept
+      const place = isByTarget
+        ? { retentionPolicy: targetPolicy }
+        : { retentionPolicy: sourcePolicy, measurement: source }
+      const stored = this.#storedIn({ ...table, ...place }, range)
+      const buckets = stored.map((each) => wholeBuckets(window, each))
+      this.of(database, definition).add(source, buckets, isSource && cause !== 'replaced' ? cause : null)
     }
-    return views.length === 0 ? [] : this.toStore()
+    const storedIn = (policy: string) => this.#storedIn({ ...table, retentionPolicy: policy }, range)
+    const isNoted = cause !== 'replaced' && this.droppedViews.noteRemoval(table, storedIn)
+    return views.length > 0 || isNoted ? this.toStore() : []
   }
 
-  /** Notes that any row may be lost. */
-  noteLoss(): void {
+  /** Notes that any row may differ from its SELECT. */
+  noteAll(): void {
     for (const { database, definition } of this.views()) this.of(database, definition).add(EACH_MEASUREMENT, [ALL_TIME])
   }
 
@@ -177,6 +160,25 @@ export class ChangedBuckets {
       changes.floorNs = later(changes.floorNs, endNs)
     }
     if (views.length > 0) await this.save()
+  }
+
+  /** Call it while the view exists, and record the returned changes together with its drop. */
+  noteDrop(database: string, name: string): MetaChange[] {
+    const view = this.#viewsOf(database).find(({ definition }) => definition.name === name)
+    if (view === undefined) return []
+    const { createdNs, sourcePolicy, targetPolicy } = view.definition
+    const changes = this.of(database, view.definition)
+    const range = { startNs: ALL_TIME.startNs, endNs: later(view.progress.floorNs, changes.floorNs) }
+    const expired = bucketListOf([{ measurement: EACH_MEASUREMENT, range }])
+    const lost = [changes.lost.list, keptByMeasurement(view.progress.kept ?? NO_BUCKETS)].reduce(addBuckets, expired)
+    this.droppedViews.add({ database, name, createdNs, sourcePolicy, targetPolicy, lost })
+    return this.toStore()
+  }
+
+  /** Forgets the changes of the views that no longer exist. */
+  forgetDropped(): void {
+    const keys = new Set(this.views().map(({ database, definition }) => keyOf(database, definition)))
+    for (const key of this.#byView.keys()) if (!keys.has(key)) this.#byView.delete(key)
   }
 
   /** Never rejects: on a full disk, the next flush or delete stores the list. */
@@ -194,18 +196,27 @@ export class ChangedBuckets {
   }
 
   #read(): StoredChanges[] {
+    const { meta } = this.#state
     const views = this.views()
-    const keys = new Set(views.map(({ database, definition }) => keyOf(database, definition)))
-    for (const key of this.#byView.keys()) if (!keys.has(key)) this.#byView.delete(key)
-    this.#isAnyStored = views.length > 0
-    return views.map(({ database, definition: { name, createdNs } }) => {
-      const { buckets, floorNs } = this.of(database, { name, createdNs })
-      return { database, name, createdNs, buckets, floorNs, restoreCount: this.#restoreCount }
+    const restoreCount = meta.restores?.length ?? 0
+    this.forgetDropped()
+    const stored = views.map(({ database, definition: { name, createdNs } }): StoredChanges => {
+      const { changed, deleted, lost, floorNs } = this.of(database, { name, createdNs })
+      const lists = { buckets: changed.list, deleted: deleted.list, lost: lost.list }
+      return { database, name, createdNs, floorNs, restoreCount, ...lists }
     })
+    for (const { sourcePolicy, targetPolicy, ...view } of this.droppedViews.list(meta)) {
+      const dropped = { sourcePolicy, targetPolicy }
+      stored.push({ buckets: NO_BUCKETS, floorNs: ALL_TIME.startNs, restoreCount, dropped, ...view })
+    }
+    this.#isAnyStored = stored.length > 0
+    return stored
   }
 
-  get #restoreCount(): number {
-    return this.#state.meta.restores?.length ?? 0
+  /** The parts of the range that lie in shard groups with this measurement. */
+  #storedIn({ database, retentionPolicy, measurement }: TableName, range: TimeRange): RangeSet {
+    const groups = this.#state.runtime(database).fieldTypes.groupsIn(retentionPolicy, measurement, range)
+    return rangeSetOf(groups.map((group) => intersection(intersection(range, ALL_TIME), group)))
   }
 
   #viewsOf(database: string): readonly MaterializedView[] {

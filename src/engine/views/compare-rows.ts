@@ -1,6 +1,6 @@
 /**
  * Compares the rows that a view has with those that it should have. A write can only add and overwrite values. So a stored row is
- * stale, and must be deleted, when the new result lacks it or one of its fields.
+ * stale, and must be deleted, when the new result lacks it or one of its fields, or has another type for one.
  */
 
 import { isValid } from '../domain/columns/column.js'
@@ -12,14 +12,34 @@ import type { SeriesRows } from '../query/catalog.js'
 import { gatherColumn } from '../query/operators/column-slice.js'
 import { isStorable } from '../write/write-series-rows.js'
 
-/** A DELETE names at most so many series. Beyond that, it takes all. */
+/** A DELETE names at most so many series. */
 const NAMED_SERIES_MAX = 200
 
 export interface RowChanges {
   /** To delete first. `series` null = all. */
-  readonly stale: { readonly range: TimeRange; readonly series: readonly (readonly Tag[])[] | null } | null
+  readonly stale: readonly { readonly range: TimeRange; readonly series: readonly (readonly Tag[])[] | null }[]
   /** The rows that are new, have changed, or are deleted together with the stale ones. */
   readonly written: readonly SeriesRows[]
+}
+
+export interface RowPlace {
+  readonly tags: readonly Tag[]
+  readonly timeNs: bigint
+}
+
+/** The rows of one series that are not equal in both results. */
+interface SeriesDifference {
+  readonly tags: readonly Tag[]
+  readonly staleTimes: bigint[]
+  /** A write changes a value of these stored rows. */
+  readonly overwrittenTimes: bigint[]
+}
+
+export interface Differences {
+  /** By `seriesKey`. */
+  readonly series: ReadonlyMap<string, SeriesDifference>
+  /** For each part of the wanted rows: those that need no write. */
+  readonly equalRows: readonly ReadonlySet<number>[]
 }
 
 interface StoredRow {
@@ -27,71 +47,146 @@ interface StoredRow {
   readonly row: number
 }
 
-export function* compareRows(stored: readonly SeriesRows[], wanted: readonly SeriesRows[]): Steps<RowChanges> {
-  if (stored.length === 0) return { stale: null, written: wanted }
+/** `mayRetype`: whether the row at this time is stale when a field has another type. Otherwise the write decides. */
+export function* compareRows(
+  stored: readonly SeriesRows[],
+  wanted: readonly SeriesRows[],
+  mayRetype: (timeNs: bigint) => boolean,
+): Steps<Differences> {
+  const series = new Map<string, SeriesDifference>()
   const unmatched = new Map<string, Map<bigint, StoredRow>>()
   for (const part of stored) {
-    const rows = unmatched.get(keyOf(part)) ?? new Map<bigint, StoredRow>()
-    unmatched.set(keyOf(part), rows)
+    const key = seriesKey(part.tags)
+    const rows = unmatched.get(key) ?? new Map<bigint, StoredRow>()
+    unmatched.set(key, rows)
+    series.set(key, { tags: part.tags, staleTimes: [], overwrittenTimes: [] })
     for (let row = 0; row < part.rowCount; row++) rows.set(part.timestamps[row], { part, row })
     yield null
   }
   const equalRows: Set<number>[] = []
   for (const part of wanted) {
-    equalRows.push(matchRows(part, unmatched.get(keyOf(part)) ?? new Map()))
+    const key = stored.length === 0 ? '' : seriesKey(part.tags)
+    const rows = unmatched.get(key)
+    equalRows.push(rows === undefined ? new Set() : matchRows(part, rows, series.get(key)!, mayRetype))
     yield null
   }
-  const stale = staleOf(unmatched)
+  for (const [key, rows] of unmatched) for (const timeNs of rows.keys()) series.get(key)!.staleTimes.push(timeNs)
+  return { series, equalRows }
+}
+
+/** The stored rows that would be deleted, or lose a value. */
+export function changedRows({ series }: Differences): RowPlace[] {
+  return [...series.values()].flatMap(({ tags, staleTimes, overwrittenTimes }) =>
+    [...staleTimes, ...overwrittenTimes].map((timeNs) => ({ tags, timeNs })),
+  )
+}
+
+/** No change touches a row for which `isKept` is true. Null: there is no such row. */
+export function* planChanges(
+  stored: readonly SeriesRows[],
+  wanted: readonly SeriesRows[],
+  { series, equalRows }: Differences,
+  isKept: ((row: RowPlace) => boolean) | null,
+): Steps<RowChanges> {
+  if (stored.length === 0) return { stale: [], written: wanted }
+  const stale = isKept === null ? staleAtOnce(series) : staleAround(stored, series, isKept)
+  const rangesBySeries = new Map<string | null, TimeRange[]>()
+  for (const { range, series: named } of stale) {
+    for (const key of named?.map(seriesKey) ?? [null])
+      rangesBySeries.set(key, [...(rangesBySeries.get(key) ?? []), range])
+  }
   const written: SeriesRows[] = []
   for (const [i, part] of wanted.entries()) {
-    const isDeleted = stale !== null && (stale.series === null || Boolean(unmatched.get(keyOf(part))?.size))
-    const rows = Array.from({ length: part.rowCount }, (_, row) => row).filter(
-      (row) => !equalRows[i].has(row) || (isDeleted && isInside(stale.range, part.timestamps[row])),
-    )
+    const { tags, timestamps, rowCount } = part
+    const deleted = rangesBySeries.get(null) ?? rangesBySeries.get(seriesKey(tags)) ?? []
+    const rows = Array.from({ length: rowCount }, (_, row) => row)
+      .filter((row) => !equalRows[i].has(row) || deleted.some((range) => isInside(range, timestamps[row])))
+      .filter((row) => isKept === null || !isKept({ tags, timeNs: timestamps[row] }))
     if (rows.length > 0) written.push(takeRows(part, rows))
     yield null
   }
   return { stale, written }
 }
 
+export function seriesKey(tags: readonly Tag[]): string {
+  return JSON.stringify(tags.filter(([, value]) => value !== '').sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
 /** Removes the stored rows that a write of `part` corrects from `unmatched`. Returns the rows of `part` that need no write. */
-function matchRows(part: SeriesRows, unmatched: Map<bigint, StoredRow>): Set<number> {
+function matchRows(
+  part: SeriesRows,
+  unmatched: Map<bigint, StoredRow>,
+  { overwrittenTimes }: SeriesDifference,
+  mayRetype: (timeNs: bigint) => boolean,
+): Set<number> {
   const columns = new Map(part.fields.map(({ name, column }) => [name, column]))
   const equal = new Set<number>()
   for (let row = 0; row < part.rowCount; row++) {
-    const stored = unmatched.get(part.timestamps[row])
+    const timeNs = part.timestamps[row]
+    const stored = unmatched.get(timeNs)
     if (stored === undefined || !isStorable(part.fields, row)) continue
     const values = stored.part.fields.filter(({ column }) => isValid(column.validity, stored.row))
     if (!values.every(({ name }) => columns.has(name) && isValid(columns.get(name)!.validity, row))) continue
-    unmatched.delete(part.timestamps[row])
-    const isEqual =
-      values.length === part.fields.filter(({ column }) => isValid(column.validity, row)).length &&
-      values.every(({ name, column }) => column.values[stored.row] === columns.get(name)!.values[row])
-    if (isEqual) equal.add(row)
+    if (values.some(({ name, column }) => column.type !== columns.get(name)!.type) && mayRetype(timeNs)) continue
+    unmatched.delete(timeNs)
+    if (!values.every(({ name, column }) => isSame(column.values[stored.row], columns.get(name)!.values[row]))) {
+      overwrittenTimes.push(timeNs)
+    } else if (values.length === part.fields.filter(({ column }) => isValid(column.validity, row)).length) {
+      equal.add(row)
+    }
   }
   return equal
 }
 
-function staleOf(unmatched: ReadonlyMap<string, ReadonlyMap<bigint, StoredRow>>): RowChanges['stale'] {
-  const series: (readonly Tag[])[] = []
-  let range: TimeRange | null = null
-  for (const rows of unmatched.values()) {
-    const [first] = rows.values()
-    if (first !== undefined) series.push(first.part.tags)
-    for (const timeNs of rows.keys()) {
-      const own = { startNs: timeNs, endNs: timeNs + 1n }
-      range = rangeAround(range ?? own, own)
+/** A SELECT over integers and floats returns floats, so an integer equals its float. */
+function isSame(a: unknown, b: unknown): boolean {
+  if (typeof a === 'number' && typeof b === 'bigint') return a === Number(b)
+  return typeof a === 'bigint' && typeof b === 'number' ? Number(a) === b : a === b
+}
+
+/** One DELETE, which may take further rows. Beyond `NAMED_SERIES_MAX`, it takes all series. */
+function staleAtOnce(series: Differences['series']): RowChanges['stale'] {
+  const stale = [...series.values()].filter(({ staleTimes }) => staleTimes.length > 0)
+  if (stale.length === 0) return []
+  const range = stale.flatMap(({ staleTimes }) => staleTimes.map(rangeOf)).reduce(rangeAround)
+  return [{ range, series: stale.length > NAMED_SERIES_MAX ? null : stale.map(({ tags }) => tags) }]
+}
+
+/** A DELETE for each range of stale rows that has no kept row of its series. */
+function staleAround(
+  stored: readonly SeriesRows[],
+  series: Differences['series'],
+  isKept: (row: RowPlace) => boolean,
+): RowChanges['stale'] {
+  const deletes: { range: TimeRange; series: (readonly Tag[])[] }[] = []
+  const lastByRange = new Map<string, (typeof deletes)[number]>()
+  for (const { tags, timestamps, rowCount } of stored) {
+    const staleTimes = new Set(series.get(seriesKey(tags))!.staleTimes)
+    if (staleTimes.size === 0) continue
+    const stretches: bigint[][] = [[]]
+    for (const timeNs of timestamps.subarray(0, rowCount)) {
+      if (isKept({ tags, timeNs })) stretches.push([])
+      else if (staleTimes.has(timeNs)) stretches.at(-1)!.push(timeNs)
+    }
+    for (const times of stretches.filter(({ length }) => length > 0)) {
+      const range = times.map(rangeOf).reduce(rangeAround)
+      const key = `${range.startNs} ${range.endNs}`
+      if ((lastByRange.get(key)?.series.length ?? NAMED_SERIES_MAX) === NAMED_SERIES_MAX) {
+        deletes.push({ range, series: [] })
+        lastByRange.set(key, deletes.at(-1)!)
+      }
+      lastByRange.get(key)!.series.push(tags)
     }
   }
-  return range && { range, series: series.length > NAMED_SERIES_MAX ? null : series }
+  return deletes
+}
+
+function rangeOf(timeNs: bigint): TimeRange {
+  return { startNs: timeNs, endNs: timeNs + 1n }
 }
 
 function takeRows(part: SeriesRows, rows: readonly number[]): SeriesRows {
   const taken = Int32Array.from(rows)
   const fields = part.fields.map((field) => ({ ...field, column: gatherColumn(field.column, taken) }))
   return { ...part, rowCount: rows.length, timestamps: takeTimes(part.timestamps, rows), fields }
-}
-
-function keyOf({ tags }: SeriesRows): string {
-  return JSON.stringify(tags.filter(([, value]) => value !== '').sort(([a], [b]) => (a < b ? -1 : 1)))
 }

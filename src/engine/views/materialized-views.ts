@@ -4,17 +4,18 @@
  */
 
 import { rangeSetOf } from '../domain/range-set.js'
-import { ALL_TIME, earlier, later } from '../domain/time-range.js'
-import { addBuckets, bucketListOf, NO_BUCKETS, runsOf } from '../metadata/bucket-list.js'
-import { hasViews, waitingUpTo } from '../metadata/materialized-view.js'
+import { ALL_TIME } from '../domain/time-range.js'
+import { addBuckets, type BucketList, bucketListOf, NO_BUCKETS } from '../metadata/bucket-list.js'
+import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
+import { hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
 import { bucketCount } from '../query/operators/window.js'
 import type { ViewStatus } from '../query/show/show-views.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { printView, viewQueryOf } from '../query/views/view-query.js'
-import type { ViewChanges } from './changed-buckets.js'
-import { workOf } from './plan-step.js'
+import { bytesOfGroups, groupsHeldBy, waitingRanges } from './expiry-hold.js'
 import { advance, errorText, runStep, type ViewParts } from './run-step.js'
 import { boundsOf, type PlacedView } from './view-bounds.js'
+import type { ViewChanges } from './view-changes.js'
 
 const TURN_MS = 1000
 /** While late rows keep coming, their buckets wait for so many turns. Otherwise each turn would compute them again. */
@@ -113,13 +114,22 @@ export class MaterializedViews {
     const { changedBuckets } = this.#parts.state
     const changes = changedBuckets.of(view.database, view.definition)
     const attempts = this.#attemptsOf(view)
-    const { floorNs, revision } = changes
-    if (changes.buckets.size === 0 && floorNs <= view.progress.floorNs) return false
+    const { floorNs, revision, changed, deleted, lost } = changes
+    const hasLoss = changedBuckets.areRowsKept && lost.list.size > 0
+    if (changed.list.size === 0 && !hasLoss && floorNs <= view.progress.floorNs) return false
     const isGathering = revision !== attempts.seenRevision && ++attempts.gatheredTurns < GATHER_TURNS_MAX
     attempts.seenRevision = revision
     if (isGathering) return false
     attempts.gatheredTurns = 0
-    await changes.handOver((buckets) => advance(this.#parts, view, { kind: 'wake', buckets, floorNs }))
+    const wake = (lostBuckets: BucketList) =>
+      changed.handOver((buckets) =>
+        deleted.handOver((deletedBuckets) => {
+          const missing = { ...NOTHING_MISSING, deleted: deletedBuckets, kept: keptInEachGroup(lostBuckets) }
+          return advance(this.#parts, view, { kind: 'wake', buckets, floorNs, missing })
+        }),
+      )
+    // A loss waits here until all nodes can keep rows.
+    await (hasLoss ? lost.handOver(wake) : wake(NO_BUCKETS))
     await changedBuckets.save()
     return true
   }
@@ -148,24 +158,23 @@ export class MaterializedViews {
     const { database, definition, progress } = view
     const obstacle = this.#obstacleOf(view)
     const known = (timeNs: bigint): bigint | null => (timeNs === ALL_TIME.startNs ? null : timeNs)
-    const status = {
+    const { window } = viewQueryOf(definition)
+    const waiting = rangeSetOf(waitingRanges(state, view))
+    const counts = waiting.map((range) => Number(bucketCount(window, range.startNs, range.endNs - 1n)))
+    const held = groupsHeldBy(state, view)
+    const lost = state.changedBuckets.of(database, definition).lost.list
+    return {
       database,
       name: definition.name,
       text: printView(database, definition),
       completeNs: known(progress.completeNs),
+      frozenNs: known(obstacle === null ? boundsOf(state, view, state.options.nowNs()).frozenNs : progress.floorNs),
+      keptRanges: rangeSetOf([progress.kept ?? NO_BUCKETS, lost].flatMap(keptTimes)),
+      waitingCount: counts.reduce((sum, count) => sum + count, 0),
+      heldGroupCount: held.length,
+      heldByteCount: bytesOfGroups(state, held),
       error: obstacle ?? progress.failure?.error ?? this.#attemptsOf(view).serverError,
     }
-    if (obstacle !== null) return { ...status, frozenNs: known(progress.floorNs), waitingCount: 0 }
-    const { window } = viewQueryOf(definition)
-    const bounds = boundsOf(state, view, state.options.nowNs())
-    const endNs = later(progress.completeNs, bounds.openNs)
-    const runs = [waitingUpTo(progress, endNs), state.changedBuckets.of(database, definition).buckets].flatMap(runsOf)
-    const ranges = runs.flatMap(({ measurement, range }) => {
-      const ended = { startNs: range.startNs, endNs: earlier(range.endNs, endNs) }
-      return workOf({ measurement, range: ended }, window, bounds) ?? []
-    })
-    const counts = rangeSetOf(ranges).map((range) => Number(bucketCount(window, range.startNs, range.endNs - 1n)))
-    return { ...status, frozenNs: known(bounds.frozenNs), waitingCount: counts.reduce((sum, count) => sum + count, 0) }
   }
 
   #obstacleOf({ database, definition }: PlacedView): string | null {

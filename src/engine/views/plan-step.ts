@@ -2,10 +2,11 @@
 
 import { later, type TimeRange } from '../domain/time-range.js'
 import { type BucketList, type BucketRun, bucketListOf, EACH_MEASUREMENT, runsOf } from '../metadata/bucket-list.js'
-import { bucketStart, type Window } from '../query/operators/window.js'
-import { type ViewBounds, wholeBuckets } from './view-bounds.js'
+import type { Window } from '../query/operators/window.js'
+import { cutBefore, wholeBuckets } from './bucket-cuts.js'
+import type { ViewBounds } from './view-bounds.js'
 
-/** Raw values of one measurement. Its result is in memory as a whole, and has at most as many. */
+/** Raw and stored values of one measurement. Its result is in memory as a whole, and has at most as many. */
 const SELECT_VALUES_MAX = 2_000_000
 const STEP_VALUES_MAX = 8_000_000
 /** Each run takes two queries and a write. */
@@ -18,7 +19,7 @@ export interface Step {
   readonly buckets: BucketList
 }
 
-/** `valueCounts` estimates the raw values of a run, for each of its measurements. */
+/** `valueCounts` estimates the values of a run, for each of its measurements. */
 export function planStep(
   waiting: BucketList,
   window: Window,
@@ -39,8 +40,8 @@ export function planStep(
     let range = whole
     let counts = valueCounts({ measurement, range })
     while (sum(counts) > STEP_VALUES_MAX || counts.some((count) => count > SELECT_VALUES_MAX)) {
-      const startNs = bucketStart(window, (range.startNs + range.endNs) / 2n)
-      const lastNs = bucketStart(window, range.endNs - 1n)
+      const startNs = cutBefore(window, (range.startNs + range.endNs) / 2n)
+      const lastNs = cutBefore(window, range.endNs - 1n)
       if (lastNs <= range.startNs) break
       range = { startNs: startNs > range.startNs ? startNs : lastNs, endNs: range.endNs }
       counts = valueCounts({ measurement, range })

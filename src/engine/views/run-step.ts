@@ -4,16 +4,27 @@
  */
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
-import type { TimeRange, TimeSpan } from '../domain/time-range.js'
+import { rangeSetOf } from '../domain/range-set.js'
+import { intersection, type TimeRange, type TimeSpan } from '../domain/time-range.js'
 import type { EngineState } from '../engine-state.js'
 import {
+  addBuckets,
   type BucketList,
   type BucketRun,
   bucketListOf,
   EACH_MEASUREMENT,
+  NO_BUCKETS,
+  runsOf,
   subtractBuckets,
 } from '../metadata/bucket-list.js'
-import { type ViewFailure, type ViewStep, waitingUpTo } from '../metadata/materialized-view.js'
+import { addKept, keptByMeasurement, keptInEachGroup, measurementOfKey } from '../metadata/kept-list.js'
+import {
+  type MissingRows,
+  NOTHING_MISSING,
+  type ViewFailure,
+  type ViewStep,
+  waitingUpTo,
+} from '../metadata/materialized-view.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import type { CatalogWriter, QueryRequest } from '../query/catalog.js'
 import type { QueryEvent, SeriesFrame } from '../query/result.js'
@@ -27,7 +38,7 @@ import { boundsOf, type PlacedView } from './view-bounds.js'
 /** Each further query or write might wait for a timeout. */
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
 /** An error may quote names and values of any length, and the metadata stores it. */
-const ERROR_CHARACTERS_MAX = 500
+const ERROR_CHARACTERS_MAX = 1000
 const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }
 
 export interface ViewParts {
@@ -57,20 +68,33 @@ export async function runStep(
   agreement?.checkWrite()
   agreement?.checkQuery({ needsRows: true })
   const { runs, buckets } = planStep(waiting, view.window, bounds, (run) => valueCounts(state, database, view, run))
-  await advance(parts, placed, { kind: 'begin', runId, buckets, completeNs: bounds.openNs, floorNs: bounds.floorNs })
+  const { openNs: completeNs, floorNs } = bounds
+  await advance(parts, placed, { kind: 'begin', runId, buckets, completeNs, floorNs, missing: NOTHING_MISSING })
+  const changes = state.changedBuckets.of(database, definition)
   const ask = (text: string) => askFor(parts, { text, database, nowNs, signal })
   const checkStillDue = (range: TimeRange): void => checkDue(state, placed, range, nowNs)
+  const missingIn: ComputeContext['missingIn'] = (measurement) => {
+    const { waiting, deleted = waiting, kept = NO_BUCKETS } = (currentView(state, placed) ?? placed).progress
+    const lost = keptInEachGroup(new Map([[measurement, changes.lost.rangesOf(measurement)]]))
+    return {
+      deleted: rangeSetOf([...(deleted.get(measurement) ?? []), ...changes.deleted.rangesOf(measurement)]),
+      kept: addBuckets(new Map([...kept].filter(([key]) => measurementOfKey(key) === measurement)), lost),
+    }
+  }
   try {
     await agreement?.catchUp('all-rows', 'a materialized view')
-    const failures = await computeAll(runs, signal, { ...parts, database, view, nowNs, ask, checkStillDue })
+    const context = { ...parts, database, view, nowNs, ask, checkStillDue, missingIn }
+    const { failures, ...lists } = await computeAll(runs, signal, context)
     await state.stores.wal.syncAcknowledged()
     await agreement?.confirm(state.stores.wal.sharedSequence, 'quorum')
-    const failure = failures[0] ?? null
-    await advance(parts, placed, { kind: 'finish', runId, buckets, failed: bucketListOf(failures), failure })
+    if (!state.changedBuckets.areRowsKept) changes.lost.addAll(keptByMeasurement(lists.kept))
+    const outcome = { failed: bucketListOf(failures), failure: failures[0] ?? null }
+    const missing = { deleted: changes.deleted.list, ...lists }
+    await advance(parts, placed, { kind: 'finish', runId, buckets, missing, ...outcome })
     return failures
   } catch (error) {
     // Another leader may have computed these buckets before the last write of this one.
-    if (agreement !== undefined) state.changedBuckets.of(database, definition).addAll(buckets)
+    if (agreement !== undefined) changes.changed.addAll(buckets)
     throw error
   }
 }
@@ -78,10 +102,11 @@ export async function runStep(
 export async function advance(
   { state, propose }: ViewParts,
   { database, definition }: PlacedView,
-  step: ViewStep,
+  { missing, ...plain }: ViewStep & { readonly missing: MissingRows },
 ): Promise<void> {
   // The reserve of a full disk is for drops and deletes.
   if (state.isReadOnly) throw new HyperbyteError('no-space', state.refusalText)
+  const step = state.changedBuckets.areRowsKept ? { missing, ...plain } : plain
   await propose({ kind: 'advance-view', database, name: definition.name, createdNs: definition.createdNs, step })
 }
 
@@ -94,6 +119,8 @@ async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, conte
   const { state, database, view } = context
   const { fieldTypes } = state.runtime(database)
   const failures: ViewFailure[] = []
+  const kept: BucketRun[] = []
+  const released: BucketRun[] = []
   let outage: HyperbyteError | null = null
   for (const run of runs) {
     const parts = measurementsOf(state, database, view, run).flatMap((measurement) =>
@@ -102,8 +129,11 @@ async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, conte
     for (const { measurement, range } of parts) {
       try {
         if (outage !== null) throw outage
-        checkOnlyWriter(context, measurement)
-        await computeBuckets({ measurement, range }, context)
+        if (!isWriter(context, measurement)) continue
+        const listed = runsOf(context.missingIn(measurement).kept)
+        const found = await computeBuckets({ measurement, range }, run.measurement === EACH_MEASUREMENT, context)
+        for (const each of listed) released.push({ ...each, range: intersection(each.range, range) })
+        for (const each of runsOf(found)) kept.push(each)
       } catch (error) {
         if (signal.aborted) throw error
         if (error instanceof HyperbyteError && OUTAGES.has(error.code)) outage = error
@@ -111,35 +141,53 @@ async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, conte
       }
     }
   }
-  return failures
+  return { failures, kept: addKept(NO_BUCKETS, bucketListOf(kept)), released: bucketListOf(released) }
 }
 
+/** Those with raw points, and those with only rows in the target. */
 function measurementsOf(state: EngineState, database: string, view: ViewQuery, run: BucketRun): readonly string[] {
   if (run.measurement !== EACH_MEASUREMENT) return [run.measurement]
-  return [...state.runtime(database).fieldTypes.measurementsIn(view.sourcePolicy, run.range)].filter(view.reads)
+  const { fieldTypes } = state.runtime(database)
+  const sources = [...fieldTypes.measurementsIn(view.sourcePolicy, run.range)].filter(view.reads)
+  const targets = [...fieldTypes.measurementsIn(view.targetPolicy, run.range)]
+  return [...new Set([...sources, ...targets.flatMap((target) => view.sourceOf(target) ?? [])])]
 }
 
-/** A measurement that is new in the source may match two views. They would delete each other's rows, so the older view keeps it. */
-function checkOnlyWriter({ state, database, view }: ComputeContext, measurement: string): void {
+/**
+ * Whether the view writes the rows of this measurement. A regular expression also matches the measurements of other views. If both have
+ * a source for one, the older view keeps it, and this throws for the younger.
+ */
+function isWriter({ state, database, view }: ComputeContext, measurement: string): boolean {
+  const hasSource = ({ sourcePolicy }: ViewQuery, name: string | null): boolean =>
+    name !== null && state.catalog.measurementsOf(database, sourcePolicy).includes(name)
+  let isOlder = true
   for (const { definition } of state.database(database)?.views ?? []) {
-    if (definition.name === view.name) return
+    isOlder &&= definition.name !== view.name
     const other = viewQueryOf(definition)
-    const source = other.targetPolicy === view.targetPolicy ? other.sourceOf(view.targetOf(measurement)) : null
-    if (source !== null && state.catalog.measurementsOf(database, other.sourcePolicy).includes(source)) {
+    if (other.name === view.name || other.targetPolicy !== view.targetPolicy) continue
+    if (!hasSource(other, other.sourceOf(view.targetOf(measurement)))) continue
+    if (!hasSource(view, measurement)) return !view.keepsNames
+    if (isOlder)
       throw new HyperbyteError('conflict', `view ${other.name} writes the same measurement; drop one of the two views`)
-    }
   }
+  return true
 }
 
-function checkDue(state: EngineState, { database, definition }: PlacedView, range: TimeRange, nowNs: bigint): void {
-  const current = state.database(database)
-  const view = current?.views?.find(
-    ({ definition: { name, createdNs } }) => name === definition.name && createdNs === definition.createdNs,
-  )
+function currentView(state: EngineState, { database, definition }: PlacedView): PlacedView | null {
+  const view = state
+    .database(database)
+    ?.views?.find(
+      ({ definition: { name, createdNs } }) => name === definition.name && createdNs === definition.createdNs,
+    )
+  return view === undefined ? null : { database, ...view }
+}
+
+function checkDue(state: EngineState, placed: PlacedView, range: TimeRange, nowNs: bigint): void {
+  const view = currentView(state, placed)
   const isDue =
-    view !== undefined &&
-    checkViewPolicies(viewQueryOf(definition), current!) === null &&
-    boundsOf(state, { database, ...view }, nowNs).frozenNs <= range.startNs
+    view !== null &&
+    checkViewPolicies(viewQueryOf(view.definition), state.database(view.database)!) === null &&
+    boundsOf(state, view, nowNs).frozenNs <= range.startNs
   if (!isDue) throw new HyperbyteError('unavailable', 'the view or its source has changed during a run')
 }
 
@@ -152,15 +200,18 @@ function valueCounts(state: EngineState, database: string, view: ViewQuery, run:
     const outsideNs = Math.max(0, Number(range.startNs - minNs)) + Math.max(0, Number(maxNs - range.endNs))
     return 1 - outsideNs / Number(maxNs - minNs + 1n)
   }
-  return measurementsOf(state, database, view, run).map((measurement) => {
-    const table = storage.table({ database, retentionPolicy: view.sourcePolicy, measurement })
+  const countIn = (retentionPolicy: string, measurement: string): number => {
+    const table = storage.table({ database, retentionPolicy, measurement })
     if (table === undefined) return 0
     const { rowCount, spans } = storage.inMemory(table)
     const parts = [...table.files, ...spans.map((span) => ({ rowCount: rowCount / spans.length, ...span }))]
     return (
       catalog.fieldTypes(table.name, range).size * parts.reduce((sum, part) => sum + part.rowCount * share(part), 0)
     )
-  })
+  }
+  return measurementsOf(state, database, view, run).map((measurement) =>
+    Math.max(countIn(view.sourcePolicy, measurement), countIn(view.targetPolicy, view.targetOf(measurement))),
+  )
 }
 
 async function askFor(

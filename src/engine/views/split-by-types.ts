@@ -1,32 +1,39 @@
 /**
- * A SELECT reads each field as one type. It converts numbers, but leaves out strings and booleans that another type outranks. So a
- * view computes the times before and after such a change of type apart.
+ * A SELECT reads each field as one type. It leaves out strings and booleans that another type outranks, and it turns integers into
+ * floats, which an older shard group of the view may refuse. So a view computes the times before and after such a change of type apart.
  */
 
-import { isNumeric } from '../domain/field-type.js'
-import type { TimeRange } from '../domain/time-range.js'
+import { type FieldType, isNumeric } from '../domain/field-type.js'
+import { isInside, type TimeRange } from '../domain/time-range.js'
 import type { BucketRun } from '../metadata/bucket-list.js'
 import type { FieldTypes } from '../metadata/field-types.js'
-import { bucketAt } from '../query/operators/window.js'
 import type { ViewQuery } from '../query/views/view-query.js'
+import { cutBefore, cutFrom } from './bucket-cuts.js'
 
 /** Returns adjacent ranges of whole buckets. A bucket with a change inside stands alone. */
 export function splitByTypes({ measurement, range }: BucketRun, view: ViewQuery, fieldTypes: FieldTypes): TimeRange[] {
-  const typesIn = (times: TimeRange) => fieldTypes.typesIn(view.sourcePolicy, measurement, times)
-  const mixed = [...typesIn(range)].filter(([, types]) => types.size > 1 && ![...types].every(isNumeric))
-  if (mixed.length === 0) return [range]
-  const cuts = new Set([range.startNs, range.endNs])
-  let before: string | null = null
-  const groups = fieldTypes.groupsIn(view.sourcePolicy, measurement, range)
-  for (const group of groups.toSorted((a, b) => Number(a.startNs - b.startNs))) {
-    const types = typesIn(group)
-    const signature = mixed.map(([field]) => [...(types.get(field) ?? [])]).join(' ')
-    if (before !== null && signature !== before) {
-      const { startNs, endNs } = bucketAt(view.window, group.startNs)
-      cuts.add(startNs).add(startNs === group.startNs ? startNs : endNs)
-    }
-    before = signature
+  const { window, sourcePolicy, targetPolicy } = view
+  const mixedIn = (policy: string, name: string) =>
+    [...fieldTypes.typesIn(policy, name, range)].filter(([, types]) => types.size > 1)
+  /** The starts of the shard groups in which one of the fields has another type than in the group before. */
+  const changesIn = (policy: string, name: string, fields: readonly [string, ReadonlySet<FieldType>][]): bigint[] => {
+    if (fields.length === 0) return []
+    const groups = fieldTypes.groupsIn(policy, name, range).toSorted((a, b) => Number(a.startNs - b.startNs))
+    const signatures = groups.map((group) => fields.map(([field]) => group.measurements.get(name)!.get(field)).join())
+    return groups.filter((_, i) => i > 0 && signatures[i] !== signatures[i - 1]).map(({ startNs }) => startNs)
   }
-  const sorted = [...cuts].sort((a, b) => Number(a - b))
+  const mixed = mixedIn(sourcePolicy, measurement)
+  const outranked = mixed.filter(([, types]) => ![...types].every(isNumeric))
+  const cuts = changesIn(sourcePolicy, measurement, outranked).flatMap((startNs) => [
+    cutBefore(window, startNs),
+    cutFrom(window, startNs),
+  ])
+  const target = view.targetOf(measurement)
+  if (mixed.length > 0 || mixedIn(targetPolicy, target).length > 0) {
+    const bounds = fieldTypes.groupsIn(targetPolicy, target, range).flatMap(({ startNs, endNs }) => [startNs, endNs])
+    cuts.push(...bounds.filter((timeNs) => isInside(range, timeNs)).map((timeNs) => cutFrom(window, timeNs)))
+  }
+  const inner = cuts.filter((cutNs) => isInside(range, cutNs))
+  const sorted = [...new Set([range.startNs, ...inner, range.endNs])].sort((a, b) => Number(a - b))
   return sorted.slice(1).map((endNs, i) => ({ startNs: sorted[i], endNs }))
 }

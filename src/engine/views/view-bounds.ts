@@ -1,10 +1,11 @@
 /** The times between which a view may change its buckets. */
 
-import { ALL_TIME, earlier, later, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, earlier, later } from '../domain/time-range.js'
 import type { EngineState } from '../engine-state.js'
-import type { MaterializedView } from '../metadata/materialized-view.js'
-import { bucketEnd, bucketStart, type Window } from '../query/operators/window.js'
+import type { MaterializedView, ViewDefinition } from '../metadata/materialized-view.js'
+import type { RetentionPolicy } from '../metadata/meta-state.js'
 import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
+import { cutBefore, cutFrom } from './bucket-cuts.js'
 
 export interface PlacedView extends MaterializedView {
   readonly database: string
@@ -13,11 +14,11 @@ export interface PlacedView extends MaterializedView {
 export interface ViewBounds {
   /** The end of the source's expired data, as far as it is certain. The metadata keeps it. */
   readonly floorNs: bigint
-  /** Buckets that begin before it may lack raw data. */
+  /** Buckets that begin before it are frozen. */
   readonly frozenNs: bigint
   /** The first bucket that is not frozen, and that the target policy accepts. */
   readonly firstNs: bigint
-  /** The start of the first bucket that can have raw data. */
+  /** The start of the first bucket that can have raw data or rows. */
   readonly oldestNs: bigint
   /** The start of the bucket that has not ended yet. */
   readonly openNs: bigint
@@ -31,34 +32,50 @@ export function boundsOf(
 ): ViewBounds {
   const view = viewQueryOf(definition)
   const { window, sourcePolicy, targetPolicy } = view
-  const openNs = bucketStart(window, nowNs)
-  const keptSince = (policy: string): bigint => {
-    const { durationNs } = state.policy(database, policy)!
-    return durationNs === 0n ? ALL_TIME.startNs : later(ALL_TIME.startNs, nowNs - durationNs)
-  }
-  const keptNs = keptSince(sourcePolicy)
-  const storedNs = later(ALL_TIME.startNs, state.shardGroups.ofPolicy(database, sourcePolicy)[0]?.startNs ?? openNs)
+  const openNs = cutBefore(window, nowNs)
+  const storedSince = (policy: string): bigint => oldestGroupNs(state, database, policy) ?? openNs
+  const storedNs = storedSince(sourcePolicy)
+  const expiredNs = expiredBefore(state, database, definition, nowNs)
   let floorNs = later(progress.floorNs, state.changedBuckets.of(database, definition).floorNs)
   if (progress.completeNs === ALL_TIME.startNs) {
     // A new view has seen no expiry. Older rows in its target show that there was one, whatever the policy's duration is today.
-    const wholeNs = earlier(later(keptNs, storedNs), openNs)
-    if (hasRowsBefore(state, database, view, wholeNs)) floorNs = later(floorNs, wholeNs)
+    const wholeNs = earlier(storedNs, openNs)
+    if (hasRowsBefore(state, database, view, cutBefore(window, wholeNs))) floorNs = later(floorNs, wholeNs)
+    // Below `KEPT_ROWS_LEVEL`, CREATE sets no floor.
+    if (progress.kept === undefined) floorNs = later(floorNs, expiredNs)
   }
-  // Shard groups may have expired before the view existed, or on a node that has not reported it yet.
-  const expirableNs = state.shardGroups.spanAt(database, state.policy(database, sourcePolicy)!, keptNs).startNs
-  const frozenNs = later(floorNs, earlier(expirableNs, storedNs))
-  if (progress.completeNs === ALL_TIME.startNs) floorNs = frozenNs
-  const firstNs = nextBucket(window, later(frozenNs, keptSince(targetPolicy)))
-  return { floorNs, frozenNs, firstNs, oldestNs: bucketStart(window, storedNs), openNs }
+  // Shard groups may have expired on a node that has not reported it yet.
+  const frozenNs = expiredNs === ALL_TIME.startNs ? floorNs : later(floorNs, cutBefore(window, expiredNs))
+  const firstNs = cutFrom(window, later(frozenNs, keptSince(state.policy(database, targetPolicy)!, nowNs)))
+  return {
+    floorNs,
+    frozenNs,
+    firstNs,
+    oldestNs: cutBefore(window, earlier(storedNs, storedSince(targetPolicy))),
+    openNs,
+  }
 }
 
-export function wholeBuckets(window: Window, { startNs, endNs }: TimeRange): TimeRange {
-  return { startNs: bucketStart(window, startNs), endNs: bucketEnd(window, endNs - 1n) }
+/** The time before which shard groups of the source may have expired already. */
+export function expiredBefore(
+  state: EngineState,
+  database: string,
+  { sourcePolicy }: ViewDefinition,
+  nowNs: bigint,
+): bigint {
+  const policy = state.policy(database, sourcePolicy)
+  if (policy === undefined || policy.durationNs === 0n) return ALL_TIME.startNs
+  const expirableNs = state.shardGroups.spanAt(database, policy, keptSince(policy, nowNs)).startNs
+  return later(ALL_TIME.startNs, earlier(expirableNs, oldestGroupNs(state, database, sourcePolicy) ?? nowNs))
 }
 
-/** The first start of a bucket that is not before `timeNs`. */
-function nextBucket(window: Window, timeNs: bigint): bigint {
-  return timeNs === ALL_TIME.startNs || bucketStart(window, timeNs) === timeNs ? timeNs : bucketEnd(window, timeNs)
+function keptSince({ durationNs }: RetentionPolicy, nowNs: bigint): bigint {
+  return durationNs === 0n ? ALL_TIME.startNs : later(ALL_TIME.startNs, nowNs - durationNs)
+}
+
+function oldestGroupNs({ shardGroups }: EngineState, database: string, policy: string): bigint | null {
+  const [oldest] = shardGroups.ofPolicy(database, policy)
+  return oldest === undefined ? null : later(ALL_TIME.startNs, oldest.startNs)
 }
 
 function hasRowsBefore({ storage }: EngineState, database: string, view: ViewQuery, timeNs: bigint): boolean {

@@ -54,6 +54,8 @@ export interface PointOrder {
   readonly client?: string
   /** Neither the limits of series nor the write limits of the policy apply. */
   readonly isRestore?: boolean
+  /** See `WriteTarget`. */
+  readonly isView?: boolean
   readonly consistency?: AskedConsistency | undefined
   /** For rows that are written again: replaces the mark of the next record. */
   readonly mark?: () => RecordMark

@@ -31,7 +31,7 @@ export async function writeSeriesRows(
   if (database === undefined) {
     throw new HyperbyteError('database-not-found', `database not found: ${target.database}`)
   }
-  const order = { retentionPolicy: target.retentionPolicy, nowNs }
+  const order = { retentionPolicy: target.retentionPolicy, nowNs, isView: target.isView ?? false }
   return await storePoints(path, database, order, ({ seriesTable }) => toPoints(seriesTable, rows))
 }
 

@@ -13,7 +13,14 @@ import { appendFile, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
-import { type Database, type Engine, HyperbyteError, makeDirectory, type PointColumns } from '../../engine/index.js'
+import {
+  ALL_TIME,
+  type Database,
+  type Engine,
+  HyperbyteError,
+  makeDirectory,
+  type PointColumns,
+} from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { Repository } from '../backup/repository/repository.js'
 import { isDatabaseIn } from '../backup/selection.js'
@@ -348,7 +355,11 @@ class RowRestore {
   /** Runs after the rows are written: a subscription made earlier would forward every one of them. */
   async #defineTheRest(databases: readonly Database[]): Promise<string[]> {
     const leftOut: string[] = []
-    for (const database of databases) leftOut.push(...(await this.#target.define(database)))
+    // Any row of a view may count points of a file that the set lacks.
+    const isWhole = ((await readOutcome(this.#stage))?.missingFiles ?? []).length === 0
+    const keptRanges = [{ startNs: ALL_TIME.startNs, endNs: this.#options.now() }]
+    const views = this.#engine.views.list().map((view) => (isWhole ? view : { ...view, keptRanges }))
+    for (const database of databases) leftOut.push(...(await this.#target.define(database, views)))
     const users = [...this.#engine.catalog.meta.users.keys()]
     for (const user of await this.#target.missingUsers(users)) {
       leftOut.push(`user ${user}: a restore into a running server creates no users; --into restores them`)

@@ -3,7 +3,7 @@
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
-import { type Database, HyperbyteError, printView, type Subscription } from '../../engine/index.js'
+import { type Database, HyperbyteError, printView, type Subscription, type ViewStatus } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
 
 export class TargetDatabases {
@@ -76,8 +76,11 @@ export class TargetDatabases {
 
   /**
    * Creates the continuous queries, views and subscriptions that the target lacks. Resolves with those it refused, and why.
+   * `states` says where the raw data of the views is missing.
    */
-  async define({ name, continuousQueries = [], views = [], subscriptions = [] }: Database): Promise<string[]> {
+  async define(database: Database, states: readonly ViewStatus[]): Promise<string[]> {
+    const { name, continuousQueries = [], views = [], subscriptions = [] } = database
+    const stateOf = (view: string) => states.find((state) => state.database === name && state.name === view)
     const queries = continuousQueries.length === 0 ? [] : await this.#rowsOf('SHOW CONTINUOUS QUERIES', name)
     const knownQueries = new Set(queries.map((values) => values['name']))
     const places = subscriptions.length === 0 ? [] : await this.#rowsOf('SHOW SUBSCRIPTIONS', name)
@@ -89,7 +92,7 @@ export class TargetDatabases {
       // Creating the same view again is no error.
       ...views.map(({ definition }) => ({
         what: `materialized view ${definition.name}`,
-        text: printView(name, definition),
+        text: printView(name, definition, stateOf(definition.name)),
       })),
       ...subscriptions
         .filter((place) => !knownPlaces.has(JSON.stringify([place.retentionPolicy, place.name])))

@@ -216,6 +216,7 @@ test('failing buckets show their error, are retried with back-off, and let the o
   const warn = vi.fn()
   await open(`m v=1 ${ago(9)}`, SUMS, { monotonicMs: () => clockMs, log: { info() {}, warn, error() {} } })
   await db.write(`bad v="text" ${ago(9)}`, 'db', 'years')
+  await runTurns(db)
   await db.write(`bad v=5 ${ago(8)}\nm v=2 ${ago(8)}`)
   expect(await sums()).toBe('1 2')
   expect(status()).toMatchObject({ waitingCount: 1, error: expect.stringMatching(/^bad: .*field type conflict/) })
@@ -276,7 +277,7 @@ test('a view follows a late point when source and target are in cold files', asy
 
 test('files that a node copies wake their buckets, also through a crash', async () => {
   const members = await TestMembers.open(2, () => ({ hasHousekeeping: false }))
-  await members.agreement(1).change({ kind: 'raise-level', level: 5, instance: 'test' })
+  await members.agreement(1).change({ kind: 'raise-level', level: 6, instance: 'test' })
   await members.at(1).ask(`${YEARS}; ${SUMS}`)
   await runTurns(members.at(1))
   await members.at(2).write(`m v=1 ${ago(900)}`)

@@ -1,12 +1,16 @@
+import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { toSelection } from '../../../src/operations/backup/selection.js'
+import { formatTime } from '../../../src/engine/index.js'
+import { NO_RENAMES, toSelection } from '../../../src/operations/backup/selection.js'
+import { type RestoreRowsOptions, restoreRows } from '../../../src/operations/restore/restore-rows.js'
 import { TargetDatabases } from '../../../src/operations/restore/target-databases.js'
 import { openTestClient } from '../../client/open-test-client.js'
 import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { openAt, openTestEngine } from '../../engine/open-test-engine.js'
+import { DROP, day, lastDays, pointsOn, SUMS, ViewUnderTest } from '../../engine/views/open-view.js'
 import { runTurns } from '../../engine/views/run-turns.js'
-import { openTestRepository, type TestRepository } from '../backup/open-test-repository.js'
+import { openTestRepository, type TestRepository, testPace, withEngine } from '../backup/open-test-repository.js'
 
 const YEARS = 'DURATION INF REPLICATION 1'
 
@@ -28,18 +32,19 @@ beforeAll(async () => {
 
 afterAll(() => repo.remove())
 
-function only(retentionPolicies: string[]) {
-  return toSelection({ databases: ['db'], excluded: [], retentionPolicies, startNs: null, endNs: null })
+function only(retentionPolicies: string[], startNs: bigint | null = null) {
+  return toSelection({ databases: ['db'], excluded: [], retentionPolicies, startNs, endNs: null })
 }
 
 test.each([
-  ['db', {}],
-  ['copy', { selection: only([]), renames: { database: 'copy', retentionPolicy: null } }],
-])('a view that is restored as %s goes on with its waiting buckets', async (database, options) => {
+  ['db', 'its waiting buckets', {}],
+  ['copy', 'all buckets', { selection: only([]), renames: { database: 'copy', retentionPolicy: null } }],
+])('a view that is restored as %s computes %s', async (database, buckets, options) => {
   await repo.restore(database, options)
   const restored = await openAt(path.join(repo.folder, database), {})
   onTestFinished(() => restored.engine.close())
-  expect(restored.engine.views.list()).toMatchObject([{ database, waitingCount: 2 }])
+  const [view] = restored.engine.views.list()
+  expect([view.database, view.waitingCount === 2 ? 'its waiting buckets' : 'all buckets']).toEqual([database, buckets])
   await runTurns(restored)
   expect(await restored.ask('SELECT sum FROM years.sums', database)).toEqual([
     'sums | time=0 sum=11',
@@ -66,6 +71,80 @@ test('a restore into a server creates the view, also under another name', async 
   const database = { ...repo.source.engine.catalog.database('db')!, name: 'copy' }
   const databases = new TargetDatabases(client)
   await databases.create(database)
-  expect(await databases.define(database)).toEqual([])
+  expect(await databases.define(database, [])).toEqual([])
   expect(target.engine.views.list()).toMatchObject([{ database: 'copy', name: 'sums' }])
+})
+
+async function restoreInto(server: ViewUnderTest, from: TestRepository, options: Partial<RestoreRowsOptions> = {}) {
+  const { server: listener } = await openServerFor(server.db.engine)
+  const client = await openTestClient(listener.url)
+  const { leftOut } = await restoreRows({
+    ...{ store: from.store, choice: { kind: 'latest' }, selection: null, renames: NO_RENAMES, target: client },
+    ...{ isResumed: false, isSkippingDamaged: false, isVerified: false, isDryRun: false, jobCount: 2, waitLockMs: 0 },
+    ...{ pace: testPace(), withEngine, ifExists: 'merge', stageIn: from.folder, readShare: 0, now: from.nowNs },
+    ...{ safeguard: async () => 'nowhere', forgetSafeguard: async () => {} },
+    ...options,
+  }).finally(() => client.close().then(() => listener.close()))
+  expect(leftOut).toEqual([])
+}
+
+async function openHistory(days: readonly number[]) {
+  const own = await openTestRepository()
+  onTestFinished(() => own.remove())
+  const view = new ViewUnderTest(own.source)
+  await view.db.write(pointsOn(days))
+  await view.after(`CREATE RETENTION POLICY years ON db ${YEARS}; ${SUMS}`)
+  return { own, view }
+}
+
+test('a restore into an empty server keeps the frozen and the kept rows', async () => {
+  const { own, view } = await openHistory(lastDays(100))
+  await view.keepDays(30)
+  await view.keepDays(36_500)
+  await view.db.write(`other v=1 ${day(200)}`)
+  const { frozenNs } = view.status
+  await view.db.ask(`${DROP}; DELETE FROM autogen.cpu WHERE time = ${day(3)}`)
+  const rows = await view.after(`${SUMS} FROZEN BEFORE '${formatTime(frozenNs!)}'`)
+  expect(rows).toBe(Array(100).fill(3).join(' '))
+  await own.create()
+  const target = await ViewUnderTest.open('m v=1 0', '')
+  await target.db.ask('DROP DATABASE db')
+  await restoreInto(target, own, { ifExists: 'fail' })
+  expect([await target.after(), target.status.frozenNs]).toEqual([rows, frozenNs])
+})
+
+test('a restore that skips a damaged file of raw points keeps the row that counts them', async () => {
+  const { own, view } = await openHistory([4, 3, 2])
+  await view.db.engine.flush()
+  expect(await view.afterWrite(`cpu,host=a v=10 ${day(3, 1)}`)).toBe('3 13 3')
+  await view.db.engine.flush()
+  const { sha256 } = view.db.engine.observe.inspection.files().find(({ file }) => file.minNs === day(3, 1))!.file
+  await own.create()
+  await writeFile(path.join(own.folder, 'repo', 'blobs', sha256.slice(0, 2), sha256), 'damaged')
+  const target = await ViewUnderTest.open('m v=1 0', '')
+  await restoreInto(target, own, { isSkippingDamaged: true })
+  expect(await target.db.ask('SELECT sum(v) FROM cpu')).toEqual(['cpu | time=0 sum=9'])
+  expect(await target.after()).toBe('3 13 3')
+})
+
+test('a view computes the buckets again that a restore has merged into its policy', async () => {
+  const { own, view } = await openHistory([3, 2])
+  await own.create()
+  expect(await view.afterWrite(`cpu,host=a v=10 ${day(3)}\ncpu,host=a v=10 ${day(2)}`)).toBe('12 12')
+  await restoreInto(view, own, { selection: only(['years']) })
+  expect(await view.after()).toBe('12 12')
+})
+
+test('a restore of a time range keeps the rows whose raw data it leaves out', async () => {
+  const { own, view } = await openHistory([20, 10, 2])
+  await view.db.ask(`${DROP}; DROP RETENTION POLICY years ON db`)
+  await view.after(`CREATE RETENTION POLICY years ON db ${YEARS} SHARD DURATION 1000w; ${SUMS}`)
+  await view.db.engine.flush()
+  await own.create()
+  await own.restore('part', { selection: only([], day(8)) })
+  const restored = new ViewUnderTest(await openAt(path.join(own.folder, 'part'), {}))
+  onTestFinished(() => restored.db.engine.close())
+  await restored.after()
+  expect(await restored.db.ask('SELECT count(v) FROM cpu')).toEqual(['cpu | time=0 count=2'])
+  expect(await restored.afterWrite(`cpu,host=a v=1 ${day(20)}`)).toBe('3 3 3')
 })

@@ -40,7 +40,11 @@ export async function planCreateView(statement: CreateView, context: ViewPlanCon
     if (twin !== undefined) refuse('a different view has this name; drop it first')
     refuse(checkViewPolicies(view, database) ?? checkViewNeighbours(view, others, sourceNames))
     for (const measurement of ['', ...sourceNames(view)]) await checkColumns(view, database.name, measurement, context)
-    return { kind: 'create-view', database: database.name, definition, others: others.map(({ name }) => name) }
+    const { frozenNs, keptRanges } = statement
+    if ((frozenNs ?? 0n) > context.nowNs) refuse('FROZEN BEFORE is in the future')
+    const asked = frozenNs === null && keptRanges.length === 0 ? {} : { asked: { frozenNs, keptRanges } }
+    const names = others.map(({ name }) => name)
+    return { kind: 'create-view', database: database.name, definition, others: names, ...asked }
   } catch (cause) {
     if (!(cause instanceof HyperbyteError) || cause.code !== 'invalid') throw cause
     const text = `cannot create materialized view ${statement.name}: ${cause.message}`

@@ -1,5 +1,6 @@
 /** SHOW MATERIALIZED VIEWS: one series for each database that the user may see. A time that a view does not have is empty. */
 
+import type { RangeSet } from '../../domain/range-set.js'
 import { formatTime } from '../../influxql/print-expr.js'
 import type { SeriesFrame } from '../result.js'
 import { integerColumn, listFrame, textColumn } from '../text-frame.js'
@@ -14,7 +15,12 @@ export interface ViewStatus {
   readonly completeNs: bigint | null
   /** Buckets that begin before this time never change. Null when no raw data can have expired. */
   readonly frozenNs: bigint | null
+  /** In these buckets, the view keeps rows whose raw data is missing. */
+  readonly keptRanges: RangeSet
   readonly waitingCount: number
+  /** The expired shard groups of the source that stay until the view has computed them, and the size of their files. */
+  readonly heldGroupCount: number
+  readonly heldByteCount: number
   readonly error: string | null
 }
 

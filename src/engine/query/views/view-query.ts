@@ -2,7 +2,7 @@
 
 import { compileRegex } from '../../domain/compile-regex.js'
 import { assert } from '../../domain/errors.js'
-import type { MeasurementRef, SelectStatement } from '../../influxql/ast.js'
+import type { MeasurementRef, SelectStatement, ViewHistory } from '../../influxql/ast.js'
 import { parseQuery } from '../../influxql/parse-query.js'
 import { printStatement } from '../../influxql/print-statement.js'
 import type { ViewDefinition } from '../../metadata/materialized-view.js'
@@ -15,11 +15,15 @@ export interface ViewQuery extends ViewDefinition {
   readonly window: Window
   /** Whether the view reads this measurement of its source policy. */
   reads(measurement: string): boolean
+  /** Whether GROUP BY has this tag key. */
+  groupsBy(key: string): boolean
   /** The measurement of the target policy that gets the rows of this source. */
   targetOf(source: string): string
   /** The opposite of `targetOf`; null when the view does not write this measurement. */
   sourceOf(target: string): string | null
 }
+
+const NO_HISTORY: ViewHistory = { frozenNs: null, keptRanges: [] }
 
 const queries = new WeakMap<ViewDefinition, ViewQuery>()
 
@@ -29,11 +33,13 @@ export function viewQueryOf(definition: ViewDefinition): ViewQuery {
   return query
 }
 
-/** The statement that creates the view. */
-export function printView(database: string, definition: ViewDefinition): string {
+/** The statement that creates the view. `history`: where its raw data is missing. */
+export function printView(database: string, definition: ViewDefinition, history: ViewHistory = NO_HISTORY): string {
   const { name, sourcePolicy, targetPolicy, keepsNames, statement, sources } = viewQueryOf(definition)
   const source = { ...statement, sources: sources.map((each) => ({ ...each, retentionPolicy: sourcePolicy })) }
-  return printStatement({ kind: 'create-view', name, database, retentionPolicy: targetPolicy, source, keepsNames })
+  const { frozenNs, keptRanges } = history
+  const clauses = { retentionPolicy: targetPolicy, keepsNames, frozenNs, keptRanges }
+  return printStatement({ kind: 'create-view', name, database, source, ...clauses })
 }
 
 export function measurementRef(name: string, retentionPolicy = ''): MeasurementRef {
@@ -50,12 +56,17 @@ function parseView(definition: ViewDefinition): ViewQuery {
   const names = new Set(sources.map((source) => source.name))
   const regexes = sources.flatMap(({ regex }) => (regex === null ? [] : compileRegex(regex)))
   const reads = (measurement: string) => names.has(measurement) || regexes.some((regex) => regex.test(measurement))
+  const keyTests = statement.dimensions.map((dimension): ((key: string) => boolean) => {
+    if (dimension.kind === 'regex') return compileRegex(dimension.source).test
+    return (key) => dimension.kind === 'wildcard' || (dimension.kind === 'varref' && dimension.name === key)
+  })
   return {
     ...definition,
     statement,
     sources,
     window,
     reads,
+    groupsBy: (key) => keyTests.some((test) => test(key)),
     targetOf: (source) => (keepsNames ? source : name),
     sourceOf: (target) => (keepsNames ? (reads(target) ? target : null) : target === name ? sources[0].name : null),
   }

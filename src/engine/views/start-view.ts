@@ -1,0 +1,39 @@
+/** Completes the command that creates a view with what this node knows about missing raw data. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { rangeSetOf, subtractRanges } from '../domain/range-set.js'
+import { ALL_TIME, intersection, later } from '../domain/time-range.js'
+import type { EngineState } from '../engine-state.js'
+import { bucketListOf } from '../metadata/bucket-list.js'
+import type { CreateView } from '../metadata/materialized-view.js'
+import { viewQueryOf } from '../query/views/view-query.js'
+import { wholeBuckets } from './bucket-cuts.js'
+import { expiredBefore } from './view-bounds.js'
+
+/** Throws `unsupported` when the statement names missing raw data, and older nodes would ignore that. */
+export function startView(state: EngineState, { asked, ...command }: CreateView): CreateView {
+  const { database, definition } = command
+  if (!state.changedBuckets.areRowsKept) {
+    if (asked === undefined) return command
+    const text =
+      'FROZEN BEFORE and KEEP ROWS need a newer version on all nodes of the cluster; finish the upgrade first'
+    throw new HyperbyteError('unsupported', text)
+  }
+  const view = viewQueryOf(definition)
+  const { fieldTypes } = state.runtime(database)
+  const lost = state.catalog.measurementsOf(database, view.targetPolicy).flatMap((target) => {
+    const measurement = view.sourceOf(target)
+    if (measurement === null) return []
+    const ranges = [
+      ...(asked?.keptRanges ?? []),
+      ...state.changedBuckets.droppedViews.lostIn(database, view, measurement),
+    ]
+    const groups = fieldTypes.groupsIn(view.targetPolicy, target, ALL_TIME)
+    const stored = rangeSetOf(groups.map((group) => intersection(group, ALL_TIME)))
+    const buckets = rangeSetOf(ranges.map((range) => wholeBuckets(view.window, range)))
+    return subtractRanges(stored, subtractRanges(stored, buckets)).map((range) => ({ measurement, range }))
+  })
+  const expiredNs = expiredBefore(state, database, definition, state.options.nowNs())
+  const floorNs = later(asked?.frozenNs ?? ALL_TIME.startNs, expiredNs)
+  return { ...command, start: { floorNs, lost: bucketListOf(lost) } }
+}

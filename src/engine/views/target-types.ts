@@ -1,0 +1,96 @@
+/** A field has one type in each shard group of a view's policy. This file fits the rows of a view to these types, or says how to. */
+
+import { isValid } from '../domain/columns/column.js'
+import { isNumeric } from '../domain/field-type.js'
+import { ALL_TIME, intersection, isInside, rangeAround, type TimeRange } from '../domain/time-range.js'
+import type { EngineState } from '../engine-state.js'
+import { formatTime, quoteIdent } from '../influxql/print-expr.js'
+import type { BucketRun } from '../metadata/bucket-list.js'
+import type { SeriesRows } from '../query/catalog.js'
+import type { ResultColumn } from '../query/result.js'
+import type { ViewQuery } from '../query/views/view-query.js'
+
+export interface ViewPlace {
+  readonly state: EngineState
+  readonly database: string
+  readonly view: ViewQuery
+}
+
+export function targetTypes({ measurement, range }: BucketRun, { state, database, view }: ViewPlace) {
+  const table = { database, retentionPolicy: view.targetPolicy, measurement: view.targetOf(measurement) }
+  return state.catalog.fieldTypes(table, range)
+}
+
+export function printTarget({ measurement }: BucketRun, { view }: ViewPlace): string {
+  return `${quoteIdent(view.targetPolicy)}.${quoteIdent(view.targetOf(measurement))}`
+}
+
+/**
+ * A field that has been an integer and a float is a float in a SELECT over both times. So it is one in the view. `sample` returns some
+ * rows of the view's SELECT over a range.
+ */
+export async function withFloats(
+  rows: readonly SeriesRows[],
+  run: BucketRun,
+  place: ViewPlace,
+  sample: (range: TimeRange) => Promise<readonly SeriesRows[]>,
+): Promise<readonly SeriesRows[]> {
+  const types = targetTypes(run, place)
+  const floats = new Set([...types].filter(([, each]) => each.has('float')).map(([name]) => name))
+  const isNew = ({ name, column }: ResultColumn): boolean => column.type === 'integer' && !types.has(name)
+  const span = rows.some(({ fields }) => fields.some(isNew)) ? spanWithFloats(run, place) : null
+  for (const { name, column } of span === null ? [] : ((await sample(span))[0]?.fields ?? [])) {
+    if (column.type === 'float' && !types.has(name)) floats.add(name)
+  }
+  const fitted = ({ name, column }: ResultColumn): ResultColumn => {
+    if (column.type !== 'integer' || !floats.has(name)) return { name, column }
+    const values = Float64Array.from(column.values, Number)
+    return { name, column: { type: 'float', values, validity: column.validity } }
+  }
+  return rows.map((part) => ({ ...part, fields: part.fields.map(fitted) }))
+}
+
+/** The shard groups of the target that would refuse some of the rows. */
+export function refusingGroups(rows: readonly SeriesRows[], run: BucketRun, place: ViewPlace): TimeRange[] {
+  const { state, database, view } = place
+  const target = view.targetOf(run.measurement)
+  const groups = state.runtime(database).fieldTypes.groupsIn(view.targetPolicy, target, run.range)
+  const refusing = groups.filter((group) => {
+    const types = group.measurements.get(target)!
+    return rows.some(({ fields, timestamps, rowCount }) =>
+      fields.some(
+        ({ name, column: { type, validity } }) =>
+          (types.get(name) ?? type) !== type &&
+          timestamps.subarray(0, rowCount).some((timeNs, row) => isValid(validity, row) && isInside(group, timeNs)),
+      ),
+    )
+  })
+  return refusing.map((group) => intersection(group, ALL_TIME))
+}
+
+/** What an operator can do about a group of `refusingGroups`. */
+export function printRemedy(group: TimeRange, run: BucketRun, place: ViewPlace): string {
+  const [from, to] = [group.startNs, group.endNs - 1n].map(formatTime)
+  const raw = [...sourceTypes({ ...run, range: group }, place).values()]
+  if (raw.some((types) => types.size > 1 && ![...types].every(isNumeric))) {
+    return `delete the raw points of one type between ${from} and ${to}, or create the view again without this field`
+  }
+  const statement = `DELETE FROM ${printTarget(run, place)} WHERE time >= '${from}' AND time <= '${to}'`
+  return `export the rows of that shard group whose raw data is gone, and run ${statement}`
+}
+
+/** The times of the target's shard groups, if an integer field of the run is a float somewhere in them. Otherwise null. */
+function spanWithFloats(run: BucketRun, place: ViewPlace): TimeRange | null {
+  const { state, database, view } = place
+  const policy = state.policy(database, view.targetPolicy)!
+  const ends = [run.range.startNs, run.range.endNs - 1n]
+  const groups = ends.map((timeNs) => state.shardGroups.spanAt(database, policy, timeNs))
+  const range = intersection(groups.reduce(rangeAround), ALL_TIME)
+  const around = sourceTypes({ ...run, range }, place)
+  const own = [...sourceTypes(run, place)]
+  return own.some(([name, types]) => !types.has('float') && around.get(name)?.has('float')) ? range : null
+}
+
+function sourceTypes({ measurement, range }: BucketRun, { state, database, view }: ViewPlace) {
+  return state.catalog.fieldTypes({ database, retentionPolicy: view.sourcePolicy, measurement }, range)
+}

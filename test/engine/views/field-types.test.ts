@@ -1,0 +1,96 @@
+import { expect, test } from 'vitest'
+import { FEED, openCopy, valuesOf } from '../../operations/changes/open-feed.js'
+import { TestMembers } from '../test-members.js'
+import { DROP, day, rowsOf, SUMS, ViewUnderTest, YEARS } from './open-view.js'
+import { runTurns } from './run-turns.js'
+
+const LAST = SUMS.replace('sum', 'last')
+
+test.each([
+  ['1i', '1.5', 'float', 'at once'],
+  ['1i', '1.5', 'float', 'after the view has deleted its row'],
+  ['1.5', '2i', 'integer', 'at once'],
+  ['1i', '"x"', 'string', 'at once'],
+])('after DROP MEASUREMENT, a view and a copy take the change from %s to %s (%s) %s', async (old, next, type, when) => {
+  const view = await ViewUnderTest.open(`cpu,host=a v=${old} ${day(50)}\ncpu,host=a v=${old} ${day(2)}`, LAST, FEED)
+  const copy = await openCopy()
+  await view.keepDays(30)
+  await view.db.engine.flush()
+  await copy.follow(view.db.engine)
+  await view.db.ask('DROP MEASUREMENT cpu')
+  if (when !== 'at once') await view.after()
+  await view.afterWrite(`cpu,host=a v=${next} ${day(2)}`)
+  await copy.follow(view.db.engine)
+  view.db = await view.db.crash()
+  await view.db.engine.flush()
+  const { engine } = view.db
+  const table = { database: 'db', retentionPolicy: 'years', measurement: 'cpu' }
+  for (const { catalog } of [engine, copy.target.engine]) {
+    expect(catalog.fieldTypes(table, { startNs: day(2), endNs: day(1) }).get('v')).toEqual(new Set([type]))
+  }
+  const valueOn = async (days: number) =>
+    (await view.db.ask(`SELECT v FROM years.cpu WHERE time = ${day(days)}`)).join()
+  expect([await valueOn(50), await valueOn(2)]).toEqual([
+    `cpu | time=${day(50)} v=${old.replace('i', '')}`,
+    `cpu | time=${day(2)} v=${next.replace(/["i]/g, '')}`,
+  ])
+  expect(view.status.error).toBeNull()
+  expect(await valuesOf(copy.target.engine)).toEqual(await valuesOf(engine))
+})
+
+test('a view recovers from a conflict after DELETE FROM its policy', async () => {
+  let clockMs = 0
+  const view = await ViewUnderTest.open(`cpu v=1.5 ${day(2)}`, '', { monotonicMs: () => clockMs })
+  await view.db.write(`cpu v=1i ${day(4)}`, 'db', 'years')
+  await view.after(LAST)
+  expect(view.status.error).toContain('field type conflict')
+  clockMs += 10_000
+  expect([await view.after('DELETE FROM years.cpu'), view.status.error]).toEqual(['1.5', null])
+})
+
+test('a view computes its history again when old shard groups have integers, and new ones floats', async () => {
+  const view = await ViewUnderTest.open(`cpu v=1i ${day(50)}`)
+  await view.afterWrite(`cpu v=1.5 ${day(2)}`)
+  await view.db.write(`cpu v=1i ${day(50, 1)}`)
+  expect([await view.after(`${DROP}; ${SUMS}`), view.status.error]).toEqual(['2 1.5', null])
+})
+
+test('only a DELETE that names a policy frees field types, and only in whole shard groups', async () => {
+  const { db } = await ViewUnderTest.open(`cpu v=1i ${day(10)}\ncpu v=1i ${day(3)}\nmem v=1i ${day(10)}`, '')
+  await db.ask(`DELETE FROM mem; DELETE FROM autogen.cpu WHERE time < ${day(2)}`)
+  await db.write(`cpu v=1.5 ${day(10)}`)
+  await expect(db.write(`cpu v=1.5 ${day(3)}`)).rejects.toThrow('field type conflict')
+  await expect(db.write(`mem v=1.5 ${day(10)}`)).rejects.toThrow('field type conflict')
+  await db.engine.flush()
+  expect(await db.ask('SELECT v FROM cpu')).toEqual([`cpu | time=${day(10)} v=1.5`])
+})
+
+test('a cluster frees the types of a view once all nodes can', async () => {
+  let clockMs = 0
+  const members = await TestMembers.open(2, () => ({ hasHousekeeping: false, monotonicMs: () => clockMs }))
+  const [leader, other] = members.nodes
+  await members.agreement(1).change({ kind: 'raise-level', level: 5, instance: 'test' })
+  await leader.ask(`${YEARS}; ${LAST}`)
+  await leader.write(`cpu v=1i ${day(2)}\nmem v=1i ${day(2)}`)
+  await runTurns(leader)
+  await members.bring(2, 1)
+  await other.ask('DROP MEASUREMENT cpu')
+  await leader.write(`cpu v=1.5 ${day(2)}`)
+  await runTurns(leader)
+  expect(leader.engine.views.list()[0].error).toContain('field type conflict')
+  await members.agreement(1).change({ kind: 'raise-level', level: 6, instance: 'test' })
+  clockMs += 10_000
+  await runTurns(leader)
+  await members.bring(2, 1)
+  expect([await rowsOf(leader), await rowsOf(other)]).toEqual(['1.5', '1.5'])
+  expect(await other.ask('SELECT v FROM years.mem')).toEqual([`mem | time=${day(2)} v=1`])
+})
+
+test('a copy keeps a series that has expired on its source before DROP SERIES', async () => {
+  const source = await ViewUnderTest.open(`cpu,host=a v=1 ${day(50)}\ncpu,host=b v=2 ${day(2)}`, '', FEED)
+  const copy = await openCopy()
+  await source.keepDays(30)
+  await source.db.ask("DROP SERIES FROM cpu WHERE host = 'a'")
+  await copy.follow(source.db.engine)
+  expect([(await valuesOf(source.db.engine)).length, (await valuesOf(copy.target.engine)).length]).toEqual([1, 2])
+})
