@@ -281,11 +281,18 @@ class LocalEngine implements Engine, WritePath {
     })
     const { monotonicMs, log } = state.options
     this.#queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries)
-    this.#fileWatch = new FileWatch(state, () => this.#isBusy())
+    this.#fileWatch = new FileWatch(
+      state,
+      () => this.#isBusy(),
+      () => this.#takeLocalCopies(),
+    )
     this.#warmUp = new WarmUp(state, () => this.#queries.isBusy)
     this.damages = {
       list: () => state.damages.list(),
-      accept: (ids) => acceptDamages(state, ids),
+      accept: async (ids) => {
+        await this.tier?.takeLocalCopies()
+        return await acceptDamages(state, ids)
+      },
       scrubProgress: () => this.#fileWatch.scrubProgress(),
     }
     this.#statistics = new StatementStatistics(() => Number(state.options.nowNs() / 1_000_000n))
@@ -372,6 +379,13 @@ class LocalEngine implements Engine, WritePath {
     )
     await this.#digests.load()
     await this.tier.load()
+    await this.#takeLocalCopies()
+  }
+
+  async #takeLocalCopies(): Promise<void> {
+    await this.tier
+      ?.takeLocalCopies()
+      .catch((error) => this.#state.logFault('use the local copy of a cold file', error))
   }
 
   /** Only of an empty directory: `becomeMember` has prepared that of a single node before. */

@@ -1,7 +1,7 @@
 /** Writes the commands that copy damaged or missing files back from a backup repository. */
 
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { DebugDamage } from '../../client/documents/debug-documents.js'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 
@@ -28,6 +28,10 @@ export function copyCommands(
   if (found.length === 0) return [`the backups in ${repository} do not have ${files(copies.length)}`]
   return [
     `${isHere ? `the backups in ${repository} have` : 'a backup may have'} ${files(found.length)}:`,
-    ...found.map(({ blob, target }) => `  cp ${quoteForShell(blob)} ${quoteForShell(target)}`),
+    // The folder of a cold file is gone.
+    ...found.map(({ blob, target }) => {
+      const [folder, from, to] = [dirname(target), blob, target].map((name) => quoteForShell(name))
+      return `  mkdir -p ${folder} && cp ${from} ${to}`
+    }),
   ]
 }

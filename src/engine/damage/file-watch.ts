@@ -19,6 +19,7 @@ const FAULTY_COLD_LOOK_MS = 3_600_000
 export class FileWatch {
   readonly #state: EngineState
   readonly #scrub: FileScrub
+  readonly #takeLocalCopies: () => Promise<void>
   #timer: NodeJS.Timeout | null = null
   /** Files that were checked since the current pass started with the first one. */
   #position = 0
@@ -26,8 +27,10 @@ export class FileWatch {
   #faultyColdLookMs = Number.NEGATIVE_INFINITY
   #faultyLook: Promise<void> | null = null
 
-  constructor(state: EngineState, isBusy: () => boolean) {
+  /** `takeLocalCopies`: see `Tiering`. It must not reject. */
+  constructor(state: EngineState, isBusy: () => boolean, takeLocalCopies: () => Promise<void>) {
     this.#state = state
+    this.#takeLocalCopies = takeLocalCopies
     const { monotonicMs, nowNs, scrubIntervalMs = 0 } = state.options
     this.#scrub = new FileScrub({
       intervalMs: scrubIntervalMs,
@@ -91,6 +94,7 @@ export class FileWatch {
   async #lookAtFaulty(): Promise<void> {
     const { storage, damages, fileDamages } = this.#state
     if (damages.list().length === 0) return
+    await this.#takeLocalCopies()
     const isColdDue = this.#faultyLookMs - this.#faultyColdLookMs >= FAULTY_COLD_LOOK_MS
     if (isColdDue) this.#faultyColdLookMs = this.#faultyLookMs
     for (const file of this.#files().filter(fileDamages.isFaulty)) {

@@ -58,9 +58,12 @@ async function check(state: EngineState, known: KnownContent, pause?: () => Prom
   // A missing file stays in the list: a query that needs its rows has to fail.
   const missing = (await storage.files.findMissing(unseen)).filter((file) => storage.filesOf(file.table).includes(file))
   await state.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
-  for (const name of leftovers) await rm(path.join(folder, name), { force: true })
-  if (leftovers.length > 0)
-    options.log.info('removed files of unfinished flushes, merges and drops', { files: leftovers.length })
+  // An operator may have put a lost cold file here.
+  const faulty = new Set(known.files.filter(state.fileDamages.isFaulty).map((file) => file.path))
+  const needless = leftovers.filter((name) => !faulty.has(name))
+  for (const name of needless) await rm(path.join(folder, name), { force: true })
+  if (needless.length > 0)
+    options.log.info('removed files of unfinished flushes, merges and drops', { files: needless.length })
   if (unknown.length > 0) await setUnknownAside(state, unknown)
   const changes = known.removed.map(({ id }): MetaChange => ({ kind: 'forget-removed', id }))
   if (await stores.registry.isUnchecked()) changes.push({ kind: 'set-unchecked', isUnchecked: false })

@@ -13,12 +13,12 @@ const DAMAGES = [
 test('every file that a backup on another machine may have gets a command', () => {
   expect(copyCommands(DAMAGES, { repository: '/backup/elsewhere', filesIn: '/data' })).toEqual([
     'a backup may have 2 files:',
-    '  cp /backup/elsewhere/blobs/ab/ab12 /data/db/one.parquet',
-    "  cp /backup/elsewhere/blobs/cd/cd34 '/data/my db/two.parquet'",
+    '  mkdir -p /data/db && cp /backup/elsewhere/blobs/ab/ab12 /data/db/one.parquet',
+    "  mkdir -p '/data/my db' && cp /backup/elsewhere/blobs/cd/cd34 '/data/my db/two.parquet'",
   ])
   expect(copyCommands(DAMAGES.slice(0, 2), { repository: 's3://bucket/hb', filesIn: '/data' })).toEqual([
     'a backup may have the file:',
-    '  cp REPOSITORY/blobs/ab/ab12 /data/db/one.parquet',
+    '  mkdir -p /data/db && cp REPOSITORY/blobs/ab/ab12 /data/db/one.parquet',
   ])
 })
 
@@ -32,7 +32,7 @@ test('of a repository on this machine, only files that it has get a command', ()
     writeFileSync(path.join(repository, 'blobs/cd/cd34'), '')
     expect(copyCommands(DAMAGES, places)).toEqual([
       `the backups in ${repository} have the file:`,
-      `  cp ${repository}/blobs/cd/cd34 '/data/my db/two.parquet'`,
+      `  mkdir -p '/data/my db' && cp ${repository}/blobs/cd/cd34 '/data/my db/two.parquet'`,
     ])
   } finally {
     rmSync(repository, { recursive: true, force: true })

@@ -50,7 +50,7 @@ test('a server that misses a file says so until the file is back from a backup, 
 
   const listed = await ask('debug', 'damage')
   expect(listed.stdout).toMatch(/^ 1 .* 3 {2}the Parquet file .* is missing$/m)
-  const [, from, to] = /^ {2}cp (\S+) (\S+)$/m.exec(listed.stderr) ?? []
+  const [, from, to] = /^ {2}mkdir -p \S+ && cp (\S+) (\S+)$/m.exec(listed.stderr) ?? []
   expect(to).toBe(file)
   cpSync(from, to)
   await pollUntil(async () => (await ask('health')).exit === ok.code, complaint)

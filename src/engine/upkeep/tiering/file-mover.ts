@@ -5,12 +5,15 @@
  *   2  file and index are uploaded               4  the local file goes when no reader has it
  */
 
-import { statfs } from 'node:fs/promises'
+import { stat, statfs } from 'node:fs/promises'
+import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { syncPath } from '../../domain/disk/sync-path.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import { SerialQueue } from '../../domain/work/serial-queue.js'
 import type { EngineState } from '../../engine-state.js'
+import { sha256OfFile } from '../../parquet/write-parquet-file.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
@@ -81,6 +84,25 @@ export class FileMover {
       }
     }
     return this.#move(files, null, (file) => this.#state.storage.download(file, read(file)))
+  }
+
+  /** Whether the local disk has the bytes of this cold file under its name. */
+  async hasLocalCopy(file: FileEntry): Promise<boolean> {
+    const copy = path.join(dataFolderOf(this.#state.options.dataDir), file.path)
+    const found = await stat(copy).catch(() => null)
+    return found?.size === file.byteCount && (await sha256OfFile(copy).catch(() => null)) === file.sha256
+  }
+
+  /** Makes files local for which `hasLocalCopy` is true. */
+  async takeLocalCopies(files: readonly FileEntry[]): Promise<void> {
+    const folder = dataFolderOf(this.#state.options.dataDir)
+    await this.#move(files, null, async (from) => {
+      const { cold: _, ...to } = from
+      // The operator may have made its folders, too.
+      for (let name = from.path; name !== '.'; name = path.dirname(name)) await syncPath(path.join(folder, name))
+      await syncPath(folder)
+      return { from, to }
+    })
   }
 
   /** Throws `no-space` unless the local disk can take the files. */

@@ -149,6 +149,16 @@ export class Tiering implements Tier {
     )
   }
 
+  /** An operator may put a missing or damaged cold file on the local disk. It then is local, until a round uploads it again. */
+  async takeLocalCopies(): Promise<void> {
+    if (this.#state.damages.list().length === 0) return
+    const files: FileEntry[] = []
+    for (const file of coldFilesOf(this.#state).filter(this.#state.fileDamages.isFaulty)) {
+      if (await this.#mover.hasLocalCopy(file)) files.push(file)
+    }
+    if (files.length > 0) await this.#inTurn(() => this.#mover.takeLocalCopies(files))
+  }
+
   async claim(): Promise<void> {
     await this.#inTurn(() => this.#ownership.claim())
     await this.#heartbeat.beatIfDue(this.#ownership.note!.owner)
