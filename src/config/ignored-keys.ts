@@ -8,6 +8,7 @@ export const IGNORED_KEYS: readonly string[] = [
   'reporting-enabled',
   'bind-address',
   'meta.*',
+  'data.engine',
   'data.wal-dir',
   'data.index-version',
   'data.wal-fsync-delay',
@@ -46,6 +47,8 @@ export const IGNORED_KEYS: readonly string[] = [
   'tls.ciphers',
   'tls.max-version',
   'ifql.*',
+  'admin.*',
+  'hinted-handoff.*',
 ]
 
 export function isIgnoredKey(key: string): boolean {

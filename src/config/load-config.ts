@@ -7,8 +7,9 @@
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { withoutCredentials } from '../client/address-login.js'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
+import { isInfluxFile, presentNameOf } from './influx-file.js'
 import { INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
-import { INPUT_KINDS } from './inputs/input-options.js'
+import { INPUT_KINDS, inputRows } from './inputs/input-options.js'
 import { type Input, type InputSections, isInputVariable, loadInputs, warningsOfInput } from './inputs/load-inputs.js'
 import { describeFault, isLoopback, isRawValue, printListenAddress, type RawValue } from './option-parsers.js'
 import {
@@ -21,7 +22,7 @@ import {
   type Machine,
   optionRow,
 } from './option-table.js'
-import { AUTH_SWITCH, isOn, refusalOfVariable } from './protective-settings.js'
+import { AUTH_SWITCH, isOn, mayAskForProtection, refusalOfVariable } from './protective-settings.js'
 import { unknownName } from './suggest-name.js'
 
 export interface ConfigFile {
@@ -251,14 +252,18 @@ function readFiles({ files, profile }: ConfigSources, keys: readonly ConfigKey[]
   for (const file of files) {
     const { profile: profiles, ...plain } = parseFile(file, findings)
     const asked = (table: Record<string, unknown>) => (isEverything ? table : pick(table, sections))
-    plainLayers.push(readTable(asked(plain), { path: file.path, profile: null }, findings))
+    const isInflux = isInfluxFile(
+      file.path,
+      Array.from(flattenTable(plain), ([key]) => key),
+    )
+    plainLayers.push(readTable(asked(plain), { path: file.path, profile: null, isInflux }, findings))
     for (const [name, table] of Object.entries(isTable(profiles) ? profiles : {})) {
       if (!isTable(table)) {
         findings.faults.push(`${file.path}: profile.${name} is not a table`)
         continue
       }
       const ofProfile = name === profile ? findings : { ...findings, influxKeys: [], inputSections: [] }
-      const layer = readTable(asked(table), { path: file.path, profile: name }, ofProfile)
+      const layer = readTable(asked(table), { path: file.path, profile: name, isInflux: false }, ofProfile)
       if (name !== profile) continue
       profileLayers.push(layer)
       isProfileFound = true
@@ -303,31 +308,56 @@ function explainQuotes(line: string): string | null {
 
 function readTable(
   table: Record<string, unknown>,
-  { path, profile }: { readonly path: string; readonly profile: string | null },
-  { faults, influxKeys, inputSections }: Findings,
+  { path, profile, isInflux }: { readonly path: string; readonly profile: string | null; readonly isInflux: boolean },
+  { faults, warnings, influxKeys, inputSections }: Findings,
 ): Layer {
   const layer = new Map<ConfigKey, Candidate>()
   const origin = { kind: 'file', path, profile } as const
   const place = profile === null ? path : `${path} [profile.${profile}]`
   const ignored = new Map<string, unknown>()
+  const unknown: string[] = []
   const rest = { ...table }
   for (const kind of INPUT_KINDS) {
     const tables = [table[kind]].flat()
     if (!tables.every(isTable)) continue
     delete rest[kind]
-    inputSections.push({ kind, tables, origin })
+    const known = inputRows(kind).map(([name]) => name)
+    const isHarmless = ([name, raw]: [string, unknown]) =>
+      isInflux && !known.includes(name) && !isIgnoredKey(`${kind}.${name}`) && !mayAskForProtection(name, raw, known)
+    const entries = tables.map((each) => Object.entries(each))
+    unknown.push(
+      ...entries
+        .flat()
+        .filter(isHarmless)
+        .map(([name]) => `${kind}.${name}`),
+    )
+    const kept = entries.map((each) => Object.fromEntries(each.filter((entry) => !isHarmless(entry))))
+    inputSections.push({ kind, tables: kept, origin })
   }
-  for (const [key, raw] of flattenTable(rest)) {
-    const where = `${place}: ${key}`
+  const written = new Map(flattenTable(rest))
+  for (const [name, raw] of written) {
+    const key = isInflux ? presentNameOf(name) : name
+    if (key !== name && written.has(key)) {
+      unknown.push(name)
+      continue
+    }
+    const where = `${place}: ${name}`
     if (isConfigKey(key)) {
       const single = Array.isArray(raw) && optionRow(key).parser.isList ? raw.join(',') : raw
       if (isRawValue(single)) layer.set(key, { raw: single, origin, where })
       else faults.push(`${where} is not a single value`)
     } else if (isIgnoredKey(key)) {
       ignored.set(key, raw)
+    } else if (isInflux && !mayAskForProtection(key, raw, CONFIG_KEYS)) {
+      unknown.push(key)
     } else {
       faults.push(`${place}: ${unknownName(key, [...CONFIG_KEYS, ...IGNORED_KEYS])}`)
     }
+  }
+  if (unknown.length > 0) {
+    warnings.push(
+      `${place}: unknown keys are ignored, as in InfluxDB; check their spelling: ${[...new Set(unknown)].join(', ')}`,
+    )
   }
   if ([...ignored].some(([key, raw]) => isTsi1(key, raw))) {
     for (const key of INMEM_LIMITS) layer.set(key, { raw: 0, origin, where: `${place}: ${key}` })

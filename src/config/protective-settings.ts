@@ -4,6 +4,7 @@
  */
 
 import type { ConfigValues } from './option-table.js'
+import { suggestName } from './suggest-name.js'
 
 /** Turns `http.auth-enabled` on. It never turns it off. */
 export const AUTH_SWITCH = 'HYPERBYTEDB__AUTH__ENABLED'
@@ -46,6 +47,17 @@ export function refusalOfVariable(name: string, raw: string): string | null {
   // Commands have variables such as HYPERBYTE_PASSWORD, and Kubernetes makes some from the names of services. None is a switch.
   const isAsking = name.startsWith('HYPERBYTEDB__') ? !isOff(raw) : isOn(raw) && !/_(PASSWORD|TOKEN)$/.test(name)
   return isAsking ? refusalByName(name) : null
+}
+
+/**
+ * Whether an unknown key in a file of InfluxDB must stay a fault: it asks for protection, or may be a mistyped key that does.
+ * `known`: the keys that it may stand for.
+ */
+export function mayAskForProtection(key: string, raw: unknown, known: readonly string[]): boolean {
+  const names = [key, suggestName(key.toLowerCase(), known) ?? '']
+  return (
+    !isOff(raw) && names.some((name) => wayOf(name) !== null || /security|bind-address$|^http\.headers\b/.test(name))
+  )
 }
 
 /** For a key of InfluxDB that has no option here. Returns why the server refuses it, or null. */

@@ -1,0 +1,20 @@
+/**
+ * Reads a configuration file of InfluxDB as influxd does. influxd ignores keys that it does not know, so real files keep those
+ * of older versions. In our own files, an unknown key is a fault.
+ */
+
+import { basename } from 'node:path'
+import { isIgnoredKey } from './ignored-keys.js'
+import { CONFIG_KEYS } from './option-table.js'
+
+/** A file is InfluxDB's if its name says so, or if it has a key that only InfluxDB has. */
+export function isInfluxFile(path: string, keys: readonly string[]): boolean {
+  return /^influxdb.*\.conf/.test(basename(path)) || keys.some((key) => isIgnoredKey(presentNameOf(key)))
+}
+
+/** influxd takes keys in any case, and `[cluster]` is its old name of `[coordinator]`. Any other key stays as it is. */
+export function presentNameOf(key: string): string {
+  const lower = key.toLowerCase()
+  const isKnown = (name: string) => (CONFIG_KEYS as readonly string[]).includes(name) || isIgnoredKey(name)
+  return [key, lower, lower.replace(/^cluster\./, 'coordinator.')].find(isKnown) ?? key
+}
