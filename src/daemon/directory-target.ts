@@ -3,6 +3,7 @@
  * Answers go through the server's encoders, so a command prints the same for both.
  */
 
+import { setMaxListeners } from 'node:events'
 import { gunzipSync } from 'node:zlib'
 import { ClientError } from '../client/client-error.js'
 import { columnsOfFrame } from '../client/codec/columns-of-frame.js'
@@ -51,6 +52,8 @@ export class DirectoryTarget implements Target {
     this.name = options.dataDir
     this.engine = engine
     this.#nowNs = options.nowNs
+    // Each running query listens, and a backfill runs one for each database at once.
+    setMaxListeners(0, this.#controller.signal)
   }
 
   /** Creates the directory when it does not exist. Throws `locked` when another process has it, `conflict` when it is another program's. */

@@ -8,6 +8,7 @@ import { assert } from '../../engine/index.js'
 import {
   type BackfillPlan,
   conflictsOf,
+  hasWriteLimit,
   type TypeConflict,
   withoutConflicts,
 } from '../../operations/backfill/backfill-plan.js'
@@ -159,10 +160,16 @@ export class DatabaseCopy implements Followed {
       target,
       targetDatabase,
       isCompressed: flags.gzip,
+      isRestore: this.#isRestore,
       rejected,
     })
     await this.#carryTheRest(target)
     return tally
+  }
+
+  /** The write limits that an earlier run has carried over would reject old points. They do not apply to a restore. */
+  get #isRestore(): boolean {
+    return this.#plan.policies.some(hasWriteLimit)
   }
 
   #work() {
@@ -183,6 +190,7 @@ export class DatabaseCopy implements Followed {
           database,
           retentionPolicy,
           isCompressed: flags.gzip,
+          isRestore: this.#isRestore,
           rejected,
           signal,
         }),

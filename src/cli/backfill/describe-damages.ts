@@ -1,11 +1,28 @@
-/** Says which points of InfluxDB's files could not be read. Pure. */
+/** Says which points of InfluxDB's files could not be read, or were left behind. Pure. */
 
 import { formatTime } from '../../engine/index.js'
 import type { SourceDamage } from '../../operations/influx-files/shard.js'
+import { upsert } from '../../operations/upsert.js'
 
 const SHOWN_MAX = 20
+const PATHS_SHOWN_MAX = 3
 
-export function describeDamages(damages: readonly SourceDamage[]): string[] {
+export function describeDamages(all: readonly SourceDamage[]): string[] {
+  const damaged = all.filter(({ isLeftBehind }) => !isLeftBehind)
+  return [...describeLeftBehind(all.filter(({ isLeftBehind }) => isLeftBehind)), ...describeDamaged(damaged)]
+}
+
+/** One line for each way to copy them. */
+function describeLeftBehind(files: readonly SourceDamage[]): string[] {
+  const pathsByReason = new Map<string, string[]>()
+  for (const { path, reason } of files) upsert(pathsByReason, reason, () => []).push(path)
+  return [...pathsByReason].map(([reason, paths]) => {
+    const more = paths.length > PATHS_SHOWN_MAX ? ` and ${paths.length - PATHS_SHOWN_MAX} more (--json lists all)` : ''
+    return `left behind: ${paths.slice(0, PATHS_SHOWN_MAX).join(', ')}${more}: ${reason}`
+  })
+}
+
+function describeDamaged(damages: readonly SourceDamage[]): string[] {
   const lines = damageDocuments(damages.slice(0, SHOWN_MAX)).map(({ path, reason, series, field, first, last }) => {
     const parts = [series && `series ${series}`, field && `field ${field}`, first && `${first} to ${last}`].filter(
       Boolean,

@@ -1,6 +1,6 @@
-/** Opens the source of a backfill: a running InfluxDB, or a directory with its files. */
+/** Opens the source of a backfill: a running InfluxDB, or a directory or tar with its files. */
 
-import { existsSync, mkdtempSync, realpathSync, rmSync, statSync } from 'node:fs'
+import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { makeDirectorySync } from '../../engine/index.js'
@@ -21,6 +21,7 @@ export interface OpenSourceFlags extends SourceFlagValues {
   readonly 'source-meta'?: string
   readonly 'source-backup'?: string
   readonly 'keep-expired'?: boolean
+  readonly 'all-shards'?: boolean
   readonly 'source-jobs'?: number
 }
 
@@ -33,7 +34,7 @@ export interface SourceCall {
   readonly signal: AbortSignal
 }
 
-const FILE_FLAGS = ['source-wal', 'source-meta', 'source-backup', 'keep-expired'] as const
+const FILE_FLAGS = ['source-wal', 'source-meta', 'source-backup', 'keep-expired', 'all-shards'] as const
 const DEFAULT_JOB_COUNT = 2
 
 export async function withBackfillSource<T>(
@@ -42,8 +43,10 @@ export async function withBackfillSource<T>(
   run: (source: Source) => Promise<T>,
 ): Promise<T> {
   const name = requireFlag(flags.source ?? call.saved?.url, '--source URL|DIR')
-  if (isSourcePath(name)) return await withFiles(choicesOf(name, flags, call.saved), flags, call, run)
   const given = FILE_FLAGS.find((flag) => flags[flag])
+  if (isSourcePath(name) || (given !== undefined && existsSync(name))) {
+    return await withFiles(choicesOf(name, flags, call.saved), flags, call, run)
+  }
   if (given !== undefined) {
     throw new OperationError(`--${given} needs a directory as --source, and ${name} is none`, { exit: 'usage' })
   }
@@ -85,6 +88,7 @@ function choicesOf(name: string, flags: OpenSourceFlags, saved: SourceCall['save
     ...(walPath !== undefined && { walPath: resolve(walPath) }),
     ...(metaPath !== undefined && { metaPath: resolve(metaPath) }),
     ...(backup !== undefined && { backup }),
+    ...((flags['all-shards'] || earlier?.hasAllShards) && { hasAllShards: true }),
     isExpiredKept: flags['keep-expired'] === true || saved?.files?.isExpiredKept === true,
   }
 }
@@ -95,12 +99,6 @@ async function withFiles<T>(
   { state, progress, signal }: SourceCall,
   run: (source: Source) => Promise<T>,
 ): Promise<T> {
-  if (statSync(choices.path, { throwIfNoEntry: false })?.isFile()) {
-    throw new OperationError(`--source ${choices.path} is a file`, {
-      exit: 'usage',
-      hint: "give InfluxDB's data directory, or the directory of its backup; hyperbyte backfill load reads dumps and exports",
-    })
-  }
   const { FileSource } = await import('../../operations/backfill/files/file-source.js')
   const parent = state?.scratchFolder ?? tmpdir()
   makeDirectorySync(parent)

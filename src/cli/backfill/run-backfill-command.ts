@@ -155,6 +155,7 @@ async function choosePlaces(
   }
   // Only the first run decides for later ones. Databases named later hold for that run only.
   if (state.begun().length === 0) state.saveChosen(chosen)
+  if (chosen === null && source.kind === 'files') source.noteAllDamages()
   const present = await source.listDatabases()
   for (const { database } of state.begun().map((part) => part.readPlan().source)) {
     if (!present.includes(database)) warn(`the source no longer has the database ${database}; its copy stays`)

@@ -37,6 +37,7 @@ export async function runPlanCommand(flags: PlanFlags): Promise<Planned> {
 function planAll(flags: PlanFlags, call: Pick<SourceCall, 'progress' | 'signal'>): Promise<Planned> {
   return withBackfillSource(flags, { ...call, saved: undefined, state: null }, async (source) => {
     const plans: BackfillPlan[] = []
+    if (flags.database === undefined && source.kind === 'files') source.noteAllDamages()
     for (const database of flags.database === undefined ? await source.listDatabases() : [flags.database]) {
       plans.push(
         await source.plan({

@@ -87,6 +87,7 @@ async function chooseDatabases(state: StateDirectory, source: Source, window: Ti
     chosen.push({ plan, targetDatabase, choice })
   }
   if (state.hasPlan || state.readChosen() !== null) return chosen
+  if (source.kind === 'files') source.noteAllDamages()
   const chosenNames = new Set(chosen.map(({ plan }) => plan.source.database))
   const { version } = chosen[0].plan.source
   for (const database of present) {

@@ -6,6 +6,7 @@ import { HttpClient } from '../../client/http-client.js'
 import type { Consistency } from '../../engine/index.js'
 import type { TimeRange } from '../../operations/backfill/time-ranges.js'
 import { recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
+import { hasInfluxFiles } from '../../operations/influx-files/walk-source.js'
 import { OperationError } from '../failure/operation-error.js'
 import { talk } from '../talk/talk.js'
 import { toClientOptions } from './connection-flags.js'
@@ -54,7 +55,7 @@ export const fileSourceFlags = {
     helpGroup: GROUP,
     helpValue: 'URL|DIR',
     summary:
-      'The InfluxDB 1.x to read from: http://[NAME:PASSWORD@]HOST:8086, its data directory, or a directory with its backups.',
+      'The InfluxDB 1.x to read from: http://[NAME:PASSWORD@]HOST:8086, its data directory, a directory with its backups, or a tar such as a backup of Home Assistant.',
   }),
   'source-wal': Flags.string({
     helpGroup: GROUP,
@@ -73,7 +74,12 @@ export const fileSourceFlags = {
   }),
 }
 
-export const keepExpiredFlag = {
+/** Copy points from files that influxd would not show. */
+export const keepFlags = {
+  'all-shards': Flags.boolean({
+    helpGroup: GROUP,
+    summary: 'From files: also copy shards that meta.db has dropped or does not know.',
+  }),
   'keep-expired': Flags.boolean({
     helpGroup: GROUP,
     summary: 'From files: also copy points that are older than their retention policy, and make that policy endless.',
@@ -150,7 +156,11 @@ export function isSourcePath(source: string): boolean {
   if (rest.length > 0) return first === '~' || existsSync(first || '/')
   if (!existsSync(source)) return false
   return (
-    /^\.\.?$/.test(source) || statSync(source).isFile() || !isReadable(source) || recogniseInfluxFiles(source) !== null
+    /^\.\.?$/.test(source) ||
+    statSync(source).isFile() ||
+    !isReadable(source) ||
+    recogniseInfluxFiles(source) !== null ||
+    hasInfluxFiles(source)
   )
 }
 

@@ -92,12 +92,13 @@ async function prepareDump(directory: string, flags: LoadFlags, onWarning: (text
   return dumpFiles(dump, database)
 }
 
-/** Runs last, because a continuous query has nothing to read before the points are loaded. */
+/** Runs last, because a continuous query has nothing to read before the points are loaded, and a write limit would reject them. */
 async function carryQueries(directory: string, flags: LoadFlags, onWarning: (text: string) => void): Promise<void> {
   const { StateDirectory } = await import('../../operations/backfill/state-directory.js')
+  const { hasWriteLimit } = await import('../../operations/backfill/backfill-plan.js')
   const { carryTheRest } = await import('../../operations/backfill/carry-metadata.js')
   const plan = new StateDirectory(directory).readPlan()
-  if (plan.continuousQueries.length === 0) return
+  if (plan.continuousQueries.length === 0 && !plan.policies.some(hasWriteLimit)) return
   const database = flags['to-database'] ?? plan.source.database
   const options = { database, areUsersCarried: false, makePassword: () => '', onWarning }
   await withTarget(flags, (target) => carryTheRest(target, plan, options))

@@ -6,7 +6,7 @@ import { damageDocuments, describeDamages } from '../../cli/backfill/describe-da
 import { printPlans } from '../../cli/backfill/print-plan.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { fileFailure } from '../../cli/failure/file-failure.js'
-import { fileSourceFlags, keepExpiredFlag, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
+import { fileSourceFlags, keepFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
 import { connectionFlagsOf, resumeCommand } from '../../cli/resume-command.js'
 import { planDocument, sliceCountOf } from '../../operations/backfill/backfill-plan.js'
@@ -30,7 +30,7 @@ EXIT CODES
     ...fileSourceFlags,
     database: Flags.string({ char: 'd', helpGroup: 'SOURCE', helpValue: 'NAME', summary: 'Only this database.' }),
     ...scopeFlags,
-    ...keepExpiredFlag,
+    ...keepFlags,
     save: Flags.string({
       helpValue: 'FILE',
       dependsOn: ['database'],

@@ -5,7 +5,7 @@ import { runBackfillCommand } from '../../cli/backfill/run-backfill-command.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { copyConsistencyFlag, hostFlag } from '../../cli/flags/connection-flags.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
-import { fileSourceFlags, keepExpiredFlag, paceFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
+import { fileSourceFlags, keepFlags, paceFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
 import { TYPE_CHOICES } from '../../operations/backfill/settle-types.js'
@@ -44,7 +44,7 @@ EXIT CODES
       summary: 'Only this database; may be repeated.',
     }),
     ...scopeFlags,
-    ...keepExpiredFlag,
+    ...keepFlags,
     plan: Flags.string({ helpValue: 'FILE', helpGroup: 'SOURCE', summary: 'A plan saved by `backfill plan`.' }),
     ...targetFlags,
     ...copyConsistencyFlag,

@@ -24,7 +24,7 @@ Rejected points count as differences, and so do points that arrived since the la
 missing points. --sample 10% compares the values in a tenth of the slices, and only the counts in the others.
 
 EXIT CODES
-  0 no difference   2 wrong flag   3 no difference, but files of the source are damaged   4 source or target unreachable   5 not allowed
+  0 no difference   2 wrong flag   3 no difference, but files of the source are damaged or left behind   4 source or target unreachable   5 not allowed
   6 no such backfill or database   8 something differs   9 the data directory is in use   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --state ./bf',
@@ -66,6 +66,7 @@ EXIT CODES
       const connectionFlags = connectionFlagsOf(process.argv.slice(2))
       this.log(printVerification(outcome, { ...facts, state: flags.state, connectionFlags }))
       for (const line of describeDamages(damages)) this.log(line)
+      if (damages.length > 0) this.log('the copy is incomplete: points of these files were not compared')
       if (outcome.differences.length > 0) process.exitCode = exitCode('mismatch')
       else if (damages.length > 0) process.exitCode = exitCode('partial')
       return { ...toDocument(outcome), ...(damages.length > 0 && { damages: damageDocuments(damages) }) }

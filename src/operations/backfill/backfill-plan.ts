@@ -64,6 +64,9 @@ export interface PlannedPolicy {
   /** As SHOW RETENTION POLICIES prints it: `168h0m0s`, `0s` for ever. */
   readonly duration: string
   readonly shardGroupDuration: string
+  /** `FUTURE LIMIT` and `PAST LIMIT`, printed like `duration`; absent: none. */
+  readonly futureLimit?: string
+  readonly pastLimit?: string
   readonly isDefault: boolean
   /** Times of the shard groups: half-open, ascending. */
   readonly ranges: readonly PlannedRange[]
@@ -100,6 +103,15 @@ export interface PlannedUser {
   readonly privilege: string | null
   /** Only from files. It changes with the password, and cannot be used to guess it. */
   readonly passwordDigest?: string
+}
+
+/** Takes durations as SHOW RETENTION POLICIES prints them. */
+export function plannedLimits(future: string, past: string): Pick<PlannedPolicy, 'futureLimit' | 'pastLimit'> {
+  return { ...(future !== '0s' && { futureLimit: future }), ...(past !== '0s' && { pastLimit: past }) }
+}
+
+export function hasWriteLimit({ futureLimit, pastLimit }: PlannedPolicy): boolean {
+  return futureLimit !== undefined || pastLimit !== undefined
 }
 
 export function hasPrivilege({ privilege }: PlannedUser): boolean {

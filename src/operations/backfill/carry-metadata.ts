@@ -9,7 +9,13 @@ import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
 import { HyperbyteError } from '../../engine/index.js'
 import { ask } from '../ask.js'
-import { type BackfillPlan, hasPrivilege, type PlannedPolicy, type PlannedUser } from './backfill-plan.js'
+import {
+  type BackfillPlan,
+  hasPrivilege,
+  hasWriteLimit,
+  type PlannedPolicy,
+  type PlannedUser,
+} from './backfill-plan.js'
 
 /** InfluxDB creates it with each database, to keep points for ever. */
 export const USUAL_POLICY = 'autogen'
@@ -110,9 +116,13 @@ async function createDatabase(target: Target, { policies }: BackfillPlan, databa
   await ask(target, `CREATE DATABASE ${quoteName(database)}${policy}`)
 }
 
-/** Carries over continuous queries and users. Resolves with the users who got a new password. */
+/** Carries over write limits, continuous queries and users, after the points. Resolves with the users who got a new password. */
 export async function carryTheRest(target: Target, plan: BackfillPlan, options: CarryOptions): Promise<NewUser[]> {
   const { database, onWarning } = options
+  for (const policy of plan.policies.filter(hasWriteLimit)) {
+    const text = `ALTER RETENTION POLICY ${quoteName(policy.name)} ON ${quoteName(database)} ${limitsText(policy)}`
+    await warnIfRefused(`${limitsText(policy)} of the policy ${policy.name}`, onWarning, () => ask(target, text))
+  }
   const known = await ask(target, 'SHOW CONTINUOUS QUERIES')
   const names = new Set(known.filter(({ series }) => series === database).map(({ values }) => String(values['name'])))
   for (const { name, text } of plan.continuousQueries) {
@@ -167,6 +177,11 @@ async function usersOf(target: Target): Promise<ReadonlySet<string>> {
 function settingsText({ duration, shardGroupDuration }: PlannedPolicy): string {
   const shard = shardGroupDuration === '0s' ? '' : ` SHARD DURATION ${toDuration(shardGroupDuration)}`
   return `DURATION ${toDuration(duration)} REPLICATION 1${shard}`
+}
+
+export function limitsText({ futureLimit, pastLimit }: PlannedPolicy): string {
+  const future = futureLimit === undefined ? [] : [`FUTURE LIMIT ${toDuration(futureLimit)}`]
+  return [...future, ...(pastLimit === undefined ? [] : [`PAST LIMIT ${toDuration(pastLimit)}`])].join(' ')
 }
 
 /** Go's `168h0m0s` → InfluxQL's `168h`; `0s`, which means for ever, → `INF`. */

@@ -18,6 +18,7 @@ import {
   type PlannedMeasurement,
   type PlannedPolicy,
   type PlannedUser,
+  plannedLimits,
 } from './backfill-plan.js'
 import { clipRanges, type TimeRange } from './time-ranges.js'
 
@@ -77,9 +78,13 @@ export async function discoverSource(source: Target, options: DiscoverOptions): 
   }
 }
 
-export function refuseUnknownDatabase(sourceName: string, database: string, databases: readonly string[]): void {
+export function refuseUnknownDatabase(
+  sourceName: string,
+  database: string,
+  databases: readonly string[],
+  hint = databases.length === 0 ? 'it has no database' : `it has ${someOf(databases)}`,
+): void {
   if (databases.includes(database)) return
-  const hint = databases.length === 0 ? 'it has no database' : `it has ${someOf(databases)}`
   throw new ClientError('missing', `${sourceName} has no database ${quoteName(database)}`, { hint })
 }
 
@@ -123,6 +128,7 @@ async function discoverPolicies(source: Target, options: DiscoverOptions): Promi
       name: text(values['name']),
       duration: text(values['duration']),
       shardGroupDuration: text(values['shardGroupDuration']),
+      ...plannedLimits(text(values['futureWriteLimit'] ?? '0s'), text(values['pastWriteLimit'] ?? '0s')),
       isDefault: values['default'] === true,
     }))
     .filter(({ name }) => retentionPolicies.length === 0 || retentionPolicies.includes(name))

@@ -9,9 +9,15 @@ import type { Target } from '../../client/target.js'
 import { ALL_TIME, type FieldType, HyperbyteError } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
 import { upsert } from '../upsert.js'
-import { type BackfillPlan, type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
+import {
+  type BackfillPlan,
+  hasWriteLimit,
+  type PlannedMeasurement,
+  type PlannedPolicy,
+  toRange,
+} from './backfill-plan.js'
 import type { BackfillSource } from './backfill-source.js'
-import { toDurationMs } from './carry-metadata.js'
+import { limitsText, toDurationMs } from './carry-metadata.js'
 import { readSlice } from './copy-slice.js'
 import { countFields } from './count-values.js'
 import { compareDigests, type Difference, type FieldDigest, SliceDigest } from './digest.js'
@@ -103,8 +109,12 @@ async function planOfTarget({ target, plan, targetDatabase }: VerifyOptions): Pr
 }
 
 function comparePolicies(plan: BackfillPlan, there: BackfillPlan): SliceDifference[] {
-  const here = new Map(plan.policies.map((policy) => [policy.name, printPolicy(policy)]))
-  const others = new Map(there.policies.map((policy) => [policy.name, printPolicy(policy)]))
+  // A limit that only the target has is the user's own.
+  const limited = new Set(plan.policies.filter(hasWriteLimit).map(({ name }) => name))
+  const print = (policy: PlannedPolicy) =>
+    printPolicy(policy) + (limited.has(policy.name) && hasWriteLimit(policy) ? `, ${limitsText(policy)}` : '')
+  const here = new Map(plan.policies.map((policy) => [policy.name, print(policy)]))
+  const others = new Map(there.policies.map((policy) => [policy.name, print(policy)]))
   const { database } = plan.source
   return [...new Set([...here.keys(), ...others.keys()])].flatMap((name) => {
     const [source, target] = [here.get(name) ?? 'none', others.get(name) ?? 'none']

@@ -6,10 +6,11 @@
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { OpenShard } from './influx-files.js'
 import type { FoundShard } from './join-meta.js'
-import type { OpenFile } from './shard.js'
+import type { OpenFile, SourceDamage } from './shard.js'
 import { closeFiles, namesIn, openFile, statOf } from './source-disk.js'
 
 const ATTEMPTS_MAX = 200
@@ -36,7 +37,7 @@ export function directoryShard(folders: ShardFolders): Pick<FoundShard, 'path' |
   const tsm = listTsm(folders)
   const lost = namesIn(folders.data)
     .filter((name) => name.endsWith('.tsm.bad'))
-    .map((name) => ({ path: join(folders.data, name), reason: 'influxd found the file damaged and set it aside' }))
+    .map((name) => setAside(join(folders.data, name)))
   if (statOf(folders.data)?.isFile()) lost.push({ path: folders.data, reason: 'the shard has a format older than TSM' })
   return {
     path: folders.data,
@@ -48,6 +49,17 @@ export function directoryShard(folders: ShardFolders): Pick<FoundShard, 'path' |
       open: ({ copied, signal }) => openShard(folders, copied, signal),
     },
   }
+}
+
+/** The run does not read such a file by itself, because later deletes were not applied to it. */
+function setAside(path: string): SourceDamage {
+  const original = path.replace(/\.bad$/, '')
+  // influxd may have used the name again. It never uses the sequence 0.
+  const name = statOf(original) === null ? original : original.replace(/-\d+\.tsm$/, '-000000000.tsm')
+  const reason =
+    'influxd could not open the file and set it aside, but it may be intact. To copy it, stop influxd, rename it, and run the ' +
+    `command again: mv ${quoteForShell(path)} ${quoteForShell(name)}`
+  return { path, reason, isLeftBehind: true }
 }
 
 async function openShard(folders: ShardFolders, copied: readonly string[], signal: AbortSignal): Promise<OpenShard> {

@@ -1,41 +1,123 @@
-/** Finds what InfluxDB 1.x left in a directory. It reads `meta.db`, manifests and the first header of each archive, but no points. */
+/**
+ * Finds what InfluxDB 1.x left in a directory or a tar, and accounts for every file with points. It reads `meta.db`, manifests
+ * and the first header of each archive, but no points.
+ */
 
+import { basename, dirname, join, sep } from 'node:path'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { BackupError } from '../backup/backup-error.js'
+import { accountForFiles, directoryOfFile } from './account-for-files.js'
 import { listBackup } from './backup/list-backup.js'
 import type { InfluxFiles, InfluxPlace } from './influx-files.js'
-import { joinMeta } from './join-meta.js'
+import { type Found, joinMeta, listSome } from './join-meta.js'
 import { listDirectory } from './list-directory.js'
-import { HINT_OF_VERSION_2, influxFilesAround, layoutOf } from './recognise-influx-files.js'
+import {
+  HINT_OF_VERSION_2,
+  influxFilesAround,
+  isOfBackup,
+  LEGACY_ARCHIVE,
+  layoutOf,
+  recogniseInfluxFiles,
+} from './recognise-influx-files.js'
+import { renamePaths } from './rename-paths.js'
 import { statOf } from './source-disk.js'
+import { tarFormOf } from './tar-form.js'
+import { type UnpackOptions, unpackSource } from './unpack-source.js'
+import { type SourceFile, TAR_NAME, walkSource } from './walk-source.js'
 
-export async function findInfluxFiles(place: InfluxPlace): Promise<InfluxFiles> {
-  const { path, walPath, metaPath, backup } = place
+/** Without `unpacking`, the source must be a directory. */
+export async function findInfluxFiles(place: InfluxPlace, unpacking?: UnpackOptions): Promise<InfluxFiles> {
+  const { path, walPath, metaPath } = place
   checkExists('--source', path)
   checkExists('--source-wal', walPath)
   checkExists('--source-meta', metaPath)
-  const layout = layoutOf(path)
-  switch (layout?.kind) {
-    case 'directory':
-      if (backup !== undefined) throw needless('--source-backup', `${path} is a data directory`)
-      return joinMeta('directory', listDirectory(place, layout))
-    case 'backup':
-      if (walPath !== undefined) throw needless('--source-wal', `${path} is a backup`)
-      return joinMeta('backup', await listBackup(place, layout.folders))
-    case '2.x':
-      throw new BackupError('usage', `${path} holds files of InfluxDB 2.x, and only those of 1.x can be read`, {
-        hint: HINT_OF_VERSION_2,
-      })
-    default: {
-      const near = influxFilesAround(path)
-      throw new BackupError('missing', `${path} is neither a data directory nor a backup of InfluxDB`, {
-        hint:
-          near === null
-            ? 'name the directory that holds meta, data and wal, such as /var/lib/influxdb, or that of influxd backup'
-            : `use --source ${quoteForShell(near.path)}`,
-      })
-    }
+  if (!statOf(path)?.isFile()) return await listFolder(place, [...walkSource(path)])
+  const isPart = isOfBackup(basename(path)) || LEGACY_ARCHIVE.test(basename(path))
+  if (unpacking !== undefined && !isPart && tarFormOf(path) !== null) return await listTar(place, unpacking)
+  throw new BackupError('usage', `--source ${path} is a file`, {
+    hint: "give InfluxDB's data directory, the directory of its backup, or a tar of either; hyperbyte backfill load reads dumps and exports",
+  })
+}
+
+/** A tar may have the data directory anywhere. */
+async function listTar(place: InfluxPlace, unpacking: UnpackOptions): Promise<InfluxFiles> {
+  const folder = await unpackSource(place.path, unpacking)
+  const rename = (text: string) => text.replaceAll(folder + sep, `${place.path}:`).replaceAll(folder, place.path)
+  const files = [...walkSource(folder)]
+  const all = directoriesOf(folder, files)
+  const readable = all.filter((path) => recogniseInfluxFiles(path) === 'directory')
+  if (readable.length > 1) {
+    throw new BackupError('usage', rename(`${folder} has several data directories: ${listSome(readable)}`), {
+      hint: 'unpack it, and name one of them with --source',
+    })
   }
+  const hasBackup = backupFoldersOf(files).length > 0
+  if (all.length === 0 && !hasBackup) {
+    throw new BackupError('missing', `${place.path} has no files of InfluxDB`, {
+      hint: 'a backup of Home Assistant must include the InfluxDB add-on; unpack any other inner archive yourself',
+    })
+  }
+  const path = hasBackup && (readable.length === 0 || place.backup !== undefined) ? folder : (readable[0] ?? all[0])
+  try {
+    return renamePaths(await listFolder({ ...place, path }, files), rename)
+  } catch (error) {
+    if (error instanceof BackupError) error.message = rename(error.message)
+    throw error
+  }
+}
+
+async function listFolder(place: InfluxPlace, files: readonly SourceFile[]): Promise<InfluxFiles> {
+  const { path, walPath, backup } = place
+  const layout = layoutOf(path)
+  const folders = backupFoldersOf(files)
+  const account = (kind: InfluxFiles['kind'], found: Found): InfluxFiles => {
+    const joined = joinMeta(kind, found, place.hasAllShards === true)
+    const { damages, warnings } = accountForFiles(files, found.isListed)
+    return { ...joined, damages: [...joined.damages, ...damages], warnings: [...joined.warnings, ...warnings] }
+  }
+  if (layout?.kind === '2.x') {
+    throw new BackupError('usage', `${path} holds files of InfluxDB 2.x, and only those of 1.x can be read`, {
+      hint: HINT_OF_VERSION_2,
+    })
+  }
+  if (layout?.kind === 'directory' && (backup === undefined || folders.length === 0)) {
+    if (backup !== undefined) throw needless('--source-backup', `${path} is a data directory`)
+    return account('directory', listDirectory(place, layout))
+  }
+  const isUnclear = layout === null && backup === undefined && directoriesOf(path, files).length > 0
+  if (folders.length === 0 || isUnclear) throw notFound(path, files)
+  if (walPath !== undefined) throw needless('--source-wal', `${path} is a backup`)
+  return account('backup', await listBackup(place, folders))
+}
+
+function backupFoldersOf(files: readonly SourceFile[]): string[] {
+  const folders = files.filter(({ kind }) => kind === 'archive' || kind === 'listing').map(({ path }) => dirname(path))
+  return [...new Set(folders)].filter((folder) => recogniseInfluxFiles(folder) !== '2.x')
+}
+
+/** The data directories at or below `root`. */
+function directoriesOf(root: string, files: readonly SourceFile[]): string[] {
+  const ofShards = files.filter(({ kind }) => kind === 'tsm' || kind === 'wal')
+  const oneOfEach = new Map(ofShards.map((file) => [join(file.path, '../../../..'), file]))
+  const found = [...oneOfEach.values()].flatMap((file) => directoryOfFile(file) ?? [])
+  return [...new Set(found)].filter((path) => join(path, sep).startsWith(join(root, sep)))
+}
+
+function notFound(path: string, files: readonly SourceFile[]): BackupError {
+  const below = [...directoriesOf(path, files), ...backupFoldersOf(files)]
+  const around = below.length > 0 ? null : influxFilesAround(path)
+  const tars = files.map((file) => file.path).filter((name) => TAR_NAME.test(name))
+  const named = tars.filter((name) => /influx/i.test(basename(name)))
+  const places = [below, around === null ? [] : [around.path], named, tars].find(({ length }) => length > 0)
+  return new BackupError('missing', `${path} is neither a data directory nor a backup of InfluxDB`, {
+    hint:
+      places === undefined
+        ? 'name the directory that holds meta, data and wal, such as /var/lib/influxdb, or that of influxd backup'
+        : `use ${listSome(
+            places.map((place) => `--source ${quoteForShell(place)}`),
+            ' or ',
+          )}`,
+  })
 }
 
 function checkExists(flag: string, path: string | undefined): void {

@@ -15,6 +15,8 @@ export interface InfluxPlace {
    * exactly these backups and those between them, whether they look full or not.
    */
   readonly backup?: string
+  /** Shards that `meta.db` does not list are read too, also dropped ones. */
+  readonly hasAllShards?: boolean
 }
 
 export interface InfluxFiles {
@@ -25,7 +27,12 @@ export interface InfluxFiles {
   /** Sentences for the user, about things that lose no points. */
   readonly warnings: readonly string[]
   /** Files with points that are lost or left out as a whole. */
-  readonly damages: readonly (SourceDamage & { readonly database: string })[]
+  readonly damages: readonly FilesDamage[]
+}
+
+export interface FilesDamage extends SourceDamage {
+  /** Null if the path does not tell it. It may be one that `meta.db` does not list. */
+  readonly database: string | null
 }
 
 export interface InfluxDatabase {
@@ -40,6 +47,9 @@ export interface InfluxPolicy {
   /** 0 = forever. */
   readonly durationNs: bigint
   readonly shardDurationNs: bigint
+  /** `FUTURE LIMIT` and `PAST LIMIT` of InfluxDB 1.12; absent or 0 = none. */
+  readonly futureLimitNs?: bigint
+  readonly pastLimitNs?: bigint
   readonly subscriptions: readonly string[]
   /** Those that have files, by time. */
   readonly shards: readonly InfluxShard[]

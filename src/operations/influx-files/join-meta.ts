@@ -1,16 +1,22 @@
 /** Joins the shards that were found with `meta.db`, which says what exists, and names every difference between the two. */
 
-import type { InfluxFiles, InfluxShard } from './influx-files.js'
+import type { FilesDamage, InfluxFiles, InfluxShard } from './influx-files.js'
 import type { Meta, MetaDatabase, MetaPolicy } from './read-meta.js'
+import type { SourceDamage } from './shard.js'
+import type { SourceFile } from './walk-source.js'
 
 export const INTERNAL = '_internal'
 
 /** InfluxDB's default for an endless policy. */
 const WEEK_NS = 7n * 86_400n * 10n ** 9n
+const ENDLESS_POLICY = { durationNs: 0n, shardDurationNs: WEEK_NS, subscriptions: [], shards: [], droppedIds: [] }
 const LISTED_MAX = 10
 const NO_META =
   'meta.db is missing or empty, so the paths give the names, all retention policies are endless, and there are no ' +
   'users or continuous queries. Name meta.dir of influxdb.conf with --source-meta'
+const UNKNOWN_SHARD =
+  'meta.db does not know the shard, so it may be older, made anew, or of another server; ' +
+  '--all-shards copies the shard, and --source-meta names another meta.db'
 
 export interface ShardName {
   readonly database: string
@@ -22,8 +28,8 @@ export interface FoundShard extends ShardName {
   /** Its directory or its archive. */
   readonly path: string
   readonly content: Omit<InfluxShard, 'id' | 'range'>
-  /** Its files that cannot be read at all. */
-  readonly lost: readonly { readonly path: string; readonly reason: string }[]
+  /** Its files that are not read at all. */
+  readonly lost: readonly SourceDamage[]
 }
 
 /** What a directory or a backup holds. */
@@ -31,46 +37,80 @@ export interface Found {
   readonly meta: Meta | null
   readonly shards: readonly FoundShard[]
   readonly warnings: readonly string[]
+  /** Whether the file belongs to one of the shards, or to a backup that is left out on purpose. */
+  readonly isListed: (file: SourceFile) => boolean
+  /** `meta` is known to be of the server that wrote the shards. */
+  readonly isOwnMeta?: boolean
 }
 
-export function joinMeta(kind: InfluxFiles['kind'], found: Found): InfluxFiles {
-  const unclaimed = new Map(found.shards.map((shard) => [keyOf(shard), shard]))
-  const damages: InfluxFiles['damages'][number][] = []
+/** `hasAllShards`: see `InfluxPlace`. */
+export function joinMeta(kind: InfluxFiles['kind'], found: Found, hasAllShards: boolean): InfluxFiles {
+  const { meta } = found
+  const listedKeys = new Set(shardsOf(meta?.databases ?? []).map(keyOf))
+  const unlisted = found.shards.filter(
+    (shard) => !listedKeys.has(keyOf(shard)) && (meta === null || shard.content.layers.length + shard.lost.length > 0),
+  )
+  const byKey = new Map(found.shards.map((shard) => [keyOf(shard), shard]))
+  const damages: FilesDamage[] = []
   const absent: ShardName[] = []
   const claim = (database: string, { name: policy, shards }: MetaPolicy): InfluxShard[] =>
     shards.toSorted(byTime).flatMap(({ id, range }) => {
       const name = { database, policy, id }
-      const shard = unclaimed.get(keyOf(name))
-      unclaimed.delete(keyOf(name))
+      const shard = byKey.get(keyOf(name))
       if (shard === undefined) absent.push(name)
       else damages.push(...shard.lost.map((file) => ({ database, ...file })))
       return shard?.content.layers.length ? [{ id, range, ...shard.content }] : []
     })
-  const databases = (found.meta?.databases ?? databasesOf(found.shards))
+  const databases = withShards(meta?.databases ?? [], meta === null || hasAllShards ? unlisted : [])
     .filter(({ name }) => name !== INTERNAL)
     .map((database) => ({
       ...database,
       policies: database.policies.map((policy) => ({ ...policy, shards: claim(database.name, policy) })),
     }))
 
-  const dropped: ShardName[] = []
-  for (const shard of unclaimed.values()) {
-    const { database, id, path, content } = shard
-    if (content.layers.length === 0) continue
-    if (id <= (found.meta?.shardIdMax ?? 0)) dropped.push(shard)
-    else damages.push({ database, path, reason: 'the shard is left out: meta.db is older, or of another server' })
-  }
   const warnings = [...found.warnings]
-  if (found.meta === null) warnings.push(NO_META)
-  if (dropped.length > 0) {
-    warnings.push(`these shards are left out, because meta.db says that they were dropped: ${listShards(dropped)}`)
+  if (meta === null) warnings.push(NO_META)
+  else if (!hasAllShards) {
+    const dropped = droppedOf(unlisted, meta, found.isOwnMeta === true)
+    for (const { database, path } of unlisted.filter((shard) => !dropped.includes(shard))) {
+      damages.push({ database, path, reason: UNKNOWN_SHARD, isLeftBehind: true })
+    }
+    if (dropped.length > 0) {
+      warnings.push(
+        `without --all-shards, these shards are left out, because meta.db says that they were dropped: ${listShards(dropped)}`,
+      )
+    }
   }
   if (absent.length > 0) {
     warnings.push(
       `meta.db lists shards that the ${kind} lacks, which is normal if they never had points: ${listShards(absent)}`,
     )
   }
-  return { kind, databases, users: found.meta?.users ?? [], warnings, damages }
+  return { kind, databases, users: meta?.users ?? [], warnings, damages }
+}
+
+/**
+ * Of the shards that `meta.db` does not list, those that it has really dropped. It remembers a deleted shard group for a
+ * while. After that, only a gap in its shard ids is left, which proves nothing if `meta.db` was made anew. Such a `meta.db`
+ * lacks the policy, has given the id to another shard, or has not reached it.
+ */
+function droppedOf(unlisted: readonly FoundShard[], meta: Meta, isOwnMeta: boolean): FoundShard[] {
+  if (isOwnMeta) return unlisted.filter(({ id }) => id <= meta.shardIdMax)
+  const policyOf = ({ database, policy }: ShardName) =>
+    meta.databases.find(({ name }) => name === database)?.policies.find(({ name }) => name === policy)
+  const isRemembered = (shard: ShardName) => policyOf(shard)?.droppedIds.includes(shard.id) === true
+  const policies = meta.databases.flatMap((database) => database.policies)
+  const usedIds = new Set(policies.flatMap(({ shards, droppedIds }) => [...shards.map(({ id }) => id), ...droppedIds]))
+  const isForeign = unlisted.some(
+    (shard) => !isRemembered(shard) && (usedIds.has(shard.id) || shard.id > meta.shardIdMax),
+  )
+  return unlisted.filter((shard) => isRemembered(shard) || (!isForeign && policyOf(shard) !== undefined))
+}
+
+export function shardsOf(databases: readonly MetaDatabase[]): ShardName[] {
+  return databases.flatMap(({ name: database, policies }) =>
+    policies.flatMap(({ name: policy, shards }) => shards.map(({ id }) => ({ database, policy, id }))),
+  )
 }
 
 /** As in the file names of a legacy backup, which do not tell where the name of the database ends. */
@@ -79,26 +119,32 @@ export function keyOf({ database, policy, id }: ShardName): string {
 }
 
 export function listShards(shards: readonly ShardName[]): string {
-  const names = shards.slice(0, LISTED_MAX).map(({ database, policy, id }) => `${database}/${policy}/${id}`)
-  return names.join(', ') + (shards.length > LISTED_MAX ? ` and ${shards.length - LISTED_MAX} more` : '')
+  return listSome(shards.map(({ database, policy, id }) => `${database}/${policy}/${id}`))
+}
+
+export function listSome(names: readonly string[], separator = ', '): string {
+  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
+  return names.slice(0, LISTED_MAX).join(separator) + more
 }
 
 function byTime(a: MetaPolicy['shards'][number], b: MetaPolicy['shards'][number]): number {
   return Number((a.range?.startNs ?? 0n) - (b.range?.startNs ?? 0n)) || a.id - b.id
 }
 
-/** What the names of the shards tell. */
-function databasesOf(shards: readonly ShardName[]): MetaDatabase[] {
-  return [...new Set(shards.map(({ database }) => database))].map((name) => {
-    const own = shards.filter(({ database }) => database === name)
-    const names = [...new Set(own.map(({ policy }) => policy))]
-    const policies = names.map((policy) => ({
-      name: policy,
-      durationNs: 0n,
-      shardDurationNs: WEEK_NS,
-      subscriptions: [],
-      shards: own.filter((shard) => shard.policy === policy).map(({ id }) => ({ id, range: null })),
-    }))
-    return { name, defaultPolicy: names.includes('autogen') ? 'autogen' : names[0], policies, continuousQueries: [] }
+/** Adds the shards. Their names give the databases and policies that are missing, and such a policy is endless. */
+function withShards(known: readonly MetaDatabase[], added: readonly ShardName[]): MetaDatabase[] {
+  return [...new Set([...known.map(({ name }) => name), ...added.map(({ database }) => database)])].map((name) => {
+    const database = known.find((each) => each.name === name)
+    const own = added.filter((shard) => shard.database === name)
+    const names = [
+      ...new Set([...(database?.policies ?? []).map((each) => each.name), ...own.map(({ policy }) => policy)]),
+    ]
+    const policies = names.map((policy) => {
+      const base = database?.policies.find((each) => each.name === policy) ?? { name: policy, ...ENDLESS_POLICY }
+      const shards = own.filter((shard) => shard.policy === policy).map(({ id }) => ({ id, range: null }))
+      return { ...base, shards: [...base.shards, ...shards] }
+    })
+    const defaultPolicy = names.includes('autogen') ? 'autogen' : names[0]
+    return { name, defaultPolicy, continuousQueries: [], ...database, policies }
   })
 }

@@ -1,17 +1,20 @@
 /** Lists a data directory of InfluxDB 1.x: `meta/meta.db`, `data/DATABASE/POLICY/ID` and `wal/DATABASE/POLICY/ID`. */
 
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { BackupError } from '../backup/backup-error.js'
 import { directoryShard } from './directory-shard.js'
 import type { InfluxPlace } from './influx-files.js'
-import { type Found, INTERNAL } from './join-meta.js'
+import { type Found, type FoundShard, INTERNAL } from './join-meta.js'
 import { readMeta } from './read-meta.js'
 import { shardsIn } from './recognise-influx-files.js'
-import { statOf } from './source-disk.js'
+import { realPathOf, statOf } from './source-disk.js'
 
 const NO_WAL =
   'the WAL was not found, so the newest points may be missing: influxd leaves them there even after a clean stop. ' +
   'Name data.wal-dir of influxdb.conf with --source-wal'
+
+const NO_FOLDER =
+  'the folder is missing, so only the WAL of the shard is copied; put it back, or create it if it was empty'
 
 const DISK_INDEX =
   'influxd uses the tsi1 index, which can hide deleted points that its files still have, and such points are copied. ' +
@@ -29,16 +32,27 @@ export function listDirectory(place: InfluxPlace, layout: { data: string; homes:
   const paths = [...shardsIn(data)].filter(([database]) => database !== INTERNAL)
   const metaPath = place.metaPath ?? beside(homes, 'meta')
   const meta = metaPath === null ? null : readMeta(metaPath)
-  const shards = paths.map((path) => ({
+  const shardOf = (path: readonly [string, string, string]): FoundShard => ({
     database: path[0],
     policy: path[1],
     id: Number(path[2]),
     ...directoryShard({ data: join(data, ...path), wal: wal === null ? null : join(wal, ...path) }),
-  }))
+  })
+  const shards = paths.map(shardOf)
+  const walPaths = wal === null ? [] : [...shardsIn(wal)].filter(([database]) => database !== INTERNAL)
+  for (const shard of walPaths.filter((path) => statOf(join(data, ...path)) === null).map(shardOf)) {
+    if (shard.content.hasOnlyWal) shards.push({ ...shard, lost: [{ path: shard.path, reason: NO_FOLDER }] })
+  }
+  const listed = {
+    tsm: new Set(paths.map((path) => realPathOf(join(data, ...path)))),
+    wal: new Set(walPaths.map((path) => realPathOf(join(wal!, ...path)))),
+  }
+  const isListed: Found['isListed'] = ({ path, kind }) =>
+    (kind === 'tsm' || kind === 'wal') && listed[kind].has(realPathOf(dirname(path)))
   const hasWal = wal !== null && paths.some((path) => statOf(join(wal, ...path)) !== null)
   const warnings = hasWal || paths.length === 0 ? [] : [NO_WAL]
   if (paths.some((path) => statOf(join(data, ...path, 'index')) !== null)) warnings.push(DISK_INDEX)
-  return { meta, shards, warnings }
+  return { meta, shards, warnings, isListed }
 }
 
 function beside(homes: readonly string[], name: string): string | null {

@@ -27,6 +27,8 @@ export interface MetaDatabase extends Omit<InfluxDatabase, 'policies'> {
 export interface MetaPolicy extends Omit<InfluxPolicy, 'shards'> {
   /** Without those of deleted shard groups. */
   readonly shards: readonly { readonly id: number; readonly range: TimeRange | null }[]
+  /** Those of deleted shard groups. influxd forgets such a group after two weeks. */
+  readonly droppedIds: readonly number[]
 }
 
 export const HINT_OF_DAMAGED_META =
@@ -79,17 +81,27 @@ function databaseOf(database: Message): MetaDatabase {
 }
 
 function policyOf(policy: Message): MetaPolicy {
-  const groups = policy.messages(5).filter((group) => group.integer(4) === 0n)
+  const all = policy.messages(5)
+  const groups = all.filter((group) => group.integer(4) === 0n)
   return {
     name: policy.string(1),
     durationNs: policy.integer(2),
     shardDurationNs: policy.integer(3),
+    futureLimitNs: policy.integer(7, 0n),
+    pastLimitNs: policy.integer(8, 0n),
+    droppedIds: all.filter((group) => group.integer(4) !== 0n).flatMap(shardIdsOf),
     subscriptions: policy.messages(6).map((subscription) => subscription.string(1)),
     shards: groups.flatMap((group) => {
       const range = rangeOf(group.integer(2), group.integer(3))
       return group.messages(5).map((shard) => ({ id: Number(shard.integer(1)), range }))
     }),
   }
+}
+
+/** DROP SHARD also takes the shard out of its group. Groups and shards are numbered in step. */
+function shardIdsOf(group: Message): number[] {
+  const shards = group.messages(5)
+  return (shards.length > 0 ? shards : [group]).map((each) => Number(each.integer(1, 0n)))
 }
 
 /** A shard group at either end of time reaches past 64 bits, and that bound wraps around. */
@@ -112,7 +124,7 @@ function userOf(user: Message): InfluxUser {
   }
 }
 
-/** The fields of one message. The methods for single fields throw when the field is absent. */
+/** The fields of one message. The methods for single fields throw when the field is absent and has no fallback. */
 class Message {
   readonly #integers = new Map<number, bigint>()
   readonly #spans = new Map<number, Buffer[]>()
@@ -130,8 +142,8 @@ class Message {
     }
   }
 
-  integer(field: number): bigint {
-    return required(this.#integers.get(field))
+  integer(field: number, fallback?: bigint): bigint {
+    return required(this.#integers.get(field) ?? fallback)
   }
 
   string(field: number): string {

@@ -7,12 +7,13 @@ import { foldersIn, namesIn } from './source-disk.js'
 export type InfluxLayout =
   /** `homes` may hold the folders `meta` and `wal`. */
   | { readonly kind: 'directory'; readonly data: string; readonly homes: readonly string[] }
-  | { readonly kind: 'backup'; readonly folders: readonly string[] }
+  | { readonly kind: 'backup' }
   | { readonly kind: '2.x' }
 
 export const MANIFEST = /^(\d{8}T\d{6}Z)\.manifest$/
 export const PORTABLE_ARCHIVE = /^(\d{8}T\d{6}Z)\.s\d+\.tar\.gz$/
 export const LEGACY_META = /^meta\.\d{2,}$/
+export const LEGACY_ARCHIVE = /^(.+)\.([^.]+)\.(\d{5,})\.(\d{2,})$/
 
 /** `backfill` needs SHOW SHARD GROUPS, which the 1.x API of 2.x does not implement. `export` does not need it. */
 export const HINT_OF_VERSION_2 =
@@ -21,7 +22,7 @@ export const HINT_OF_VERSION_2 =
   'Without a server, influxd inspect export-lp writes a bucket to a file that hyperbyte import reads'
 
 const OF_VERSION_2 = /^(?:influxd\.bolt|\d{8}T\d{6}Z\.bolt(?:\.gz)?)$/
-const OF_A_SHARD = /^(?:\d+-\d+\.tsm|fields\.idx)$/
+const OF_A_SHARD = /^(?:\d+-\d+\.tsm(?:\.bad)?|fields\.idx)$/
 
 /** Null also for a path that cannot be read. */
 export function recogniseInfluxFiles(path: string): InfluxLayout['kind'] | null {
@@ -67,15 +68,17 @@ function isPart(path: string, depth: number): boolean {
 /** Throws for a directory that cannot be read. */
 export function layoutOf(path: string): InfluxLayout | null {
   const names = namesIn(path)
-  if (names.some((name) => OF_VERSION_2.test(name))) return { kind: '2.x' }
-  if (names.some(isOfBackup)) return { kind: 'backup', folders: backupFoldersIn(path) }
   const data = join(path, 'data')
-  if (existsSync(join(path, 'meta', 'meta.db')) || hasShards(data)) return directoryOf(data, [path])
+  // Backups may lie beside the data, and so may the files of a 2.x that was started there.
+  if (hasShards(data)) return directoryOf(data, [path])
+  if (names.some((name) => OF_VERSION_2.test(name))) return { kind: '2.x' }
+  if (names.some(isOfBackup)) return { kind: 'backup' }
+  if (existsSync(join(path, 'meta', 'meta.db'))) return directoryOf(data, [path])
   if (hasShards(path)) return directoryOf(path, [dirname(path), dirname(realpathSync(path))])
   if (hasShards(join(path, 'engine', 'data'))) return { kind: '2.x' }
   const folders = backupFoldersIn(path)
   if (folders.some((folder) => namesIn(folder).some((name) => OF_VERSION_2.test(name)))) return { kind: '2.x' }
-  return folders.length > 0 ? { kind: 'backup', folders } : null
+  return folders.length > 0 ? { kind: 'backup' } : null
 }
 
 /** The paths `DATABASE/POLICY/ID` in a data folder. */
@@ -108,6 +111,6 @@ function backupFoldersIn(path: string): string[] {
   return folders.filter((folder) => namesIn(folder).some(isOfBackup))
 }
 
-function isOfBackup(name: string): boolean {
+export function isOfBackup(name: string): boolean {
   return MANIFEST.test(name) || PORTABLE_ARCHIVE.test(name) || LEGACY_META.test(name)
 }

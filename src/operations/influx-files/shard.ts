@@ -28,6 +28,8 @@ export interface SourceDamage {
   readonly path: string
   /** Such as `a block has a wrong checksum`. */
   readonly reason: string
+  /** The file may be intact, and `reason` says how to copy it. */
+  readonly isLeftBehind?: true
   /** As in line protocol. This and the others are absent where the damage hides them. */
   readonly series?: string
   readonly field?: string

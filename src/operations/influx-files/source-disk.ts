@@ -3,7 +3,17 @@
  * at any time. A path that cannot be read is a failure, and never counts as empty.
  */
 
-import { closeSync, fstatSync, lstatSync, openSync, readdirSync, readFileSync, type Stats, statSync } from 'node:fs'
+import {
+  closeSync,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  type Stats,
+  statSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { HyperbyteError, userName } from '../../engine/index.js'
@@ -25,6 +35,11 @@ export function statOf(path: string): Stats | null {
   throw new BackupError('missing', `${path} is a link to something that does not exist`, {
     hint: `mount the disk that it points to: ls -l ${quoteForShell(path)}`,
   })
+}
+
+/** Without symbolic links. A path that does not exist stays as it is. */
+export function realPathOf(path: string): string {
+  return attempt(path, () => realpathSync.native(path)) ?? path
 }
 
 export function foldersIn(folder: string): string[] {

@@ -12,7 +12,7 @@ async function carry(target: Target, hashes: Record<string, string | undefined>)
   const users = Object.keys(hashes).map((name) => ({ name, isAdmin: name === 'root', privilege: 'READ' }))
   const kept: string[] = []
   const warnings: string[] = []
-  const made = await carryTheRest(target, { users, continuousQueries: [] } as unknown as BackfillPlan, {
+  const made = await carryTheRest(target, { users, policies: [], continuousQueries: [] } as unknown as BackfillPlan, {
     database: 'db',
     areUsersCarried: true,
     makePassword: () => 'made',

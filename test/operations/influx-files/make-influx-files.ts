@@ -23,15 +23,19 @@ export function folderWith(files: Files, folder = mkdtempSync(join(tmpdir(), 'in
   return folder
 }
 
-/** `shards`: the ids in policy `rp` of each database. Shard N begins in week N - 2; a negative id is in a deleted group. */
-export function metaDb(shards: Readonly<Record<string, readonly number[]>>, serverId = 7n): Buffer {
+/** `shards`: the ids in policy `rp` of each database. Shard N begins in week N - 2; a negative id is in a deleted group. `limits`: future and past. */
+export function metaDb(
+  shards: Readonly<Record<string, readonly number[]>>,
+  serverId = 7n,
+  limits: readonly bigint[] = [],
+): Buffer {
   const group = (id: number): Buffer => {
     const startNs = BigInt(Math.abs(id) - 2) * WEEK_NS + 1n
     const times = [integer(2, startNs), integer(3, startNs + WEEK_NS), integer(4, id < 0 ? 5n : 0n)]
     return message(5, ...times, message(5, integer(1, BigInt(Math.abs(id)))))
   }
   const databases = Object.entries(shards).map(([name, ids]) => {
-    const durations = [integer(2, 2n ** 60n + 1n), integer(3, WEEK_NS)]
+    const durations = [integer(2, 2n ** 60n + 1n), integer(3, WEEK_NS), ...limits.map((ns, at) => integer(7 + at, ns))]
     const policy = message(3, message(1, 'rp'), ...durations, ...ids.map(group), message(6, message(1, 'kapacitor')))
     return message(5, message(1, name), message(2, 'rp'), policy, message(4, message(1, 'cq'), message(2, 'CREATE')))
   })

@@ -27,6 +27,8 @@ export interface PassOptions {
   readonly fieldTypes: ReadonlyMap<string, FieldTypes>
   readonly choice: TypeChoice
   readonly isCompressed: boolean
+  /** See `ColumnWriteCall`. */
+  readonly isRestore: boolean
   readonly limiter: RateLimiter | null
   readonly rejected: RejectedLines
   readonly signal: AbortSignal

@@ -23,7 +23,7 @@ export interface FileSourceOptions {
   readonly jobCount: number
   /** Where surveys are kept; null = nowhere. */
   readonly surveyFolder: string | null
-  /** An existing folder, into which the shards of a backup are unpacked. */
+  /** An existing folder, into which a tar and the shards of a backup are unpacked. */
   readonly scratch: string
   readonly progress: ProgressSink
   readonly signal: AbortSignal
@@ -53,7 +53,7 @@ export class FileSource implements BackfillSource {
   }
 
   static async open(options: FileSourceOptions): Promise<FileSource> {
-    return new FileSource(await findInfluxFiles(options.choices), options)
+    return new FileSource(await findInfluxFiles(options.choices, options), options)
   }
 
   /** A shard of a backup is always read with all its layers. */
@@ -67,10 +67,15 @@ export class FileSource implements BackfillSource {
   }
 
   noteDamages(damages: readonly SourceDamage[]): void {
-    for (const { path, reason, series, field, firstNs, lastNs } of damages) {
-      const text = JSON.stringify({ path, reason, series, field, firstNs, lastNs })
+    for (const { path, reason, series, field, firstNs, lastNs, isLeftBehind } of damages) {
+      const text = JSON.stringify({ path, reason, series, field, firstNs, lastNs, isLeftBehind })
       this.#damages.set(text, JSON.parse(text))
     }
+  }
+
+  /** Call it when the user wants all databases. Then the files of databases that `meta.db` does not list count too. */
+  noteAllDamages(): void {
+    this.noteDamages(this.#files.damages)
   }
 
   passwordHashOf(user: string): string | undefined {
@@ -96,14 +101,17 @@ export class FileSource implements BackfillSource {
   async discover(options: DiscoverOptions): Promise<BackfillPlan> {
     const { choices } = this.#options
     const { retentionPolicies: wanted } = options
-    refuseUnknownDatabase(choices.path, options.database, await this.listDatabases())
+    const damages = this.#files.damages.filter(({ database }) => database === null || database === options.database)
+    const present = await this.listDatabases()
+    const own = present.includes(options.database) ? undefined : damages.find(({ database }) => database !== null)
+    refuseUnknownDatabase(choices.path, options.database, present, own && `${own.path}: ${own.reason}`)
     const database = this.#files.databases.find(({ name }) => name === options.database)!
     const names = database.policies.map(({ name }) => name)
     if (options.areNamesChecked) refuseUnknown('retention policy', wanted, names)
     const policies = database.policies.filter(({ name }) => wanted.length === 0 || wanted.includes(name))
-    this.noteDamages(this.#files.damages.filter((damage) => damage.database === database.name))
+    this.noteDamages(damages)
     const listed = policies.flatMap((policy) => policy.shards.map((shard) => ({ policy, shard })))
-    const shards = await this.#survey(listed, options.window)
+    const shards = await this.#survey(database.name, listed, options.window)
     const nowNs = BigInt(Date.now()) * 1_000_000n
     const kept = shards.filter((shard) => choices.isExpiredKept || !isExpired(shard, nowNs))
     this.#planned.set(database.name, { shards: kept, expiredCount: shards.length - kept.length })
@@ -130,13 +138,23 @@ export class FileSource implements BackfillSource {
     return this.readers.close()
   }
 
-  async #survey(all: readonly Pick<SurveyedShard, 'policy' | 'shard'>[], window: TimeRange): Promise<SurveyedShard[]> {
+  async #survey(
+    database: string,
+    all: readonly Pick<SurveyedShard, 'policy' | 'shard'>[],
+    window: TimeRange,
+  ): Promise<SurveyedShard[]> {
     const { surveyFolder: folder, scratch, progress, signal } = this.#options
     const listed = all.filter(({ shard }) => clipRanges([shard.range ?? ALL_TIME], window).length > 0)
     const found: SurveyedShard[][] = []
     let done = 0
     await runParallel([...listed.entries()], this.readers.jobCount, async ([index, { policy, shard }]) => {
-      const survey = await surveyOf(shard, { readers: this.readers, folder, scratch, signal })
+      const survey = await surveyOf(shard, {
+        owner: `${database}/${policy.name}`,
+        readers: this.readers,
+        folder,
+        scratch,
+        signal,
+      })
       this.noteDamages(survey.damages)
       found[index] = rangesOfShard(shard, survey, window).map((range) => ({ policy, shard, range, survey }))
       progress.update({ phase: 'plan', done: ++done, total: listed.length, unit: 'shards', details: [] })

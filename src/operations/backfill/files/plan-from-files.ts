@@ -7,7 +7,13 @@ import { type FieldType, formatGoDuration, type TimeRange } from '../../../engin
 import type { InfluxDatabase, InfluxFiles, InfluxPolicy, InfluxShard } from '../../influx-files/influx-files.js'
 import { SAMPLE_STEP, type ShardSurvey, type SurveyedMeasurement } from '../../influx-files/shard.js'
 import { upsert } from '../../upsert.js'
-import { type BackfillPlan, type FileChoices, namesDigestOf, type PlannedMeasurement } from '../backfill-plan.js'
+import {
+  type BackfillPlan,
+  type FileChoices,
+  namesDigestOf,
+  type PlannedMeasurement,
+  plannedLimits,
+} from '../backfill-plan.js'
 import { toDuration } from '../carry-metadata.js'
 import { chooseMeasurements, type DiscoverOptions, inOrder, resampleWarnings } from '../discover-source.js'
 import { clipRanges, joinOverlapping, oldestKeptNs } from '../time-ranges.js'
@@ -45,6 +51,7 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
     name: policy.name,
     duration: formatGoDuration(isMadeEndless(policy, surveyed) ? 0n : policy.durationNs),
     shardGroupDuration: formatGoDuration(policy.shardDurationNs),
+    ...plannedLimits(formatGoDuration(policy.futureLimitNs ?? 0n), formatGoDuration(policy.pastLimitNs ?? 0n)),
     isDefault: policy.name === database.defaultPolicy,
     ranges: joinOverlapping(shardsOf(policy).map(({ range }) => range)).map(({ startNs, endNs }) => ({
       startNs: `${startNs}`,

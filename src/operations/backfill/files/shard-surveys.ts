@@ -12,6 +12,8 @@ import type { ShardSurvey } from '../../influx-files/shard.js'
 import type { ShardReaders } from './shard-readers.js'
 
 export interface SurveyOptions {
+  /** The database and the policy. Shards that `meta.db` does not list may have the ids of others. */
+  readonly owner: string
   readonly readers: ShardReaders
   /** Null: surveys are not kept. */
   readonly folder: string | null
@@ -20,6 +22,7 @@ export interface SurveyOptions {
 }
 
 interface KeptSurvey {
+  readonly owner: string
   readonly layers: readonly string[]
   readonly survey: ShardSurvey
 }
@@ -29,7 +32,7 @@ export async function surveyOf(shard: InfluxShard, options: SurveyOptions): Prom
   if (folder === null) return (await surveyAnew(shard, options)).survey
   const path = join(folder, `${shard.id}.json`)
   const kept = readKept(path)
-  if (kept !== null && isDeepStrictEqual(kept.layers, shard.layers)) return kept.survey
+  if (kept?.owner === options.owner && isDeepStrictEqual(kept.layers, shard.layers)) return kept.survey
   const found = await surveyAnew(shard, options)
   makeDirectorySync(folder)
   writeFileSync(`${path}.${process.pid}`, JSON.stringify(found))
@@ -37,11 +40,11 @@ export async function surveyOf(shard: InfluxShard, options: SurveyOptions): Prom
   return found.survey
 }
 
-async function surveyAnew(shard: InfluxShard, { readers, scratch, signal }: SurveyOptions): Promise<KeptSurvey> {
+async function surveyAnew(shard: InfluxShard, { owner, readers, scratch, signal }: SurveyOptions): Promise<KeptSurvey> {
   const { files, layers, damages, close } = await shard.open({ copied: [], scratch, signal })
   try {
     const survey = await readers.survey(files, signal)
-    return { layers, survey: { ...survey, damages: [...damages, ...survey.damages] } }
+    return { owner, layers, survey: { ...survey, damages: [...damages, ...survey.damages] } }
   } finally {
     close()
   }

@@ -6,9 +6,10 @@
  */
 
 import { BackupError } from '../../backup/backup-error.js'
-import { keyOf, listShards } from '../join-meta.js'
+import { INTERNAL, keyOf, listShards } from '../join-meta.js'
+import { DamagedArchive } from '../read-tar.js'
 import type { Archive, Backup } from './find-backups.js'
-import { DamagedArchive, readArchive } from './read-archive.js'
+import { readArchive } from './read-archive.js'
 
 /** The first TSM file of an archive. A cache snapshot has sequence 1; a compaction, which merges older files, a higher one. */
 type Start = { readonly generation: number; readonly sequence: number } | 'empty' | 'only-tombstones' | 'damaged'
@@ -33,7 +34,9 @@ export async function chooseChain(source: string, all: readonly Backup[], choice
   const listing: string[] = []
   for (const { stamp, archives } of backups) {
     const links: Link[] = []
-    for (const archive of archives ?? []) links.push({ stamp, start: await startOf(archive.path), ...archive })
+    for (const archive of archives ?? []) {
+      if (archive.database !== INTERNAL) links.push({ stamp, start: await startOf(archive.path), ...archive })
+    }
     const isPartial = links.some((link) => lacksOlderFiles(link, shards.get(keyOf(link)) ?? []))
     listing.push(`${stamp} (${isPartial ? 'incremental' : 'looks full'})`)
     for (const link of links) {

@@ -3,13 +3,12 @@
  * archive for each shard. A legacy backup is `meta.NN` and the archives `DATABASE.POLICY.ID.NN`.
  */
 
-import { basename, join, relative } from 'node:path'
-import { INTERNAL, keyOf, type ShardName } from '../join-meta.js'
+import { basename, dirname, join, relative, sep } from 'node:path'
+import { keyOf, type ShardName, shardsOf } from '../join-meta.js'
 import { decodeMeta, type Meta } from '../read-meta.js'
-import { LEGACY_META, MANIFEST, PORTABLE_ARCHIVE } from '../recognise-influx-files.js'
-import { namesIn, readDocument } from '../source-disk.js'
-
-const LEGACY_ARCHIVE = /^(.+)\.([^.]+)\.(\d{5,})\.(\d{2,})$/
+import { LEGACY_ARCHIVE, LEGACY_META, MANIFEST, PORTABLE_ARCHIVE } from '../recognise-influx-files.js'
+import { namesIn, readDocument, statOf } from '../source-disk.js'
+import { tarFormOf } from '../tar-form.js'
 
 export interface Backup {
   /** Its name for the user: the timestamp, or the path of `meta.NN` below the source. */
@@ -29,7 +28,7 @@ export interface Archive extends ShardName {
 /** Oldest first. Legacy backups have no timestamp: the versions of their `meta.db` order them, before the portable ones. */
 export function findBackups(source: string, folders: readonly string[]): Backup[] {
   const byVersion = (a: Backup, b: Backup): number => Number((a.meta?.version ?? 0n) - (b.meta?.version ?? 0n))
-  const legacy = folders.flatMap((folder) => legacyBackupsIn(source, folder))
+  const legacy = legacySetsOf(source, folders).flatMap((paths) => legacyBackupsOf(source, paths))
   if (legacy.every(({ meta }) => meta !== null)) legacy.sort(byVersion)
   const portable = folders.flatMap(portableBackupsIn).sort((a, b) => a.stamp.localeCompare(b.stamp) || byVersion(a, b))
   return [...legacy, ...portable]
@@ -58,29 +57,58 @@ function archivesOf(manifest: string, folder: string): Archive[] | null {
     const { database, policy, shardID: id, fileName } = file ?? {}
     if (![database, policy, fileName].every((name) => typeof name === 'string' && /^[^\0]+$/.test(name))) return null
     if (!Number.isSafeInteger(id) || basename(fileName) !== fileName) return null
-    if (database !== INTERNAL) archives.push({ database, policy, id, path: join(folder, fileName) })
+    archives.push({ database, policy, id, path: join(folder, fileName) })
   }
   return archives
+}
+
+/** The legacy files that belong together. Archives without a `meta.NN` beside them go with the nearest one that has no archives. */
+function legacySetsOf(source: string, folders: readonly string[]): string[][] {
+  const sets = folders.map((folder) => {
+    const pathsOf = (pattern: RegExp) =>
+      namesIn(folder).flatMap((name) => (pattern.test(name) ? join(folder, name) : []))
+    const [metas, archives] = [pathsOf(LEGACY_META), pathsOf(LEGACY_ARCHIVE)]
+    // Other programs use such names too.
+    const isTar = (path: string) => statOf(path)?.isFile() && tarFormOf(path) !== null
+    return { folder, metas, archives: metas.length > 0 || archives.some(isTar) ? archives : [] }
+  })
+  const lonely = sets.filter(({ metas, archives }) => metas.length > 0 && archives.length === 0)
+  for (const set of sets.filter(({ metas }) => metas.length === 0)) {
+    for (let above = set.folder; ; above = dirname(above)) {
+      const near = lonely.filter(({ folder }) => join(folder, sep).startsWith(join(above, sep)))
+      if (near.length === 1) near[0].archives.push(...set.archives.splice(0))
+      if (near.length > 0 || relative(source, above) === '' || above === dirname(above)) break
+    }
+  }
+  return sets.map(({ folder, metas, archives }) => {
+    const missing = new Set(archives.map((path) => join(folder, `meta.${LEGACY_ARCHIVE.exec(basename(path))![4]}`)))
+    return [...(metas.length > 0 ? metas : [...missing].sort()), ...archives]
+  })
 }
 
 /**
  * influxd counts `NN` for each shard, so the archives of a younger shard have lower numbers than their `meta.NN`. An archive
  * belongs to one of the last backups that list its shard.
  */
-function legacyBackupsIn(source: string, folder: string): Backup[] {
-  const names = namesIn(folder).sort((a, b) => a.length - b.length)
-  const backups = names
-    .filter((name) => LEGACY_META.test(name))
-    .map((name) => {
-      const path = join(folder, name)
+function legacyBackupsOf(source: string, unsorted: readonly string[]): Backup[] {
+  const paths = unsorted.toSorted((a, b) => a.length - b.length)
+  const backups = paths
+    .filter((path) => LEGACY_META.test(basename(path)))
+    .map((path) => {
       const meta = decodeMeta(readDocument(path), 'legacy')
-      return { stamp: relative(source, path), path, meta, archives: [] as Archive[], keys: new Set(keysOf(meta)) }
+      return {
+        stamp: relative(source, path),
+        path,
+        meta,
+        archives: [] as Archive[],
+        keys: new Set(shardsOf(meta?.databases ?? []).map(keyOf)),
+      }
     })
   const ownersByKey = new Map<string, typeof backups>()
-  for (const name of backups.length === 0 ? [] : names.toReversed()) {
-    const [, database, policy, id] = LEGACY_ARCHIVE.exec(name) ?? []
-    if (id === undefined || database === INTERNAL) continue
-    const archive = { database, policy, id: Number(id), path: join(folder, name) }
+  for (const path of paths.toReversed()) {
+    const [, database, policy, id] = LEGACY_ARCHIVE.exec(basename(path)) ?? []
+    if (id === undefined) continue
+    const archive = { database, policy, id: Number(id), path }
     const key = keyOf(archive)
     const owners = ownersByKey.get(key) ?? backups.filter(({ meta, keys }) => meta === null || keys.has(key))
     ownersByKey.set(key, owners)
@@ -88,10 +116,4 @@ function legacyBackupsIn(source: string, folder: string): Backup[] {
     owner.archives.unshift(archive)
   }
   return backups
-}
-
-function keysOf(meta: Meta | null): string[] {
-  return (meta?.databases ?? []).flatMap(({ name: database, policies }) =>
-    policies.flatMap(({ name: policy, shards }) => shards.map(({ id }) => keyOf({ database, policy, id }))),
-  )
 }

@@ -11,14 +11,23 @@ import { findBackups } from './find-backups.js'
 import { unpackShard } from './unpack-shard.js'
 
 export async function listBackup(place: InfluxPlace, folders: readonly string[]): Promise<Found> {
-  const chain = await chooseChain(place.path, findBackups(place.path, folders), place.backup)
+  const backups = findBackups(place.path, folders)
+  const chain = await chooseChain(place.path, backups, place.backup)
+  // A backup that is not in the chain is superseded, or the user has left it out.
+  const archives = new Set(backups.flatMap((backup) => backup.archives ?? []).map(({ path }) => path))
+  const broken = backups.filter((backup) => backup.archives === null).map(({ path }) => path.replace(/manifest$/, ''))
+  const isListed: Found['isListed'] = ({ path }) => archives.has(path) || broken.some((stem) => path.startsWith(stem))
   const shards = chain.shards.map(shardOf)
   const meta = place.metaPath === undefined ? chain.last.meta : readMeta(place.metaPath)
   if (meta === null) {
-    if (place.metaPath !== undefined) return { meta, shards, warnings: chain.warnings }
-    throw new BackupError('damaged', `the meta file of backup ${chain.last.stamp} is missing or damaged`, {
-      hint: HINT_OF_DAMAGED_META,
-    })
+    if (place.metaPath !== undefined) return { meta, shards, warnings: chain.warnings, isListed }
+    throw new BackupError(
+      'damaged',
+      `${chain.last.path.replace(/manifest$/, 'meta')}, the meta file of the backup, is missing or damaged`,
+      {
+        hint: HINT_OF_DAMAGED_META,
+      },
+    )
   }
   // Even a backup of one database has the `meta.db` of all.
   const saved = new Set(shards.map(({ id }) => id))
@@ -38,6 +47,8 @@ export async function listBackup(place: InfluxPlace, folders: readonly string[])
     meta: { ...meta, databases: meta.databases.filter((database) => !unsaved.includes(database)) },
     shards,
     warnings,
+    isListed,
+    isOwnMeta: place.metaPath === undefined,
   }
 }
 

@@ -10,9 +10,10 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { assert, makeDirectorySync } from '../../../engine/index.js'
 import type { OpenShard } from '../influx-files.js'
+import { DamagedArchive } from '../read-tar.js'
 import type { OpenFile, SourceDamage } from '../shard.js'
 import { closeFiles, openFile } from '../source-disk.js'
-import { DamagedArchive, readArchive } from './read-archive.js'
+import { readArchive } from './read-archive.js'
 
 interface Unpacked {
   readonly stem: string

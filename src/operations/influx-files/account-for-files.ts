@@ -1,0 +1,100 @@
+/**
+ * The account of a source. Each file with points below it belongs to a shard or backup that was listed, or the account
+ * names it as left behind, with the way to copy it. `joinMeta` accounts for the listed shards in the same way.
+ */
+
+import { basename, dirname, join, relative } from 'node:path'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { upsert } from '../upsert.js'
+import { type Backup, findBackups } from './backup/find-backups.js'
+import type { FilesDamage, InfluxFiles } from './influx-files.js'
+import { type Found, INTERNAL, listSome } from './join-meta.js'
+import { recogniseInfluxFiles } from './recognise-influx-files.js'
+import { statOf } from './source-disk.js'
+import type { SourceFile } from './walk-source.js'
+
+type Way = Pick<FilesDamage, 'database' | 'reason'>
+
+/** Walk before you list: then a shard that a running influxd creates in between is not left behind. */
+export function accountForFiles(
+  files: readonly SourceFile[],
+  isListed: Found['isListed'],
+): Pick<InfluxFiles, 'damages' | 'warnings'> {
+  const backups = new Map<string, readonly Backup[]>()
+  const damages: FilesDamage[] = []
+  for (const file of files) {
+    const { path, kind } = file
+    if (kind === 'listing' || kind === 'unopened') continue
+    if (kind !== 'unreadable' && (isListed(file) || statOf(path) === null)) continue
+    const folder = dirname(path)
+    const backupsHere = () => upsert(backups, folder, () => findBackups(folder, [folder]))
+    const way =
+      kind === 'unreadable'
+        ? UNREADABLE
+        : kind === 'archive'
+          ? wayToArchive(path, backupsHere())
+          : wayToShard(file, isListed)
+    if (way.database !== INTERNAL) damages.push({ path, isLeftBehind: true, ...way })
+  }
+  const unopened = files.filter(({ kind }) => kind === 'unopened').map(({ path }) => path)
+  const warning = `these archives or links are not searched for points: ${listSome(unopened)}`
+  return { damages, warnings: unopened.length === 0 ? [] : [warning] }
+}
+
+/** The data directory that a TSM file or a WAL segment belongs to; null if it lies in none. */
+export function directoryOfFile(file: SourceFile): string | null {
+  const root = rootOf(file)
+  if (root === null) return null
+  const isPart = ['data', 'wal'].includes(basename(root))
+  return [...(isPart ? [dirname(root)] : []), root].find((place) => recogniseInfluxFiles(place) !== null) ?? null
+}
+
+/** The folder above `DATABASE/POLICY/ID/FILE`; null for any other path. */
+function rootOf({ path }: SourceFile): string | null {
+  return /^\d+$/.test(basename(dirname(path))) ? join(path, '../../../..') : null
+}
+
+const UNREADABLE: Way = {
+  database: null,
+  reason: 'it cannot be read, and may have points; run the command as its owner, or move it out of the source',
+}
+
+function wayToArchive(path: string, backups: readonly Backup[]): Way {
+  const folder = dirname(path)
+  const backup = backups.find(({ archives }) => archives?.some((archive) => archive.path === path))
+  if (backup === undefined) {
+    return {
+      database: null,
+      reason: 'no manifest lists the archive; unpack it into an empty folder, and copy that with --source',
+    }
+  }
+  const choice = recogniseInfluxFiles(folder) === 'directory' ? ` --source-backup ${backups.at(-1)!.stamp}` : ''
+  return {
+    database: backup.archives!.find((archive) => archive.path === path)!.database,
+    reason: `it is a backup, and only the data directory is read; ${ownRun(folder, choice)}`,
+  }
+}
+
+function wayToShard(file: SourceFile, isListed: Found['isListed']): Way {
+  const directory = directoryOfFile(file)
+  if (directory !== null && recogniseInfluxFiles(directory) === '2.x') {
+    return { database: null, reason: 'it is a file of InfluxDB 2.x; see "From 2.x" in docs/migrating.md' }
+  }
+  const root = rootOf(file)
+  const database = basename(join(file.path, '../../..'))
+  if (root !== null && file.kind === 'wal') {
+    const isDataRead = isListed({ kind: 'tsm', path: join(root, '../data', relative(root, file.path)) })
+    const reason = `it belongs to a WAL that is not read; --source-wal ${quoteForShell(root)} reads that one instead`
+    if (directory === null || isDataRead) return { database, reason }
+  }
+  if (directory !== null) return { database, reason: `it belongs to another data directory; ${ownRun(directory)}` }
+  const folder = `DIR/${file.kind === 'wal' ? 'wal' : 'data'}/DATABASE/POLICY/1`
+  return {
+    database: null,
+    reason: `it is not in the folder of a shard; copy it to a new folder ${folder}, and run a backfill with --source DIR`,
+  }
+}
+
+function ownRun(source: string, more = ''): string {
+  return `copy it with --source ${quoteForShell(source)}${more} and another --state`
+}
