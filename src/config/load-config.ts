@@ -294,14 +294,17 @@ function parseFile(file: ConfigFile, { faults }: Findings): Record<string, unkno
   } catch (error) {
     if (!(error instanceof TomlError)) throw error
     const reason = error.message.split('\n')[0].replace('Invalid TOML document: ', '')
-    const cause = explainQuotes(text.split('\n')[error.line - 1] ?? '')
+    const cause = explainLine(text.split('\n')[error.line - 1] ?? '')
     faults.push(`${file.path}:${error.line}:${error.column}: ${cause ?? reason}`)
     return {}
   }
 }
 
-/** Explains typographic quotes, which word processors and chat programs put in place of typed ones. */
-function explainQuotes(line: string): string | null {
+/** Explains characters that word processors, web pages and chat programs put into a copied text. */
+function explainLine(line: string): string | null {
+  if (/\r./.test(line)) return 'the lines end with CR alone; save the file with LF or CRLF'
+  if (line.trimStart().startsWith('```')) return 'the line is a code fence of Markdown; remove it'
+  if (/^[^"'#]*\u00a0/.test(line)) return 'the line has a no-break space; TOML needs an ordinary one'
   const quote = /[\u2018-\u201f\u00ab\u00bb]/.exec(line)?.[0]
   return quote === undefined ? null : `${quote} is a typographic quote; TOML needs " or '`
 }

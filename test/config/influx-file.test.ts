@@ -72,3 +72,11 @@ test.each([
 test('in a file of our own, each unknown key is a fault', () => {
   expect(() => load('[data]\nmax-points-per-block = 0', 'hyperbyte.toml')).toThrow('unknown option')
 })
+
+test.each([
+  [META.replaceAll('\n', '\r'), 'old.conf:1:7: the lines end with CR alone'],
+  [`\`\`\`toml\n${META}`, 'old.conf:1:1: the line is a code fence'],
+  [META.replace('= ', '=\u00a0'), 'the line has a no-break space'],
+])('the fault of a copied text names its cause: %j', (text, fault) => {
+  expect(() => load(text)).toThrow(fault)
+})
