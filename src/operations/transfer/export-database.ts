@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
-import type { FieldType, PointColumns } from '../../engine/index.js'
+import { ALL_TIME, type FieldType, type PointColumns } from '../../engine/index.js'
 import { type AnswerRow, ask } from '../ask.js'
 import { inOrder, shardRanges } from '../backfill/discover-source.js'
 import { markUnsigned } from '../backfill/mark-unsigned.js'
@@ -117,7 +117,7 @@ function warnAboutTypes(table: TableFields, { format, progress }: ExportOptions,
     totals.convertedCount++
     progress.warn(
       `${measurement}: ${name} has numbers of several types, and all are exported as ${types.get(name)![0]}, which may round them. ` +
-        'To keep their types, export as an admin, who may list shard groups',
+        'To keep their types, the export needs SHOW SHARD GROUPS, which only an admin may run',
     )
   }
   for (const [name, all] of format === 'line' ? [] : types) {
@@ -153,7 +153,7 @@ async function chooseTables(
 
 async function tablesOf(
   { values: policy }: AnswerRow,
-  { source, database, measurements, directory, window }: ExportOptions,
+  { source, database, measurements, directory }: ExportOptions,
 ): Promise<TableFields[]> {
   const name = String(policy['name'])
   const place = `ON ${quoteName(database)} FROM ${quoteName(name)}./.*/`
@@ -164,8 +164,8 @@ async function tablesOf(
     upsert(byName, String(values['fieldKey']), () => new Set<FieldType>()).add(values['fieldType'] as FieldType)
   }
   const isMixed = (byName: Map<string, Set<FieldType>>) => [...byName.values()].some(({ size }) => size > 1)
-  const groups = [...found.values()].some(isMixed) ? await listShardGroups(source) : null
-  const shardGroups = groups && shardRanges(groups, { database, policy: name, window })
+  const groups = [...found.values()].some(isMixed) ? await listShardGroups(source) : []
+  const shardGroups = shardRanges(groups, { database, policy: name, window: ALL_TIME })
   const tagKeys = new Map<string, string[]>()
   for (const { series, values } of await ask(source, `SHOW TAG KEYS ${place}`)) {
     tagKeys.set(series, [...(tagKeys.get(series) ?? []), String(values['tagKey'])])
@@ -188,17 +188,17 @@ async function tablesOf(
       isMeasurementNamed: directory === null,
       columns,
       types,
-      shardGroups: isMixed(byName) ? shardGroups : null,
+      shardGroups: isMixed(byName) && shardGroups.length > 0 ? shardGroups : null,
     }
   })
 }
 
-/** null when the user is no admin. */
-async function listShardGroups(source: Target): Promise<readonly AnswerRow[] | null> {
+/** None when the user is no admin, or the server does not have the statement, as InfluxDB 2.x. */
+async function listShardGroups(source: Target): Promise<readonly AnswerRow[]> {
   try {
     return await ask(source, 'SHOW SHARD GROUPS')
   } catch (error) {
-    if (error instanceof ClientError && error.kind === 'denied') return null
+    if (error instanceof ClientError && error.kind !== 'unreachable') return []
     throw error
   }
 }

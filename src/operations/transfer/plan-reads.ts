@@ -11,7 +11,7 @@ import { clipRanges, type TimeRange } from '../backfill/time-ranges.js'
 
 export interface StoredTable {
   readonly types: FieldTypes
-  /** null: every field has one type, or the user may not list shard groups. */
+  /** null: every field has one type, or the source does not list its shard groups. */
   readonly shardGroups: readonly TimeRange[] | null
 }
 

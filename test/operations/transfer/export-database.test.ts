@@ -113,18 +113,21 @@ test('a table has a column for each type, and a warning names them', async () =>
   expect(warnings).toEqual(['other: v has several types, and each has a column: v (integer), v_unsigned (unsigned)'])
 })
 
-test('a user who may not list shard groups gets all values, and is told which numbers were converted', async () => {
-  const source = {
-    readColumns: (call) => client.readColumns(call),
-    query: (call) => {
-      if (call.text === 'SHOW SHARD GROUPS') throw new ClientError('denied', 'requires admin privilege')
-      return client.query(call)
-    },
-  } as Target
-  const { directory, warnings, totals } = await run({ source, measurements: ['mixed'] })
-  expect(linesIn(directory)).toEqual(
-    expect.arrayContaining([`mixed,h=a v="x" ${10n * DAY}`, `mixed,h=b v=true ${20n * DAY}`]),
-  )
-  expect(totals.convertedCount).toBe(2)
-  expect(warnings[1]).toContain('mixed: v has numbers of several types, and all are exported as float')
-})
+test.each(['denied', 'rejected'] as const)(
+  'if listing shard groups is %s, a warning names the converted numbers',
+  async (kind) => {
+    const source = {
+      readColumns: (call) => client.readColumns(call),
+      query: (call) => {
+        if (call.text === 'SHOW SHARD GROUPS') throw new ClientError(kind, 'no shard groups')
+        return client.query(call)
+      },
+    } as Target
+    const { directory, warnings, totals } = await run({ source, measurements: ['mixed'] })
+    expect(linesIn(directory)).toEqual(
+      expect.arrayContaining([`mixed,h=a v="x" ${10n * DAY}`, `mixed,h=b v=true ${20n * DAY}`]),
+    )
+    expect(totals.convertedCount).toBe(2)
+    expect(warnings[1]).toContain('mixed: v has numbers of several types, and all are exported as float')
+  },
+)
