@@ -2,7 +2,7 @@
 
 import { afterEach, expect, test } from 'vitest'
 import { narrowTypeOf } from '../../../src/engine/storage/blocks/compact-column.js'
-import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { BY_SQL, openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 let db: TestEngine | null = null
 
@@ -66,4 +66,10 @@ test.each([2, 200, 40_000, 3_000_000_000])('aggregates read the integer %i from 
     `integers | time=0 mean=${value} min=${value}`,
     `integers | time=60 mean=${value} min=${value}`,
   ])
+})
+
+test.each([{}, BY_SQL])('the spread of integers wraps at 64 bits, as in InfluxDB', async (readLimits) => {
+  db = await openTestEngine({ readLimits })
+  await db.write('m v=2i 1\nm v=-9223372036854775808i 2')
+  expect(await db.ask('SELECT spread(v) FROM m')).toEqual(['m | time=0 spread=-9223372036854775806'])
 })

@@ -147,11 +147,13 @@ function callColumns(call: AggregateCall, type: FieldType, needsTimes: boolean):
     case 'count-distinct':
       return [{ sql: `nullif(count(DISTINCT ${field}), 0)::BIGINT`, type: 'integer' }]
     case 'sum':
-      return [type === 'float' ? { sql: `sum(${field})`, type } : { sql: wrappedSum(field, type), type }]
+      return [{ sql: type === 'float' ? `sum(${field})` : wrapped(`sum(${field})`, type), type }]
     case 'mean':
       return [{ sql: type === 'float' ? `avg(${field})` : `${sumAsFloat(field)} / count(${field})`, type: 'float' }]
-    case 'spread':
-      return [{ sql: `max(${field}) - min(${field})`, type }]
+    case 'spread': {
+      const [max, min] = [`max(${field})`, `min(${field})`]
+      return [{ sql: type === 'integer' ? wrapped(`(${max}::HUGEINT - ${min})`, type) : `${max} - ${min}`, type }]
+    }
     case 'stddev':
       return [{ sql: `CASE WHEN count(${field}) = 1 THEN 'NaN'::DOUBLE ELSE stddev_samp(${field}) END`, type: 'float' }]
     case 'median':
@@ -245,14 +247,13 @@ function asFloat(whole: string): string {
 const INTEGER_MIN = '-9223372036854775808'
 const INTEGER_MAX = '9223372036854775807'
 
-/** Wraps a sum to 64 bits, as Go does. DuckDB's sums have 128 bits. */
-function wrappedSum(field: string, type: FieldType): string {
-  const sum = `sum(${field})`
+/** Wraps an integer of 128 bits to 64, as Go's arithmetic does. */
+function wrapped(whole: string, type: FieldType): string {
   const modulus = '18446744073709551616'
-  const positive = `((${sum} % ${modulus}) + ${modulus}) % ${modulus}`
+  const positive = `((${whole} % ${modulus}) + ${modulus}) % ${modulus}`
   if (type === 'unsigned') return `(${positive})::UBIGINT`
   return (
-    `(CASE WHEN ${sum} BETWEEN ${INTEGER_MIN} AND ${INTEGER_MAX} THEN ${sum} ` +
+    `(CASE WHEN ${whole} BETWEEN ${INTEGER_MIN} AND ${INTEGER_MAX} THEN ${whole} ` +
     `WHEN ${positive} > ${INTEGER_MAX} THEN ${positive} - ${modulus} ELSE ${positive} END)::BIGINT`
   )
 }
