@@ -200,3 +200,13 @@ describe('continuous queries', () => {
     expect(check(create('', '1d'), 4)).not.toThrow()
   })
 })
+
+test('the long bucket at the end of summer time is one row, however many points it has', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  const startMs = Date.parse('2025-10-26T00:00:00Z')
+  await db.write(Array.from({ length: 10_800 }, (_, i) => `m v=1i ${startMs + 1000 * i}000000`).join('\n'))
+  expect(
+    await db.ask("SELECT count(v) FROM m WHERE time < '2025-10-27' GROUP BY time(2h) fill(none) tz('Europe/Berlin')"),
+  ).toEqual([`m | time=${startMs}000000 count=10800`])
+})

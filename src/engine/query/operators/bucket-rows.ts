@@ -3,7 +3,7 @@
  * finds its end with a few comparisons per bucket, instead of one per row.
  */
 
-import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { isInside, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { sliceColumn } from './column-slice.js'
 import type { Rows } from './rows.js'
 import { bucketEnd, bucketStart, isCalendar, type Window } from './window.js'
@@ -14,6 +14,8 @@ export interface RowBuckets {
   readonly firstRow: readonly number[]
   /** A bucket of a fixed interval that would start at the smallest timestamp has the time 0, as in InfluxDB. */
   readonly startsNs: readonly bigint[]
+  /** The times that the last bucket takes. Absent without GROUP BY time. */
+  readonly last?: TimeRange | undefined
 }
 
 /** One bucket with all rows, for a query without GROUP BY time. */
@@ -21,20 +23,33 @@ export function singleBucket(rowCount: number, startNs: bigint): RowBuckets {
   return { count: 1, firstRow: [0, rowCount], startsNs: [startNs] }
 }
 
-export function bucketRows(times: BigInt64Array, rowCount: number, window: Window, isDescending: boolean): RowBuckets {
+/**
+ * `open`: the last bucket of the rows before these. At a change of clocks, the bounds of a bucket depend on its first row. So they
+ * must not be computed again where a piece of rows happens to begin.
+ */
+export function bucketRows(
+  times: BigInt64Array,
+  rowCount: number,
+  window: Window,
+  isDescending: boolean,
+  open?: TimeRange,
+): RowBuckets {
   const firstRow: number[] = []
   const startsNs: bigint[] = []
+  let last = open
   let row = 0
   while (row < rowCount) {
-    const startNs = bucketStart(window, times[row])
+    const timeNs = times[row]
+    if (row > 0 || last === undefined || !isInside(last, timeNs)) {
+      last = { startNs: bucketStart(window, timeNs), endNs: isDescending ? timeNs + 1n : bucketEnd(window, timeNs) }
+    }
+    const { startNs, endNs } = last
     firstRow.push(row)
     startsNs.push(startNs <= TIMESTAMP_NS_MIN && !isCalendar(window) ? 0n : startNs)
-    row = isDescending
-      ? firstRowBefore(times, row, rowCount, startNs)
-      : firstRowFrom(times, row, rowCount, bucketEnd(window, times[row]))
+    row = isDescending ? firstRowBefore(times, row, rowCount, startNs) : firstRowFrom(times, row, rowCount, endNs)
   }
   firstRow.push(rowCount)
-  return { count: startsNs.length, firstRow, startsNs }
+  return { count: startsNs.length, firstRow, startsNs, last }
 }
 
 /** Returns the first row after `row` with a time of at least `limitNs`. Times are ascending. */

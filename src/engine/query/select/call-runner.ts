@@ -1,5 +1,6 @@
 /** Computes one call for one group: takes the group's rows piece by piece and reduces them. */
 
+import type { TimeRange } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
 import { bucketRows, type RowBuckets, rowsInRange, singleBucket } from '../operators/bucket-rows.js'
 import { PointCollector } from '../operators/point-collector.js'
@@ -18,13 +19,17 @@ export interface BucketedRows {
 /** Returns the rows of a piece that a call sees. This depends on how many buckets the call looks back. */
 export type PieceViews = (lookBack: number) => BucketedRows
 
-export function viewsOf(plan: SelectPlan, rows: Rows): PieceViews {
+/** By `lookBack`, the last bucket of a group's pieces so far. */
+export type OpenBuckets = Map<number, TimeRange | undefined>
+
+export function viewsOf(plan: SelectPlan, rows: Rows, open: OpenBuckets): PieceViews {
   const known = new Map<number, BucketedRows>()
   return (lookBack) => {
     let view = known.get(lookBack)
     if (view === undefined) {
       const seen = rowsSeen(plan, rows, lookBack)
-      view = { rows: seen, buckets: bucketsOf(plan, seen) }
+      view = { rows: seen, buckets: bucketsOf(plan, seen, open.get(lookBack)) }
+      open.set(lookBack, view.buckets.last)
       known.set(lookBack, view)
     }
     return view
@@ -37,10 +42,10 @@ function rowsSeen(plan: SelectPlan, rows: Rows, lookBack: number): Rows {
   return isAll ? rows : rowsInRange(rows, range, plan.isDescending)
 }
 
-function bucketsOf({ window, range, isDescending }: SelectPlan, rows: Rows): RowBuckets {
+function bucketsOf({ window, range, isDescending }: SelectPlan, rows: Rows, open: TimeRange | undefined): RowBuckets {
   return window === null
     ? singleBucket(rows.rowCount, aggregateTime(range.startNs))
-    : bucketRows(rows.times, rows.rowCount, window, isDescending)
+    : bucketRows(rows.times, rows.rowCount, window, isDescending, open)
 }
 
 export interface CallRunner {

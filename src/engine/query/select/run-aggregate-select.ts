@@ -15,7 +15,7 @@ import type { SelectPlan } from '../plan/select-plan.js'
 import type { SeriesFrame } from '../result.js'
 import type { SelectContext } from '../select-context.js'
 import { callPoints } from './call-points.js'
-import { type CallRunner, makeCallRunner, viewsOf } from './call-runner.js'
+import { type CallRunner, makeCallRunner, type OpenBuckets, viewsOf } from './call-runner.js'
 import type { GroupCalls } from './group-calls.js'
 import type { GroupPiece } from './group-pieces.js'
 import { type FrameRows, type FrameSeries, frameSeries, framesOf } from './series-frames.js'
@@ -46,10 +46,11 @@ export async function* reducedGroups(
 ): AsyncGenerator<GroupCalls> {
   const memory = pace.memory.open()
   try {
+    const open: OpenBuckets = new Map()
     let runners = await pace.run(makeRunners())
     for await (const { name, values, rows, isLast } of pieces) {
       for (const part of rowPieces(rows, PIECE_ROWS)) {
-        const views = viewsOf(plan, part)
+        const views = viewsOf(plan, part, open)
         for (const runner of runners) await pace.run(runner.push(views))
         memory.hold(runners.reduce((sum, { byteCount }) => sum + byteCount, 0))
       }
@@ -58,6 +59,7 @@ export async function* reducedGroups(
       for (const runner of runners) series.push(await pace.run(runner.finish()))
       yield { name, values, series }
       memory.release()
+      open.clear()
       runners = await pace.run(makeRunners())
     }
   } finally {
