@@ -291,7 +291,7 @@ class LocalEngine implements Engine, WritePath {
       list: () => state.damages.list(),
       accept: async (ids) => {
         await this.tier?.takeLocalCopies()
-        return await acceptDamages(state, ids)
+        return await acceptDamages(state, this.#deletions, ids)
       },
       scrubProgress: () => this.#fileWatch.scrubProgress(),
     }

@@ -5,8 +5,9 @@
  */
 
 import type { DatabaseRuntime } from './database-runtime.js'
+import { groupBy } from './domain/collections/group-by.js'
 import { keepNumbers } from './domain/collections/keep-numbers.js'
-import type { TableName } from './domain/table-name.js'
+import { type TableName, tableKey } from './domain/table-name.js'
 import { ALL_TIME, type TimeRange } from './domain/time-range.js'
 import { eachInSteps, finishWith } from './domain/work/steps.js'
 import type { EngineState } from './engine-state.js'
@@ -16,6 +17,7 @@ import type { MetaCommand } from './metadata/meta-state.js'
 import { freesTypes, type RemovedRows, rowsRemovedBy } from './metadata/row-removals.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
 import type { RowDeletion } from './query/catalog.js'
+import type { FileEntry } from './registry/file-entry.js'
 import type { MetaChange } from './registry/registry.js'
 import type { FileRemoval } from './storage/write/file-change.js'
 import type { RowsOfTable } from './storage/write/flush-memtable.js'
@@ -178,6 +180,19 @@ export class RowDeletions {
       for (const name of measurements) gone.push(await this.#removeGone(runtime, name, null, false))
       await this.#state.commits.recordInTurn(removal, [...facts, ...forgetGone(runtime, gone)])
     })
+  }
+
+  /** Removes the series and hides the field types that these lost files have left without a row. Call it in a turn of the commits. */
+  async forgetNamesOf(files: readonly FileEntry[]): Promise<MetaChange[]> {
+    const changes: MetaChange[] = []
+    const byMeasurement = groupBy(files, ({ table }) => tableKey({ ...table, retentionPolicy: '' }))
+    for (const [{ table }] of byMeasurement.values()) {
+      const runtime = this.#state.runtimes.get(table.database)
+      if (runtime === undefined) continue
+      const gone = await this.#removeGone(runtime, table.measurement, null, false)
+      changes.push(...(await this.#hideTypes(runtime, table.measurement, ALL_TIME)), ...forgetGone(runtime, [gone]))
+    }
+    return changes
   }
 
   /**

@@ -5,6 +5,7 @@
 
 import type { EngineState } from '../engine-state.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
+import type { RowDeletions } from '../row-deletions.js'
 import { unlessDamage } from '../storage/cold/cold-objects.js'
 import { setAside } from '../storage/files/set-aside.js'
 import type { FileFault, FileFaults } from '../storage/files/stored-files.js'
@@ -70,7 +71,11 @@ export type AcceptedDamage = Damage & { readonly setAside: string | null }
  * Accepts the loss of these rows, so that queries answer without them. Files that are back in the meantime stay. Throws
  * `no-space` when the disk refuses the write, and `unavailable` when the bucket of a cold file does not respond.
  */
-export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>): Promise<readonly AcceptedDamage[]> {
+export async function acceptDamages(
+  state: EngineState,
+  deletions: Pick<RowDeletions, 'forgetNamesOf'>,
+  ids: ReadonlySet<number>,
+): Promise<readonly AcceptedDamage[]> {
   await lookAgain(state, ids)
   return await state.commits.takeTurn(async () => {
     const fileIds = fileIdsOf(state, ids)
@@ -89,7 +94,8 @@ export async function acceptDamages(state: EngineState, ids: ReadonlySet<number>
     } finally {
       // A damaged object does not become garbage: an operator may still need its rows.
       const removed = removal.removed.map(({ cold: _, ...file }) => file)
-      await state.commits.recordInTurn({ ...removal, removed }, woken)
+      const forgotten = await deletions.forgetNamesOf(removal.removed)
+      await state.commits.recordInTurn({ ...removal, removed }, [...woken, ...forgotten])
     }
     for (const { id, text, rowCount } of outcome) {
       state.options.log.warn(`accepted as lost: ${text}`, { damage: id, rows: rowCount })

@@ -43,6 +43,21 @@ test('a query that needs a missing file fails and names it, and others answer', 
   expect(db.engine.damages.list()).toMatchObject([{ kind: 'missing-file', rowCount: 1, table: { measurement: 'm' } }])
 })
 
+test('an accepted loss takes the series and field types that only the lost file had', async () => {
+  await db.write(`m,host=a v=9007199254740993i ${30n * 86_400_000_000_000n}`)
+  await db.engine.flush()
+  for (const file of files) await rm(file)
+  db = await db.reopen()
+  await db.engine.damages.accept(new Set(db.engine.damages.list().map(({ id }) => id)))
+  for (const _ of ['before', 'after']) {
+    expect(await db.ask('SHOW SERIES FROM m; SELECT sum(v) FROM m')).toEqual([
+      ' | key=m,host=a',
+      'm | time=0 sum=9007199254740993',
+    ])
+    db = await db.reopen()
+  }
+})
+
 test('a file that is removed while the engine runs is missed by the next query after a second', async () => {
   expect(await db.ask('SELECT v FROM m')).toHaveLength(2)
   await rm(files[0])
