@@ -162,15 +162,16 @@ export class MaterializedViews {
     const waiting = rangeSetOf(waitingRanges(state, view))
     const counts = waiting.map((range) => Number(bucketCount(window, range.startNs, range.endNs - 1n)))
     const held = groupsHeldBy(state, view)
-    const lost = state.changedBuckets.of(database, definition).lost.list
+    const { lost, deleted } = state.changedBuckets.of(database, definition)
     return {
       database,
       name: definition.name,
       text: printView(database, definition),
       completeNs: known(progress.completeNs),
       frozenNs: known(obstacle === null ? boundsOf(state, view, state.options.nowNs()).frozenNs : progress.floorNs),
-      keptRanges: rangeSetOf([progress.kept ?? NO_BUCKETS, lost].flatMap(keptTimes)),
+      keptRanges: rangeSetOf([progress.kept ?? NO_BUCKETS, lost.list].flatMap(keptTimes)),
       waitingCount: counts.reduce((sum, count) => sum + count, 0),
+      hasDeletes: waiting.length > 0 && deleted.list.size + (progress.deleted ?? progress.waiting).size > 0,
       heldGroupCount: held.length,
       heldByteCount: bytesOfGroups(state, held),
       error: obstacle ?? progress.failure?.error ?? this.#attemptsOf(view).serverError,

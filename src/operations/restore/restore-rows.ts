@@ -11,6 +11,7 @@
 import { createHash } from 'node:crypto'
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import type { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import {
@@ -222,6 +223,8 @@ class RowRestore {
   }
 
   async run(): Promise<Written> {
+    const isWhole = ((await readOutcome(this.#stage))?.missingFiles ?? []).length === 0
+    if (isWhole) await this.#followDeletes()
     await this.#engine.flush()
     const slices = await this.#staged.slices()
     const databases = [...this.#engine.catalog.meta.databases.values()]
@@ -234,7 +237,7 @@ class RowRestore {
     const { isVerified, readShare } = this.#options
     if (isVerified || readShare > 0) await this.#checkSlices(slices, done)
     const written = [...done.values()]
-    const leftOut = await this.#defineTheRest(databases)
+    const leftOut = await this.#defineTheRest(databases, isWhole)
     if (copy !== null) await this.#options.forgetSafeguard(copy)
     return {
       databases: databases.map(({ name }) => name),
@@ -243,6 +246,18 @@ class RowRestore {
       expiredRows: written.reduce((sum, { expiredRows }) => sum + expiredRows, 0),
       skippedSlices,
       leftOut,
+    }
+  }
+
+  /** The target's views would keep the rows of deleted points, because they know no delete. So the set's views follow its deletes first. */
+  async #followDeletes(): Promise<void> {
+    const { views } = this.#engine
+    const { signal } = this.#options.pace
+    while (views.list().some(({ hasDeletes, error }) => hasDeletes && error === null)) {
+      signal.throwIfAborted()
+      await views.runTurn(signal)
+      // A view that fails or pauses must not keep signals from being handled.
+      await setImmediate()
     }
   }
 
@@ -353,10 +368,9 @@ class RowRestore {
   }
 
   /** Runs after the rows are written: a subscription made earlier would forward every one of them. */
-  async #defineTheRest(databases: readonly Database[]): Promise<string[]> {
+  async #defineTheRest(databases: readonly Database[], isWhole: boolean): Promise<string[]> {
     const leftOut: string[] = []
     // Any row of a view may count points of a file that the set lacks.
-    const isWhole = ((await readOutcome(this.#stage))?.missingFiles ?? []).length === 0
     const keptRanges = [{ startNs: ALL_TIME.startNs, endNs: this.#options.now() }]
     const views = this.#engine.views.list().map((view) => (isWhole ? view : { ...view, keptRanges }))
     for (const database of databases) leftOut.push(...(await this.#target.define(database, views)))

@@ -113,6 +113,15 @@ test('a restore into an empty server keeps the frozen and the kept rows', async 
   expect([await target.after(), target.status.frozenNs]).toEqual([rows, frozenNs])
 })
 
+test('a restore into a server has no row of points that were deleted just before the backup', async () => {
+  const { own, view } = await openHistory([4, 3, 2])
+  await view.db.ask(`DELETE FROM cpu WHERE time >= ${day(3)} AND time < ${day(2)}`)
+  await own.create()
+  const target = await ViewUnderTest.open('m v=1 0', '')
+  await restoreInto(target, own)
+  expect(await target.after()).toBe('3 3')
+})
+
 test('a restore that skips a damaged file of raw points keeps the row that counts them', async () => {
   const { own, view } = await openHistory([4, 3, 2])
   await view.db.engine.flush()

@@ -18,6 +18,8 @@ export interface ViewStatus {
   /** In these buckets, the view keeps rows whose raw data is missing. */
   readonly keptRanges: RangeSet
   readonly waitingCount: number
+  /** Some of the waiting buckets may have rows whose raw points are deleted. */
+  readonly hasDeletes: boolean
   /** The expired shard groups of the source that stay until the view has computed them, and the size of their files. */
   readonly heldGroupCount: number
   readonly heldByteCount: number
