@@ -14,6 +14,7 @@ const CLICKHOUSE = 'clickhouse/**'
 const WAITING = [
   `{cli,cluster,commands,deploy,docs,faults,operator,packaging,tui}/${SLOW}`,
   `{conformance/clients,daemon,operations/backfill,operations/backup/store}/${SLOW}`,
+  'product/processes.slow.test.ts',
 ]
 /** Load balancers give up on a node after seconds, so `npm test` gives these the first call on the cores. */
 const URGENT = ['deploy/load-balancers.slow.test.ts']

@@ -40,3 +40,9 @@ export class SeededRandom {
     return [...chosen]
   }
 }
+
+/** Returns a function like `Math.random`. */
+export function seededRandom(seed: number): () => number {
+  const random = new SeededRandom(seed)
+  return () => random.float()
+}

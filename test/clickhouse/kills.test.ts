@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
+import { seededRandom } from '../bench/seeded-random.js'
 import { TestCluster } from '../cluster/test-cluster.js'
-import { seededRandom } from '../engine/random-history.js'
 import { pollUntil } from '../support/poll-until.js'
 import { repetitions } from '../support/repetitions.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { seededRandom } from '../engine/random-history.js'
+import { seededRandom } from '../bench/seeded-random.js'
 import { repetitions } from '../support/repetitions.js'
 import { TestNodes } from './test-nodes.js'
 

@@ -2,25 +2,16 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import type { Engine, EngineOptions } from '../../src/engine/index.js'
+import { seededRandom } from '../bench/seeded-random.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { ask, encodeEvents, requestOf } from './query/ask.js'
 import { MemoryDatabase } from './query/memory-database.js'
-import {
-  LISTS,
-  PUSHABLE,
-  randomDeletion,
-  randomLines,
-  roundFloats,
-  STATEMENTS,
-  seededRandom,
-} from './random-history.js'
 
 const DAY_NS = 86_400_000_000_000n
 
-/** `histories`: the seed and the number of series of each random history. `afterWrite` may move the rows. */
+/** `afterWrite` may move the rows. */
 export function testRowStore(
   optionsOf: () => Partial<EngineOptions>,
-  histories: readonly (readonly [number, number])[],
   afterWrite: (engine: Engine) => Promise<void> = async () => {},
 ): void {
   async function open(more: Partial<EngineOptions> = {}): Promise<TestEngine & { restart(): Promise<void> }> {
@@ -186,34 +177,14 @@ export function testRowStore(
     expect(await db.ask('SELECT sum(v) FROM m', 'db', { maxSelectPoint: 3 })).toEqual(['m | time=0 sum=3'])
     await expect(db.ask('SELECT sum(v) FROM m', 'db', { maxSelectPoint: 2 })).rejects.toThrow('limit exceeed: (3/2)')
   })
-
-  test.each(histories)(
-    "random writes and deletes give the oracle's answers, seed %i, %i series",
-    async (seed, seriesCount) => {
-      const db = await open()
-      const oracle = new MemoryDatabase()
-      await ask(oracle, 'CREATE DATABASE db')
-      const random = seededRandom(seed)
-      const write = async (): Promise<void> => {
-        const lines = Array.from({ length: Math.ceil(seriesCount / 40) }, () => randomLines(random, seriesCount)).join(
-          '\n',
-        )
-        await db.write(lines)
-        oracle.write('db', lines)
-      }
-      for (let step = 0; step < 12; step++) {
-        if (random() < 0.55) await write()
-        else await askBoth(db, oracle, randomDeletion(random, seriesCount))
-        if (step === 6) await db.restart()
-        for (const text of LISTS) await askBoth(db, oracle, text)
-      }
-      await write()
-      for (const text of [...STATEMENTS, ...PUSHABLE]) await askBoth(db, oracle, text)
-    },
-  )
 }
 
 async function askBoth({ engine }: TestEngine, oracle: MemoryDatabase, text: string): Promise<void> {
   const ours = await encodeEvents(engine.query(requestOf(text, { database: 'db' })))
   expect(roundFloats(ours), text).toBe(roundFloats(await ask(oracle, text, { database: 'db' })))
+}
+
+/** Sums in another order differ in the last digits. */
+function roundFloats(json: string): string {
+  return json.replace(/\d+\.\d{8,}(e-?\d+)?/g, (text) => String(Number(Number(text).toPrecision(12))))
 }

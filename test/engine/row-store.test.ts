@@ -1,4 +1,4 @@
 import { describe } from 'vitest'
 import { testRowStore } from './row-store-contract.js'
 
-describe('rows in Parquet files', () => testRowStore(() => ({}), [[1, 6]]))
+describe('rows in Parquet files', () => testRowStore(() => ({})))

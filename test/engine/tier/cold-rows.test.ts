@@ -4,4 +4,4 @@ import { MemoryBucket } from './memory-bucket.js'
 import { moveAll, tierOptionsOf } from './open-tiered.js'
 
 describe('rows in cold files', () =>
-  testRowStore(() => ({ tier: tierOptionsOf(new MemoryBucket(), { cacheBytesMax: 2 ** 20 }) }), [[1, 6]], moveAll))
+  testRowStore(() => ({ tier: tierOptionsOf(new MemoryBucket(), { cacheBytesMax: 2 ** 20 }) }), moveAll))

@@ -149,7 +149,7 @@ export class FakeS3 {
         this.objects.delete(key)
         return void res.writeHead(204).end()
       default: {
-        if (found === undefined) return void res.writeHead(404).end()
+        if (found === undefined) return void refuse(res, { status: 404, code: 'NoSuchKey' })
         const range = /^bytes=(\d+)-(\d*)$/.exec(req.headers.range ?? '')
         const end = range === null || range[2] === '' ? found.bytes.length : Number(range[2]) + 1
         const bytes = range === null ? found.bytes : found.bytes.subarray(Number(range[1]), end)

@@ -1,0 +1,78 @@
+/** Talks to a server as any client does. Answers come as MessagePack, because it tells the integer 2 from the float 2. */
+
+import { type Row, titleOf, type Value } from './model/values.js'
+
+/** The rows of each series, by its title. */
+export type Answer = Map<string, Row<Value>[]>
+
+interface Result {
+  readonly error?: string
+  readonly series?: readonly {
+    readonly name?: string
+    readonly tags?: Record<string, string>
+    readonly columns: readonly string[]
+    readonly values?: readonly (readonly (Value | null)[])[]
+  }[]
+}
+
+/** Returns the answer of each statement, and throws the first error. */
+export async function ask(url: string, db: string, statements: readonly string[]): Promise<Answer[]> {
+  if (statements.length === 0) return []
+  const body = new URLSearchParams({ db, q: statements.join('; ') })
+  return answersOf(await post(`${url}/query?epoch=ns`, body), statements)
+}
+
+export async function askSql(url: string, db: string, statement: string): Promise<Answer> {
+  return answersOf(await post(`${url}/sql?db=${db}&epoch=ns`, statement), [statement])[0]
+}
+
+export async function post(url: string, body: string | URLSearchParams = ''): Promise<Buffer> {
+  const response = await fetch(url, { method: 'POST', body, headers: { accept: 'application/x-msgpack' } })
+  const bytes = Buffer.from(await response.arrayBuffer())
+  if (!response.ok) throw new Error(`${new URL(url).pathname} responds with ${response.status}: ${bytes}`)
+  return bytes
+}
+
+function answersOf(bytes: Buffer, statements: readonly string[]): Answer[] {
+  const { results } = decode(bytes) as { results: readonly Result[] }
+  return statements.map((statement, i) => {
+    const { error, series = [] } = results[i] ?? { error: 'no result' }
+    if (error !== undefined) throw new Error(`${statement}\nfails: ${error}`)
+    const answer: Answer = new Map()
+    for (const { name = '', tags = {}, columns, values } of series) {
+      const rows = (values ?? []).map((cells) => {
+        const row: Record<string, Value> = {}
+        for (const [k, cell] of cells.entries()) if (cell !== null && !Number.isNaN(cell)) row[columns[k]] = cell
+        return row
+      })
+      const title = titleOf(name, tags)
+      if (rows.length > 0) answer.set(title, (answer.get(title) ?? []).concat(rows))
+    }
+    return answer
+  })
+}
+
+/** The libraries for MessagePack turn small integers into numbers. Here every integer is a bigint. */
+function decode(bytes: Buffer): unknown {
+  let at = 0
+  const take = (count: number): number => (at += count) - count
+  const length = (size: number): number => bytes.readUIntBE(take(size), size)
+  const text = (count: number): string => bytes.toString('utf8', take(count), at)
+  const list = (count: number): unknown[] => Array.from({ length: count }, next)
+  const map = (count: number): unknown => Object.fromEntries(Array.from({ length: count }, () => list(2)))
+  function next(): unknown {
+    const code = bytes[at++]
+    if (code < 0x80 || code >= 0xe0) return BigInt((code << 24) >> 24)
+    if (code < 0xc0) return code < 0x90 ? map(code & 15) : code < 0xa0 ? list(code & 15) : text(code & 31)
+    if (code <= 0xc3) return code === 0xc0 ? null : code === 0xc3
+    if (code === 0xcb) return bytes.readDoubleBE(take(8))
+    if (code === 0xcf) return bytes.readBigUInt64BE(take(8))
+    if (code === 0xd3) return bytes.readBigInt64BE(take(8))
+    if (code >= 0xcc && code <= 0xce) return BigInt(length(1 << (code - 0xcc)))
+    if (code >= 0xd0 && code <= 0xd2) return BigInt(bytes.readIntBE(take(1 << (code - 0xd0)), 1 << (code - 0xd0)))
+    if (code >= 0xd9 && code <= 0xdb) return text(length(1 << (code - 0xd9)))
+    if (code >= 0xdc) return (code < 0xde ? list : map)(length(code % 2 === 0 ? 2 : 4))
+    throw new Error(`unexpected MessagePack code ${code.toString(16)}`)
+  }
+  return next()
+}

@@ -1,0 +1,109 @@
+/** Random choices within the setting of one history. */
+
+import { SeededRandom } from '../../bench/seeded-random.js'
+import { GROUP_COUNT, type Setting } from '../history.js'
+import type { Condition } from '../model/question.js'
+import { DAY, HOUR, type Interval, MINUTE, type Range, shardGroupStart } from '../model/times.js'
+import { hostName, WORDS } from './names.js'
+
+/** The moments at which the clocks of a zone change. The last one has no change, but times before 1970 and an odd offset. */
+const CHANGES = [
+  ['Europe/Berlin', '2025-10-26T01:00:00Z'],
+  ['America/Havana', '2025-11-02T05:00:00Z'],
+  ['Europe/Berlin', '2025-03-30T01:00:00Z'],
+  ['America/Santiago', '2025-09-07T04:00:00Z'],
+  ['Asia/Kolkata', '1970-01-01T00:00:00Z'],
+]
+const WEEK = 7n * DAY
+const TICKS_PER_GROUP = 24
+
+export class Dice extends SeededRandom {
+  readonly setting: Setting
+  /** Most times are multiples of this. So points overwrite each other, and bounds hit points and the ends of shard groups. */
+  readonly tick: bigint
+
+  constructor(seed: number) {
+    super(seed)
+    const [zone, change] = CHANGES[seed % CHANGES.length]
+    const length = [DAY, HOUR, WEEK][seed % 3]
+    this.tick = length / BigInt(TICKS_PER_GROUP)
+    this.setting = {
+      start: shardGroupStart(BigInt(Date.parse(change)) * 1_000_000n, length) - 2n * length,
+      zone,
+      groupLengths: { autogen: length, side: this.choice([length, WEEK]), years: this.choice([length, WEEK]) },
+      tuning: seed,
+    }
+  }
+
+  get end(): bigint {
+    return this.setting.start + BigInt(GROUP_COUNT) * this.setting.groupLengths.autogen
+  }
+
+  chance(share: number): boolean {
+    return this.float() < share
+  }
+
+  /** Returns undefined in the other cases. */
+  maybe<T>(share: number, make: () => T): T | undefined {
+    return this.chance(share) ? make() : undefined
+  }
+
+  shuffled<T>(items: readonly T[]): T[] {
+    return this.sample(items.length, items.length).map((i) => items[i])
+  }
+
+  time(): bigint {
+    const ticks = this.chance(0.25)
+      ? this.below(GROUP_COUNT) * TICKS_PER_GROUP
+      : this.below(GROUP_COUNT * TICKS_PER_GROUP)
+    return this.setting.start + BigInt(ticks) * this.tick
+  }
+
+  /** It has both bounds, and is not empty. */
+  range(): Range {
+    const [a, b] = [this.time(), this.time()]
+    const [start, end] = this.chance(0.3) ? [this.setting.start, this.end] : a < b ? [a, b] : [b, a + this.tick]
+    return { start: start + this.choice([0n, 0n, 1n]), end: end + this.choice([0n, 0n, 1n]) }
+  }
+
+  /** Either bound may be absent. */
+  openRange(): Range {
+    const { start, end } = this.range()
+    return this.choice([{}, { start }, { end }, { start, end }, { start, end }])
+  }
+
+  /** Some buckets cross the bounds of shard groups. */
+  interval(): Interval {
+    const { zone, groupLengths } = this.setting
+    const length = groupLengths.autogen
+    if (this.chance(0.4)) {
+      const lengths = length === HOUR ? [30n * MINUTE, 2n * HOUR] : [2n * HOUR, 6n * HOUR, DAY, DAY, 'month' as const]
+      return { length: this.choice(length === WEEK ? lengths.slice(2) : lengths), zone }
+    }
+    return { length: this.tick * this.choice([2n, 5n, 24n, 36n]), offset: this.maybe(0.3, () => this.tick) }
+  }
+
+  tagCondition(): Condition {
+    return this.choice<() => Condition>([
+      () => ({ tag: 'host', op: this.choice(['=', '=', '!=']), text: hostName(this.below(4)) }),
+      () => ({ tag: 'host', op: this.choice(['=~', '!~']), text: `^h[${this.below(3)}${this.below(10)}]` }),
+      () => ({ tag: 'dc', op: this.choice(['=', '!=']), text: this.choice(['d0', 'd1', '']) }),
+      () => ({ tag: 'rack', op: '=', text: this.choice(['r1', '']) }),
+    ])()
+  }
+
+  fieldCondition(): Condition {
+    const op = this.choice(['=', '!=', '<', '<=', '>', '>='] as const)
+    return this.choice<Condition>([
+      { field: this.choice(['f', 'i', 'v']), op, value: this.choice([0, 3, 5, 4.5]) },
+      { field: this.choice(['f', 'i', 'v']), op, value: this.choice([1, 7, -2.5]) },
+      { field: 's', op: this.choice(['=', '!=']), value: this.choice(WORDS) },
+      { field: 'b', op: '=', value: this.chance(0.5) },
+    ])
+  }
+
+  /** One condition, or two. */
+  joined(first: () => Condition, second: () => Condition): Condition {
+    return this.chance(0.6) ? first() : { op: this.choice(['AND', 'OR']), parts: [first(), second()] }
+  }
+}

@@ -1,0 +1,187 @@
+/** A seed gives a history: rounds of changes and events, each of which ends with a read. */
+
+import { type History, RESTORES, type Step, type Write } from '../history.js'
+import { VIEW_POLICY, type View } from '../model/view.js'
+import { Dice } from './dice.js'
+import { generateCopy, generateQuestion, generateViews } from './generate-question.js'
+import { FIELDS, MEASUREMENTS } from './names.js'
+
+const QUESTIONS_PER_ROUND = 30
+/** The bits of an integer: at the limits of each width in which the product keeps it, and of a float's digits. */
+const BITS = [4, 4, 8, 8, 9, 16, 17, 32, 33, 55, 64]
+
+type Event = (dice: Dice, views: readonly View[]) => Step[]
+
+/** Each round has the next of these. So a few short histories with neighbouring seeds have them all. */
+const EVENTS: readonly Event[] = [
+  expire,
+  ...RESTORES.flatMap((how, i): Event[] => [
+    (dice) => [
+      ...(dice.chance(0.5) || how === 'merge' ? [{ kind: 'backup' } as const, ...changes(dice)] : []),
+      { kind: `restore-${how}`, ...dice.openRange(), writes: [write(dice), write(dice)] },
+    ],
+    [
+      (dice: Dice): Step[] => [...expire(dice), write1(dice)],
+      (dice: Dice): Step[] => [{ kind: 'export', format: 'line', isByDay: dice.chance(0.3) }],
+      (dice: Dice): Step[] => [{ kind: 'lose', choice: dice.below(1000) }],
+      (dice: Dice): Step[] => [{ kind: 'backfill', isOffline: dice.chance(0.5) }],
+      createAgain,
+      (dice: Dice): Step[] => [{ kind: 'export', format: dice.choice(['csv', 'jsonl', 'parquet']), isByDay: false }],
+      (dice: Dice): Step[] => [{ kind: 'tier' }, { kind: 'lose', choice: dice.below(1000) }],
+      drop,
+    ][i],
+  ]),
+]
+
+export function generateHistory(seed: number, roundCount: number): History {
+  const dice = new Dice(seed)
+  const views = generateViews(dice)
+  const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
+  if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
+  steps.push(...views.map((view) => ({ kind: 'create-view' as const, view })))
+  for (let round = 0; round < roundCount; round++) {
+    const ask = { kind: 'ask' as const, questions: times(QUESTIONS_PER_ROUND, () => generateQuestion(dice)) }
+    steps.push(...changes(dice))
+    // The same questions, while the rows travel from memory to the bucket.
+    if ((seed + round) % 4 === 1) {
+      steps.push(ask, { kind: 'flush', isAwaited: true }, ask, { kind: 'merge', isAwaited: true }, ask)
+      steps.push({ kind: 'tier' }, { kind: 'restart', tuning: dice.below(1000) }, ask, ...changes(dice))
+    }
+    if (round === 0 && dice.chance(0.5)) steps.push(...expire(dice))
+    steps.push(...EVENTS[(seed * roundCount + round) % EVENTS.length](dice, views))
+    if (dice.chance(0.4)) steps.push(...changes(dice))
+    steps.push({ kind: 'read' }, ask)
+  }
+  return { setting: dice.setting, steps: steps.map((step) => ({ ...step, node: dice.below(3) })) }
+}
+
+function changes(dice: Dice): Step[] {
+  return times(3 + dice.below(4), () => [
+    dice.choice([write1, write1, write1, write1, write1, remove, remove, rare])(dice),
+    ...(dice.chance(0.6) ? [upkeep(dice)] : []),
+  ]).flat()
+}
+
+function upkeep(dice: Dice): Step {
+  const [isAwaited, tuning] = [dice.chance(0.6), dice.below(1000)]
+  return dice.choice<Step>([
+    ...times(3, () => ({ kind: 'flush' as const, isAwaited })),
+    { kind: 'merge', isAwaited },
+    { kind: 'run-views' },
+    { kind: 'tier' },
+    { kind: 'restart', tuning },
+    { kind: 'kill', tuning },
+  ])
+}
+
+function write1(dice: Dice): Step {
+  return { kind: 'write', write: write(dice) }
+}
+
+function write(dice: Dice): Write {
+  const [hostCount, count] = dice.choice([
+    [1, 1],
+    [2, 5],
+    [3, 40],
+    [4, 120],
+    [2, 400],
+    [150, 2],
+  ])
+  const start = dice.chance(0.4) ? dice.setting.start : dice.time()
+  const widest = (dice.end - start) / BigInt(count)
+  const step = dice.choice([dice.tick, dice.tick, dice.tick * 3n, dice.tick / 10n, widest, 1n])
+  const names = Object.keys(FIELDS).filter((name) => dice.chance(name === 'v' ? 0.9 : 0.6))
+  return {
+    database: dice.chance(0.93) ? 'db' : 'other',
+    policy: dice.chance(0.85) ? 'autogen' : 'side',
+    measurement: dice.choice(MEASUREMENTS),
+    firstHost: dice.below(3),
+    hostCount,
+    hasRack: dice.chance(0.15),
+    start,
+    step: step < widest ? step : widest,
+    count,
+    order: dice.choice(['by-time', 'by-time', 'by-series', 'shuffled']),
+    hasJitter: dice.chance(0.2),
+    fields: names.map((name) => ({
+      name,
+      type: dice.choice(FIELDS[name]),
+      density: dice.choice([1, 1, 1, 0.5, 0.05]),
+      bits: dice.choice(BITS),
+    })),
+    hasConflict: dice.chance(0.1),
+    seed: dice.below(2 ** 31),
+  }
+}
+
+/** One file gets several blocks, and a series lies in two of them. */
+function largeWrite(dice: Dice): Write {
+  const { start, groupLengths } = dice.setting
+  const place = {
+    database: 'db',
+    policy: 'autogen',
+    measurement: 'cpu',
+    start: start + 3n * groupLengths.autogen,
+  } as const
+  const { fields, ...rest } = write(dice)
+  return {
+    ...rest,
+    ...place,
+    fields: fields.slice(-4),
+    order: 'by-time',
+    hostCount: 3,
+    count: 6000,
+    step: dice.tick / 250n,
+  }
+}
+
+function remove(dice: Dice): Step {
+  const where = dice.joined(
+    () => dice.tagCondition(),
+    () => dice.tagCondition(),
+  )
+  const database = dice.chance(0.9) ? 'db' : 'other'
+  const measurement = dice.maybe(0.8, () => dice.choice(MEASUREMENTS))
+  if (dice.chance(0.15)) return { kind: 'drop-series', database, measurement, where }
+  const start = dice.time() + dice.choice([0n, 1n])
+  const end = start + dice.choice([1n, dice.tick, dice.tick * 5n, dice.tick * 24n])
+  return {
+    kind: 'delete',
+    database,
+    measurement,
+    policy: measurement && dice.maybe(0.25, () => dice.choice(['autogen', 'side', VIEW_POLICY])),
+    ...(dice.chance(0.6) ? { where, ...dice.openRange() } : { start, end }),
+  }
+}
+
+function rare(dice: Dice): Step {
+  return dice.choice<Step>([
+    { kind: 'select-into', question: generateCopy(dice) },
+    { kind: 'drop-measurement', measurement: dice.choice(MEASUREMENTS) },
+    { kind: 'drop-shard', policy: dice.choice(['autogen', 'autogen', 'side']), time: dice.time() },
+  ])
+}
+
+function expire(dice: Dice): Step[] {
+  const time = dice.setting.start + BigInt(dice.below(3)) * dice.setting.groupLengths.autogen
+  return [{ kind: 'expire', policy: dice.chance(0.85) ? 'autogen' : 'side', time, isKilled: dice.chance(0.3) }]
+}
+
+function createAgain(dice: Dice, views: readonly View[]): Step[] {
+  const view = dice.choice(views)
+  return [{ kind: 'drop-view', name: view.name }, ...changes(dice), { kind: 'create-view', view }]
+}
+
+function drop(dice: Dice, views: readonly View[]): Step[] {
+  return [
+    { kind: 'drop-policy' },
+    ...changes(dice),
+    { kind: 'drop-database', database: dice.choice(['db', 'other']) },
+    write1(dice),
+    ...views.map((view) => ({ kind: 'create-view' as const, view })),
+  ]
+}
+
+function times<T>(count: number, make: () => T): T[] {
+  return Array.from({ length: count }, make)
+}

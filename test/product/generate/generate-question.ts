@@ -1,0 +1,142 @@
+/** Random SELECTs and views. */
+
+import { SELECTORS, TRANSFORMATIONS } from '../model/functions.js'
+import type { Call, Question, RawColumn, Reference } from '../model/question.js'
+import { VIEW_POLICY, type View } from '../model/view.js'
+import type { Dice } from './dice.js'
+import { FIELDS, MEASUREMENTS } from './names.js'
+
+const SIMPLE = ['count', 'sum', 'mean', 'min', 'max', 'first', 'last']
+const OTHERS = ['count-distinct', 'spread', 'median', 'stddev', 'percentile', 'mode']
+
+type Shape = (dice: Dice) => Partial<Question>
+
+const raw: Shape = (dice) => ({
+  columns: dice.chance(0.3) ? '*' : [reference(dice), ...several(dice, 2, column).slice(dice.below(2))],
+  ...page(dice, 0.6),
+})
+
+const totals: Shape = (dice) => {
+  const names = dice.choice([SIMPLE, SIMPLE, ['first', 'last'], [...SIMPLE, ...OTHERS], OTHERS])
+  return { calls: several(dice, 4, () => call(dice, names)) }
+}
+
+const buckets: Shape = (dice) => {
+  const interval = dice.interval()
+  const fill = dice.choice([undefined, 'none', 'none', 'previous', 'linear', 7] as const)
+  // Only buckets of one length lie on a line.
+  const isLinear = fill === 'linear' && interval.zone === undefined
+  return {
+    ...(isLinear ? { calls: [call(dice, ['mean', 'max'])] } : totals(dice)),
+    ...dice.range(),
+    interval,
+    fill: fill === 'linear' && !isLinear ? undefined : fill,
+    ...page(dice, 0.2),
+  }
+}
+
+const selector: Shape = (dice) => ({
+  calls: [call(dice, SELECTORS)],
+  columns: dice.chance(0.6) ? several(dice, 2, () => (dice.chance(0.5) ? reference(dice) : { tag: 'host' })) : [],
+})
+
+const listing: Shape = (dice) => ({ calls: [call(dice, ['top', 'bottom', 'distinct'])] })
+
+const rawTransformation: Shape = (dice) => ({ calls: [call(dice, TRANSFORMATIONS)], groupBy: '*' })
+
+const bucketTransformation: Shape = (dice) => ({
+  calls: [{ ...call(dice, ['max', 'min', 'count']), outer: dice.choice(TRANSFORMATIONS.slice(0, 5)) }],
+  ...dice.range(),
+  interval: { length: dice.tick * dice.choice([1n, 5n, 24n]) },
+  fill: 'none',
+})
+
+const subquery: Shape = (dice) => ({
+  calls: [call(dice, ['max', 'min', 'count'])],
+  ...dice.range(),
+  interval: { length: dice.tick * 5n },
+  fill: 'none',
+  isSubquery: true,
+})
+
+const someSeries: Shape = (dice) => ({
+  ...dice.choice([raw, totals])(dice),
+  measurements: [dice.choice(MEASUREMENTS)],
+  where: dice.maybe(0.3, () => dice.tagCondition()),
+  groupBy: ['host'],
+  seriesLimit: 1 + dice.below(3),
+  seriesOffset: dice.below(3),
+})
+
+const SHAPES = [raw, raw, raw, totals, totals, totals, buckets, buckets, buckets, buckets, selector, selector]
+const RARE_SHAPES = [listing, rawTransformation, bucketTransformation, subquery, someSeries]
+
+export function generateQuestion(dice: Dice, shape = dice.choice([...SHAPES, ...RARE_SHAPES])): Question {
+  const [tag, field] = [() => dice.tagCondition(), () => dice.fieldCondition()]
+  return {
+    policy: dice.chance(0.85) ? 'autogen' : 'side',
+    measurements: dice.choice([null, null, ['cpu'], ['cpu', 'mem'], [dice.choice(MEASUREMENTS)]]),
+    calls: [],
+    columns: [],
+    where: dice.maybe(0.45, () => dice.joined(dice.choice([tag, field]), dice.choice([tag, field]))),
+    groupBy: dice.choice([[], [], ['host'], ['dc'], ['rack', 'dc'], '*']),
+    ...dice.openRange(),
+    ...shape(dice),
+  }
+}
+
+/** For `SELECT … INTO`. */
+export function generateCopy(dice: Dice): Question {
+  return generateQuestion(dice, () => ({ policy: 'autogen', columns: '*', groupBy: '*' }))
+}
+
+/** Each column has one type, whatever types its field has. The last view reads the one before. */
+export function generateViews(dice: Dice): View[] {
+  const over = (policy: string, measurements: string[] | null, calls: Call[], more: Partial<Question>): Question => ({
+    ...{ policy, measurements, calls, columns: [], groupBy: [], interval: dice.interval() },
+    ...more,
+  })
+  const means = Object.keys(FIELDS).map((field) => ({ name: 'mean', field, cast: 'float' as const, alias: field }))
+  const sums: Call[] = [
+    { name: 'count', field: 'i', alias: 'n' },
+    { name: 'sum', field: 'v', cast: 'float', alias: 'total' },
+    { name: 'max', field: 'f', alias: 'peak' },
+    { name: 'last', field: 's', alias: 'state' },
+  ]
+  const where = dice.maybe(0.3, () => dice.tagCondition())
+  const total = [{ name: 'sum', field: 'n', alias: 'n' }]
+  return [
+    { name: 'view_means', question: over('autogen', null, means, { groupBy: '*' }) },
+    { name: 'view_sums', question: over('autogen', ['cpu'], sums, { groupBy: [dice.choice(['host', 'dc'])], where }) },
+    { name: 'view_totals', question: over(VIEW_POLICY, ['view_sums'], total, {}) },
+  ]
+}
+
+function several<T>(dice: Dice, countMax: number, make: (dice: Dice) => T): T[] {
+  return Array.from({ length: 1 + dice.below(countMax) }, () => make(dice))
+}
+
+function page(dice: Dice, share: number): Partial<Question> {
+  const limit = dice.maybe(share, () => dice.choice([1, 1, 2, 5, 40]))
+  return { isDescending: dice.chance(share), limit, offset: limit && dice.maybe(0.3, () => 1 + dice.below(3)) }
+}
+
+function reference(dice: Dice): Reference {
+  const field = dice.choice(['f', 'i', 'v', 'v', 'v', 'x', 'x', 'u', 's', 'b'])
+  const casts = field === 'x' ? FIELDS['x'] : 'fiv'.includes(field) ? FIELDS['v'] : []
+  return { field, cast: dice.maybe(0.2, () => dice.choice(casts)) }
+}
+
+function column(dice: Dice): RawColumn {
+  return dice.choice<RawColumn>([
+    reference(dice),
+    { tag: dice.choice(['host', 'dc']) },
+    { op: dice.choice(['+', '-', '*', '/']), left: reference(dice), right: reference(dice) },
+  ])
+}
+
+function call(dice: Dice, names: readonly string[]): Call {
+  const name = dice.choice(names)
+  const choices = { percentile: [50, 75, 90, 100], top: [1, 3], bottom: [1, 3], moving_average: [2, 5] }[name]
+  return { name, ...reference(dice), argument: choices && dice.choice(choices) }
+}

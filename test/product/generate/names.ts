@@ -1,0 +1,27 @@
+/** The names that histories use. There are few, so that writes, deletes and questions meet. */
+
+import type { FieldType, Tags } from '../model/values.js'
+
+export const MEASUREMENTS = ['cpu', 'cpu', 'cpu', 'mem', 'disk io']
+
+/** The types that each field may have, in different measurements and shard groups. */
+export const FIELDS: Readonly<Record<string, readonly FieldType[]>> = {
+  f: ['float'],
+  i: ['integer'],
+  s: ['string'],
+  b: ['boolean'],
+  v: ['integer', 'integer', 'float'],
+  u: ['unsigned', 'unsigned', 'float'],
+  x: ['float', 'integer', 'string', 'boolean'],
+}
+
+export const WORDS = ['on', 'off', 'idle']
+
+export function hostName(host: number): string {
+  return host === 2 ? 'h2 é,=' : `h${host}`
+}
+
+/** Some series lack `dc`. */
+export function tagsOf(host: number, hasRack: boolean): Tags {
+  return { host: hostName(host), ...(host % 4 !== 3 && { dc: `d${host % 3}` }), ...(hasRack && { rack: 'r1' }) }
+}

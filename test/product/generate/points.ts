@@ -1,0 +1,76 @@
+/** Turns a write of a history into points, and stores them in the model. */
+
+import { SeededRandom } from '../../bench/seeded-random.js'
+import type { Write } from '../history.js'
+import type { Table, TypedPoint } from '../model/table.js'
+import type { FieldType, Value } from '../model/values.js'
+import { tagsOf, WORDS } from './names.js'
+
+const ODD_STRINGS = ['', ' ', 'a "b"', 'back\\slash\\', 'é😀', 'a,b=c', 'two\nlines', '12', 'true', 'null']
+const ODD_FLOATS = [0, 1e-9, -0.1, 2 ** 53, -1e15, 1e18, 0.30000000000000004]
+
+/** `isTame`: the values that InfluxDB 1.6.7 stores and adds without an overflow. */
+export function writePoints(write: Write, table: Table, isTame: boolean): TypedPoint[] {
+  const random = new SeededRandom(write.seed)
+  const { hostCount, count, order } = write
+  const places = Array.from({ length: hostCount * count }, (_, i) =>
+    order === 'by-series' ? [Math.floor(i / count), i % count] : [i % hostCount, Math.floor(i / hostCount)],
+  )
+  // Drawing with repeats also overwrites points within the request.
+  const ordered = order === 'shuffled' ? places.map(() => random.choice(places)) : places
+  const tags = Array.from({ length: hostCount }, (_, host) => tagsOf(write.firstHost + host, write.hasRack))
+  const hidden = table.hiddenFields()
+  return ordered.flatMap(([host, number]) => {
+    const jitter = write.hasJitter ? BigInt(random.below(Number(write.step))) : 0n
+    const time = write.start + BigInt(number) * write.step + jitter
+    const known = table.typesAt(time)
+    const types: Record<string, FieldType> = {}
+    const fields: Record<string, Value> = {}
+    for (const wish of write.fields) {
+      if (random.float() >= wish.density) continue
+      const type = known[wish.name] ?? (isTame && wish.type === 'unsigned' ? 'integer' : wish.type)
+      types[wish.name] = type
+      fields[wish.name] = randomValue(random, type, isTame ? Math.min(wish.bits, 33) : wish.bits)
+    }
+    if (Object.keys(fields).length === 0) return []
+    for (const name of hidden.get(table.groupOf(time)) ?? []) {
+      types[name] = known[name]
+      fields[name] ??= randomValue(random, known[name], 4)
+    }
+    hidden.delete(table.groupOf(time))
+    const point = { tags: tags[host], time, fields, types }
+    table.write(point)
+    return [point]
+  })
+}
+
+/** Returns a point beside a stored one, with a field of another type. */
+export function conflictingPoint(table: Table): TypedPoint | undefined {
+  const [stored] = table.typedPoints()
+  if (stored === undefined) return undefined
+  const [name] = Object.keys(stored.fields)
+  const type = stored.types[name] === 'integer' ? 'float' : 'integer'
+  return { tags: stored.tags, time: stored.time, fields: { [name]: 7n }, types: { [name]: type } }
+}
+
+function randomValue(random: SeededRandom, type: FieldType, bits: number): Value {
+  const small = random.below(10)
+  if (type === 'boolean') return small < 5
+  if (type === 'string') {
+    if (bits <= 9) return WORDS[small % 3]
+    return bits <= 32
+      ? random.choice([...ODD_STRINGS, ...WORDS])
+      : random
+          .float()
+          .toString(36)
+          .repeat(1 + small)
+  }
+  if (type === 'float') {
+    if (bits <= 16) return bits <= 8 ? small : random.below(800) / 8 - 20
+    return small === 0 ? random.choice(ODD_FLOATS) : (random.float() - 0.3) * 10 ** (bits % 7)
+  }
+  const limit = 2n ** BigInt(bits - 1)
+  const any = BigInt.asIntN(bits, BigInt(random.below(2 ** 32)) * 2n ** 32n + BigInt(random.below(2 ** 32)))
+  const value = random.choice([limit - 1n, -limit, any, any, BigInt(small), BigInt(small)])
+  return type === 'unsigned' ? BigInt.asUintN(bits, value) : value
+}

@@ -1,0 +1,110 @@
+/**
+ * A history is plain data: a setting, and steps. Every step is valid after any other, so a failing history can lose steps until it is
+ * short. A step does nothing in a world that lacks it.
+ */
+
+import type { Deletion } from './model/database.js'
+import type { Question } from './model/question.js'
+import type { Range } from './model/times.js'
+import type { FieldType } from './model/values.js'
+import type { View } from './model/view.js'
+
+export interface History {
+  readonly setting: Setting
+  readonly steps: readonly Step[]
+}
+
+export interface Setting {
+  /** The points lie in `GROUP_COUNT` shard groups from this time on. The clocks of the zone change in the middle one. */
+  readonly start: bigint
+  readonly zone: string
+  /** The shard duration of each policy. `autogen` is the default. */
+  readonly groupLengths: { readonly autogen: bigint; readonly side: bigint; readonly years: bigint }
+  /** Of the first start. */
+  readonly tuning: number
+}
+
+export const GROUP_COUNT = 5
+
+/** Views, the feed's copy and most steps are about `db`. `other` has the same names, and must not be affected. */
+export const DATABASES = ['db', 'other'] as const
+
+export type DatabaseName = (typeof DATABASES)[number]
+
+/** `count` points for each of `hostCount` series. */
+export interface Write {
+  readonly database: DatabaseName
+  readonly policy: string
+  readonly measurement: string
+  readonly firstHost: number
+  readonly hostCount: number
+  readonly hasRack: boolean
+  readonly start: bigint
+  readonly step: bigint
+  readonly count: number
+  readonly order: 'by-time' | 'by-series' | 'shuffled'
+  /** Times are uneven. */
+  readonly hasJitter: boolean
+  readonly fields: readonly FieldWish[]
+  /** One more line has a field of the wrong type. The server must refuse it, and store the rest. */
+  readonly hasConflict: boolean
+  readonly seed: number
+}
+
+export interface FieldWish {
+  readonly name: string
+  /** In a shard group where the field has a type already, it keeps that one. */
+  readonly type: FieldType
+  /** The share of the points that have the field. */
+  readonly density: number
+  /** Integers need this many bits. For the other types, it chooses a kind of values. */
+  readonly bits: number
+}
+
+export const RESTORES = ['into', 'into-tier', 'database', 'host', 'replace', 'merge', 'at', 'from-tier'] as const
+
+export const STEP_KINDS: readonly Step['kind'][] = [
+  ...(['write', 'select-into', 'delete', 'drop-series', 'drop-measurement', 'drop-shard', 'drop-policy'] as const),
+  ...(['drop-database', 'expire', 'flush', 'merge', 'restart', 'kill', 'tier', 'lose'] as const),
+  ...(['create-view', 'drop-view', 'run-views', 'backup', 'export', 'backfill', 'read', 'ask'] as const),
+  ...RESTORES.map((how) => `restore-${how}` as const),
+]
+
+/** `tuning` chooses the sizes and thresholds with which an engine in this process starts. `node` chooses a node of a cluster. */
+export type Step = { readonly node?: number } & (
+  | { readonly kind: 'write'; readonly write: Write }
+  | { readonly kind: 'select-into'; readonly question: Question }
+  | ({ readonly kind: 'delete' | 'drop-series'; readonly database: DatabaseName } & Deletion)
+  | { readonly kind: 'drop-measurement'; readonly measurement: string }
+  | { readonly kind: 'drop-shard'; readonly policy: string; readonly time: bigint }
+  | { readonly kind: 'drop-policy' }
+  | { readonly kind: 'drop-database'; readonly database: DatabaseName }
+  | { readonly kind: 'expire'; readonly policy: string; readonly time: bigint; readonly isKilled: boolean }
+  | { readonly kind: 'flush' | 'merge'; readonly isAwaited: boolean }
+  | { readonly kind: 'restart' | 'kill'; readonly tuning: number }
+  | { readonly kind: 'tier' }
+  | { readonly kind: 'lose'; readonly choice: number }
+  | { readonly kind: 'create-view'; readonly view: View }
+  | { readonly kind: 'drop-view'; readonly name: string }
+  | { readonly kind: 'run-views' }
+  | { readonly kind: 'backup' }
+  | Restore
+  | { readonly kind: 'export'; readonly format: string; readonly isByDay: boolean }
+  | { readonly kind: 'backfill'; readonly isOffline: boolean }
+  | { readonly kind: 'read' }
+  | { readonly kind: 'ask'; readonly questions: readonly Question[] }
+)
+
+/** Restores the last backup, and takes one if there is none. `merge` restores only the range. `at` stops between the two writes. */
+export interface Restore extends Range {
+  readonly kind: `restore-${(typeof RESTORES)[number]}`
+  readonly writes: readonly Write[]
+}
+
+export function printHistory(history: History): string {
+  return JSON.stringify(history, (_, value) => (typeof value === 'bigint' ? `${value}n` : value))
+}
+
+export function parseHistory(text: string): History {
+  return JSON.parse(text, (_, value) => (/^-?\d+n$/.test(value) ? BigInt(value.slice(0, -1)) : value))
+}

@@ -1,0 +1,67 @@
+/** Asks the source, range and host of a question in SQL: once for the rows, and once for totals. */
+
+import { slotsOf } from './answer-select.js'
+import { reduce, type Sample } from './functions.js'
+import type { Question } from './question.js'
+import type { Table } from './table.js'
+import { floorTo, isInside } from './times.js'
+import { ascending, type Expected, groupBy, isNumeric, preferredType, type Row, readAs } from './values.js'
+
+export interface Check {
+  readonly text: string
+  readonly expected: Expected
+}
+
+const TOTALS = { count: 'count', min: 'min', max: 'max', avg: 'mean' }
+
+export function answerSql({ policy, measurements, start, end, where }: Question, tables: readonly Table[]): Check[] {
+  const table = tables.find((each) => each.policy === policy && each.name === (measurements?.[0] ?? 'cpu'))
+  if (table === undefined || table.groups.length === 0) return []
+  // A field has the type that InfluxQL chooses over all time. Its strings and booleans then have columns of their own.
+  const columns = [...groupBy(table.typesIn({}), ([field]) => field)].flatMap(([field, found]) => {
+    const types = new Set(found.map(([, type]) => type))
+    const main = preferredType(types)!
+    const others = [...types].filter((type) => type !== main && !isNumeric(type))
+    return [{ name: field, field, type: main }, ...others.map((type) => ({ name: `${field}~${type}`, field, type }))]
+  })
+  const host = where && 'tag' in where && where.tag === 'host' && /^!?=$/.test(where.op) ? where : undefined
+  const range = { start: start && floorTo(start, 1_000_000n), end: end && floorTo(end, 1_000_000n) }
+  const instant = (time: bigint): string => `TIMESTAMPTZ '${new Date(Number(time / 1_000_000n)).toISOString()}'`
+  const conditions = [
+    host ? `host ${host.op} '${host.text}'` : 'true',
+    range.start === undefined ? 'true' : `time >= ${instant(range.start)}`,
+    range.end === undefined ? 'true' : `time < ${instant(range.end)}`,
+  ]
+  const from = `FROM ${policy}."${table.name}" WHERE ${conditions.join(' AND ')}`
+  const points = table.points.filter(
+    ({ time, tags }) => isInside(range, time) && (!host || (tags['host'] === host.text) === (host.op === '=')),
+  )
+  const rowOf = (cells: readonly unknown[][]): Row => Object.fromEntries(cells.filter(([, cell]) => cell !== undefined))
+
+  const rows = points.map(({ time, tags, fields }) =>
+    rowOf([
+      ['time', time],
+      ['host', tags['host']],
+      ...columns.map(({ name, field, type }) => [name, readAs(fields[field], type)]),
+    ]),
+  )
+  const calls = columns
+    .filter(({ type }) => isNumeric(type))
+    .flatMap((column) => Object.entries(TOTALS).map(([sql, name]) => ({ ...column, sql, name })))
+  const byHost = [...groupBy(points, ({ tags }) => tags['host'])].sort(([a], [b]) => ascending(a, b))
+  const totals = byHost.map(([name, own]) => {
+    const cells = calls.map((call, i) => {
+      const all = own.map(({ time, fields }) => ({ time, value: readAs(fields[call.field], call.type) }))
+      const samples = all.filter(({ value }) => value !== undefined) as Sample[]
+      const ofNone = call.name === 'count' ? 0n : undefined
+      return [`c${i}`, samples.length === 0 ? ofNone : reduce(call, call.type, samples, false)]
+    })
+    return [rowOf([['host', name], ...cells])]
+  })
+  const listed = columns.map(({ name }) => `"${name}"`)
+  const called = calls.map(({ sql, field }, i) => `${sql}(${field}) AS c${i}`)
+  return [
+    { text: `SELECT _time_ns AS "time", ${['host', ...listed].join(', ')} ${from} ORDER BY 1`, slots: slotsOf(rows) },
+    { text: `SELECT ${['host', ...called].join(', ')} ${from} GROUP BY host ORDER BY host`, slots: totals },
+  ].map(({ text, slots }) => ({ text, expected: new Map([['', slots]]) }))
+}

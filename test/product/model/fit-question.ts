@@ -1,0 +1,74 @@
+/**
+ * A question is generated without a look at the data, so that a history stays valid when it shrinks. This fits it to the types that
+ * the data has now. It removes what would be an error, and what the docs leave open.
+ */
+
+import { Select } from './answer-select.js'
+import { FOR_ALL_TYPES } from './functions.js'
+import { type Call, type Condition, fieldsOf, type Question, type Reference, referencesOf } from './question.js'
+import type { Table } from './table.js'
+import { hasRepeatedStart } from './times.js'
+import { type FieldType, isNumeric } from './values.js'
+
+const EXACT = ['count', 'min', 'max']
+
+export function fitQuestion(wish: Question, database: readonly Table[]): Question {
+  const { interval } = wish
+  // With a fill or in descending order, InfluxDB makes two buckets of such a long one, and so do we.
+  const isAmbiguous = interval?.zone !== undefined && hasRepeatedStart(interval, wish)
+  const question = isAmbiguous ? { ...wish, fill: 'none' as const, isDescending: false } : wish
+  const { types } = new Select(question, database)
+  const where = fitCondition(question.where, types)
+  /** In a condition, a cast of the same name elsewhere would count too. */
+  const fitReference = <R extends Reference>(reference: R): R => {
+    const isCastable = types[reference.field] !== undefined && !fieldsOf(where).includes(reference.field)
+    return isCastable ? reference : { ...reference, cast: undefined }
+  }
+  const typeOf = ({ field, cast }: Reference): FieldType | undefined => cast ?? types[field]
+  const isSigned = (reference: Reference): boolean => isNumeric(typeOf(reference)) && typeOf(reference) !== 'unsigned'
+  const fitCall = (call: Call): Call => {
+    const needsSigned = call.outer !== undefined || /difference|derivative/.test(call.name)
+    const isFit = needsSigned ? isSigned(call) : isNumeric(typeOf(call)) || FOR_ALL_TYPES.includes(call.name)
+    return isFit ? call : { field: call.field, cast: call.cast, name: question.columns.length > 0 ? 'last' : 'count' }
+  }
+  const fitted = question.calls.map(fitReference).map(fitCall)
+  // Equal calls count as one, which may make it a lone selector.
+  const calls = [
+    ...new Map(fitted.map((call) => [`${call.name} ${call.field} ${typeOf(call)} ${call.argument}`, call])).values(),
+  ]
+  const columns =
+    question.columns === '*'
+      ? question.columns
+      : question.columns.map((column) => {
+          if ('tag' in column) return column
+          const [left, right] = referencesOf(column).map(fitReference)
+          return 'op' in column && isSigned(left) && isSigned(right) ? { op: column.op, left, right } : left
+        })
+  const hasFloats = (call: Call) =>
+    /mean|median/.test(call.name) || (/min|max/.test(call.name) && typeOf(call) === 'float')
+  const isNumber = (call: Call): boolean => call.name.startsWith('count') || isNumeric(typeOf(call))
+  const { fill = 'null' } = question
+  const isFillable =
+    fill === 'none' ||
+    (calls.every((call) => call.name !== 'stddev' && typeOf(call) !== undefined) &&
+      (fill === 'linear' ? calls.every(hasFloats) : typeof fill !== 'number' || calls.every(isNumber)))
+  return {
+    ...question,
+    where,
+    calls,
+    columns,
+    fill: isFillable ? question.fill : undefined,
+    isSubquery: question.isSubquery && EXACT.includes(calls[0].name),
+  }
+}
+
+/** Keeps the comparisons of a field with a value of its kind. */
+function fitCondition(where: Condition | undefined, types: Readonly<Record<string, FieldType>>): Condition | undefined {
+  if (where === undefined || 'tag' in where) return where
+  if ('parts' in where) {
+    const [a, b] = where.parts.map((part) => fitCondition(part, types))
+    return a && b ? { op: where.op, parts: [a, b] } : (a ?? b)
+  }
+  const type = types[where.field]
+  return (typeof where.value === 'number' ? isNumeric(type) : typeof where.value === type) ? where : undefined
+}

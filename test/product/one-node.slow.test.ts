@@ -1,0 +1,16 @@
+/** The generated test of the whole product, on one node in this process. docs/generated-test.md describes it. */
+
+import { expect, test } from 'vitest'
+import { repetitions } from '../support/repetitions.js'
+import { checkHistories, isChosenByHand, timeoutOf } from './check-histories.js'
+import { STEP_KINDS } from './history.js'
+import { ONE_NODE, takenWays } from './sites/in-process.js'
+
+const PLAN = { name: 'one-node', historyCount: 9, roundCount: 2, seconds: repetitions({ short: 0, long: 600 }) }
+
+test('after any history, every reader of one node agrees with the model', timeoutOf(PLAN), async () => {
+  const done = await checkHistories(ONE_NODE, PLAN)
+  if (isChosenByHand) return
+  expect(STEP_KINDS.filter((kind) => !done.has(kind))).toEqual([])
+  expect([...takenWays].sort()).toEqual(['blocks', 'ends', 'first-rows', 'kernel', 'peaks', 'sql', 'sql-aggregate'])
+})

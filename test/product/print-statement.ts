@@ -1,0 +1,99 @@
+/** The model's points, conditions and questions as the text that a client sends. */
+
+import type { Call, Condition, Question, RawColumn, Reference } from './model/question.js'
+import type { TypedPoint } from './model/table.js'
+import { type Interval, type Range, SECOND } from './model/times.js'
+import type { Tags, Value } from './model/values.js'
+
+export function printLine(measurement: string, { tags, time, fields, types }: TypedPoint): string {
+  const values = Object.entries(fields).map(([name, value]) => {
+    if (typeof value === 'string') return `${name}="${value.replace(/["\\]/g, '\\$&')}"`
+    return `${name}=${value}${{ integer: 'i', unsigned: 'u' }[types[name] as string] ?? ''}`
+  })
+  return `${printSeriesKey(measurement, tags)} ${values.join(',')} ${time}`
+}
+
+export function printSeriesKey(measurement: string, tags: Tags): string {
+  const pairs = Object.keys(tags)
+    .sort()
+    .map((key) => `,${key}=${tags[key].replace(/[ ,=]/g, '\\$&')}`)
+  return measurement.replace(/[ ,]/g, '\\$&') + pairs.join('')
+}
+
+export function printSelect(question: Question, into = ''): string {
+  const { policy, measurements, calls, columns, groupBy, interval, fill } = question
+  const listed = [...calls.map(printCall), ...(columns === '*' ? [] : columns.map(printColumn))]
+  const named = listed.map((text, i) => (calls[i]?.field === '*' ? text : `${text} AS ${calls[i]?.alias ?? `c${i}`}`))
+  const sources = measurements?.map((name) => `${policy}."${name}"`) ?? [`${policy}./.*/`]
+  const dimensions = [...(interval ? [printInterval(interval)] : []), ...groupBy]
+  const text = [
+    `SELECT ${[...named, ...(columns === '*' ? ['*'] : [])].join(', ')}`,
+    into && `INTO ${into}`,
+    `FROM ${sources.join(', ')}`,
+    printWhere(question.where, question),
+    dimensions.length > 0 && `GROUP BY ${dimensions.join(', ')}`,
+    fill !== undefined && `fill(${fill})`,
+    question.isDescending && 'ORDER BY time DESC',
+    question.limit && `LIMIT ${question.limit}`,
+    question.offset && `OFFSET ${question.offset}`,
+    question.seriesLimit && `SLIMIT ${question.seriesLimit}`,
+    question.seriesOffset && `SOFFSET ${question.seriesOffset}`,
+    interval?.zone && `tz('${interval.zone}')`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+  return question.isSubquery ? `SELECT count(c0), min(c0), max(c0) FROM (${text})` : text
+}
+
+/** A bound one nanosecond after a full second is printed as `>` or `<=` that second. */
+export function printWhere(condition: Condition | undefined, { start, end }: Range = {}): string {
+  const isAfter = (time: bigint): boolean => (time - 1n) % SECOND === 0n
+  const parts = [
+    condition && printCondition(condition),
+    start !== undefined && (isAfter(start) ? `time > ${start - 1n}` : `time >= ${start}`),
+    end !== undefined && (isAfter(end) ? `time <= ${end - 1n}` : `time < ${end}`),
+  ].filter(Boolean)
+  return parts.length === 0 ? '' : `WHERE ${parts.join(' AND ')}`
+}
+
+function printCondition(condition: Condition): string {
+  if ('parts' in condition) return `(${condition.parts.map(printCondition).join(` ${condition.op} `)})`
+  if ('field' in condition) return `${condition.field} ${condition.op} ${printLiteral(condition.value)}`
+  const { tag, op, text } = condition
+  return `${tag} ${op} ${op.endsWith('~') ? `/${text}/` : printLiteral(text)}`
+}
+
+export function printLiteral(value: Value): string {
+  return typeof value === 'string' ? `'${value}'` : String(value)
+}
+
+function printInterval({ length, offset }: Interval): string {
+  return `time(${length === 'month' ? '1mo' : printDuration(length)}${offset ? `, ${printDuration(offset)}` : ''})`
+}
+
+export function printDuration(length: bigint): string {
+  return `${length / SECOND}s`
+}
+
+function printCall(call: Call): string {
+  const { name, argument, outer } = call
+  const reference = printReference(call)
+  const inner = name === 'count-distinct' ? `count(distinct(${reference}))` : printFunction(name, reference, argument)
+  return outer === undefined ? inner : printFunction(outer, inner)
+}
+
+function printFunction(name: string, operand: string, argument?: number): string {
+  const second = /derivative|elapsed/.test(name) ? '1s' : argument
+  return `${name}(${operand}${second === undefined ? '' : `, ${second}`})`
+}
+
+function printColumn(column: RawColumn): string {
+  if ('tag' in column) return column.tag
+  return 'op' in column
+    ? `${printReference(column.left)} ${column.op} ${printReference(column.right)}`
+    : printReference(column)
+}
+
+function printReference({ field, cast }: Reference): string {
+  return cast === undefined ? field : `${field}::${cast}`
+}

@@ -1,0 +1,34 @@
+/** The generated test of the whole product on real processes: the built program, and InfluxDB as a check of the model. */
+
+import { beforeAll, expect, test } from 'vitest'
+import { isInfluxdInstalled } from '../conformance/influxd.js'
+import { requireBuild } from '../support/built-bin.js'
+import { isLongTest, repetitions } from '../support/repetitions.js'
+import { checkHistories, type Plan, timeoutOf } from './check-histories.js'
+import { INFLUXD } from './sites/influxd.js'
+import { ONE_PROCESS, THREE_NODES } from './sites/processes.js'
+
+beforeAll(requireBuild)
+
+function planOf(name: string, seconds: number): Plan {
+  const roundCount = repetitions({ short: 1, long: 4 })
+  return { name, historyCount: 1, roundCount, seconds: repetitions({ short: 0, long: seconds }) }
+}
+
+const [ONE, THREE, REFERENCE] = [planOf('process', 200), planOf('cluster', 450), planOf('influxd', 200)]
+
+test.runIf(isLongTest)('one process agrees with the model, through kill -9', timeoutOf(ONE), async () => {
+  expect(await checkHistories(ONE_PROCESS, ONE)).toContain('read')
+})
+
+test('each of three nodes agrees with the model', timeoutOf(THREE), async () => {
+  expect(await checkHistories(THREE_NODES, THREE)).toContain('read')
+})
+
+test.runIf(isInfluxdInstalled)(
+  'influxd agrees with the model, and so does a backfill from it',
+  timeoutOf(REFERENCE),
+  async () => {
+    expect(await checkHistories(INFLUXD, REFERENCE)).toContain('read')
+  },
+)

@@ -1,0 +1,118 @@
+/** Runs a history on the product and on the model, until the first difference. */
+
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { FakeS3 } from '../operations/backup/store/fake-s3.js'
+import type { History, Step } from './history.js'
+import { Run } from './run.js'
+import type { World } from './sites/site.js'
+import * as change from './steps/change-rows.js'
+import { FeedCopy } from './steps/feed-copy.js'
+import { expire, lose } from './steps/lose-rows.js'
+import { backfill, backUp, exportAndImport, restore, tier } from './steps/move-rows.js'
+import { askQuestions, readAll } from './steps/read-rows.js'
+
+export interface Failure {
+  /** The index of the step that failed. */
+  readonly step: number
+  readonly message: string
+  readonly transcript: readonly string[]
+}
+
+/** Adds the kinds of the steps that did something to `done`. */
+export async function runHistory(world: World, history: History, done = new Set<string>()): Promise<Failure | null> {
+  const s3 = await FakeS3.start()
+  const run = new Run(world, history.setting, await mkdtemp(path.join(tmpdir(), 'history-')), s3)
+  const copy = new FeedCopy(run)
+  let index = 0
+  try {
+    await run.start()
+    for (; index < history.steps.length; index++) {
+      const step = history.steps[index]
+      run.node = (step.node ?? 0) % run.site.urls.length
+      if (run.has(step.kind) && (await runStep(run, copy, step))) done.add(step.kind)
+      // The product's views may have a turn after any step.
+      if (run.model.db.hasKeptRows) run.model.db.computeViews()
+    }
+    await run.rest()
+    return null
+  } catch (error) {
+    const { message, stack = message } = error as Error
+    return {
+      step: index,
+      message: error?.constructor === Error ? message : stack,
+      transcript: [...run.transcript, ...(run.site?.errors?.() ?? [])],
+    }
+  } finally {
+    await run.end()
+    await s3.stop()
+    await rm(run.folder, { recursive: true, force: true })
+  }
+}
+
+async function runStep(run: Run, copy: FeedCopy, step: Step): Promise<boolean> {
+  switch (step.kind) {
+    case 'write':
+      return await change.write(run, step.write)
+    case 'select-into':
+      return await change.selectInto(run, step.question)
+    case 'delete':
+    case 'drop-series':
+      return await change.deleteRows(run, step.kind === 'delete' ? 'DELETE' : 'DROP SERIES', step.database, step)
+    case 'drop-measurement':
+      return await change.dropMeasurement(run, step.measurement)
+    case 'drop-shard':
+      return await change.dropShard(run, copy, step.policy, step.time)
+    case 'drop-policy':
+      return await change.dropPolicy(run, copy)
+    case 'drop-database':
+      return await change.dropDatabase(run, copy, step.database)
+    case 'create-view':
+      return await change.createView(run, step.view)
+    case 'drop-view':
+      return await change.dropView(run, step.name)
+    case 'expire':
+      return await expire(run, copy, step.policy, step.time, step.isKilled)
+    case 'lose':
+      return await lose(run, copy, step.choice)
+    case 'flush':
+    case 'merge': {
+      run.transcript.push(step.isAwaited ? step.kind : `begin to ${step.kind}`)
+      const work = run.site[step.kind]()
+      // `rest` throws its error.
+      work.catch(() => {})
+      run.underWay.push(work)
+      if (step.isAwaited) await run.rest()
+      return true
+    }
+    case 'restart':
+    case 'kill':
+      await run.restart(step.kind, step.tuning)
+      return true
+    case 'run-views':
+      run.transcript.push('give the views one turn')
+      await run.site.runViews()
+      return true
+    case 'tier':
+      return await tier(run)
+    case 'backup':
+      return await backUp(run)
+    case 'ask':
+      await askQuestions(run, step.questions)
+      return true
+    case 'read':
+      await readAll(run)
+      await copy.check()
+      return true
+    case 'export':
+      await copy.giveUp()
+      return await exportAndImport(run, step.format, step.isByDay)
+    case 'backfill':
+      await copy.giveUp()
+      return await backfill(run, step.isOffline)
+    default:
+      if (step.kind !== 'restore-merge') await copy.giveUp()
+      return await restore(run, step)
+  }
+}

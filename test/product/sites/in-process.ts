@@ -1,0 +1,121 @@
+/**
+ * One node in the process of the test: the engine behind the HTTP server. Background work runs only when a step asks for it, so a
+ * history repeats exactly. Each start takes other thresholds, which send small data down every way to read and to write.
+ */
+
+import { randomBytes } from 'node:crypto'
+import { cp, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { openTierStore } from '../../../src/client/store/tier-store.js'
+import { createSystemClock } from '../../../src/daemon/system-clock.js'
+import { type Engine, type EngineOptions, openEngine } from '../../../src/engine/index.js'
+import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
+import { BY_SQL, testEngineOptions } from '../../engine/open-test-engine.js'
+import type { Place, Site, World } from './site.js'
+
+/** Their lengths have no common divisor, so a tuning picks from each list independently. */
+const READ_LIMITS = [
+  {},
+  BY_SQL,
+  { locatedSeriesMin: 0, locatedShareMin: 0 },
+  {},
+  { fewRows: 0 },
+  { ...BY_SQL, fewRows: Number.POSITIVE_INFINITY, sqlPartBytesMin: 4096 },
+  {},
+]
+const WRITERS: Partial<EngineOptions>[] = [{}, { fewValuesMax: 50 }, { compression: { codec: 'snappy', level: 0 } }]
+const CACHE_BYTES = [2 ** 24, 200_000]
+
+/** The ways of reading that the queries of all sites have taken. */
+export const takenWays = new Set<string>()
+
+export const ONE_NODE: World = inProcess([], ({ tierUrl, environment }) => ({
+  changeFeed: { ageMsMax: Number.POSITIVE_INFINITY, byteCountMax: Number.POSITIVE_INFINITY },
+  tier: {
+    store: openTierStore(tierUrl, environment),
+    afterMs: 0,
+    afterByPolicy: [],
+    cacheBytesMax: 2 ** 22,
+    uploadBytesPerSecond: 0,
+    timing: { roundMs: 86_400_000 },
+  },
+}))
+
+export function inProcess(lacks: World['lacks'], optionsOf: (place: Place) => Partial<EngineOptions>): World {
+  return {
+    lacks,
+    open: async (place, fill) => {
+      const site = new InProcessSite(path.join(place.folder, 'node'), optionsOf(place))
+      await fill?.(site.dataDir)
+      await site.start(0, place.tuning)
+      return site
+    },
+  }
+}
+
+class InProcessSite implements Site {
+  readonly isSelfRunning = false
+  readonly #options: Partial<EngineOptions>
+  #served: TestServer<Engine> | null = null
+
+  constructor(
+    readonly dataDir: string,
+    options: Partial<EngineOptions>,
+  ) {
+    this.#options = options
+  }
+
+  get urls(): string[] {
+    return [this.#served!.server.url]
+  }
+
+  async start(_node: number, tuning: number): Promise<void> {
+    const engine = await openEngine({
+      ...testEngineOptions(this.dataDir),
+      nowNs: createSystemClock(),
+      randomBytes,
+      hasHousekeeping: false,
+      readLimits: READ_LIMITS[tuning % READ_LIMITS.length],
+      ...WRITERS[tuning % WRITERS.length],
+      columnCacheBytesMax: CACHE_BYTES[tuning % CACHE_BYTES.length],
+      ...this.#options,
+    })
+    if (tuning % 5 === 0) await engine.warmUp(1000)
+    const query = engine.query.bind(engine)
+    engine.query = (request) => query({ onPlan: ({ kind }) => takenWays.add(kind), ...request })
+    this.#served = await openServerFor(engine)
+  }
+
+  /** A kill leaves the files as they are now. No flush or merge may be running. */
+  async stop(how: 'restart' | 'kill'): Promise<void> {
+    const killed = `${this.dataDir}.killed`
+    if (how === 'kill') await cp(this.dataDir, killed, { recursive: true })
+    await this.close()
+    if (how !== 'kill') return
+    await rm(this.dataDir, { recursive: true })
+    await rename(killed, this.dataDir)
+  }
+
+  flush(): Promise<void> {
+    return this.#served!.engine.flush()
+  }
+
+  merge(): Promise<void> {
+    return this.#served!.engine.compact()
+  }
+
+  runViews(): Promise<boolean> {
+    return this.#served!.engine.views.runTurn(new AbortController().signal)
+  }
+
+  errors(): readonly string[] {
+    return this.#served?.logged ?? []
+  }
+
+  async close(): Promise<void> {
+    const served = this.#served
+    this.#served = null
+    await served?.server.close()
+    await served?.engine.close()
+  }
+}

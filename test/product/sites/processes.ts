@@ -1,0 +1,83 @@
+/** The built program as one or three processes. They flush, merge and run views by themselves, and a kill is `kill -9`. */
+
+import path from 'node:path'
+import { TestCluster } from '../../cluster/test-cluster.js'
+import { runHere } from '../../support/run-here.js'
+import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
+import type { Place, Site, World } from './site.js'
+
+const SIGNALS = { restart: 'SIGTERM', kill: 'SIGKILL' } as const
+
+/** A merge may replace a file just before a step removes it. */
+export const ONE_PROCESS: World = {
+  lacks: ['lose'],
+  open: async (place, fill) => {
+    const dataDir = path.join(place.folder, 'node')
+    await fill?.(dataDir)
+    const serve = () => serveBin(['--data-dir', dataDir], { environment: environmentOf(place) })
+    let server: ServedBin = await serve()
+    return siteOf(dataDir, () => [server.url], {
+      stop: async (how) => void (await stopServed(server, SIGNALS[how])),
+      start: async () => {
+        server = await serve()
+      },
+      close: async () => void (await stopServed(server, 'SIGKILL')),
+    })
+  },
+}
+
+/** A write waits for all nodes, and a query for a quorum. So every node must have every answer at once. */
+export const THREE_NODES: World = {
+  lacks: ['lose', 'restore-database', 'restore-from-tier', 'restore-at'],
+  open: async (place, fill) => {
+    const environment = {
+      ...environmentOf(place),
+      HYPERBYTE_CLUSTER_WRITE_CONSISTENCY: 'all',
+      HYPERBYTE_CLUSTER_READ_CONSISTENCY: 'quorum',
+    }
+    let close = async (): Promise<void> => {}
+    const cluster = await TestCluster.start(environment, async (dataDir) => void (await fill?.(dataDir)), {
+      directory: place.folder,
+      onEnd: (end) => {
+        close = end
+      },
+    })
+    const nodes = [1, 2, 3]
+    const waitForAll = async (): Promise<void> => {
+      for (const node of nodes) await cluster.waitForReady(node, '?queries')
+    }
+    await waitForAll()
+    return siteOf(cluster.directoryOf(1), () => nodes.map((node) => cluster.urlOf(node)), {
+      stop: (how, node) => cluster.stop(node + 1, SIGNALS[how]),
+      start: (node) => cluster.startNode(node + 1).then(waitForAll),
+      close,
+    })
+  },
+}
+
+function environmentOf({ tierUrl, environment }: Place): Record<string, string> {
+  return {
+    ...environment,
+    HYPERBYTE_TIER_URL: tierUrl,
+    HYPERBYTE_DATA_LOG_KEEP_AGE: 'inf',
+    HYPERBYTE_DATA_FLUSH_AGE_MAX: '2s',
+    HYPERBYTE_CONTINUOUS_QUERIES_RUN_INTERVAL: '100ms',
+  }
+}
+
+function siteOf(dataDir: string, urlsOf: () => string[], life: Pick<Site, 'stop' | 'start' | 'close'>): Site {
+  const compact = async (...flags: string[]): Promise<void> => {
+    for (const url of urlsOf()) await runHere(['debug', 'compact', '--host', url, '--yes', ...flags])
+  }
+  return {
+    ...life,
+    dataDir,
+    isSelfRunning: true,
+    get urls() {
+      return urlsOf()
+    },
+    flush: () => compact(),
+    merge: () => compact('--wait'),
+    runViews: async () => {},
+  }
+}

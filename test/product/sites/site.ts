@@ -1,0 +1,42 @@
+/** A site is the product with its storage: one node or several. A world says how to make sites, and what they lack. */
+
+import type { Step } from '../history.js'
+
+export type Feature = Step['kind'] | 'views' | 'sql' | 'feed'
+
+export interface World {
+  readonly lacks: readonly Feature[]
+  /** The world is InfluxDB, which the model is checked against. A backfill moves the history into this other world. */
+  readonly successor?: World
+  open(place: Place, fill?: Fill): Promise<Site>
+}
+
+/** Makes the data directory before the first start. A command needs `environment` to find the rest of the storage. */
+export type Fill = (dataDir: string, environment?: Record<string, string>) => Promise<unknown>
+
+export interface Place {
+  /** An empty folder. */
+  readonly folder: string
+  readonly tuning: number
+  /** `s3://…`, and the variables with which to reach it. */
+  readonly tierUrl: string
+  readonly environment: Readonly<Record<string, string>>
+}
+
+export interface Site {
+  /** Of each node. They change with a restart. */
+  readonly urls: readonly string[]
+  /** Of the first node. */
+  readonly dataDir: string
+  /** Views and retention run by themselves, so a test has to wait for them. */
+  readonly isSelfRunning: boolean
+  stop(how: 'restart' | 'kill', node: number): Promise<void>
+  start(node: number, tuning: number): Promise<void>
+  flush(): Promise<unknown>
+  merge(): Promise<unknown>
+  /** Gives the views one turn. */
+  runViews(): Promise<unknown>
+  /** The errors that the server has logged since its start. */
+  errors?(): readonly string[]
+  close(): Promise<void>
+}

@@ -1,0 +1,114 @@
+/** Steps that write, delete and drop. Each does the same to the product and to the model, and returns whether it did anything. */
+
+import { conflictingPoint, writePoints } from '../generate/points.js'
+import type { DatabaseName, Write } from '../history.js'
+import { Select } from '../model/answer-select.js'
+import { Database, type Deletion } from '../model/database.js'
+import { fitQuestion } from '../model/fit-question.js'
+import type { Question } from '../model/question.js'
+import { SECOND, shardGroupStart } from '../model/times.js'
+import { VIEW_POLICY, type View } from '../model/view.js'
+import { printLine, printSelect, printWhere } from '../print-statement.js'
+import type { Run } from '../run.js'
+import type { FeedCopy } from './feed-copy.js'
+import { settleViews } from './read-rows.js'
+
+export async function write(run: Run, spec: Write): Promise<boolean> {
+  const { database, policy, measurement } = spec
+  const table = run.model[database].table(policy, measurement)
+  const conflict = spec.hasConflict ? conflictingPoint(table) : undefined
+  const points = writePoints(spec, table, run.isInfluxd)
+  if (points.length === 0) return false
+  if (conflict !== undefined) points.splice(points.length >> 1, 0, conflict)
+  const lines = points.map((point) => printLine(measurement, point))
+  const refusal = await run.write(database, policy, lines).then(() => 'no refusal', String)
+  const wanted = conflict === undefined ? /^no refusal$/ : /400.*partial write: field type conflict.*dropped=1\b/s
+  if (!wanted.test(refusal)) throw new Error(`a write gets ${refusal}`)
+  return true
+}
+
+export async function selectInto(run: Run, wish: Question): Promise<boolean> {
+  const { db } = run.model
+  const question = fitQuestion(wish, db.tables)
+  const select = new Select(question, db.tables)
+  const points = select.answer().flatMap(({ measurement, tags, slots }) =>
+    slots.map(([{ time, ...fields }]) => {
+      const point = { tags, time: time as bigint, fields, types: select.types }
+      return [{ policy: 'side', name: measurement }, point] as const
+    }),
+  )
+  if (points.length === 0 || !db.writeAll(points)) return false
+  await run.say(printSelect(question, 'side.:MEASUREMENT'))
+  return true
+}
+
+export async function deleteRows(run: Run, verb: string, database: DatabaseName, deletion: Deletion): Promise<boolean> {
+  const { policy, measurement, where } = deletion
+  const condition = printWhere(where, deletion)
+  if (measurement === undefined && condition === '') return false
+  const source = measurement === undefined ? '' : ` FROM ${policy === undefined ? '' : `${policy}.`}"${measurement}"`
+  await run.say(`${verb}${source} ${condition}`, database)
+  run.model[database].delete(deletion)
+  return true
+}
+
+export async function dropMeasurement(run: Run, measurement: string): Promise<boolean> {
+  await run.say(`DROP MEASUREMENT "${measurement}"`)
+  run.model.db.drop({ measurement })
+  return true
+}
+
+export async function dropShard(run: Run, copy: FeedCopy, policy: string, time: bigint): Promise<boolean> {
+  const start = shardGroupStart(time, run.model.db.groupLengths[policy])
+  const startText = new Date(Number(start / SECOND) * 1000).toISOString().replace('.000', '')
+  const drop = async (url: string): Promise<boolean> => {
+    const shards = (await run.say('SHOW SHARDS', 'db', url)).get('db') ?? []
+    const shard = shards.find((row) => row['retention_policy'] === policy && row['start_time'] === startText)
+    if (shard !== undefined) await run.say(`DROP SHARD ${shard['id']}`, 'db', url)
+    return shard !== undefined
+  }
+  run.model.db.drop({ policy, start, end: start + 1n })
+  const isDropped = await drop(run.url)
+  await copy.alsoDo(drop)
+  return isDropped
+}
+
+export async function dropPolicy(run: Run, copy: FeedCopy): Promise<boolean> {
+  await run.say('DROP RETENTION POLICY side ON db')
+  run.model.db.drop({ policy: 'side' })
+  await run.createPolicy('db', 'side')
+  await copy.alsoDo((url) => run.createPolicy('db', 'side', url), { isCheckedBefore: false })
+  return true
+}
+
+export async function dropDatabase(run: Run, copy: FeedCopy, database: DatabaseName): Promise<boolean> {
+  await run.say(`DROP DATABASE ${database}`)
+  run.model[database] = new Database(run.setting.groupLengths)
+  await run.createDatabase(database)
+  if (database === 'db') await copy.alsoDo((url) => run.createDatabase(database, url), { isCheckedBefore: false })
+  return true
+}
+
+export async function createView(run: Run, view: View): Promise<boolean> {
+  const { db } = run.model
+  if (!run.has('views') || db.views.some(({ name }) => name === view.name)) return false
+  await settleViews(run)
+  await run.createView(view)
+  const states = (await run.say('SHOW MATERIALIZED VIEWS')).get('db')!
+  const frozen = states.find(({ name }) => name === view.name)!['frozen_before'] as string | undefined
+  // It freezes rows that are older than the raw data.
+  const mayFreeze = db.tables.some(({ policy, groups }) => policy === VIEW_POLICY && groups.length > 0) || !db.isWhole
+  db.createView(view, frozen && mayFreeze ? BigInt(Date.parse(frozen)) * 1_000_000n : undefined)
+  await settleViews(run)
+  return true
+}
+
+/** Its points stay, so they must be known. */
+export async function dropView(run: Run, name: string): Promise<boolean> {
+  const { db } = run.model
+  if (!db.views.some((view) => view.name === name)) return false
+  await settleViews(run)
+  await run.say(`DROP MATERIALIZED VIEW ${name} ON db`)
+  db.dropView(name)
+  return true
+}

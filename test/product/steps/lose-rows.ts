@@ -1,0 +1,112 @@
+/** Steps in which raw data goes without a delete: it expires, or its files are lost. */
+
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { ask, post } from '../client.js'
+import { SECOND, shardGroupStart } from '../model/times.js'
+import { VIEW_POLICY } from '../model/view.js'
+import type { Run } from '../run.js'
+import { write } from './change-rows.js'
+import type { FeedCopy } from './feed-copy.js'
+import { settleViews } from './read-rows.js'
+
+/** Shortens the policy until the shard group of `time` has expired, and makes it endless again. The views may still have work there. */
+export async function expire(
+  run: Run,
+  copy: FeedCopy,
+  policy: string,
+  time: bigint,
+  isKilled: boolean,
+): Promise<boolean> {
+  const table = run.model.db.table(policy, 'mem')
+  const end = shardGroupStart(time, table.groupLength) + table.groupLength
+  // Only a shard group that exists can expire.
+  const fields = [{ name: 'b', type: 'boolean' as const, density: 1, bits: 4 }]
+  const place = { database: 'db' as const, policy, measurement: 'mem', start: end - 1n, step: 1n, count: 1 }
+  const series = { firstHost: 0, hostCount: 1, hasRack: false, order: 'by-time' as const }
+  await write(run, { ...place, ...series, fields, hasJitter: false, hasConflict: false, seed: 1 })
+  // The limit lies in the middle of a shard group, so the passing of time drops no further one.
+  const seconds = BigInt(Math.floor(Date.now() / 1000)) - (end + table.groupLength / 2n) / SECOND
+  const alter = (url: string, duration: string) =>
+    run.say(`ALTER RETENTION POLICY ${policy} ON db DURATION ${duration}`, 'db', url)
+  const enforce = async (url: string): Promise<void> => {
+    if (!run.isInfluxd) await post(`${url}/api/v1/debug/accept-clock`)
+  }
+  const checkGone = async (url: string): Promise<void> => {
+    await enforce(url)
+    const [groups] = await ask(url, 'db', ['SHOW SHARD GROUPS'])
+    const own = [...groups.values()]
+      .flat()
+      .filter((row) => row['database'] === 'db' && row['retention_policy'] === policy)
+    const left = own.find((row) => BigInt(Date.parse(row['end_time'] as string)) * 1_000_000n <= end)
+    if (left !== undefined) throw new Error(`the shard group that ends at ${left['end_time']} does not expire`)
+  }
+  await alter(run.url, `${seconds}s`)
+  await enforce(run.url)
+  if (isKilled) await run.restart('kill')
+  await run.eventually(async () => {
+    for (const url of run.site.urls) await checkGone(url)
+  })
+  await alter(run.url, 'INF')
+  run.model.db.expire(policy, end)
+  await copy.alsoDo(
+    async (url) => {
+      await alter(url, `${seconds}s`)
+      await checkGone(url)
+      await alter(url, 'INF')
+    },
+    { isCheckedBefore: false },
+  )
+  return true
+}
+
+interface ListedFile {
+  readonly database: string
+  readonly retention_policy: string
+  readonly measurement: string
+  readonly bucket: string
+  readonly path: string
+  readonly cold?: string
+}
+
+/** Removes the files of one measurement in one shard group. Queries must fail until the loss is accepted. */
+export async function lose(run: Run, copy: FeedCopy, choice: number): Promise<boolean> {
+  const { db } = run.model
+  const places = db.tables
+    .filter(({ policy }) => policy !== VIEW_POLICY)
+    .flatMap((table) => table.groups.map((start) => ({ table, start })))
+  if (places.length === 0) return false
+  const { table, start } = places[choice % places.length]
+  await settleViews(run)
+  await run.rest()
+  await run.site.flush()
+  const { files } = (await (await fetch(`${run.url}/api/v1/debug/manifest`)).json()) as { files: ListedFile[] }
+  const lost = files.filter(
+    (file) =>
+      `${file.database} ${file.retention_policy} ${file.measurement}` === `db ${table.policy} ${table.name}` &&
+      BigInt(Date.parse(file.bucket)) * 1_000_000n === start,
+  )
+  run.transcript.push(`remove ${lost.map((file) => file.cold ?? file.path).join(', ')}`)
+  await run.restart('restart', undefined, async () => {
+    await rm(path.join(run.site.dataDir, 'cache'), { recursive: true, force: true })
+    for (const { path: name, cold } of lost) {
+      if (cold === undefined) await rm(path.join(run.site.dataDir, 'data', name))
+      else run.s3.objects.delete([...run.s3.objects.keys()].find((key) => key.endsWith(cold))!)
+    }
+  })
+  const range = `time >= ${start} AND time < ${start + table.groupLength}`
+  const text = `SELECT * FROM ${table.policy}."${table.name}" WHERE ${range}`
+  if (
+    await run.say(text).then(
+      () => true,
+      () => false,
+    )
+  )
+    throw new Error(`${text}\nanswers without its files`)
+  await run.command(['debug', 'verify', '--host', run.url, '--cold', '1/1'], { exits: [8] })
+  await run.command(['debug', 'damage', '--host', run.url, '--accept', 'all', '--yes'])
+  db.lose(table, { start, end: start + table.groupLength })
+  await settleViews(run)
+  await copy.giveUp()
+  return true
+}

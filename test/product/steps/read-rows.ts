@@ -1,0 +1,165 @@
+/** The readers. Each throws at its first difference from the model. */
+
+import { type Answer, ask, askSql } from '../client.js'
+import { findDifference, isSameRow } from '../find-difference.js'
+import { MEASUREMENTS } from '../generate/names.js'
+import { DATABASES } from '../history.js'
+import { expectedOf, Select } from '../model/answer-select.js'
+import { answerSql, type Check } from '../model/answer-sql.js'
+import type { Database } from '../model/database.js'
+import { fitQuestion } from '../model/fit-question.js'
+import type { Question } from '../model/question.js'
+import type { Table } from '../model/table.js'
+import { HOUR, hasRepeatedStart, isInside } from '../model/times.js'
+import { type Expected, groupBy, titleOf } from '../model/values.js'
+import { type IsStillThere, VIEW_POLICY } from '../model/view.js'
+import { printSelect, printSeriesKey } from '../print-statement.js'
+import type { Run } from '../run.js'
+
+/** Asks the questions in InfluxQL, and some of them in SQL. */
+export async function askQuestions(run: Run, questions: readonly Question[]): Promise<void> {
+  run.transcript.push('ask')
+  const { tables } = run.model.db
+  const fitted = questions
+    .map((question) => fitQuestion(question, tables))
+    .filter((each) => !run.isInfluxd || isInInfluxd(each))
+  const selects = fitted.map((question) => ({
+    text: printSelect(question),
+    expected: expectedOf(new Select(question, tables, run.isInfluxd).answer()),
+  }))
+  const statements = run.has('sql') ? fitted.slice(0, 2).flatMap((question) => answerSql(question, tables)) : []
+  for (const url of run.site.urls) {
+    await checkAll(url, 'db', selects)
+    for (const check of statements) compare(check, await askSql(url, 'db', check.text))
+  }
+}
+
+/** Reads every point and name. */
+export async function readAll(run: Run): Promise<void> {
+  run.transcript.push('read all')
+  await settleViews(run)
+  for (const url of run.site.urls) {
+    for (const name of DATABASES) await checkAll(url, name, storedPoints(run.model[name], isRaw))
+    // InfluxDB goes on to list some names whose points are deleted.
+    if (!run.isInfluxd) await checkNames(url, run.model.db)
+  }
+}
+
+/** Waits until the views have nothing to do, and have the model's rows. */
+export async function settleViews(run: Run): Promise<void> {
+  const { db } = run.model
+  db.computeViews()
+  await run.eventually(async () => {
+    if (db.hasKeptRows) db.computeViews(await lookAtViews(run.url))
+    const points = storedPoints(db, (table) => !isRaw(table))
+    for (const url of run.site.urls) {
+      await checkAll(url, 'db', points)
+      if (!run.has('views')) continue
+      const [states] = await ask(url, 'db', ['SHOW MATERIALIZED VIEWS'])
+      const found = [...states.values()]
+        .flat()
+        .map((row) => `${row['name']} ${row['buckets_waiting']} ${row['last_error'] ?? ''}`)
+      compareLists(
+        'SHOW MATERIALIZED VIEWS',
+        found,
+        db.views.map(({ name }) => `${name} 0 `),
+      )
+    }
+  })
+}
+
+async function lookAtViews(url: string): Promise<IsStillThere> {
+  const [answer] = await ask(url, 'db', [`SELECT * FROM ${VIEW_POLICY}./.*/ GROUP BY *`])
+  return (measurement, { tags, time, fields }) =>
+    answer.get(titleOf(measurement, tags))?.some((row) => isSameRow({ time, ...fields }, row)) ?? false
+}
+
+function isRaw({ policy }: Table): boolean {
+  return policy !== VIEW_POLICY
+}
+
+/** Every point with its exact types. A statement ends where a field changes its type. */
+export function storedPoints({ tables }: Database, isWanted: (table: Table) => boolean = () => true): Check[] {
+  return tables.filter(isWanted).flatMap((table) => {
+    const cuts: bigint[] = []
+    let types: Record<string, string> = {}
+    for (const group of table.groups) {
+      const own = table.typesAt(group)
+      const isCut = Object.keys(own).some((field) => (types[field] ?? own[field]) !== own[field])
+      if (isCut) cuts.push(group)
+      types = { ...(isCut ? {} : types), ...own }
+    }
+    return [undefined, ...cuts].map((start, i) => {
+      const range = { start, end: cuts.at(i) }
+      const expected: Expected = new Map()
+      for (const [tags, points] of groupBy(
+        table.points.filter(({ time }) => isInside(range, time)),
+        (point) => point.tags,
+      ))
+        expected.set(
+          titleOf(table.name, tags),
+          points.map(({ time, fields }) => [{ time, ...fields }]),
+        )
+      const source = { policy: table.policy, measurements: [table.name], ...range }
+      return { text: printSelect({ ...source, calls: [], columns: '*', groupBy: '*' }), expected }
+    })
+  })
+}
+
+export async function checkAll(url: string, database: string, checks: readonly Check[]): Promise<void> {
+  const answers = await ask(
+    url,
+    database,
+    checks.map(({ text }) => text),
+  )
+  for (const [i, check] of checks.entries()) compare(check, answers[i])
+}
+
+function compare({ text, expected }: Check, answer: Answer): void {
+  const difference = findDifference(expected, answer)
+  if (difference !== null) throw new Error(`${text}\n${difference}`)
+}
+
+async function checkNames(url: string, { tables, groupLengths }: Database): Promise<void> {
+  const series = tables.flatMap((table) => table.series.map((tags) => ({ name: table.name, tags })))
+  const typesOf = (name: string): string[] =>
+    tables
+      .filter((table) => table.policy === 'autogen' && table.name === name)
+      .flatMap((table) => table.typesIn({}).map((pair) => `${name} ${pair.join(' ')}`))
+  const hours = (length: bigint): string => `${length / 3_600_000_000_000n}h0m0s`
+  const lists: Record<string, string[]> = {
+    'SHOW MEASUREMENTS': series.map(({ name }) => `measurements ${name}`),
+    // As in InfluxDB, the list is empty when the default policy is.
+    'SHOW SERIES': (MEASUREMENTS.flatMap(typesOf).length > 0 ? series : []).map(
+      ({ name, tags }) => ` ${printSeriesKey(name, tags)}`,
+    ),
+    'SHOW TAG KEYS': series.flatMap(({ name, tags }) => Object.keys(tags).map((key) => `${name} ${key}`)),
+    'SHOW TAG VALUES WITH KEY = dc': series.flatMap(({ name, tags }) =>
+      tags['dc'] ? [`${name} dc ${tags['dc']}`] : [],
+    ),
+    'SHOW FIELD KEYS FROM autogen./.*/': MEASUREMENTS.flatMap(typesOf),
+    'SHOW RETENTION POLICIES': Object.entries(groupLengths).map(
+      ([name, length]) => ` ${name} 0s ${hours(length)} 1 ${name === 'autogen'}`,
+    ),
+  }
+  const answers = await ask(url, 'db', Object.keys(lists))
+  for (const [i, [text, wanted]] of Object.entries(lists).entries()) {
+    const found = [...answers[i]].flatMap(([title, rows]) =>
+      rows.map((row) => [title, ...Object.values(row)].join(' ')),
+    )
+    compareLists(text, found, [...new Set(wanted)])
+  }
+}
+
+function compareLists(text: string, found: readonly string[], wanted: readonly string[]): void {
+  if (found.toSorted().join() === wanted.toSorted().join()) return
+  const only = (some: readonly string[], others: readonly string[]) => some.filter((each) => !others.includes(each))
+  throw new Error(`${text}\nlacks: ${only(wanted, found).slice(0, 5)}\nhas: ${only(found, wanted).slice(0, 5)}`)
+}
+
+/** Leaves out our extensions, and the differences that docs/compatibility.md lists. */
+function isInInfluxd(question: Question): boolean {
+  const { interval, seriesLimit } = question
+  const isOdd = interval?.zone !== undefined && (interval.length === 2n * HOUR || hasRepeatedStart(interval, question))
+  return interval?.length !== 'month' && seriesLimit === undefined && !isOdd
+}
