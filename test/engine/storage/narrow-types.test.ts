@@ -2,6 +2,7 @@
 
 import { afterEach, expect, test } from 'vitest'
 import { narrowTypeOf } from '../../../src/engine/storage/blocks/compact-column.js'
+import { compileField } from '../../../src/engine/storage/sql/compile-field.js'
 import { BY_SQL, openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 let db: TestEngine | null = null
@@ -72,4 +73,37 @@ test.each([{}, BY_SQL])('the spread of integers wraps at 64 bits, as in InfluxDB
   db = await openTestEngine({ readLimits })
   await db.write('m v=2i 1\nm v=-9223372036854775808i 2')
   expect(await db.ask('SELECT spread(v) FROM m')).toEqual(['m | time=0 spread=-9223372036854775806'])
+})
+
+test.each([
+  ['9007199254740993i', '1.5'],
+  ['1.5', '9007199254740993i'],
+])('flushes and merges by DuckDB keep %s and %s of one field in two shard groups', async (first, second) => {
+  db = await openTestEngine({ fewValuesMax: 0 })
+  for (const time of [1, 2, 3]) {
+    await db.write(`m v=${first} ${time}\nm v=${second} ${WEEK_NS + time}`)
+    await db.engine.flush()
+    await db.engine.compact()
+  }
+  for (const [value, condition] of [
+    [first, 'time < 4'],
+    [second, `time >= ${WEEK_NS}`],
+  ]) {
+    const rows = await db.ask(`SELECT v FROM m WHERE ${condition}`)
+    expect(rows.map((row) => row.split('v=')[1])).toEqual(Array(3).fill(value.replace('i', '')))
+  }
+  expect(db.engine.observe.inspection.files().map(({ file }) => file.columns.length)).toEqual([1, 1])
+})
+
+test('of a file that has a value in two types, a read takes the requested one', () => {
+  const stored = new Map([
+    [
+      'v',
+      [
+        { sql: 'i', type: 'integer' as const },
+        { sql: 'f', type: 'float' as const },
+      ],
+    ],
+  ])
+  expect(compileField(stored, { name: 'v', type: 'float' }, false)).toBe('coalesce(f, CAST(i AS DOUBLE))')
 })

@@ -10,7 +10,10 @@ export interface RelationField {
   readonly type: FieldType
 }
 
-/** `isExact`: values of other types are null. Otherwise numbers are converted. */
+/**
+ * `isExact`: values of other types are null. Otherwise numbers are converted. A merge of a file with several types of a field fills each
+ * of these columns, so the column of the requested type comes first: only that one has all digits.
+ */
 export function compileField(
   stored: ReadonlyMap<string, readonly TypedSql[]>,
   field: RelationField,
@@ -18,6 +21,7 @@ export function compileField(
 ): string {
   const expressions = (stored.get(field.name) ?? [])
     .filter(({ type }) => !isExact || type === field.type)
+    .toSorted((a, b) => Number(b.type === field.type) - Number(a.type === field.type))
     .map(({ sql, type }) => castExpression(sql, type, field.type))
     .filter((sql) => sql !== null)
   if (expressions.length === 0) return `NULL::${SQL_TYPE[field.type]}`

@@ -3,11 +3,13 @@
  * temporary table, sorts them and adds their tags. This is cheaper than `write-few-rows.ts` for large files.
  */
 
+import { groupBy } from '../../domain/collections/group-by.js'
 import { isStampField } from '../../domain/stamp-field.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { VECTOR_ROWS } from '../../duckdb/column-appender.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import { timeLiteral } from '../../duckdb/quote-sql.js'
+import type { MemtableField } from '../../memtable/memtable-table.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { nameColumns } from '../../parquet/name-columns.js'
 import { tagKeysOf } from '../../parquet/tag-columns.js'
@@ -33,8 +35,7 @@ export async function flushManyRows(
   const arrived = rows.series()
   const isManySeries = hasManySeries(rows.rowCount, arrived.length)
   const series = isManySeries ? arrived : sortBySeriesId(arrived, seriesTable)
-  const columns = nameColumns(await allTagKeys(series, seriesTable, context.pause), rows.fields)
-  const tagKeys = columns.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
+  const tagKeys = await allTagKeys(series, seriesTable, context.pause)
   const dictionaryTable = context.nextTableName()
   const bytesPerRow = rows.byteCount / rows.rowCount
   const files: FileEntry[] = []
@@ -43,7 +44,9 @@ export async function flushManyRows(
     await staged.stage(rows.rowCount)
     for (const shardGroup of shardGroups) {
       const hasStamps = rows.fields.some(isStampField)
-      const relation = (hasStamps ? stampedRelation : shardGroupRelation)(task, staged, shardGroup)
+      const all = (hasStamps ? stampedRelation : shardGroupRelation)(task, staged, shardGroup)
+      const { relation, fields } = await withOwnTypes(duckdb, all, rows.fields)
+      const columns = nameColumns(tagKeys, fields)
       const repeatsIn = hasStamps ? rows.duplicates : null
       const place = context.nextFile(task.table, shardGroup.startNs)
       const notes = { table: task.table, origin: context.origin }
@@ -68,6 +71,29 @@ export async function flushManyRows(
   }
 }
 
+/** A memtable may have a field in the types of several shard groups. Leaves out those in which the relation has no value. */
+async function withOwnTypes(duckdb: Duckdb, relation: string, fields: readonly MemtableField[]) {
+  const byName = groupBy([...fields.keys()], (i) => fields[i].name)
+  const mixed = [...byName.values()].filter(({ length }) => length > 1).flat()
+  if (mixed.length === 0) return { relation, fields }
+  const sql = `SELECT ${mixed.map((i) => `count(f${i})`).join(', ')} FROM (${relation})`
+  let empty = new Set<number>()
+  for await (const { columns } of duckdb.stream(
+    sql,
+    [],
+    mixed.map(() => 'integer'),
+    null,
+  )) {
+    empty = new Set(mixed.filter((_, k) => columns[k].values[0] === 0n))
+  }
+  const kept = [...fields.keys()].filter((i) => !empty.has(i))
+  if (kept.length === 0) return { relation, fields }
+  return {
+    relation: `SELECT _series, "time"${kept.map((i, k) => `, r.f${i} AS f${k}`).join('')} FROM (${relation}) AS r`,
+    fields: kept.map((i) => fields[i]),
+  }
+}
+
 /** The rows of the shard group, in a cluster: a point has one for each stamp. */
 function stampedRelation({ rows, hidden }: FlushTask, staged: StagedTable, shardGroup: TimeRange): string {
   const { rowCount, fields } = rows
@@ -85,8 +111,8 @@ function shardGroupRelation(task: FlushTask, { name }: StagedTable, shardGroup: 
   const where = predicates.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`
   const hasDuplicates = rows.duplicates !== null
   const fields = rows.fields.map((_, i) => (hasDuplicates ? `, arg_max(c${i}, rowid) AS f${i}` : `, c${i} AS f${i}`))
-  const groupBy = hasDuplicates ? ' GROUP BY _series, "time"' : ''
-  return `SELECT _series, "time"${fields.join('')} FROM ${name}${where}${groupBy}`
+  const grouping = hasDuplicates ? ' GROUP BY _series, "time"' : ''
+  return `SELECT _series, "time"${fields.join('')} FROM ${name}${where}${grouping}`
 }
 
 async function allTagKeys(

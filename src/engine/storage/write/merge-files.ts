@@ -69,8 +69,9 @@ async function mergeRows(
 ): Promise<PlacedFile | null> {
   const columns = mergeColumns(plan)
   const fields = columns.filter(isField)
-  // DuckDB compares the stamps.
-  if (!isRanked(set) && (await isFew(context, plan, fields.length, reader))) {
+  const hasOneTypeEach = new Set(fields.map(({ name }) => name)).size === fields.length
+  // DuckDB compares the stamps, and overwrites a value in the columns of all its types.
+  if (!isRanked(set) && hasOneTypeEach && (await isFew(context, plan, fields.length, reader))) {
     const parts = partsOfBlocks(await readBlocks(reader, set.sources as FileSource[], fields), seriesTable)
     const [{ table, bucketStartNs }] = plan
     // Without parts, the tags have to come from the files.
