@@ -23,6 +23,7 @@ import type { QueryProgress, RunningQuery } from './query/running-queries.js'
 import type { SelectContext } from './query/select-context.js'
 import { missingSourceWarnings } from './query/views/missing-sources.js'
 import { sparedViewWarnings } from './query/views/spare-views.js'
+import { withoutTypes } from './query/without-types.js'
 
 const STATEMENTS_PER_TURN = 16
 
@@ -207,7 +208,8 @@ function selectContext(
 ): SelectContext {
   const { signal, limits } = request
   const pace = new Pace({ signal, pointCountMax: limits.maxSelectPoint, progress, resources: queries })
-  return { catalog, request, pace }
+  const { passedTypes } = request
+  return { catalog: passedTypes === undefined ? catalog : withoutTypes(catalog, passedTypes), request, pace }
 }
 
 /** How influxd cuts a chunked answer. It cuts the series of statements that it runs as a SELECT, and of no others. */

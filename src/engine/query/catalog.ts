@@ -163,6 +163,8 @@ export interface QueryRequest {
    * rows when the statement ends.
    */
   readonly onSql?: (sql: string) => (rowCount: number) => void
+  /** A SELECT reads a field that has several types as if it lacked these, unless it has no other. */
+  readonly passedTypes?: readonly FieldType[]
   /** Called with the plan of each read of storage. */
   readonly onPlan?: OnPlan
   /** Called before the first event, when some nodes of a cluster that may have more rows have not answered. */

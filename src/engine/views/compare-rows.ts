@@ -185,7 +185,7 @@ function rangeOf(timeNs: bigint): TimeRange {
   return { startNs: timeNs, endNs: timeNs + 1n }
 }
 
-function takeRows(part: SeriesRows, rows: readonly number[]): SeriesRows {
+export function takeRows(part: SeriesRows, rows: readonly number[]): SeriesRows {
   const taken = Int32Array.from(rows)
   const fields = part.fields.map((field) => ({ ...field, column: gatherColumn(field.column, taken) }))
   return { ...part, rowCount: rows.length, timestamps: takeTimes(part.timestamps, rows), fields }

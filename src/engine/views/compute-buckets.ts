@@ -5,6 +5,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import type { FieldType } from '../domain/field-type.js'
 import { type RangeSet, rangeAt } from '../domain/range-set.js'
 import { ALL_TIME, intersection, type TimeRange } from '../domain/time-range.js'
 import { finishWith } from '../domain/work/steps.js'
@@ -20,12 +21,21 @@ import { measurementRef } from '../query/views/view-query.js'
 import { wholeBuckets } from './bucket-cuts.js'
 import { changedRows, compareRows, planChanges, type RowChanges } from './compare-rows.js'
 import { findKeptRows } from './find-kept-rows.js'
-import { printRemedy, printTarget, refusingGroups, targetTypes, type ViewPlace, withFloats } from './target-types.js'
+import { selectAllTypes } from './outranked-types.js'
+import {
+  printRemedy,
+  printTarget,
+  refusingGroups,
+  sourceTypes,
+  targetTypes,
+  type ViewPlace,
+  withFloats,
+} from './target-types.js'
 
 export interface ComputeContext extends ViewPlace {
   readonly nowNs: bigint
   /** Runs a statement in the view's database, and throws its error. */
-  readonly ask: (text: string) => Promise<readonly SeriesFrame[]>
+  readonly ask: (text: string, passedTypes?: readonly FieldType[]) => Promise<readonly SeriesFrame[]>
   readonly writeRows: CatalogWriter['writeRows']
   /** Throws when these buckets may no longer change: their raw data has expired meanwhile, or the view is gone. */
   readonly checkStillDue: (range: TimeRange) => void
@@ -62,12 +72,23 @@ export async function computeBuckets(
   return kept?.list ?? NO_BUCKETS
 }
 
-async function selectRows({ measurement, range }: BucketRun, context: ComputeContext): Promise<SeriesRows[]> {
+function selectRows(run: BucketRun, context: ComputeContext): Promise<SeriesRows[]> {
+  return selectAllTypes(sourceTypes(run, context), (passedTypes) => selectOnce(run, context, passedTypes))
+}
+
+async function selectOnce(
+  { measurement, range }: BucketRun,
+  context: ComputeContext,
+  passedTypes?: readonly FieldType[],
+): Promise<SeriesRows[]> {
   const { view, nowNs, ask } = context
   const { statement, keepsNames, sourcePolicy } = view
   const fields = keepsNames ? withKeptNames(statement.fields) : statement.fields
   const sources = [measurementRef(measurement, sourcePolicy)]
-  const frames = await ask(selectOver({ ...statement, fields, sources, fill: { kind: 'none' } }, range, nowNs))
+  const frames = await ask(
+    selectOver({ ...statement, fields, sources, fill: { kind: 'none' } }, range, nowNs),
+    passedTypes,
+  )
   return frames.flatMap((frame) => {
     const [time, ...rest] = frame.columns
     const columns = rest.map((each): ResultColumn => ({ ...each, name: keptName(each.name) }))
@@ -128,7 +149,7 @@ function conditionOf({ range, series }: RowChanges['stale'][number]): string {
 async function write(changed: readonly SeriesRows[], run: BucketRun, context: ComputeContext): Promise<void> {
   const { database, view, nowNs, ask, writeRows } = context
   const sampling = { ...context, view: { ...view, statement: { ...view.statement, limit: 1 } } }
-  const rows = await withFloats(changed, run, context, (range) => selectRows({ ...run, range }, sampling))
+  const rows = await withFloats(changed, run, context, (range) => selectOnce({ ...run, range }, sampling))
   for (const range of refusingGroups(rows, run, context)) {
     // The group has no rows left, and this frees its types.
     const isEmpty = targetTypes({ ...run, range }, context).size === 0

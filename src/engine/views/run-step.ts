@@ -71,7 +71,8 @@ export async function runStep(
   const { openNs: completeNs, floorNs } = bounds
   await advance(parts, placed, { kind: 'begin', runId, buckets, completeNs, floorNs, missing: NOTHING_MISSING })
   const changes = state.changedBuckets.of(database, definition)
-  const ask = (text: string) => askFor(parts, { text, database, nowNs, signal })
+  const ask: ComputeContext['ask'] = (text, passedTypes) =>
+    askFor(parts, { text, database, nowNs, signal, ...(passedTypes && { passedTypes }) })
   const checkStillDue = (range: TimeRange): void => checkDue(state, placed, range, nowNs)
   const missingIn: ComputeContext['missingIn'] = (measurement) => {
     const { waiting, deleted = waiting, kept = NO_BUCKETS } = (currentView(state, placed) ?? placed).progress
@@ -216,7 +217,7 @@ function valueCounts(state: EngineState, database: string, view: ViewQuery, run:
 
 async function askFor(
   { query }: ViewParts,
-  asked: Pick<QueryRequest, 'text' | 'database' | 'nowNs' | 'signal'>,
+  asked: Pick<QueryRequest, 'text' | 'database' | 'nowNs' | 'signal' | 'passedTypes'>,
 ): Promise<SeriesFrame[]> {
   const frames: SeriesFrame[] = []
   const rest = { retentionPolicy: '', params: null, isReadOnlyContext: false, limits: NO_LIMITS, authorizer: null }

@@ -9,6 +9,7 @@ import type { BucketRun } from '../metadata/bucket-list.js'
 import type { SeriesRows } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
 import type { ViewQuery } from '../query/views/view-query.js'
+import { cutFrom } from './bucket-cuts.js'
 
 export interface ViewPlace {
   readonly state: EngineState
@@ -70,11 +71,14 @@ export function refusingGroups(rows: readonly SeriesRows[], run: BucketRun, plac
 
 /** What an operator can do about a group of `refusingGroups`. */
 export function printRemedy(group: TimeRange, run: BucketRun, place: ViewPlace): string {
-  const [from, to] = [group.startNs, group.endNs - 1n].map(formatTime)
-  const raw = [...sourceTypes({ ...run, range: group }, place).values()]
+  const boundsOf = ({ startNs, endNs }: TimeRange): string[] => [startNs, endNs - 1n].map(formatTime)
+  const range = bucketsStartingIn(group, place.view)
+  const raw = [...sourceTypes({ ...run, range }, place).values()]
   if (raw.some((types) => types.size > 1 && ![...types].every(isNumeric))) {
-    return `delete the raw points of one type between ${from} and ${to}, or create the view again without this field`
+    const between = boundsOf(range).join(' and ')
+    return `delete the raw points of one type between ${between}, or create the view again without this field`
   }
+  const [from, to] = boundsOf(group)
   const statement = `DELETE FROM ${printTarget(run, place)} WHERE time >= '${from}' AND time <= '${to}'`
   return `export the rows of that shard group whose raw data is gone, and run ${statement}`
 }
@@ -85,12 +89,17 @@ function spanWithFloats(run: BucketRun, place: ViewPlace): TimeRange | null {
   const policy = state.policy(database, view.targetPolicy)!
   const ends = [run.range.startNs, run.range.endNs - 1n]
   const groups = ends.map((timeNs) => state.shardGroups.spanAt(database, policy, timeNs))
-  const range = intersection(groups.reduce(rangeAround), ALL_TIME)
+  const range = bucketsStartingIn(intersection(groups.reduce(rangeAround), ALL_TIME), view)
   const around = sourceTypes({ ...run, range }, place)
   const own = [...sourceTypes(run, place)]
   return own.some(([name, types]) => !types.has('float') && around.get(name)?.has('float')) ? range : null
 }
 
-function sourceTypes({ measurement, range }: BucketRun, { state, database, view }: ViewPlace) {
+/** The times of the raw points whose rows lie in these shard groups of the target. The last bucket may reach beyond them. */
+function bucketsStartingIn({ startNs, endNs }: TimeRange, { window }: ViewQuery): TimeRange {
+  return { startNs: cutFrom(window, startNs), endNs: cutFrom(window, endNs) }
+}
+
+export function sourceTypes({ measurement, range }: BucketRun, { state, database, view }: ViewPlace) {
   return state.catalog.fieldTypes({ database, retentionPolicy: view.sourcePolicy, measurement }, range)
 }

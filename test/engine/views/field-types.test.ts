@@ -94,3 +94,31 @@ test('a copy keeps a series that has expired on its source before DROP SERIES', 
   await copy.follow(source.db.engine)
   expect([(await valuesOf(source.db.engine)).length, (await valuesOf(copy.target.engine)).length]).toEqual([1, 2])
 })
+
+const LOCAL_DAYS = "GROUP BY time(1d), * tz('Europe/Berlin') KEEP NAMES"
+/** Shard groups begin on Mondays, such as 9 January 2023. That local day begins an hour earlier. */
+const noon = (date: number): bigint => BigInt(Date.UTC(2023, 0, date, 12)) * 1_000_000n
+
+test('a bucket that overlaps shard groups with numbers and with strings counts the strings too', async () => {
+  const lines = [
+    `cpu v=1.5,w=1 ${noon(4)}`,
+    `cpu v="on",w=1 ${noon(9)}`,
+    `cpu,host=a v="on" ${noon(9)}`,
+    `cpu v="off" ${noon(10)}`,
+  ]
+  const view = await ViewUnderTest.open(lines.join('\n'), '')
+  await view.after(`CREATE MATERIALIZED VIEW n ON db INTO years AS SELECT count(*) FROM /.*/ ${LOCAL_DAYS}`)
+  const rows = await view.db.ask('SELECT v, w FROM years.cpu GROUP BY *')
+  expect(rows.map((row) => row.replace(/time=\d+ /, ''))).toEqual([
+    'cpu host= | v=1 w=1',
+    'cpu host= | v=1 w=1',
+    'cpu host= | v=1 w=null',
+    'cpu host=a | v=1 w=null',
+  ])
+})
+
+test('integers become floats when a bucket of their shard group reaches into floats', async () => {
+  const view = await ViewUnderTest.open(`cpu v="x" ${noon(-3)}\ncpu v=1i ${noon(4)}\ncpu v=2.5 ${noon(9)}`, '')
+  const rows = await view.after(`CREATE MATERIALIZED VIEW n ON db INTO years AS SELECT sum(*) FROM /.*/ ${LOCAL_DAYS}`)
+  expect([rows, view.status.error]).toEqual(['1 2.5', null])
+})
