@@ -224,7 +224,7 @@ class RowRestore {
 
   async run(): Promise<Written> {
     const isWhole = ((await readOutcome(this.#stage))?.missingFiles ?? []).length === 0
-    if (isWhole) await this.#followDeletes()
+    if (isWhole) await this.#catchUpViews()
     await this.#engine.flush()
     const slices = await this.#staged.slices()
     const databases = [...this.#engine.catalog.meta.databases.values()]
@@ -249,11 +249,11 @@ class RowRestore {
     }
   }
 
-  /** The target's views would keep the rows of deleted points, because they know no delete. So the set's views follow its deletes first. */
-  async #followDeletes(): Promise<void> {
+  /** The target's views know no delete, and get no expired point. So the set's views compute these buckets first. */
+  async #catchUpViews(): Promise<void> {
     const { views } = this.#engine
     const { signal } = this.#options.pace
-    while (views.list().some(({ hasDeletes, error }) => hasDeletes && error === null)) {
+    while (views.list().some((view) => view.error === null && (view.hasDeletes || view.heldGroupCount > 0))) {
       signal.throwIfAborted()
       await views.runTurn(signal)
       // A view that fails or pauses must not keep signals from being handled.
@@ -374,6 +374,10 @@ class RowRestore {
     const keptRanges = [{ startNs: ALL_TIME.startNs, endNs: this.#options.now() }]
     const views = this.#engine.views.list().map((view) => (isWhole ? view : { ...view, keptRanges }))
     for (const database of databases) leftOut.push(...(await this.#target.define(database, views)))
+    for (const { database, name, error } of views.filter(({ heldGroupCount }) => heldGroupCount > 0)) {
+      const cause = error === null ? '' : ` (${error})`
+      leftOut.push(`expired points that view ${name} of ${database} has not computed${cause}; --into restores them`)
+    }
     const users = [...this.#engine.catalog.meta.users.keys()]
     for (const user of await this.#target.missingUsers(users)) {
       leftOut.push(`user ${user}: a restore into a running server creates no users; --into restores them`)

@@ -82,7 +82,7 @@ async function restoreInto(server: ViewUnderTest, from: TestRepository, options:
     ...{ store: from.store, choice: { kind: 'latest' }, selection: null, renames: NO_RENAMES, target: client },
     ...{ isResumed: false, isSkippingDamaged: false, isVerified: false, isDryRun: false, jobCount: 2, waitLockMs: 0 },
     ...{ pace: testPace(), withEngine, ifExists: 'merge', stageIn: from.folder, readShare: 0, now: from.nowNs },
-    ...{ safeguard: async () => 'nowhere', forgetSafeguard: async () => {} },
+    ...{ safeguard: async () => 'nowhere', forgetSafeguard: async () => {}, undoCommand: String },
     ...options,
   }).finally(() => client.close().then(() => listener.close()))
   expect(leftOut).toEqual([])
@@ -118,6 +118,17 @@ test('a restore into a server has no row of points that were deleted just before
   await view.db.ask(`DELETE FROM cpu WHERE time >= ${day(3)} AND time < ${day(2)}`)
   await own.create()
   const target = await ViewUnderTest.open('m v=1 0', '')
+  await restoreInto(target, own)
+  expect(await target.after()).toBe('3 3')
+})
+
+test('a restore into a server has the rows of expired points that the view was still to compute', async () => {
+  const { own, view } = await openHistory([2])
+  await view.db.write(pointsOn([60]))
+  await view.db.ask('ALTER RETENTION POLICY autogen ON db DURATION 30d')
+  await own.create()
+  const target = await ViewUnderTest.open('m v=1 0', '')
+  await target.db.ask('DROP DATABASE db')
   await restoreInto(target, own)
   expect(await target.after()).toBe('3 3')
 })
