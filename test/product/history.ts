@@ -61,12 +61,22 @@ export interface FieldWish {
   readonly bits: number
 }
 
-export const RESTORES = ['into', 'into-tier', 'database', 'host', 'replace', 'merge', 'at', 'from-tier'] as const
+export const RESTORES = [
+  'into',
+  'into-tier',
+  'database',
+  'host',
+  'replace',
+  'merge',
+  'at',
+  'from-tier',
+  'renamed',
+] as const
 
 export const STEP_KINDS: readonly Step['kind'][] = [
   ...(['write', 'select-into', 'delete', 'drop-series', 'drop-measurement', 'drop-shard', 'drop-policy'] as const),
   ...(['drop-database', 'expire', 'flush', 'merge', 'restart', 'kill', 'tier', 'lose'] as const),
-  ...(['create-view', 'drop-view', 'run-views', 'backup', 'export', 'backfill', 'read', 'ask'] as const),
+  ...(['create-view', 'drop-view', 'run-views', 'read-views', 'backup', 'export', 'backfill', 'read', 'ask'] as const),
   ...RESTORES.map((how) => `restore-${how}` as const),
 ]
 
@@ -84,9 +94,10 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'restart' | 'kill'; readonly tuning: number }
   | { readonly kind: 'tier' }
   | { readonly kind: 'lose'; readonly choice: number }
-  | { readonly kind: 'create-view'; readonly view: View }
+  /** `isTargetShort`: the view's policy is at first too short for the history. */
+  | { readonly kind: 'create-view'; readonly view: View; readonly isTargetShort?: boolean }
   | { readonly kind: 'drop-view'; readonly name: string }
-  | { readonly kind: 'run-views' }
+  | { readonly kind: 'run-views' | 'read-views' }
   | { readonly kind: 'backup' }
   | Restore
   | { readonly kind: 'export'; readonly format: string; readonly isByDay: boolean }
@@ -95,7 +106,7 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'ask'; readonly questions: readonly Question[] }
 )
 
-/** Restores the last backup, and takes one if there is none. `merge` restores only the range. `at` stops between the two writes. */
+/** Restores the last backup, and takes one if there is none. `merge` restores only the range. `at` stops before the last write. */
 export interface Restore extends Range {
   readonly kind: `restore-${(typeof RESTORES)[number]}`
   readonly writes: readonly Write[]

@@ -11,7 +11,7 @@ import * as change from './steps/change-rows.js'
 import { FeedCopy } from './steps/feed-copy.js'
 import { expire, lose } from './steps/lose-rows.js'
 import { backfill, backUp, exportAndImport, restore, tier } from './steps/move-rows.js'
-import { askQuestions, readAll } from './steps/read-rows.js'
+import { askQuestions, readAll, settleViews } from './steps/read-rows.js'
 
 export interface Failure {
   /** The index of the step that failed. */
@@ -69,7 +69,7 @@ async function runStep(run: Run, copy: FeedCopy, step: Step): Promise<boolean> {
     case 'drop-database':
       return await change.dropDatabase(run, copy, step.database)
     case 'create-view':
-      return await change.createView(run, step.view)
+      return await change.createView(run, step.view, step.isTargetShort)
     case 'drop-view':
       return await change.dropView(run, step.name)
     case 'expire':
@@ -93,6 +93,10 @@ async function runStep(run: Run, copy: FeedCopy, step: Step): Promise<boolean> {
     case 'run-views':
       run.transcript.push('give the views one turn')
       await run.site.runViews()
+      return true
+    case 'read-views':
+      run.transcript.push('read the views')
+      await settleViews(run)
       return true
     case 'tier':
       return await tier(run)

@@ -3,7 +3,7 @@
 import { SeededRandom } from '../../bench/seeded-random.js'
 import { GROUP_COUNT, type Setting } from '../history.js'
 import type { Condition } from '../model/question.js'
-import { DAY, HOUR, type Interval, MINUTE, type Range, shardGroupStart } from '../model/times.js'
+import { DAY, HOUR, type Interval, MINUTE, type Range, SECOND, shardGroupStart } from '../model/times.js'
 import { hostName, WORDS } from './names.js'
 
 /** The moments at which the clocks of a zone change. The last one has no change, but times before 1970 and an odd offset. */
@@ -63,7 +63,8 @@ export class Dice extends SeededRandom {
   range(): Range {
     const [a, b] = [this.time(), this.time()]
     const [start, end] = this.chance(0.3) ? [this.setting.start, this.end] : a < b ? [a, b] : [b, a + this.tick]
-    return { start: start + this.choice([0n, 0n, 1n]), end: end + this.choice([0n, 0n, 1n]) }
+    const extras = [0n, 0n, 1n, SECOND / 2n]
+    return { start: start + this.choice(extras), end: end + this.choice(extras) }
   }
 
   /** Either bound may be absent. */

@@ -1,9 +1,10 @@
 /** A seed gives a history: rounds of changes and events, each of which ends with a read. */
 
 import { type History, RESTORES, type Step, type Write } from '../history.js'
+import { SECOND } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import { Dice } from './dice.js'
-import { generateCopy, generateQuestion, generateViews } from './generate-question.js'
+import { generateCopy, generateQuestions, generateViews } from './generate-question.js'
 import { FIELDS, MEASUREMENTS } from './names.js'
 
 const QUESTIONS_PER_ROUND = 30
@@ -13,41 +14,39 @@ const BITS = [4, 4, 8, 8, 9, 16, 17, 32, 33, 55, 64]
 type Event = (dice: Dice, views: readonly View[]) => Step[]
 
 /** Each round has the next of these. So a few short histories with neighbouring seeds have them all. */
-const EVENTS: readonly Event[] = [
-  expire,
-  ...RESTORES.flatMap((how, i): Event[] => [
-    (dice) => [
-      ...(dice.chance(0.5) || how === 'merge' ? [{ kind: 'backup' } as const, ...changes(dice)] : []),
-      { kind: `restore-${how}`, ...dice.openRange(), writes: [write(dice), write(dice)] },
-    ],
-    [
-      (dice: Dice): Step[] => [...expire(dice), write1(dice)],
-      (dice: Dice): Step[] => [{ kind: 'export', format: 'line', isByDay: dice.chance(0.3) }],
-      (dice: Dice): Step[] => [{ kind: 'lose', choice: dice.below(1000) }],
-      (dice: Dice): Step[] => [{ kind: 'backfill', isOffline: dice.chance(0.5) }],
-      createAgain,
-      (dice: Dice): Step[] => [{ kind: 'export', format: dice.choice(['csv', 'jsonl', 'parquet']), isByDay: false }],
-      (dice: Dice): Step[] => [{ kind: 'tier' }, { kind: 'lose', choice: dice.below(1000) }],
-      drop,
-    ][i],
-  ]),
-]
+const EVENTS: readonly Event[] = RESTORES.flatMap((how, i): Event[] => [
+  (dice) => [
+    ...(dice.chance(0.5) || how === 'merge' ? [{ kind: 'backup' } as const, ...changes(dice)] : []),
+    { kind: `restore-${how}`, ...dice.openRange(), writes: times(3, () => write(dice)) },
+  ],
+  [
+    (dice: Dice): Step[] => [...expire(dice), write1(dice)],
+    (dice: Dice): Step[] => [{ kind: 'export', format: 'line', isByDay: dice.chance(0.3) }],
+    (dice: Dice): Step[] => [{ kind: 'lose', choice: dice.below(1000) }],
+    (dice: Dice): Step[] => [{ kind: 'backfill', isOffline: dice.chance(0.5) }],
+    createAgain,
+    (dice: Dice): Step[] => [{ kind: 'export', format: dice.choice(['csv', 'jsonl', 'parquet']), isByDay: false }],
+    (dice: Dice): Step[] => [{ kind: 'tier' }, { kind: 'lose', choice: dice.below(1000) }],
+    drop,
+    (dice: Dice, views: readonly View[]): Step[] => [...expire(dice), write1(dice), ...createAgain(dice, views)],
+  ][i],
+])
 
 export function generateHistory(seed: number, roundCount: number): History {
   const dice = new Dice(seed)
   const views = generateViews(dice)
   const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
   if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
-  steps.push(...views.map((view) => ({ kind: 'create-view' as const, view })))
+  for (const view of dice.shuffled(views)) steps.push({ kind: 'create-view', view, isTargetShort: dice.chance(0.5) })
   for (let round = 0; round < roundCount; round++) {
-    const ask = { kind: 'ask' as const, questions: times(QUESTIONS_PER_ROUND, () => generateQuestion(dice)) }
-    steps.push(...changes(dice))
+    const ask = { kind: 'ask' as const, questions: generateQuestions(dice, QUESTIONS_PER_ROUND) }
+    steps.push(...changes(dice), ...overwrites(dice))
     // The same questions, while the rows travel from memory to the bucket.
     if ((seed + round) % 4 === 1) {
       steps.push(ask, { kind: 'flush', isAwaited: true }, ask, { kind: 'merge', isAwaited: true }, ask)
       steps.push({ kind: 'tier' }, { kind: 'restart', tuning: dice.below(1000) }, ask, ...changes(dice))
     }
-    if (round === 0 && dice.chance(0.5)) steps.push(...expire(dice))
+    if (round === 0 && dice.chance(0.4)) steps.push(...expire(dice))
     steps.push(...EVENTS[(seed * roundCount + round) % EVENTS.length](dice, views))
     if (dice.chance(0.4)) steps.push(...changes(dice))
     steps.push({ kind: 'read' }, ask)
@@ -56,10 +55,41 @@ export function generateHistory(seed: number, roundCount: number): History {
 }
 
 function changes(dice: Dice): Step[] {
-  return times(3 + dice.below(4), () => [
+  return times(2 + dice.below(4), () => [
     dice.choice([write1, write1, write1, write1, write1, remove, remove, rare])(dice),
     ...(dice.chance(0.6) ? [upkeep(dice)] : []),
   ]).flat()
+}
+
+/** Small changes to the points of one write, each of which a view must follow by itself. A delete meets the merge of their files. */
+function overwrites(dice: Dice): Step[] {
+  const first: Write = {
+    ...write(dice),
+    database: 'db',
+    policy: 'autogen',
+    hostCount: 2,
+    order: 'by-time',
+    hasJitter: false,
+  }
+  const { start, step, count, measurement } = first
+  const timeOf = (number: number): bigint => start + BigInt(number) * step
+  const again = (): Write => {
+    const from = dice.choice([0, dice.below(count), count - 1])
+    const place = dice.choice([
+      { start: timeOf(from), count: 1 + dice.below(count - from) },
+      { start: dice.time() - dice.tick, step: dice.tick, count: 2 },
+      { start: dice.time(), step: SECOND / 10n, count: 10 },
+    ])
+    const { fields, seed } = write(dice)
+    return { ...first, ...place, fields: dice.shuffled(fields).slice(0, 1), hasConflict: false, seed }
+  }
+  const flush: Step = { kind: 'flush', isAwaited: true }
+  const small = times(3, (): Step[] => [{ kind: 'read-views' }, { kind: 'write', write: again() }, flush])
+  const from = dice.below(count)
+  const hole = { start: timeOf(from), end: timeOf(dice.choice([from + 1, count - 1, count])) }
+  const deletion: Step = { kind: 'delete', database: 'db', measurement, ...hole }
+  const merge: Step[] = dice.chance(0.5) ? [{ kind: 'merge', isAwaited: false }] : []
+  return [{ kind: 'write', write: first }, flush, ...small.flat(), { kind: 'read-views' }, ...merge, deletion]
 }
 
 function upkeep(dice: Dice): Step {

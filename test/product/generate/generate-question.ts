@@ -35,6 +35,18 @@ const buckets: Shape = (dice) => {
   }
 }
 
+/** The answer takes several pieces. */
+const manyBuckets: Shape = (dice) => ({
+  measurements: ['cpu'],
+  calls: several(dice, 2, () => call(dice, ['mean', 'max'])),
+  groupBy: [],
+  start: dice.setting.start,
+  end: dice.end,
+  interval: { length: dice.tick / 75n },
+  fill: dice.choice(['previous', 'previous', 'linear', 7] as const),
+  isDescending: dice.chance(0.3),
+})
+
 const selector: Shape = (dice) => ({
   calls: [call(dice, SELECTORS)],
   columns: dice.chance(0.6) ? several(dice, 2, () => (dice.chance(0.5) ? reference(dice) : { tag: 'host' })) : [],
@@ -45,7 +57,10 @@ const listing: Shape = (dice) => ({ calls: [call(dice, ['top', 'bottom', 'distin
 const rawTransformation: Shape = (dice) => ({ calls: [call(dice, TRANSFORMATIONS)], groupBy: '*' })
 
 const bucketTransformation: Shape = (dice) => ({
-  calls: [{ ...call(dice, ['max', 'min', 'count']), outer: dice.choice(TRANSFORMATIONS.slice(0, 5)) }],
+  calls: [
+    { ...call(dice, ['max', 'min', 'count']), outer: dice.choice(TRANSFORMATIONS.slice(0, 5)) },
+    ...several(dice, 2, () => call(dice, SIMPLE)).slice(dice.below(2)),
+  ],
   ...dice.range(),
   interval: { length: dice.tick * dice.choice([1n, 5n, 24n]) },
   fill: 'none',
@@ -69,9 +84,14 @@ const someSeries: Shape = (dice) => ({
 })
 
 const SHAPES = [raw, raw, raw, totals, totals, totals, buckets, buckets, buckets, buckets, selector, selector]
-const RARE_SHAPES = [listing, rawTransformation, bucketTransformation, subquery, someSeries]
+const RARE_SHAPES = [listing, rawTransformation, rawTransformation, bucketTransformation, subquery, someSeries]
 
-export function generateQuestion(dice: Dice, shape = dice.choice([...SHAPES, ...RARE_SHAPES])): Question {
+export function generateQuestions(dice: Dice, count: number): Question[] {
+  const shapes = Array.from({ length: count }, () => dice.choice([...SHAPES, ...RARE_SHAPES]))
+  return [...shapes, ...(dice.chance(0.4) ? [manyBuckets] : [])].map((shape) => generateQuestion(dice, shape))
+}
+
+function generateQuestion(dice: Dice, shape: Shape): Question {
   const [tag, field] = [() => dice.tagCondition(), () => dice.fieldCondition()]
   return {
     policy: dice.chance(0.85) ? 'autogen' : 'side',

@@ -43,18 +43,17 @@ export class Select {
   readonly #question: Question
   readonly #tables: readonly Table[]
   readonly #hasLooseTies: boolean
-  /** A difference of aggregates begins one interval earlier. */
+  /** Of all calls together. */
   readonly #range: Range
   /** A field has one type in the whole statement. The range of the outermost SELECT decides. */
   readonly types: Readonly<Record<string, FieldType>>
 
   constructor(question: Question, database: readonly Table[], hasLooseTies = false) {
-    const { policy, measurements, calls, interval, start, end } = question
+    const { policy, measurements, calls } = question
     this.#question = question
     this.#hasLooseTies = hasLooseTies
     this.#tables = database.filter((table) => table.policy === policy && (measurements?.includes(table.name) ?? true))
-    const looksBack = calls.some(({ outer }) => outer !== undefined && outer !== 'cumulative_sum')
-    this.#range = { start: looksBack ? start! - (interval!.length as bigint) : start, end }
+    this.#range = this.#rangeOf(calls.find(looksBack))
     const byField = groupBy(
       this.#tables.flatMap((table) => table.typesIn(question.isSubquery ? {} : question)),
       ([field]) => field,
@@ -88,6 +87,11 @@ export class Select {
     return counted.map((value) => titleOf('', { [keys[0]]: value }))
   }
 
+  #rangeOf(call: Call | undefined): Range {
+    const { start, end, interval } = this.#question
+    return { start: call !== undefined && looksBack(call) ? start! - (interval!.length as bigint) : start, end }
+  }
+
   #summary(series: readonly AnswerSeries[]): AnswerSeries[] {
     const values = series.flatMap(({ slots }) => slots.map(([row]) => row['c0'] as Value)).sort(ascending)
     if (values.length === 0) return []
@@ -105,7 +109,9 @@ export class Select {
   }
 
   #samples(points: readonly Point[], call: Call): (Sample & { point: Point })[] {
+    const range = this.#rangeOf(call)
     return points
+      .filter(({ time }) => isInside(range, time))
       .map((point) => ({ point, time: point.time, value: this.#read(point, call)! }))
       .filter(({ value }) => value !== undefined)
   }
@@ -174,14 +180,12 @@ export class Select {
     }))
     if (call.outer !== undefined) return transform(call.outer, 0, this.#resultType(call), results as Sample[])
     if (interval === undefined || fill === 'none' || results.length === 0) return results
-    const byTime = new Map(results.map(({ time, value }) => [time, value]))
-    const starts = bucketStarts(interval, this.#range)
-    return starts.map((time) => {
-      if (byTime.has(time)) return { time, value: byTime.get(time) }
+    let next = 0
+    return bucketStarts(interval, this.#range).map((time) => {
+      if (results[next]?.time === time) return results[next++]
       if (typeof fill === 'number') return { time, value: this.#numberFor(call, fill) }
       if (fill === 'null') return { time, value: call.name.startsWith('count') ? 0n : undefined }
-      const before = results.findLast((each) => each.time < time)
-      const after = results.find((each) => each.time > time)
+      const [before, after] = [results[next - 1], results[next]]
       if (fill === 'previous') return { time, value: (isDescending ? after : before)?.value }
       return { time, value: before && after && between(before, after, time) }
     })
@@ -228,6 +232,11 @@ export class Select {
     if (!('op' in column)) return values[0]
     return values.includes(undefined) ? undefined : calculate(column.op, values[0] as number, values[1] as number)
   }
+}
+
+/** A difference of aggregates begins one interval earlier. */
+function looksBack({ outer }: Call): boolean {
+  return outer !== undefined && outer !== 'cumulative_sum'
 }
 
 /** `rows` are in the order of time. */

@@ -14,6 +14,9 @@ export interface Check {
 
 const TOTALS = { count: 'count', min: 'min', max: 'max', avg: 'mean' }
 
+const MILLISECOND = 1_000_000n
+
+/** The bounds are full milliseconds, or a nanosecond more. */
 export function answerSql({ policy, measurements, start, end, where }: Question, tables: readonly Table[]): Check[] {
   const table = tables.find((each) => each.policy === policy && each.name === (measurements?.[0] ?? 'cpu'))
   if (table === undefined || table.groups.length === 0) return []
@@ -25,13 +28,16 @@ export function answerSql({ policy, measurements, start, end, where }: Question,
     return [{ name: field, field, type: main }, ...others.map((type) => ({ name: `${field}~${type}`, field, type }))]
   })
   const host = where && 'tag' in where && where.tag === 'host' && /^!?=$/.test(where.op) ? where : undefined
-  const range = { start: start && floorTo(start, 1_000_000n), end: end && floorTo(end, 1_000_000n) }
-  const instant = (time: bigint): string => `TIMESTAMPTZ '${new Date(Number(time / 1_000_000n)).toISOString()}'`
-  const conditions = [
-    host ? `host ${host.op} '${host.text}'` : 'true',
-    range.start === undefined ? 'true' : `time >= ${instant(range.start)}`,
-    range.end === undefined ? 'true' : `time < ${instant(range.end)}`,
-  ]
+  // SQL sees times in microseconds. A bound just after a full one becomes `>` or `<=`.
+  const range = { start: start && ceilTo(start), end: end && ceilTo(end) }
+  const bound = (time: bigint | undefined, exact: string, after: string): string => {
+    if (time === undefined) return 'true'
+    const text = new Date(Number(floorTo(time, MILLISECOND) / MILLISECOND))
+      .toISOString()
+      .replace(/\.000Z|(?<=\.\d+)0+Z/, 'Z')
+    return `time ${time % MILLISECOND === 0n ? exact : after} ${host ? 'TIMESTAMPTZ ' : ''}'${text}'`
+  }
+  const conditions = [host ? `host ${host.op} '${host.text}'` : 'true', bound(start, '>=', '>'), bound(end, '<', '<=')]
   const from = `FROM ${policy}."${table.name}" WHERE ${conditions.join(' AND ')}`
   const points = table.points.filter(
     ({ time, tags }) => isInside(range, time) && (!host || (tags['host'] === host.text) === (host.op === '=')),
@@ -64,4 +70,8 @@ export function answerSql({ policy, measurements, start, end, where }: Question,
     { text: `SELECT _time_ns AS "time", ${['host', ...listed].join(', ')} ${from} ORDER BY 1`, slots: slotsOf(rows) },
     { text: `SELECT ${['host', ...called].join(', ')} ${from} GROUP BY host ORDER BY host`, slots: totals },
   ].map(({ text, slots }) => ({ text, expected: new Map([['', slots]]) }))
+}
+
+function ceilTo(time: bigint): bigint {
+  return floorTo(time + 999n, 1000n)
 }

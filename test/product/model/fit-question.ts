@@ -34,7 +34,9 @@ export function fitQuestion(wish: Question, database: readonly Table[]): Questio
   const fitted = question.calls.map(fitReference).map(fitCall)
   // Equal calls count as one, which may make it a lone selector.
   const calls = [
-    ...new Map(fitted.map((call) => [`${call.name} ${call.field} ${typeOf(call)} ${call.argument}`, call])).values(),
+    ...new Map(
+      fitted.map((call) => [`${call.name} ${call.field} ${typeOf(call)} ${call.argument} ${call.outer}`, call]),
+    ).values(),
   ]
   const columns =
     question.columns === '*'

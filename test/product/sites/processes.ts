@@ -8,9 +8,9 @@ import type { Place, Site, World } from './site.js'
 
 const SIGNALS = { restart: 'SIGTERM', kill: 'SIGKILL' } as const
 
-/** A merge may replace a file just before a step removes it. */
+/** A merge may replace a file just before a step removes it, and a flush leaves a gap in the WAL of backups. */
 export const ONE_PROCESS: World = {
-  lacks: ['lose'],
+  lacks: ['lose', 'restore-at'],
   open: async (place, fill) => {
     const dataDir = path.join(place.folder, 'node')
     await fill?.(dataDir)

@@ -89,15 +89,20 @@ export async function dropDatabase(run: Run, copy: FeedCopy, database: DatabaseN
   return true
 }
 
-export async function createView(run: Run, view: View): Promise<boolean> {
+export async function createView(run: Run, view: View, isTargetShort = false): Promise<boolean> {
   const { db } = run.model
   if (!run.has('views') || db.views.some(({ name }) => name === view.name)) return false
   await settleViews(run)
+  const keepFor = (duration: string) => run.say(`ALTER RETENTION POLICY ${VIEW_POLICY} ON db DURATION ${duration}`)
+  const isShortened =
+    isTargetShort && db.isWhole && db.views.length === 0 && view.question.policy !== VIEW_POLICY && !hasViewRows(db)
+  if (isShortened) await keepFor('10w')
   await run.createView(view)
+  if (isShortened) await run.eventually(() => keepFor('INF'))
   const states = (await run.say('SHOW MATERIALIZED VIEWS')).get('db')!
   const frozen = states.find(({ name }) => name === view.name)!['frozen_before'] as string | undefined
   // It freezes rows that are older than the raw data.
-  const mayFreeze = db.tables.some(({ policy, groups }) => policy === VIEW_POLICY && groups.length > 0) || !db.isWhole
+  const mayFreeze = hasViewRows(db) || !db.isWhole
   db.createView(view, frozen && mayFreeze ? BigInt(Date.parse(frozen)) * 1_000_000n : undefined)
   await settleViews(run)
   return true
@@ -111,4 +116,8 @@ export async function dropView(run: Run, name: string): Promise<boolean> {
   await run.say(`DROP MATERIALIZED VIEW ${name} ON db`)
   db.dropView(name)
   return true
+}
+
+function hasViewRows({ tables }: Database): boolean {
+  return tables.some(({ policy, groups }) => policy === VIEW_POLICY && groups.length > 0)
 }

@@ -10,7 +10,7 @@ import { isInside } from '../model/times.js'
 import type { Model, Run } from '../run.js'
 import type { Fill } from '../sites/site.js'
 import { createView, write } from './change-rows.js'
-import { settleViews } from './read-rows.js'
+import { checkAll, settleViews, storedPoints } from './read-rows.js'
 
 export async function tier(run: Run): Promise<boolean> {
   run.transcript.push('flush, and move all files to the bucket')
@@ -54,6 +54,21 @@ export async function restore(run: Run, step: Restore): Promise<boolean> {
       run.model.db = set.db
       break
     }
+    case 'restore-renamed': {
+      const rows = ['--host', run.url, '--temp-dir', place.folder, '--database', 'db']
+      const points = storedPoints(set.db, ({ policy }) => policy === 'autogen')
+      await command(...rows, '--to-database', 'renamed')
+      await checkAll(run.url, 'renamed', points)
+      await command(...rows, '--rp', 'autogen', '--to-rp', 'renamed', '--if-exists', 'merge')
+      await checkAll(
+        run.url,
+        'db',
+        points.map(({ text, expected }) => ({ text: text.replace('autogen.', 'renamed.'), expected })),
+      )
+      await run.say('DROP RETENTION POLICY renamed ON db')
+      await run.say('DROP DATABASE renamed')
+      return true
+    }
     case 'restore-replace':
       await command('--host', run.url, '--temp-dir', place.folder, '--database', 'db', '--if-exists', 'replace')
       run.model.db = set.db.rewritten()
@@ -77,10 +92,11 @@ export async function restore(run: Run, step: Restore): Promise<boolean> {
   return true
 }
 
-async function restoreAt(run: Run, { writes: [kept, undone] }: Restore): Promise<boolean> {
-  // A flush between two backups leaves a gap in the WAL.
-  if (run.site.isSelfRunning) return false
+async function restoreAt(run: Run, { writes: [flushed, kept, undone] }: Restore): Promise<boolean> {
+  await backUp(run)
+  await write(run, flushed)
   await run.rest()
+  await run.site.flush()
   await backUp(run)
   await write(run, kept)
   const then = eachOf(run.model, (database) => database.clone())
