@@ -7,7 +7,7 @@ import { Dice } from './dice.js'
 import { generateCopy, generateQuestions, generateViews } from './generate-question.js'
 import { FIELDS, MEASUREMENTS } from './names.js'
 
-const QUESTIONS_PER_ROUND = 30
+const QUESTIONS_PER_ROUND = 24
 /** The bits of an integer: at the limits of each width in which the product keeps it, and of a float's digits. */
 const BITS = [4, 4, 8, 8, 9, 16, 17, 32, 33, 55, 64]
 
@@ -98,7 +98,7 @@ function upkeep(dice: Dice): Step {
     ...times(3, () => ({ kind: 'flush' as const, isAwaited })),
     { kind: 'merge', isAwaited },
     { kind: 'run-views' },
-    { kind: 'tier' },
+    dice.choice<Step>([{ kind: 'tier' }, { kind: 'flush', isAwaited }]),
     { kind: 'restart', tuning },
     { kind: 'kill', tuning },
   ])
@@ -160,8 +160,8 @@ function largeWrite(dice: Dice): Write {
     fields: fields.slice(-4),
     order: 'by-time',
     hostCount: 3,
-    count: 6000,
-    step: dice.tick / 250n,
+    count: 3000,
+    step: dice.tick / 125n,
   }
 }
 

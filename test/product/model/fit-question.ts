@@ -7,15 +7,15 @@ import { Select } from './answer-select.js'
 import { FOR_ALL_TYPES } from './functions.js'
 import { type Call, type Condition, fieldsOf, type Question, type Reference, referencesOf } from './question.js'
 import type { Table } from './table.js'
-import { hasRepeatedStart } from './times.js'
+import { hasOddStart } from './times.js'
 import { type FieldType, isNumeric } from './values.js'
 
 const EXACT = ['count', 'min', 'max']
 
 export function fitQuestion(wish: Question, database: readonly Table[]): Question {
   const { interval } = wish
-  // With a fill or in descending order, InfluxDB makes two buckets of such a long one, and so do we.
-  const isAmbiguous = interval?.zone !== undefined && hasRepeatedStart(interval, wish)
+  // With a fill or in descending order, InfluxDB can return a bucket too many there, and so do we.
+  const isAmbiguous = interval !== undefined && hasOddStart(interval, wish)
   const question = isAmbiguous ? { ...wish, fill: 'none' as const, isDescending: false } : wish
   const { types } = new Select(question, database)
   const where = fitCondition(question.where, types)

@@ -64,8 +64,11 @@ export function repeatedStart({ length, zone }: Interval, start: bigint): bigint
   return isRepeated ? start + HOUR : undefined
 }
 
-export function hasRepeatedStart(interval: Interval, range: Range): boolean {
-  return bucketStarts(interval, range).some((start) => repeatedStart(interval, start) !== undefined)
+/** Whether the clocks skip or repeat the start of a bucket. */
+export function hasOddStart(interval: Interval, range: Range): boolean {
+  const { zone, length } = interval
+  if (zone === undefined || (length !== 'month' && length <= HOUR)) return false
+  return bucketStarts(interval, range).some((start) => zoneOffset(zone, start - 1n) !== zoneOffset(zone, start + HOUR))
 }
 
 /** The starts of all buckets that overlap the range, ascending. */

@@ -10,7 +10,7 @@ import type { Database } from '../model/database.js'
 import { fitQuestion } from '../model/fit-question.js'
 import type { Question } from '../model/question.js'
 import type { Table } from '../model/table.js'
-import { HOUR, hasRepeatedStart, isInside } from '../model/times.js'
+import { hasOddStart, isInside } from '../model/times.js'
 import { type Expected, groupBy, titleOf } from '../model/values.js'
 import { type IsStillThere, VIEW_POLICY } from '../model/view.js'
 import { printSelect, printSeriesKey } from '../print-statement.js'
@@ -160,6 +160,6 @@ function compareLists(text: string, found: readonly string[], wanted: readonly s
 /** Leaves out our extensions, and the differences that docs/compatibility.md lists. */
 function isInInfluxd(question: Question): boolean {
   const { interval, seriesLimit } = question
-  const isOdd = interval?.zone !== undefined && (interval.length === 2n * HOUR || hasRepeatedStart(interval, question))
+  const isOdd = interval !== undefined && hasOddStart(interval, question)
   return interval?.length !== 'month' && seriesLimit === undefined && !isOdd
 }
