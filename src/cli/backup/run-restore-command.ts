@@ -13,6 +13,7 @@ import type { DirectoryTarget } from '../../daemon/directory-target.js'
 import { type Checkpoint, ROWS_IN_CLICKHOUSE, type TierOptions } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
+import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
 import { Repository, ROOT_KEY } from '../../operations/backup/repository/repository.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
@@ -163,7 +164,7 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
           selection: { databases, excluded: [], retentionPolicies: null, start: null, end: null },
           verify: 'new',
           compression: 'auto',
-          labels: { 'replaced-by-restore': databases.join(' ') },
+          labels: { [SAFETY_LABEL]: databases.join(' ') },
           program,
         }).catch((error: Error) => {
           if (error.message !== ROWS_IN_CLICKHOUSE) throw error

@@ -6,7 +6,7 @@
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { History } from './history.js'
-import type { Manifest } from './repository/manifest.js'
+import { isSafetySet, type Manifest } from './repository/manifest.js'
 import type { Repository, SetEntry } from './repository/repository.js'
 import { parseTimeNs, setTimeMs } from './set-id.js'
 
@@ -43,12 +43,17 @@ export function setsBefore({ id, parent, after }: Pick<Manifest, 'id' | 'parent'
   return after ?? (parent !== null && parent > id ? [parent] : [])
 }
 
-/** Reads the manifests of all complete sets. Returns the sets, the first one made first. */
+/**
+ * Returns the complete sets that `latest` or a time can mean, the first one made first. A safety set is not among them: it has
+ * only some databases, so the user must name it.
+ */
 export async function readOrigins(repository: Repository): Promise<SetOrigin[]> {
   const origins: SetOrigin[] = []
+  const safetyIds = new Set<string>()
   await runParallel(await repository.completeSets(), READ_COUNT_MAX, async (entry) => {
     try {
       const manifest = await repository.manifest(entry.id)
+      if (isSafetySet(manifest)) safetyIds.add(entry.id)
       const { time, instance, restores = [] } = manifest
       origins.push({ ...entry, after: setsBefore(manifest), timeNs: parseTimeNs(time), instance, restores })
     } catch (error) {
@@ -57,5 +62,5 @@ export async function readOrigins(repository: Repository): Promise<SetOrigin[]> 
       origins.push({ ...entry, after: [], timeNs, instance: null, restores: [] })
     }
   })
-  return inOrderMade(origins)
+  return inOrderMade(origins).filter(({ id }) => !safetyIds.has(id))
 }

@@ -11,7 +11,7 @@ import { listFiles, removeFiles } from './clickhouse-files.js'
 import { ownerOf, type SetOwner } from './history.js'
 import { setsBefore } from './made-order.js'
 import { type DatedSet, planRetention, type RetentionPlan, type RetentionRules } from './plan-retention.js'
-import { blobsOf, lineOf } from './repository/manifest.js'
+import { blobsOf, isSafetySet, lineOf } from './repository/manifest.js'
 import { Repository, type SetEntry } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { setTimeMs } from './set-id.js'
@@ -168,7 +168,8 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
       const isWhole = (manifest.missing ?? []).length === 0
       const blobs = [...blobsOf(manifest).keys()].map(toOne)
       const owner = ownerOf(manifest)
-      const group = `${owner} ${lineOf(manifest)}`
+      // A safety set is never the latest, so it must not push out the set that is.
+      const group = `${owner} ${lineOf(manifest)} ${isSafetySet(manifest)}`
       needs.set(id, {
         after: setsBefore(manifest),
         owner,

@@ -33,7 +33,7 @@ export async function showSet(repository: Repository, id: string, warn: (text: s
   return { manifest, tables, check: await repository.check(entry.id), isPinned: entry.isPinned }
 }
 
-/** Finds a complete set; `latest` is the one that was made last. Throws `missing`. */
+/** Finds a complete set; `latest` is the one that was made last, except for safety sets. Throws `missing`. */
 export async function findSet(repository: Repository, id: string): Promise<SetEntry> {
   const entry =
     id === 'latest'

@@ -1,4 +1,4 @@
-/** Chooses the set to restore: the last one made, a named one, or the newest that is not later than a given moment. */
+/** Chooses the set to restore: the last one made, a named one, or the newest that is not later than a given moment. A safety set must be named. */
 
 import { BackupError } from '../backup/backup-error.js'
 import { type History, historyAt, isSameHistory, isSetIn } from '../backup/history.js'

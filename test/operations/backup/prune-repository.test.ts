@@ -42,6 +42,12 @@ test('sets of a part do not push out those of the whole', async () => {
   expect(await faults()).toEqual([])
 })
 
+test('a safety set does not push out the latest set', async () => {
+  await repo.create()
+  await repo.create({ labels: { 'replaced-by-restore': 'db' } })
+  expect((await prune({})).removed).toEqual([])
+})
+
 test('a part is full for the first time and when its own full set is old, and its bounds in time may move', async () => {
   const typeOf = async (databases: string[], startNs: bigint | null, fullEveryMs: number) => {
     const selection = toSelection({ databases, excluded: [], retentionPolicies: [], startNs, endNs: null })

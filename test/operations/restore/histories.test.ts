@@ -3,8 +3,11 @@ import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { BytePace } from '../../../src/operations/backup/byte-pace.js'
 import type { Manifest } from '../../../src/operations/backup/repository/manifest.js'
+import { Repository } from '../../../src/operations/backup/repository/repository.js'
 import { toSelection } from '../../../src/operations/backup/selection.js'
+import { findSet } from '../../../src/operations/backup/show-set.js'
 import { NO_PROGRESS } from '../../../src/operations/progress.js'
+import { chooseSet, type SetChoice } from '../../../src/operations/restore/choose-set.js'
 import type { RestoreDirectoryOptions } from '../../../src/operations/restore/restore-directory.js'
 import { openAt, type TestEngine } from '../../engine/open-test-engine.js'
 import { openTestRepository, type TestRepository } from '../backup/open-test-repository.js'
@@ -64,6 +67,20 @@ async function countsAt(timeNs: bigint, of?: string): Promise<Record<string, num
   const rows = await repo.askRestored(name, 'SELECT count(v) FROM /./')
   return Object.fromEntries(rows.map((row) => [row.split(' ')[0], Number(row.split('count=')[1])]))
 }
+
+test('a safety set is restored only by its id', async () => {
+  const { source } = repo
+  await writeAll(source, 'p1', 5)
+  const whole = await backUp(source)
+  const { manifest: safety } = await repo.create({ labels: { 'replaced-by-restore': 't' } })
+  const later = passSecond()
+  const repository = await Repository.open(repo.store)
+  const idOf = async (choice: SetChoice) => (await chooseSet(repository, choice)).manifest.id
+  expect(await idOf({ kind: 'latest' })).toBe(whole.id)
+  expect(await idOf({ kind: 'at', timeNs: later })).toBe(whole.id)
+  expect((await findSet(repository, 'latest')).id).toBe(whole.id)
+  expect(await idOf({ kind: 'id', id: safety.id })).toBe(safety.id)
+})
 
 test('a moment before a restore has what that history had, and one after it nothing of what was undone', async () => {
   const { source } = repo

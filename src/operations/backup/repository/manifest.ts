@@ -115,6 +115,13 @@ export function lineOf({ instance, selection }: Pick<Manifest, 'instance' | 'sel
   return JSON.stringify([instance, ...lists, start !== null, end !== null])
 }
 
+/** The label of a safety set: the backup that a restore makes of the databases that it replaces. */
+export const SAFETY_LABEL = 'replaced-by-restore'
+
+export function isSafetySet({ labels }: Pick<Manifest, 'labels'>): boolean {
+  return Object.hasOwn(labels, SAFETY_LABEL)
+}
+
 /** Bytes of everything in the set. */
 export function dataBytes({ files, registry, log, clickhouse }: Manifest): number {
   let sum = clickhouse?.bytes ?? 0
