@@ -10,6 +10,7 @@ import { filesOf } from '../cli/import/files-of.js'
 import { importFlags } from '../cli/import/import-flags.js'
 import { runImportLines } from '../cli/import/import-lines-command.js'
 import { describeFiles, runImportTables } from '../cli/import/import-tables-command.js'
+import { refuseMergedPolicies } from '../cli/import/refuse-merged-policies.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { resumeCommand } from '../cli/resume-command.js'
 import { quoteName } from '../client/text/quote-influxql.js'
@@ -208,6 +209,9 @@ EXIT CODES
     }
     const isNeeded = format !== 'influx-export'
     const database = isNeeded ? requireFlag<string>(flags.database, '--database NAME') : (flags.database ?? '')
+    if (isTableFormat(format)) {
+      refuseMergedPolicies({ paths: argv.map(String), files, database, rp: flags.rp, dataDir: flags['data-dir'] })
+    }
     if (flags['create-database'] && database !== '' && !flags['dry-run']) {
       await withTarget(flags, (target) => ask(target, `CREATE DATABASE ${quoteName(database)}`), { isCreated: true })
     }

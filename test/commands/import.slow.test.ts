@@ -11,6 +11,7 @@ import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { startHyperbyte } from '../conformance/hyperbyte.js'
 import { QUICK_BIN, requireBuild, runBin } from '../support/built-bin.js'
 import { runHere } from '../support/run-here.js'
+import { splitShellWords } from '../support/split-shell-words.js'
 
 let server: ServerProcess
 let folder: string
@@ -285,6 +286,25 @@ test('an export goes into a database of another name, with the policy that it ha
     expect(shown).toMatch(/kept,,\d{19},1/)
   }
 })
+
+test.each(['csv', 'parquet'])(
+  '%s files of several policies are not merged, and the hint keeps them apart',
+  async (format) => {
+    const [from, to] = [`from_${format}`, `to_${format}`]
+    const here = (...args: string[]) => runHere([...args, '-H', server.url], { cwd: folder })
+    await ask(`CREATE DATABASE ${from}; CREATE RETENTION POLICY y ON ${from} DURATION INF REPLICATION 1`)
+    await here('write', 'm v=1 5', '-d', from)
+    await here('write', 'm v=2 5', '-d', from, '--rp', 'y')
+    await here('export', '-d', from, '--all-policies', '--format', format, '--out', to)
+    const { exit, stderr } = await here('import', '-d', to, to)
+    expect(exit, stderr).toBe(2)
+    for (const [, command] of stderr.matchAll(/^ +hyperbyte (.*)/gm)) {
+      expect(await runHere(splitShellWords(command), { cwd: folder }), command).toMatchObject({ exit: 0 })
+    }
+    expect(await ask(`SELECT v FROM ${to}.autogen.m`)).toContain('m,,5,1')
+    expect(await ask(`SELECT v FROM ${to}.y.m`)).toContain('m,,5,2')
+  },
+)
 
 test('a packed file that is not whole is named, and packed lines are read from stdin', async () => {
   const packed = gzipSync(Array.from({ length: 1000 }, (_, row) => `packed v=${Math.sin(row)} ${row}`).join('\n'))

@@ -23,6 +23,7 @@ import { fileNameOf } from './measurement-file.js'
 import { OutputFile } from './output-file.js'
 import { ParquetOutput } from './parquet-output.js'
 import { convertedFields, planReads, type Read, type StoredTable } from './plan-reads.js'
+import { writePolicyNote } from './policy-note.js'
 import { printPolicySettings } from './policy-settings.js'
 import { type CellCounts, cellWarnings, formulaWarning } from './spreadsheet-cells.js'
 import { type FieldColumnName, noteColumns, writeNote } from './table/exported-columns.js'
@@ -83,6 +84,7 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
     })
   }
   for (const table of tables) {
+    notePolicy(table, options)
     noteTable(table, options)
     warnAboutTypes(table, options, totals)
     const ranges = options.isDaily ? await daysOf(table, options) : [options.window]
@@ -99,6 +101,12 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
   if (totals.formulaCount > 0) options.progress.warn(formulaWarning(totals.formulaCount))
   for (const warning of cellWarnings(totals)) options.progress.warn(warning)
   return totals
+}
+
+function notePolicy(table: TableFields, options: ExportOptions): void {
+  const directory = directoryOf(table, options)
+  if (directory === null || options.retentionPolicy !== null || options.format === 'line') return
+  writePolicyNote(directory, { name: table.retentionPolicy, settings: table.policySettings })
 }
 
 /** Writes a note beside the file with its tags and the types of its fields, which text formats do not tell. */
