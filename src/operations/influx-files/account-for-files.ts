@@ -9,7 +9,7 @@ import { upsert } from '../upsert.js'
 import { type Backup, findBackups } from './backup/find-backups.js'
 import type { FilesDamage, InfluxFiles } from './influx-files.js'
 import { type Found, INTERNAL, listSome } from './join-meta.js'
-import { recogniseInfluxFiles } from './recognise-influx-files.js'
+import { hasRivalData, layoutOf, ownPartFlags, recogniseInfluxFiles } from './recognise-influx-files.js'
 import { statOf } from './source-disk.js'
 import type { SourceFile } from './walk-source.js'
 
@@ -19,6 +19,7 @@ type Way = Pick<FilesDamage, 'database' | 'reason'>
 export function accountForFiles(
   files: readonly SourceFile[],
   isListed: Found['isListed'],
+  sourceKind: InfluxFiles['kind'],
 ): Pick<InfluxFiles, 'damages' | 'warnings'> {
   const backups = new Map<string, readonly Backup[]>()
   const damages: FilesDamage[] = []
@@ -32,7 +33,7 @@ export function accountForFiles(
       kind === 'unreadable'
         ? UNREADABLE
         : kind === 'archive'
-          ? wayToArchive(path, backupsHere())
+          ? wayToArchive(path, backupsHere(), sourceKind)
           : wayToShard(file, isListed)
     if (way.database !== INTERNAL) damages.push({ path, isLeftBehind: true, ...way })
   }
@@ -46,7 +47,9 @@ export function directoryOfFile(file: SourceFile): string | null {
   const root = rootOf(file)
   if (root === null) return null
   const isPart = ['data', 'wal'].includes(basename(root))
-  return [...(isPart ? [dirname(root)] : []), root].find((place) => recogniseInfluxFiles(place) !== null) ?? null
+  // `wal.old` goes with `data.old`.
+  const twin = join(dirname(root), basename(root).replace('wal', 'data'))
+  return (isPart ? [dirname(root), root] : [root, twin]).find((place) => recogniseInfluxFiles(place) !== null) ?? null
 }
 
 /** The folder above `DATABASE/POLICY/ID/FILE`; null for any other path. */
@@ -59,20 +62,21 @@ const UNREADABLE: Way = {
   reason: 'it cannot be read, and may have points; run the command as its owner, or move it out of the source',
 }
 
-function wayToArchive(path: string, backups: readonly Backup[]): Way {
+function wayToArchive(path: string, backups: readonly Backup[], sourceKind: InfluxFiles['kind']): Way {
   const folder = dirname(path)
   const backup = backups.find(({ archives }) => archives?.some((archive) => archive.path === path))
   if (backup === undefined) {
     return {
       database: null,
-      reason: 'no manifest lists the archive; unpack it into an empty folder, and copy that with --source',
+      reason: `no manifest lists the archive; unpack it into an empty folder DIR. ${ownRun('DIR', 'NAME')}`,
     }
   }
-  const choice = recogniseInfluxFiles(folder) === 'directory' ? ` --source-backup ${backups.at(-1)!.stamp}` : ''
-  return {
-    database: backup.archives!.find((archive) => archive.path === path)!.database,
-    reason: `it is a backup, and only the data directory is read; ${ownRun(folder, choice)}`,
-  }
+  const ofServer = backups.filter(({ meta }) => meta?.serverId === backup.meta?.serverId)
+  const isAlone = recogniseInfluxFiles(folder) !== 'directory' && ofServer.length === backups.length
+  const choice = isAlone ? '' : ` --source-backup ${quoteForShell(ofServer.at(-1)!.stamp)}`
+  const { database } = backup.archives!.find((archive) => archive.path === path)!
+  const what = sourceKind === 'backup' ? 'a backup of another server' : 'a backup, and only the data directory is read'
+  return { database, reason: `it is ${what}. ${ownRun(folder, database, choice)}` }
 }
 
 function wayToShard(file: SourceFile, isListed: Found['isListed']): Way {
@@ -84,17 +88,24 @@ function wayToShard(file: SourceFile, isListed: Found['isListed']): Way {
   const database = basename(join(file.path, '../../..'))
   if (root !== null && file.kind === 'wal') {
     const isDataRead = isListed({ kind: 'tsm', path: join(root, '../data', relative(root, file.path)) })
-    const reason = `it belongs to a WAL that is not read; --source-wal ${quoteForShell(root)} reads that one instead`
+    const reason = `it belongs to a WAL that is not read; --source-wal ${quoteForShell(root)} reads that one instead. If it is an old one, it overwrites newer values, so use a new --state and --to-database`
     if (directory === null || isDataRead) return { database, reason }
   }
-  if (directory !== null) return { database, reason: `it belongs to another data directory; ${ownRun(directory)}` }
-  const folder = `DIR/${file.kind === 'wal' ? 'wal' : 'data'}/DATABASE/POLICY/1`
+  if (directory !== null) {
+    const layout = layoutOf(directory)
+    const parts = layout?.kind === 'directory' && hasRivalData(layout) ? ` ${ownPartFlags(directory)}` : ''
+    return { database, reason: `it belongs to another data directory. ${ownRun(directory, database, parts)}` }
+  }
+  const folder = `DIR/${file.kind === 'wal' ? 'wal' : 'data'}/NAME/POLICY/1`
   return {
     database: null,
-    reason: `it is not in the folder of a shard; copy it to a new folder ${folder}, and run a backfill with --source DIR`,
+    reason: `it is not in the folder of a shard; copy it to a new folder ${folder}. ${ownRun('DIR', 'NAME')}`,
   }
 }
 
-function ownRun(source: string, more = ''): string {
-  return `copy it with --source ${quoteForShell(source)}${more} and another --state`
+function ownRun(source: string, database: string, more = ''): string {
+  return (
+    'In the same database it could overwrite newer values and bring deleted points back, so copy it into a new one: ' +
+    `--source ${quoteForShell(source)}${more} --database ${quoteForShell(database)} --to-database NEW_NAME --state NEW_DIR`
+  )
 }

@@ -72,7 +72,7 @@ async function listFolder(place: InfluxPlace, files: readonly SourceFile[]): Pro
   const folders = backupFoldersOf(files)
   const account = (kind: InfluxFiles['kind'], found: Found): InfluxFiles => {
     const joined = joinMeta(kind, found, place.hasAllShards === true)
-    const { damages, warnings } = accountForFiles(files, found.isListed)
+    const { damages, warnings } = accountForFiles(files, found.isListed, kind)
     return { ...joined, damages: [...joined.damages, ...damages], warnings: [...joined.warnings, ...warnings] }
   }
   if (layout?.kind === '2.x') {

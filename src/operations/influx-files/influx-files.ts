@@ -47,6 +47,8 @@ export interface InfluxPolicy {
   /** 0 = forever. */
   readonly durationNs: bigint
   readonly shardDurationNs: bigint
+  /** `meta.db` does not have the policy, so its durations are defaults. */
+  readonly isGuessed?: boolean
   /** `FUTURE LIMIT` and `PAST LIMIT` of InfluxDB 1.12; absent or 0 = none. */
   readonly futureLimitNs?: bigint
   readonly pastLimitNs?: bigint

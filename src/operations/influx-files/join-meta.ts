@@ -9,7 +9,14 @@ export const INTERNAL = '_internal'
 
 /** InfluxDB's default for an endless policy. */
 const WEEK_NS = 7n * 86_400n * 10n ** 9n
-const ENDLESS_POLICY = { durationNs: 0n, shardDurationNs: WEEK_NS, subscriptions: [], shards: [], droppedIds: [] }
+const ENDLESS_POLICY = {
+  durationNs: 0n,
+  shardDurationNs: WEEK_NS,
+  isGuessed: true,
+  subscriptions: [],
+  shards: [],
+  droppedIds: [],
+}
 const LISTED_MAX = 10
 const NO_META =
   'meta.db is missing or empty, so the paths give the names, all retention policies are endless, and there are no ' +

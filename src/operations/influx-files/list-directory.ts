@@ -6,7 +6,7 @@ import { directoryShard } from './directory-shard.js'
 import type { InfluxPlace } from './influx-files.js'
 import { type Found, type FoundShard, INTERNAL } from './join-meta.js'
 import { readMeta } from './read-meta.js'
-import { shardsIn } from './recognise-influx-files.js'
+import { hasRivalData, ownPartFlags, shardsIn } from './recognise-influx-files.js'
 import { realPathOf, statOf } from './source-disk.js'
 
 const NO_WAL =
@@ -25,6 +25,14 @@ export function listDirectory(place: InfluxPlace, layout: { data: string; homes:
   if (statOf(data) === null) {
     throw new BackupError('missing', `${place.path} has meta.db, but no data folder`, {
       hint: 'name data.dir, data.wal-dir and meta.dir of influxdb.conf with --source, --source-wal and --source-meta',
+    })
+  }
+  const guessed = [place.walPath ? null : beside(homes, 'wal'), place.metaPath ? null : beside(homes, 'meta')].filter(
+    (path) => path !== null,
+  )
+  if (guessed.length > 0 && hasRivalData(layout)) {
+    throw new BackupError('usage', `${guessed.join(' and ')} may belong to the folder data beside ${data}`, {
+      hint: `name the WAL and the metadata of this source, or /dev/null for none: ${ownPartFlags(data)}`,
     })
   }
   const wal = place.walPath ?? beside(homes, 'wal')

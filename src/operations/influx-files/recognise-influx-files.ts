@@ -2,6 +2,7 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { foldersIn, namesIn } from './source-disk.js'
 
 export type InfluxLayout =
@@ -55,6 +56,22 @@ export function hasAllParts(path: string): boolean {
   )
 }
 
+/** Whether the `meta` and `wal` beside a data folder may be those of another one, as with `data.old` beside `data`. */
+export function hasRivalData({ data, homes }: { data: string; homes: readonly string[] }): boolean {
+  return homes
+    .map((home) => join(home, 'data'))
+    .some((own) => hasShards(own) && realpathSync(own) !== realpathSync(data))
+}
+
+/** The flags that name the WAL and the metadata of such a folder: `wal.old` for `data.old`, or none. */
+export function ownPartFlags(data: string): string {
+  const flagOf = (part: string) => {
+    const twin = join(dirname(data), basename(data).replace('data', part))
+    return `--source-${part} ${twin !== data && existsSync(twin) ? quoteForShell(twin) : '/dev/null'}`
+  }
+  return `${flagOf('wal')} ${flagOf('meta')}`
+}
+
 function isPart(path: string, depth: number): boolean {
   const name = basename(path)
   if (OF_A_SHARD.test(name) || isOfBackup(name) || /^(?:meta\.db|_\d+\.wal)$/.test(name)) return true
@@ -85,7 +102,8 @@ export function layoutOf(path: string): InfluxLayout | null {
 export function* shardsIn(data: string): Generator<readonly [database: string, policy: string, id: string]> {
   for (const database of foldersIn(data)) {
     for (const policy of foldersIn(join(data, database))) {
-      if (policy === '_series') continue
+      // The second form is the series index too, where a folder of a database is read as a data folder.
+      if (policy === '_series' || (database === '_series' && /^\d\d$/.test(policy))) continue
       for (const id of namesIn(join(data, database, policy))) if (/^\d+$/.test(id)) yield [database, policy, id]
     }
   }

@@ -28,7 +28,8 @@ export interface Chain {
 
 /** `choice`: see `InfluxPlace.backup`. */
 export async function chooseChain(source: string, all: readonly Backup[], choice: string | undefined): Promise<Chain> {
-  const { backups, last, warnings } = selectBackups(source, all, choice)
+  const { backups, last } = selectBackups(source, all, choice)
+  const warnings: string[] = []
   const shards = new Map<string, Link[]>()
   const replaced = new Set<string>()
   const listing: string[] = []
@@ -64,7 +65,7 @@ function selectBackups(
   source: string,
   all: readonly Backup[],
   choice: string | undefined,
-): { backups: Backup[]; last: Backup; warnings: string[] } {
+): { backups: Backup[]; last: Backup } {
   const stamps = all.map(({ stamp }) => stamp)
   const [first = stamps[0], end = stamps.at(-1) ?? ''] = choice?.includes('..')
     ? choice.split('..')
@@ -74,8 +75,7 @@ function selectBackups(
   if (last === undefined) {
     throw new BackupError('missing', `${source} has no backup ${choice}`, { hint: `it has ${stamps.join(', ')}` })
   }
-  const serverId = last.meta?.serverId
-  const backups = range.filter(({ meta }) => serverId === undefined || meta === null || meta.serverId === serverId)
+  const backups = range.filter((backup) => isOfSameServer(backup, last))
   if (backups.length < range.length && choice === undefined) {
     throw new BackupError('usage', `${source} has backups of several servers: ${stamps.join(', ')}`, {
       hint: 'name the last backup of one server with --source-backup STAMP',
@@ -91,9 +91,12 @@ function selectBackups(
       },
     )
   }
-  const others = range.filter((backup) => !backups.includes(backup)).map(({ stamp }) => stamp)
-  const warnings = others.length === 0 ? [] : [`the backups of other servers are left out: ${others.join(', ')}`]
-  return { backups, last, warnings }
+  return { backups, last }
+}
+
+/** Also true if a meta file is lost. */
+export function isOfSameServer(a: Backup, b: Backup): boolean {
+  return a.meta === null || b.meta === null || a.meta.serverId === b.meta.serverId
 }
 
 async function startOf(archive: string): Promise<Start> {

@@ -6,16 +6,17 @@ import type { InfluxPlace } from '../influx-files.js'
 import { type Found, type FoundShard, INTERNAL } from '../join-meta.js'
 import { HINT_OF_DAMAGED_META, readMeta } from '../read-meta.js'
 import { statOf } from '../source-disk.js'
-import { chooseChain, hasFiles, type Link } from './choose-chain.js'
+import { chooseChain, hasFiles, isOfSameServer, type Link } from './choose-chain.js'
 import { findBackups } from './find-backups.js'
 import { unpackShard } from './unpack-shard.js'
 
 export async function listBackup(place: InfluxPlace, folders: readonly string[]): Promise<Found> {
   const backups = findBackups(place.path, folders)
   const chain = await chooseChain(place.path, backups, place.backup)
-  // A backup that is not in the chain is superseded, or the user has left it out.
-  const archives = new Set(backups.flatMap((backup) => backup.archives ?? []).map(({ path }) => path))
-  const broken = backups.filter((backup) => backup.archives === null).map(({ path }) => path.replace(/manifest$/, ''))
+  // A backup of the same server that is not in the chain is superseded, or the user has left it out.
+  const own = backups.filter((backup) => isOfSameServer(backup, chain.last))
+  const archives = new Set(own.flatMap((backup) => backup.archives ?? []).map(({ path }) => path))
+  const broken = own.filter((backup) => backup.archives === null).map(({ path }) => path.replace(/manifest$/, ''))
   const isListed: Found['isListed'] = ({ path }) => archives.has(path) || broken.some((stem) => path.startsWith(stem))
   const shards = chain.shards.map(shardOf)
   const meta = place.metaPath === undefined ? chain.last.meta : readMeta(place.metaPath)
