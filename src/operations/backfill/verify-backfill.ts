@@ -156,12 +156,20 @@ function* slicesOf(plan: BackfillPlan, there: BackfillPlan, nowMs: number): Gene
     const extraFields = (others.get(key)?.fields ?? []).filter(({ name }) => !names.has(name))
     const kept = keptBy([plan, there], found.retentionPolicy, nowMs)
     const ranges = clipRanges(rangesOf(plan, found.retentionPolicy), kept)
-    const outside = subtractRanges(clipRanges(rangesOf(there, found.retentionPolicy), kept), ranges)
-    for (const range of [...ranges, ...outside]) {
+    const groups = clipRanges(rangesOf(there, found.retentionPolicy), kept)
+    // A query returns one type of a field, so it must stay within one shard group of the target.
+    const isMixed = measurement.fields.some(({ types }) => types.length > 1)
+    const inside = isMixed ? ranges.flatMap((range) => splitAt(range, groups)) : ranges
+    for (const range of [...inside, ...subtractRanges(groups, ranges)]) {
       const slice = { retentionPolicy: found.retentionPolicy, measurement: found.name, ...range }
       yield { slice, measurement, extraFields, isHere: here.has(key), isThere: others.has(key) }
     }
   }
+}
+
+function splitAt(range: TimeRange, groups: readonly TimeRange[]): TimeRange[] {
+  const parts = clipRanges(groups, range)
+  return parts.length > 1 ? [...parts, ...subtractRanges([range], parts)] : [range]
 }
 
 /** The time in which both sides keep points. A side may still have older ones, until it drops their shard group. */

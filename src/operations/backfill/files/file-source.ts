@@ -3,7 +3,7 @@
 import { ALL_TIME, type TimeRange } from '../../../engine/index.js'
 import { findInfluxFiles } from '../../influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxShard, OpenShard } from '../../influx-files/influx-files.js'
-import type { SourceDamage } from '../../influx-files/shard.js'
+import type { ShardSurvey, SourceDamage } from '../../influx-files/shard.js'
 import type { ProgressSink } from '../../progress.js'
 import { runParallel } from '../../run-parallel.js'
 import { upsert } from '../../upsert.js'
@@ -14,7 +14,13 @@ import { type DiscoverOptions, refuseUnknown, refuseUnknownDatabase } from '../d
 import type { PlanOptions } from '../plan-backfill.js'
 import { fieldTypesOf, settleTypes } from '../settle-types.js'
 import { clipRanges } from '../time-ranges.js'
-import { isExpired, planFromFiles, rangesOfShard, type SurveyedShard } from './plan-from-files.js'
+import {
+  isExpired,
+  planFromFiles,
+  rangesOfShard,
+  type SurveyedDatabase,
+  type SurveyedShard,
+} from './plan-from-files.js'
 import { ShardReaders } from './shard-readers.js'
 import { surveyOf } from './shard-surveys.js'
 
@@ -111,11 +117,11 @@ export class FileSource implements BackfillSource {
     const policies = database.policies.filter(({ name }) => wanted.length === 0 || wanted.includes(name))
     this.noteDamages(damages)
     const listed = policies.flatMap((policy) => policy.shards.map((shard) => ({ policy, shard })))
-    const shards = await this.#survey(database.name, listed, options.window)
+    const { shards, surveys } = await this.#survey(database.name, listed, options.window)
     const nowNs = BigInt(Date.now()) * 1_000_000n
     const kept = shards.filter((shard) => choices.isExpiredKept || !isExpired(shard, nowNs))
     this.#planned.set(database.name, { shards: kept, expiredCount: shards.length - kept.length })
-    return planFromFiles({ files: this.#files, choices, database, policies, shards, nowNs }, options)
+    return planFromFiles({ files: this.#files, choices, database, policies, shards, surveys, nowNs }, options)
   }
 
   async digest(call: SliceCall): Promise<Map<string, FieldDigest>> {
@@ -142,10 +148,11 @@ export class FileSource implements BackfillSource {
     database: string,
     all: readonly Pick<SurveyedShard, 'policy' | 'shard'>[],
     window: TimeRange,
-  ): Promise<SurveyedShard[]> {
+  ): Promise<Pick<SurveyedDatabase, 'shards' | 'surveys'>> {
     const { surveyFolder: folder, scratch, progress, signal } = this.#options
     const listed = all.filter(({ shard }) => clipRanges([shard.range ?? ALL_TIME], window).length > 0)
     const found: SurveyedShard[][] = []
+    const surveys = new Map<InfluxShard, ShardSurvey>()
     let done = 0
     await runParallel([...listed.entries()], this.readers.jobCount, async ([index, { policy, shard }]) => {
       const survey = await surveyOf(shard, {
@@ -156,10 +163,11 @@ export class FileSource implements BackfillSource {
         signal,
       })
       this.noteDamages(survey.damages)
+      surveys.set(shard, survey)
       found[index] = rangesOfShard(shard, survey, window).map((range) => ({ policy, shard, range, survey }))
       progress.update({ phase: 'plan', done: ++done, total: listed.length, unit: 'shards', details: [] })
     })
-    return found.flat()
+    return { shards: found.flat(), surveys }
   }
 
   async #digestAll({ plan, slice, choice, signal }: SliceCall): Promise<Map<string, SliceDigest>> {

@@ -17,6 +17,7 @@ import {
 import { toDuration } from '../carry-metadata.js'
 import { chooseMeasurements, type DiscoverOptions, inOrder, resampleWarnings } from '../discover-source.js'
 import { clipRanges, joinOverlapping, oldestKeptNs } from '../time-ranges.js'
+import { guessShardDuration } from './guess-shard-duration.js'
 
 /** A shard with points in the window of the plan. */
 export interface SurveyedShard {
@@ -34,6 +35,8 @@ export interface SurveyedDatabase {
   /** Those that the user chose. */
   readonly policies: readonly InfluxPolicy[]
   readonly shards: readonly SurveyedShard[]
+  /** Of the shards of these policies, also of those without points in the window. */
+  readonly surveys: ReadonlyMap<InfluxShard, ShardSurvey>
   readonly nowNs: bigint
 }
 
@@ -47,10 +50,18 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
   const { path, ...otherChoices } = choices
   const shards = surveyed.shards.filter((shard) => choices.isExpiredKept || !isExpired(shard, nowNs))
   const shardsOf = (policy: InfluxPolicy) => shards.filter((shard) => shard.policy === policy)
+  const guesses = new Map(
+    surveyed.policies
+      .filter(({ isGuessed }) => isGuessed)
+      .map((policy) => [
+        policy,
+        guessShardDuration(policy.shards.flatMap((shard) => surveyed.surveys.get(shard) ?? [])),
+      ]),
+  )
   const policies = surveyed.policies.map((policy) => ({
     name: policy.name,
     duration: formatGoDuration(isMadeEndless(policy, surveyed) ? 0n : policy.durationNs),
-    shardGroupDuration: formatGoDuration(policy.shardDurationNs),
+    shardGroupDuration: formatGoDuration(guesses.get(policy) ?? policy.shardDurationNs),
     ...plannedLimits(formatGoDuration(policy.futureLimitNs ?? 0n), formatGoDuration(policy.pastLimitNs ?? 0n)),
     isDefault: policy.name === database.defaultPolicy,
     ranges: joinOverlapping(shardsOf(policy).map(({ range }) => range)).map(({ startNs, endNs }) => ({
@@ -86,6 +97,7 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
     warnings: [
       ...files.warnings,
       ...surveyed.policies.flatMap((policy) => expiryWarnings(policy, surveyed)),
+      ...[...guesses].flatMap(([policy, guessNs]) => guessWarnings(database.name, policy, guessNs)),
       ...limitWarnings(database.name, shards, new Set(measurements.map(({ name }) => name))),
       ...resampleWarnings(database.continuousQueries),
     ],
@@ -123,6 +135,18 @@ function expiryWarnings(policy: InfluxPolicy, surveyed: SurveyedDatabase): strin
     expired.length === 1 ? `1 shard of ${place} (${size}) is` : `${expired.length} shards of ${place} (${size}) are`
   return [
     `${subject} past the duration of ${duration} and left out; --keep-expired copies all points and makes the policy endless`,
+  ]
+}
+
+function guessWarnings(database: string, policy: InfluxPolicy, guessNs: bigint | null): string[] {
+  if (guessNs === policy.shardDurationNs) return []
+  const duration = toDuration(formatGoDuration(guessNs ?? policy.shardDurationNs))
+  const guess = `meta.db does not have ${database}.${policy.name}, so its shard duration of ${duration} is a guess`
+  return [
+    guessNs === null
+      ? `${guess}. A field has several types in one such shard group, and --on-type-conflict keep rejects all but one. ` +
+        'Name the right meta.db with --source-meta, or use --on-type-conflict suffix'
+      : `${guess}. It keeps shards apart in which a field has different types`,
   ]
 }
 

@@ -72,17 +72,74 @@ async function open(files: Files) {
       return call(['run', '--source-jobs', '1', ...source, ...to, '--keep-expired', ...splitShellWords(words)])
     },
     verify: () => call(['verify']),
-    values: async () => (await target.ask('SELECT v FROM rp.t', 'home')).map((row) => Number(row.split('v=')[1])),
+    values: async (database = 'home') =>
+      (await target.ask('SELECT v FROM rp.t', database)).map((row) => Number(row.split('v=')[1])),
   }
 }
 
 const saying = (exit: number, text: string) => ({ exit, text: expect.stringContaining(text) })
 
+/** The flags of the first hint, for a copy into the database `later`. */
+const hintOf = ({ text }: { text: string }) =>
+  /into a new one: (.*)/.exec(text)![1].replace('NEW_NAME', 'later').replace('NEW_DIR', 'later')
+
 describe('points that a run leaves behind', () => {
+  test('the hint for an older backup keeps corrected values, and the run ends with 0 once the backup is moved', async () => {
+    const corrected = { 'wal/home/rp/1/_00001.wal': walWrite('t#!~#v', 'float', [[pointOf(1)[0], 9]]) }
+    const { folder, run, verify, values } = await open({ ...WHOLE, ...corrected, ...below('backup', OLD_BACKUP) })
+    const first = await run()
+    expect(first).toMatchObject(saying(3, 'could overwrite newer values and bring deleted points back'))
+    expect(await run(hintOf(first))).toMatchObject({ exit: 0 })
+    expect([await values(), await values('later')]).toEqual([[9, 2], [1]])
+    expect(await run()).toMatchObject({ exit: 3 })
+    rmSync(join(folder, 'old/backup'), { recursive: true })
+    expect([await run(), await verify()]).toMatchObject([{ exit: 0 }, { exit: 0 }])
+  })
+
+  test.each([
+    [NOVEMBER, 'b', [[1], [2]]],
+    [DECEMBER, 'a', [[2], [1]]],
+  ])('with --source-backup %s, the backup of another server is named', async (stamp, other, expected) => {
+    const { run, verify, values } = await open({
+      ...below('a', await portable(NOVEMBER, metaDb({ home: [1] }), { 'home/1': { [NAME]: tsm(1) } })),
+      ...below('b', await portable(DECEMBER, metaDb({ home: [2] }, 8n), { 'home/2': { [NAME]: tsm(2) } })),
+    })
+    const first = await run(`--source-backup ${stamp}`)
+    expect(first).toMatchObject(saying(3, 'it is a backup of another server'))
+    expect(await verify()).toMatchObject(saying(3, `left behind: old/${other}/`))
+    expect(await run(hintOf(first))).toMatchObject({ exit: 0 })
+    expect([await values(), await values('later')]).toEqual(expected)
+  })
+
+  test.each<[string, Files, number[]]>([
+    ['a database inside another', { [`data/home/x/rp/3/${NAME}`]: tsm(3), 'data/home/_series/00/0000': 'index' }, [3]],
+    ['data.old', { [`data.old/home/rp/3/${NAME}`]: tsm(3) }, [3]],
+    [
+      'data.old and wal.old',
+      { [`data.old/home/rp/3/${NAME}`]: tsm(3), 'wal.old/home/rp/3/_00001.wal': wal(4) },
+      [3, 4],
+    ],
+  ])('the hint for %s copies just that', async (_, files, expected) => {
+    const { run, values } = await open({ ...WHOLE, ...files })
+    expect(await run(hintOf(await run()))).toMatchObject({ exit: 0 })
+    expect(await values('later')).toEqual(expected)
+  })
+
+  test('the series index is no database', async () => {
+    const { run } = await open({ [`x/rp/3/${NAME}`]: tsm(3), '_series/00/0000': 'index' })
+    expect(await run('--data-dir new')).toMatchObject({ exit: 0, text: expect.not.stringContaining('_series') })
+  })
+
+  test('data.old does not take the WAL and meta.db of the live data', async () => {
+    const { run } = await open({ ...WHOLE, [`data.old/home/rp/3/${NAME}`]: tsm(3) })
+    expect(await run('--source old/data.old')).toMatchObject(
+      saying(2, '--source-wal /dev/null --source-meta /dev/null'),
+    )
+  })
+
   test('a backup beside the data directory is named, and can be chosen', async () => {
     const { run, verify, values } = await open({ ...WHOLE, ...OLD_BACKUP })
-    const way =
-      'old/home.rp.00001.00: it is a backup, and only the data directory is read; copy it with --source old --source-backup meta.00'
+    const way = 'old/home.rp.00001.00: it is a backup, and only the data directory is read'
     expect(await run()).toMatchObject(saying(3, way))
     expect(await values()).toEqual([1, 2])
     expect(await verify()).toMatchObject(saying(3, way))
@@ -147,7 +204,7 @@ describe('points that a run leaves behind', () => {
 
   test.each([
     [`data/home/rp/3.old/${NAME}`, 'not in the folder of a shard'],
-    [`before/data/home/rp/3/${NAME}`, 'copy it with --source old/before and'],
+    [`before/data/home/rp/3/${NAME}`, '--source old/before --database home --to-database NEW_NAME'],
     ['wal.old/home/rp/3/_00001.wal', '--source-wal old/wal.old'],
     [`saved/${NOVEMBER}.s1.tar.gz`, 'no manifest lists the archive'],
   ])('the stray file %s is named', async (path, way) => {
@@ -181,6 +238,39 @@ describe('points that a run leaves behind', () => {
     symlinkSync('data', join(folder, 'old/again'))
     symlinkSync('../..', join(folder, 'old/logs/up'))
     expect(await run()).toMatchObject(saying(0, 'not searched for points: old/logs/old.tar\n'))
+  })
+})
+
+describe('a field whose type changes', () => {
+  const DAY_NS = WEEK_NS / 7n
+  const KEEP = '--on-type-conflict keep'
+  const shardOf = (id: number, type: 'float' | 'integer', timesNs: bigint[]): Files => ({
+    [`data/home/rp/${id}/${NAME}`]: tsmFile([
+      { key: 't#!~#v', type, blocks: [timesNs.map((timeNs) => [timeNs, type === 'float' ? id : BigInt(id)] as const)] },
+    ]),
+  })
+
+  test('without meta.db, the guessed shard duration keeps the types apart', async () => {
+    const { run, verify, values } = await open({ ...shardOf(1, 'float', [5n]), ...shardOf(2, 'integer', [DAY_NS]) })
+    expect(await run(KEEP)).toMatchObject(saying(0, 'shard duration of 24h is a guess'))
+    expect(await values()).toEqual([1, 2])
+    expect(await verify()).toMatchObject({ exit: 0 })
+  })
+
+  test('if no shard duration does, the run names the guess and the remedy', async () => {
+    const { run } = await open({ ...shardOf(1, 'float', [5n]), ...shardOf(2, 'integer', [6n]) })
+    expect(await run(KEEP)).toMatchObject(saying(3, 'or use --on-type-conflict suffix'))
+  })
+
+  test('verify accepts a shard whose points lie around a shard of another type', async () => {
+    const { run, verify } = await open({
+      'meta/meta.db': metaDb({ home: [9] }),
+      ...shardOf(9, 'float', [5n, 7n * WEEK_NS + 5n]),
+      ...shardOf(4, 'integer', [2n * WEEK_NS + 5n]),
+    })
+    expect(await run(`${KEEP} --all-shards`)).toMatchObject({ exit: 0 })
+    expect(await target.ask('SELECT v FROM rp.t WHERE time > 1w AND time < 3w', 'home')).toHaveLength(1)
+    expect(await verify()).toMatchObject({ exit: 0 })
   })
 })
 
