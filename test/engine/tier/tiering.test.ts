@@ -274,7 +274,8 @@ describe('changes to cold data', () => {
     await expect(t.tier.settle()).rejects.toThrow('forbidden')
     expect(t.bucket.dataKeys).toHaveLength(2)
     t.bucket.faultOf = () => null
-    await t.tier.settle()
+    // On a busy machine, the dropped file may have been in use during the rounds so far. Its day then begins later.
+    await expect.poll(() => t.settleNextDay().then(() => t.bucket.dataKeys.length)).toBe(1)
     const keys: unknown[] = []
     for await (const entry of decodeRegistry(t.bucket.get(`${owner}/catalog`, null, signal)))
       if (fileEntryOf(entry)) keys.push(fileEntryOf(entry)!.cold!.key)
