@@ -4,7 +4,7 @@ import { type History, RESTORES, type Step, type Write } from '../history.js'
 import { SECOND } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import { Dice } from './dice.js'
-import { generateCopy, generateQuestions, generateViews } from './generate-question.js'
+import { generateCloseQuestions, generateCopy, generateQuestions, generateViews } from './generate-question.js'
 import { FIELDS, MEASUREMENTS } from './names.js'
 
 const QUESTIONS_PER_ROUND = 24
@@ -51,6 +51,7 @@ export function generateHistory(seed: number, roundCount: number): History {
     if (dice.chance(0.4)) steps.push(...changes(dice))
     steps.push({ kind: 'read' }, ask)
   }
+  steps.push(...closeUp(dice))
   return { setting: dice.setting, steps: steps.map((step) => ({ ...step, node: dice.below(3) })) }
 }
 
@@ -90,6 +91,24 @@ function overwrites(dice: Dice): Step[] {
   const deletion: Step = { kind: 'delete', database: 'db', measurement, ...hole }
   const merge: Step[] = dice.chance(0.5) ? [{ kind: 'merge', isAwaited: false }] : []
   return [{ kind: 'write', write: first }, flush, ...small.flat(), { kind: 'read-views' }, ...merge, deletion]
+}
+
+/** Random bounds and limits rarely meet single points. These questions are about one second with a hole, which a restore then fills. */
+function closeUp(dice: Dice): Step[] {
+  const [start, step] = [dice.time(), SECOND / 10n]
+  const place = { database: 'db', policy: 'autogen', measurement: 'cpu', start, step, count: 10 } as const
+  const fields = [{ name: 'f', type: 'float', density: 1, bits: 16 } as const]
+  const hole = { start: start + 2n * step, end: start + BigInt(3 + dice.below(2)) * step }
+  const around = { start, end: start + BigInt(5 + dice.below(3)) * step }
+  const ask: Step = { kind: 'ask', questions: generateCloseQuestions(dice, around) }
+  return [
+    { kind: 'write', write: { ...write(dice), ...place, fields, hostCount: 2, order: 'by-time', hasJitter: false } },
+    { kind: 'flush', isAwaited: true },
+    { kind: 'backup' },
+    { kind: 'delete', database: 'db', measurement: 'cpu', ...hole },
+    ask,
+    ...(dice.chance(0.4) ? [{ kind: 'restore-merge', ...hole, writes: [] } as const, ask] : []),
+  ]
 }
 
 function upkeep(dice: Dice): Step {

@@ -2,6 +2,7 @@
 
 import { SELECTORS, TRANSFORMATIONS } from '../model/functions.js'
 import type { Call, Question, RawColumn, Reference } from '../model/question.js'
+import type { Range } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import type { Dice } from './dice.js'
 import { FIELDS, MEASUREMENTS } from './names.js'
@@ -103,6 +104,17 @@ function generateQuestion(dice: Dice, shape: Shape): Question {
     ...dice.openRange(),
     ...shape(dice),
   }
+}
+
+/** The first and last few rows of a short range. */
+export function generateCloseQuestions(dice: Dice, range: Range): Question[] {
+  const source = { policy: 'autogen', measurements: ['cpu'], calls: [], groupBy: '*' as const, ...range }
+  return [true, false, true].map((isDescending) => ({
+    ...source,
+    columns: [{ field: 'f' }],
+    isDescending,
+    limit: 2 + dice.below(3),
+  }))
 }
 
 /** For `SELECT … INTO`. */
