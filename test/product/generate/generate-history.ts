@@ -95,8 +95,15 @@ function overwrites(dice: Dice): Step[] {
 
 /** Random bounds and limits rarely meet single points. These questions are about one second with a hole, which a restore then fills. */
 function closeUp(dice: Dice): Step[] {
-  const [start, step] = [dice.time(), SECOND / 10n]
-  const place = { database: 'db', policy: 'autogen', measurement: 'cpu', start, step, count: 10 } as const
+  const [start, step] = [dice.time() + 5n * SECOND, SECOND / 10n]
+  const place = {
+    database: 'db',
+    policy: 'autogen',
+    measurement: 'cpu',
+    start: start - 50n * step,
+    step,
+    count: 60,
+  } as const
   const fields = [{ name: 'f', type: 'float', density: 1, bits: 16 } as const]
   const hole = { start: start + 2n * step, end: start + BigInt(3 + dice.below(2)) * step }
   const around = { start, end: start + BigInt(5 + dice.below(3)) * step }

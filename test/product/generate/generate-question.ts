@@ -2,7 +2,7 @@
 
 import { SELECTORS, TRANSFORMATIONS } from '../model/functions.js'
 import type { Call, Question, RawColumn, Reference } from '../model/question.js'
-import type { Range } from '../model/times.js'
+import { type Range, SECOND } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import type { Dice } from './dice.js'
 import { FIELDS, MEASUREMENTS } from './names.js'
@@ -106,15 +106,19 @@ function generateQuestion(dice: Dice, shape: Shape): Question {
   }
 }
 
-/** The first and last few rows of a short range. */
+/** The first and last few rows of a short range, and its buckets backwards. */
 export function generateCloseQuestions(dice: Dice, range: Range): Question[] {
-  const source = { policy: 'autogen', measurements: ['cpu'], calls: [], groupBy: '*' as const, ...range }
-  return [true, false, true].map((isDescending) => ({
+  const source = { policy: 'autogen', measurements: ['cpu'], calls: [], columns: [], groupBy: '*' as const, ...range }
+  const rows = [true, false, true, true].map((isDescending) => ({
     ...source,
+    start: isDescending ? undefined : range.start,
     columns: [{ field: 'f' }],
     isDescending,
-    limit: 2 + dice.below(3),
+    limit: 2 + dice.below(5),
   }))
+  const calls = [{ name: dice.choice(['count', 'max']), field: 'f' }]
+  const interval = { length: SECOND }
+  return [...rows, { ...source, start: range.start! - 5n * SECOND, calls, interval, isDescending: true }]
 }
 
 /** For `SELECT … INTO`. */
