@@ -109,7 +109,10 @@ function closeUp(dice: Dice): Step[] {
   const around = { start, end: start + BigInt(5 + dice.below(3)) * step }
   const ask: Step = { kind: 'ask', questions: generateCloseQuestions(dice, around) }
   return [
-    { kind: 'write', write: { ...write(dice), ...place, fields, hostCount: 2, order: 'by-time', hasJitter: false } },
+    {
+      kind: 'write',
+      write: { ...write(dice), ...place, fields, firstHost: 0, hostCount: 2, order: 'by-time', hasJitter: false },
+    },
     { kind: 'flush', isAwaited: true },
     { kind: 'backup' },
     { kind: 'delete', database: 'db', measurement: 'cpu', ...hole },

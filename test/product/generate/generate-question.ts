@@ -113,6 +113,8 @@ export function generateCloseQuestions(dice: Dice, range: Range): Question[] {
     ...source,
     start: isDescending ? undefined : range.start,
     columns: [{ field: 'f' }],
+    // Of many short series, storage would read all rows.
+    where: { tag: 'host', op: '=' as const, text: 'h0' },
     isDescending,
     limit: 2 + dice.below(5),
   }))
