@@ -16,7 +16,8 @@ import { settleViews } from './read-rows.js'
 export async function write(run: Run, spec: Write): Promise<boolean> {
   const { database, policy, measurement } = spec
   const table = run.model[database].table(policy, measurement)
-  const conflict = spec.hasConflict ? conflictingPoint(table) : undefined
+  // InfluxDB responds with the refusal of one shard while it still writes to the others.
+  const conflict = spec.hasConflict && !run.isInfluxd ? conflictingPoint(table) : undefined
   const points = writePoints(spec, table, run.isInfluxd)
   if (points.length === 0) return false
   if (conflict !== undefined) points.splice(points.length >> 1, 0, conflict)
