@@ -41,7 +41,9 @@ export async function copyMissing(options: MissingOptions): Promise<CopiedCounts
     const ranges = comparableRanges(measurement, options)
     if (ranges.length === 0) continue
     await guard.pass(signal)
-    for (const part of search.isComputed(measurement) ? ranges.map((range) => [range]) : [rangeSetOf(ranges)]) {
+    // A query over several shard groups reads a field as one type, so it would convert or miss the others.
+    const isByGroup = search.isComputed(measurement) || measurement.fields.some(({ types }) => types.length > 1)
+    for (const part of isByGroup ? ranges.map((range) => [range]) : [rangeSetOf(ranges)]) {
       await search.compare(measurement, part)
     }
   }

@@ -37,10 +37,14 @@ function side(counts: readonly [number, number]): Target {
 }
 
 /** The copied spans, as `measurement@week`. */
-async function copied(source: readonly [number, number], target: readonly [number, number]): Promise<string[]> {
+async function copied(
+  source: readonly [number, number],
+  target: readonly [number, number],
+  plan = PLAN,
+): Promise<string[]> {
   const slices: string[] = []
   await copyMissing({
-    plan: PLAN,
+    plan,
     source: side(source),
     target: side(target),
     targetDatabase: 'd',
@@ -65,4 +69,9 @@ test('a week in which the target lacks values is copied', async () => {
 test('the results of a continuous query are left alone where the target has more of them', async () => {
   expect(await copied([10, 5], [10, 9])).toEqual(['cpu@0'])
   expect(await copied([10, 5], [9, 9])).toEqual(['cpu@0', 'cpu_1h@0'])
+})
+
+test('a field with several types is compared and copied in each shard group by itself', async () => {
+  const measurements = [{ ...PLAN.measurements[0], fields: [{ name: 'v', types: ['float', 'integer'] as const }] }]
+  expect(await copied([10, 10], [10, 9], { ...PLAN, measurements })).toEqual(['cpu@1'])
 })
