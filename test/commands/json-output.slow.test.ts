@@ -21,7 +21,7 @@ const PAGE = new URL('../../docs/json-output.md', import.meta.url)
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))
 
 /** Files of ours and documents of the server, which no command prints. */
-const NOT_PRINTED = /^hyperbyte\.(import\.state|export\.columns|sample|backfill\.plan\/1)/
+const NOT_PRINTED = /^hyperbyte\.(import\.state|export\.(columns|policy)|sample|backfill\.plan\/1)/
 
 let folder: string
 let server: ServedBin
