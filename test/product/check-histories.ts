@@ -25,8 +25,9 @@ export interface Plan {
   readonly seconds: number
 }
 
+/** Beside the other tests, a history can take ten times as long as alone. */
 export function timeoutOf({ seconds }: Plan): { timeout: number } {
-  return { timeout: 1000 * Number(process.env['HYPERBYTE_SECONDS'] ?? seconds) + SHRINK_MS + 600_000 }
+  return { timeout: 1000 * Number(process.env['HYPERBYTE_SECONDS'] ?? seconds) + SHRINK_MS + 1_800_000 }
 }
 
 /** Returns the kinds of the steps that did something. */
