@@ -232,7 +232,7 @@ async function serveClients(
       if (running !== null) keep(running, running.certificate, running.readCertificate)
     }
     services.unbound.delete(starting)
-    void services.engine.warmUp(values['data.warm-up-max'])
+    void services.engine.files?.warmUp(values['data.warm-up-max'])
     for (const { reload } of renewals) reloads.add(reload)
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)
     log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })

@@ -4,7 +4,7 @@
  */
 
 import { ALL_TIME } from './domain/time-range.js'
-import type { EngineState } from './engine-state.js'
+import type { Metadata } from './engine-metadata.js'
 import { FREED_TYPES_LEVEL, type MetaCommand } from './metadata/meta-state.js'
 import type { RemovedRows } from './metadata/row-removals.js'
 import { allRowsOf, freesTypes } from './metadata/row-removals.js'
@@ -18,7 +18,7 @@ import type { RowStore } from './row-store.js'
 type Writer = RowStore['writer']
 
 export interface WriterParts {
-  readonly state: EngineState
+  readonly state: Metadata
   readonly changes: MetadataChanges
   readonly deletions: RowDeletions
   readonly disk: DiskRecovery
@@ -65,7 +65,7 @@ export function clusterWriter({ state, changes }: WriterParts): Writer {
       remove({ ...allRowsOf(database), retentionPolicy, measurement }),
     deleteRows: (_, everywhere) => {
       const rows = everywhere()
-      const isKnown = (state.meta.level ?? 0) >= FREED_TYPES_LEVEL
+      const isKnown = state.hasLevel(FREED_TYPES_LEVEL)
       return remove({ ...rows, isDrop: isKnown && rows.condition === null && freesTypes(rows) })
     },
     dropShard: async (id) => {
@@ -75,7 +75,7 @@ export function clusterWriter({ state, changes }: WriterParts): Writer {
   }
 }
 
-export async function numberShardGroups(state: EngineState, applyMeta: Writer['applyMeta']): Promise<void> {
+export async function numberShardGroups(state: Metadata, applyMeta: Writer['applyMeta']): Promise<void> {
   const groupsOf = (database: string, policy: string) => state.shardGroups.ofPolicy(database, policy)
   while (state.hasStamps) {
     const command = planShardNumbers(state.meta, groupsOf, state.options.nowNs())
@@ -85,12 +85,12 @@ export async function numberShardGroups(state: EngineState, applyMeta: Writer['a
 }
 
 /** `id` is the number that clients see. */
-export function numberedGroupOf({ meta, hasStamps, shardGroups }: EngineState, id: number): ShardGroup | undefined {
+export function numberedGroupOf({ meta, hasStamps, shardGroups }: Metadata, id: number): ShardGroup | undefined {
   return hasStamps ? meta.shardNumbers?.groups.find((group) => group.id === id) : shardGroups.find(id)
 }
 
 /** A node that was restored from a cluster keeps the cluster's numbers. */
-function ownGroupOf(state: EngineState, id: number): ShardGroup | undefined {
+function ownGroupOf(state: Metadata, id: number): ShardGroup | undefined {
   const numbered = numberedGroupOf(state, id)
   const groups = numbered === undefined ? [] : state.shardGroups.ofPolicy(numbered.database, numbered.retentionPolicy)
   return groups.find(({ startNs }) => startNs === numbered?.startNs)

@@ -8,12 +8,9 @@ import type { Checkpoint } from './backup/checkpoint.js'
 import type { ChangesPage, ChangesRequest } from './changes/read-changes.js'
 import type { TableBackups } from './clickhouse/back-up-tables.js'
 import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
+import type { AcceptedDamage } from './damage/accept-damages.js'
 import type { Damage } from './damage/damage.js'
-import type { AcceptedDamage } from './damage/file-damages.js'
 import type { ScrubProgress } from './damage/file-scrub.js'
-import type { AskedConsistency } from './domain/consistency.js'
-import type { PointColumns } from './domain/points/point-columns.js'
-import type { Precision } from './domain/points/precision.js'
 import type { LinePiece } from './line-protocol/print-lines.js'
 import type { EngineInsight } from './observe/engine-insight.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
@@ -21,49 +18,13 @@ import type { QueryEvent } from './query/result.js'
 import type { QueryInfo } from './query/running-queries.js'
 import type { ViewStatus } from './query/show/show-views.js'
 import type { Replica } from './replica/replica.js'
+import type { StoreRefusals } from './row-store.js'
 import type { SqlEngine } from './sql.js'
 import type { Tier } from './tier/tier-options.js'
 import type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
 import type { RetentionControl } from './upkeep/retention.js'
-
-export type WriteFormat = 'line-protocol' | 'msgpack' | 'columnar-msgpack'
-
-export interface WriteRequest {
-  readonly database: string
-  /** '' = the database's default. */
-  readonly retentionPolicy: string
-  readonly precision: Precision
-  readonly format: WriteFormat
-  readonly body: Uint8Array
-  /** Timestamp for points that have none. */
-  readonly nowNs: bigint
-  /** The client that writes, for the report of where series come from. */
-  readonly client?: string
-  /** The points come from a backup: no limit of series applies, and no `PAST LIMIT` or `FUTURE LIMIT`. */
-  readonly isRestore?: boolean
-  /** Absent: that of the cluster. A single node has none. */
-  readonly consistency?: AskedConsistency | undefined
-}
-
-/** A write for bulk transfers: neither side has to print or parse text. */
-export interface ColumnWriteRequest {
-  readonly database: string
-  /** '' = the database's default. */
-  readonly retentionPolicy: string
-  /** The caller must not change them until the write has resolved. */
-  readonly columns: readonly PointColumns[]
-  readonly nowNs: bigint
-  readonly client?: string
-  readonly isRestore?: boolean
-}
-
-export interface WriteOutcome {
-  readonly writtenCount: number
-  readonly rejectedCount: number
-  /** What InfluxDB would say with a 400 about the rejected part (`partial write: …`, `unable to parse …`); null = all fine. */
-  readonly message: string | null
-}
+import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './write/write-request.js'
 
 /** Points that a write has just stored. They are as durable as the WAL's mode says, and queries see them. */
 export interface StoredPoints {
@@ -104,39 +65,10 @@ export interface Damages {
   list(): readonly Damage[]
   /** Gives up these rows, so that queries that needed them answer again. Returns the damages that it found under `ids`. */
   accept(ids: ReadonlySet<number>): Promise<readonly AcceptedDamage[]>
-  scrubProgress(): ScrubProgress
 }
 
-export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
-  readonly catalog: Catalog
-  /** Throws `database-not-found`, `retention-policy-not-found`, `unavailable`, `no-space`; see `WriteOutcome` for the rest. */
-  write(request: WriteRequest): Promise<WriteOutcome>
-  /** As `write`; also throws `invalid` for columns that break their contract. The arrays must not be changed afterwards. */
-  writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome>
-  /** Throws `invalid` with `error parsing query: …` before the first event; statement errors are events. */
-  query(request: QueryRequest): AsyncIterable<QueryEvent>
-  readonly sql: SqlEngine
-  /** One page of the change feed. Throws `unsupported` when there is no feed. */
-  readChanges(request: ChangesRequest): Promise<ChangesPage>
-  /** Calls `listener` for all points written from now on, by requests and by queries. The returned function ends this. */
-  onStored(listener: StoredListener): () => void
-  readonly continuousQueries: ContinuousQueryRunner
-  readonly views: ViewRunner
-  /** In order of their start. */
-  runningQueries(): readonly QueryInfo[]
-  /** Decodes the newest files into the cache at full speed, for at most about this long. Queries go first. Never rejects. */
-  warmUp(durationMs: number): Promise<void>
-  /** Clears the statistics of statements. */
-  forgetStatements(): void
-  /** As KILL QUERY: throws `invalid` or `conflict` with InfluxDB's words. */
-  killQuery(id: number): void
-  /** Writes all memtables to Parquet files. Resolves when the registry lists them. */
-  flush(): Promise<void>
-  /**
-   * Frees the memory of all series that do not exist; the background does that only when there are many. It may flush, and waits
-   * for the writes and queries that are running.
-   */
-  freeSeries(): Promise<void>
+/** What an engine offers only when its rows are in Parquet files. */
+export interface FileStore {
   /** Merges files until no shard group needs a merge. */
   compact(): Promise<void>
   /**
@@ -149,6 +81,41 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
    * this one lacks.
    */
   checkpoint(silentNodes?: readonly number[]): Promise<Checkpoint>
+  /** One page of the change feed. Throws `unsupported` when there is no feed. */
+  readChanges(request: ChangesRequest): Promise<ChangesPage>
+  /** Decodes the newest files into the cache at full speed, for at most about this long. Queries go first. Never rejects. */
+  warmUp(durationMs: number): Promise<void>
+  scrubProgress(): ScrubProgress
+  /** Null without tiering. */
+  readonly tier: Tier | null
+}
+
+export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
+  readonly catalog: Catalog
+  /** Throws `database-not-found`, `retention-policy-not-found`, `unavailable`, `no-space`; see `WriteOutcome` for the rest. */
+  write(request: WriteRequest): Promise<WriteOutcome>
+  /** As `write`; also throws `invalid` for columns that break their contract. The arrays must not be changed afterwards. */
+  writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome>
+  /** Throws `invalid` with `error parsing query: …` before the first event; statement errors are events. */
+  query(request: QueryRequest): AsyncIterable<QueryEvent>
+  readonly sql: SqlEngine
+  /** Calls `listener` for all points written from now on, by requests and by queries. The returned function ends this. */
+  onStored(listener: StoredListener): () => void
+  readonly continuousQueries: ContinuousQueryRunner
+  readonly views: ViewRunner
+  /** In order of their start. */
+  runningQueries(): readonly QueryInfo[]
+  /** Clears the statistics of statements. */
+  forgetStatements(): void
+  /** As KILL QUERY: throws `invalid` or `conflict` with InfluxDB's words. */
+  killQuery(id: number): void
+  /** Writes all memtables to Parquet files. Resolves when the registry lists them. */
+  flush(): Promise<void>
+  /**
+   * Frees the memory of all series that do not exist; the background does that only when there are many. It may flush, and waits
+   * for the writes and queries that are running.
+   */
+  freeSeries(): Promise<void>
   /** Notes of the last backups, left by the programs that made them. */
   readonly backups: Pick<BackupNotes, 'add' | 'list'>
   /** Rows that are lost or unreadable, until an operator accepts their loss. */
@@ -159,10 +126,12 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   readonly replica: Replica
   /** Facts about the running database, for metrics, the dashboard and inspections. */
   readonly observe: EngineInsight
+  /** Null when the rows are elsewhere. */
+  readonly files: FileStore | null
+  /** Returns `files`, or throws `unsupported` with the reason why this engine lacks the feature. */
+  requireFiles(feature?: keyof StoreRefusals): FileStore
   /** Null when the rows are in Parquet files. */
   readonly clickhouse: { readonly status: ClickHouseStatus; readonly backups: TableBackups } | null
-  /** Null without tiering. */
-  readonly tier: Tier | null
   /** Flushes and closes; idempotent. */
   close(): Promise<void>
 }

@@ -1,6 +1,6 @@
 /** The public interface of the engine. All code outside of `src/engine` imports only from this file. */
 
-export { type Checkpoint, type CheckpointInfo, ROWS_IN_CLICKHOUSE } from './backup/checkpoint.js'
+export type { Checkpoint, CheckpointInfo } from './backup/checkpoint.js'
 export {
   type DirectoryContent,
   inspectDataDirectory,
@@ -15,7 +15,12 @@ export { type Change, type PointChange, parseHeader, printHeader, type RemovalCh
 export { parsePosition } from './changes/position.js'
 export type { ChangesPage } from './changes/read-changes.js'
 export type { BackupOrigin, BackupStep, TableBackups } from './clickhouse/back-up-tables.js'
-export type { ClickHouseAccess, ClickHouseOptions, HttpPost } from './clickhouse/clickhouse-options.js'
+export {
+  type ClickHouseAccess,
+  type ClickHouseOptions,
+  type HttpPost,
+  ROWS_IN_CLICKHOUSE,
+} from './clickhouse/clickhouse-options.js'
 export type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 export { type ExaminedServer, examineServers } from './clickhouse/examine-servers.js'
 export { restoreTables } from './clickhouse/restore-tables.js'
@@ -63,9 +68,6 @@ export type {
   Damages,
   Engine,
   StoredPoints,
-  WriteFormat,
-  WriteOutcome,
-  WriteRequest,
 } from './engine.js'
 export type { EngineFaults, EngineLog, EngineOptions } from './engine-options.js'
 export type { Statement } from './influxql/ast.js'
@@ -156,3 +158,4 @@ export {
   readRecordHead,
   splitRecords,
 } from './wal/wal-record.js'
+export type { WriteFormat, WriteOutcome, WriteRequest } from './write/write-request.js'

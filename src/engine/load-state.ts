@@ -12,7 +12,7 @@ import { databaseOfTypesKey } from './stored-facts.js'
 
 /** Returns the registered files. */
 export async function loadState(state: EngineState): Promise<readonly FileEntry[]> {
-  const { registry } = state.stores
+  const { registry } = state
   await state.damages.load()
   state.received.load(await registry.positions(), await registry.flushedSequence())
   state.appliedIndex = await registry.appliedIndex()
@@ -20,7 +20,7 @@ export async function loadState(state: EngineState): Promise<readonly FileEntry[
   state.clock.hear(await registry.highestStamp())
   state.meta = ((await registry.metaState()) as MetaState | null) ?? state.meta
   for (const name of state.meta.databases.keys()) state.addRuntime(name)
-  await state.changedBuckets.load()
+  await state.changedBuckets.load(state.wal.isKept)
   // LevelDB reads the entries of both in its own threads.
   const [registered] = await Promise.all([registry.allFiles(), loadSeriesAndTypes(state)])
   checkTier(state, registered)
@@ -42,7 +42,7 @@ function checkTier({ options: { tier, dataDir } }: EngineState, files: readonly 
 
 /** Removes what a crash in the middle of a database's drop has left: the next database of that name would get it. */
 async function loadSeriesAndTypes(state: EngineState): Promise<void> {
-  const { registry } = state.stores
+  const { registry } = state
   const left: MetaChange[] = []
   for await (const { database, keys } of registry.series()) {
     const runtime = state.runtimes.get(database)
@@ -74,13 +74,13 @@ async function withoutDropped(state: EngineState, registered: readonly FileEntry
     if (state.policy(database, retentionPolicy) === undefined) droppedFiles.push(file)
     else files.push(file)
   }
-  if (droppedFiles.length > 0) await state.stores.registry.apply(changesOfFiles([], droppedFiles))
+  if (droppedFiles.length > 0) await state.registry.apply(changesOfFiles([], droppedFiles))
   await state.fileDamages.forgetOthers(files)
   return files
 }
 
 async function loadShardGroups(state: EngineState): Promise<void> {
-  const { groups, lastId } = await state.stores.registry.shardGroups()
+  const { groups, lastId } = await state.registry.shardGroups()
   state.shardGroups.load(groups as ShardGroup[], lastId)
   const isGone = ({ database, retentionPolicy }: ShardGroup): boolean =>
     state.policy(database, retentionPolicy) === undefined
@@ -92,7 +92,7 @@ async function loadTombstones(state: EngineState, files: readonly FileEntry[]): 
   const registeredIds = new Set(files.map(({ id }) => id))
   const tombstones: TombstoneEntry[] = []
   const obsolete: TombstoneEntry[] = []
-  for await (const tombstone of state.stores.registry.tombstones()) {
+  for await (const tombstone of state.registry.tombstones()) {
     const { database, retentionPolicy } = tombstone.table
     const hasFiles = [...tombstone.fileIds].some((id) => registeredIds.has(id))
     const isGone = !hasFiles || state.policy(database, retentionPolicy) === undefined

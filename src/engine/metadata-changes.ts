@@ -10,12 +10,12 @@ import type { TableName } from './domain/table-name.js'
 import { ALL_TIME } from './domain/time-range.js'
 import { SerialQueue } from './domain/work/serial-queue.js'
 import type { EngineState } from './engine-state.js'
-import { makePolicyId } from './metadata/clickhouse-state.js'
 import { hasViews } from './metadata/materialized-view.js'
 import { applyMetaCommand, type MetaCommand, type MetaState } from './metadata/meta-state.js'
 import { type RemovedRows, rememberRemoval } from './metadata/row-removals.js'
 import { keepShardDurations } from './metadata/shard-durations.js'
 import { rememberClaims } from './metadata/type-claims.js'
+import type { Feature } from './registry/directory-format.js'
 import type { MetaChange } from './registry/registry.js'
 import type { RowDeletions } from './row-deletions.js'
 import { forgetDatabase, forgetSeries, forgetTypes } from './stored-facts.js'
@@ -53,6 +53,14 @@ export class MetadataChanges {
     })
   }
 
+  /** At a start: takes the first metadata of a row store that has some of its own. `feature` locks out programs without that store. */
+  async begin(meta: MetaState, feature: Feature): Promise<void> {
+    const { registry } = this.#state
+    await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
+    this.#state.meta = meta
+    for (const name of meta.databases.keys()) this.#state.addRuntime(name)
+  }
+
   /** Carries out what the cluster agreed on. `index`: its place in the order of all changes. */
   carryOutAgreed(command: MetaCommand, index: number): Promise<void> {
     return this.#queue.run(async () => {
@@ -88,7 +96,7 @@ export class MetadataChanges {
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
       await this.#state.commits.recordOwed()
       if (hasViews(meta)) await this.#addViewsFeature()
-      await this.#state.stores.registry.apply([
+      await this.#state.registry.apply([
         { kind: 'set-meta', state: meta },
         { kind: 'set-applied', index },
       ])
@@ -107,10 +115,6 @@ export class MetadataChanges {
 
   /** Adds what only this engine knows, so that the command alone determines its result. */
   #complete(command: MetaCommand): MetaCommand {
-    const { clickhouse, randomBytes } = this.#state.options
-    if (clickhouse && (command.kind === 'create-database' || command.kind === 'create-retention-policy')) {
-      return { ...command, policy: { ...command.policy, id: makePolicyId(command.policy, randomBytes(8)) } }
-    }
     if (command.kind === 'create-view') return startView(this.#state, command)
     if (command.kind !== 'alter-retention-policy') return command
     const { database, policy } = command
@@ -127,7 +131,7 @@ export class MetadataChanges {
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
     const lists =
       command.kind === 'drop-view' ? this.#state.changedBuckets.noteDrop(command.database, command.name) : []
-    await this.#state.stores.registry.apply([{ kind: 'set-meta', state }, ...notes, ...marks, ...lists])
+    await this.#state.registry.apply([{ kind: 'set-meta', state }, ...notes, ...marks, ...lists])
     this.#state.meta = state
     if (command.kind === 'drop-view') this.#state.changedBuckets.forgetDropped()
     if (command.kind === 'create-database') this.#state.addRuntime(command.name)
@@ -137,8 +141,8 @@ export class MetadataChanges {
 
   /** In a turn, because tiering changes the features too. */
   #addViewsFeature(): Promise<void> {
-    const { commits, stores } = this.#state
-    return commits.takeTurn(async () => commits.record([await stores.registry.withFeature('views')]))
+    const { commits, registry } = this.#state
+    return commits.takeTurn(async () => commits.record([await registry.withFeature('views')]))
   }
 
   /** Removes the rows that are here. Their database and policy may have been made anew. */
@@ -273,6 +277,6 @@ export class MetadataChanges {
    * stored before the drop is carried out.
    */
   #append(record: DropRecord): Promise<bigint> {
-    return this.#state.stores.wal.append(encodeRecord(record, NO_SERIES))
+    return this.#state.wal.append(encodeRecord(record, NO_SERIES))
   }
 }

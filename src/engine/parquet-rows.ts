@@ -8,12 +8,17 @@ import type { CheckedRows, RowStore } from './row-store.js'
 import type { Flusher } from './upkeep/flusher.js'
 import { encodeRecord } from './wal/wal-record.js'
 
-export function parquetRows(parts: WriterParts, flusher: Pick<Flusher, 'waitForRoom'>): RowStore {
+export function parquetRows(
+  parts: WriterParts & { readonly state: EngineState },
+  flusher: Pick<Flusher, 'waitForRoom'>,
+): RowStore {
   const { state, deletions } = parts
   return {
+    refusals: null,
     get reader() {
       return state.storage.reader
     },
+    sourceCounts: (table, range) => state.storage.reader.sourceCounts(table, range),
     writer: (state.options.agreement === undefined ? singleNodeWriter : clusterWriter)(parts),
     checkReadable: () => {},
     waitForRoom: () => flusher.waitForRoom(),
@@ -31,7 +36,7 @@ export function parquetRows(parts: WriterParts, flusher: Pick<Flusher, 'waitForR
 }
 
 async function logAndStore(state: EngineState, { runtime, policy, batch, order }: CheckedRows): Promise<void> {
-  const { wal } = state.stores
+  const { wal } = state
   const mark = order.mark?.() ?? state.mark()
   const record = {
     kind: 'points',

@@ -28,7 +28,7 @@ export async function replayLog(
   pending: PendingRemovals,
 ): Promise<void> {
   const { log, monotonicMs, flushBytesMax, memoryBytesMax } = state.options
-  const { wal, registry } = state.stores
+  const { wal, registry } = state
   const startedMs = monotonicMs()
   let loggedMs = startedMs
   let records = 0

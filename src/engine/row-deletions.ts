@@ -132,7 +132,7 @@ export class RowDeletions {
       if (this.#state.runtimes.get(record.database) !== runtime) return
       // Without a pause, so that both records are written together.
       if (noted !== null) void this.#state.feed.logRemoval(noted)
-      await this.#state.stores.wal.append(encodeRecord(record, runtime.seriesTable))
+      await this.#state.wal.append(encodeRecord(record, runtime.seriesTable))
       // Hide without a pause after the WAL has the record: this delete must not hide rows that the WAL gets later.
       await this.#hide(runtime, record)
     })

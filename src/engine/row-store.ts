@@ -5,12 +5,14 @@
 
 import type { DatabaseRuntime } from './database-runtime.js'
 import type { PointBatch } from './domain/points/point-batch.js'
+import type { TableName } from './domain/table-name.js'
+import type { TimeRange } from './domain/time-range.js'
 import type { RetentionPolicy } from './metadata/meta-state.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
-import type { CatalogWriter } from './query/catalog.js'
+import type { CatalogWriter, TableFacts } from './query/catalog.js'
 import type { Scanner } from './query/scan.js'
 import type { TableReader } from './storage/table-reader.js'
-import type { PointOrder } from './write/store-points.js'
+import type { PointOrder } from './write/write-request.js'
 
 /** Points that have passed all checks. Their field types and shard groups are recorded. */
 export interface CheckedRows {
@@ -20,8 +22,19 @@ export interface CheckedRows {
   readonly order: PointOrder
 }
 
+/** Why a store without Parquet files lacks each of these. Its reader refuses SQL itself. */
+export interface StoreRefusals {
+  readonly files: string
+  readonly views: string
+  readonly feed: string
+}
+
 export interface RowStore {
+  /** Null when the store has all features. */
+  readonly refusals: StoreRefusals | null
   readonly reader: Scanner & Pick<TableReader, 'openRelation'>
+  /** What a read of this range would touch. */
+  sourceCounts(table: TableName, range: TimeRange): Omit<TableFacts, 'shardGroupCount'>
   /** Changes metadata and deletes rows. */
   readonly writer: Omit<CatalogWriter, 'writeRows'>
   /** Throws `unavailable` while no row can be read. */

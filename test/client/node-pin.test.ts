@@ -35,13 +35,13 @@ function serveNode(node: number): Promise<TestServer<Engine>> {
     learnNames: async () => null,
     gather: async () => [],
   } as unknown as ClusterControl
-  const checkpoint: Engine['checkpoint'] = async () => {
-    const made = await database.engine.checkpoint()
+  const checkpoint = async () => {
+    const made = await database.engine.requireFiles().checkpoint()
     return Object.assign(made, { info: { ...made.info, nodeId: node } })
   }
   const engine = new Proxy(database.engine, {
     get: (own, key) => {
-      const value = key === 'checkpoint' ? checkpoint : Reflect.get(own, key)
+      const value = key === 'requireFiles' ? () => ({ checkpoint }) : Reflect.get(own, key)
       return typeof value === 'function' ? value.bind(own) : value
     },
   })

@@ -47,7 +47,7 @@ test('the last write wins field by field across files, memtables and within one'
   expect(await db.ask('SELECT * FROM m')).toEqual(expected)
   await db.engine.flush()
   expect(await db.ask('SELECT * FROM m')).toEqual(expected)
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   expect(db.engine.observe.stats().parquetFileCount).toBe(1)
   expect(await db.ask('SELECT * FROM m')).toEqual(expected)
 })

@@ -39,7 +39,7 @@ test.each([1_000, 60_000, 1_000_000])(
     const asked = async () => await db.ask('SELECT count(s), sum(n), max(n) FROM m')
     const rows = await asked()
     expect(rows).toEqual([`m | time=0 count=${count} sum=${(count * (count - 1)) / 2} max=${count - 1}`])
-    await db.engine.compact()
+    await db.engine.requireFiles().compact()
     expect(await asked()).toEqual(rows)
     const [last] = await db.ask(`SELECT s FROM m WHERE time = ${count - 1}`)
     expect(last?.length).toBeGreaterThan(length)

@@ -32,7 +32,7 @@ test('many series are flushed, deleted and forgotten', { timeout: 300_000 }, asy
   const left = (SERIES * 2 * 8) / 10 - 2 - SERIES / 10
   expect(await count()).toBe(`m | time=0 count=${left}`)
   expect(await series()).toBe(`m | count=${(SERIES * 8) / 10 - 1}`)
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   opened = db = await db.reopen()
   expect(await count()).toBe(`m | time=0 count=${left}`)
   expect(await series()).toBe(`m | count=${(SERIES * 8) / 10 - 1}`)

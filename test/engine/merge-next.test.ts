@@ -23,17 +23,17 @@ const filesByTable = () => db.engine.observe.inspection.files().map(({ file }) =
 
 test('one merge is done of those that are wanted, and nothing else is touched', async () => {
   const [planned] = db.engine.observe.inspection.plannedMerges().filter(isOf('cpu'))
-  const done = await db.engine.mergeNext(isOf('cpu'))
+  const done = await db.engine.requireFiles().mergeNext(isOf('cpu'))
   expect(done).toMatchObject(planned)
   expect(done?.output).toMatchObject({ rowCount: 2, table: { measurement: 'cpu' } })
   expect(filesByTable().sort()).toEqual(['cpu', 'mem', 'mem'])
-  expect(await db.engine.mergeNext(isOf('cpu'))).toBe(null)
+  expect(await db.engine.requireFiles().mergeNext(isOf('cpu'))).toBe(null)
   expect(await db.ask('SELECT v FROM cpu')).toEqual(['cpu | time=1 v=1', 'cpu | time=2 v=2'])
 })
 
 test('rows in memory stay there', async () => {
   await db.write('cpu v=3 3')
-  await db.engine.mergeNext(() => true)
+  await db.engine.requireFiles().mergeNext(() => true)
   expect(db.engine.observe.stats().memtableRowCount).toBe(1)
 })
 
@@ -41,6 +41,6 @@ test('a merge that leaves no row has no output', async () => {
   await db.write('disk,host=a v=1 1\ndisk,host=b v=1 700000000000000')
   await db.engine.flush()
   await db.ask(`DELETE FROM disk WHERE host = 'a'`)
-  expect(await db.engine.mergeNext(isOf('disk'))).toMatchObject({ reason: 'hidden', output: null })
+  expect(await db.engine.requireFiles().mergeNext(isOf('disk'))).toMatchObject({ reason: 'hidden', output: null })
   expect(filesByTable().sort()).toEqual(['cpu', 'cpu', 'disk', 'mem', 'mem'])
 })

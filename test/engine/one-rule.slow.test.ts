@@ -64,7 +64,7 @@ class Round {
     else if (die < 80)
       await this.#members.bring(node, random.pick(NODES.filter((other) => other !== node)), random.pick([1, 200, 1e6]))
     else if (die < 92) await engine.engine.flush()
-    else if (die < 99) await engine.engine.compact()
+    else if (die < 99) await engine.engine.requireFiles().compact()
     else await this.#members.restart(node)
   }
 
@@ -137,7 +137,7 @@ test('files with many rows keep the rule', async () => {
       await members.bring(to, from)
       if (to !== 2) await members.at(to).engine.flush()
     }
-    await members.at(to).engine.compact()
+    await members.at(to).engine.requireFiles().compact()
   }
   await members.at(1).write('m0,host=0 a=7 0')
   for (const to of [2, 3]) await members.bring(to, 1)

@@ -50,8 +50,8 @@ test.each([false, true])(
     }
     await db.ask('DELETE FROM m WHERE time = 0')
     refuseNextChange(isWritten)
-    await expect(db.engine.compact()).rejects.toThrow('the disk refuses')
-    await db.engine.compact()
+    await expect(db.engine.requireFiles().compact()).rejects.toThrow('the disk refuses')
+    await db.engine.requireFiles().compact()
     expect(db.engine.observe.stats().parquetFileCount).toBe(1)
     db = await db.reopen()
     expect(db.engine.observe.stats().parquetFileCount).toBe(1)

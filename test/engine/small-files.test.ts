@@ -30,7 +30,7 @@ test('small files are flushed, merged and read without DuckDB, strings too', asy
   const calls = (['run', 'stream', 'collect'] as const).map((name) => vi.spyOn(Duckdb.prototype, name))
   await writeWeeks(3)
   await db.write('m,host=a s="again" 0\nm,host=b v=7 5')
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   db = await db.reopen()
   expect(db.engine.observe.inspection.files()).toHaveLength(3)
   expect(await db.ask('SELECT * FROM m WHERE time < 10')).toEqual([
@@ -45,7 +45,7 @@ test('last() and LIMIT open only the files that they need', async () => {
   const [oldest] = await writeWeeks(3)
   // The newest row lacks the fields.
   await db.write(`m,host=a other=1 ${2n * WEEK_NS + 5n}`)
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   writeFileSync(oldest, readFileSync(oldest).reverse())
   db = await db.reopen({ hasHousekeeping: false })
   expect(await db.ask('SELECT last(s) FROM m')).toEqual([`m | time=${2n * WEEK_NS} last=w2`])
@@ -98,7 +98,7 @@ test('a file of several row groups has the newest value of each point, whatever 
   await db.engine.flush()
   await db.ask("DELETE FROM m WHERE host = 'h1' AND time >= 100")
   await db.write('m,host=h2 v=-1i,b=true 14999')
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   expect(run.mock.calls.filter(([sql]) => sql.startsWith('COPY'))).toEqual([])
   expect(db.engine.observe.inspection.files().map(({ file }) => file.rowCount)).toEqual([10_033])
   expect(await db.ask('SELECT * FROM m WHERE time = 3')).toEqual(['m | time=3 b=null host=h0 s=newer v=3'])

@@ -159,7 +159,7 @@ test('a position of the released change feed gives the changes after it, and tho
     await write('valve open=true 1798243200000000000', 'plant')
     const from = readFileSync(path.join(folder, 'position'), 'utf8').trim()
     const filter = { database: 'plant', retentionPolicy: 'autogen', measurement: '' }
-    const page = await engine.readChanges({
+    const page = await engine.requireFiles().readChanges({
       from,
       ...filter,
       byteCountMax: 2 ** 20,

@@ -24,14 +24,17 @@ import type {
   Replica,
 } from '../../src/engine/index.js'
 import { loadState } from '../../src/engine/load-state.js'
+import { makeCatalog } from '../../src/engine/make-catalog.js'
 import { MetadataChanges } from '../../src/engine/metadata-changes.js'
 import { parquetRows } from '../../src/engine/parquet-rows.js'
+import type { Catalog } from '../../src/engine/query/catalog.js'
 import { DiskRecovery } from '../../src/engine/recovery/disk-recovery.js'
 import type { PendingRemovals } from '../../src/engine/recovery/pending-removal.js'
 import type { FileEntry } from '../../src/engine/registry/file-entry.js'
 import { replayLog } from '../../src/engine/replay-wal.js'
 import { LateWrites } from '../../src/engine/replica/late-writes.js'
 import { RowDeletions } from '../../src/engine/row-deletions.js'
+import type { RowStore } from '../../src/engine/row-store.js'
 import type { Storage } from '../../src/engine/storage/storage.js'
 import { Flusher } from '../../src/engine/upkeep/flusher.js'
 import { RowDigests } from '../../src/engine/upkeep/row-digests.js'
@@ -109,6 +112,7 @@ interface Running extends Listener {
   readonly member: Member
   readonly replica: Replica
   readonly state: EngineState
+  readonly catalog: Catalog
   readonly storage: ModelStorage
   readonly flusher: Flusher
   readonly changes: MetadataChanges
@@ -262,8 +266,8 @@ export class DataNode {
     const turns = new EventLoopTurns()
     const disk = new DiskRecovery({ state, flusher, changes, deletions })
     const digests = new RowDigests(state, DIGEST_MS)
-    state.rows = parquetRows({ state, changes, deletions, disk }, flusher)
-    const path = pathOf(state, turns, (mark) => this.#planted(mark), proofsOf(state, agreement, plants))
+    const rows = parquetRows({ state, changes, deletions, disk }, flusher)
+    const path = pathOf(state, rows, turns, (mark) => this.#planted(mark), proofsOf(state, agreement, plants))
     const lateWrites = new LateWrites(state, path)
     await lateWrites.load()
     if (plants.has('late-writes-given-up')) Object.defineProperties(lateWrites, NO_LATE_WRITES)
@@ -320,6 +324,7 @@ export class DataNode {
       replica,
       answers: member.answers,
       state,
+      catalog: makeCatalog(state, rows),
       storage,
       flusher,
       changes,
@@ -421,6 +426,7 @@ export class DataNode {
 
 function pathOf(
   state: EngineState,
+  store: RowStore,
   turns: EventLoopTurns,
   markOf: (mark: RecordMark) => RecordMark,
   proofs: WriteProofs | null,
@@ -434,8 +440,8 @@ function pathOf(
     saveShardGroups: () => state.saveShardGroups(),
     timeParsing: (parse) => parse(),
     rows: {
-      waitForRoom: () => state.rows.waitForRoom(),
-      put: (rows) => state.rows.put({ ...rows, order: { mark: () => markOf(state.mark()), ...rows.order } }),
+      waitForRoom: () => store.waitForRoom(),
+      put: (rows) => store.put({ ...rows, order: { mark: () => markOf(state.mark()), ...rows.order } }),
     },
     tellStored: () => {},
   }

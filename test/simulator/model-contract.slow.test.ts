@@ -40,7 +40,7 @@ function realNode(members: TestMembers, node: number): Subject {
   return {
     use: (act) => act(members.at(node).engine.replica),
     flush: () => members.at(node).engine.flush(),
-    merge: () => members.at(node).engine.compact(),
+    merge: () => members.at(node).engine.requireFiles().compact(),
     restart: () => members.restart(node),
     shown: async () => (await members.at(node).ask('SELECT a, b FROM m GROUP BY host')).flatMap(valuesIn),
   }

@@ -16,7 +16,7 @@ async function runQueries(node: DataNode, onBegin: () => void): Promise<void> {
   const { monotonicMs, log, nowNs } = state.options
   const queries = new ContinuousQueries({
     meta: () => state.meta,
-    store: state.stores.registry,
+    store: state.registry,
     async *query({ text }) {
       onBegin()
       await sleep(QUERY_MS)

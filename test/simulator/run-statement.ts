@@ -4,13 +4,14 @@ import type { EngineState } from '../../src/engine/engine-state.js'
 import { type Agreement, type Consistency, Ending, HyperbyteError } from '../../src/engine/index.js'
 import { QueryShapes } from '../../src/engine/influxql/query-shapes.js'
 import type { MetadataChanges } from '../../src/engine/metadata-changes.js'
-import type { CatalogWriter } from '../../src/engine/query/catalog.js'
+import type { Catalog, CatalogWriter } from '../../src/engine/query/catalog.js'
 import { RunningQueries } from '../../src/engine/query/running-queries.js'
 import { runQuery } from '../../src/engine/run-influxql.js'
 
 interface NodeParts {
   readonly member: Agreement
   readonly state: EngineState
+  readonly catalog: Catalog
   readonly changes: MetadataChanges
 }
 
@@ -18,7 +19,7 @@ const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, 
 
 /** Throws the error of the statement. */
 export async function runStatement(
-  { member, state, changes }: NodeParts,
+  { member, state, catalog, changes }: NodeParts,
   text: string,
   consistency?: Consistency,
 ): Promise<void> {
@@ -36,7 +37,7 @@ export async function runStatement(
   }
   const events = runQuery(request, {
     agreement: member,
-    catalog: state.catalog,
+    catalog,
     writer: { applyMeta: (command) => changes.propose(command) } as CatalogWriter,
     queries: new RunningQueries(state.options.monotonicMs, state.queryMemory),
     shapes: new QueryShapes(),

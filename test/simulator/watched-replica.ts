@@ -45,11 +45,11 @@ export class WatchedReplica extends LocalReplica {
   }
 
   async #keepPosition(origin: bigint, records: Uint8Array): Promise<void> {
-    const { received, stores } = this.#state
+    const { received, registry } = this.#state
     const sequences = [...splitRecords(records)].map((record) => readRecordHead(record).sequence)
     const positions = new Map([...received.all(), [origin, sequences[sequences.length - 1]]])
-    const sequence = await stores.registry.flushedSequence()
-    await stores.registry.apply([{ kind: 'set-positions', positions: [{ sequence, positions }] }])
+    const sequence = await registry.flushedSequence()
+    await registry.apply([{ kind: 'set-positions', positions: [{ sequence, positions }] }])
     await sleep(RECORDS_LATER_MS)
   }
 

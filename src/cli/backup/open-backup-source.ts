@@ -36,7 +36,7 @@ export async function withBackupSource<T>(
     if (node !== undefined && !isAsked(node, SINGLE_NODE)) throw noSuchNode(node, `${dataDir} belongs to a single node`)
     return await withDirectory(dataDir, ({ engine }) =>
       run({
-        openCheckpoint: () => engine.checkpoint(),
+        openCheckpoint: () => engine.requireFiles().checkpoint(),
         tableBackups: () => engine.clickhouse!.backups,
         noteBackup: (note) => engine.backups.add(note).then(() => engine.backups.list()),
       }),

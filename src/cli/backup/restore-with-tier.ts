@@ -23,8 +23,8 @@ export async function runFromTier(url: string, flags: RestoreFlags): Promise<Res
     withDirectory(
       dataDir,
       async ({ engine }) => {
-        await engine.tier!.claim()
-        await engine.tier!.settle()
+        await engine.requireFiles().tier!.claim()
+        await engine.requireFiles().tier!.settle()
       },
       { isCreated: false, engine: { hasHousekeeping: false, tier } },
     )

@@ -205,7 +205,7 @@ async function fillDirectory(flags: RestoreFlags, parts: RestoreParts): Promise<
 function checkpointsOf(target: Target): () => Promise<Checkpoint> {
   if (target.kind === 'directory') {
     const { engine } = target as DirectoryTarget
-    return () => engine.checkpoint()
+    return () => engine.requireFiles().checkpoint()
   }
   return () => RemoteCheckpoint.open(target as HttpClient)
 }

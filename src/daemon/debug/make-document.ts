@@ -18,8 +18,6 @@ import {
   type FileFacts,
   formatTime,
   type HeldShardGroup,
-  HyperbyteError,
-  ROWS_IN_CLICKHOUSE,
   readRecordHead,
   splitRecords,
 } from '../../engine/index.js'
@@ -91,7 +89,7 @@ export async function makeDocument<Name extends DebugName>(
   context: DocumentContext,
   params: DebugParams,
 ): Promise<DebugDocuments[Name]> {
-  if (context.engine.clickhouse && isAboutFiles(name)) throw new HyperbyteError('invalid', ROWS_IN_CLICKHOUSE)
+  if (isAboutFiles(name)) context.engine.requireFiles()
   return await MAKERS[name](context, params)
 }
 
@@ -122,7 +120,7 @@ async function makeServer({ engine, startedAtMs, nowNs, server }: DocumentContex
     log_sequence: String(log.lastSequence),
     log_flushed_sequence: String(log.flushedSequence),
     durability: log.durability,
-    scrub: toScrub(engine.damages.scrubProgress()),
+    scrub: toScrub(engine.requireFiles().scrubProgress()),
     ...verdictFactsOf({ engine, dataDir, disk, nowNs: nowNs(), running }),
     databases: [...engine.catalog.meta.databases.values()].map(({ name, retentionPolicies }) => {
       const own = files.filter(({ file }) => file.table.database === name)
@@ -151,7 +149,7 @@ async function makeLog({ engine }: DocumentContext, params: DebugParams): Promis
   const from = BigInt(numberParam(params, 'from'))
   const count = Math.min(LISTED_MAX, Number(numberParam(params, 'count')))
   const { type } = params
-  const checkpoint = await engine.checkpoint()
+  const checkpoint = await engine.requireFiles().checkpoint()
   try {
     const { flushedSequence, lastSequence } = checkpoint.info
     const listed: DebugLogRecord[] = []

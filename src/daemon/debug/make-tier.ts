@@ -47,7 +47,7 @@ export async function makePurge(context: DocumentContext, params: DebugParams): 
 }
 
 function tierOf({ engine }: DocumentContext): Tier {
-  if (engine.tier !== null) return engine.tier
+  if (engine.files?.tier) return engine.files.tier
   throw new HyperbyteError(
     'invalid',
     'tiering is off: set tier.url, or start the server with --tier s3://BUCKET/PREFIX',

@@ -155,7 +155,7 @@ class Job {
         return true
       }
       try {
-        const done = await this.#options.engine.mergeNext(isWanted)
+        const done = await this.#options.engine.requireFiles().mergeNext(isWanted)
         if (done === null) return
         this.#done.push(done)
         this.#readBytes += bytesOf(done.files)

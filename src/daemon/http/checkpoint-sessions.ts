@@ -44,7 +44,10 @@ export class CheckpointSessions {
     if (this.#sessions.size + this.#openingCount >= OPEN_COUNT_MAX) return null
     const id = randomBytes(16).toString('hex')
     this.#openingCount++
-    const checkpoint = await this.#engine.checkpoint(silentNodes).finally(() => this.#openingCount--)
+    const checkpoint = await this.#engine
+      .requireFiles()
+      .checkpoint(silentNodes)
+      .finally(() => this.#openingCount--)
     this.#sessions.set(id, { checkpoint, heardAtMs: performance.now(), streamCount: 0 })
     if (this.#timer === null) {
       this.#timer = setInterval(() => this.#sweep(), Math.min(SWEEP_MS, this.#expiryMs))

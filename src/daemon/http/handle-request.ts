@@ -3,6 +3,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { HyperbyteError } from '../../engine/index.js'
 import type { Authentication, Identity } from '../auth/authenticator.js'
 import { readCredentials } from '../auth/read-credentials.js'
 import { refusalOfBug, type Use } from '../clients/refusal.js'
@@ -15,6 +16,7 @@ import { refuseMisdirected } from './refuse-misdirected.js'
 import { refuseUnread } from './refuse-unread.js'
 import { findRoute, type Route } from './route-table.js'
 import type { ServerContext } from './server-context.js'
+import { STATUS_OF_ERROR } from './status-of-error.js'
 
 export function handleRequest(
   context: ServerContext,
@@ -70,9 +72,7 @@ async function serveCounted(context: ServerContext, exchange: Exchange, route: R
     else if (route.kind === 'throttled-write' && writeThrottle.isOn) await serveThrottled(context, exchange, route)
     else await serveIdentified(context, exchange, route)
   } catch (error) {
-    exchange.refusal = refusalOfBug(error)
-    if (exchange.res.headersSent) exchange.breakOff()
-    else exchange.error(500, 'internal error')
+    answerFailure(exchange, error)
   } finally {
     counts.activeCount--
     recordClient(context.clients, exchange, use)
@@ -90,6 +90,16 @@ async function serveCounted(context: ServerContext, exchange: Exchange, route: R
       metrics.finishWrite(elapsedMs)
     }
   }
+}
+
+/** An operating failure gets its status and text. Any other error is a bug. */
+function answerFailure(exchange: Exchange, error: unknown): void {
+  const { headersSent } = exchange.res
+  const isOperating = error instanceof HyperbyteError && !headersSent
+  if (!isOperating) exchange.refusal = refusalOfBug(error)
+  if (isOperating) exchange.error(STATUS_OF_ERROR[error.code], error.message)
+  else if (headersSent) exchange.breakOff()
+  else exchange.error(500, 'internal error')
 }
 
 async function serveThrottled(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {

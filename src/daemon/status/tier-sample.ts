@@ -4,8 +4,9 @@ import type { TierSample } from '../../client/documents/tier-sample.js'
 import type { Engine } from '../../engine/index.js'
 
 /** Null without tiering. */
-export function tierSampleOf({ tier }: Pick<Engine, 'tier'>): TierSample | null {
-  if (tier === null) return null
+export function tierSampleOf({ files }: Engine): TierSample | null {
+  const tier = files?.tier
+  if (!tier) return null
   const { policies, lastError, ...rest } = tier.status()
   return {
     ...rest,

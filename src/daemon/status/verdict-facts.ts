@@ -75,7 +75,7 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
     failed_continuous_queries: troubled.map((query) => toSnakeNames(continuousQueryStateOf(query))),
     ...(views.length > 0 && { materialized_views: views }),
     ...(engine.clickhouse && { clickhouse: toSnakeNames(clickhouseSampleOf(engine)) }),
-    ...(engine.tier && { tier: toSnakeNames(tierSampleOf(engine)) }),
+    ...(engine.files?.tier && { tier: toSnakeNames(tierSampleOf(engine)) }),
   }
 }
 

@@ -10,17 +10,14 @@
 
 import path from 'node:path'
 import { HyperbyteError } from '../domain/errors.js'
-import type { EngineState } from '../engine-state.js'
+import type { FileState } from '../file-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { RegistrySnapshot } from '../registry/registry.js'
 import { encodeRegistry } from '../registry/registry-dump.js'
 import { withoutTier } from '../registry/tier-entries.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { FileHold } from '../storage/files/stored-files.js'
-import type { WalSnapshot } from '../wal/wal.js'
-
-/** Why such an engine has no checkpoints, and no files to inspect. `backup` looks for these words. */
-export const ROWS_IN_CLICKHOUSE = 'the rows of this server are in ClickHouse, not in files'
+import type { Wal, WalSnapshot } from '../wal/wal.js'
 
 export interface CheckpointInfo {
   /** Which database this is, through restarts and restores, and on all nodes of a cluster: 32 hex digits. */
@@ -52,14 +49,14 @@ export interface Checkpoint {
   release(): Promise<void>
 }
 
-export async function openCheckpoint(state: EngineState, silentNodes: readonly number[]): Promise<Checkpoint> {
-  const { stores, storage, options } = state
+export async function openCheckpoint(state: FileState, log: Wal, silentNodes: readonly number[]): Promise<Checkpoint> {
+  const { storage, options } = state
   const hold = storage.holdFiles()
   const opened: { close(): Promise<void> }[] = []
   try {
-    const registry = stores.registry.snapshot()
+    const registry = state.registry.snapshot()
     opened.push(registry)
-    const wal = stores.wal.snapshot()
+    const wal = log.snapshot()
     opened.push(wal)
     const timeNs = options.nowNs()
     const files: FileEntry[] = []

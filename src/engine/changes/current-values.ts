@@ -9,8 +9,8 @@ import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import type { EngineState } from '../engine-state.js'
 import { seriesIdOf } from '../metadata/series/series-id.js'
+import type { FeedState } from './feed-history.js'
 
 /** The rows from `start` to before `end`. The series of the batch are indexes of `keys`. */
 export interface RowsOfRecord {
@@ -26,7 +26,7 @@ const GAP_DIVISOR = 16n
 const GAP_NS_MIN = 3_600_000_000_000n
 
 /** Overwrites the values of the batch. In the result, only these rows have values, and a removed row has none. */
-export function currentValues(state: EngineState, rows: RowsOfRecord, signal: EndSignal): Promise<MeasurementBatch> {
+export function currentValues(state: FeedState, rows: RowsOfRecord, signal: EndSignal): Promise<MeasurementBatch> {
   return state.holds.queries.during(async () => {
     const { table, batch, start, end } = rows
     const fields = batch.fields.map((field) => ({ ...field, validity: new Uint32Array(validityWordCount(end)) }))
@@ -35,7 +35,7 @@ export function currentValues(state: EngineState, rows: RowsOfRecord, signal: En
     const request = { table, groups, isDescending: false, rowLimitPerGroup: 0 }
     for (const range of rowsBySeries.size === 0 ? [] : rangesOf(batch.timestamps.slice(start, end).sort())) {
       // After a drop, a field may have another type. A scan would convert its numbers.
-      const types = state.runtimes.has(table.database) ? state.catalog.fieldTypes(table, range) : null
+      const types = state.runtimes.has(table.database) ? state.fieldTypes(table, range) : null
       const wanted = fields.filter(({ name, type }) => types?.get(name)?.has(type))
       if (wanted.length === 0) continue
       const scanned = {
@@ -60,7 +60,7 @@ export function currentValues(state: EngineState, rows: RowsOfRecord, signal: En
 }
 
 /** By the ordinal of a series that exists now, and by time: the last row. */
-function indexRows(state: EngineState, { table, batch, keys, start, end }: RowsOfRecord) {
+function indexRows(state: FeedState, { table, batch, keys, start, end }: RowsOfRecord) {
   const rowsBySeries = new Map<number, Map<bigint, number>>()
   const runtime = state.runtimes.get(table.database)
   if (runtime === undefined) return rowsBySeries

@@ -6,18 +6,30 @@
  * a record, all runs are forgotten. The runs are in the registry from the first start with a change feed on.
  */
 
-import type { EngineState } from '../engine-state.js'
+import type { DamageBook } from '../damage/damage-book.js'
+import type { Metadata } from '../engine-metadata.js'
+import type { FileCommits } from '../file-commits.js'
 import { isNoSpace } from '../leveldb/open-leveldb.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
+import type { Scanner } from '../query/scan.js'
 import type { FeedNote, MetaChange } from '../registry/registry.js'
+import type { Wal } from '../wal/wal.js'
 import type { Position } from './position.js'
 import { encodeRemovalNote } from './removal-note.js'
 
 const RUN_ID_BYTES = 8
 const RUN_COUNT_MAX = 1000
 
+export interface FeedState extends Metadata {
+  readonly wal: Wal
+  readonly commits: FileCommits
+  readonly damages: Pick<DamageBook, 'list'>
+  readonly storage: { readonly reader: Scanner }
+  readonly feed: FeedHistory
+}
+
 export class FeedHistory {
-  readonly #state: EngineState
+  readonly #state: FeedState
   /** Null while the directory has no change feed, and until the replay is over. */
   #note: FeedNote | null = null
   /** Why the runs were forgotten since the start. */
@@ -25,7 +37,7 @@ export class FeedHistory {
   /** A record up to here is missing or damaged. */
   #gapEnd = 0n
 
-  constructor(state: EngineState) {
+  constructor(state: FeedState) {
     this.#state = state
   }
 
@@ -35,14 +47,14 @@ export class FeedHistory {
 
   /** The feed has every change behind this record. */
   get floor(): bigint {
-    const ends = [this.#note!.runs[0].after, this.#state.stores.wal.oldestSequence - 1n, this.#gapEnd]
+    const ends = [this.#note!.runs[0].after, this.#state.wal.oldestSequence - 1n, this.#gapEnd]
     return ends.reduce((a, b) => (a > b ? a : b))
   }
 
   /** Call it after the replay. `startCount`: the starts before this one. The next commit records the new run. */
   async begin(startCount: number): Promise<void> {
-    const { options, stores, damages } = this.#state
-    const stored = await stores.registry.feedNote()
+    const { options, registry, wal, damages } = this.#state
+    const stored = await registry.feedNote()
     if (stored === null && options.changeFeed === undefined) return
     const isMember = options.agreement !== undefined
     const lossId = damages.list().reduce((last, { kind, id }) => (kind === 'lost-records' ? id : last), 0)
@@ -54,7 +66,7 @@ export class FeedHistory {
       // A program without the feed has not opened the directory meanwhile.
       startCount <= stored.startCount
     const runs = [...(isContinued ? stored.runs : []), this.#newRun()].slice(-RUN_COUNT_MAX)
-    this.#note = { runs, isMember, lossId, startCount: startCount + 1, isWhole: stores.wal.isKept }
+    this.#note = { runs, isMember, lossId, startCount: startCount + 1, isWhole: wal.isKept }
     this.save()
   }
 
@@ -66,7 +78,7 @@ export class FeedHistory {
       const usual = 'it is from another server or node, or from before a restore, repair, downgrade or offline import'
       return this.#cause === null ? usual : `${this.#cause}, or ${usual}`
     }
-    const ends = [...runs.slice(index + 1).map(({ after }) => after), this.#state.stores.wal.acknowledgedSequence]
+    const ends = [...runs.slice(index + 1).map(({ after }) => after), this.#state.wal.acknowledgedSequence]
     const lastRead = sequence + (itemCount > 0 ? 1n : 0n)
     if (ends.some((end) => end < lastRead)) return 'the WAL has lost records from before it'
     return sequence < this.floor ? 'the WAL no longer has the records after it' : null
@@ -97,16 +109,16 @@ export class FeedHistory {
   /** Logs a removal that no other record shows as that of a statement. Appends at once. */
   async logRemoval(rows: RemovedRows): Promise<void> {
     if (this.#note === null) return
-    await this.#state.stores.wal.append(encodeRemovalNote(rows)).catch((error) => {
+    await this.#state.wal.append(encodeRemovalNote(rows)).catch((error) => {
       if (!isNoSpace(error)) throw error
       this.interrupt(UNLOGGED_REMOVAL)
     })
   }
 
   #newRun(): FeedNote['runs'][number] {
-    const { options, stores } = this.#state
+    const { options, wal } = this.#state
     const id = Buffer.from(options.randomBytes(RUN_ID_BYTES)).toString('hex')
-    return { id, after: stores.wal.acknowledgedSequence }
+    return { id, after: wal.acknowledgedSequence }
   }
 }
 

@@ -6,11 +6,11 @@
 import { setImmediate } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import type { EngineState } from '../engine-state.js'
 import type { WalSnapshot } from '../wal/wal.js'
 import { checkRecord, splitRecords } from '../wal/wal-record.js'
 import { printHeader } from './change-header.js'
 import { currentValues, type RowsOfRecord } from './current-values.js'
+import type { FeedState } from './feed-history.js'
 import { type Position, parsePosition, printPosition } from './position.js'
 import { type ChangeFilter, printRecord } from './print-record.js'
 
@@ -40,11 +40,11 @@ const READ_MS_MAX = 2000
 const TURN_MS = 5
 
 /** Throws `unsupported` when there is no feed, `invalid`, `database-not-found` and `unavailable`. */
-export async function readChanges(state: EngineState, request: ChangesRequest): Promise<ChangesPage> {
+export async function readChanges(state: FeedState, request: ChangesRequest): Promise<ChangesPage> {
   checkFeed(state)
-  const { feed, stores } = state
+  const { feed, wal } = state
   const from = await startOf(state, request)
-  await stores.wal.syncAcknowledged()
+  await wal.syncAcknowledged()
   const page = feed.check(from) === null ? await readPage(state, from, request) : null
   // Also afterwards: the read may have found a gap, and files may have been copied meanwhile.
   const cause = feed.check(page?.next ?? from)
@@ -55,20 +55,18 @@ export async function readChanges(state: EngineState, request: ChangesRequest): 
   return { kind: 'changes', pieces, next: printPosition(next), hasMore }
 }
 
-function checkFeed({ options, stores }: EngineState): void {
+function checkFeed({ options, wal }: FeedState): void {
   const refuse = (text: string): never => {
     throw new HyperbyteError('unsupported', text)
   }
-  if (options.clickhouse !== undefined)
-    refuse('the change feed reads the WAL, and storage = clickhouse has no rows in it')
-  if (!stores.wal.isKept) refuse('the change feed reads the WAL, and data.durability = "none" writes none')
+  if (!wal.isKept) refuse('the change feed reads the WAL, and data.durability = "none" writes none')
   if (options.changeFeed === undefined) {
     refuse('the change feed is off: set data.log-keep-age or data.log-keep-size, and restart the server')
   }
   options.agreement?.checkQuery()
 }
 
-async function startOf(state: EngineState, { from, database }: ChangesRequest): Promise<Position> {
+async function startOf(state: FeedState, { from, database }: ChangesRequest): Promise<Position> {
   const position = parsePosition(from)
   if (position !== null) return position
   if (from !== 'oldest' && from !== 'now') {
@@ -81,14 +79,14 @@ async function startOf(state: EngineState, { from, database }: ChangesRequest): 
   if (database !== '') state.runtime(database)
   // In a turn, so that queries see the files whose copy has begun the run.
   return await state.commits.takeTurn(async () => {
-    const sequence = from === 'now' ? state.stores.wal.acknowledgedSequence : state.feed.floor
+    const sequence = from === 'now' ? state.wal.acknowledgedSequence : state.feed.floor
     return { run: state.feed.run, sequence, itemCount: 0 }
   })
 }
 
-async function readPage(state: EngineState, from: Position, request: ChangesRequest) {
-  const { options, stores, feed } = state
-  const end = stores.wal.syncedSequence
+async function readPage(state: FeedState, from: Position, request: ChangesRequest) {
+  const { options, wal, feed } = state
+  const end = wal.syncedSequence
   const pieces: Buffer[] = []
   let next = { ...from, run: feed.run }
   const page = () => ({ pieces, next, hasMore: next.sequence < end })
@@ -103,7 +101,7 @@ async function readPage(state: EngineState, from: Position, request: ChangesRequ
     await setImmediate()
     turnMs = options.monotonicMs()
   }
-  const snapshot = stores.wal.snapshot()
+  const snapshot = wal.snapshot()
   try {
     for await (const { sequence, bytes } of goodRecords(snapshot, from.sequence, end)) {
       if (bytes === null || sequence !== next.sequence + 1n) {

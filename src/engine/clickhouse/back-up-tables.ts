@@ -4,7 +4,7 @@
  * makes the backup void. That window is short: a BACKUP chooses its parts when it starts, and the next one starts while it copies.
  */
 
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
 import { type BackupPlaces, BackupTasks, backupTablesOf, type TaskProgress } from './backup-tasks.js'
 import { syncReplica } from './replicas.js'
@@ -48,7 +48,7 @@ export type BackupStep =
     }
 
 interface BackupParts {
-  readonly state: EngineState
+  readonly state: Metadata
   readonly servers: Servers
   readonly meta: StoredMeta
 }

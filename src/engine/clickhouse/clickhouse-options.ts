@@ -40,3 +40,6 @@ export interface HttpResponse {
 
 /** Rejects with an error that has `isUnsent: true` when no connection was made. */
 export type HttpPost = (request: HttpRequest) => Promise<HttpResponse>
+
+/** Why such an engine has no checkpoints, and no files to inspect. `backup` looks for these words. */
+export const ROWS_IN_CLICKHOUSE = 'the rows of this server are in ClickHouse, not in files'

@@ -4,9 +4,10 @@ import { isValid } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { intersection, rangeAround, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
 import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
+import { pacer } from '../storage/pacer.js'
 import { aggregateValues } from './aggregate-values.js'
 import type { Block } from './native-format.js'
 import { firstRows, scanValues } from './scan-values.js'
@@ -26,11 +27,13 @@ export interface Read {
 }
 
 export class ClickHouseReader implements Scanner {
-  readonly #state: EngineState
+  readonly #state: Metadata
+  readonly #pause: () => Promise<void>
   readonly #servers: Servers
 
-  constructor(state: EngineState, servers: Servers) {
+  constructor(state: Metadata, servers: Servers) {
     this.#state = state
+    this.#pause = pacer(state.options.monotonicMs)
     this.#servers = servers
   }
 
@@ -131,7 +134,7 @@ export class ClickHouseReader implements Scanner {
     const servers = this.#servers
     const policy = this.#state.policy(table.database, table.retentionPolicy)?.id ?? 0n
     const pause = async (): Promise<void> => {
-      await this.#state.storage.pause()
+      await this.#pause()
       throwIfEnded(signal)
     }
     return {

@@ -7,14 +7,16 @@ import { numberedGroupOf, numberShardGroups } from '../catalog-writers.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import type { EngineState } from '../engine-state.js'
-import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
+import type { Metadata } from '../engine-metadata.js'
+import { makePolicyId } from '../metadata/clickhouse-state.js'
+import type { MetaCommand } from '../metadata/meta-state.js'
 import { allRowsOf } from '../metadata/row-removals.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { MetadataChanges } from '../metadata-changes.js'
 import { rowsOfGroup } from '../row-deletions.js'
-import type { CheckedRows, RowStore } from '../row-store.js'
+import type { CheckedRows, RowStore, StoreRefusals } from '../row-store.js'
 import { type TableBackups, tableBackupsOf } from './back-up-tables.js'
+import { ROWS_IN_CLICKHOUSE } from './clickhouse-options.js'
 import { ClickHouseReader } from './clickhouse-reader.js'
 import { DeletedMasks } from './deleted-masks.js'
 import { type InsertCounts, Inserts } from './inserts.js'
@@ -32,6 +34,12 @@ const TICK_MS = 1000
 /** With older names, a query looks first. */
 const STALE_MS = 2000
 
+const REFUSALS: StoreRefusals = {
+  files: ROWS_IN_CLICKHOUSE,
+  views: 'materialized views need storage = parquet; with ClickHouse, use a continuous query',
+  feed: 'the change feed reads the WAL, and storage = clickhouse has no rows in it',
+}
+
 export interface ClickHouseStatus extends InsertCounts {
   readonly database: string
   /** Why writes and queries fail; null = they do not. */
@@ -45,10 +53,11 @@ export interface ClickHouseStatus extends InsertCounts {
 }
 
 export class ClickHouseRows implements RowStore, SharedNames {
+  readonly refusals = REFUSALS
   readonly reader: ClickHouseReader
   readonly writer: RowStore['writer']
   readonly backups: TableBackups
-  readonly #state: EngineState
+  readonly #state: Metadata
   readonly #changes: MetadataChanges
   readonly #servers: Servers
   readonly #meta: StoredMeta
@@ -63,7 +72,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
   #timer: NodeJS.Timeout | undefined
   #loggedFault: string | null = null
 
-  constructor(state: EngineState, changes: MetadataChanges) {
+  constructor(state: Metadata, changes: MetadataChanges) {
     const servers = new Servers(state.options.clickhouse!)
     const meta = new StoredMeta(servers, () => state.meta)
     const mirror = new NameMirror(state, servers)
@@ -104,12 +113,10 @@ export class ClickHouseRows implements RowStore, SharedNames {
       if (creationFault !== null) options.log.warn('a replica of ClickHouse is left out', { error: creationFault })
     }
     const isNew = meta.databases.size === 0 && meta.users.size === 0
-    if (ifOwned === 'adopt' && isNew) await this.#takeMeta(await this.#meta.adopt(this.#newId()))
+    if (ifOwned === 'adopt' && isNew) await this.#changes.begin(await this.#meta.adopt(this.#newId()), 'clickhouse')
     else if (meta.clickhouse === undefined) {
-      await this.#takeMeta({
-        ...meta,
-        clickhouse: { owner: this.#newId(), revision: 0, renewals: [], droppedPolicies: [] },
-      })
+      const clickhouse = { owner: this.#newId(), revision: 0, renewals: [], droppedPolicies: [] }
+      await this.#changes.begin({ ...meta, clickhouse }, 'clickhouse')
     }
     await this.#meta.read()
     const isBehind = options.agreement === undefined && this.#meta.revision > this.#state.meta.clickhouse!.revision
@@ -142,6 +149,11 @@ export class ClickHouseRows implements RowStore, SharedNames {
         facts: each.facts,
       })),
     }
+  }
+
+  sourceCounts() {
+    const none = { memoryRowCount: 0, fileCount: 0, fileRowCount: 0, rowGroupCount: 0, fileByteCount: 0 }
+    return { otherStore: 'clickhouse', ...none }
   }
 
   checkReadable(): void {
@@ -208,13 +220,6 @@ export class ClickHouseRows implements RowStore, SharedNames {
     return this.#servers.fault ?? this.#meta.fault
   }
 
-  async #takeMeta(meta: MetaState): Promise<void> {
-    const { registry } = this.#state.stores
-    await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature('clickhouse')])
-    this.#state.meta = meta
-    for (const name of meta.databases.keys()) this.#state.addRuntime(name)
-  }
-
   #newId(): string {
     return Buffer.from(this.#state.options.randomBytes(16)).toString('hex')
   }
@@ -223,10 +228,16 @@ export class ClickHouseRows implements RowStore, SharedNames {
   async #applyMeta(command: MetaCommand): Promise<void> {
     if (this.#meta.fault !== null) throw new HyperbyteError('unavailable', this.#meta.fault)
     if (command.kind === 'create-database' && this.#meta.revision < 0) await this.#meta.save()
-    await this.#changes.propose(command)
+    await this.#changes.propose(this.#withPolicyId(command))
     if (this.#fault !== null) return
     // The next tick repeats what fails here.
     await Promise.allSettled([this.#meta.save(), this.#mirror.isBehind && this.#follow()])
+  }
+
+  #withPolicyId(command: MetaCommand): MetaCommand {
+    if (command.kind !== 'create-database' && command.kind !== 'create-retention-policy') return command
+    const id = makePolicyId(command.policy, this.#state.options.randomBytes(8))
+    return { ...command, policy: { ...command.policy, id } }
   }
 
   async #follow(): Promise<void> {

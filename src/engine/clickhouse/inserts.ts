@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
 import type { CheckedRows } from '../row-store.js'
 import type { ClickHouseOptions } from './clickhouse-options.js'
@@ -44,7 +44,7 @@ export interface InsertCounts {
 
 export class Inserts {
   readonly counts: InsertCounts = { insertCount: 0, failedCount: 0, valueCount: 0, insertMs: 0 }
-  readonly #state: EngineState
+  readonly #state: Metadata
   readonly #options: ClickHouseOptions
   readonly #servers: Servers
   readonly #listing: NameListing
@@ -56,7 +56,7 @@ export class Inserts {
   #startedMs = Number.NEGATIVE_INFINITY
   #timer: NodeJS.Timeout | undefined
 
-  constructor(state: EngineState, servers: Servers, listing: NameListing) {
+  constructor(state: Metadata, servers: Servers, listing: NameListing) {
     this.#state = state
     this.#options = state.options.clickhouse!
     this.#servers = servers

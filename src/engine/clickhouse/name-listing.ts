@@ -6,7 +6,7 @@
 import { bytesText } from '../domain/collections/bytes-text.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { intersects, type TimeRange } from '../domain/time-range.js'
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
 import { splitByGroup } from '../metadata/types-in-batch.js'
@@ -40,14 +40,14 @@ interface Listed extends TimeRange {
 type NewNames = Map<Listed, Map<bigint | string, Name>>
 
 export class NameListing {
-  readonly #state: EngineState
+  readonly #state: Metadata
   readonly #servers: Servers
   readonly #meta: StoredMeta
   readonly #mirror: NameMirror
   readonly #listed = new Map<string, Listed>()
   #epoch = 0
 
-  constructor(state: EngineState, servers: Servers, meta: StoredMeta, mirror: NameMirror) {
+  constructor(state: Metadata, servers: Servers, meta: StoredMeta, mirror: NameMirror) {
     this.#state = state
     this.#servers = servers
     this.#meta = meta

@@ -13,13 +13,14 @@ import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import { finishWith } from '../domain/work/steps.js'
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
 import { type ClickHouseState, epochOf, type Renewal } from '../metadata/clickhouse-state.js'
 import { isWithin } from '../metadata/field-types.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
 import { allRowsOf } from '../metadata/row-removals.js'
 import { firstAfter } from '../metadata/shard-groups.js'
+import { pacer } from '../storage/pacer.js'
 import type { Block } from './native-format.js'
 import { FIELD_TYPES, FIRST_SHARD } from './schema.js'
 import type { Servers } from './servers.js'
@@ -52,7 +53,8 @@ export function renewalsAfter({ renewals }: ClickHouseState, epoch: number): rea
 }
 
 export class NameMirror {
-  readonly #state: EngineState
+  readonly #state: Metadata
+  readonly #pause: () => Promise<void>
   readonly #servers: Servers
   readonly #looks = new SharedRounds(() => this.#look())
   /** Reading all series of a database may take long, and writes need not wait for it. */
@@ -69,8 +71,9 @@ export class NameMirror {
   /** When the last complete look began. */
   lookedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(state: EngineState, servers: Servers) {
+  constructor(state: Metadata, servers: Servers) {
     this.#state = state
+    this.#pause = pacer(state.options.monotonicMs)
     this.#servers = servers
   }
 
@@ -218,7 +221,7 @@ export class NameMirror {
         isWithin(group, range) &&
         types?.shardGroup(retentionPolicy, group.startNs) === undefined,
     )
-    await this.#state.commits.record(changes)
+    if (changes.length > 0) await this.#state.registry.apply(changes)
   }
 
   async #sweep({ database, measurement }: RemovedRows): Promise<void> {
@@ -237,7 +240,7 @@ export class NameMirror {
         await holds.changes.during(() => {
           const isListed = keepers()
           const gone = keepNumbers(seriesIndex.ordinalsOf(name), (ordinal) => !isListed(ordinal))
-          return finishWith(seriesIndex.removeSeries(name, gone, keepers), this.#state.storage.pause)
+          return finishWith(seriesIndex.removeSeries(name, gone, keepers), this.#pause)
         })
         if (seriesIndex.seriesCount(name) === 0) origins.forget(name)
       }
@@ -314,7 +317,7 @@ export class NameMirror {
     const sql = `SELECT ${columns} FROM ${this.#servers.tables.names} ${rest}`
     for await (const block of this.#servers.blocks(FIRST_SHARD, { sql, settings: BLOCK_SETTINGS })) {
       yield block
-      await this.#state.storage.pause()
+      await this.#pause()
     }
   }
 }

@@ -7,13 +7,14 @@ import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, intersects, rangeAround } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { finishWith } from '../domain/work/steps.js'
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
 import { epochOf, type Renewal } from '../metadata/clickhouse-state.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
 import type { MetadataChanges } from '../metadata-changes.js'
 import type { RowDeletion } from '../query/catalog.js'
+import { pacer } from '../storage/pacer.js'
 import { deleteRange, deleteWhere, dropPartitions, listPartitions } from './delete-values.js'
 import { conditionOf, type NameMirror } from './name-mirror.js'
 import { syncReplica } from './replicas.js'
@@ -29,7 +30,7 @@ const CONDITIONS_PER_STATEMENT = 100
 const PURGE_AGAIN_MS = 10 * 60_000
 
 interface RemovalParts {
-  readonly state: EngineState
+  readonly state: Metadata
   readonly changes: Pick<MetadataChanges, 'propose'>
   readonly servers: Servers
   readonly meta: StoredMeta
@@ -103,13 +104,12 @@ export class Removals {
   async #resolve(rows: RemovedRows): Promise<RowDeletion[]> {
     const { state } = this.#parts
     const { seriesIndex } = state.runtime(rows.database)
+    const pause = pacer(state.options.monotonicMs)
     const deletions: RowDeletion[] = []
     for (const measurement of rows.measurement === '' ? [...seriesIndex.measurements()] : [rows.measurement]) {
       const { condition } = rows
       const series =
-        condition === null
-          ? null
-          : await finishWith(seriesMeant(seriesIndex, measurement, condition), state.storage.pause)
+        condition === null ? null : await finishWith(seriesMeant(seriesIndex, measurement, condition), pause)
       if (series?.length !== 0) deletions.push({ ...rows, measurement, series })
     }
     return deletions

@@ -4,7 +4,7 @@
  * daily check of their own (upkeep/tiering/bucket-upkeep.ts).
  */
 
-import type { EngineState } from '../engine-state.js'
+import type { FileState } from '../file-state.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
 import { FileScrub, type ScrubProgress } from './file-scrub.js'
 
@@ -17,7 +17,7 @@ const FAULTY_LOOK_MS = 10_000
 const FAULTY_COLD_LOOK_MS = 3_600_000
 
 export class FileWatch {
-  readonly #state: EngineState
+  readonly #state: FileState
   readonly #scrub: FileScrub
   readonly #takeLocalCopies: () => Promise<void>
   #timer: NodeJS.Timeout | null = null
@@ -28,7 +28,7 @@ export class FileWatch {
   #faultyLook: Promise<void> | null = null
 
   /** `takeLocalCopies`: see `Tiering`. It must not reject. */
-  constructor(state: EngineState, isBusy: () => boolean, takeLocalCopies: () => Promise<void>) {
+  constructor(state: FileState, isBusy: () => boolean, takeLocalCopies: () => Promise<void>) {
     this.#state = state
     this.#takeLocalCopies = takeLocalCopies
     const { monotonicMs, nowNs, scrubIntervalMs = 0 } = state.options
@@ -40,7 +40,7 @@ export class FileWatch {
       isBusy,
       monotonicMs,
       nowNs,
-      store: state.stores.registry,
+      store: state.registry,
     })
   }
 

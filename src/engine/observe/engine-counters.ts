@@ -4,15 +4,17 @@
  */
 
 import type { CounterRow } from '../domain/counter-row.js'
-import type { EngineState } from '../engine-state.js'
+import type { FileState } from '../file-state.js'
 import type { LateWrites } from '../replica/late-writes.js'
 import type { SqlRunner } from '../run-sql.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { Housekeeping } from '../upkeep/housekeeping.js'
+import type { Wal } from '../wal/wal.js'
 
 /** The parts of an open engine that `read` gets its numbers from. */
 export interface CountingParts {
-  readonly state: EngineState
+  readonly state: FileState
+  readonly wal: Wal
   readonly flusher: Flusher
   readonly housekeeping: Housekeeping
   /** Rows of all writes since the start. */
@@ -80,21 +82,21 @@ export const ENGINE_COUNTERS = {
     unit: 'bytes',
     metric: 'wal_bytes',
     text: 'Size of the WAL records that are not in files yet.',
-    read: ({ state }) => state.stores.wal.byteCount,
+    read: ({ wal }) => wal.byteCount,
   },
   walKeptBytes: {
     kind: 'gauge',
     unit: 'bytes',
     metric: 'wal_kept_bytes',
     text: 'Size of the flushed WAL records that are kept for the change feed and for other nodes.',
-    read: ({ state }) => state.stores.wal.keptByteCount,
+    read: ({ wal }) => wal.keptByteCount,
   },
   walOldestSequence: {
     kind: 'gauge',
     unit: 'sequence number',
     metric: 'wal_oldest_sequence',
     text: 'The first record that the WAL still has; the next one when it is empty.',
-    read: ({ state }) => Number(state.stores.wal.oldestSequence),
+    read: ({ wal }) => Number(wal.oldestSequence),
   },
   walFsyncCount: {
     kind: 'counter',
@@ -102,28 +104,28 @@ export const ENGINE_COUNTERS = {
     metric: 'wal_fsyncs_total',
     sampleKey: 'walSyncCount',
     text: 'Syncs of the WAL to disk.',
-    read: ({ state }) => state.stores.wal.fsyncCount,
+    read: ({ wal }) => wal.fsyncCount,
   },
   walAppendCount: {
     kind: 'counter',
     unit: 'appends',
     metric: 'wal_appends_total',
     text: 'Appends to the WAL. Concurrent writes share one.',
-    read: ({ state }) => state.stores.wal.appendCount,
+    read: ({ wal }) => wal.appendCount,
   },
   walAppendSeconds: {
     kind: 'counter',
     unit: 'seconds',
     metric: 'wal_append_seconds_total',
     text: 'Time spent in appends to the WAL. With the durability `every_write`, it includes their syncs.',
-    read: ({ state }) => state.stores.wal.appendMs / 1000,
+    read: ({ wal }) => wal.appendMs / 1000,
   },
   walLastSequence: {
     kind: 'gauge',
     unit: 'sequence number',
     metric: 'wal_last_sequence',
     text: 'The last record that was written to the WAL.',
-    read: ({ state }) => Number(state.stores.wal.acknowledgedSequence),
+    read: ({ wal }) => Number(wal.acknowledgedSequence),
   },
   memtableBytes: {
     kind: 'gauge',

@@ -4,7 +4,6 @@
  * `inspection` does.
  */
 
-import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
@@ -12,8 +11,9 @@ import { SelfReports } from '../query/self-report.js'
 import type { StatementInfo, StatementStatistics } from '../query/statement-statistics.js'
 import type { TableState } from '../storage/table-state.js'
 import { SIZE_CLASS_BYTES } from '../storage/table-totals.js'
+import type { MergeGroup } from '../upkeep/housekeeping.js'
 import { type CountingParts, type EngineStats, readEngineCounters } from './engine-counters.js'
-import { EngineInspection, type Inspection } from './inspection.js'
+import { EngineInspection, type InspectedParts, type Inspection } from './inspection.js'
 
 /** Files and bytes are those on disk. Rows and times include the rows in memory; times are null when there is no row. */
 export interface StoredTotals {
@@ -58,13 +58,6 @@ export interface ColumnsInsight {
   readonly tags: readonly TagInsight[]
 }
 
-export interface MergeGroup {
-  readonly table: TableName
-  readonly bucketStartNs: bigint
-  readonly fileCount: number
-  readonly byteCount: number
-}
-
 export interface Expiry {
   readonly database: string
   readonly retentionPolicy: string
@@ -103,7 +96,7 @@ export interface EngineInsight {
   readonly inspection: Inspection
 }
 
-export interface InsightSources extends CountingParts {
+export interface InsightSources extends CountingParts, InspectedParts {
   readonly statistics: StatementStatistics
 }
 
@@ -122,7 +115,7 @@ export class LocalInsight implements EngineInsight {
 
   constructor(sources: InsightSources) {
     this.#sources = sources
-    this.inspection = new EngineInspection(sources.state, sources.housekeeping)
+    this.inspection = new EngineInspection(sources)
   }
 
   stats(): EngineStats {
@@ -191,7 +184,7 @@ export class LocalInsight implements EngineInsight {
       if (name.database === database && name.retentionPolicy === retentionPolicy)
         stored.set(name.measurement, this.#storedIn(table))
     }
-    return state.catalog.measurementsOf(database, retentionPolicy).map((name) => ({
+    return state.measurementsOf(database, retentionPolicy).map((name) => ({
       name,
       seriesCount: runtime.seriesIndex.seriesCount(name),
       ...(stored.get(name) ?? NOTHING_STORED),
@@ -204,7 +197,7 @@ export class LocalInsight implements EngineInsight {
     if (runtime === undefined) return { fields: [], tags: [] }
     const types = new Map<string, Set<string>>()
     for (const { name: retentionPolicy } of state.database(database)?.retentionPolicies ?? []) {
-      const found = state.catalog.fieldTypes({ database, retentionPolicy, measurement }, ALL_TIME)
+      const found = state.fieldTypes({ database, retentionPolicy, measurement }, ALL_TIME)
       for (const [field, fieldTypes] of found) {
         types.set(field, new Set([...(types.get(field) ?? []), ...fieldTypes]))
       }
@@ -232,13 +225,13 @@ export class LocalInsight implements EngineInsight {
     return this.#mergeQueue
   }
 
-  /** For each policy with a limited duration, the shard group that expires next. */
   #storedIn(table: TableState): StoredTotals {
     const { rowCount, spans } = this.#sources.state.storage.inMemory(table)
     const inMemory = [{ rowCount, memoryRowCount: rowCount }, ...spans]
     return sumOf([table.totals, ...inMemory].map((part) => ({ ...NOTHING_STORED, ...part })))
   }
 
+  /** For each policy with a limited duration, the shard group that expires next. */
   #expiries(): Expiry[] {
     const { state } = this.#sources
     const byPolicy = new Map<string, Expiry>()

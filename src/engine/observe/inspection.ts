@@ -5,14 +5,15 @@
  */
 
 import type { FieldType } from '../domain/field-type.js'
-import type { EngineState } from '../engine-state.js'
-import type { Statement } from '../influxql/ast.js'
+import type { FileState } from '../file-state.js'
 import type { MeasurementOrigins } from '../metadata/series/series-origins.js'
+import type { Catalog } from '../query/catalog.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { Housekeeping, ShardGroupFacts } from '../upkeep/housekeeping.js'
 import type { RunningMerge } from '../upkeep/merge-runner.js'
 import { type PlannedMerge, toPlannedMerge } from '../upkeep/planned-merge.js'
-import { type PlannedSelect, planQuery } from './plan-query.js'
+import type { Wal } from '../wal/wal.js'
+import { type PlanRequest, planQuery, type QueryPlanFacts } from './plan-query.js'
 
 export interface FileFacts {
   readonly file: FileEntry
@@ -47,14 +48,6 @@ export interface LogFacts {
   readonly isBroken: boolean
 }
 
-export interface QueryPlanFacts {
-  readonly statement: Statement
-  /** The statement as InfluxDB prints it. */
-  readonly text: string
-  /** Null for other statements than SELECT. */
-  readonly select: PlannedSelect | null
-}
-
 export interface Inspection {
   readonly dataDir: string
   files(): readonly FileFacts[]
@@ -75,20 +68,20 @@ export interface Inspection {
   planQuery(request: PlanRequest): readonly QueryPlanFacts[]
 }
 
-export interface PlanRequest {
-  readonly text: string
-  readonly database: string
-  readonly retentionPolicy: string
-  readonly nowNs: bigint
+export interface InspectedParts {
+  readonly state: FileState
+  readonly wal: Wal
+  readonly catalog: Catalog
+  readonly housekeeping: Housekeeping
 }
 
 export class EngineInspection implements Inspection {
-  readonly #state: EngineState
-  readonly #housekeeping: Housekeeping
+  readonly #parts: InspectedParts
+  readonly #state: FileState
 
-  constructor(state: EngineState, housekeeping: Housekeeping) {
-    this.#state = state
-    this.#housekeeping = housekeeping
+  constructor(parts: InspectedParts) {
+    this.#parts = parts
+    this.#state = parts.state
   }
 
   get dataDir(): string {
@@ -109,15 +102,15 @@ export class EngineInspection implements Inspection {
   }
 
   runningMerges(): readonly RunningMerge[] {
-    return this.#housekeeping.merges.running
+    return this.#parts.housekeeping.merges.running
   }
 
   get mergePlaceCount(): number {
-    return this.#housekeeping.merges.placeCount
+    return this.#parts.housekeeping.merges.placeCount
   }
 
   shardGroups(): readonly ShardGroupFacts[] {
-    return this.#housekeeping.explainShardGroups()
+    return this.#parts.housekeeping.explainShardGroups()
   }
 
   cardinality(): readonly MeasurementCardinality[] {
@@ -142,8 +135,8 @@ export class EngineInspection implements Inspection {
   }
 
   async log(): Promise<LogFacts> {
-    const { stores, options } = this.#state
-    const { wal, registry } = stores
+    const { wal } = this.#parts
+    const { registry, options } = this.#state
     return {
       flushedSequence: await registry.flushedSequence(),
       lastSequence: wal.nextSequence - 1n,
@@ -159,6 +152,6 @@ export class EngineInspection implements Inspection {
   }
 
   planQuery(request: PlanRequest): readonly QueryPlanFacts[] {
-    return planQuery(request, this.#state)
+    return planQuery(request, this.#parts.catalog, this.#state.storage.reader)
   }
 }

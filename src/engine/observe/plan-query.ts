@@ -3,16 +3,15 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { finish } from '../domain/work/steps.js'
-import type { EngineState } from '../engine-state.js'
 import type { SelectStatement, Statement } from '../influxql/ast.js'
 import { parseQuery } from '../influxql/parse-query.js'
 import { printStatement } from '../influxql/print-statement.js'
-import type { QueryRequest } from '../query/catalog.js'
+import type { Catalog, QueryRequest } from '../query/catalog.js'
 import { planIterators } from '../query/explain/plan-iterators.js'
 import { planSelect } from '../query/run-select.js'
 import type { TableName } from '../query/scan.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { PlanRequest, QueryPlanFacts } from './inspection.js'
+import type { TableReader } from '../storage/table-reader.js'
 
 export interface PlannedRead {
   /** `mean(v::float)`, for example; null for plain rows. */
@@ -30,12 +29,29 @@ export interface PlannedSelect {
   readonly reads: readonly PlannedRead[]
 }
 
-export function planQuery(request: PlanRequest, state: EngineState): QueryPlanFacts[] {
-  return parse(request.text).map((statement) => ({
-    statement,
-    text: printStatement(statement),
-    select: planned(statement, request, state),
-  }))
+export interface QueryPlanFacts {
+  readonly statement: Statement
+  /** The statement as InfluxDB prints it. */
+  readonly text: string
+  /** Null for other statements than SELECT. */
+  readonly select: PlannedSelect | null
+}
+
+export interface PlanRequest {
+  readonly text: string
+  readonly database: string
+  readonly retentionPolicy: string
+  readonly nowNs: bigint
+}
+
+type Files = Pick<TableReader, 'filesIn'>
+
+export function planQuery(request: PlanRequest, catalog: Catalog, files: Files): QueryPlanFacts[] {
+  return parse(request.text).map((statement) => {
+    const inner = statement.kind === 'explain' ? statement.statement : statement
+    const select = inner.kind === 'select' ? planReads(inner, request, catalog, files) : null
+    return { statement, text: printStatement(statement), select }
+  })
 }
 
 function parse(text: string): readonly Statement[] {
@@ -47,12 +63,7 @@ function parse(text: string): readonly Statement[] {
   }
 }
 
-function planned(statement: Statement, request: PlanRequest, state: EngineState): PlannedSelect | null {
-  if (statement.kind === 'select') return planReads(statement, request, state)
-  return statement.kind === 'explain' ? planReads(statement.statement, request, state) : null
-}
-
-function planReads(statement: SelectStatement, request: PlanRequest, state: EngineState): PlannedSelect {
+function planReads(statement: SelectStatement, request: PlanRequest, catalog: Catalog, files: Files): PlannedSelect {
   const asked: QueryRequest = {
     ...request,
     params: null,
@@ -61,7 +72,7 @@ function planReads(statement: SelectStatement, request: PlanRequest, state: Engi
     authorizer: null,
     signal: new AbortController().signal,
   }
-  const context = { catalog: state.catalog, request: asked }
+  const context = { catalog, request: asked }
   const reads = finish(planIterators(finish(planSelect(statement, context)), context)).map((iterator) => ({
     expression: iterator.expression,
     auxiliary: iterator.auxiliary,
@@ -69,7 +80,7 @@ function planReads(statement: SelectStatement, request: PlanRequest, state: Engi
     range: iterator.range,
     seriesCount: iterator.seriesCount,
     memoryRowCount: iterator.facts.memoryRowCount,
-    files: state.storage.reader.filesIn(iterator.table, iterator.range),
+    files: files.filesIn(iterator.table, iterator.range),
   }))
   return { reads }
 }

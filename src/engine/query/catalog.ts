@@ -54,8 +54,8 @@ export interface TableFacts {
   readonly fileByteCount: number
   /** The bytes of cold files that the cache lacks. A narrow read fetches only some of them. Absent: no file is cold. */
   readonly coldByteCount?: number
-  /** Then the counts of rows, files and bytes mean nothing. */
-  readonly isInClickHouse?: boolean
+  /** The name of a store that has no files. Then the counts of rows, files and bytes are 0. */
+  readonly otherStore?: string
 }
 
 /** Rows of one series that a query has made and that are to be stored. Rows without any value are skipped. */

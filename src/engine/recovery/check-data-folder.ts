@@ -12,13 +12,17 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { unknownFiles } from '../damage/unknown-files.js'
-import type { EngineState } from '../engine-state.js'
+import type { FileState } from '../file-state.js'
+import type { Reserve } from '../leveldb/reserve.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange, RemovedFile } from '../registry/registry.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import { setAside } from '../storage/files/set-aside.js'
 import { missingFile } from '../storage/files/stored-files.js'
+import type { Wal } from '../wal/wal.js'
 import { findUnregistered, type KnownContent } from './unregistered-files.js'
+
+type FolderState = FileState & { readonly wal: Wal; readonly reserve: Reserve }
 
 /** Checking this many files takes some ten milliseconds. */
 const FEW_FILES = 500
@@ -26,13 +30,13 @@ const FEW_FILES = 500
 const REST_MS = 3
 
 /** `files`: all registered ones. */
-export async function checkDataFolder(state: EngineState, files: readonly FileEntry[]): Promise<void> {
-  const { stores, storage, options } = state
+export async function checkDataFolder(state: FolderState, files: readonly FileEntry[]): Promise<void> {
+  const { registry, wal, storage, options } = state
   const removed: RemovedFile[] = []
-  for await (const file of stores.registry.removedFiles()) removed.push(file)
-  const flushedSequence = await stores.registry.flushedSequence()
-  const mayHaveFlushed = stores.wal.acknowledgedSequence > flushedSequence && !(await stores.registry.isUnchecked())
-  const records = mayHaveFlushed ? () => stores.wal.stored(flushedSequence) : async function* () {}
+  for await (const file of registry.removedFiles()) removed.push(file)
+  const flushedSequence = await registry.flushedSequence()
+  const mayHaveFlushed = wal.acknowledgedSequence > flushedSequence && !(await registry.isUnchecked())
+  const records = mayHaveFlushed ? () => wal.stored(flushedSequence) : async function* () {}
   const known = { files, removed, flushedSequence, records }
   const isLong = !mayHaveFlushed && files.length > FEW_FILES && options.hasHousekeeping !== false
   if (!isLong || !(await noteUnchecked(state))) return await check(state, known)
@@ -45,14 +49,14 @@ export async function checkDataFolder(state: EngineState, files: readonly FileEn
 }
 
 /** Returns false on a full disk, which keeps its last room for changes that free some. */
-async function noteUnchecked({ stores: { registry, reserve } }: EngineState): Promise<boolean> {
+async function noteUnchecked({ registry, reserve }: FolderState): Promise<boolean> {
   if (!(await reserve.restore())) return false
   await registry.apply([{ kind: 'set-unchecked', isUnchecked: true }])
   return true
 }
 
-async function check(state: EngineState, known: KnownContent, pause?: () => Promise<void>): Promise<void> {
-  const { storage, options, stores } = state
+async function check(state: FolderState, known: KnownContent, pause?: () => Promise<void>): Promise<void> {
+  const { storage, options, registry } = state
   const folder = dataFolderOf(options.dataDir)
   const { leftovers, unknown, unseen } = await findUnregistered(folder, known, pause)
   // A missing file stays in the list: a query that needs its rows has to fail.
@@ -66,11 +70,11 @@ async function check(state: EngineState, known: KnownContent, pause?: () => Prom
     options.log.info('removed files of unfinished flushes, merges and drops', { files: needless.length })
   if (unknown.length > 0) await setUnknownAside(state, unknown)
   const changes = known.removed.map(({ id }): MetaChange => ({ kind: 'forget-removed', id }))
-  if (await stores.registry.isUnchecked()) changes.push({ kind: 'set-unchecked', isUnchecked: false })
-  if (changes.length > 0) await stores.registry.apply(changes)
+  if (await registry.isUnchecked()) changes.push({ kind: 'set-unchecked', isUnchecked: false })
+  if (changes.length > 0) await registry.apply(changes)
 }
 
-async function setUnknownAside({ damages, options }: EngineState, names: readonly string[]): Promise<void> {
+async function setUnknownAside({ damages, options }: FolderState, names: readonly string[]): Promise<void> {
   // First the report: after a crash in between, the next start reports the rest.
   await damages.report([await unknownFiles(options.dataDir, names, options.nowNs())])
   for (const name of names) await setAside(options.dataDir, name)

@@ -56,7 +56,7 @@ export class DiskRecovery {
    * `removed` is what the change removes, if anything.
    */
   async change(run: () => Promise<void>, removed: Removal | null): Promise<void> {
-    const { reserve } = this.#state.stores
+    const { reserve } = this.#state
     const record = removed?.record ?? null
     if (!this.#state.isReadOnly) {
       const failure = await failureOf(run)
@@ -83,7 +83,7 @@ export class DiskRecovery {
 
   /** The removed rows may still be in the WAL. On a disk that fills up, the next write needs their space. */
   async #cutLog(): Promise<void> {
-    await this.#state.stores.reserve.look()
+    await this.#state.reserve.look()
     this.#flusher.flushIfDue()
     if (this.#flusher.isLogLarge) await this.#flusher.settle()
   }
@@ -95,7 +95,7 @@ export class DiskRecovery {
   }
 
   async #lookAtPlaces(): Promise<void> {
-    await Promise.all([this.#state.registryPlace.look(), this.#state.stores.wal.checkPlace()])
+    await Promise.all([this.#state.registryPlace.look(), this.#state.wal.checkPlace()])
   }
 
   /** Tries once to accept rows again. Does nothing when rows are accepted already. */
@@ -115,7 +115,7 @@ export class DiskRecovery {
   /** The removal is written down, and takes effect now. The disk did not even take its record in the WAL. */
   async #carryOut(record: RemovalRecord): Promise<void> {
     this.#state.feed.interrupt(UNLOGGED_REMOVAL)
-    const place = { sequence: this.#state.stores.wal.acknowledgedSequence, timeNs: 0n }
+    const place = { sequence: this.#state.wal.acknowledgedSequence, timeNs: 0n }
     const failure = await failureOf(() => applyRecord(this.#parts, record, place).then(() => {}))
     if (failure !== null && !isNoSpace(failure.error)) throw failure.error
     await this.#recover()
@@ -123,7 +123,7 @@ export class DiskRecovery {
 
   /** Nothing may be removed for a change on a read-only file system: the files would stay, and only memory would forget them. */
   async #recoverFromReadOnly(): Promise<void> {
-    const { reserve } = this.#state.stores
+    const { reserve } = this.#state
     if (!this.#state.isReadOnly || reserve.refusal !== 'read-only') return
     await this.#recover()
     if (reserve.refusal === 'read-only') throw refusedError('read-only')
@@ -135,7 +135,7 @@ export class DiskRecovery {
     removed: Removal | null,
     isFull: boolean,
   ): Promise<Failure | null> {
-    const { wal, reserve } = this.#state.stores
+    const { wal, reserve } = this.#state
     if (this.#state.isReadOnly) {
       // A running flush would use the space.
       await this.#flusher.settle()
@@ -159,7 +159,7 @@ export class DiskRecovery {
 
   /** Returns false when the disk refuses even that. ZFS and Btrfs need free space to write over the bytes of a file. */
   async #writeDown(record: RemovalRecord): Promise<boolean> {
-    const { wal, reserve } = this.#state.stores
+    const { wal, reserve } = this.#state
     const add = (): Promise<boolean> => this.pending.add(record, wal.acknowledgedSequence)
     if (this.pending.has(record) || (await add())) return true
     await reserve.giveUp('all')
@@ -170,13 +170,13 @@ export class DiskRecovery {
 
   /** The WAL has the removal now. */
   async #forgetRemoval(): Promise<void> {
-    await this.#state.stores.wal.syncAcknowledged()
+    await this.#state.wal.syncAcknowledged()
     await this.pending.clear()
   }
 
   /** The registry keeps its part of the reserve until nothing else helps: it has to record which files are gone. */
   async #makeRoom(removed: RowDeletion): Promise<void> {
-    const { reserve } = this.#state.stores
+    const { reserve } = this.#state
     if (await this.#replaceWal(removed)) return
     await this.#removeFiles(removed)
     if (await this.#replaceWal(removed)) return
@@ -190,11 +190,11 @@ export class DiskRecovery {
    * gone, and no client was told that they are deleted.
    */
   async #replaceWal(removed: RowDeletion): Promise<boolean> {
-    const { stores, storage } = this.#state
+    const { wal, storage } = this.#state
     try {
       await this.#flusher.flushWithout((rows) => coversRows(removed, rows))
-      if (storage.memoryRowCount === 0) await this.#forgetRecords(stores.wal.acknowledgedSequence)
-      return await stores.wal.reopen()
+      if (storage.memoryRowCount === 0) await this.#forgetRecords(wal.acknowledgedSequence)
+      return await wal.reopen()
     } catch (error) {
       if (!isNoSpace(error)) this.#state.logFlushFault('flush to Parquet on a full disk', error)
       return false
@@ -220,7 +220,7 @@ export class DiskRecovery {
   }
 
   async #recover(): Promise<void> {
-    const { options, stores, registryPlace } = this.#state
+    const { options, reserve, wal, registryPlace } = this.#state
     if (!this.#state.isReadOnly) return
     await this.#lookAtPlaces()
     this.#tell()
@@ -228,7 +228,7 @@ export class DiskRecovery {
     // The bucket has all that the cache has.
     await this.#state.storage.files.cold?.cache.keepOnly([])
     if (!(await this.#hasRoom())) {
-      if (stores.reserve.refusal === 'read-only' && stores.wal.placeFault === null) return
+      if (reserve.refusal === 'read-only' && wal.placeFault === null) return
       if (options.monotonicMs() < this.#flushAtMs) return
       this.#flushAtMs = options.monotonicMs() + FLUSH_RETRY_MS
       await this.#flushAllRecords()
@@ -247,7 +247,7 @@ export class DiskRecovery {
   }
 
   async #hasRoom(): Promise<boolean> {
-    const { wal, registry, reserve } = this.#state.stores
+    const { wal, registry, reserve } = this.#state
     if (wal.isBroken && !(await wal.reopen())) return false
     if (registry.isBroken && (await failureOf(() => registry.apply([]))) !== null) return false
     return await reserve.restore()
@@ -256,33 +256,33 @@ export class DiskRecovery {
   #tell(): void {
     if (this.#isTold) return
     this.#isTold = true
-    const { stores, placeFault, refusalText } = this.#state
+    const { reserve, placeFault, refusalText } = this.#state
     const text = `${refusalText}; the server refuses writes until it can write again`
-    this.#state.options.log.warn(text, { wayOut: placeFault === null ? WAYS_OUT[stores.reserve.refusal] : PUT_BACK })
+    this.#state.options.log.warn(text, { wayOut: placeFault === null ? WAYS_OUT[reserve.refusal] : PUT_BACK })
   }
 
   async #flushAllRecords(): Promise<void> {
-    const { stores, storage } = this.#state
-    await stores.reserve.giveUp('all but the registry')
+    const { reserve, wal, storage } = this.#state
+    await reserve.giveUp('all but the registry')
     try {
       await this.#freeInodes()
       await this.#flusher.flushAll()
       // All remaining records belong to rows that were dropped.
-      if (storage.memoryRowCount === 0) await this.#forgetRecords(stores.wal.acknowledgedSequence)
+      if (storage.memoryRowCount === 0) await this.#forgetRecords(wal.acknowledgedSequence)
     } catch (error) {
       this.#state.logFlushFault('flush to Parquet on a full disk', error)
     }
   }
 
   async #freeInodes(): Promise<void> {
-    if (this.#state.stores.reserve.refusal !== 'no-inodes') return
+    if (this.#state.reserve.refusal !== 'no-inodes') return
     const removed = this.#flusher.holdBack(() => removeEmptyFolders(dataFolderOf(this.#state.options.dataDir)))
     await removed.catch((error) => this.#state.logFault('remove empty directories', error))
   }
 
   async #forgetRecords(sequence: bigint): Promise<void> {
     await this.#state.recordFlushed(sequence)
-    await this.#state.stores.wal.truncate(sequence)
+    await this.#state.wal.truncate(sequence)
   }
 }
 

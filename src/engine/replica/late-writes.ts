@@ -9,11 +9,12 @@ import { HyperbyteError } from '../domain/errors.js'
 import { withoutFaults } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
 import { PointDrops } from '../domain/points/point-drops.js'
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
 import { isNoSpace } from '../leveldb/open-leveldb.js'
 import { leaveOutRemoved } from '../metadata/leave-out-removed.js'
 import { type RowRemoval, removalsAfter } from '../metadata/row-removals.js'
 import { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
+import type { Wal } from '../wal/wal.js'
 import {
   checkRecord,
   decodeRecord,
@@ -38,6 +39,8 @@ export const LATE_WRITES_CUT =
 /** A removal has come between the choice of a record's rows and their write. */
 const OVERTAKEN = new HyperbyteError('unavailable', 'another removal has come')
 
+type LoggedState = Metadata & { readonly wal: Wal }
+
 interface Choice {
   /** The rows to write again. */
   readonly batch: PointBatch
@@ -48,7 +51,7 @@ interface Choice {
 }
 
 export class LateWrites {
-  readonly #state: EngineState
+  readonly #state: LoggedState
   readonly #path: WritePath
   /** Records whose writer had applied less need nothing any more. */
   #doneIndex = 0
@@ -57,13 +60,13 @@ export class LateWrites {
   /** Rows since the start that were written again, and that a late removal has taken. */
   readonly counts = { keptCount: 0, removedCount: 0 }
 
-  constructor(state: EngineState, path: WritePath) {
+  constructor(state: LoggedState, path: WritePath) {
     this.#state = state
     this.#path = path
   }
 
   async load(): Promise<void> {
-    const done = await this.#state.stores.registry.lateWritesDone()
+    const done = await this.#state.registry.lateWritesDone()
     this.#doneIndex = done?.index ?? 0
     this.#doneStamp = done?.stamp ?? 0n
   }
@@ -90,8 +93,7 @@ export class LateWrites {
 
   /** Throws when the node cannot write or catch up now; call it again then. */
   async rewrite(isStopped: () => boolean): Promise<void> {
-    const { appliedIndex, stores } = this.#state
-    const { wal } = stores
+    const { appliedIndex, wal, registry } = this.#state
     const due = this.#due.filter(({ bounds }) => bounds !== undefined)
     const first = due.at(0)
     const lastSequence = wal.nextSequence - 1n
@@ -108,7 +110,7 @@ export class LateWrites {
     if (first === undefined) return
     const done = { index: appliedIndex, stamp: this.#doneStamp }
     // Without this note, the next start repeats the work.
-    await stores.registry.apply([{ kind: 'set-late-writes', done }]).catch((error) => {
+    await registry.apply([{ kind: 'set-late-writes', done }]).catch((error) => {
       if (!isNoSpace(error)) throw error
     })
   }
@@ -130,7 +132,7 @@ export class LateWrites {
 
   /** Reads the records behind `after` whose writer had not applied `endIndex`. Returns false when the WAL lacks some. */
   async #rewriteAfter(after: bigint, endIndex: number, isStopped: () => boolean): Promise<boolean> {
-    const snapshot = this.#state.stores.wal.snapshot()
+    const snapshot = this.#state.wal.snapshot()
     let through = after
     let isWhole = true
     let stamp = this.#doneStamp

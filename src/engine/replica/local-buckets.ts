@@ -30,7 +30,8 @@ import type { BucketFiles, BucketSource, HeldBuckets, ReplicaBuckets } from './r
 export interface LocalBucketsParts {
   readonly state: EngineState
   readonly flusher: Flusher
-  readonly digests: RowDigests
+  /** Null when the rows are not in files. */
+  readonly digests: RowDigests | null
 }
 
 export class LocalBuckets implements ReplicaBuckets {
@@ -61,7 +62,7 @@ export class LocalBuckets implements ReplicaBuckets {
 
   async hold(self: number, wanted: readonly Bucket[] | null): Promise<HeldBuckets> {
     const { state, flusher } = this.#parts
-    const positions = new Map([...state.received.all(), [BigInt(self), state.stores.wal.acknowledgedSequence]])
+    const positions = new Map([...state.received.all(), [BigInt(self), state.wal.acknowledgedSequence]])
     // Until then the rows of these records are in the memtable.
     await setImmediate()
     await flusher.flushAll()
@@ -115,6 +116,7 @@ export class LocalBuckets implements ReplicaBuckets {
 
   async digests(isNow: boolean): Promise<DayDigests> {
     const { flusher, digests } = this.#parts
+    if (digests === null) return { days: [], unsure: [] }
     if (isNow) {
       await flusher.flushAll()
       await digests.finish()
@@ -123,19 +125,19 @@ export class LocalBuckets implements ReplicaBuckets {
   }
 
   async pass(positions: ReadonlyMap<bigint, bigint>): Promise<void> {
-    const { received, stores } = this.#parts.state
+    const { received, registry } = this.#parts.state
     // After a crash, the replay of an earlier DROP or DELETE would take the copied rows too, and no log would bring them again.
     await this.#parts.flusher.flushLog()
     await this.#parts.state.commits.takeTurn(async () => {
       const marks = received.pass(positions)
-      if (marks !== null) await stores.registry.apply([{ kind: 'set-positions', positions: marks }])
+      if (marks !== null) await registry.apply([{ kind: 'set-positions', positions: marks }])
     })
   }
 
   async adopt(bucket: BucketFiles, source: BucketSource): Promise<void> {
     const { appliedIndex, clock, coveredSequence, read, isCorrection = false, isLastResort = false } = source
     const { state, flusher } = this.#parts
-    const { registry } = state.stores
+    const { registry } = state
     state.clock.hear(clock)
     const isReplaced = (file: FileEntry): boolean =>
       (coveredSequence !== null && file.maxSequence <= coveredSequence) ||

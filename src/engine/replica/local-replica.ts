@@ -33,7 +33,8 @@ export interface LocalReplicaParts {
   readonly changes: MetadataChanges
   readonly flusher: Flusher
   readonly disk: Pick<DiskRecovery, 'change'>
-  readonly digests: RowDigests
+  /** Null when the rows are not in files. */
+  readonly digests: RowDigests | null
   readonly turns: EventLoopTurns
   readonly lateWrites: LateWrites
 }
@@ -78,11 +79,11 @@ export class LocalReplica implements Replica {
   }
 
   get logEnd(): bigint {
-    return this.#parts.state.stores.wal.acknowledgedSequence
+    return this.#parts.state.wal.acknowledgedSequence
   }
 
   get sharedEnd(): bigint {
-    return this.#parts.state.stores.wal.sharedSequence
+    return this.#parts.state.wal.sharedSequence
   }
 
   get appliedIndex(): number {
@@ -90,7 +91,7 @@ export class LocalReplica implements Replica {
   }
 
   settledIndex(): number {
-    const { wal } = this.#parts.state.stores
+    const { wal } = this.#parts.state
     // A full disk may have refused the last records of the sample. The log gives their sequences to later ones.
     if (this.logEnd >= this.#sample.sequence || wal.nextSequence <= this.#sample.sequence) {
       this.#settledIndex = this.#sample.index
@@ -137,15 +138,15 @@ export class LocalReplica implements Replica {
   }
 
   watchLog(listener: () => void): void {
-    this.#parts.state.stores.wal.onWritten = listener
+    this.#parts.state.wal.onWritten = listener
   }
 
   giveRoom(): Promise<boolean> {
-    return this.#parts.state.stores.reserve.giveUp('all')
+    return this.#parts.state.reserve.giveUp('all')
   }
 
   get keptLogByteCount(): number {
-    return this.#parts.state.stores.wal.keptByteCount
+    return this.#parts.state.wal.keptByteCount
   }
 
   async readLog(after: bigint, byteCountMax: number): Promise<LogPiece | null> {
@@ -185,7 +186,7 @@ export class LocalReplica implements Replica {
     byteCountMax: number,
     pick: (record: Uint8Array) => Uint8Array | null,
   ): Promise<LogPiece | null> {
-    const { wal } = this.#parts.state.stores
+    const { wal } = this.#parts.state
     const recent = wal.recentRecords(after)
     const snapshot = recent === null ? wal.snapshot() : null
     const picked: Uint8Array[] = []
@@ -283,7 +284,7 @@ export class LocalReplica implements Replica {
     const runtime = state.runtimes.get(database)
     const record = runtime === undefined ? null : decodeRecord(bytes, this.#keysOf)
     // Rows go into the memtable in the order of the log, so nothing is waited for once the log has them.
-    const storing = state.stores.wal.append(encodeReceived(origin, bytes)).then((sequence) => {
+    const storing = state.wal.append(encodeReceived(origin, bytes)).then((sequence) => {
       state.received.note(origin, position, sequence)
       if (runtime === undefined || record?.kind !== 'points') return
       storeRecord(state, runtime, record, { sequence, timeNs: timeNs ?? 0n })

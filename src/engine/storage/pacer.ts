@@ -16,7 +16,7 @@ export interface Pauses {
 
 export function makePauses(monotonicMs: () => number, isFlushBehind: () => boolean): Pauses {
   let hasRead = false
-  const pause = pacer(monotonicMs, nextTurn)
+  const pause = pacer(monotonicMs)
   return {
     ofReads: () => {
       hasRead = true
@@ -31,7 +31,7 @@ export function makePauses(monotonicMs: () => number, isFlushBehind: () => boole
 }
 
 /** The time begins with the first call in a turn of the loop, so a short query never waits behind a large write. */
-function pacer(monotonicMs: () => number, wait: () => Promise<void>): () => Promise<void> {
+export function pacer(monotonicMs: () => number, wait: () => Promise<void> = nextTurn): () => Promise<void> {
   let beganMs: number | null = null
   const endTurn = (): void => {
     beganMs = null

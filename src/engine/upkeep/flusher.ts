@@ -88,9 +88,9 @@ export class Flusher {
 
   /** Whether the WAL has to give its space back, so that the disk does not fill up with rows that may be dropped already. */
   get isLogLarge(): boolean {
-    const { stores, options } = this.#state
-    const byteCountMax = Math.min(options.walBytesMax, Math.max(stores.reserve.freeByteCount / 2, LOG_BYTES_MIN))
-    return stores.wal.byteCount >= byteCountMax
+    const { reserve, wal, options } = this.#state
+    const byteCountMax = Math.min(options.walBytesMax, Math.max(reserve.freeByteCount / 2, LOG_BYTES_MIN))
+    return wal.byteCount >= byteCountMax
   }
 
   /** Flushes all memtables. When it resolves, the registry has the files with all rows that were in memory at the call. */
@@ -101,15 +101,15 @@ export class Flusher {
 
   /** As `flushAll`. No replay reads a record again that was in the WAL at the call, not even one without rows. */
   async flushLog(): Promise<void> {
-    const { stores } = this.#state
-    const sequence = stores.wal.acknowledgedSequence
+    const { wal, registry } = this.#state
+    const sequence = wal.acknowledgedSequence
     // Until then the rows of these records are in the memtable.
     await setImmediate()
     await this.flushAll()
     await this.#queue.run(async () => {
-      if ((await stores.registry.flushedSequence()) >= sequence) return
+      if ((await registry.flushedSequence()) >= sequence) return
       await this.#state.recordFlushed(sequence)
-      await stores.wal.truncate(sequence)
+      await wal.truncate(sequence)
     })
   }
 
@@ -118,8 +118,8 @@ export class Flusher {
    * function is called. Without a WAL, flushes take the time they need.
    */
   limitStop(): () => void {
-    const { storage, stores, options } = this.#state
-    if (!stores.wal.isKept) return () => {}
+    const { storage, wal, options } = this.#state
+    if (!wal.isKept) return () => {}
     let interrupting: NodeJS.Timeout | undefined
     const giveUp = (): void => {
       if (storage.memoryRowCount === 0) return
@@ -196,8 +196,8 @@ export class Flusher {
   }
 
   #isMemoryFull(): boolean {
-    const { storage, stores, options } = this.#state
-    return storage.memoryByteCount + stores.wal.pendingByteCount > options.memoryBytesMax
+    const { storage, wal, options } = this.#state
+    return storage.memoryByteCount + wal.pendingByteCount > options.memoryBytesMax
   }
 
   #nextFlush(waitMsMax: number): Promise<void> {
@@ -236,7 +236,7 @@ export class Flusher {
       if (registryPlace.fault !== null) throw new HyperbyteError('no-space', registryPlace.fault)
       const startedMs = this.#state.options.monotonicMs()
       // After a power loss during the flush, the WAL must have the rows of its files. Otherwise they look like lost ones.
-      await this.#state.stores.wal.syncAcknowledged()
+      await this.#state.wal.syncAcknowledged()
       const flushed = this.#unrecorded ?? (await this.#state.storage.flushOldest())
       if (flushed === null) return
       this.#unrecorded = flushed
@@ -247,7 +247,7 @@ export class Flusher {
       for (const file of flushed.added) this.#flushedAtMs.set(bucketKey(file), nowMs)
       this.elapsedMs += nowMs - startedMs
       this.#report(flushed.added, nowMs - startedMs)
-      await this.#state.stores.wal.truncate(flushed.flushedSequence)
+      await this.#state.wal.truncate(flushed.flushedSequence)
     })
   }
 
@@ -271,7 +271,7 @@ export class Flusher {
     await this.#state.commits.recordOwed()
     for (const { runtime, measurements } of this.#measurementsOf(files)) {
       for (const measurement of measurements) {
-        await storeManySeries(runtime, measurement, (changes) => this.#state.stores.registry.apply(changes))
+        await storeManySeries(runtime, measurement, (changes) => this.#state.registry.apply(changes))
       }
     }
   }

@@ -9,9 +9,9 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import type { EngineState } from '../engine-state.js'
 import type { MetaState } from '../metadata/meta-state.js'
-import type { MergeGroup } from '../observe/engine-insight.js'
 import type { DiskRecovery } from '../recovery/disk-recovery.js'
 import type { FileEntry } from '../registry/file-entry.js'
+import type { RowStore } from '../row-store.js'
 import type { TableState } from '../storage/table-state.js'
 import type { Flusher } from './flusher.js'
 import { MergeRunner, totalBytes } from './merge-runner.js'
@@ -25,6 +25,13 @@ const REST_MS_MIN = 30_000
 const RETENTION_CHECK_MS = 10 * 60_000
 /** On a full disk, every expired shard group makes room. And other nodes may soon confirm an expiry. */
 const RETENTION_CHECK_URGENT_MS = 30_000
+
+export interface MergeGroup {
+  readonly table: TableName
+  readonly bucketStartNs: bigint
+  readonly fileCount: number
+  readonly byteCount: number
+}
 
 /** The files of one measurement in one shard group, and why they need a merge or not. */
 export interface ShardGroupFacts {
@@ -61,11 +68,11 @@ export class Housekeeping {
   #checkedMeta: MetaState | null = null
   #isStopped = false
 
-  constructor(state: EngineState, flusher: Flusher, disk: DiskRecovery) {
+  constructor(state: EngineState, flusher: Flusher, disk: DiskRecovery, rows: RowStore) {
     this.#state = state
     this.#disk = disk
     this.#flusher = flusher
-    this.retention = new Retention(state)
+    this.retention = new Retention(state, rows)
     this.seriesSweep = new SeriesSweep(state, flusher)
     this.#merges = new MergeRunner(state)
     this.#openedAtMs = state.options.monotonicMs()
@@ -96,13 +103,8 @@ export class Housekeeping {
     await this.#compacting
   }
 
-  /** Merges files until no shard group needs a merge. */
-  async compactAll(): Promise<void> {
-    while ((await this.mergeNext(() => true)) !== null);
-  }
-
   /**
-   * See `Engine.mergeNext`. On a full disk it throws `no-space` instead of merging: the little room is for drops and
+   * See `FileStore.mergeNext`. On a full disk it throws `no-space` instead of merging: the little room is for drops and
    * deletes.
    */
   mergeNext(isWanted: (merge: PlannedMerge) => boolean): Promise<DoneMerge | null> {
@@ -163,14 +165,14 @@ export class Housekeeping {
   }
 
   #tick(): void {
-    const { options, stores } = this.#state
+    const { options, reserve, wal } = this.#state
     this.#flusher.flushIfDue()
     this.#begin('check the directories of the stores', this.#disk.checkPlaces())
     if (this.#state.isReadOnly) {
       this.#disk.recover().catch((error) => this.#state.logFault('make the disk accept writes again', error))
     } else {
-      this.#begin('check the free space', stores.reserve.look())
-      this.#begin('truncate the WAL', stores.wal.trim())
+      this.#begin('check the free space', reserve.look())
+      this.#begin('truncate the WAL', wal.trim())
     }
     if (this.#isRetentionDue()) {
       this.#retentionCheckedAtMs = options.monotonicMs()

@@ -4,7 +4,7 @@
  */
 
 import { type Bucket, bucketKey } from '../domain/bucket.js'
-import type { EngineState } from '../engine-state.js'
+import type { FileState } from '../file-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { IsShardGroupAtRest } from '../storage/write/merge-shard-group.js'
 import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-merge.js'
@@ -19,7 +19,7 @@ export interface RunningMerge extends PlannedMerge {
 }
 
 export class MergeRunner {
-  readonly #state: EngineState
+  readonly #state: FileState
   /** By `bucketKey`. */
   readonly #running = new Map<string, { readonly merge: PlannedMerge; readonly startedMs: number }>()
   readonly #retryAtMs = new Map<string, number>()
@@ -27,7 +27,7 @@ export class MergeRunner {
   #isStopped = false
   compactionCount = 0
 
-  constructor(state: EngineState) {
+  constructor(state: FileState) {
     this.#state = state
   }
 
@@ -76,7 +76,7 @@ export class MergeRunner {
   async stop(): Promise<void> {
     this.#isStopped = true
     while (this.#running.size > 0) {
-      this.#state.stores.writer.interrupt()
+      this.#state.duckdbs.writer.interrupt()
       await this.#nextEnd()
     }
     for (const wake of this.#endWaiters.splice(0)) wake()

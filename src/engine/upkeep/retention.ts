@@ -5,9 +5,10 @@
  */
 
 import { SharedRounds } from '../domain/work/shared-rounds.js'
-import type { EngineState } from '../engine-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
+import type { RowStore } from '../row-store.js'
 import { groupsHeldBy } from '../views/expiry-hold.js'
+import type { ViewState } from '../views/view-state.js'
 import {
   type ClockNote,
   type ClockReading,
@@ -39,7 +40,8 @@ export interface RetentionControl {
 }
 
 export class Retention implements RetentionControl {
-  readonly #state: EngineState
+  readonly #state: ViewState
+  readonly #rows: RowStore
   /** A drop may take long, and must not be begun twice. */
   readonly #rounds = new SharedRounds(() => this.#enforce())
   #note: ClockNote | null = null
@@ -48,8 +50,9 @@ export class Retention implements RetentionControl {
   /** Shard groups have expired by this node's clock, and the other nodes have not confirmed it yet. */
   isUnconfirmed = false
 
-  constructor(state: EngineState) {
+  constructor(state: ViewState, rows: RowStore) {
     this.#state = state
+    this.#rows = rows
     state.shardGroups.clockAheadNs = (durationNs) => (this.#note === null ? 0n : clockAheadNs(this.#note, durationNs))
   }
 
@@ -84,9 +87,9 @@ export class Retention implements RetentionControl {
   async #enforce(): Promise<void> {
     const { log, onEvent } = this.#state.options
     const note = await this.look()
-    if (!this.#state.rows.isExpiring) return
+    if (!this.#rows.isExpiring) return
     const expired = await this.#count(await this.#groupsToDrop(note))
-    for await (const group of this.#state.rows.expire(this.#isStopped ? [] : expired)) {
+    for await (const group of this.#rows.expire(this.#isStopped ? [] : expired)) {
       const { database, retentionPolicy, startNs, endNs, rowCount } = group
       const [from, to] = [startNs, endNs].map((ns) => new Date(Number(ns / NS_PER_MS)).toISOString())
       const place = { database, retentionPolicy, from, to }
@@ -149,7 +152,7 @@ export class Retention implements RetentionControl {
 
   /** In a directory without a note, the newest row that is not in the future counts as the last reading of the clock. */
   async #firstNote(clocks: ClockReading): Promise<ClockNote> {
-    const kept = (await this.#state.stores.registry.clockNote()) as ClockNote | null
+    const kept = (await this.#state.registry.clockNote()) as ClockNote | null
     if (kept !== null) return kept
     let newestNs: bigint | null = null
     for (const { files } of this.#state.storage.tables()) {
@@ -161,7 +164,7 @@ export class Retention implements RetentionControl {
   }
 
   #save(): Promise<void> {
-    return this.#state.stores.registry.apply([{ kind: 'set-clock-note', note: this.#note }])
+    return this.#state.registry.apply([{ kind: 'set-clock-note', note: this.#note }])
   }
 
   #durationMsMax(): number {
@@ -189,7 +192,7 @@ export class Retention implements RetentionControl {
   }
 
   async #count(groups: readonly ShardGroup[]): Promise<readonly CountedShardGroup[]> {
-    const counts = groups.length === 0 ? [] : await this.#state.rows.countRows(groups)
+    const counts = groups.length === 0 ? [] : await this.#rows.countRows(groups)
     return groups.map((group, i) => ({ ...group, rowCount: counts[i] }))
   }
 }

@@ -10,7 +10,7 @@ import { groupBy } from '../domain/collections/group-by.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
 import { floorToInterval, type TimeRange } from '../domain/time-range.js'
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
-import type { EngineState } from '../engine-state.js'
+import type { FileState } from '../file-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange, StoredDigest } from '../registry/registry.js'
 import { forgetReplaced } from '../storage/files/keep-replaced.js'
@@ -60,7 +60,7 @@ interface KnownDay {
 }
 
 export class RowDigests {
-  readonly #state: EngineState
+  readonly #state: FileState
   readonly #restMs: number
   readonly #waits = new StoppableWaits()
   #known = new Map<string, KnownDay>()
@@ -68,13 +68,13 @@ export class RowDigests {
   #running: Promise<void> = Promise.resolve()
 
   /** `restMs`: how long the files of a day have to be the same; 0 = there are no digests. */
-  constructor(state: EngineState, restMs: number) {
+  constructor(state: FileState, restMs: number) {
     this.#state = state
     this.#restMs = restMs
   }
 
   async load(): Promise<void> {
-    this.#stored = await this.#state.stores.registry.digests()
+    this.#stored = await this.#state.registry.digests()
   }
 
   start(): void {
@@ -182,7 +182,7 @@ export class RowDigests {
       ...gone.map((key): MetaChange => ({ kind: 'remove-digest', key })),
     ]
     if (changes.length === 0 || this.#state.isReadOnly) return
-    await this.#state.stores.registry.apply(changes)
+    await this.#state.registry.apply(changes)
     for (const { key, digest } of fresh) this.#stored.set(key, digest)
     for (const key of gone) this.#stored.delete(key)
   }

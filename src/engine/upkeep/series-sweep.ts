@@ -17,7 +17,7 @@
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { finishWith, type Steps } from '../domain/work/steps.js'
-import type { EngineState } from '../engine-state.js'
+import type { FileState } from '../file-state.js'
 import type { UnusedKind } from '../metadata/series/memory-series-table.js'
 import type { Flusher } from './flusher.js'
 
@@ -31,7 +31,7 @@ const UNUSED_SHARE_MIN = 1 / 4
 const RETRY_MS = 60_000
 
 export class SeriesSweep {
-  readonly #state: EngineState
+  readonly #state: FileState
   readonly #flusher: Pick<Flusher, 'flushAll'>
   /** One sweep of a kind at a time: the next one would mark series that the first one has not waited for. */
   readonly #sweeps = { refused: new SerialQueue(), dropped: new SerialQueue() }
@@ -41,7 +41,7 @@ export class SeriesSweep {
   readonly #stopWaiters = new Set<() => void>()
   #isStopped = false
 
-  constructor(state: EngineState, flusher: Pick<Flusher, 'flushAll'>) {
+  constructor(state: FileState, flusher: Pick<Flusher, 'flushAll'>) {
     this.#state = state
     this.#flusher = flusher
   }

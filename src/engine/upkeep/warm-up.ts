@@ -5,7 +5,7 @@
  */
 
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
-import type { EngineState } from '../engine-state.js'
+import type { FileState } from '../file-state.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'
 
@@ -26,7 +26,7 @@ const BUSY_REST_FACTOR = 30
 class Stopped extends Error {}
 
 export class WarmUp {
-  readonly #state: EngineState
+  readonly #state: FileState
   readonly #isBusy: () => boolean
   /** By file id: the part that is decoded next. */
   #nextParts = new Map<number, WarmPart | 'none'>()
@@ -35,7 +35,7 @@ export class WarmUp {
   readonly #waits = new StoppableWaits()
 
   /** `isBusy`: queries are running. */
-  constructor(state: EngineState, isBusy: () => boolean) {
+  constructor(state: FileState, isBusy: () => boolean) {
     this.#state = state
     this.#isBusy = isBusy
   }

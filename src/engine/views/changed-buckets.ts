@@ -7,7 +7,8 @@ import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { type RangeSet, rangeSetOf } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME, intersection, later, type TimeRange } from '../domain/time-range.js'
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
+import type { FileCommits } from '../file-commits.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptByMeasurement } from '../metadata/kept-list.js'
 import { hasViews, type MaterializedView, type ViewDefinition } from '../metadata/materialized-view.js'
@@ -36,27 +37,30 @@ interface StoredChanges extends Pick<ViewDefinition, 'name' | 'createdNs'> {
   readonly dropped?: Pick<DroppedView, 'sourcePolicy' | 'targetPolicy'>
 }
 
+interface BucketState extends Metadata {
+  readonly commits: Pick<FileCommits, 'takeTurn' | 'record'>
+}
+
 export class ChangedBuckets {
   readonly droppedViews = new DroppedViews()
-  readonly #state: EngineState
+  readonly #state: BucketState
   /** By `keyOf`. A snapshot of the metadata replaces the objects of all definitions, so they cannot be the keys. */
   readonly #byView = new Map<string, ViewChanges>()
   #isAnyStored = false
 
-  constructor(state: EngineState) {
+  constructor(state: BucketState) {
     this.#state = state
   }
 
   /** False in a cluster with older nodes. They take each waiting bucket for a deleted one, and know no kept rows. */
   get areRowsKept(): boolean {
-    const { options, meta } = this.#state
-    return options.agreement === undefined || (meta.level ?? 0) >= KEPT_ROWS_LEVEL
+    return this.#state.hasLevel(KEPT_ROWS_LEVEL)
   }
 
   /** Call it before the replay of the WAL. */
-  async load(): Promise<void> {
-    const { stores, meta, hasStamps } = this.#state
-    const stored = (await stores.registry.changedBuckets()) as readonly StoredChanges[]
+  async load(isWalKept: boolean): Promise<void> {
+    const { registry, meta, hasStamps } = this.#state
+    const stored = (await registry.changedBuckets()) as readonly StoredChanges[]
     this.#isAnyStored = stored.length > 0
     for (const { database, name, createdNs, buckets, deleted, lost = NO_BUCKETS, floorNs, dropped } of stored) {
       if (dropped !== undefined) this.droppedViews.add({ database, name, createdNs, lost, ...dropped })
@@ -73,7 +77,7 @@ export class ChangedBuckets {
     }
     // Only the whole backup of a single node has all rows that its progress counts. Without a WAL, each crash loses rows.
     const restores = meta.restores?.slice(stored[0]?.restoreCount ?? 0) ?? []
-    if (restores.some(({ lastSequence }) => hasStamps || lastSequence === null) || !stores.wal.isKept) this.noteAll()
+    if (restores.some(({ lastSequence }) => hasStamps || lastSequence === null) || !isWalKept) this.noteAll()
   }
 
   /** The views of all databases, in order of creation. */

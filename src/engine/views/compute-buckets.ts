@@ -113,7 +113,7 @@ async function rowsAround(
 ): Promise<Record<'stored' | 'raw', SeriesRows[]>> {
   const { state, database, view } = context
   const { statement, sourcePolicy, window } = view
-  const fields = state.catalog.fieldTypes({ database, retentionPolicy: sourcePolicy, measurement }, ALL_TIME)
+  const fields = state.fieldTypes({ database, retentionPolicy: sourcePolicy, measurement }, ALL_TIME)
   // A point that fails a condition on fields is not missing.
   const hasFilter =
     statement.condition !== null &&

@@ -1,16 +1,16 @@
 /** Raw data does not expire while a view still has to compute it. A view without its target policy has nothing to compute. */
 
 import { earlier, later, type TimeRange } from '../domain/time-range.js'
-import type { EngineState } from '../engine-state.js'
 import { runsOf } from '../metadata/bucket-list.js'
 import { waitingUpTo } from '../metadata/materialized-view.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import { workOf } from './plan-step.js'
 import { boundsOf, type PlacedView } from './view-bounds.js'
+import type { ViewState } from './view-state.js'
 
 /** The buckets that have ended, and that the view has to compute. The ranges may overlap. */
-export function waitingRanges(state: EngineState, view: PlacedView): TimeRange[] {
+export function waitingRanges(state: ViewState, view: PlacedView): TimeRange[] {
   const { database, definition, progress } = view
   const { sourcePolicy, targetPolicy, window } = viewQueryOf(definition)
   if ([sourcePolicy, targetPolicy].some((policy) => state.policy(database, policy) === undefined)) return []
@@ -26,7 +26,7 @@ export function waitingRanges(state: EngineState, view: PlacedView): TimeRange[]
 }
 
 /** The expired shard groups of the source that the view needs. It also holds all newer ones: their expiry would freeze older buckets. */
-export function groupsHeldBy(state: EngineState, view: PlacedView): readonly ShardGroup[] {
+export function groupsHeldBy(state: ViewState, view: PlacedView): readonly ShardGroup[] {
   const { database, definition } = view
   const durationNs = state.policy(database, definition.sourcePolicy)?.durationNs ?? 0n
   if (durationNs === 0n) return []
@@ -44,7 +44,7 @@ export function groupsHeldBy(state: EngineState, view: PlacedView): readonly Sha
 }
 
 /** The size of their files, local and cold. */
-export function bytesOfGroups({ storage }: EngineState, groups: readonly ShardGroup[]): number {
+export function bytesOfGroups({ storage }: ViewState, groups: readonly ShardGroup[]): number {
   if (groups.length === 0) return 0
   const [{ database, retentionPolicy, startNs }] = groups
   const { endNs } = groups.at(-1)!

@@ -8,6 +8,7 @@ import { ALL_TIME } from '../domain/time-range.js'
 import { addBuckets, type BucketList, bucketListOf, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
 import { hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
+import { VIEWS_LEVEL } from '../metadata/meta-state.js'
 import { bucketCount } from '../query/operators/window.js'
 import type { ViewStatus } from '../query/show/show-views.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
@@ -61,8 +62,8 @@ export class MaterializedViews {
 
   /** See `ViewRunner`. */
   async runTurn(signal: AbortSignal): Promise<boolean> {
-    const { changedBuckets, catalog, options } = this.#parts.state
-    if (catalog.viewRefusal !== null) return false
+    const { changedBuckets, options } = this.#parts.state
+    if (!this.#parts.state.hasLevel(VIEWS_LEVEL)) return false
     const clientCount = (): number => this.#parts.writtenCount() - this.#writtenCount
     const countBefore = clientCount()
     const startMs = options.monotonicMs()
@@ -85,13 +86,12 @@ export class MaterializedViews {
   }
 
   /** Lets programs without views open the directory again, once neither the metadata nor the WAL needs them. */
-  async dropFeature(): Promise<void> {
-    const { meta, stores } = this.#parts.state
-    if (hasViews(meta) || this.#parts.state.isReadOnly) return
-    const features = await stores.registry.features()
-    if (!features.includes('views')) return
-    if (stores.wal.acknowledgedSequence > (await stores.registry.flushedSequence())) return
-    await stores.registry.apply([{ kind: 'set-features', features: features.filter((each) => each !== 'views') }])
+  async dropFeature(lastSequence: bigint): Promise<void> {
+    const { meta, registry, isReadOnly } = this.#parts.state
+    if (hasViews(meta) || isReadOnly) return
+    const features = await registry.features()
+    if (!features.includes('views') || lastSequence > (await registry.flushedSequence())) return
+    await registry.apply([{ kind: 'set-features', features: features.filter((each) => each !== 'views') }])
   }
 
   /** Returns false when the work has failed, or the view is paused. */

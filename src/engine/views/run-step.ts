@@ -6,7 +6,6 @@
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
 import { intersection, type TimeRange, type TimeSpan } from '../domain/time-range.js'
-import type { EngineState } from '../engine-state.js'
 import {
   addBuckets,
   type BucketList,
@@ -34,6 +33,7 @@ import { type ComputeContext, computeBuckets } from './compute-buckets.js'
 import { planStep } from './plan-step.js'
 import { splitByTypes } from './split-by-types.js'
 import { boundsOf, type PlacedView } from './view-bounds.js'
+import type { ViewState } from './view-state.js'
 
 /** Each further query or write might wait for a timeout. */
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
@@ -42,10 +42,12 @@ const ERROR_CHARACTERS_MAX = 1000
 const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }
 
 export interface ViewParts {
-  readonly state: EngineState
+  readonly state: ViewState
   readonly propose: (command: MetaCommand) => Promise<void>
   readonly query: (request: QueryRequest) => AsyncIterable<QueryEvent>
   readonly writeRows: CatalogWriter['writeRows']
+  /** Resolves when the written rows are synced, and a majority of the cluster has them. */
+  readonly makeDurable: () => Promise<void>
   /** All points since the start, those of views included. */
   readonly writtenCount: () => number
 }
@@ -86,8 +88,7 @@ export async function runStep(
     await agreement?.catchUp('all-rows', 'a materialized view')
     const context = { ...parts, database, view, nowNs, ask, checkStillDue, missingIn }
     const { failures, ...lists } = await computeAll(runs, signal, context)
-    await state.stores.wal.syncAcknowledged()
-    await agreement?.confirm(state.stores.wal.sharedSequence, 'quorum')
+    await parts.makeDurable()
     if (!state.changedBuckets.areRowsKept) changes.lost.addAll(keptByMeasurement(lists.kept))
     const outcome = { failed: bucketListOf(failures), failure: failures[0] ?? null }
     const missing = { deleted: changes.deleted.list, ...lists }
@@ -146,7 +147,7 @@ async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, conte
 }
 
 /** Those with raw points, and those with only rows in the target. */
-function measurementsOf(state: EngineState, database: string, view: ViewQuery, run: BucketRun): readonly string[] {
+function measurementsOf(state: ViewState, database: string, view: ViewQuery, run: BucketRun): readonly string[] {
   if (run.measurement !== EACH_MEASUREMENT) return [run.measurement]
   const { fieldTypes } = state.runtime(database)
   const sources = [...fieldTypes.measurementsIn(view.sourcePolicy, run.range)].filter(view.reads)
@@ -160,7 +161,7 @@ function measurementsOf(state: EngineState, database: string, view: ViewQuery, r
  */
 function isWriter({ state, database, view }: ComputeContext, measurement: string): boolean {
   const hasSource = ({ sourcePolicy }: ViewQuery, name: string | null): boolean =>
-    name !== null && state.catalog.measurementsOf(database, sourcePolicy).includes(name)
+    name !== null && state.measurementsOf(database, sourcePolicy).includes(name)
   let isOlder = true
   for (const { definition } of state.database(database)?.views ?? []) {
     isOlder &&= definition.name !== view.name
@@ -174,7 +175,7 @@ function isWriter({ state, database, view }: ComputeContext, measurement: string
   return true
 }
 
-function currentView(state: EngineState, { database, definition }: PlacedView): PlacedView | null {
+function currentView(state: ViewState, { database, definition }: PlacedView): PlacedView | null {
   const view = state
     .database(database)
     ?.views?.find(
@@ -183,7 +184,7 @@ function currentView(state: EngineState, { database, definition }: PlacedView): 
   return view === undefined ? null : { database, ...view }
 }
 
-function checkDue(state: EngineState, placed: PlacedView, range: TimeRange, nowNs: bigint): void {
+function checkDue(state: ViewState, placed: PlacedView, range: TimeRange, nowNs: bigint): void {
   const view = currentView(state, placed)
   const isDue =
     view !== null &&
@@ -193,8 +194,8 @@ function checkDue(state: EngineState, placed: PlacedView, range: TimeRange, nowN
 }
 
 /** Assumes that rows are spread evenly over the times of a file, and have all fields. */
-function valueCounts(state: EngineState, database: string, view: ViewQuery, run: BucketRun): number[] {
-  const { storage, catalog } = state
+function valueCounts(state: ViewState, database: string, view: ViewQuery, run: BucketRun): number[] {
+  const { storage } = state
   const { range } = run
   const share = ({ minNs, maxNs }: TimeSpan): number => {
     if (maxNs < range.startNs || minNs >= range.endNs) return 0
@@ -206,9 +207,7 @@ function valueCounts(state: EngineState, database: string, view: ViewQuery, run:
     if (table === undefined) return 0
     const { rowCount, spans } = storage.inMemory(table)
     const parts = [...table.files, ...spans.map((span) => ({ rowCount: rowCount / spans.length, ...span }))]
-    return (
-      catalog.fieldTypes(table.name, range).size * parts.reduce((sum, part) => sum + part.rowCount * share(part), 0)
-    )
+    return state.fieldTypes(table.name, range).size * parts.reduce((sum, part) => sum + part.rowCount * share(part), 0)
   }
   return measurementsOf(state, database, view, run).map((measurement) =>
     Math.max(countIn(view.sourcePolicy, measurement), countIn(view.targetPolicy, view.targetOf(measurement))),

@@ -3,15 +3,15 @@
 import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../domain/range-set.js'
 import { ALL_TIME, intersection, later } from '../domain/time-range.js'
-import type { EngineState } from '../engine-state.js'
 import { bucketListOf } from '../metadata/bucket-list.js'
 import type { CreateView } from '../metadata/materialized-view.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import { wholeBuckets } from './bucket-cuts.js'
 import { expiredBefore } from './view-bounds.js'
+import type { ViewState } from './view-state.js'
 
 /** Throws `unsupported` when the statement names missing raw data, and older nodes would ignore that. */
-export function startView(state: EngineState, { asked, ...command }: CreateView): CreateView {
+export function startView(state: ViewState, { asked, ...command }: CreateView): CreateView {
   const { database, definition } = command
   if (!state.changedBuckets.areRowsKept) {
     if (asked === undefined) return command
@@ -21,7 +21,7 @@ export function startView(state: EngineState, { asked, ...command }: CreateView)
   }
   const view = viewQueryOf(definition)
   const { fieldTypes } = state.runtime(database)
-  const lost = state.catalog.measurementsOf(database, view.targetPolicy).flatMap((target) => {
+  const lost = state.measurementsOf(database, view.targetPolicy).flatMap((target) => {
     const measurement = view.sourceOf(target)
     if (measurement === null) return []
     const ranges = [

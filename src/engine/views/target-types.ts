@@ -3,23 +3,23 @@
 import { isValid } from '../domain/columns/column.js'
 import { isNumeric } from '../domain/field-type.js'
 import { ALL_TIME, intersection, isInside, rangeAround, type TimeRange } from '../domain/time-range.js'
-import type { EngineState } from '../engine-state.js'
 import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import type { BucketRun } from '../metadata/bucket-list.js'
 import type { SeriesRows } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
 import type { ViewQuery } from '../query/views/view-query.js'
 import { cutFrom } from './bucket-cuts.js'
+import type { ViewState } from './view-state.js'
 
 export interface ViewPlace {
-  readonly state: EngineState
+  readonly state: ViewState
   readonly database: string
   readonly view: ViewQuery
 }
 
 export function targetTypes({ measurement, range }: BucketRun, { state, database, view }: ViewPlace) {
   const table = { database, retentionPolicy: view.targetPolicy, measurement: view.targetOf(measurement) }
-  return state.catalog.fieldTypes(table, range)
+  return state.fieldTypes(table, range)
 }
 
 export function printTarget({ measurement }: BucketRun, { view }: ViewPlace): string {
@@ -101,5 +101,5 @@ function bucketsStartingIn({ startNs, endNs }: TimeRange, { window }: ViewQuery)
 }
 
 export function sourceTypes({ measurement, range }: BucketRun, { state, database, view }: ViewPlace) {
-  return state.catalog.fieldTypes({ database, retentionPolicy: view.sourcePolicy, measurement }, range)
+  return state.fieldTypes({ database, retentionPolicy: view.sourcePolicy, measurement }, range)
 }

@@ -1,11 +1,11 @@
 /** The times between which a view may change its buckets. */
 
 import { ALL_TIME, earlier, later } from '../domain/time-range.js'
-import type { EngineState } from '../engine-state.js'
 import type { MaterializedView, ViewDefinition } from '../metadata/materialized-view.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
 import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
 import { cutBefore, cutFrom } from './bucket-cuts.js'
+import type { ViewState } from './view-state.js'
 
 export interface PlacedView extends MaterializedView {
   readonly database: string
@@ -25,11 +25,7 @@ export interface ViewBounds {
 }
 
 /** Both policies of the view must exist. */
-export function boundsOf(
-  state: EngineState,
-  { database, definition, progress }: PlacedView,
-  nowNs: bigint,
-): ViewBounds {
+export function boundsOf(state: ViewState, { database, definition, progress }: PlacedView, nowNs: bigint): ViewBounds {
   const view = viewQueryOf(definition)
   const { window, sourcePolicy, targetPolicy } = view
   const openNs = cutBefore(window, nowNs)
@@ -58,7 +54,7 @@ export function boundsOf(
 
 /** The time before which shard groups of the source may have expired already. */
 export function expiredBefore(
-  state: EngineState,
+  state: ViewState,
   database: string,
   { sourcePolicy }: ViewDefinition,
   nowNs: bigint,
@@ -73,12 +69,12 @@ function keptSince({ durationNs }: RetentionPolicy, nowNs: bigint): bigint {
   return durationNs === 0n ? ALL_TIME.startNs : later(ALL_TIME.startNs, nowNs - durationNs)
 }
 
-function oldestGroupNs({ shardGroups }: EngineState, database: string, policy: string): bigint | null {
+function oldestGroupNs({ shardGroups }: ViewState, database: string, policy: string): bigint | null {
   const [oldest] = shardGroups.ofPolicy(database, policy)
   return oldest === undefined ? null : later(ALL_TIME.startNs, oldest.startNs)
 }
 
-function hasRowsBefore({ storage }: EngineState, database: string, view: ViewQuery, timeNs: bigint): boolean {
+function hasRowsBefore({ storage }: ViewState, database: string, view: ViewQuery, timeNs: bigint): boolean {
   return [...storage.tables()].some((table) => {
     const { name, files } = table
     if (name.database !== database || name.retentionPolicy !== view.targetPolicy) return false

@@ -4,10 +4,10 @@
  * anything is wrong with one of them, each goes the usual way.
  */
 
-import type { WriteOutcome, WriteRequest } from '../engine.js'
 import { parseBodies } from '../line-protocol/parse-bodies.js'
 import { findPolicy, storeIfPlain, type WritePath } from './store-points.js'
 import { findDatabase, writePoints } from './write-points.js'
+import type { WriteOutcome, WriteRequest } from './write-request.js'
 
 const BODY_BYTES_MAX = 2 ** 12
 /** Parsed without a pause. */

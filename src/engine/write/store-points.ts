@@ -5,14 +5,11 @@
  */
 
 import type { DatabaseRuntime } from '../database-runtime.js'
-import type { AskedConsistency } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
-import type { RecordMark } from '../domain/record-mark.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
-import type { WriteOutcome } from '../engine.js'
 import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
 import {
   type CheckedBatch,
@@ -25,6 +22,7 @@ import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
 import type { RowStore } from '../row-store.js'
 import type { WriteProofs } from './write-proofs.js'
+import type { PointOrder, WriteOutcome } from './write-request.js'
 
 /** A new field needs two proofs, and more only when its claim is released or dropped meanwhile. */
 const PROOF_COUNT_MAX = 6
@@ -43,22 +41,6 @@ export interface WritePath {
   readonly rows: Pick<RowStore, 'waitForRoom' | 'put'>
   /** Called when the rows are stored. */
   tellStored(runtime: DatabaseRuntime, retentionPolicy: string, batch: PointBatch): void
-}
-
-/** Where the points of a write go, and what applies to all of them. */
-export interface PointOrder {
-  /** '' = the database's default. */
-  readonly retentionPolicy: string
-  readonly nowNs: bigint
-  /** The client that writes, for the report of where series come from. */
-  readonly client?: string
-  /** Neither the limits of series nor the write limits of the policy apply. */
-  readonly isRestore?: boolean
-  /** See `WriteTarget`. */
-  readonly isView?: boolean
-  readonly consistency?: AskedConsistency | undefined
-  /** For rows that are written again: replaces the mark of the next record. */
-  readonly mark?: () => RecordMark
 }
 
 /**

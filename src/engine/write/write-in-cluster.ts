@@ -6,14 +6,14 @@
 
 import type { AskedConsistency } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { WriteOutcome } from '../engine.js'
-import type { EngineState } from '../engine-state.js'
+import type { Metadata } from '../engine-metadata.js'
 import { isRemovalBehind } from '../metadata/row-removals.js'
 import type { Agreement } from '../replica/agreement.js'
+import type { WriteOutcome } from './write-request.js'
 
 export async function writeInCluster(
   agreement: Agreement,
-  state: EngineState,
+  state: Metadata & { readonly wal: { readonly sharedSequence: bigint } },
   write: () => Promise<WriteOutcome>,
   asked?: AskedConsistency,
 ): Promise<WriteOutcome> {
@@ -27,7 +27,7 @@ export async function writeInCluster(
       return await write()
     })
     // This record, and at most others that were synced together with it.
-    if (outcome.writtenCount > 0) await agreement.confirm(state.stores.wal.sharedSequence, consistency)
+    if (outcome.writtenCount > 0) await agreement.confirm(state.wal.sharedSequence, consistency)
     return outcome
   }
   const { appliedIndex } = state

@@ -6,12 +6,12 @@
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints, PointParser } from '../domain/points/parsed-points.js'
-import type { WriteFormat, WriteOutcome, WriteRequest } from '../engine.js'
 import { LineProtocolParser } from '../line-protocol/line-protocol-parser.js'
 import type { Database } from '../metadata/meta-state.js'
 import { MessagePackColumnParser } from '../msgpack-ingest/message-pack-column-parser.js'
 import { MessagePackPointParser } from '../msgpack-ingest/message-pack-point-parser.js'
 import { storePoints, type WritePath } from './store-points.js'
+import type { WriteFormat, WriteOutcome, WriteRequest } from './write-request.js'
 
 /** 1 to 2 ms of parsing, so that a 25 MB body does not hold up queries. */
 const SLICE_BYTES = 2 ** 19

@@ -9,12 +9,12 @@ import type { FieldType } from '../domain/field-type.js'
 import { type ParsedPoints, withoutFaults } from '../domain/points/parsed-points.js'
 import { type ColumnBuilder, type NewField, PointBatchBuilder } from '../domain/points/point-batch-builder.js'
 import { PointDrops } from '../domain/points/point-drops.js'
-import type { WriteOutcome } from '../engine.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import type { SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
 import { storePoints, type WritePath } from './store-points.js'
+import type { WriteOutcome } from './write-request.js'
 
 /**
  * Throws `database-not-found`, `retention-policy-not-found`, `unavailable`, `no-space`, and `invalid` for names that

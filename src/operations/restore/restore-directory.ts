@@ -358,7 +358,7 @@ class DirectoryRestore {
     const expected = files.length
     const check = async (engine: Engine): Promise<void> => {
       // The catalog in the bucket is still that of the upload directory, which has no tombstones.
-      await engine.tier?.settle()
+      await engine.files?.tier?.settle()
       const { parquetFileCount } = engine.observe.stats()
       if (parquetFileCount < expected) {
         throw new BackupError('damaged', `the restored database has ${parquetFileCount} files instead of ${expected}`)

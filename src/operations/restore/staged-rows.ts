@@ -68,7 +68,7 @@ export class StagedRows {
 
   /** `missingIds`: files that the registry lists and the directory lacks. */
   async slices(missingIds: readonly number[] = []): Promise<Slice[]> {
-    const checkpoint = await this.#engine.checkpoint()
+    const checkpoint = await this.#engine.requireFiles().checkpoint()
     const slices = new Map<string, Slice>()
     const files = this.#engine.observe.inspection.files()
     const withDeletes = new Set(files.filter(({ hiddenCount }) => hiddenCount > 0).map(({ file }) => file.id))

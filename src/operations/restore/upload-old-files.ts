@@ -53,8 +53,14 @@ export async function uploadOldFiles(files: readonly ManifestFile[], parts: Uplo
   )) {
     await directory.add((await copy(batch)).map(({ id }) => entries.get(id)!))
     await withEngine(async (engine) => {
-      await engine.tier!.move()
-      if (engine.tier!.status().policies.every(({ waiting }) => waiting.fileCount === 0)) return
+      await engine.requireFiles().tier!.move()
+      if (
+        engine
+          .requireFiles()
+          .tier!.status()
+          .policies.every(({ waiting }) => waiting.fileCount === 0)
+      )
+        return
       throw new HyperbyteError('unavailable', `some files did not move to ${options.store.location}`)
     }, options)
   }

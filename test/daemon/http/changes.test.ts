@@ -9,7 +9,7 @@ async function open() {
   const { now: source } = await openSource()
   const http = await openServerFor(source.engine, { closeTimeoutMs: 600_000 })
   onTestFinished(() => http.server.close())
-  const reads = vi.spyOn(source.engine, 'readChanges')
+  const reads = vi.spyOn(source.engine.requireFiles(), 'readChanges')
   const untilWaiting = () => expect.poll(() => reads.mock.calls.length, LONG).toBeGreaterThan(1)
   return { source, http, reads, untilWaiting, get: (query: string) => http.send('GET', `/api/v1/changes?${query}`) }
 }

@@ -27,7 +27,7 @@ test('a checkpoint over HTTP has the bytes of one inside the engine', async () =
   await database.engine.flush()
   await database.write('m v=2 2')
   const client = await openTestClient(server.server.url)
-  const [remote, local] = [await RemoteCheckpoint.open(client), await database.engine.checkpoint()]
+  const [remote, local] = [await RemoteCheckpoint.open(client), await database.engine.requireFiles().checkpoint()]
   expect(remote.info).toEqual(local.info)
   for (const part of ['registry', 'wal'] as const) {
     expect((await bytesOf(remote[part]())).equals(await bytesOf(local[part]()))).toBe(true)

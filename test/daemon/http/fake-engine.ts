@@ -1,8 +1,8 @@
 /** An engine for tests of the HTTP server: answers what the test scripts, remembers what it was asked. */
 
+import type { FileStore } from '../../../src/engine/engine.js'
 import type {
   Catalog,
-  Checkpoint,
   Column,
   ContinuousQueryInfo,
   Damage,
@@ -29,7 +29,25 @@ const STATS: EngineStats = { ...EMPTY_STATS, writtenRowCount: 1 }
 
 export class FakeEngine implements Engine {
   readonly clickhouse = null
-  readonly tier = null
+  readonly files: FileStore = {
+    tier: null,
+    checkpoint: () => Promise.reject(new Error('nothing to copy')),
+    readChanges: () => Promise.reject(new Error('nothing to read')),
+    warmUp: async () => {},
+    compact: async () => {},
+    mergeNext: async () => null,
+    scrubProgress: () => ({
+      intervalMs: 0,
+      startedNs: null,
+      finishedNs: null,
+      isReading: false,
+      readFileCount: 0,
+      fileCount: 0,
+      readByteCount: 0,
+      byteCount: 0,
+    }),
+  }
+  readonly requireFiles = (): FileStore => this.files
   readonly writes: WriteRequest[] = []
   readonly queries: QueryRequest[] = []
   meta: MetaState = { ...EMPTY_META_STATE, databases: new Map([databaseEntry('d'), databaseEntry('d2')]) }
@@ -76,9 +94,6 @@ export class FakeEngine implements Engine {
   async writeRows(): Promise<{ writtenCount: number; message: null }> {
     return { writtenCount: 0, message: null }
   }
-  async checkpoint(): Promise<Checkpoint> {
-    throw new Error('nothing to copy')
-  }
   readonly replica = {} as Replica
   readonly backups = { add: async () => {}, list: () => [] }
   readonly retention = { held: () => [], acceptClock: async () => [] }
@@ -86,16 +101,6 @@ export class FakeEngine implements Engine {
   readonly damages: Damages = {
     list: () => this.currentDamages,
     accept: async () => [],
-    scrubProgress: () => ({
-      intervalMs: 0,
-      startedNs: null,
-      finishedNs: null,
-      isReading: false,
-      readFileCount: 0,
-      fileCount: 0,
-      readByteCount: 0,
-      byteCount: 0,
-    }),
   }
   onStored(): () => void {
     return () => {}
@@ -106,7 +111,6 @@ export class FakeEngine implements Engine {
     return []
   }
   killQuery(): void {}
-  async warmUp(): Promise<void> {}
   forgetStatements(): void {}
   readonly observe: EngineInsight = {
     writeRefusal: () => null,
@@ -128,11 +132,7 @@ export class FakeEngine implements Engine {
     inspection: { plannedMerges: () => [], mergePlaceCount: 1 } as Partial<Inspection> as Inspection,
   }
   async flush(): Promise<void> {}
-  async mergeNext(): Promise<null> {
-    return null
-  }
   async freeSeries(): Promise<void> {}
-  async compact(): Promise<void> {}
   async close(): Promise<void> {}
 }
 

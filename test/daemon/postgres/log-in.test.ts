@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ServerCertificate } from '../../../src/config/read-certificate.js'
 import { logIn } from '../../../src/daemon/postgres/log-in.js'
-import { makeCatalog } from '../../../src/engine/make-catalog.js'
+import { catalogAt } from '../../engine/catalog-at.js'
 import type { TestEngine } from '../../engine/open-test-engine.js'
 import { makeCertificate, type TestCertificate } from '../../support/make-certificate.js'
 import {
@@ -126,7 +126,7 @@ test('a password without a verifier gets one at its next login over HTTP, unless
 })
 
 test('verifiers are stored only with the listener on, and in a cluster only when all nodes know them', () => {
-  const isStored = (options: object, level?: number) => makeCatalog({ options, meta: { level } } as never).isScramStored
+  const isStored = (options: object, level?: number) => catalogAt(options, level).isScramStored
   const member = { isScramWanted: true, agreement: {} }
   expect([isStored({}), isStored(member), isStored(member, 4)]).toEqual([false, false, false])
   expect([isStored({ isScramWanted: true }, 4), isStored(member, 5)]).toEqual([true, true])

@@ -62,13 +62,13 @@ test('what was restored from a node of a cluster goes on as a single node, where
   await members.at(1).write('m a=1,b=1 1')
   await members.at(1).write('m b=2 1')
   await members.at(1).engine.flush()
-  const checkpoint = await members.at(1).engine.checkpoint()
+  const checkpoint = await members.at(1).engine.requireFiles().checkpoint()
   await copy(checkpoint)
   await checkpoint.release()
   const restored = await openAt(target, { nowNs: () => 0n })
   await restored.write('m a=3 1')
   expect(await restored.ask('SELECT a, b FROM m')).toEqual(['m | time=1 a=3 b=2'])
-  await restored.engine.compact()
+  await restored.engine.requireFiles().compact()
   expect(await restored.ask('SELECT a, b FROM m')).toEqual(['m | time=1 a=3 b=2'])
   await restored.engine.close()
 })
@@ -77,7 +77,7 @@ test('a copied checkpoint has the rows of its moment, from files and from the lo
   await source.write('m,host=a v=1 1')
   await source.engine.flush()
   await source.write('m,host=b v=2 2')
-  const checkpoint = await source.engine.checkpoint()
+  const checkpoint = await source.engine.requireFiles().checkpoint()
   await source.write('m,host=c v=3 3')
   await source.ask('CREATE DATABASE later', '')
   expect(checkpoint.info).toMatchObject({ fileCount: 1, flushedSequence: 1n, lastSequence: 2n, nodeId: 0 })
@@ -86,7 +86,7 @@ test('a copied checkpoint has the rows of its moment, from files and from the lo
   expect(await askCopy('SELECT v FROM m')).toEqual(['m | time=1 v=1', 'm | time=2 v=2'])
   expect((await askCopy('SHOW DATABASES')).join()).not.toContain('later')
   const same = await openAt(target, {})
-  const { instanceId } = (await same.engine.checkpoint()).info
+  const { instanceId } = (await same.engine.requireFiles().checkpoint()).info
   await same.engine.close()
   expect(instanceId).toBe(checkpoint.info.instanceId)
 })
@@ -97,8 +97,8 @@ test('files of a checkpoint outlive their merge, their drop and a flush with tru
     await source.engine.flush()
   }
   await source.write('m v=4 4')
-  const checkpoint = await source.engine.checkpoint()
-  await source.engine.compact()
+  const checkpoint = await source.engine.requireFiles().checkpoint()
+  await source.engine.requireFiles().compact()
   await source.ask('DROP MEASUREMENT m')
   await source.engine.flush()
   await copy(checkpoint)
@@ -110,14 +110,14 @@ test('files of a checkpoint outlive their merge, their drop and a flush with tru
 test('a drop that happened before the checkpoint stays a drop', async () => {
   await source.write('m v=1 1\nn v=1 1')
   await source.ask('DROP MEASUREMENT m')
-  const checkpoint = await source.engine.checkpoint()
+  const checkpoint = await source.engine.requireFiles().checkpoint()
   await copy(checkpoint)
   await checkpoint.release()
   expect(await askCopy('SHOW MEASUREMENTS')).toEqual(['measurements | name=n'])
 })
 
 test('a copy of the registry that was cut off or changed is refused', async () => {
-  const checkpoint = await source.engine.checkpoint()
+  const checkpoint = await source.engine.requireFiles().checkpoint()
   const pieces: Uint8Array[] = []
   for await (const piece of checkpoint.registry()) pieces.push(piece)
   await checkpoint.release()
@@ -143,7 +143,7 @@ test('a checkpoint that could not be taken holds no files', async () => {
   vi.spyOn(Wal.prototype, 'snapshot').mockImplementationOnce(() => {
     throw new Error('the log is being reopened')
   })
-  await expect(source.engine.checkpoint()).rejects.toThrow('being reopened')
+  await expect(source.engine.requireFiles().checkpoint()).rejects.toThrow('being reopened')
   await source.ask('DROP MEASUREMENT m')
   await vi.waitFor(async () => {
     const names = await readdir(path.join(source.dataDir, 'data'), { recursive: true })

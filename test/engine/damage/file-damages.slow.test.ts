@@ -136,14 +136,17 @@ test('merges leave damaged files alone and do not reach over them', async () => 
   await flipBit(others[4])
   // As a disk does it: nothing tells of the change.
   await utimes(others[4], atime, mtime)
-  await db.engine.compact().catch(() => {})
-  await db.engine.compact()
+  await db.engine
+    .requireFiles()
+    .compact()
+    .catch(() => {})
+  await db.engine.requireFiles().compact()
   expect(filesOf('other')).toHaveLength(3)
   expect(filesOf('other')).toContain(others[4])
   await rename(`${others[4]}.copy`, others[4])
   // The last write wins although the file in the middle comes back after the merges.
   await vi.waitFor(async () => expect(await db.ask('SELECT v FROM other')).toEqual(['other | time=1 v=8']), 60_000)
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   expect(filesOf('other')).toHaveLength(1)
   expect(await db.ask('SELECT v FROM other')).toEqual(['other | time=1 v=8'])
 })

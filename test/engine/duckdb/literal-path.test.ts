@@ -27,6 +27,6 @@ test.each([
   const query = 'SELECT count(s), sum(v) FROM m GROUP BY host'
   const expected = ['m host=a | time=0 count=45000 sum=75000']
   expect(await db.ask(query)).toEqual(expected)
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   expect(await db.ask(query)).toEqual(expected)
 })

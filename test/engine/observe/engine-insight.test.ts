@@ -51,7 +51,7 @@ describe('the database seen from inside', () => {
     }
     const [group] = test.engine.observe.storage().mergeQueue
     expect(group).toMatchObject({ table: { database: 'db', measurement: 'cpu' }, fileCount: 4 })
-    await test.engine.compact()
+    await test.engine.requireFiles().compact()
     expect(events.map(({ kind }) => kind)).toEqual(['flush', 'flush', 'flush', 'flush', 'merge'])
     expect(events[0]).toMatchObject({ fileCount: 1, rowCount: 10 })
     expect(events[4]).toMatchObject({ inputFileCount: 4, inputByteCount: group.byteCount })

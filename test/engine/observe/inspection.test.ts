@@ -30,7 +30,7 @@ test('files are listed with what merging would make of them', async () => {
     ['cpu', 1, 0],
   ])
   expect(inspection.plannedMerges()).toMatchObject([{ reason: 'level', table: { measurement: 'cpu' } }])
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   expect(inspection.plannedMerges()).toEqual([])
   expect(inspection.files()).toHaveLength(1)
 })
@@ -89,7 +89,7 @@ test('the log of a closed directory is read record by record', async () => {
   await db.ask('DELETE FROM cpu WHERE time = 1; DROP MEASUREMENT cpu')
   const { lastSequence } = await db.engine.observe.inspection.log()
   const kinds: string[] = []
-  const checkpoint = await db.engine.checkpoint()
+  const checkpoint = await db.engine.requireFiles().checkpoint()
   for await (const piece of checkpoint.wal()) {
     for (const record of splitRecords(piece)) kinds.push(readRecordHead(record).kind)
   }

@@ -40,7 +40,7 @@ test.each([
   expect(await db.ask(query)).toEqual(answer)
   db = await db.reopen({ readLimits: BY_SQL })
   expect(await db.ask(query)).toEqual(answer)
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   expect(await storedCodecs()).toEqual(['SNAPPY'])
   expect(await db.ask(query)).toEqual(answer)
 })

@@ -76,7 +76,7 @@ test('files of a flush, merge and drop that a crash cut off are deleted, and not
   const merged = await copy('merged')
   // The other way round: the registry has the change, and the files from before are still there.
   const sources = await copy('sources', ['data'])
-  expect(await db.engine.mergeNext(() => true)).not.toBe(null)
+  expect(await db.engine.requireFiles().mergeNext(() => true)).not.toBe(null)
   await copy('merged', ['data'])
   await copy('sources')
   const registeredCount = (await parquetFiles(path.join(db.dataDir, 'data'))).length

@@ -17,7 +17,7 @@ test('a merged file is a leftover when all its sources are registered or were re
     names.map(async (name, id) => ({ id: 1000 + id, sha256: await sha256OfFile(path.join(data, name)) })),
   )
   expect(sources).toHaveLength(4)
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   const find = (removed: typeof sources) =>
     findUnregistered(data, { files: [], removed, flushedSequence: 4n, records: async function* () {} })
   const merged = [...filesBelow(data)].find((name) => !names.includes(name))

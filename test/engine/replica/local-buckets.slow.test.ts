@@ -65,7 +65,7 @@ test('a damaged file is replaced by the rows of another node, and newer rows sta
   const healed = await first.ask(ALL)
   expect(healed).toHaveLength(expected.length + 1)
   expect(healed).toContain('m host=a | time=1 v=9')
-  await first.engine.compact()
+  await first.engine.requireFiles().compact()
   expect(await first.ask(ALL)).toEqual(healed)
   await members.restart(1)
   expect(await members.at(1).ask(ALL)).toEqual(healed)
@@ -86,7 +86,7 @@ test('rows that are deleted while they are copied stay away, and newer ones do n
   await copy(members, 1, 2, { beforeAdoption })
   const left = ['m host=a | time=1 v=4', 'm host=b | time=5 v=5', 'm host=c | time=3 v=3']
   expect(await first.ask(ALL)).toEqual(left)
-  await first.engine.compact()
+  await first.engine.requireFiles().compact()
   expect(await first.ask(ALL)).toEqual(left)
 })
 
@@ -106,7 +106,7 @@ test('two nodes that each have rows of their own have all of them after both hav
   for (const node of members.nodes) {
     expect(await node.ask(ALL)).toEqual([...all, ...own])
     expect(await node.ask('SELECT count(v), count(w) FROM m')).toEqual(['m | time=0 count=3 count_1=1'])
-    await node.engine.compact()
+    await node.engine.requireFiles().compact()
     expect(await node.ask(ALL)).toEqual([...all, ...own])
     expect(await node.ask('SHOW FIELD KEYS')).toHaveLength(3)
   }
@@ -154,6 +154,6 @@ test('rows that are flushed while the same ones are copied count once', async ()
   await engine.replica.buckets.adopt(held.buckets[0], { ...held, coveredSequence, read }).finally(held.release)
   const { days } = await engine.replica.buckets.digests(true)
   expect(days.map(({ digest }) => Number.parseInt(digest, 10))).toEqual([2])
-  await engine.compact()
+  await engine.requireFiles().compact()
   expect(await ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=2'])
 })

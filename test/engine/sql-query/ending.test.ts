@@ -67,7 +67,7 @@ test('KILL QUERY and the time limit end a statement that computes', async () => 
 test('a suspended statement keeps its rows while they are flushed, merged and dropped', async () => {
   await db.write('m,host=d v=4 4000')
   const result = await db.engine.sql.run(sqlRequestOf('SELECT host FROM m, range(50000)'))
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   await db.ask('DROP MEASUREMENT m')
   expect(await readRows(result)).toHaveLength(200_000)
   await expectReleased()

@@ -96,7 +96,7 @@ async function writeRounds(nodes: readonly TestEngine[], seed: number, exchange 
   const round = fc.record({ points: fc.array(point, { minLength: 300, maxLength: 400 }), deletion })
   for (const [i, { points, deletion }] of fc.sample(round, { numRuns: 5, seed }).entries()) {
     for (const node of nodes) await node.engine.flush()
-    if (i === 2) await nodes[0].engine.compact()
+    if (i === 2) await nodes[0].engine.requireFiles().compact()
     for (const [n, node] of nodes.entries())
       await node.write(points.filter((_, j) => j % nodes.length === n).join('\n'))
     await exchange()
@@ -119,7 +119,7 @@ test('with many late rows', async () => {
 test('after a merge and a restart', async () => {
   const first = await openTestEngine()
   await writeRounds([first], 2)
-  await first.engine.compact()
+  await first.engine.requireFiles().compact()
   await first.write(fc.sample(point, 50).join('\n'))
   const db = await first.reopen()
   onTestFinished(() => db.remove())

@@ -99,7 +99,7 @@ test('files of a few rows are merged as DuckDB would merge them', async () => {
       await db.engine.flush()
       if (round === 2) await db.ask("DELETE FROM m WHERE host = 'h2' AND time < 30")
     }
-    await db.engine.compact()
+    await db.engine.requireFiles().compact()
     expect(db.engine.observe.stats().parquetFileCount).toBe(1)
     const after = await db.reopen()
     opened.splice(opened.indexOf(db), 1, after)

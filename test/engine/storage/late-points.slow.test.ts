@@ -80,7 +80,7 @@ test.each(['v', 'file_index'])(
       .sort((a, b) => a.host - b.host || a.time - b.time)
       .map(({ host, time, value }) => `m host=${host} | time=${time} ${field}=${value} s=x`)
     expect(await db.ask(`SELECT ${field}, s FROM m GROUP BY host`)).toEqual(expected)
-    await db.engine.compact()
+    await db.engine.requireFiles().compact()
     expect(await db.ask(`SELECT ${field}, s FROM m GROUP BY host`)).toEqual(expected)
   },
 )

@@ -8,7 +8,7 @@ test('a text that begins with U+FEFF keeps it through flushes and merges, and so
     await db.write(`m s="\ufeffa" ${time}\n\ufeffn v=1 ${time}`)
     await db.engine.flush()
   }
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   expect(await db.ask('SELECT s FROM m')).toEqual(['m | time=1 s=\ufeffa', 'm | time=2 s=\ufeffa'])
   expect((await db.ask('SHOW SERIES')).at(-1)).toContain('\ufeffn')
 })

@@ -36,7 +36,7 @@ test('aggregates, filters and last points are the same with and without SQL', as
   onTestFinished(() => db.remove())
   for (let tick = 0; tick < 12_000; tick += 2000) await db.write(linesOf(tick, tick + 2000, 0))
   await db.engine.flush()
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   await db.write(linesOf(11_990, 12_200, 1))
   await db.engine.flush()
   await db.ask("DELETE FROM m WHERE host = 'h3' AND time >= 50005 AND time < 60000")

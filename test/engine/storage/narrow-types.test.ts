@@ -83,7 +83,7 @@ test.each([
   for (const time of [1, 2, 3]) {
     await db.write(`m v=${first} ${time}\nm v=${second} ${WEEK_NS + time}`)
     await db.engine.flush()
-    await db.engine.compact()
+    await db.engine.requireFiles().compact()
   }
   for (const [value, condition] of [
     [first, 'time < 4'],

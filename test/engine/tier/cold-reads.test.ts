@@ -104,7 +104,7 @@ describe('reads of cold files', () => {
 
     await t.db.ask(`DELETE FROM m WHERE host = 'h8' AND time < ${WEEK_NS}`)
     t.nowNs += WEEK_NS
-    await t.db.engine.compact()
+    await t.db.engine.requireFiles().compact()
     expect([t.filesIn('data').length, await t.db.ask(narrow)]).toEqual([1, local[0]])
     expect(t.diskBytesIn('cache')).toBeLessThanOrEqual(1.05 * MIB)
   })

@@ -18,7 +18,7 @@ export function tierOptionsOf(store: MemoryBucket, more: Partial<TierOptions> = 
 
 export async function moveAll(engine: Engine): Promise<void> {
   await engine.flush()
-  await engine.tier!.settle()
+  await engine.requireFiles().tier!.settle()
 }
 
 export class Tiered {
@@ -36,7 +36,7 @@ export class Tiered {
   }
 
   get tier() {
-    return this.db.engine.tier!
+    return this.db.engine.requireFiles().tier!
   }
 
   /** Null: without tiering. */

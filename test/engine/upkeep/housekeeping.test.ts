@@ -26,7 +26,7 @@ async function passDays(): Promise<void> {
   nowNs += 3n * DAY_NS
   nowMs += 3 * 86_400_000
   vi.advanceTimersByTime(2000)
-  await opened.engine.compact()
+  await opened.engine.requireFiles().compact()
 }
 
 test('what a policy no longer keeps is dropped', async () => {

@@ -29,7 +29,7 @@ const isOf =
 test('merges of several buckets run at the same time, as many as there are places', async () => {
   const { engine } = db
   expect(engine.observe.inspection.mergePlaceCount).toBe(2)
-  const merges = ['a', 'b', 'c'].map((name) => engine.mergeNext(isOf(name)))
+  const merges = ['a', 'b', 'c'].map((name) => engine.requireFiles().mergeNext(isOf(name)))
   expect(engine.observe.inspection.runningMerges().map(({ table }) => table.measurement)).toEqual(['a', 'b'])
   expect(engine.observe.inspection.plannedMerges().map(({ table }) => table.measurement)).toEqual(['c'])
   expect((await Promise.all(merges)).map((done) => done?.table.measurement)).toEqual(['a', 'b', 'c'])
@@ -39,14 +39,17 @@ test('merges of several buckets run at the same time, as many as there are place
 })
 
 test('one bucket is never merged twice at a time, and who waits for it learns what is left', async () => {
-  const [first, second] = await Promise.all([db.engine.mergeNext(isOf('a')), db.engine.mergeNext(isOf('a'))])
+  const [first, second] = await Promise.all([
+    db.engine.requireFiles().mergeNext(isOf('a')),
+    db.engine.requireFiles().mergeNext(isOf('a')),
+  ])
   expect([first?.table.measurement, second]).toEqual(['a', null])
 })
 
 test('several wait for one merge without keeping everything else from its turn', async () => {
   const merges = Array.from({ length: 8 }, async (_, turns) => {
     for (let turn = 0; turn < turns; turn++) await null
-    return await db.engine.mergeNext(isOf('a'))
+    return await db.engine.requireFiles().mergeNext(isOf('a'))
   })
   const done = (await Promise.all(merges)).filter((merge) => merge !== null)
   expect(done.map(({ table }) => table.measurement)).toEqual(['a'])
@@ -58,13 +61,18 @@ test('a merge that fails gives its place back', async () => {
   const [bad] = engine.observe.inspection.files().filter(({ file }) => file.table.measurement === 'a')
   const file = path.join(db.dataDir, 'data', bad.file.path)
   writeFileSync(file, readFileSync(file).fill(7, 10, 20))
-  await expect(engine.mergeNext(isOf('a'))).rejects.toThrow('damaged')
+  await expect(engine.requireFiles().mergeNext(isOf('a'))).rejects.toThrow('damaged')
   expect(engine.observe.inspection.runningMerges()).toEqual([])
-  expect((await engine.mergeNext(isOf('b')))?.table.measurement).toBe('b')
+  expect((await engine.requireFiles().mergeNext(isOf('b')))?.table.measurement).toBe('b')
 })
 
 test('closing gives up what is under way and what waits', async () => {
-  const merges = ['a', 'b', 'c'].map((name) => db.engine.mergeNext(isOf(name)).catch(() => null))
+  const merges = ['a', 'b', 'c'].map((name) =>
+    db.engine
+      .requireFiles()
+      .mergeNext(isOf(name))
+      .catch(() => null),
+  )
   await db.engine.close()
   await Promise.all(merges)
   db = await db.reopen()
@@ -72,7 +80,7 @@ test('closing gives up what is under way and what waits', async () => {
 })
 
 test('a delete in the middle of several merges holds, also through a start', async () => {
-  const merges = Promise.all(['a', 'b'].map((name) => db.engine.mergeNext(isOf(name))))
+  const merges = Promise.all(['a', 'b'].map((name) => db.engine.requireFiles().mergeNext(isOf(name))))
   expect(db.engine.observe.inspection.runningMerges()).toHaveLength(2)
   await db.ask('DELETE FROM a WHERE time = 1')
   await db.ask('DROP MEASUREMENT b')

@@ -258,7 +258,7 @@ test.each([
   const writers = Promise.all(expected.map(churn)).finally(() => {
     isOver = true
   })
-  const others = [ask, ask, () => db.engine.freeSeries(), () => db.engine.mergeNext(() => true)]
+  const others = [ask, ask, () => db.engine.freeSeries(), () => db.engine.requireFiles().mergeNext(() => true)]
   await Promise.all([writers, ...others.map(repeat)])
 
   await db.engine.freeSeries()
@@ -279,7 +279,7 @@ test.each(['memory', 'files'])('a delete of many series in %s leaves all other r
   await db.ask(`DELETE FROM m WHERE n != 'kept' AND time < 10`)
   await db.write('m,n=8 v=8 1\nm,n=kept v=3 6')
   await db.engine.flush()
-  await db.engine.compact()
+  await db.engine.requireFiles().compact()
   expect(await db.ask('SELECT * FROM m')).toEqual([
     'm | time=1 b=null n=8 s=null v=8',
     'm | time=5 b=null n=kept s=old v=2',

@@ -32,7 +32,7 @@ const SMALL_CACHE = { columnCacheBytesMax: 6 * FILE_BYTES }
 test('half of the cache is left to what people ask for', async () => {
   db = await openTestEngine({ hasHousekeeping: false, ...SMALL_CACHE })
   for (const day of [1, 8, 15, 22, 29]) await writeFile(day)
-  await db.engine.warmUp(60_000)
+  await db.engine.requireFiles().warmUp(60_000)
   expect(cachedBytes()).toBeGreaterThan(2 * FILE_BYTES)
   expect(cachedBytes()).toBeLessThanOrEqual(3 * FILE_BYTES)
 })
@@ -40,10 +40,10 @@ test('half of the cache is left to what people ask for', async () => {
 test('a new file is decoded although queries have filled the cache, and its first query decodes nothing', async () => {
   db = await openTestEngine({ hasHousekeeping: false, ...SMALL_CACHE })
   for (const day of [1, 8, 15, 22, 29, 36]) await writeFile(day)
-  await db.engine.warmUp(60_000)
+  await db.engine.requireFiles().warmUp(60_000)
   await db.ask('SELECT sum(v) FROM m')
   await writeFile(43)
-  await db.engine.warmUp(60_000)
+  await db.engine.requireFiles().warmUp(60_000)
   const decode = vi.spyOn(BlockLoader.prototype, 'loadAtOnce')
   onTestFinished(() => decode.mockRestore())
   expect(await db.ask('SELECT sum(v) FROM m WHERE time >= 43d')).toEqual(['m | time=3715200000000000 sum=990000'])
@@ -55,6 +55,6 @@ test('a new file is decoded although queries have filled the cache, and its firs
 test('a file that is dropped while it is decoded leaves nothing in the cache', async () => {
   db = await openTestEngine({ hasHousekeeping: false })
   await writeFile(1)
-  await Promise.all([db.engine.warmUp(60_000), db.ask('DROP MEASUREMENT m')])
+  await Promise.all([db.engine.requireFiles().warmUp(60_000), db.ask('DROP MEASUREMENT m')])
   expect(cachedBytes()).toBe(0)
 })

@@ -62,7 +62,10 @@ test('after a restore from the tier, a view computes the rows that were only in 
     confirm: async () => {},
     claim: async (dataDir) => {
       const { engine } = await openAt(dataDir, tiered.optionsWith({}))
-      await engine.tier!.claim().finally(() => engine.close())
+      await engine
+        .requireFiles()
+        .tier!.claim()
+        .finally(() => engine.close())
     },
   })
   const restored = new ViewUnderTest(await openAt(folder, tiered.optionsWith({})))

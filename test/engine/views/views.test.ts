@@ -2,11 +2,9 @@ import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { judgeServer } from '../../../src/client/verdict/judge-server.js'
 import { verdictFactsOf } from '../../../src/daemon/status/verdict-facts.js'
-import type { EngineState } from '../../../src/engine/engine-state.js'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import { parseQuery } from '../../../src/engine/influxql/parse-query.js'
 import { requiredPrivileges } from '../../../src/engine/influxql/required-privileges.js'
-import { makeCatalog } from '../../../src/engine/make-catalog.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 import { openTestEngine, queryRequestOf, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
@@ -261,10 +259,6 @@ test('a directory has the feature `views` until the last view is dropped', async
 test('a cluster refuses views until all its nodes know them', async () => {
   const members = await TestMembers.open(1)
   await expect(members.at(1).ask(SUMS)).rejects.toThrow('finish the upgrade first')
-})
-
-test('ClickHouse refuses views', () => {
-  expect(makeCatalog({ options: { clickhouse: {} } } as EngineState).viewRefusal).toContain('use a continuous query')
 })
 
 test('a view follows a late point when source and target are in cold files', async () => {

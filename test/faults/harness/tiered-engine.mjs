@@ -36,10 +36,10 @@ const COMMANDS = {
     return rows.sort()
   },
   flush: () => engine.flush(),
-  compact: () => engine.compact(),
-  settle: () => engine.tier.settle(),
-  recall: () => engine.tier.recall(null, signal),
-  facts: async () => ({ status: engine.tier.status(), damages: engine.damages.list() }),
+  compact: () => engine.requireFiles().compact(),
+  settle: () => engine.requireFiles().tier.settle(),
+  recall: () => engine.requireFiles().tier.recall(null, signal),
+  facts: async () => ({ status: engine.requireFiles().tier.status(), damages: engine.damages.list() }),
 }
 
 process.on('disconnect', () => process.exit())

@@ -269,7 +269,7 @@ test('files come through the server when they are not on this machine, or someth
   await source.write('m v=2 2')
   await source.engine.flush()
   const from = (filesIn: string) => async (): Promise<Checkpoint> => {
-    const checkpoint = await source.engine.checkpoint()
+    const checkpoint = await source.engine.requireFiles().checkpoint()
     return {
       info: { ...checkpoint.info, filesIn },
       registry: () => checkpoint.registry(),

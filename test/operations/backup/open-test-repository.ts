@@ -70,7 +70,7 @@ export async function openTestRepository(): Promise<TestRepository> {
       nowNs += 60_000_000_000n
       return createBackup({
         store,
-        openCheckpoint: () => source.engine.checkpoint(),
+        openCheckpoint: () => source.engine.requireFiles().checkpoint(),
         type: 'auto',
         fullEveryMs: Number.POSITIVE_INFINITY,
         selection: null,

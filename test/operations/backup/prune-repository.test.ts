@@ -98,7 +98,7 @@ test('the rules of a restored copy remove no set of the original, and each of th
   await repo.restore('copy')
   const copy = await openAt(path.join(repo.folder, 'copy'), { nowNs: repo.nowNs })
   await copy.ask('DROP DATABASE db', '')
-  const openCheckpoint = () => copy.engine.checkpoint()
+  const openCheckpoint = () => copy.engine.requireFiles().checkpoint()
   const [first, second] = [
     (await repo.create({ openCheckpoint })).manifest,
     (await repo.create({ openCheckpoint })).manifest,
@@ -134,7 +134,7 @@ test('nothing is taken from a backup under way, and nothing is put into a reposi
   await repo.source.write('n v=1 1')
   await repo.source.engine.flush()
   const openCheckpoint = async () => {
-    const checkpoint = await repo.source.engine.checkpoint()
+    const checkpoint = await repo.source.engine.requireFiles().checkpoint()
     const read = checkpoint.file.bind(checkpoint)
     const file = (id: number): AsyncIterable<Uint8Array> =>
       (async function* () {

@@ -23,7 +23,7 @@ export async function openSource(options: Partial<EngineOptions> = {}) {
 
 export function readPage(engine: Engine, from: string, more: Partial<ChangesRequest> = {}) {
   const all = { database: '', retentionPolicy: '', measurement: '', byteCountMax: 2 ** 20 }
-  return engine.readChanges({ from, signal: new AbortController().signal, ...all, ...more })
+  return engine.requireFiles().readChanges({ from, signal: new AbortController().signal, ...all, ...more })
 }
 
 /** All pages. Throws the cause when the position is gone. */

@@ -39,7 +39,7 @@ test('a point that a repair has copied from another node counts once', async () 
   const source = { appliedIndex, clock, coveredSequence: null, read: ({ id }: { id: number }) => held.file(id) }
   await second.replica.buckets.adopt(held.buckets[0], source)
   held.release()
-  const { manifest } = await repo.create({ openCheckpoint: () => second.checkpoint() })
+  const { manifest } = await repo.create({ openCheckpoint: () => second.requireFiles().checkpoint() })
   expect(manifest.files.map(({ rows }) => rows).sort()).toEqual([2, 3])
   expect(await repo.restore('copy', { isVerified: true })).toMatchObject({ rows: 3, isRowCountExact: true })
 })

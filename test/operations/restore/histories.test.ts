@@ -40,7 +40,7 @@ async function writeAll(server: TestEngine, measurement: string, count: number):
 }
 
 async function backUp(server: TestEngine): Promise<Manifest> {
-  const { manifest } = await repo.create({ openCheckpoint: () => server.engine.checkpoint() })
+  const { manifest } = await repo.create({ openCheckpoint: () => server.engine.requireFiles().checkpoint() })
   passSecond()
   return manifest
 }

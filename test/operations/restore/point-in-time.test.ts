@@ -88,7 +88,7 @@ test('the log of one node of a cluster goes on in its own sets, and a restore te
   const { source, create, restore, askRestored } = repo
   const createFrom = (nodeId: number) => {
     const openCheckpoint = async (): Promise<Checkpoint> => {
-      const checkpoint = await source.engine.checkpoint()
+      const checkpoint = await source.engine.requireFiles().checkpoint()
       return {
         info: { ...checkpoint.info, nodeId },
         registry: () => checkpoint.registry(),

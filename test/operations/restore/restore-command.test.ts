@@ -30,7 +30,7 @@ test('a restore into a server passes over a cold file whose rows are all deleted
     'cpu,host=a v=1 1600000000000000000\ncpu,host=b v=2 1600000060000000000\ncpu,host=a v=3 1610000000000000000',
   )
   await source.db.ask(`DELETE FROM cpu WHERE host = 'a' AND time < 1601000000s; DROP SERIES FROM cpu WHERE host = 'b'`)
-  await repo.create({ openCheckpoint: () => source.db.engine.checkpoint() })
+  await repo.create({ openCheckpoint: () => source.db.engine.requireFiles().checkpoint() })
   expect(await run([...args, '--read-data', '100%'])).toMatchObject({ exit: 0 })
   expect(await target.ask('SELECT * FROM cpu')).toEqual(['cpu | time=1610000000000000000 host=a v=3'])
 })

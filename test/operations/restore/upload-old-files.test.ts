@@ -53,14 +53,16 @@ test('old files pass through the disk a batch at a time, and keep their deletes'
   const restored = await openAt(into, { ...base, tier: options })
   onTestFinished(() => restored.engine.close())
   expect(await restored.ask('SELECT v FROM m GROUP BY h')).toEqual(await source.ask('SELECT v FROM m GROUP BY h'))
-  expect(restored.engine.tier!.status().policies).toMatchObject([{ cold: { fileCount: 3 }, local: { fileCount: 1 } }])
+  expect(restored.engine.requireFiles().tier!.status().policies).toMatchObject([
+    { cold: { fileCount: 3 }, local: { fileCount: 1 } },
+  ])
 })
 
 test("a checkpoint's registry has no cold place, note or owner, and the format of older programs", async () => {
   const tiered = await Tiered.open()
   await tiered.writeCold('m v=1 1\nother v=1 1')
   await tiered.db.ask('DROP MEASUREMENT other')
-  const checkpoint = await tiered.db.engine.checkpoint()
+  const checkpoint = await tiered.db.engine.requireFiles().checkpoint()
   const texts = await textsOf(decodeRegistry(checkpoint.registry())).finally(() => checkpoint.release())
   expect(texts['format']).toBe('1')
   expect(JSON.stringify(texts)).not.toMatch(new RegExp(`cold|garbage|features|${tiered.tier.status().owner}`))

@@ -80,7 +80,7 @@ class InProcessSite implements Site {
       columnCacheBytesMax: CACHE_BYTES[tuning % CACHE_BYTES.length],
       ...this.#options,
     })
-    if (tuning % 5 === 0) await engine.warmUp(1000)
+    if (tuning % 5 === 0) await engine.requireFiles().warmUp(1000)
     const query = engine.query.bind(engine)
     engine.query = (request) => query({ onPlan: ({ kind }) => takenWays.add(kind), ...request })
     this.#served = await openServerFor(engine)
@@ -101,7 +101,7 @@ class InProcessSite implements Site {
   }
 
   merge(): Promise<void> {
-    return this.#served!.engine.compact()
+    return this.#served!.engine.requireFiles().compact()
   }
 
   runViews(): Promise<boolean> {

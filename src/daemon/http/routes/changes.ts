@@ -54,7 +54,7 @@ async function waitForPage(
   for (let from = exchange.param('from'); ; ) {
     // Each time, because the user may lose the privilege while the request waits.
     checkChanges(identity, database, engine.catalog.meta)
-    const page = await engine.readChanges({ from, byteCountMax, signal, ...request })
+    const page = await engine.requireFiles('feed').readChanges({ from, byteCountMax, signal, ...request })
     if (page.kind === 'gone' || page.pieces.length > 0) return page
     if (performance.now() >= endMs || signal.aborted || closing.aborted) return page
     if (!page.hasMore) await sleep(LOOK_MS)

@@ -7,7 +7,6 @@
  *   DELETE  ?id=                                        removes one; without `id` it removes all
  */
 
-import { ROWS_IN_CLICKHOUSE } from '../../../engine/index.js'
 import {
   DELAY_MS_MAX,
   FAULT_KINDS,
@@ -25,8 +24,7 @@ export function serveFaults({ engine, faults }: ServerContext, exchange: Exchang
   if (faults === null) return exchange.plain(404, '404 page not found\n')
   switch (exchange.req.method) {
     case 'POST':
-      if (engine.clickhouse && FAULTS_OF_FILES.includes(exchange.param('kind')))
-        return exchange.error(400, ROWS_IN_CLICKHOUSE)
+      if (FAULTS_OF_FILES.includes(exchange.param('kind'))) engine.requireFiles()
       return addFault(faults, exchange)
     case 'DELETE':
       faults.clear(exchange.param('id') || null)

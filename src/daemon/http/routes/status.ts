@@ -4,7 +4,6 @@
  */
 
 import { toSnakeNames } from '../../../client/documents/read-shape.js'
-import { ROWS_IN_CLICKHOUSE } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { statementOf, storedOf } from '../../status/build-sample.js'
 import type { Exchange } from '../exchange.js'
@@ -75,7 +74,7 @@ export function serveColumns({ engine }: ServerContext, exchange: Exchange) {
 
 /** Answers at once; a job does the work. */
 export function serveCompact({ engine, activity, mergeJobs }: ServerContext, exchange: Exchange) {
-  if (engine.clickhouse) return exchange.error(400, ROWS_IN_CLICKHOUSE)
+  engine.requireFiles()
   if (activity.jobs.isRunning('compaction')) return exchange.error(409, 'a compaction is running')
   mergeJobs.start({ title: 'all databases', isWanted: () => true, jobCount: 1, isFlushed: true })
   answer(exchange, { started: true })

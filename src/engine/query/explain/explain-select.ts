@@ -31,8 +31,8 @@ function iteratorLines({ expression, auxiliary, seriesCount, fieldCount, facts }
     ...(auxiliary.length === 0 ? [] : [`AUXILIARY FIELDS: ${auxiliary.join(', ')}`]),
     `NUMBER OF SHARDS: ${facts.shardGroupCount}`,
     `NUMBER OF SERIES: ${seriesCount}`,
-    ...(facts.isInClickHouse
-      ? ['STORAGE: clickhouse']
+    ...(facts.otherStore
+      ? [`STORAGE: ${facts.otherStore}`]
       : [
           `CACHED VALUES: ${facts.memoryRowCount * fieldCount}`,
           `NUMBER OF FILES: ${facts.fileCount}`,
@@ -108,8 +108,8 @@ function iteratorNode({ expression, auxiliary, table, seriesCount, facts }: Plan
           ]),
           leaf('shards', facts.shardGroupCount),
           leaf('series', seriesCount),
-          ...(facts.isInClickHouse
-            ? [leaf('storage', 'clickhouse')]
+          ...(facts.otherStore
+            ? [leaf('storage', facts.otherStore)]
             : [
                 leaf('rows_in_memory', facts.memoryRowCount),
                 leaf('files', facts.fileCount),

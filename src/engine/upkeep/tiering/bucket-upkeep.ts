@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
-import type { EngineState } from '../../engine-state.js'
+import type { FileState } from '../../file-state.js'
 import type { MetaState } from '../../metadata/meta-state.js'
 import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'
@@ -29,7 +29,7 @@ const DELETES_MAX = 1000
 const AUDIT_BYTES_MAX = 2 ** 30
 
 export class BucketUpkeep {
-  readonly #state: EngineState
+  readonly #state: FileState
   readonly #cold: ColdFiles
   readonly #timing: TierTiming
   /** The last catalog of this process. */
@@ -39,7 +39,7 @@ export class BucketUpkeep {
   garbageCount = 0
   unknownCount = 0
 
-  constructor(state: EngineState, cold: ColdFiles, timing: TierTiming) {
+  constructor(state: FileState, cold: ColdFiles, timing: TierTiming) {
     this.#state = state
     this.#cold = cold
     this.#timing = timing
@@ -54,12 +54,12 @@ export class BucketUpkeep {
   }
 
   async uploadCatalog(owner: string): Promise<void> {
-    const { commits, stores, options } = this.#state
+    const { commits, registry, options } = this.#state
     const { catalog, snapshot } = await commits.takeTurn(async () => {
       // A drop that begins later changes the content again.
       const made = { content: this.#content(), meta: this.#state.meta, atMs: options.monotonicMs() }
       await commits.record([])
-      return { catalog: made, snapshot: stores.registry.snapshot() }
+      return { catalog: made, snapshot: registry.snapshot() }
     })
     try {
       let byteCount = 0
@@ -73,8 +73,8 @@ export class BucketUpkeep {
 
   /** Returns the keys that may be deleted after the next catalog. Starts the waiting time of new notes. */
   async dueGarbage(nowMs: number): Promise<string[]> {
-    const { commits, stores, storage } = this.#state
-    const notes = await stores.registry.garbage()
+    const { commits, registry, storage } = this.#state
+    const notes = await registry.garbage()
     this.garbageCount = notes.length
     const isDue = (sinceMs: number | null): boolean => nowMs - (sinceMs ?? nowMs) >= this.#timing.garbageMs
     if (!notes.some(({ sinceMs }) => sinceMs === null || isDue(sinceMs))) return []
@@ -105,7 +105,7 @@ export class BucketUpkeep {
         done.push({ kind: 'remove-garbage', key })
       })
     } finally {
-      if (done.length > 0) await this.#state.stores.registry.apply(done)
+      if (done.length > 0) await this.#state.registry.apply(done)
       this.garbageCount -= done.length
     }
   }
@@ -113,7 +113,7 @@ export class BucketUpkeep {
   /** Lists the folder. Reads the objects that are not as the registry says, which finds their damage. Reports unknown ones. */
   async audit(owner: string): Promise<void> {
     const { requests, objects } = this.#cold
-    const { storage, stores, options } = this.#state
+    const { storage, registry, options } = this.#state
     const files = coldFilesOf(this.#state)
     const listed = await requests.list(`${owner}/`)
     let readBytes = 0
@@ -130,7 +130,7 @@ export class BucketUpkeep {
       if (!storage.filesOf(file.table).includes(file)) continue
       await storage.files.checkCold(file).then(() => this.#checked.add(key + found?.etag), unlessDamage)
     }
-    const keys = [...files.map(({ cold }) => cold!.key), ...(await stores.registry.garbage()).map(({ key }) => key)]
+    const keys = [...files.map(({ cold }) => cold!.key), ...(await registry.garbage()).map(({ key }) => key)]
     for (const key of [tokenKeyOf(owner), heartbeatKeyOf(owner), catalogKeyOf(owner), ...keys, ...keys.map(indexKeyOf)])
       listed.delete(key)
     this.unknownCount = listed.size
@@ -150,13 +150,13 @@ export class BucketUpkeep {
   }
 }
 
-export function coldFilesOf({ storage }: EngineState): FileEntry[] {
+export function coldFilesOf({ storage }: FileState): FileEntry[] {
   return [...storage.tables()].flatMap(({ files }) => files.filter(isCold))
 }
 
 /** Lets older programs open the directory again when no file is cold. */
-export async function dropColdFeature(state: EngineState): Promise<void> {
-  const { registry } = state.stores
+export async function dropColdFeature(state: FileState): Promise<void> {
+  const { registry } = state
   if (!(await registry.features()).includes('cold') || coldFilesOf(state).length > 0) return
   await state.commits.takeTurn(async () => {
     // A drop hides its files before it records that. Their entries are still in the registry then.

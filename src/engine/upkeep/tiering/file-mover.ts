@@ -12,7 +12,7 @@ import { syncPath } from '../../domain/disk/sync-path.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import { SerialQueue } from '../../domain/work/serial-queue.js'
-import type { EngineState } from '../../engine-state.js'
+import type { FileState } from '../../file-state.js'
 import { sha256OfFile } from '../../parquet/write-parquet-file.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -36,7 +36,7 @@ const TIMER_SLACK_MS = 10
 const KEPT_FREE_SHARE = 0.1
 
 export class FileMover {
-  readonly #state: EngineState
+  readonly #state: FileState
   readonly #cold: ColdFiles
   readonly #isHeld: (file: FileEntry) => boolean
   /** When the bytes that were sent so far fit the upload rate. */
@@ -44,7 +44,7 @@ export class FileMover {
   readonly #turns = new SerialQueue()
 
   /** `isHeld`: other work needs the file where it is. */
-  constructor(state: EngineState, cold: ColdFiles, isHeld: (file: FileEntry) => boolean) {
+  constructor(state: FileState, cold: ColdFiles, isHeld: (file: FileEntry) => boolean) {
     this.#state = state
     this.#cold = cold
     this.#isHeld = isHeld
@@ -55,12 +55,12 @@ export class FileMover {
   }
 
   async upload(files: readonly FileEntry[], owner: string): Promise<void> {
-    const { storage, stores, nowMs, options } = this.#state
-    const parts = { storage, nowMs, cold: this.#cold, duckdb: stores.duckdb, pace: (n: number) => this.#pace(n) }
+    const { storage, duckdbs, registry, nowMs, options } = this.#state
+    const parts = { storage, nowMs, cold: this.#cold, duckdb: duckdbs.duckdb, pace: (n: number) => this.#pace(n) }
     const period = Math.floor(nowMs() / Math.max(1, timingOf(options.tier!).garbageMs))
     const keyOf = (file: FileEntry): string => objectKeyOf(owner, file, period)
     const note = (some: readonly FileEntry[]): Promise<void> =>
-      stores.registry.apply(some.map((file) => ({ kind: 'put-garbage', key: keyOf(file), sinceMs: null })))
+      registry.apply(some.map((file) => ({ kind: 'put-garbage', key: keyOf(file), sinceMs: null })))
     await this.#move(files, note, async (from) => {
       try {
         return { from, to: await uploadFile(parts, from, keyOf(from)) }
@@ -120,7 +120,7 @@ export class FileMover {
     prepare: ((files: readonly FileEntry[]) => Promise<void>) | null,
     copy: (file: FileEntry) => Promise<FileMove>,
   ): Promise<readonly FileEntry[]> {
-    const { storage, commits, stores } = this.#state
+    const { storage, commits, registry } = this.#state
     const files = wanted.filter((file) => storage.filesOf(file.table).includes(file) && this.mayMove(file))
     const moves: FileMove[] = []
     const errors: unknown[] = []
@@ -132,7 +132,7 @@ export class FileMover {
       )
       const change = storage.move(moves, (file) => !this.#isHeld(file))
       await commits.takeTurn(async () => {
-        const feature = await stores.registry.withFeature('cold')
+        const feature = await registry.withFeature('cold')
         await commits.applyInTurn(change, () => [feature, ...change.notes()])
       })
       if (errors.length > 0) throw errors[0]

@@ -8,7 +8,7 @@ import { HyperbyteError } from '../../domain/errors.js'
 import type { TableName } from '../../domain/table-name.js'
 import { SerialQueue } from '../../domain/work/serial-queue.js'
 import { StoppableWaits } from '../../domain/work/stoppable-waits.js'
-import type { EngineState } from '../../engine-state.js'
+import type { FileState } from '../../file-state.js'
 import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
 import { Heartbeat } from '../../tier/heartbeat.js'
@@ -32,7 +32,7 @@ const SMALL_BYTES_MAX = 8 * 2 ** 20
 const BACKOFF_FACTOR_MAX = 32
 
 export class Tiering implements Tier {
-  readonly #state: EngineState
+  readonly #state: FileState
   readonly #options: TierOptions
   readonly #timing: TierTiming
   readonly #cold: ColdFiles
@@ -50,7 +50,7 @@ export class Tiering implements Tier {
   #isTidy = false
 
   /** The state must be loaded. `isHeld`: other work needs the file where it is. `beforeUpload` may read the files while they are local. */
-  constructor(state: EngineState, isHeld: (file: FileEntry) => boolean, beforeUpload: BeforeUpload) {
+  constructor(state: FileState, isHeld: (file: FileEntry) => boolean, beforeUpload: BeforeUpload) {
     this.#beforeUpload = beforeUpload
     this.#state = state
     this.#options = state.options.tier!
@@ -60,7 +60,7 @@ export class Tiering implements Tier {
     this.#upkeep = new BucketUpkeep(state, this.#cold, this.#timing)
     this.#heartbeat = new Heartbeat(this.#cold.requests, () => state.nowMs())
     this.#ownership = new Ownership({
-      registry: state.stores.registry,
+      registry: state.registry,
       requests: this.#cold.requests,
       randomBytes: state.options.randomBytes,
       coldFiles: () => coldFilesOf(state),
@@ -70,7 +70,7 @@ export class Tiering implements Tier {
   /** Sends no request. */
   async load(): Promise<void> {
     await this.#ownership.load()
-    this.#upkeep.garbageCount = (await this.#state.stores.registry.garbage()).length
+    this.#upkeep.garbageCount = (await this.#state.registry.garbage()).length
     void this.#cold.cache.load()
   }
 

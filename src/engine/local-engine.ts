@@ -1,0 +1,366 @@
+/** Builds the parts of an engine on the open stores, starts and stops them in order, and passes each request to its part. */
+
+import { existsSync } from 'node:fs'
+import { BackupNotes } from './backup/backup-notes.js'
+import { ClickHouseRows } from './clickhouse/clickhouse-rows.js'
+import { acceptDamages } from './damage/accept-damages.js'
+import type { DatabaseRuntime } from './database-runtime.js'
+import type { AskedConsistency } from './domain/consistency.js'
+import { HyperbyteError } from './domain/errors.js'
+import type { PointBatch } from './domain/points/point-batch.js'
+import { EventLoopTurns } from './domain/work/event-loop-turns.js'
+import type { Damages, Engine, StoredListener, StoredPoints } from './engine.js'
+import type { EngineState } from './engine-state.js'
+import { QueryShapes } from './influxql/query-shapes.js'
+import { isNoSpace } from './leveldb/open-leveldb.js'
+import { printLines } from './line-protocol/print-lines.js'
+import { loadState } from './load-state.js'
+import { LocalFiles } from './local-files.js'
+import { makeCatalog } from './make-catalog.js'
+import type { ContinuousRun } from './metadata/continuous-run.js'
+import type { Database, MetaCommand } from './metadata/meta-state.js'
+import type { ShardGroups } from './metadata/shard-groups.js'
+import { MetadataChanges } from './metadata-changes.js'
+import { type EngineInsight, LocalInsight } from './observe/engine-insight.js'
+import { parquetRows } from './parquet-rows.js'
+import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
+import type { QueryEvent } from './query/result.js'
+import { type QueryInfo, RunningQueries } from './query/running-queries.js'
+import { StatementStatistics } from './query/statement-statistics.js'
+import { checkDataFolder } from './recovery/check-data-folder.js'
+import { DiskRecovery } from './recovery/disk-recovery.js'
+import { giveToOwner } from './recovery/owners.js'
+import { replayLog } from './replay-wal.js'
+import { raftDirectoryOf } from './replica/agreement.js'
+import { LateWrites } from './replica/late-writes.js'
+import { LocalReplica } from './replica/local-replica.js'
+import type { Replica } from './replica/replica.js'
+import { RowDeletions } from './row-deletions.js'
+import type { RowStore, StoreRefusals } from './row-store.js'
+import { type QueryStage, runQuery } from './run-influxql.js'
+import { SqlRunner } from './run-sql.js'
+import { ContinuousQueries } from './upkeep/continuous-queries.js'
+import { Flusher } from './upkeep/flusher.js'
+import { Housekeeping } from './upkeep/housekeeping.js'
+import type { RetentionControl } from './upkeep/retention.js'
+import { MaterializedViews } from './views/materialized-views.js'
+import { SmallWrites } from './write/small-writes.js'
+import type { WritePath } from './write/store-points.js'
+import { writeColumns } from './write/write-columns.js'
+import { writeInCluster } from './write/write-in-cluster.js'
+import { WriteProofs } from './write/write-proofs.js'
+import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './write/write-request.js'
+import { writeSeriesRows } from './write/write-series-rows.js'
+
+export class LocalEngine implements Engine, WritePath {
+  readonly turns = new EventLoopTurns()
+  readonly #state: EngineState
+  readonly #changes: MetadataChanges
+  readonly #deletions: RowDeletions
+  readonly #writer: CatalogWriter
+  readonly #flusher: Flusher
+  readonly #smallWrites = new SmallWrites(this)
+  readonly proofs: WriteProofs | null
+  readonly clickhouse: ClickHouseRows | null
+  readonly rows: RowStore
+  readonly files: LocalFiles | null
+  readonly #lateWrites: LateWrites
+  readonly #disk: DiskRecovery
+  readonly #housekeeping: Housekeeping
+  readonly #storedListeners = new Set<StoredListener>()
+  readonly #queries: RunningQueries
+  readonly #shapes = new QueryShapes()
+  readonly #statistics: StatementStatistics
+  readonly catalog: Catalog
+  readonly sql: SqlRunner
+  readonly observe: EngineInsight
+  readonly replica: Replica
+  readonly continuousQueries: ContinuousQueries
+  readonly views: MaterializedViews
+  readonly backups: BackupNotes
+  readonly damages: Damages
+  readonly #counts = { writtenCount: 0, rejectedCount: 0, parseMs: 0 }
+  #closing: Promise<void> | null = null
+
+  constructor(state: EngineState) {
+    this.#state = state
+    const { agreement, monotonicMs, log } = state.options
+    const deletions = new RowDeletions(state)
+    const changes = new MetadataChanges(state, deletions)
+    const flusher = new Flusher(state)
+    const disk = new DiskRecovery({ state, flusher, changes, deletions })
+    this.#deletions = deletions
+    this.#changes = changes
+    this.#flusher = flusher
+    this.#disk = disk
+    this.clickhouse = state.options.clickhouse ? new ClickHouseRows(state, changes) : null
+    this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
+    this.catalog = makeCatalog(state, this.rows)
+    const housekeeping = new Housekeeping(state, flusher, disk, this.rows)
+    const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries)
+    this.#housekeeping = housekeeping
+    this.#queries = queries
+    this.files = this.rows.refusals === null ? new LocalFiles({ state, flusher, housekeeping, queries }) : null
+    this.#writer = {
+      ...this.rows.writer,
+      writeRows: (target, rows, nowNs) =>
+        this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs))),
+    }
+    this.proofs = agreement === undefined ? null : new WriteProofs(state, agreement)
+    const lateWrites = new LateWrites(state, this)
+    const digests = this.files?.digests ?? null
+    this.#lateWrites = lateWrites
+    this.replica = new LocalReplica({ state, lateWrites, changes, flusher, disk, digests, turns: this.turns })
+    this.damages = {
+      list: () => state.damages.list(),
+      accept: async (ids) => {
+        await this.files?.tier?.takeLocalCopies()
+        return await acceptDamages(state, deletions, ids)
+      },
+    }
+    this.#statistics = new StatementStatistics(state.nowMs)
+    this.sql = new SqlRunner({
+      agreement,
+      queries,
+      statistics: this.#statistics,
+      catalog: this.catalog,
+      duckdb: state.duckdbs.duckdb,
+      openRelation: (request, signal) => this.rows.reader.openRelation(request, signal),
+    })
+    this.observe = new LocalInsight({
+      state,
+      wal: state.wal,
+      catalog: this.catalog,
+      flusher,
+      housekeeping,
+      rows: this.#counts,
+      lateRows: this.#lateWrites.counts,
+      sql: this.sql.counts,
+      statistics: this.#statistics,
+    })
+    this.backups = new BackupNotes({
+      store: state.registry,
+      meta: () => state.meta,
+      propose: this.#isInCluster ? (command) => this.#changes.propose(command) : null,
+    })
+    this.views = new MaterializedViews({
+      state,
+      propose: (command) => this.#changes.propose(command),
+      // The statistics of statements are for those of clients.
+      query: (request) => runQuery(request, this.#stage()),
+      writeRows: this.#writer.writeRows,
+      makeDurable: async () => {
+        await state.wal.syncAcknowledged()
+        await agreement?.confirm(state.wal.sharedSequence, 'quorum')
+      },
+      writtenCount: () => this.#counts.writtenCount,
+    })
+    this.continuousQueries = new ContinuousQueries({
+      meta: () => state.meta,
+      store: state.registry,
+      query: (request) => runQuery(request, { statistics: this.#statistics, ...this.#stage() }),
+      monotonicMs,
+      log,
+      saveRun: (run) => this.#saveRun(run),
+      agreement,
+    })
+  }
+
+  async start(): Promise<void> {
+    const files = await loadState(this.#state)
+    await this.#lateWrites.load()
+    if (this.#isInCluster && !this.#state.hasStamps) await this.#beginStamps()
+    await checkDataFolder(this.#state, files)
+    await this.#changes.finishDrops()
+    await replayLog(this.#state, this.#changes, this.#deletions, this.#flusher, this.#disk.pending)
+    const { reserve, registry } = this.#state
+    // On a full disk the next write saves them.
+    await this.#state.saveShardGroups().catch((error) => {
+      if (!isNoSpace(error)) throw error
+    })
+    await this.#state.feed.begin(await registry.startCount())
+    // A full disk keeps its last room for changes that free some.
+    if (await reserve.restore()) {
+      await this.#state.commits.recordOwed()
+      await registry.countStart()
+    }
+    await this.clickhouse?.open()
+    await this.continuousQueries.load()
+    await this.backups.load()
+    await this.files?.load()
+    if (this.#state.options.hasHousekeeping === false) return
+    this.#housekeeping.start()
+    this.files?.start()
+  }
+
+  /** Only of an empty directory: `becomeMember` has prepared that of a single node before. */
+  async #beginStamps(): Promise<void> {
+    const { dataDir } = this.#state.options
+    if (this.replica.isEmpty) await this.#state.beginStamps()
+    else if (existsSync(raftDirectoryOf(dataDir))) {
+      const text = `${dataDir} is of a cluster of an earlier version, which was for tests`
+      throw new HyperbyteError('unsupported', `${text}: start all nodes with empty directories`)
+    }
+  }
+
+  get retention(): RetentionControl {
+    return this.#housekeeping.retention
+  }
+
+  async write(request: WriteRequest): Promise<WriteOutcome> {
+    return await this.#confirmed(async () => this.#count(await this.#smallWrites.write(request)), request.consistency)
+  }
+
+  async writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome> {
+    return await this.#confirmed(async () => this.#count(await writeColumns(this, request)))
+  }
+
+  #confirmed(write: () => Promise<WriteOutcome>, consistency?: AskedConsistency): Promise<WriteOutcome> {
+    const { agreement } = this.#state.options
+    return agreement === undefined ? write() : writeInCluster(agreement, this.#state, write, consistency)
+  }
+
+  #count(outcome: WriteOutcome): WriteOutcome {
+    this.#counts.writtenCount += outcome.writtenCount
+    this.#counts.rejectedCount += outcome.rejectedCount
+    this.#flusher.flushIfDue()
+    return outcome
+  }
+
+  query(request: QueryRequest): AsyncIterable<QueryEvent> {
+    return runQuery(request, {
+      statistics: this.#statistics,
+      onCopy: (select, nowNs) => this.continuousQueries.noteCopy(select, nowNs),
+      ...this.#stage(),
+    })
+  }
+
+  #stage(): QueryStage {
+    const { options, duckdbs } = this.#state
+    return {
+      agreement: options.agreement,
+      rows: this.rows,
+      log: options.log,
+      catalog: this.catalog,
+      writer: this.#writer,
+      queries: this.#queries,
+      views: this.views,
+      shapes: this.#shapes,
+      watchSql: (signal, onSql) => duckdbs.duckdb.onStatement(signal, onSql),
+      randomBytes: options.randomBytes,
+      self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },
+    }
+  }
+
+  requireFiles(feature: keyof StoreRefusals = 'files'): LocalFiles {
+    if (this.files === null) throw new HyperbyteError('unsupported', this.rows.refusals![feature])
+    return this.files
+  }
+
+  onStored(listener: StoredListener): () => void {
+    this.#storedListeners.add(listener)
+    return () => void this.#storedListeners.delete(listener)
+  }
+
+  #indexBytes(): number {
+    let sum = 0
+    for (const { seriesTable } of this.#state.runtimes.values()) sum += seriesTable.byteCount
+    return sum
+  }
+
+  runningQueries(): readonly QueryInfo[] {
+    return this.#queries.list()
+  }
+
+  forgetStatements(): void {
+    this.#statistics.clear()
+  }
+
+  killQuery(id: number): void {
+    this.#queries.kill(BigInt(id))
+  }
+
+  applyMeta(command: MetaCommand): Promise<void> {
+    return this.#writer.applyMeta(command)
+  }
+
+  get #isInCluster(): boolean {
+    return this.#state.options.agreement !== undefined
+  }
+
+  #saveRun(run: ContinuousRun): Promise<void> {
+    const { database, name } = run
+    if (this.#isInCluster) return this.#changes.propose({ kind: 'run-continuous-query', database, run })
+    return this.#state.registry.apply([{ kind: 'put-run', database, name, run }])
+  }
+
+  flush(): Promise<void> {
+    return this.#flusher.flushLog()
+  }
+
+  freeSeries(): Promise<void> {
+    return this.#housekeeping.seriesSweep.sweepAll()
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    await this.clickhouse?.close()
+    await this.files?.stop()
+    const release = this.#flusher.limitStop()
+    await this.#housekeeping.stop()
+    await this.#flusher.flushLast()
+    release()
+    const { storage, duckdbs, wal, registry } = this.#state
+    await this.views
+      .dropFeature(wal.acknowledgedSequence)
+      .catch((error) => this.#state.logFault('update the format of the directory', error))
+    await storage.close()
+    for (const store of [duckdbs.spare, duckdbs.writer, duckdbs.duckdb, wal, registry]) await store.close()
+    await giveToOwner(this.#state.options.dataDir)
+  }
+
+  // The methods of `WritePath`.
+
+  get shardGroups(): ShardGroups {
+    return this.#state.shardGroups
+  }
+
+  saveShardGroups(): Promise<void> {
+    return this.#state.saveShardGroups()
+  }
+
+  database(name: string): Database | undefined {
+    return this.#state.database(name)
+  }
+
+  runtime(database: string): DatabaseRuntime {
+    return this.#state.runtime(database)
+  }
+
+  timeParsing<T>(parse: () => T): T {
+    const { monotonicMs } = this.#state.options
+    const startedMs = monotonicMs()
+    const result = parse()
+    this.#counts.parseMs += monotonicMs() - startedMs
+    return result
+  }
+
+  tellStored(runtime: DatabaseRuntime, retentionPolicy: string, batch: PointBatch): void {
+    if (this.#storedListeners.size === 0) return
+    // A listener may print the points when their series are dropped and freed.
+    const { keys } = runtime.seriesTable
+    const points: StoredPoints = {
+      database: runtime.name,
+      retentionPolicy,
+      rowCount: batch.rowCount,
+      // A time, a series and each value take eight bytes. Short texts take no more.
+      byteCount: batch.measurements.reduce((sum, { rowCount, fields }) => sum + rowCount * (fields.length + 2) * 8, 0),
+      lines: () => printLines(batch.measurements, (series) => keys.keyOf(series)),
+    }
+    for (const listener of this.#storedListeners) listener(points)
+  }
+}

@@ -1,0 +1,101 @@
+/** The work on Parquet files that an engine has only when its rows are in the data directory. See `FileStore`. */
+
+import { type Checkpoint, openCheckpoint } from './backup/checkpoint.js'
+import { type ChangesPage, type ChangesRequest, readChanges } from './changes/read-changes.js'
+import type { ScrubProgress } from './damage/file-scrub.js'
+import { FileWatch } from './damage/file-watch.js'
+import type { FileStore } from './engine.js'
+import type { EngineState } from './engine-state.js'
+import type { RunningQueries } from './query/running-queries.js'
+import type { Flusher } from './upkeep/flusher.js'
+import type { Housekeeping } from './upkeep/housekeeping.js'
+import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
+import { RowDigests } from './upkeep/row-digests.js'
+import { dropColdFeature } from './upkeep/tiering/bucket-upkeep.js'
+import { Tiering } from './upkeep/tiering/tiering.js'
+import { WarmUp } from './upkeep/warm-up.js'
+
+interface FileParts {
+  readonly state: EngineState
+  readonly flusher: Flusher
+  readonly housekeeping: Housekeeping
+  readonly queries: RunningQueries
+}
+
+export class LocalFiles implements FileStore {
+  tier: Tiering | null = null
+  readonly digests: RowDigests
+  readonly #parts: FileParts
+  readonly #watch: FileWatch
+  readonly #warmUp: WarmUp
+
+  constructor(parts: FileParts) {
+    const { state, flusher, housekeeping, queries } = parts
+    const isBusy = (): boolean => flusher.isBusy || housekeeping.merges.running.length > 0 || queries.list().length > 0
+    this.#parts = parts
+    this.digests = new RowDigests(state, state.options.digestRestMs ?? 0)
+    this.#watch = new FileWatch(state, isBusy, () => this.#takeLocalCopies())
+    this.#warmUp = new WarmUp(state, () => queries.isBusy)
+  }
+
+  /** Call it after the replay of the WAL. */
+  async load(): Promise<void> {
+    const { state, housekeeping } = this.#parts
+    await this.#watch.load()
+    // A crash may have come between the last recall and this change. A full disk puts it off.
+    if (state.options.tier === undefined) return await dropColdFeature(state).catch(() => {})
+    this.tier = new Tiering(
+      state,
+      (file) => housekeeping.merges.running.some(({ files }) => files.includes(file)),
+      (files) => this.digests.prepareMove(files),
+    )
+    await this.digests.load()
+    await this.tier.load()
+    await this.#takeLocalCopies()
+  }
+
+  start(): void {
+    for (const part of this.#background) part?.start()
+  }
+
+  async stop(): Promise<void> {
+    for (const part of this.#background) await part?.stop()
+  }
+
+  get #background() {
+    return [this.tier, this.#warmUp, this.digests, this.#watch]
+  }
+
+  async compact(): Promise<void> {
+    await this.#parts.flusher.flushLog()
+    while ((await this.mergeNext(() => true)) !== null);
+  }
+
+  mergeNext(isWanted: (merge: PlannedMerge) => boolean): Promise<DoneMerge | null> {
+    return this.#parts.housekeeping.mergeNext(isWanted)
+  }
+
+  async checkpoint(silentNodes: readonly number[] = []): Promise<Checkpoint> {
+    const { state, flusher } = this.#parts
+    // Without a WAL a checkpoint contains only the rows in Parquet files.
+    if (state.options.durability === 'none') await flusher.flushLog()
+    return await openCheckpoint(state, state.wal, silentNodes)
+  }
+
+  readChanges(request: ChangesRequest): Promise<ChangesPage> {
+    return readChanges(this.#parts.state, request)
+  }
+
+  warmUp(durationMs: number): Promise<void> {
+    return this.#warmUp.hurry(durationMs)
+  }
+
+  scrubProgress(): ScrubProgress {
+    return this.#watch.scrubProgress()
+  }
+
+  async #takeLocalCopies(): Promise<void> {
+    const { state } = this.#parts
+    await this.tier?.takeLocalCopies().catch((error) => state.logFault('use the local copy of a cold file', error))
+  }
+}

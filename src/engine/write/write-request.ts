@@ -1,0 +1,60 @@
+/** What a write brings to the engine, and what it gets back. */
+
+import type { AskedConsistency } from '../domain/consistency.js'
+import type { PointColumns } from '../domain/points/point-columns.js'
+import type { Precision } from '../domain/points/precision.js'
+import type { RecordMark } from '../domain/record-mark.js'
+
+export type WriteFormat = 'line-protocol' | 'msgpack' | 'columnar-msgpack'
+
+export interface WriteRequest {
+  readonly database: string
+  /** '' = the database's default. */
+  readonly retentionPolicy: string
+  readonly precision: Precision
+  readonly format: WriteFormat
+  readonly body: Uint8Array
+  /** Timestamp for points that have none. */
+  readonly nowNs: bigint
+  /** The client that writes, for the report of where series come from. */
+  readonly client?: string
+  /** The points come from a backup: no limit of series applies, and no `PAST LIMIT` or `FUTURE LIMIT`. */
+  readonly isRestore?: boolean
+  /** Absent: that of the cluster. A single node has none. */
+  readonly consistency?: AskedConsistency | undefined
+}
+
+/** A write for bulk transfers: neither side has to print or parse text. */
+export interface ColumnWriteRequest {
+  readonly database: string
+  /** '' = the database's default. */
+  readonly retentionPolicy: string
+  /** The caller must not change them until the write has resolved. */
+  readonly columns: readonly PointColumns[]
+  readonly nowNs: bigint
+  readonly client?: string
+  readonly isRestore?: boolean
+}
+
+export interface WriteOutcome {
+  readonly writtenCount: number
+  readonly rejectedCount: number
+  /** What InfluxDB would say with a 400 about the rejected part (`partial write: …`, `unable to parse …`); null = all fine. */
+  readonly message: string | null
+}
+
+/** Where the points of a write go, and what applies to all of them. */
+export interface PointOrder {
+  /** '' = the database's default. */
+  readonly retentionPolicy: string
+  readonly nowNs: bigint
+  /** The client that writes, for the report of where series come from. */
+  readonly client?: string
+  /** Neither the limits of series nor the write limits of the policy apply. */
+  readonly isRestore?: boolean
+  /** See `WriteTarget`. */
+  readonly isView?: boolean
+  readonly consistency?: AskedConsistency | undefined
+  /** For rows that are written again: replaces the mark of the next record. */
+  readonly mark?: () => RecordMark
+}

@@ -1,0 +1,10 @@
+import { EngineMetadata } from '../../src/engine/engine-metadata.js'
+import { makeCatalog } from '../../src/engine/make-catalog.js'
+import type { Catalog } from '../../src/engine/query/catalog.js'
+
+/** The catalog of an empty engine with these options, whose cluster speaks this version of the protocol. */
+export function catalogAt(options: object, level?: number): Catalog {
+  const metadata = new EngineMetadata(options as never, null as never)
+  metadata.meta = { ...metadata.meta, ...(level !== undefined && { level }) }
+  return makeCatalog(metadata, { refusals: null } as never)
+}
