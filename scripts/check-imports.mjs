@@ -1,6 +1,6 @@
 // Imports go one way: commands → cli → daemon | tui | operations | operator → config | cluster → client → engine. Inside the engine, files on
 // the floor and rooms (folders that conduct) may import everything; a stage imports `domain` and the stages listed here.
-// A permission that nobody uses is an error as well.
+// A permission that nobody uses is an error as well. Other code reaches the engine only through its two entries.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
@@ -16,6 +16,8 @@ const RANK = {
   client: 4,
   engine: 5,
 }
+
+const ENGINE_ENTRIES = ['index.js', 'client.js']
 
 const ENGINE_ROOMS = [
   'write',
@@ -59,6 +61,9 @@ for (const file of readdirSync('src', { recursive: true }).map(String)) {
     const resolved = path.join(path.dirname(file), target)
     check(file.split(path.sep), resolved.split(path.sep), file, resolved)
   }
+  if (file.startsWith('client') && /(import|export) \{[^}]*\} from '[./]*engine\/index\.js'/.test(text)) {
+    failures.push(`${file}: client code takes only types from engine/index.ts, and values from engine/client.ts`)
+  }
   const decides = ['raft', 'node'].some((folder) => file.startsWith(path.join('cluster', folder) + path.sep))
   if (decides && /from '(node:|undici)|Date\.now\(|Math\.random\(/.test(text)) {
     failures.push(`${file}: the cluster's decisions are made without clock, disk and network`)
@@ -76,6 +81,9 @@ function check([fromTop, fromStage, ...fromRest], [toTop, toStage, ...toRest], f
   if (fromTop !== toTop) {
     if (RANK[toTop] === undefined || RANK[fromTop] === undefined) return
     if (RANK[toTop] <= RANK[fromTop]) failures.push(`${from}: imports go right, not to ${to}`)
+    else if (toTop === 'engine' && !ENGINE_ENTRIES.includes(toStage)) {
+      failures.push(`${from}: import from engine/index.ts or engine/client.ts, not from ${to}`)
+    }
     return
   }
   const isConductor = fromRest.length === 0 || ENGINE_ROOMS.includes(fromStage)

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import type { Dispatcher } from 'undici'
-import { silentNodesWarning } from '../engine/domain/consistency.js'
+import { silentNodesWarning } from '../engine/client.js'
 import type { Consistency, PointColumns } from '../engine/index.js'
 import { ClientError } from './client-error.js'
 import { columnsOfSeries } from './codec/columns-of-series.js'

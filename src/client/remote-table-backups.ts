@@ -1,6 +1,6 @@
 /** Backups by ClickHouse through a running server, with the same interface as those of the engine. */
 
-import { HyperbyteError } from '../engine/domain/errors.js'
+import { HyperbyteError } from '../engine/client.js'
 import type { BackupOrigin, BackupStep, ErrorCode, TableBackups } from '../engine/index.js'
 import { ClientError } from './client-error.js'
 import { toCamelNames } from './documents/read-shape.js'

@@ -3,10 +3,16 @@
  * damaged file or WAL. The engine stays open, and serves each bucket as soon as it arrives. A failed copy is retried with the next peer.
  */
 
-import { bucketKey } from '../engine/domain/bucket.js'
-import { HyperbyteError } from '../engine/domain/errors.js'
-import { SerialQueue } from '../engine/domain/work/serial-queue.js'
-import type { Bucket, BucketFiles, BucketSource, EngineLog, Replica } from '../engine/index.js'
+import {
+  type Bucket,
+  type BucketFiles,
+  type BucketSource,
+  bucketKey,
+  type EngineLog,
+  HyperbyteError,
+  type Replica,
+  SerialQueue,
+} from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
 import { Gathering } from './node/gathering.js'

@@ -1,8 +1,7 @@
 /** Handles the requests of other members. */
 
 import type { ClusterNodeView, RepairOutcome } from '../client/documents/cluster-documents.js'
-import { HyperbyteError } from '../engine/domain/errors.js'
-import type { Replica } from '../engine/index.js'
+import { HyperbyteError, type Replica } from '../engine/index.js'
 import type { ClusterChanges } from './cluster-changes.js'
 import type { ClusterView } from './cluster-view.js'
 import type { NodeComparison } from './compare-nodes.js'

@@ -4,8 +4,7 @@
  * trip, needs no leader, and does not wait for a node that is down.
  */
 
-import { SharedRounds } from '../engine/domain/work/shared-rounds.js'
-import type { Replica } from '../engine/index.js'
+import { type Replica, SharedRounds } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { nodesNeeded } from './node/write-acks.js'
 import type { LogPuller } from './pull-logs.js'

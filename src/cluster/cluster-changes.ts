@@ -1,8 +1,6 @@
 /** Proposes Raft entries: metadata changes, which any node forwards to the leader, and membership changes. */
 
-import { HyperbyteError } from '../engine/domain/errors.js'
-import { type MetaCommand, rowsRemovedBy } from '../engine/index.js'
-import { parseJson } from '../engine/registry/json-with-bigint.js'
+import { HyperbyteError, type MetaCommand, parseJson, rowsRemovedBy } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { withNewLearner, withoutNode, withVoter } from './node/next-members.js'
 import { sourcesOf } from './node/pull-plan.js'

@@ -4,10 +4,14 @@
  */
 
 import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
-import { bucketKey } from '../engine/domain/bucket.js'
-import { HyperbyteError } from '../engine/domain/errors.js'
-import { SerialQueue } from '../engine/domain/work/serial-queue.js'
-import { DIGEST_VERSION, type EngineLog, type Replica } from '../engine/index.js'
+import {
+  bucketKey,
+  DIGEST_VERSION,
+  type EngineLog,
+  HyperbyteError,
+  type Replica,
+  SerialQueue,
+} from '../engine/index.js'
 import type { BucketAdoption } from './adopt-buckets.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'

@@ -3,7 +3,7 @@
  * leader to remove it. In a forced removal, the leader does so immediately, and records that only that node has are lost.
  */
 
-import { HyperbyteError } from '../engine/domain/errors.js'
+import { HyperbyteError } from '../engine/index.js'
 import type { ClusterChanges } from './cluster-changes.js'
 import type { Gate } from './gate.js'
 import type { Members, NodeId } from './raft/messages.js'

@@ -6,8 +6,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { HyperbyteError } from '../engine/domain/errors.js'
-import type { EngineLog } from '../engine/index.js'
+import { type EngineLog, HyperbyteError } from '../engine/index.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { JoinAnswer, StorageEngine } from './transport/requests.js'
 

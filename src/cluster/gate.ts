@@ -1,7 +1,12 @@
 /** Decides whether this node accepts writes and queries, and gives the reason if it does not. */
 
-import { HyperbyteError } from '../engine/domain/errors.js'
-import type { AskedConsistency, Consistency, EngineLog, QueryNeeds } from '../engine/index.js'
+import {
+  type AskedConsistency,
+  type Consistency,
+  type EngineLog,
+  HyperbyteError,
+  type QueryNeeds,
+} from '../engine/index.js'
 import { OFFSET_MS_MAX, offsetFromMajorityMs } from './node/are-clocks-close.js'
 import { nodesNeeded } from './node/write-acks.js'
 import type { Members, NodeId } from './raft/messages.js'

@@ -1,7 +1,6 @@
 /** A cluster member. It forwards metadata changes to the leader, waits for writes to replicate, and serves its peers' requests. */
 
 import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
-import { HyperbyteError } from '../engine/domain/errors.js'
 import {
   AGREED_TYPES_LEVEL,
   type Agreement,
@@ -9,12 +8,14 @@ import {
   type CatchUpScope,
   type Consistency,
   type EngineLog,
+  HyperbyteError,
   type MetaCommand,
+  parseJson,
+  printJson,
   type QueryNeeds,
   type Replica,
   rowsRemovedBy,
 } from '../engine/index.js'
-import { parseJson, printJson } from '../engine/registry/json-with-bigint.js'
 import { BucketAdoption } from './adopt-buckets.js'
 import { agreedTimeNs } from './agreed-time.js'
 import { NodeAnswers } from './answer-nodes.js'

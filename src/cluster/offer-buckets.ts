@@ -3,9 +3,7 @@
  * queries and merges continue meanwhile. Merged or dropped files stay on disk until the copy ends.
  */
 
-import { HyperbyteError } from '../engine/domain/errors.js'
-import type { HeldBuckets, Replica } from '../engine/index.js'
-import { printJson } from '../engine/registry/json-with-bigint.js'
+import { type HeldBuckets, HyperbyteError, printJson, type Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import type { NodeId } from './raft/messages.js'
 import type { BucketOffer, BucketRequest } from './transport/requests.js'

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { groupBy } from '../engine/domain/collections/group-by.js'
+import { groupBy } from '../engine/index.js'
 import type { Message, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { Peer } from './transport/requests.js'

@@ -1,7 +1,6 @@
 /** Defines how far a node must catch up before each kind of operation, and the errors if it cannot. catch-up.ts does the waiting. */
 
-import { HyperbyteError } from '../engine/domain/errors.js'
-import type { CatchUpScope, RemovalBounds, Replica } from '../engine/index.js'
+import { type CatchUpScope, HyperbyteError, type RemovalBounds, type Replica } from '../engine/index.js'
 import type { CatchUp, CatchUpGoal, CatchUpOutcome } from './catch-up.js'
 import { noLeaderError } from './cluster-changes.js'
 import type { Condition } from './condition.js'

@@ -4,8 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { SerialQueue } from '../engine/domain/work/serial-queue.js'
-import { HyperbyteError, type Replica } from '../engine/index.js'
+import { HyperbyteError, type Replica, SerialQueue } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { sourcesOf } from './node/pull-plan.js'
 import { CONTACT_MS, nodesNeeded } from './node/write-acks.js'

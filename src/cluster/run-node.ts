@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
-import { HyperbyteError } from '../engine/domain/errors.js'
 import {
   type Agreement,
   type AskedConsistency,
@@ -13,6 +12,7 @@ import {
   type Consistency,
   type EngineLog,
   type EngineOptions,
+  HyperbyteError,
   isDataDirectory,
   type MetaCommand,
   type QueryNeeds,

@@ -4,8 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { HyperbyteError } from '../engine/domain/errors.js'
-import { SerialQueue } from '../engine/domain/work/serial-queue.js'
+import { HyperbyteError, SerialQueue } from '../engine/index.js'
 import type { Entry, Members, Message, NodeId, Proposal, Snapshot } from './raft/messages.js'
 import {
   type ProposalPlace,

@@ -4,7 +4,7 @@
  */
 
 import type { Target } from '../../client/target.js'
-import { assert } from '../../engine/index.js'
+import { assert } from '../../engine/client.js'
 import {
   type BackfillPlan,
   conflictsOf,

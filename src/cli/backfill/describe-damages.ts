@@ -1,6 +1,6 @@
 /** Says which points of InfluxDB's files could not be read, or were left behind. Pure. */
 
-import { formatTime } from '../../engine/index.js'
+import { formatTime } from '../../engine/client.js'
 import type { SourceDamage } from '../../operations/influx-files/shard.js'
 import { upsert } from '../../operations/upsert.js'
 

@@ -1,7 +1,7 @@
 /** Prints the result of a verification. Pure. */
 
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
-import { formatTime } from '../../engine/index.js'
+import { formatTime } from '../../engine/client.js'
 import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
 import type { Place } from '../../operations/backfill/query-outputs.js'
 import type { SliceDifference, Verification } from '../../operations/backfill/verify-backfill.js'

@@ -1,6 +1,6 @@
 /** Makes typed columns from a series of a JSON answer, for servers that do not send MessagePack. */
 
-import { type ColumnBuilder, type FieldType, MeasurementBuilder, type PointColumns } from '../../engine/index.js'
+import { type ColumnBuilder, type FieldType, MeasurementBuilder, type PointColumns } from '../../engine/client.js'
 import { ClientError } from '../client-error.js'
 import type { AnswerSeries, AnswerValue } from '../query-answer.js'
 import type { DeclaredTypes } from './msgpack-column-reader.js'

@@ -4,7 +4,7 @@
  */
 
 import { endianness } from 'node:os'
-import { type FieldColumn, type FieldType, isValid, type PointColumns } from '../../engine/index.js'
+import { type FieldColumn, type FieldType, isValid, type PointColumns } from '../../engine/client.js'
 import { GrowingBuffer } from './growing-buffer.js'
 
 const TYPE_TAGS = {

@@ -6,7 +6,7 @@
  * are left out, and their rows are counted.
  */
 
-import { type FieldColumn, isValid, type PointColumns, type TagSet } from '../../engine/index.js'
+import { type FieldColumn, isValid, type PointColumns, type TagSet } from '../../engine/client.js'
 
 export interface EncodedLines {
   /** One line each, without newlines. */

@@ -12,7 +12,7 @@ import {
   MeasurementBuilder,
   type PointColumns,
   type TagSet,
-} from '../../engine/index.js'
+} from '../../engine/client.js'
 import { ClientError } from '../client-error.js'
 import { kindOfStatementError } from '../translate-answer.js'
 

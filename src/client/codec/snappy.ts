@@ -6,7 +6,7 @@
  * the bodies of clients.
  */
 
-import { HyperbyteError } from '../../engine/index.js'
+import { HyperbyteError } from '../../engine/client.js'
 import { ProtobufReader, putVarint } from './protobuf.js'
 
 const [LITERAL, COPY_1, COPY_2] = [0, 1, 2]

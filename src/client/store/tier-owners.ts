@@ -1,8 +1,6 @@
 /** Each data directory has a folder of its own in the bucket, named by its owner ID. This lists and removes such folders. */
 
-import { HyperbyteError } from '../../engine/domain/errors.js'
-import { heartbeatKeyOf } from '../../engine/tier/bucket-keys.js'
-import { type ObjectStore, ObjectStoreError } from '../../engine/tier/tier-options.js'
+import { HyperbyteError, heartbeatKeyOf, type ObjectStore, ObjectStoreError } from '../../engine/client.js'
 import { bytesOf } from './bytes-of.js'
 
 export interface OwnerTotal {

@@ -3,7 +3,7 @@
  * server starts without credentials, and uses them as soon as their file appears.
  */
 
-import { type ObjectFault, type ObjectStore, ObjectStoreError } from '../../engine/tier/tier-options.js'
+import { type ObjectFault, type ObjectStore, ObjectStoreError } from '../../engine/client.js'
 import { ClientError, type ClientErrorKind } from '../client-error.js'
 import { MissingBlobError } from './blob-store.js'
 import { bytesOf } from './bytes-of.js'

@@ -1,7 +1,6 @@
 /** Compares digests to find where nodes differ. The majority's digest counts as correct. */
 
-import { type Bucket, bucketKey } from '../../engine/domain/bucket.js'
-import type { DayDigest, DayDigests } from '../../engine/index.js'
+import { type Bucket, bucketKey, type DayDigest, type DayDigests } from '../../engine/index.js'
 import type { NodeId } from '../raft/messages.js'
 import { nodesNeeded } from './write-acks.js'
 

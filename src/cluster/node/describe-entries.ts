@@ -1,8 +1,7 @@
 /** Summarises Raft log entries for operators, without passwords. */
 
 import type { RaftEntryDocument } from '../../client/documents/cluster-documents.js'
-import type { MetaCommand } from '../../engine/index.js'
-import { parseJson } from '../../engine/registry/json-with-bigint.js'
+import { type MetaCommand, parseJson } from '../../engine/index.js'
 import type { Entry, Members } from '../raft/messages.js'
 
 export function describeEntry(entry: Entry): RaftEntryDocument {

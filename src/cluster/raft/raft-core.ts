@@ -8,7 +8,7 @@
  * cut off or removed does not disrupt the cluster when it returns. A leader that hears from no majority steps down (check-quorum).
  */
 
-import { assert } from '../../engine/domain/errors.js'
+import { assert } from '../../engine/index.js'
 import { type FollowerProgress, newProgress } from './follower-progress.js'
 import { committedIndex, majorityOf } from './majority.js'
 import type { Entry, Members, Message, NodeId, Proposal, Snapshot, Vote } from './messages.js'

@@ -1,6 +1,6 @@
 /** The Raft log in memory: a snapshot, the entries after it, and the resulting configuration. */
 
-import { assert } from '../../engine/domain/errors.js'
+import { assert } from '../../engine/index.js'
 import type { Entry, Members, Snapshot } from './messages.js'
 
 export const NO_MEMBERS: Members = { voters: [], learners: [] }

@@ -9,8 +9,7 @@
  *   | 'addresses'                     | JSON, addresses of members by id |
  */
 
-import { HyperbyteError } from '../../engine/domain/errors.js'
-import { type LevelStore, openLevelDb, translateLevelError } from '../../engine/leveldb/open-leveldb.js'
+import { HyperbyteError, type LevelStore, openLevelDb, translateLevelError } from '../../engine/index.js'
 import type { Entry, NodeId, Snapshot, Vote } from './messages.js'
 import type { RaftEffects } from './raft-core.js'
 import { EMPTY_SNAPSHOT } from './raft-log.js'

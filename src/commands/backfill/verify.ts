@@ -13,7 +13,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { connectionFlagsOf } from '../../cli/resume-command.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
-import { formatTime } from '../../engine/index.js'
+import { formatTime } from '../../engine/client.js'
 import type { Verification } from '../../operations/backfill/verify-backfill.js'
 
 export default class BackfillVerify extends BaseCommand {

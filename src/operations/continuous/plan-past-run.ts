@@ -8,7 +8,7 @@ import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
-import { earlier, later } from '../../engine/domain/time-range.js'
+import { earlier, later } from '../../engine/client.js'
 import type { PastQuery, TimeRange } from '../../engine/index.js'
 import { ask } from '../ask.js'
 

@@ -1,0 +1,17 @@
+/**
+ * The engine's entry for code that only talks to a server: errors, columns, times and quoting.
+ * It loads no storage and no library. `index.ts` is the entry to the whole engine.
+ */
+
+export { isValid } from './domain/columns/column.js'
+export { takeTimes, takeValues } from './domain/columns/take-values.js'
+export { silentNodesWarning } from './domain/consistency.js'
+export { assert, HyperbyteError } from './domain/errors.js'
+export type { FieldType } from './domain/field-type.js'
+export type { FieldColumn } from './domain/points/point-batch.js'
+export { ColumnBuilder, MeasurementBuilder } from './domain/points/point-batch-builder.js'
+export type { PointColumns, TagSet } from './domain/points/point-columns.js'
+export { earlier, later } from './domain/time-range.js'
+export { formatTime, quoteIdent, quoteString } from './influxql/print-expr.js'
+export { heartbeatKeyOf } from './tier/bucket-keys.js'
+export { type ObjectFault, type ObjectStore, ObjectStoreError } from './tier/tier-options.js'
