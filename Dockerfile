@@ -15,6 +15,7 @@ RUN npm run build \
 FROM node:24-bookworm-slim
 COPY --from=build /opt/hyperbyte/package.json /opt/hyperbyte/oclif.manifest.json /opt/hyperbyte/
 COPY --from=build /opt/hyperbyte/bin /opt/hyperbyte/bin
+COPY --from=build /opt/hyperbyte/build /opt/hyperbyte/build
 COPY --from=build /opt/hyperbyte/dist /opt/hyperbyte/dist
 COPY --from=build /opt/hyperbyte/node_modules /opt/hyperbyte/node_modules
 # The group 0 may write, too: some clusters choose the user themselves, and always give it this group.

@@ -13,6 +13,7 @@ const conformance = (shards: string) =>
 export default defineConfig({
   test: {
     globalSetup: [
+      'scripts/build-kernel.mjs',
       'test/support/temporary-folder.ts',
       'test/support/bundle-program.ts',
       'test/clickhouse/share-clickhouse.ts',

@@ -1,37 +1,35 @@
-// Compiles src/engine/parquet/kernel/assembly to WebAssembly, and writes it into compiled.ts. Run it after a change there; a test
-// notices when the two don't fit. The compiler is fetched when needed: it is ten times as large as the other tools, and rarely used.
-import { execFileSync } from 'node:child_process'
+// Compiles src/engine/kernel/assembly to build/kernel.wasm, unless that file is current. `npm run build` and the tests run this.
 import { createHash } from 'node:crypto'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const COMPILER = 'assemblyscript@0.28.20'
-const sources = fileURLToPath(new URL('../src/engine/parquet/kernel/assembly', import.meta.url))
-const target = new URL('../src/engine/parquet/kernel/compiled.ts', import.meta.url)
+const ROOT = fileURLToPath(new URL('..', import.meta.url))
+const SOURCES = path.join(ROOT, 'src/engine/kernel/assembly')
+const KERNEL = path.join(ROOT, 'build/kernel.wasm')
+export const STAMP = `${KERNEL}.sha256`
+// 8 MiB, of which the system provides only what is used. When the memory grows, V8 throws away all code that uses typed arrays.
+const FLAGS = ['-O3', '--noAssert', '--runtime', 'stub', '--initialMemory', '128']
 
-const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-kernel-'))
-try {
-  const binary = path.join(folder, 'kernel.wasm')
-  // 8 MiB, of which the system provides only what is used. When the memory grows, V8 throws away all code that uses typed arrays.
-  const flags = ['-O3', '--noAssert', '--runtime', 'stub', '--initialMemory', '128', '--outFile', binary]
-  const command = ['exec', '--yes', `--package=${COMPILER}`, '--', 'asc', 'index.ts', ...flags]
-  execFileSync('npm', command, { cwd: sources, stdio: 'inherit' })
-  const bytes = readFileSync(binary)
-    .toString('base64')
-    .match(/.{1,116}/g)
-  const digest = createHash('sha256')
-  for (const file of readdirSync(sources).sort()) digest.update(readFileSync(path.join(sources, file)))
-  writeFileSync(
-    target,
-    `// Written by \`node scripts/build-kernel.mjs\`.
-export const SOURCE_SHA256 = '${digest.digest('hex')}'
-export const KERNEL = [
-${bytes.map((line) => `  '${line}',`).join('\n')}
-].join('')
-`,
-  )
-} finally {
-  rmSync(folder, { recursive: true })
+if (process.argv[1] === fileURLToPath(import.meta.url)) await buildKernel()
+
+/** Also a global setup of vitest. */
+export default async function buildKernel() {
+  const digest = digestOfInputs()
+  if (existsSync(KERNEL) && existsSync(STAMP) && readFileSync(STAMP, 'utf8') === digest) return
+  const { main } = await import('assemblyscript/asc')
+  // Several test runners may compile at once.
+  const draft = `${KERNEL}.${process.pid}.wasm`
+  mkdirSync(path.dirname(KERNEL), { recursive: true })
+  const { error, stderr } = await main(['index.ts', '--baseDir', SOURCES, '--outFile', draft, ...FLAGS])
+  if (error) throw new Error(`the kernel does not compile: ${error.message}\n${stderr}`)
+  renameSync(draft, KERNEL)
+  writeFileSync(STAMP, digest)
+}
+
+export function digestOfInputs() {
+  const { devDependencies } = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8'))
+  const digest = createHash('sha256').update([devDependencies.assemblyscript, ...FLAGS].join(' '))
+  for (const name of readdirSync(SOURCES).sort()) digest.update(name).update(readFileSync(path.join(SOURCES, name)))
+  return digest.digest('hex')
 }

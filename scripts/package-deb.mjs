@@ -101,7 +101,7 @@ async function buildPackage({ program, architecture, license }, { revision, out 
 
 function addProgram(tree, processor) {
   const home = path.join(tree, HOME)
-  copy(['bin', 'dist', 'oclif.manifest.json', 'package.json', 'package-lock.json'], home)
+  copy(['bin', 'build/kernel.wasm', 'dist', 'oclif.manifest.json', 'package.json', 'package-lock.json'], home)
   const platform = ['--os=linux', `--cpu=${processor}`, '--libc=glibc']
   const plain = ['--ignore-scripts', '--no-bin-links', '--no-audit', '--no-fund', '--loglevel=error']
   run('npm', ['ci', '--omit=dev', ...platform, ...plain], home)

@@ -5,8 +5,8 @@
 
 import { validityWordCount } from '../domain/columns/column.js'
 import { orBits, setBits } from '../domain/columns/validity-bits.js'
+import { KERNEL_START, kernel, place, placeAfter } from '../kernel/kernel.js'
 import { PAGE_KIND } from './format.js'
-import { KERNEL_START, kernel, place, placeAfter } from './kernel/kernel.js'
 import type { Unpack } from './open-codecs.js'
 
 /** Times and integers, floats, booleans. Integers may be in the narrowest array that holds them. */

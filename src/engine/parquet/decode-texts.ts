@@ -4,9 +4,9 @@
  */
 
 import { isValid } from '../domain/columns/column.js'
+import { KERNEL_START, place, placeValues } from '../kernel/kernel.js'
 import { decodePage, type NumberColumn, type UnpackedPage, unpackPage } from './decode-chunk.js'
 import { ENCODING } from './format.js'
-import { KERNEL_START, place, placeValues } from './kernel/kernel.js'
 import type { Unpack } from './open-codecs.js'
 
 const LENGTH_BYTES = 4

@@ -1,7 +1,7 @@
 /** Where the column chunks of one of our Parquet files are, which of them we can decode, and their bounds. It comes from the footer. */
 
+import { KERNEL_START, kernel, kernelBytes, place, placeAfter } from '../kernel/kernel.js'
 import { CODEC, ENCODING, PHYSICAL_TYPE } from './format.js'
-import { KERNEL_START, kernel, kernelBytes, place, placeAfter } from './kernel/kernel.js'
 
 /** The length of the footer, and the letters PAR1. */
 export const TAIL_BYTES = 8

@@ -9,8 +9,8 @@ import { type Column, isValid } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { takeValues } from '../../domain/columns/take-values.js'
 import { integerBoundsOf } from '../../domain/columns/time-bounds.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../kernel/kernel.js'
 import { ENCODING } from '../format.js'
-import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../kernel/kernel.js'
 
 /** The bytes are valid until the next pages are encoded. */
 export interface ChunkPages {

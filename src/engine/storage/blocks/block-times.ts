@@ -4,8 +4,8 @@
  */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { Page } from '../../parquet/decode-chunk.js'
-import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
 import type { TimeOf } from './visible-runs.js'
 
 export interface BlockTimes {

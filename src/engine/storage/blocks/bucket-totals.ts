@@ -5,15 +5,7 @@
 
 import { type Column, validityWordCount } from '../../domain/columns/column.js'
 import type { Steps } from '../../domain/work/steps.js'
-import {
-  KERNEL_START,
-  keepingUpTo,
-  kernel,
-  kernelBytes,
-  place,
-  placeAfter,
-  placeValues,
-} from '../../parquet/kernel/kernel.js'
+import { KERNEL_START, keepingUpTo, kernel, kernelBytes, place, placeAfter, placeValues } from '../../kernel/kernel.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 import { reducedType } from '../../query/operators/reduce.js'
 import type { AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'

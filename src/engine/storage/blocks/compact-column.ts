@@ -9,8 +9,8 @@ import { missingColumn } from '../../domain/columns/empty-column.js'
 import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import type { CollectedColumn } from '../../duckdb/column-collector.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { PackedTexts } from '../../parquet/decode-texts.js'
-import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 
 export interface BlockColumn extends Omit<CollectedColumn, 'values'> {

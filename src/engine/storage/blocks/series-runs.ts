@@ -1,8 +1,8 @@
 /** Where the rows of each series are among rows that are sorted by series. */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
+import { KERNEL_START, kernel, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { Page } from '../../parquet/decode-chunk.js'
-import { KERNEL_START, kernel, placeAfter, placeValues } from '../../parquet/kernel/kernel.js'
 import type { RowRun } from './visible-runs.js'
 
 export interface SeriesRuns {

@@ -1,4 +1,4 @@
-/** The parts of reading and aggregating Parquet that have to be fast from the first call on. */
+/** The loops that have to be fast from the first call on. */
 
 export { decodePage } from './decode-page'
 export { fillSteps, findSteps } from './equal-steps'

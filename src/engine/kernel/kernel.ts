@@ -1,7 +1,8 @@
 /** Loads what the files in `assembly` were compiled to, and gives them data. All work there is done before the call returns. */
 
-import { assert } from '../../domain/errors.js'
-import { KERNEL } from './compiled.js'
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { assert } from '../domain/errors.js'
 
 /** The part of the platform's interface that is needed here. */
 declare const WebAssembly: {
@@ -61,8 +62,9 @@ interface Kernel {
   ): number
 }
 
-const module = new WebAssembly.Module(Buffer.from(KERNEL, 'base64'))
-export const kernel = new WebAssembly.Instance(module).exports as Kernel
+// `scripts/build-kernel.mjs` writes the file, and `imports` in package.json says where.
+const compiled = new WebAssembly.Module(readFileSync(createRequire(import.meta.url).resolve('#kernel.wasm')))
+export const kernel = new WebAssembly.Instance(compiled).exports as Kernel
 
 /** The first free place. */
 export const KERNEL_START = 8
