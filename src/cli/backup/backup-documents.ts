@@ -1,7 +1,8 @@
 /** Parts of a backup set as `--json` prints them. The names of labels are the user's and stay unchanged. */
 
-import { fileCountOf, type Manifest, type Selection } from '../../operations/backup/repository/manifest.js'
+import type { Manifest, Selection } from '../../operations/backup/repository/manifest.js'
 import type { SetCheck } from '../../operations/backup/repository/repository.js'
+import { contentOf } from '../../operations/backup/set-content.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import type { ShownSet } from '../../operations/backup/show-set.js'
 
@@ -15,10 +16,7 @@ export function setDocument({ manifest, tables, check, isPinned }: ShownSet) {
     checked: checkDocument(check),
     log: logDocument(manifest.log),
     registry_bytes: String(manifest.registry.unpackedSize),
-    files: fileCountOf(manifest),
-    clickhouse: clickhouseDocument(manifest),
-    missing_files: missingDocument(manifest),
-    silent_nodes: manifest.silentNodes ?? [],
+    ...contentDocument(manifest),
     added_files: manifest.added.files,
     added_bytes: String(manifest.added.bytes),
     tables: tables.map(({ database, retentionPolicy, measurement, files, rows, bytes }) => ({
@@ -32,14 +30,15 @@ export function setDocument({ manifest, tables, check, isPinned }: ShownSet) {
   }
 }
 
-/** Null for a set of Parquet files. */
-export function clickhouseDocument({ clickhouse }: Manifest) {
-  return clickhouse === undefined ? null : { base: clickhouse.base, shards: clickhouse.weights.length }
-}
-
-/** Files that the server could not read when the set was made. */
-export function missingDocument({ missing = [] }: Manifest) {
-  return missing.map(({ path, reason }) => ({ path, reason }))
+/** The files that a set has, and the data that it lacks. */
+export function contentDocument(manifest: Manifest) {
+  const { clickhouse, missing = [], silentNodes = [] } = manifest
+  return {
+    files: contentOf(manifest).fileCount,
+    clickhouse: clickhouse === undefined ? null : { base: clickhouse.base, shards: clickhouse.weights.length },
+    missing_files: missing.map(({ path, reason }) => ({ path, reason })),
+    silent_nodes: silentNodes,
+  }
 }
 
 export function selectionDocument(selection: Selection | null) {

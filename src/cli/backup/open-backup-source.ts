@@ -6,8 +6,10 @@
 import { ClientError } from '../../client/client-error.js'
 import { printBackupNote } from '../../client/documents/backup-note.js'
 import type { HttpClient } from '../../client/http-client.js'
-import { remoteTableBackups } from '../../client/remote-table-backups.js'
-import type { BackupNote, Checkpoint, TableBackups } from '../../engine/index.js'
+import { remoteTableBackups } from '../../client/remote-clickhouse-backups.js'
+import { type BackupNote, type Checkpoint, ROWS_IN_CLICKHOUSE, type TableBackups } from '../../engine/index.js'
+import { type CreateOptions, type CreateOutcome, createBackup } from '../../operations/backup/create-backup.js'
+import { createClickHouseBackup } from '../../operations/backup/create-clickhouse-backup.js'
 import { openClients } from '../open-client.js'
 import { type TargetFlagValues, withDirectory } from '../open-target.js'
 import { talk } from '../talk/talk.js'
@@ -48,6 +50,14 @@ export async function withBackupSource<T>(
   } finally {
     for (const client of clients) await client.close()
   }
+}
+
+/** Makes the kind of set that the database can give. */
+export function createSet(source: BackupSource, options: Omit<CreateOptions, 'openCheckpoint'>): Promise<CreateOutcome> {
+  return createBackup({ openCheckpoint: source.openCheckpoint, ...options }).catch((error: Error) => {
+    if (error.message !== ROWS_IN_CLICKHOUSE) throw error
+    return createClickHouseBackup({ backups: source.tableBackups(), ...options })
+  })
 }
 
 /** The first server that gives a checkpoint: another one may be down, or lack what its cluster has. */

@@ -1,19 +1,20 @@
 /** Prints the result of `backup create`: as text, and as the document of `--json`. */
 
-import { dataBytes, fileCountOf } from '../../operations/backup/repository/manifest.js'
-import { formatBytes, formatSeconds } from '../progress/format-quantity.js'
-import { clickhouseDocument, missingDocument } from './backup-documents.js'
+import { contentOf } from '../../operations/backup/set-content.js'
+import { formatBytes } from '../progress/format-quantity.js'
+import { contentDocument } from './backup-documents.js'
 import type { Created, CreateFlags } from './run-create-command.js'
 
-type PrintFlags = Pick<CreateFlags, 'dry-run' | 'repo' | 'verify'>
+type PrintFlags = Pick<CreateFlags, 'dry-run' | 'repo'>
 
 export function describeCreated({ created, pruned }: Created, flags: PrintFlags): string {
   const { manifest } = created
-  const { type, parent, id, clickhouse } = manifest
-  const parentText = parent === null ? '' : `  ${clickhouse ? 'base' : 'parent'} ${parent}`
+  const { type, parent, id } = manifest
+  const { base, describeCreation } = contentOf(manifest)
+  const parentText = parent === null ? '' : `  ${base === null ? 'parent' : 'base'} ${parent}`
   const lines = [
     `backup ${flags['dry-run'] ? '(dry run)' : id}  ${type}${parentText}`,
-    ...(clickhouse ? describeTables(created, flags) : describeFiles(created, flags)),
+    ...describeCreation(created, flags['dry-run']),
   ]
   for (const { path, reason } of manifest.missing ?? []) lines.push(`lacks ${path}, which ${reason}`)
   if (pruned !== null) lines.push(`removed ${pruned.removed.length} old sets, ${formatBytes(pruned.removedBytes)}`)
@@ -22,35 +23,6 @@ export function describeCreated({ created, pruned }: Created, flags: PrintFlags)
     lines.push(`other sets stay: ${others}; see hyperbyte backup list --repo ${flags.repo}`)
   }
   return lines.join('\n')
-}
-
-function describeTables({ manifest, newFiles, elapsedMs }: Created['created'], flags: PrintFlags): string[] {
-  const size = formatBytes(dataBytes(manifest))
-  if (flags['dry-run']) return [`ClickHouse would write ${manifest.parent === null ? 'about' : 'at most'} ${size}`]
-  return [
-    `  ClickHouse   ${size} in its tables; it wrote ${newFiles} files`,
-    `done in ${formatSeconds(elapsedMs / 1000)} · ${formatBytes(manifest.added.bytes)} written · verify: nothing was read back`,
-  ]
-}
-
-function describeFiles(created: Created['created'], flags: PrintFlags): string[] {
-  const { manifest, newFiles, newFileBytes, newLogBytes, newRegistryBytes, elapsedMs } = created
-  const { files, log } = manifest
-  const isDryRun = flags['dry-run']
-  const allBytes = files.reduce((sum, { size }) => sum + size, 0)
-  const verifyText = {
-    none: 'nothing was read back',
-    new: 'sha-256 of every new file read back',
-    all: 'sha-256 of every file read back',
-  }
-  return [
-    `  registry     ${formatBytes(newRegistryBytes)}`,
-    `  WAL          ${formatBytes(newLogBytes)}   (${log.records} records, through ${log.lastSequence})`,
-    `  parquet      new ${newFiles} of ${files.length} files   ${formatBytes(newFileBytes)} of ${formatBytes(allBytes)}`,
-    isDryRun
-      ? `would write ${formatBytes(manifest.added.bytes)} before compression`
-      : `done in ${formatSeconds(elapsedMs / 1000)} · ${formatBytes(manifest.added.bytes)} written · verify: ${verifyText[flags.verify]}`,
-  ]
 }
 
 export function createdDocument({ created, pruned }: Created, flags: PrintFlags) {
@@ -67,12 +39,9 @@ export function createdDocument({ created, pruned }: Created, flags: PrintFlags)
     node: manifest.node,
     labels: manifest.labels,
     verified: manifest.verified,
-    files: fileCountOf(manifest),
-    clickhouse: clickhouseDocument(manifest),
-    missing_files: missingDocument(manifest),
-    silent_nodes: manifest.silentNodes ?? [],
+    ...contentDocument(manifest),
     new_files: newFiles,
-    size_bytes: String(dataBytes(manifest)),
+    size_bytes: String(contentOf(manifest).byteCount),
     new_file_bytes: String(newFileBytes),
     new_log_bytes: String(newLogBytes),
     new_registry_bytes: String(newRegistryBytes),

@@ -5,14 +5,12 @@
 
 import { resolve } from 'node:path'
 import type { BlobStore } from '../../client/store/blob-store.js'
-import { ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
-import { type CreateOptions, type CreateOutcome, createBackup } from '../../operations/backup/create-backup.js'
-import { createClickHouseBackup } from '../../operations/backup/create-clickhouse-backup.js'
+import type { CreateOptions, CreateOutcome } from '../../operations/backup/create-backup.js'
 import type { SetOwner } from '../../operations/backup/history.js'
 import { hasRules } from '../../operations/backup/plan-retention.js'
 import { type PruneOutcome, pruneRepository } from '../../operations/backup/prune-repository.js'
-import { dataBytes, fileCountOf } from '../../operations/backup/repository/manifest.js'
+import { contentOf } from '../../operations/backup/set-content.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { parseTimeNs } from '../../operations/backup/set-id.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
@@ -31,7 +29,7 @@ import {
   toSelectionFlags,
 } from './backup-flags.js'
 import { type BackupFigures, writeMetricsFile } from './metrics-file.js'
-import { type BackupSource, withBackupSource } from './open-backup-source.js'
+import { type BackupSource, createSet, withBackupSource } from './open-backup-source.js'
 import { standBack } from './stand-back.js'
 
 export interface CreateFlags extends TargetFlagValues, SelectionFlagValues, KeepFlagValues, PaceFlagValues {
@@ -90,9 +88,8 @@ async function create(flags: CreateFlags, program: string): Promise<Created> {
       async (signal) => {
         const pace = new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal })
         const created = await withBackupSource(flags, async (source) => {
-          const options: CreateOptions = {
+          const outcome = await createSet(source, {
             store,
-            openCheckpoint: source.openCheckpoint,
             type: flags.type,
             fullEveryMs: flags['full-every'],
             selection,
@@ -104,10 +101,6 @@ async function create(flags: CreateFlags, program: string): Promise<Created> {
             program,
             isDryRun: flags['dry-run'],
             pace,
-          }
-          const outcome = await createBackup(options).catch((error: Error) => {
-            if (error.message !== ROWS_IN_CLICKHOUSE) throw error
-            return createClickHouseBackup({ ...options, backups: source.tableBackups() })
           })
           if (!flags['dry-run']) await leaveNote(source, outcome, flags.repo, pace)
           return outcome
@@ -136,7 +129,7 @@ async function leaveNote(source: BackupSource, { manifest, isFirstSet }: CreateO
     type,
     verified,
     covers: selection === null && missing === undefined ? 'all' : 'part',
-    byteCount: dataBytes(manifest),
+    byteCount: contentOf(manifest).byteCount,
     addedByteCount: added.bytes,
   } as const
   const known = await source.noteBackup(note).catch((error: Error) => {
@@ -182,9 +175,9 @@ async function prune(flags: CreateFlags, pace: BytePace, store: BlobStore, of: S
 function toFigures({ manifest, elapsedMs }: CreateOutcome) {
   return {
     durationSeconds: elapsedMs / 1000,
-    sizeBytes: dataBytes(manifest),
+    sizeBytes: contentOf(manifest).byteCount,
     addedBytes: manifest.added.bytes,
-    fileCount: fileCountOf(manifest),
+    fileCount: contentOf(manifest).fileCount,
     setTimeMs: Date.parse(manifest.time),
     isFull: manifest.type === 'full',
   }

@@ -17,7 +17,7 @@ import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
 import { Repository, ROOT_KEY } from '../../operations/backup/repository/repository.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
-import { ClickHouseSetError, chooseSet, type SetChoice } from '../../operations/restore/choose-set.js'
+import { ForeignSetError, chooseSet, type SetChoice } from '../../operations/restore/choose-set.js'
 import {
   type IfExists,
   type RestoreDirectoryOptions,
@@ -111,7 +111,7 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
           withEngine: (dataDir, run, tier) => withDirectory(dataDir, ({ engine }) => run(engine), passingThrough(tier)),
         }
         return await restoreFiles(flags, parts, program).catch((error) => {
-          if (!(error instanceof ClickHouseSetError)) throw error
+          if (!(error instanceof ForeignSetError)) throw error
           return restoreIntoClickHouse(flags, parts, error.manifest)
         })
       },

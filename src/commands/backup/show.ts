@@ -6,7 +6,8 @@ import { repoFlag } from '../../cli/backup/backup-flags.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderTable, type TableColumn } from '../../cli/output/render-table.js'
 import { formatBytes, formatCount, formatSeconds } from '../../cli/progress/format-quantity.js'
-import { dataBytes, type Selection } from '../../operations/backup/repository/manifest.js'
+import type { Selection } from '../../operations/backup/repository/manifest.js'
+import { contentOf } from '../../operations/backup/set-content.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import type { ShownSet, TableContent } from '../../operations/backup/show-set.js'
 
@@ -46,7 +47,8 @@ EXIT CODES
     const { manifest, tables, check, isPinned } = await showSet(repository, flags.set, (text) =>
       this.trouble(`warning: ${text}`),
     )
-    const content = manifest.clickhouse ? `databases  ${manifest.databases.join(', ')}` : renderTables(tables)
+    const { writer } = contentOf(manifest)
+    const content = writer === null ? renderTables(tables) : `databases  ${manifest.databases.join(', ')}`
     this.log([...headOf({ manifest, check, isPinned, tables }), content].join('\n'))
     return {
       schema: 'hyperbyte.backup.show/2',
@@ -57,9 +59,9 @@ EXIT CODES
 }
 
 function headOf({ manifest, check, isPinned }: ShownSet): string[] {
-  const { id, time, finished, type, parent, instance, node, program, labels, log, registry, selection, added } =
+  const { id, time, finished, type, parent, instance, node, program, labels, selection, added } =
     manifest
-  const { clickhouse } = manifest
+  const { byteCount, describe } = contentOf(manifest)
   const seconds = (Date.parse(finished) - Date.parse(time)) / 1000
   const labelText = Object.entries(labels).map(([key, value]) => `${key}=${value}`)
   const checkText =
@@ -71,13 +73,8 @@ function headOf({ manifest, check, isPinned }: ShownSet): string[] {
     `as of      ${time}, done ${formatSeconds(Math.max(0, seconds))} later`,
     `database   instance ${instance}${node === 0 ? '' : `, node ${node}`}, made by hyperbyte ${program}`,
     `holds      ${selection === null ? 'everything' : describeSelection(selection)}`,
-    `size       ${formatBytes(dataBytes(manifest))}, of which ${formatBytes(added.bytes)} were new`,
-    ...(clickhouse
-      ? [`rows       written by ClickHouse; shards: ${clickhouse.weights.length}; base: ${clickhouse.base ?? 'none'}`]
-      : [
-          `registry   ${formatBytes(registry.unpackedSize)}`,
-          `WAL        ${log.records} records after ${log.flushedSequence}, ${formatBytes(log.unpackedSize)}`,
-        ]),
+    `size       ${formatBytes(byteCount)}, of which ${formatBytes(added.bytes)} were new`,
+    ...describe(),
     `check      ${checkText}`,
     ...(manifest.silentNodes ?? []).map((node) => `lacks      points that only node ${node} had: it was unreachable`),
     ...(manifest.missing ?? []).map(({ path, reason }) => `lacks      ${path}, which ${reason}`),

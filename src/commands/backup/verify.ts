@@ -101,8 +101,8 @@ function describe({ sets, faults }: VerifyOutcome): string {
   return [...sets.flatMap(describeSet), ...faults.map(describeFault)].join('\n') || 'there are no sets'
 }
 
-function describeSet({ id, files, checkedBytes, faults, isOfClickHouse }: SetReport): string[] {
-  const read = isOfClickHouse ? 'only sizes checked: ClickHouse wrote them' : `${formatBytes(checkedBytes)} read`
+function describeSet({ id, files, checkedBytes, faults, writer }: SetReport): string[] {
+  const read = writer ? `only sizes checked: ${writer} wrote them` : `${formatBytes(checkedBytes)} read`
   const word = faults.length === 0 ? 'good' : `BAD, ${faults.length} errors`
   return [`${id}  ${word}  (${files} files, ${read})`, ...faults.map(describeFault)]
 }

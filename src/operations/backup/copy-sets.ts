@@ -2,18 +2,19 @@
  * Copies sets from one repository to another, oldest first. For each set it copies the blobs that the target lacks,
  * then the manifest. Each blob is checked on the way and read back. A copy that was cut off can be run again; the sets
  * that it had finished are whole. A set with damaged blobs is left out, and the others are copied.
- * A set of ClickHouse is copied with its base.
+ * A set that has a base is copied with it.
  */
 
+import { createHash } from 'node:crypto'
 import type { BlobStore } from '../../client/store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
-import { copyFile, fileFaults, folderOf } from './clickhouse-files.js'
 import { copyHere } from './copy-here.js'
 import { blobsOf, type Manifest } from './repository/manifest.js'
 import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
+import { contentOf } from './set-content.js'
 import { findSet } from './show-set.js'
 
 export interface CopyOptions {
@@ -89,7 +90,7 @@ class Copying {
       const manifest = await this.#source.manifest(id)
       try {
         await this.#copyBlobs(target, manifest, written)
-        await this.#copyClickHouseFiles(manifest, written)
+        await this.#copyFolder(manifest, written)
       } catch (error) {
         this.#leaveOut(id, error)
         continue
@@ -116,10 +117,9 @@ class Copying {
     })
   }
 
-  async #copyClickHouseFiles({ id, clickhouse }: Manifest, written: { blobs: number; bytes: number }): Promise<void> {
+  async #copyFolder(manifest: Manifest, written: { blobs: number; bytes: number }): Promise<void> {
     const { to, jobCount, pace } = this.#options
-    await runParallel(Object.entries(clickhouse?.files ?? {}), jobCount, async ([name, size]) => {
-      const key = folderOf(id) + name
+    await runParallel([...contentOf(manifest).folderFiles()], jobCount, async ([key, size]) => {
       if (!(await copyFile(key, this.#options))) {
         throw new UntrustworthyError('damaged', `${to.location}/${key} differs from what was just written to it`)
       }
@@ -161,7 +161,8 @@ class Copying {
 
   /** `#measure` reports a manifest that cannot be read. */
   async #withBase(id: string): Promise<string[]> {
-    const base = (await this.#source.manifest(id).catch(() => null))?.clickhouse?.base
+    const manifest = await this.#source.manifest(id).catch(() => null)
+    const base = manifest && contentOf(manifest).base
     return (await this.#source.completeSets()).flatMap((set) => (set.id === base ? base : [])).concat(id)
   }
 
@@ -173,10 +174,10 @@ class Copying {
       try {
         const manifest = await this.#source.manifest(id)
         for (const [sha256, size] of await this.#absentBlobs(manifest)) absent.set(sha256, size)
-        if (manifest.clickhouse === undefined) continue
-        const [fault] = await fileFaults(this.#source, manifest)
+        const content = contentOf(manifest)
+        const [fault] = await content.checkFolder(this.#source)
         if (fault !== undefined) throw new BackupError('damaged', fault.reason)
-        for (const [name, size] of Object.entries(manifest.clickhouse.files)) absent.set(folderOf(id) + name, size)
+        for (const [key, size] of content.folderFiles()) absent.set(key, size)
       } catch (error) {
         this.#leaveOut(id, error)
       }
@@ -211,4 +212,22 @@ async function readBack(
   // Remove it, or the next copy would take it for a good blob.
   await target.removeBlob(sha256)
   throw new UntrustworthyError('damaged', `${fault}; it was just written, so the storage cannot be trusted`)
+}
+
+/** Copies a file that has no hash. Returns false when the target has returned other bytes than were written. */
+async function copyFile(key: string, { from, to, isReadBack, pace }: CopyOptions): Promise<boolean> {
+  const [written, read] = [createHash('sha256'), createHash('sha256')]
+  async function* hashed(): AsyncGenerator<Uint8Array> {
+    for await (const piece of pace.pass(from.read(key))) {
+      written.update(piece)
+      yield piece
+    }
+  }
+  await to.write(key, hashed())
+  if (!isReadBack) return true
+  for await (const piece of to.read(key)) {
+    await pace.limit(piece.length)
+    read.update(piece)
+  }
+  return written.digest('hex') === read.digest('hex')
 }

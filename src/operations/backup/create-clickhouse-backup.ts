@@ -9,11 +9,12 @@ import { type BackupOrigin, type BackupStep, HyperbyteError, syncPath, type Tabl
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import { chooseType } from './choose-type.js'
-import { doneBytesOf, fileFaults, folderOf, listFiles, placeOf, removeFiles } from './clickhouse-files.js'
+import { doneBytesOf, placeOf } from './clickhouse-set.js'
 import type { CreateOptions, CreateOutcome } from './create-backup.js'
 import type { ClickHouseSet, Manifest } from './repository/manifest.js'
-import { Repository } from './repository/repository.js'
+import { folderOf, Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
+import { contentOf } from './set-content.js'
 import { formatTimeNs, setIdOf } from './set-id.js'
 
 type Options = Omit<CreateOptions, 'openCheckpoint' | 'compression'> & { readonly backups: TableBackups }
@@ -42,7 +43,7 @@ export async function createClickHouseBackup(options: Options): Promise<CreateOu
 }
 
 async function create(options: Options, repository: Repository | null, confirm: () => Promise<void>) {
-  const { store, backups, isDryRun, program, labels } = options
+  const { backups, isDryRun, program, labels } = options
   const startedMs = performance.now()
   const origin = await backups.origin()
   const { owner, node } = origin
@@ -70,13 +71,13 @@ async function create(options: Options, repository: Repository | null, confirm: 
   await repository.beginSet(id, { started: new Date().toISOString(), instance: owner, type })
   let outcome: CreateOutcome
   try {
-    const { tasks, databases, weights } = await copyTables(options, id, base, origin.byteCount)
+    const { tasks, databases, weights } = await copyTables(options, repository, id, base, origin.byteCount)
     const bytes = tasks.reduce((sum, { totalBytes }) => sum + totalBytes, 0)
-    outcome = outcomeOf(databases, { base, weights, bytes, files: await findFiles(options, id, tasks) })
+    outcome = outcomeOf(databases, { base, weights, bytes, files: await findFiles(options, repository, id, tasks) })
     await confirm()
   } catch (error) {
     // No later backup can use these files. ClickHouse may still write some, which a prune removes.
-    await Promise.allSettled([removeFiles(store, id)])
+    await Promise.allSettled([repository.removeFolder(id)])
     throw error
   }
   await repository.finishSet(outcome.manifest)
@@ -93,15 +94,15 @@ async function chooseBase(
   const info = { instanceId: origin.owner, timeNs: BigInt(origin.timeNs) }
   const { type, parent } = await chooseType(repository, info, options)
   if (type === 'full' || repository === null || parent === null) return null
-  const last = await repository.manifest(parent)
-  const base = last.clickhouse!.base ?? parent
-  const [fault] = await fileFaults(repository, last)
+  const last = contentOf(await repository.manifest(parent))
+  const [fault] = await last.checkFolder(repository)
   if (fault !== undefined) options.pace.warn(`this backup is a full one, because ${parent} is damaged: ${fault.reason}`)
-  return fault === undefined ? base : null
+  return fault === undefined ? (last.base ?? parent) : null
 }
 
 async function copyTables(
   { store, backups, pace }: Options,
+  repository: Repository,
   id: string,
   base: string | null,
   byteCount: number,
@@ -117,7 +118,7 @@ async function copyTables(
       if (step.kind === 'progress') pace.reach(doneBytesOf(step.tasks))
     }
     pace.warn('rows were deleted while the backup began, so it begins again')
-    await removeFiles(store, id)
+    await repository.removeFolder(id)
     await sleep(attempt * RETRY_MS, undefined, { signal: pace.signal })
   }
   const hint = 'make the backup at a time without DELETE and DROP'
@@ -125,9 +126,9 @@ async function copyTables(
 }
 
 /** Returns the size of each file. Syncs those of a directory, because ClickHouse does not. */
-async function findFiles({ store, jobCount, pace }: Options, id: string, tasks: Done['tasks']) {
-  const stored = (await listFiles(store, id)).get(id) ?? []
-  const files = Object.fromEntries(stored.map(({ key, byteCount }) => [key.slice(folderOf(id).length), byteCount]))
+async function findFiles({ store, jobCount, pace }: Options, repository: Repository, id: string, tasks: Done['tasks']) {
+  const stored = await repository.folderSizes(id)
+  const files = Object.fromEntries([...stored].map(([key, size]) => [key.slice(folderOf(id).length + 1), size]))
   for (const { folder, fileCount } of tasks) {
     const foundCount = Object.keys(files).filter((name) => name.startsWith(`${folder}/`)).length
     if (`${folder}/.backup` in files && foundCount >= fileCount) continue
@@ -136,7 +137,7 @@ async function findFiles({ store, jobCount, pace }: Options, id: string, tasks: 
     throw new BackupError('missing', text, { hint })
   }
   const paths = new Set<string>()
-  for (const { key } of stored) {
+  for (const key of stored.keys()) {
     for (let at = key; at !== '.'; at = path.dirname(at)) paths.add(at)
   }
   if (store.fileOf('') === null) return files

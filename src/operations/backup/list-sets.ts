@@ -3,9 +3,10 @@
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import { inOrderMade, type MadeSet, setsBefore } from './made-order.js'
-import { blobsOf, dataBytes, fileCountOf, type Manifest, timeRange } from './repository/manifest.js'
+import { blobsOf, type Manifest, timeRange } from './repository/manifest.js'
 import type { Repository, SetCheck, SetEntry } from './repository/repository.js'
 import { isBeingWritten } from './repository/repository-lock.js'
+import { contentOf } from './set-content.js'
 import { setTimeMs } from './set-id.js'
 
 /**
@@ -64,27 +65,24 @@ async function listSet(repository: Repository, { id, state, isPinned, isChecked 
   try {
     const manifest = await repository.manifest(id)
     const check = isChecked ? await repository.check(id) : null
-    const isReadBack = !manifest.clickhouse && (check?.isGood ?? manifest.verified !== 'none')
+    const { writer, byteCount, fileCount } = contentOf(manifest)
+    const { time, type, parent, instance, restores, labels, selection, verified } = manifest
+    const isReadBack = writer === null && (check?.isGood ?? verified !== 'none')
     return {
       ...nothing,
       after: setsBefore(manifest),
       state: check?.isGood === false ? 'damaged' : isReadBack ? 'verified' : 'written',
-      type: manifest.type,
-      head: headOf(manifest),
+      type,
+      head: { time, type, parent, instance, restores, labels, selection, verified, fileCount },
       check,
       range: timeRange(manifest),
-      dataBytes: dataBytes(manifest),
+      dataBytes: byteCount,
       addedBytes: manifest.added.bytes,
     }
   } catch (error) {
     if (!(error instanceof BackupError) || error.kind !== 'damaged') throw error
     return { ...nothing, state: 'damaged' }
   }
-}
-
-function headOf(manifest: Manifest): SetHead {
-  const { time, type, parent, instance, restores, labels, selection, verified } = manifest
-  return { time, type, parent, instance, restores, labels, selection, verified, fileCount: fileCountOf(manifest) }
 }
 
 /**

@@ -7,13 +7,13 @@ import type { BlobStore } from '../../client/store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
-import { listFiles, removeFiles } from './clickhouse-files.js'
 import { ownerOf, type SetOwner } from './history.js'
 import { setsBefore } from './made-order.js'
 import { type DatedSet, planRetention, type RetentionPlan, type RetentionRules } from './plan-retention.js'
 import { blobsOf, isSafetySet, lineOf } from './repository/manifest.js'
-import { Repository, type SetEntry } from './repository/repository.js'
+import { Repository, type SetEntry, setOfKey } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
+import { contentOf } from './set-content.js'
 import { setTimeMs } from './set-id.js'
 import { DirectoryStore } from './store/directory-store.js'
 
@@ -73,19 +73,17 @@ async function prune(
   const plan = withBases(wished, needs, setIds)
   const removed = new Set(plan.removed)
   const unneeded = await findUnneeded(repository, needs, removed, pace)
-  const folders = [...(await listFiles(repository.store, null))].filter(([id]) => !needs.has(id) || removed.has(id))
-  const sizes = [
-    ...unneeded.map(({ size }) => size),
-    ...folders.flatMap(([, files]) => files.map(({ byteCount }) => byteCount)),
-  ]
+  const isGone = (id: string): boolean => !needs.has(id) || removed.has(id)
+  const files = [...(await repository.folderSizes(null))].filter(([key]) => isGone(setOfKey(key)))
+  const sizes = [...unneeded.map(({ size }) => size), ...files.map(([, size]) => size)]
   if (!isDryRun) {
     // Newest first, so that no set outlives its base.
     for (const id of [...plan.removed, ...partial].sort().reverse()) await repository.removeSet(id)
     await repository.store.sync()
-    for (const [id] of folders) {
+    for (const id of new Set(files.map(([key]) => setOfKey(key)))) {
       pace.signal.throwIfAborted()
       await confirm()
-      await removeFiles(repository.store, id)
+      await repository.removeFolder(id)
     }
     pace.begin('remove', null, unneeded.length)
     await runParallel(unneeded, JOB_COUNT, async ({ sha256 }) => {
@@ -170,14 +168,7 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
       const owner = ownerOf(manifest)
       // A safety set is never the latest, so it must not push out the set that is.
       const group = `${owner} ${lineOf(manifest)} ${isSafetySet(manifest)}`
-      needs.set(id, {
-        after: setsBefore(manifest),
-        owner,
-        group,
-        blobs,
-        isWhole,
-        base: manifest.clickhouse?.base ?? null,
-      })
+      needs.set(id, { after: setsBefore(manifest), owner, group, blobs, isWhole, base: contentOf(manifest).base })
     } catch (error) {
       if (!(error instanceof BackupError)) throw error
       needs.set(id, error)

@@ -6,6 +6,7 @@ import { readOrigins } from './made-order.js'
 import type { Manifest } from './repository/manifest.js'
 import type { Repository, SetCheck, SetEntry } from './repository/repository.js'
 import { readSegments } from './repository/segments.js'
+import { contentOf } from './set-content.js'
 
 export interface TableContent {
   readonly database: string
@@ -29,7 +30,7 @@ export interface ShownSet {
 export async function showSet(repository: Repository, id: string, warn: (text: string) => void): Promise<ShownSet> {
   const entry = await findSet(repository, id)
   const manifest = await repository.manifest(entry.id)
-  const tables = manifest.clickhouse ? [] : await tablesOf(repository, manifest, warn)
+  const tables = contentOf(manifest).writer === null ? await tablesOf(repository, manifest, warn) : []
   return { manifest, tables, check: await repository.check(entry.id), isPinned: entry.isPinned }
 }
 

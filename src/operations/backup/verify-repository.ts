@@ -8,7 +8,7 @@
  *   4 content     the registry decodes and names the same files; the WAL has no gap up to its end; the footer of every
  *                 Parquet file can be read and tells as many rows as the manifest
  *
- * A set of ClickHouse has no hashes, so it goes through the first two stages only.
+ * A set that another program wrote has no hashes, so it goes through the first two stages only.
  *
  * The check changes nothing in the repository except for the note of its outcome beside each set.
  */
@@ -19,13 +19,13 @@ import { decodeRegistry, fileEntryOf, HyperbyteError } from '../../engine/index.
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
-import { fileFaults } from './clickhouse-files.js'
 import { LogReader, wholeRecords } from './log-records.js'
 import { readFooter } from './parquet-footer.js'
-import { blobsOf, fileCountOf, type Manifest, type ManifestFile } from './repository/manifest.js'
+import { blobsOf, type Manifest, type ManifestFile } from './repository/manifest.js'
 import { blobKey, Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { readSegments, type SegmentedBlob } from './repository/segments.js'
+import { contentOf } from './set-content.js'
 import { findSet } from './show-set.js'
 import { suspectBlobs } from './suspect-blobs.js'
 
@@ -55,8 +55,8 @@ export interface SetReport {
   readonly faults: readonly Fault[]
   readonly files: number
   readonly checkedBytes: number
-  /** Only the sizes of its files were checked. */
-  readonly isOfClickHouse?: true
+  /** Present when another program wrote its files, so that only their sizes were checked. */
+  readonly writer?: string
 }
 
 export interface VerifyOutcome {
@@ -118,10 +118,11 @@ class Verification {
       return { id, faults: [fault], files: 0, checkedBytes: 0 }
     }
     const faults = [...manifestFaults(id, manifest), ...(await this.#noteFaults(id))]
-    if (manifest.clickhouse !== undefined) {
-      for (const fault of await fileFaults(this.#repository, manifest)) faults.push({ stage: 'files', ...fault })
+    const { writer, fileCount: files, checkFolder } = contentOf(manifest)
+    for (const fault of await checkFolder(this.#repository)) faults.push({ stage: 'files', ...fault })
+    if (writer !== null) {
       await this.#note(id, faults, [], 0)
-      return { id, faults, files: fileCountOf(manifest), checkedBytes: 0, isOfClickHouse: true }
+      return { id, faults, files, checkedBytes: 0, writer }
     }
     const checkedBytes = await this.#checkBlobs(manifest)
     for (const [sha256, users] of usersOf(manifest)) {
@@ -137,7 +138,7 @@ class Verification {
     if (!manifest.log.segments.some(({ sha256 }) => isBad(sha256))) faults.push(...(await this.#logFaults(manifest)))
     faults.push(...(await this.#footerFaults(manifest.files.filter(({ sha256 }) => !isBad(sha256)))))
     await this.#note(id, faults, [...blobsOf(manifest).keys()].filter(isBad))
-    return { id, faults, files: manifest.files.length, checkedBytes }
+    return { id, faults, files, checkedBytes }
   }
 
   /**

@@ -5,6 +5,7 @@ import { type History, historyAt, isSameHistory, isSetIn } from '../backup/histo
 import { readOrigins, type SetOrigin } from '../backup/made-order.js'
 import type { Manifest } from '../backup/repository/manifest.js'
 import type { Repository } from '../backup/repository/repository.js'
+import { contentOf } from '../backup/set-content.js'
 
 export type SetChoice =
   | { readonly kind: 'latest' }
@@ -20,22 +21,20 @@ export interface ChosenSet {
   readonly beforeRestore: string | null
 }
 
-/** The chosen set has no Parquet files. Only `restoreClickHouse` can restore it. */
-export class ClickHouseSetError extends BackupError {
+/** The chosen set has no Parquet files. Only the program that wrote it can restore it. */
+export class ForeignSetError extends BackupError {
   readonly manifest: Manifest
 
   constructor(manifest: Manifest) {
-    super('usage', `${manifest.id} is a backup of ClickHouse`, {
-      hint: 'hyperbyte restore --into DIR --clickhouse URL',
-    })
+    super('usage', `${manifest.id} is a backup of ${contentOf(manifest).writer}`)
     this.manifest = manifest
   }
 }
 
-/** Throws `ClickHouseSetError`. */
+/** Throws `ForeignSetError`. */
 export async function chooseSet(repository: Repository, choice: SetChoice): Promise<ChosenSet> {
   const chosen = await choose(repository, choice)
-  if (chosen.manifest.clickhouse !== undefined) throw new ClickHouseSetError(chosen.manifest)
+  if (contentOf(chosen.manifest).writer !== null) throw new ForeignSetError(chosen.manifest)
   return chosen
 }
 

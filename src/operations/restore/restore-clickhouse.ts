@@ -4,10 +4,11 @@ import { randomBytes } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
 import { type ClickHouseAccess, checkWritable, restoreTables } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
-import { doneBytesOf, fileFaults, placeOf } from '../backup/clickhouse-files.js'
+import { doneBytesOf, placeOf } from '../backup/clickhouse-set.js'
 import type { Manifest } from '../backup/repository/manifest.js'
 import { Repository } from '../backup/repository/repository.js'
 import { withLock } from '../backup/repository/repository-lock.js'
+import { contentOf } from '../backup/set-content.js'
 import type { RestoreDirectoryOptions, RestoreOutcome } from './restore-directory.js'
 
 export interface RestoreClickHouseOptions
@@ -22,11 +23,12 @@ export interface RestoreClickHouseOptions
 export async function restoreClickHouse(options: RestoreClickHouseOptions): Promise<RestoreOutcome> {
   const { store, manifest, access, into, isVerified, isDryRun, waitLockMs, pace } = options
   const { id, time } = manifest
-  const { base, weights, bytes, files } = manifest.clickhouse!
+  const { weights } = manifest.clickhouse!
+  const { base, byteCount: bytes, fileCount: files, checkFolder } = contentOf(manifest)
   const startedMs = performance.now()
   await checkDirectory(into)
   const rows = await withLock(store, { mode: 'read', waitMs: waitLockMs, signal: pace.signal }, async () => {
-    const [fault] = await fileFaults(await Repository.open(store), manifest)
+    const [fault] = await checkFolder(await Repository.open(store))
     if (fault !== undefined) {
       const hint = `hyperbyte backup verify --repo ${store.location} finds the sets that are whole`
       throw new BackupError('damaged', `${id} is damaged: ${fault.reason}`, { hint })
@@ -42,7 +44,7 @@ export async function restoreClickHouse(options: RestoreClickHouseOptions): Prom
   })
   if (!isDryRun) await options.adopt()
   return {
-    ...{ set: id, time, files: Object.keys(files).length, bytes, rows, isRowCountExact: false },
+    ...{ set: id, time, files, bytes, rows, isRowCountExact: false },
     ...{ logRecords: 0, reusedFiles: 0, replaced: false, removedDatabases: [], missingFiles: [] },
     elapsedMs: performance.now() - startedMs,
   }

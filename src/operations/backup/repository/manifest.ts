@@ -122,17 +122,9 @@ export function isSafetySet({ labels }: Pick<Manifest, 'labels'>): boolean {
   return Object.hasOwn(labels, SAFETY_LABEL)
 }
 
-/** Bytes of everything in the set. */
-export function dataBytes({ files, registry, log, clickhouse }: Manifest): number {
-  let sum = clickhouse?.bytes ?? 0
-  for (const { size } of files) sum += size
-  for (const { size } of [...registry.segments, ...log.segments]) sum += size
-  return sum
-}
-
-/** The Parquet files of the set, or the files that ClickHouse has written for it. */
-export function fileCountOf({ files, clickhouse }: Manifest): number {
-  return clickhouse === undefined ? files.length : Object.keys(clickhouse.files).length
+/** Programs that know only format 1 would take a set of ClickHouse for an empty one. */
+export function formatOf({ clickhouse }: Manifest): number {
+  return clickhouse === undefined ? 1 : 2
 }
 
 /** Times of the first and last row in files, ns; null when there are no files. */

@@ -9,17 +9,21 @@
  */
 
 import { createHash, randomUUID } from 'node:crypto'
+import { rm } from 'node:fs/promises'
 import { type BlobStore, MissingBlobError } from '../../../client/store/blob-store.js'
 import { bytesOf, piecesOf } from '../../../client/store/bytes-of.js'
 import { assert } from '../../../engine/index.js'
 import { copyFileChecked } from '../../copy-file.js'
+import { runParallel } from '../../run-parallel.js'
 import { BackupError } from '../backup-error.js'
-import type { Manifest, MissingFile } from './manifest.js'
+import { formatOf, type Manifest, type MissingFile } from './manifest.js'
 import { seal, unseal } from './sealed-document.js'
 
 export const ROOT_KEY = 'hyperbyte-backup'
 const SET_KEY = /^sets\/([^/]+)\.(json|partial|pin|check)$/
 const BLOB_KEY = /^blobs\/([0-9a-f]{2})\/([0-9a-f]{64})$/
+const FOLDERS = 'clickhouse/'
+const REMOVAL_COUNT_MAX = 8
 
 export interface SetCheck {
   readonly time: string
@@ -155,10 +159,7 @@ export class Repository {
     const bad = missing.map(({ sha256 }) => sha256)
     if (bad.length > 0) await this.writeCheck(id, { time, isGood: false, readShare: 0, bad })
     await this.store.sync()
-    await this.store.write(
-      `sets/${manifest.id}.json`,
-      piecesOf(seal('manifest', manifest, manifest.clickhouse ? 2 : 1)),
-    )
+    await this.store.write(`sets/${id}.json`, piecesOf(seal('manifest', manifest, formatOf(manifest))))
     await this.store.sync()
     await this.store.remove(`sets/${manifest.id}.partial`)
   }
@@ -303,6 +304,30 @@ export class Repository {
   removeBlob(sha256: string): Promise<void> {
     return this.store.remove(blobKey(sha256))
   }
+
+  /** Key → size of every file in the folder of a set; null = in the folders of all sets. */
+  async folderSizes(id: string | null): Promise<Map<string, number>> {
+    const sizes = new Map<string, number>()
+    const files = this.store.list(id === null ? FOLDERS : `${folderOf(id)}/`)
+    for await (const { key, byteCount } of files) sizes.set(key, byteCount)
+    return sizes
+  }
+
+  async removeFolder(id: string): Promise<void> {
+    const directory = this.store.fileOf(folderOf(id))
+    if (directory !== null) return await rm(directory, { recursive: true, force: true })
+    await runParallel([...(await this.folderSizes(id)).keys()], REMOVAL_COUNT_MAX, (key) => this.store.remove(key))
+  }
+}
+
+/** The folder of a set has the files that are no blobs. */
+export function folderOf(id: string): string {
+  return FOLDERS + id
+}
+
+/** The id of the set whose folder has this key. */
+export function setOfKey(key: string): string {
+  return key.split('/')[1]
 }
 
 export function blobKey(sha256: string): string {

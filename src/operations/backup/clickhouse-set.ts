@@ -1,0 +1,58 @@
+/**
+ * A set whose files ClickHouse has written into the folder of the set. The manifest has their sizes and no hashes, because no row
+ * passes through this program.
+ */
+
+import type { BlobStore } from '../../client/store/blob-store.js'
+import { formatBytes, formatSeconds } from '../../client/text/format-number.js'
+import { BackupError } from './backup-error.js'
+import type { ClickHouseSet } from './repository/manifest.js'
+import { folderOf, type Repository } from './repository/repository.js'
+import type { SetContent } from './set-content.js'
+
+export function clickhouseSet(id: string, set: ClickHouseSet): SetContent {
+  const { base, weights, bytes, files } = set
+  return {
+    writer: 'ClickHouse',
+    byteCount: bytes,
+    fileCount: Object.keys(files).length,
+    base,
+    folderFiles: () => new Map(Object.entries(files).map(([name, size]) => [`${folderOf(id)}/${name}`, size])),
+    checkFolder: (repository) => checkFolder(repository, id, set),
+    describe: () => [`rows       written by ClickHouse; shards: ${weights.length}; base: ${base ?? 'none'}`],
+    describeCreation: ({ newFiles, newFileBytes, elapsedMs }, isDryRun) =>
+      isDryRun
+        ? [`ClickHouse would write ${base === null ? 'about' : 'at most'} ${formatBytes(bytes)}`]
+        : [
+            `  ClickHouse   ${formatBytes(bytes)} in its tables; it wrote ${newFiles} files`,
+            `done in ${formatSeconds(elapsedMs / 1000)} · ${formatBytes(newFileBytes)} written · verify: nothing was read back`,
+          ],
+  }
+}
+
+/** The folder of a set, as ClickHouse reaches it. */
+export function placeOf(store: BlobStore, id: string): string {
+  return store.fileOf(folderOf(id)) ?? store.urlOf!(folderOf(id))
+}
+
+export function doneBytesOf(tasks: readonly { readonly doneBytes: number }[]): number {
+  return tasks.reduce((sum, { doneBytes }) => sum + doneBytes, 0)
+}
+
+async function checkFolder(repository: Repository, id: string, set: ClickHouseSet): ReturnType<SetContent['checkFolder']> {
+  const sizes = await repository.folderSizes(id)
+  const faults = [...clickhouseSet(id, set).folderFiles()].flatMap(([name, size]) => {
+    const found = sizes.get(name)
+    if (found === size) return []
+    const reason = found === undefined ? `${name} is missing` : `${name} has ${found} bytes instead of ${size}`
+    return { name, reason }
+  })
+  if (set.base === null) return faults
+  try {
+    const base = await repository.manifest(set.base)
+    return [...faults, ...(await checkFolder(repository, base.id, base.clickhouse!))]
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error
+    return [...faults, { name: `sets/${set.base}.json`, reason: `its base cannot be read: ${error.message}` }]
+  }
+}

@@ -1,0 +1,32 @@
+/**
+ * A set is one of two kinds. This program stores Parquet files, registry and WAL as blobs. ClickHouse writes its own files into
+ * the folder of the set. All commands ask `contentOf` about a set, and only this file tells the kinds apart.
+ */
+
+import { clickhouseSet } from './clickhouse-set.js'
+import type { CreateOutcome } from './create-backup.js'
+import { parquetSet } from './parquet-set.js'
+import type { Manifest } from './repository/manifest.js'
+import type { Repository } from './repository/repository.js'
+
+export interface SetContent {
+  /** The program that wrote the files. Null: this one, so the set has hashes, a registry and a WAL. */
+  readonly writer: string | null
+  /** Of everything in the set, with the part that its base has. */
+  readonly byteCount: number
+  readonly fileCount: number
+  /** The set that a restore needs too; null = none. */
+  readonly base: string | null
+  /** Key → size of each file in the folder of the set. `blobsOf` has the rest. */
+  folderFiles(): ReadonlyMap<string, number>
+  /** Says which files in the folders of the set and of its base are missing or have another size. */
+  checkFolder(repository: Repository): Promise<{ name: string; reason: string }[]>
+  /** The lines of `backup show` about its parts. */
+  describe(): string[]
+  /** The lines of `backup create` about the work. */
+  describeCreation(outcome: CreateOutcome, isDryRun: boolean): string[]
+}
+
+export function contentOf(manifest: Manifest): SetContent {
+  return manifest.clickhouse === undefined ? parquetSet(manifest) : clickhouseSet(manifest.id, manifest.clickhouse)
+}
