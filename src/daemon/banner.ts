@@ -1,5 +1,7 @@
 /** The banner of a server that is ready: where it listens, where the data is, what to try, how to stop it. */
 
+import type { FoundSection } from '../client/sections/sections.js'
+
 export interface BannerFacts {
   readonly version: string
   readonly url: string
@@ -7,32 +9,28 @@ export interface BannerFacts {
   readonly postgresUrl?: string | undefined
   readonly dataDir: string
   /** Absent: the rows are in the data directory. */
-  readonly clickhouse?: { readonly database: string; readonly servers: readonly { readonly url: string }[] } | undefined
+  readonly store?: FoundSection | undefined
   readonly isDev: boolean
   readonly isAuthEnabled: boolean
 }
 
 export function renderBanner(facts: BannerFacts): string {
-  const { version, url, postgresUrl, dataDir, clickhouse, isDev, isAuthEnabled } = facts
-  const data = `${clickhouse ? 'metadata' : 'data'} in ${dataDir}`
+  const { version, url, postgresUrl, dataDir, store, isDev, isAuthEnabled } = facts
+  const data = `${store ? 'metadata' : 'data'} in ${dataDir}`
   const mode = isDev ? `DEVELOPMENT MODE: ${data}, removed on exit; a write creates its database` : data
   const access = isAuthEnabled ? 'authentication on' : 'no authentication'
   const steps = [
     ...(isDev ? [] : [`curl -XPOST '${url}/query' --data-urlencode 'q=CREATE DATABASE demo'`]),
     `curl -XPOST '${url}/write?db=demo' --data-binary 'cpu,host=a usage=42.5'`,
     `hyperbyte query --host ${url} -d demo -e 'SELECT * FROM cpu'`,
-    ...(postgresUrl === undefined || clickhouse ? [] : [`psql ${postgresUrl}/demo -c 'SELECT * FROM cpu'`]),
+    ...(postgresUrl === undefined || store ? [] : [`psql ${postgresUrl}/demo -c 'SELECT * FROM cpu'`]),
   ]
   return [
     '',
     `  hyperbyte ${version} · ${mode} · ${access}`,
     `  InfluxDB API   ${url}`,
     ...(postgresUrl === undefined ? [] : [`  PostgreSQL     ${postgresUrl}`]),
-    ...(clickhouse
-      ? [
-          `  ClickHouse     ${clickhouse.servers.map((server) => server.url).join(', ')} · database ${clickhouse.database}`,
-        ]
-      : []),
+    ...(store?.locate ? [`  ${store.title.padEnd(15)}${store.locate(store.state)}`] : []),
     ...steps.map((step, index) => `  ${index === 0 ? 'try' : '   '}            ${step}`),
     '  stop           Ctrl-C',
     '',

@@ -8,6 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { measureSections, STORE_SECTIONS } from '../client/sections/sections.js'
 import type { ClusterNode } from '../cluster/run-node.js'
 import type { Input } from '../config/inputs/load-inputs.js'
 import type { LoadedConfig } from '../config/load-config.js'
@@ -237,9 +238,9 @@ async function serveClients(
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)
     log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })
     const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
-    const clickhouse = services.engine.clickhouse?.status
+    const [store] = measureSections(services.engine, STORE_SECTIONS)
     if (isBannerShown)
-      process.stderr.write(renderBanner({ version, url, postgresUrl, dataDir, clickhouse, isDev, isAuthEnabled }))
+      process.stderr.write(renderBanner({ version, url, postgresUrl, dataDir, store, isDev, isAuthEnabled }))
     log.info('stopping; a second signal stops immediately', { signal: await signals.first })
   } finally {
     for (const renewal of renewals) {

@@ -2,10 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, expect, test } from 'vitest'
-import { CLICKHOUSE_METRICS } from '../../src/daemon/metrics/clickhouse-metrics.js'
-import { CLUSTER_METRICS } from '../../src/daemon/metrics/cluster-metrics.js'
-import { INPUT_METRICS } from '../../src/daemon/metrics/input-metrics.js'
-import { TIER_METRICS } from '../../src/daemon/metrics/tier-metrics.js'
+import { NODE_SECTIONS } from '../../src/client/sections/sections.js'
+import { SERVER_METRICS } from '../../src/daemon/metrics/server-metrics.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 
@@ -19,10 +17,8 @@ beforeAll(async () => {
   const { text } = await send('GET', '/metrics')
   await server.close()
   await db.remove()
-  served = [...text.match(/^\w+/gm)!, ...Object.keys(CLUSTER_METRICS).map((name) => `hyperbyte_cluster_${name}`)]
-  served.push(
-    ...Object.keys({ ...INPUT_METRICS, ...CLICKHOUSE_METRICS, ...TIER_METRICS }).map((name) => `hyperbyte_${name}`),
-  )
+  const off = [...SERVER_METRICS.Cluster, ...SERVER_METRICS.Inputs, ...NODE_SECTIONS.flatMap(({ metrics }) => metrics)]
+  served = [...text.match(/^\w+/gm)!, ...off.flatMap(({ metrics }) => metrics.map(({ name }) => `hyperbyte_${name}`))]
 })
 
 test.each(['grafana-dashboard.json', 'prometheus-alerts.yaml'])('a server has every metric that %s uses', (name) => {

@@ -53,7 +53,10 @@ export async function withBackupSource<T>(
 }
 
 /** Makes the kind of set that the database can give. */
-export function createSet(source: BackupSource, options: Omit<CreateOptions, 'openCheckpoint'>): Promise<CreateOutcome> {
+export function createSet(
+  source: BackupSource,
+  options: Omit<CreateOptions, 'openCheckpoint'>,
+): Promise<CreateOutcome> {
   return createBackup({ openCheckpoint: source.openCheckpoint, ...options }).catch((error: Error) => {
     if (error.message !== ROWS_IN_CLICKHOUSE) throw error
     return createClickHouseBackup({ backups: source.tableBackups(), ...options })

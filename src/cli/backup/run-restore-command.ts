@@ -17,7 +17,7 @@ import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
 import { Repository, ROOT_KEY } from '../../operations/backup/repository/repository.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
-import { ForeignSetError, chooseSet, type SetChoice } from '../../operations/restore/choose-set.js'
+import { chooseSet, ForeignSetError, type SetChoice } from '../../operations/restore/choose-set.js'
 import {
   type IfExists,
   type RestoreDirectoryOptions,

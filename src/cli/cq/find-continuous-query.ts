@@ -1,6 +1,6 @@
 /** Finds a continuous query by its name. Names are unique only within a database. */
 
-import type { ContinuousQueryState } from '../../client/documents/continuous-query-state.js'
+import type { ContinuousQueryState } from '../../client/sections/continuous-query-section.js'
 import type { Target } from '../../client/target.js'
 import { OperationError } from '../failure/operation-error.js'
 import { readContinuousQueries } from './read-continuous-queries.js'

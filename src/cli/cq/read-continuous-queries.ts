@@ -1,9 +1,13 @@
 /** Reads the continuous queries and their runs from a server or a data directory. */
 
-import { type ContinuousQueryState, readContinuousQuery } from '../../client/documents/continuous-query-state.js'
 import { listOf, object, toSnakeNames } from '../../client/documents/read-shape.js'
 import { HttpClient } from '../../client/http-client.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
+import {
+  type ContinuousQueryState,
+  continuousQueryStateOf,
+  readContinuousQuery,
+} from '../../client/sections/continuous-query-section.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -29,6 +33,5 @@ async function readAll(target: Target): Promise<readonly ContinuousQueryState[]>
     // Unlike the other routes of `/api/v1`, this one has names in camelCase.
     return readList(toSnakeNames(await target.getJson('/api/v1/continuous-queries'))).continuousQueries
   }
-  const { continuousQueryStateOf } = await import('../../daemon/status/continuous-query-states.js')
   return (target as DirectoryTarget).engine.continuousQueries.list().map(continuousQueryStateOf)
 }

@@ -1,6 +1,6 @@
 /** Prints continuous queries as a table, and below it the failures of each. */
 
-import type { ContinuousQueryState } from '../../client/documents/continuous-query-state.js'
+import type { ContinuousQueryState } from '../../client/sections/continuous-query-section.js'
 import { UNKNOWN } from '../../client/text/format-number.js'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { type ListColumn, type ListOptions, renderList, terminalWidth } from '../output/list-table.js'

@@ -4,6 +4,7 @@ import { release } from 'node:os'
 import { isAboutFiles } from '../../client/documents/debug-documents.js'
 import { HttpClient } from '../../client/http-client.js'
 import { runStatement } from '../../client/run-statement.js'
+import { readSections, STORE_SECTIONS } from '../../client/sections/sections.js'
 import type { TarFile } from '../../operations/bundle/write-tar.js'
 import type { DebugSource } from './debug-source.js'
 import { statusOf } from './server-status.js'
@@ -47,7 +48,8 @@ export async function collectBundle(source: DebugSource, { version, sinceNs }: B
   await add('status.json', () => statusOf(server, source.name, new Date().toISOString()))
   await add('server.json', () => server)
   await add('configuration.toml', () => readConfiguration(source))
-  const names = DOCUMENTS.filter((name) => !server.clickhouse || !isAboutFiles(name))
+  const hasFiles = readSections(server, STORE_SECTIONS).length === 0
+  const names = DOCUMENTS.filter((name) => hasFiles || !isAboutFiles(name))
   for (const name of names) await add(`${name}.json`, () => source.ask(name))
   for (const statement of STATEMENTS) await add(fileOf(statement), () => runStatement(source.target, statement))
   const { target } = source

@@ -5,10 +5,12 @@
 
 import { type ClusterMember, membersOf } from '../../client/documents/cluster-documents.js'
 import type { DebugBackup, DebugScrub, DebugServer } from '../../client/documents/debug-documents.js'
+import { copySections, NODE_SECTIONS } from '../../client/sections/sections.js'
 import { judgeServer, type Verdict } from '../../client/verdict/judge-server.js'
 import type { StatusExpectations } from '../../client/verdict/own-reasons.js'
 import type { CheckOutcome } from './check-format.js'
 
+/** The sections of the node add their keys. */
 export interface StatusDocument extends Verdict {
   readonly schema: 'hyperbyte.debug.status/1'
   readonly time: string
@@ -22,10 +24,6 @@ export interface StatusDocument extends Verdict {
   readonly scrub: DebugScrub | null
   /** Null when the database has no note of a backup. */
   readonly last_backup: StatusBackup | null
-  /** A `ClickHouseSample`; absent when the rows are in Parquet files. */
-  readonly clickhouse?: unknown
-  /** A `TierSample`; absent without tiering. */
-  readonly tier?: unknown
 }
 
 export interface StatusBackup extends Pick<DebugBackup, 'id' | 'time' | 'repository' | 'covers' | 'size_bytes'> {
@@ -71,8 +69,7 @@ export function statusOf(
     members: cluster === null ? [] : membersOf(cluster),
     scrub: server.scrub ?? null,
     last_backup: backupOf(server),
-    ...(server.clickhouse !== undefined && { clickhouse: server.clickhouse }),
-    ...(server.tier !== undefined && { tier: server.tier }),
+    ...copySections(server, NODE_SECTIONS),
   }
 }
 

@@ -1,6 +1,6 @@
-/** The text of `tier status`, and the line about tiering in `debug status`. */
+/** The text of `tier status`. */
 
-import { PLACES, type TierSample, totalIn } from '../../client/documents/tier-sample.js'
+import { PLACES, type TierSample, tierSection } from '../../client/sections/tier-section.js'
 import { printDuration } from '../../config/option-parsers.js'
 import { textColumns } from '../debug/text-columns.js'
 import { formatBytes } from '../progress/format-quantity.js'
@@ -17,16 +17,11 @@ export function renderTier(tier: TierSample): string {
   const heading = ['POLICY', 'AFTER', '#LOCAL', '#WAITING', '#COLD', '#COLD FILES', '#CACHED']
   return [
     ...(rows.length === 0 ? [] : [textColumns(heading, rows), '']),
-    summariseTier(tier),
+    ...tierSection.describe(tier),
     `owner: ${owner ?? 'none before the first upload'}`,
     ...(garbageCount > 0 ? [`objects of removed files that wait for their deletion: ${garbageCount}`] : []),
     ...(unknownCount > 0 ? [`unknown objects, which the server leaves alone: ${unknownCount}`] : []),
     ...(isForeign ? ['✗ another data directory has the token, so this one only reads: see hyperbyte tier claim'] : []),
     ...(lastError === null ? [] : [`✗ ${lastError.time} ${lastError.text}`]),
   ].join('\n')
-}
-
-export function summariseTier({ location, policies, cacheBytes, cacheBytesMax }: TierSample): string {
-  const [cold, waiting] = (['cold', 'waiting'] as const).map((place) => formatBytes(totalIn(policies, place).byteCount))
-  return `tier: ${cold} in ${location}, ${waiting} waiting; cache ${formatBytes(cacheBytes)} of ${formatBytes(cacheBytesMax)}`
 }

@@ -1,6 +1,6 @@
 /** Shows the bytes that a node moves to or from the bucket, while a request about them is open. */
 
-import { readTierSample, totalIn } from '../../client/documents/tier-sample.js'
+import { readTierSample, totalIn } from '../../client/sections/tier-section.js'
 import type { DebugSource } from '../debug/debug-source.js'
 import { ProgressReporter } from '../progress/progress-reporter.js'
 

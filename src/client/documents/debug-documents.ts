@@ -4,10 +4,9 @@
  */
 
 import type { EngineStats } from '../../engine/index.js'
+import type { TierSample } from '../sections/tier-section.js'
 import type { ClusterDocument, RaftEntryDocument } from './cluster-documents.js'
 import type { SnakeNames } from './read-shape.js'
-
-import type { TierSample } from './tier-sample.js'
 
 export interface DebugTable {
   readonly database: string
@@ -173,8 +172,8 @@ export interface DebugRead extends DebugTable {
   readonly series: number
   readonly memory_rows: number
   readonly files: readonly DebugFile[]
-  /** Absent when the rows are in memory and in files. */
-  readonly storage?: 'clickhouse'
+  /** The key of the store's section; absent when the rows are in memory and in files. */
+  readonly storage?: string
 }
 
 export interface DebugSql {
@@ -265,7 +264,7 @@ export interface DebugShardGroup {
   readonly rows: number
 }
 
-/** The facts that decide whether a server is healthy. */
+/** The facts that decide whether a server is healthy. Each section whose feature is on adds its key; `readSections` reads them. */
 export interface VerdictFacts {
   readonly data_dir: string
   readonly disk_free_bytes: string
@@ -293,14 +292,6 @@ export interface VerdictFacts {
   readonly failed_inputs?: readonly { readonly input: string; readonly address: string; readonly reason: string }[]
   /** Each is a `RefusalSample`. */
   readonly refusals?: readonly unknown[]
-  /** The queries that fail or have failed intervals. Each is a `ContinuousQueryState`. */
-  readonly failed_continuous_queries?: readonly unknown[]
-  /** Each is a `ViewState`; absent without views. */
-  readonly materialized_views?: readonly unknown[]
-  /** A `ClickHouseSample`; absent when the rows are in Parquet files. */
-  readonly clickhouse?: unknown
-  /** A `TierSample`; absent without tiering. */
-  readonly tier?: unknown
 }
 
 export interface DebugServer extends VerdictFacts {
@@ -380,7 +371,7 @@ export function isChange(name: DebugName): boolean {
   return ['compact', 'accept', 'accept-clock', 'tier-move', 'tier-claim', 'tier-recall', 'tier-purge'].includes(name)
 }
 
-/** A server whose rows are in ClickHouse refuses these documents. */
+/** A server without files refuses these documents. */
 export function isAboutFiles(name: DebugName): boolean {
   return ['manifest', 'merges', 'buckets', 'compact', 'compaction', 'log', 'verify'].includes(name)
 }

@@ -66,7 +66,7 @@ function camelName(name: string): string {
 
 const SNAKE_NAMES = new Map<string, string>()
 
-function snakeName(name: string): string {
+export function snakeName(name: string): string {
   let snake = SNAKE_NAMES.get(name)
   if (snake === undefined) {
     snake = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)

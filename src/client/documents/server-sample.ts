@@ -4,9 +4,8 @@
  * `nodes` has one entry, `replication` none, and `raft` is null.
  */
 
-import { readClickHouseSample } from './clickhouse-sample.js'
+import { SAMPLE_READERS, STORE_SECTIONS, sectionsOfSample } from '../sections/sections.js'
 import { count, flag, listOf, object, oneOf, optional, type Shape, text } from './read-shape.js'
-import { readTierSample } from './tier-sample.js'
 
 export const SAMPLE_SCHEMA = 'hyperbyte.sample/1'
 
@@ -121,18 +120,22 @@ const node = object({
   refusals: listOf(refusal),
 })
 
-const policy = object({
-  name: text,
-  isDefault: flag,
-  /** 0 = for ever. */
-  durationSeconds: count,
-  shardGroupSeconds: count,
+const stored = {
   fileCount: count,
   fileBytes: count,
   rowCount: count,
   memoryRowCount: count,
   oldestTime: text,
   newestTime: text,
+}
+
+const policy = object({
+  name: text,
+  isDefault: flag,
+  /** 0 = for ever. */
+  durationSeconds: count,
+  shardGroupSeconds: count,
+  ...stored,
 })
 
 const database = object({
@@ -140,12 +143,7 @@ const database = object({
   pointCount: count,
   seriesCount: count,
   measurementCount: count,
-  fileCount: count,
-  fileBytes: count,
-  rowCount: count,
-  memoryRowCount: count,
-  oldestTime: text,
-  newestTime: text,
+  ...stored,
   /** Change of `fileBytes` over the last 24 hours, or since the start when that is later; null = not known yet. */
   growthBytes: optional(count),
   growthSeconds: count,
@@ -271,10 +269,7 @@ const sample = object({
   /** Number of all databases; `databases` has only the largest. */
   databaseCount: count,
   storage,
-  /** Null when the rows are in Parquet files. Otherwise the counts of files, rows and bytes elsewhere are 0, and mean nothing. */
-  clickhouse: optional(readClickHouseSample),
-  /** Of the node that responds; null without tiering. */
-  tier: optional(readTierSample),
+  ...SAMPLE_READERS,
   queries: listOf(runningQuery),
   statements: listOf(statement),
   jobs: listOf(job),
@@ -285,16 +280,7 @@ const sample = object({
   verdict: optional(verdict),
 })
 
-const measurement = object({
-  name: text,
-  seriesCount: count,
-  fileCount: count,
-  fileBytes: count,
-  rowCount: count,
-  memoryRowCount: count,
-  oldestTime: text,
-  newestTime: text,
-})
+const measurement = object({ name: text, seriesCount: count, ...stored })
 
 const measurementList = object({ measurements: listOf(measurement), measurementCount: count })
 
@@ -336,5 +322,10 @@ export function forecastOf({ disk, uptimeSeconds }: NodeSample): number | null {
 
 /** Whether the sample's counts of WAL, memtables, files and rows mean something. */
 export function hasFiles(sample: ServerSample | null): boolean {
-  return sample?.product !== 'influxdb' && !sample?.clickhouse
+  return sample?.product !== 'influxdb' && storeOf(sample) === null
+}
+
+/** The name of the store that has the rows; null = they are in files. */
+export function storeOf(sample: ServerSample | null): string | null {
+  return sectionsOfSample(sample, STORE_SECTIONS).at(0)?.title ?? null
 }

@@ -66,3 +66,7 @@ function pad(value: number): string {
 export function formatDay(timeNs: bigint): string {
   return new Date(Number(timeNs / 1_000_000n)).toISOString().slice(0, 10)
 }
+
+export function formatShare(share: number | null): string {
+  return share === null || !Number.isFinite(share) ? UNKNOWN : `${Math.round(share * 100)}%`
+}

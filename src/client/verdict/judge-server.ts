@@ -3,16 +3,13 @@
  * it has a reason. Notices are worth a look, but the server is healthy with them. Pure.
  */
 
-import { readContinuousQuery } from '../documents/continuous-query-state.js'
 import type { VerdictFacts } from '../documents/debug-documents.js'
 import { readNodeSample, readRefusalSample } from '../documents/server-sample.js'
-import { readViewState } from '../documents/view-state.js'
+import { readSections } from '../sections/sections.js'
 import { clusterReasons } from './cluster-reasons.js'
-import { continuousQueryNotices, continuousQueryReasons } from './continuous-query-findings.js'
 import { reasonsOfOthers, type StatusNotice, type StatusReason } from './node-reasons.js'
-import { ownReasons, type StatusExpectations } from './own-reasons.js'
+import { ownReasons, type StatusExpectations, sectionReasons } from './own-reasons.js'
 import { refusalNotices } from './refusal-notices.js'
-import { viewNotices, viewReasons } from './view-findings.js'
 
 export interface Verdict {
   readonly reasons: readonly StatusReason[]
@@ -32,8 +29,10 @@ export function judgeServer(
     const hint = 'it retries automatically'
     ofCluster.push({ code: 'not_ready', severity: 'critical', node: cluster?.node ?? 0, text: refusal, hint })
   }
-  const queries = (server.failed_continuous_queries ?? []).map(readContinuousQuery)
-  const views = (server.materialized_views ?? []).map(readViewState)
+  const ofSections = readSections(server).flatMap(({ scope, notices, state }) => {
+    const node = scope === 'database' ? 0 : (cluster?.node ?? 0)
+    return (notices?.(state, time) ?? []).map(({ code, text, hint }) => ({ code, node, text, hint }))
+  })
   const others = cluster?.views.filter(({ node }) => node !== cluster.node) ?? []
   const refusals = [
     ...(server.refusals ?? []).map(readRefusalSample),
@@ -44,9 +43,13 @@ export function judgeServer(
       ...ofCluster,
       ...ownReasons(server, time, expected),
       ...(cluster === null ? [] : reasonsOfOthers(cluster)),
-      ...continuousQueryReasons(queries),
-      ...viewReasons(views),
+      ...sectionReasons(server, 'database').map(({ code, severity, ...words }) => ({
+        code,
+        severity,
+        node: 0,
+        ...words,
+      })),
     ],
-    notices: [...refusalNotices(refusals), ...continuousQueryNotices(queries, time), ...viewNotices(views)],
+    notices: [...refusalNotices(refusals), ...ofSections],
   }
 }

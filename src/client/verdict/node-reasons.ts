@@ -5,20 +5,16 @@
 
 import { type ClusterDocument, type ClusterNodeView, membersOf } from '../documents/cluster-documents.js'
 import { forecastOf, readNodeSample } from '../documents/server-sample.js'
+import type { Trouble } from '../sections/section.js'
+import { SECTIONS } from '../sections/sections.js'
 import { formatSeconds } from '../text/format-number.js'
 
-export interface StatusReason {
-  readonly code: string
-  readonly severity: 'warning' | 'critical'
+export interface StatusReason extends Trouble {
   readonly node: number
-  readonly text: string
-  readonly hint: string
 }
 
 /** Unlike a reason, it changes no state and no exit code. */
 export type StatusNotice = Omit<StatusReason, 'severity'>
-
-type Trouble = Omit<StatusReason, 'node'>
 
 const MIB = 2 ** 20
 const FREE_CRITICAL = 256 * MIB
@@ -34,11 +30,13 @@ export const MEMBER_DAMAGE_HINT =
 const ASK_THERE = 'hyperbyte debug status on that node says more'
 
 /** By the name of the probe that fails. */
-const PROBE_TROUBLES: ReadonlyMap<string, Omit<Trouble, 'text'>> = new Map([
+const PROBE_TROUBLES = new Map<string, Omit<Trouble, 'text'>>([
   ['ready', { code: 'read_only', severity: 'critical', hint: 'check its disk: run hyperbyte doctor on that node' }],
   ['stored data', { code: 'data_damaged', severity: 'critical', hint: MEMBER_DAMAGE_HINT }],
-  ['clickhouse', { code: 'clickhouse_away', severity: 'critical', hint: ASK_THERE }],
   ['certificate', { code: 'certificate_ends', severity: 'warning', hint: ASK_THERE }],
+  ...SECTIONS.flatMap(({ key, outage }) =>
+    outage ? [[key, { code: outage.code, severity: 'critical', hint: ASK_THERE }] as const] : [],
+  ),
 ])
 
 /** Of all members but the one that answers. Each text names its node. */

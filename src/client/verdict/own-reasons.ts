@@ -1,14 +1,12 @@
 /** Finds the troubles of the server that answers: its disk, data, clock, certificate and backups. Pure. */
 
 import { describeEnd, RENEWAL_HINT } from '../documents/certificate-end.js'
-import { readClickHouseSample } from '../documents/clickhouse-sample.js'
 import type { VerdictFacts } from '../documents/debug-documents.js'
-import { readTierSample } from '../documents/tier-sample.js'
+import type { Section, Trouble } from '../sections/section.js'
+import { readSections, SECTIONS } from '../sections/sections.js'
 import { formatSeconds } from '../text/format-number.js'
 import { quoteForShell } from '../text/quote-for-shell.js'
-import { clickhouseReasons } from './clickhouse-reasons.js'
 import { diskTroubles, MEMBER_DAMAGE_HINT, type StatusReason } from './node-reasons.js'
-import { tierReasons } from './tier-reasons.js'
 
 /** The clocks of two machines may differ by so much. */
 const CLOCK_TOLERANCE_S = 600
@@ -19,15 +17,20 @@ export interface StatusExpectations {
 }
 
 export function ownReasons(server: VerdictFacts, time: string, expected: StatusExpectations): StatusReason[] {
-  const ofClickHouse = server.clickhouse ? clickhouseReasons(readClickHouseSample(server.clickhouse)) : []
+  const node = server.cluster?.node ?? 0
   const reasons = [
-    ...ofClickHouse,
+    ...sectionReasons(server, 'store'),
     ...engineReasons(server),
-    ...(server.tier ? tierReasons(readTierSample(server.tier)) : []),
+    ...sectionReasons(server, 'node'),
     ...certificateReasons(server, time),
     ...backupReasons(server, expected),
   ]
-  return reasons.map((reason) => ({ ...reason, node: server.cluster?.node ?? 0 }))
+  return reasons.map(({ code, severity, text, hint }) => ({ code, severity, node, text, hint }))
+}
+
+export function sectionReasons(server: VerdictFacts, scope: Section<unknown>['scope']): Trouble[] {
+  const sections = SECTIONS.filter((section) => section.scope === scope)
+  return readSections(server, sections).flatMap(({ reasons, state }) => reasons(state))
 }
 
 /** For a server whose `stats` say that it is read-only. */
@@ -36,18 +39,14 @@ export function describeReadOnly({ disk_refusal: why }: VerdictFacts): string {
   return why ? `${text}: ${why}` : text
 }
 
-function engineReasons(server: VerdictFacts): StatusReason[] {
+function engineReasons(server: VerdictFacts): Trouble[] {
   const { stats, disk_free_bytes, disk_total_bytes, damage, held_shard_groups = 0, data_dir } = server
-  const reasons: StatusReason[] = []
-  const add = (code: string, severity: StatusReason['severity'], text: string, hint: string) =>
-    reasons.push({ code, severity, node: 0, text, hint })
+  const reasons: Trouble[] = []
+  const add = (code: string, severity: Trouble['severity'], text: string, hint: string) =>
+    reasons.push({ code, severity, text, hint })
   if (stats.is_read_only === true) {
-    add(
-      'read_only',
-      'critical',
-      describeReadOnly(server),
-      `check the disk: hyperbyte doctor --data-dir ${quoteForShell(data_dir)}`,
-    )
+    const hint = `check the disk: hyperbyte doctor --data-dir ${quoteForShell(data_dir)}`
+    add('read_only', 'critical', describeReadOnly(server), hint)
   }
   if (damage) {
     const hasOthers = (server.cluster?.nodes.length ?? 0) > 1
@@ -61,12 +60,8 @@ function engineReasons(server: VerdictFacts): StatusReason[] {
     add('clock_jumped', 'warning', `the clock has jumped ahead; ${groups} kept for now`, hint)
   }
   for (const { input, address, reason } of server.failed_inputs ?? []) {
-    add(
-      'input_off',
-      'warning',
-      `the input ${input} on ${address} stays off: ${reason}`,
-      'correct that, and restart the server',
-    )
+    const hint = 'correct that, and restart the server'
+    add('input_off', 'warning', `the input ${input} on ${address} stays off: ${reason}`, hint)
   }
   const ofDisk = diskTroubles({
     freeBytes: Number(disk_free_bytes),
@@ -74,28 +69,28 @@ function engineReasons(server: VerdictFacts): StatusReason[] {
     fullInSeconds: server.disk_full_in_s ?? null,
     flushErrorCount: Number(stats.flush_error_count),
   })
-  return [...reasons, ...ofDisk.map((trouble) => ({ ...trouble, node: 0 }))]
+  return [...reasons, ...ofDisk]
 }
 
-function certificateReasons({ requests }: VerdictFacts, time: string): StatusReason[] {
+function certificateReasons({ requests }: VerdictFacts, time: string): Trouble[] {
   const endsAtMs = Number(requests?.['certificate_end_seconds'] ?? 0) * 1000
   const end = endsAtMs === 0 ? null : describeEnd(endsAtMs, Date.parse(time))
   if (end === null) return []
   const severity = endsAtMs > Date.parse(time) ? 'warning' : 'critical'
-  return [{ code: 'certificate_ends', severity, node: 0, text: `the certificate ${end}`, hint: RENEWAL_HINT }]
+  return [{ code: 'certificate_ends', severity, text: `the certificate ${end}`, hint: RENEWAL_HINT }]
 }
 
-function backupReasons(server: VerdictFacts, expected: StatusExpectations): StatusReason[] {
-  const reasons: StatusReason[] = []
+function backupReasons(server: VerdictFacts, expected: StatusExpectations): Trouble[] {
+  const reasons: Trouble[] = []
   const age = server.last_backup?.age_s ?? 0
   if (age < -CLOCK_TOLERANCE_S) {
     const text = `the clock is ${formatSeconds(-age)} behind the last backup`
     const hint = 'set the clock; if it was wrong when the backup was made, make a new one'
-    reasons.push({ code: 'clock_behind', severity: 'warning', node: 0, text, hint })
+    reasons.push({ code: 'clock_behind', severity: 'warning', text, hint })
   }
   const text = overdueBackup(server, expected)
   if (text !== null) {
-    reasons.push({ code: 'backup_overdue', severity: 'warning', node: 0, text, hint: 'hyperbyte backup --repo DIR' })
+    reasons.push({ code: 'backup_overdue', severity: 'warning', text, hint: 'hyperbyte backup --repo DIR' })
   }
   return reasons
 }

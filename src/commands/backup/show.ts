@@ -59,8 +59,7 @@ EXIT CODES
 }
 
 function headOf({ manifest, check, isPinned }: ShownSet): string[] {
-  const { id, time, finished, type, parent, instance, node, program, labels, selection, added } =
-    manifest
+  const { id, time, finished, type, parent, instance, node, program, labels, selection, added } = manifest
   const { byteCount, describe } = contentOf(manifest)
   const seconds = (Date.parse(finished) - Date.parse(time)) / 1000
   const labelText = Object.entries(labels).map(([key, value]) => `${key}=${value}`)

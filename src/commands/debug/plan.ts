@@ -8,6 +8,7 @@ import { databaseFlags } from '../../cli/flags/connection-flags.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
 import type { DebugAnalysis, DebugRead, DebugPlan as Plan } from '../../client/documents/debug-documents.js'
+import { STORE_SECTIONS } from '../../client/sections/sections.js'
 
 export default class DebugPlan extends BaseCommand {
   static override summary = 'Show how a statement would run: tree, reads, files, and with --analyze SQL and times'
@@ -56,14 +57,15 @@ function renderRead(read: DebugRead): string {
   const what = [...(expression === null ? [] : [expression]), ...auxiliary].join(', ')
   const rows = files.reduce((sum, file) => sum + file.rows, 0)
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0)
+  const store = STORE_SECTIONS.find(({ key }) => key === read.storage)
   const cold = files.filter((file) => file.cold)
   const coldBytes = cold.reduce((sum, file) => sum + file.bytes, 0)
   return [
     `read ${database}.${retention_policy}.${measurement}: ${what}`,
     `  time    ${read.start} to ${read.end}`,
     `  series  ${series}`,
-    ...(read.storage === 'clickhouse'
-      ? ['  rows    in ClickHouse']
+    ...(store
+      ? [`  rows    in ${store.title}`]
       : [`  memory  ${memory_rows} rows`, `  files   ${files.length} with ${rows} rows, ${formatBytes(bytes)}`]),
     ...files.map(
       (file) => `          ${file.path}  ${file.rows} rows  ${formatBytes(file.bytes)}${file.cold ? '  cold' : ''}`,
@@ -77,7 +79,7 @@ function renderAnalysis({ planning_ms, running_ms, rows, series, ways = [], sql,
     `planned in ${planning_ms.toFixed(1)} ms, ran in ${running_ms.toFixed(1)} ms: ${rows} rows in ${series} series`,
     ...(error === null ? [] : [`✗ ${error}`]),
     ...ways.map(({ measurement, way, reason }) => `way  ${way} for ${measurement}: ${reason}`),
-    ...(sql.length === 0 && ways.every(({ way }) => !way.startsWith('clickhouse'))
+    ...(sql.length === 0 && ways.every(({ way }) => !STORE_SECTIONS.some(({ key }) => way.startsWith(key)))
       ? ['read without SQL']
       : sql.map(({ text, rows, ms }) => `SQL  ${rows} rows in ${ms.toFixed(1)} ms\n${indent(text)}`)),
   ].join('\n')

@@ -6,16 +6,14 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { renderMembers } from '../../cli/cluster/render-cluster.js'
 import { checkFlags, nagiosCode, renderNagios, renderPrometheus } from '../../cli/debug/check-format.js'
 import { withDebugSource } from '../../cli/debug/debug-source.js'
-import { renderClickHouse } from '../../cli/debug/render-clickhouse.js'
 import { checkOutcomeOf, type StatusDocument, statusOf, unknownStatus } from '../../cli/debug/server-status.js'
 import { textColumns } from '../../cli/debug/text-columns.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes, formatSeconds } from '../../cli/progress/format-quantity.js'
-import { summariseTier } from '../../cli/tier/render-tier.js'
 import { ClientError } from '../../client/client-error.js'
-import { readTierSample } from '../../client/documents/tier-sample.js'
+import { readSections } from '../../client/sections/sections.js'
 import { maskFor } from '../../client/text/mask-controls.js'
 import { describeBackupAge } from '../../client/verdict/own-reasons.js'
 
@@ -97,18 +95,11 @@ function now(): string {
   return new Date().toISOString()
 }
 
-function renderStatus({
-  state,
-  reasons,
-  notices,
-  nodes,
-  members,
-  scrub,
-  last_backup,
-  clickhouse,
-  tier,
-}: StatusDocument): string {
-  const ofFiles = (text: string): string => (clickhouse ? '–' : text)
+function renderStatus(status: StatusDocument): string {
+  const { state, reasons, notices, nodes, members, scrub, last_backup } = status
+  const sections = readSections(status)
+  const hasFiles = sections.every(({ scope }) => scope !== 'store')
+  const ofFiles = (text: string): string => (hasFiles ? text : '–')
   const rows = nodes.map((node) => [
     String(node.id),
     node.addr,
@@ -147,11 +138,10 @@ function renderStatus({
     ...(members.length === 0 ? [] : [renderMembers(members), '']),
     textColumns(heading, rows),
     '',
-    ...(clickhouse ? [renderClickHouse(clickhouse), ''] : []),
-    ...(tier ? [summariseTier(readTierSample(tier))] : []),
+    ...sections.flatMap((section) => section.describe?.(section.state, textColumns) ?? []),
     renderBackup(last_backup),
   ]
-  return [...lines, ...renderScrub(clickhouse ? null : scrub)].join('\n')
+  return [...lines, ...renderScrub(hasFiles ? scrub : null)].join('\n')
 }
 
 function renderBackup(backup: StatusDocument['last_backup']): string {

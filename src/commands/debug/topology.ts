@@ -8,6 +8,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
 import { membersOf } from '../../client/documents/cluster-documents.js'
 import type { DebugServer } from '../../client/documents/debug-documents.js'
+import { copySections, readSections, STORE_SECTIONS } from '../../client/sections/sections.js'
 
 export default class DebugTopology extends BaseCommand {
   static override summary = 'Show the nodes with their roles and databases'
@@ -35,7 +36,7 @@ export default class DebugTopology extends BaseCommand {
         schema: 'hyperbyte.debug.topology/1',
         cluster: server.cluster?.cluster ?? null,
         nodes: nodes.map((node) => ({ ...node, zone: null, databases })),
-        ...(server.clickhouse !== undefined && { clickhouse: server.clickhouse }),
+        ...copySections(server, STORE_SECTIONS),
       }
       const text = {
         tree: () => renderTree(server, nodes),
@@ -64,10 +65,12 @@ function nodesOf({ cluster = null, version }: DebugServer, name: string): readon
 }
 
 /** Every node has all databases. */
-function renderTree({ databases, version, clickhouse }: DebugServer, nodes: readonly TopologyNode[]): string {
+function renderTree(server: DebugServer, nodes: readonly TopologyNode[]): string {
+  const { databases, version } = server
+  const store = readSections(server, STORE_SECTIONS).at(0)
   const lines = databases.map(({ name: database, policies, files, bytes }, index) => {
     const branch = index === databases.length - 1 ? '└─' : '├─'
-    const size = clickhouse ? 'rows in ClickHouse' : `${files} files  ${formatBytes(bytes)}`
+    const size = store ? `rows in ${store.title}` : `${files} files  ${formatBytes(bytes)}`
     return `${branch} ${database}  (${policies.join(', ')})  ${size}`
   })
   if (nodes[0]?.role === 'single') return [`node 0  ${nodes[0].addr}  single  ${version}`, ...lines].join('\n')

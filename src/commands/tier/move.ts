@@ -6,7 +6,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
 import { renderTier } from '../../cli/tier/render-tier.js'
 import { showTransfer } from '../../cli/tier/show-transfer.js'
-import { readTierSample } from '../../client/documents/tier-sample.js'
+import { readTierSample } from '../../client/sections/tier-section.js'
 
 export default class TierMove extends BaseCommand {
   static override summary = 'Move the files that are due into the bucket now, and wait for them'

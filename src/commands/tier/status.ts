@@ -4,7 +4,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { withDebugSource } from '../../cli/debug/debug-source.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { renderTier } from '../../cli/tier/render-tier.js'
-import { readTierSample } from '../../client/documents/tier-sample.js'
+import { readTierSample } from '../../client/sections/tier-section.js'
 
 export default class TierStatus extends BaseCommand {
   static override summary = 'Show local, waiting, cold and cached bytes by retention policy'

@@ -11,6 +11,11 @@ import {
 } from '../../engine/index.js'
 import { type DocumentContext, tableFilter } from './document-context.js'
 
+const NO_SCRUB: ScrubProgress = {
+  ...{ intervalMs: 0, startedNs: null, finishedNs: null, isReading: false },
+  ...{ readFileCount: 0, fileCount: 0, readByteCount: 0, byteCount: 0 },
+}
+
 export function makeDamage({ engine }: DocumentContext, params: DebugParams): DebugDocuments['damage'] {
   const isWantedTable = tableFilter(params)
   const isWanted = (damage: Damage): boolean => !isFileDamage(damage) || isWantedTable(damage.table)
@@ -32,7 +37,8 @@ export async function makeAccept(
   return { accepted: accepted.map((damage) => ({ ...known.get(damage.id)!, set_aside: damage.setAside })) }
 }
 
-export function toScrub(progress: ScrubProgress): DebugScrub {
+/** The scrub of a server without files is off. */
+export function toScrub(progress: ScrubProgress = NO_SCRUB): DebugScrub {
   const { intervalMs, startedNs, finishedNs, isReading } = progress
   return {
     interval_s: intervalMs / 1000,

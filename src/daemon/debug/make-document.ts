@@ -120,7 +120,7 @@ async function makeServer({ engine, startedAtMs, nowNs, server }: DocumentContex
     log_sequence: String(log.lastSequence),
     log_flushed_sequence: String(log.flushedSequence),
     durability: log.durability,
-    scrub: toScrub(engine.requireFiles().scrubProgress()),
+    scrub: toScrub(engine.files?.scrubProgress()),
     ...verdictFactsOf({ engine, dataDir, disk, nowNs: nowNs(), running }),
     databases: [...engine.catalog.meta.databases.values()].map(({ name, retentionPolicies }) => {
       const own = files.filter(({ file }) => file.table.database === name)

@@ -8,6 +8,7 @@ import type {
   DebugWay,
 } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
+import { measureSections, STORE_SECTIONS } from '../../client/sections/sections.js'
 import { formatTime, HyperbyteError } from '../../engine/index.js'
 import type { DocumentContext } from './document-context.js'
 import { toFile, toTable } from './table-documents.js'
@@ -21,6 +22,7 @@ export async function makePlan(context: DocumentContext, params: DebugParams): P
     retentionPolicy: params['rp'] ?? '',
     nowNs: nowNs(),
   }
+  const store = measureSections(engine, STORE_SECTIONS).at(0)
   const plans = engine.observe.inspection.planQuery(request).map(({ statement, text, select }) => ({
     statement: toSnakeNames(statement),
     text,
@@ -34,7 +36,7 @@ export async function makePlan(context: DocumentContext, params: DebugParams): P
         series: seriesCount,
         memory_rows: memoryRowCount,
         files: files.map((file) => toFile({ file, hiddenCount: 0 })),
-        ...(engine.clickhouse && { storage: 'clickhouse' as const }),
+        ...(store && { storage: store.key }),
       })) ?? null,
   }))
   const planningMs = performance.now() - startMs

@@ -1,47 +1,42 @@
 /**
- * The page `/metrics` for Prometheus: all rows of the tables of counters, histograms of durations, and prom-client's
- * metrics of the process and of Node. It is the same for every user; labelled-metrics.ts has the metrics with names.
+ * The page `/metrics` for Prometheus: histograms of durations, prom-client's metrics of the process and of Node, all rows of the
+ * tables of counters, and the labelled metrics of the server and of each section.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
+import type { MetricGroup } from '../../client/sections/metric-group.js'
+import { SECTIONS } from '../../client/sections/sections.js'
 import { type CounterRow, type CounterValues, ENGINE_COUNTERS } from '../../engine/index.js'
 import type { ClusterControl } from '../http/http-settings.js'
 import type { ListenerServices } from '../listener-services.js'
-import { registerClusterMetrics } from './cluster-metrics.js'
 import { POSTGRES_COUNTERS } from './postgres-counters.js'
 import { REQUEST_COUNTERS } from './request-counters.js'
 import type { RequestMetrics } from './request-metrics.js'
+import { SERVER_METRICS, type Viewer } from './server-metrics.js'
 
 /** After this time there are some delays to tell. */
 const FIRST_DELAYS_MS = 50
 
 export class MetricsPage {
   readonly #registry = new Registry()
-  readonly #tables: readonly (() => void)[]
+  readonly #requests: RequestMetrics
+  readonly #services: ListenerServices & { readonly cluster: ClusterControl | undefined }
   #isWatching = false
 
   /** `cluster`: absent on a single node. */
-  constructor(
-    requests: RequestMetrics,
-    { engine: { observe }, postgresCounts }: ListenerServices,
-    cluster?: ClusterControl,
-  ) {
+  constructor(requests: RequestMetrics, services: ListenerServices, cluster?: ClusterControl) {
+    this.#requests = requests
+    this.#services = { cluster, ...services }
     this.#registry.registerMetric(requests.writeLatency.histogram)
     this.#registry.registerMetric(requests.queryLatency.histogram)
-    this.#tables = [
-      this.#register(REQUEST_COUNTERS, () => requests.counts),
-      this.#register(POSTGRES_COUNTERS, () => postgresCounts),
-      this.#register(ENGINE_COUNTERS, () => observe.stats()),
-      ...(cluster === undefined ? [] : [registerClusterMetrics(this.#registry, cluster)]),
-    ]
   }
 
   get contentType(): string {
     return this.#registry.contentType
   }
 
-  async print(): Promise<string> {
+  async print(viewer: Viewer): Promise<string> {
     if (!this.#isWatching) {
       // From the first request on, because the measurement of delays wakes the process a hundred times a second.
       this.#isWatching = true
@@ -49,8 +44,14 @@ export class MetricsPage {
       this.#addEarlierProcessorTime()
       await sleep(FIRST_DELAYS_MS)
     }
-    for (const update of this.#tables) update()
-    return await this.#registry.metrics()
+    const { engine, postgresCounts } = this.#services
+    const page = Registry.merge([this.#registry])
+    addTable(page, REQUEST_COUNTERS, this.#requests.counts)
+    addTable(page, POSTGRES_COUNTERS, postgresCounts)
+    addTable(page, ENGINE_COUNTERS, engine.observe.stats())
+    addGroups(page, Object.values(SERVER_METRICS).flat(), { ...this.#services, ...viewer })
+    for (const { metrics, measure } of SECTIONS) addGroups(page, metrics, { engine, state: measure(engine), ...viewer })
+    return await page.metrics()
   }
 
   /** prom-client counts from the call that registers its metrics. */
@@ -66,26 +67,28 @@ export class MetricsPage {
       counter.inc(value / 1e6)
     }
   }
+}
 
-  /** Returns a function that updates the metrics of the table, all from one reading. */
-  #register<Rows extends Record<string, CounterRow>>(rows: Rows, read: () => CounterValues<Rows>): () => void {
-    const setters = Object.entries(rows).map(([key, row]) => [key, this.#setterOf(row)] as const)
-    return () => {
-      const values = read()
-      for (const [key, set] of setters) set(Number(values[key]))
-    }
-  }
+function addTable<Rows extends Record<string, Pick<CounterRow, 'metric' | 'text'>>>(
+  page: Registry,
+  rows: Rows,
+  values: CounterValues<Rows>,
+): void {
+  for (const [key, { metric, text }] of Object.entries(rows)) addMetric(page, metric, text).inc(Number(values[key]))
+}
 
-  #setterOf({ kind, metric, text }: CounterRow): (value: number) => void {
-    const options = { name: `hyperbyte_${metric}`, help: text, registers: [this.#registry] }
-    if (kind === 'gauge') {
-      const gauge = new Gauge(options)
-      return (value) => gauge.set(value)
-    }
-    const counter = new Counter(options)
-    return (value) => {
-      counter.reset()
-      counter.inc(value)
-    }
+function addGroups<Sources>(page: Registry, groups: readonly MetricGroup<Sources>[], sources: Sources): void {
+  for (const group of groups) {
+    const series = group.read(sources)
+    if (series === null) continue
+    group.metrics.forEach(({ name, text }, i) => {
+      const metric = addMetric(page, name, text, group.labels)
+      for (const { labels, values } of series) metric.labels(...labels).inc(values[i])
+    })
   }
+}
+
+function addMetric(page: Registry, name: string, help: string, labelNames: readonly string[] = []): Counter | Gauge {
+  const options = { name: `hyperbyte_${name}`, help, labelNames, registers: [page] }
+  return name.endsWith('_total') ? new Counter(options) : new Gauge(options)
 }

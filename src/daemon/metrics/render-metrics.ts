@@ -1,49 +1,24 @@
 /** Renders the tables of docs/metrics.md; a test compares them with the file. */
 
-import { toSnakeNames } from '../../client/documents/read-shape.js'
+import { snakeName } from '../../client/documents/read-shape.js'
+import type { MetricGroup } from '../../client/sections/metric-group.js'
+import { SECTIONS } from '../../client/sections/sections.js'
 import { type CounterRow, ENGINE_COUNTERS } from '../../engine/index.js'
-import { CLICKHOUSE_METRICS } from './clickhouse-metrics.js'
-import { CLUSTER_METRICS } from './cluster-metrics.js'
-import { INPUT_METRICS } from './input-metrics.js'
-import { LABELLED_METRICS, type LabelledMetric } from './labelled-metrics.js'
 import { POSTGRES_COUNTERS } from './postgres-counters.js'
 import { REQUEST_COUNTERS } from './request-counters.js'
 import { LATENCIES } from './request-metrics.js'
-import { TIER_METRICS } from './tier-metrics.js'
+import { SERVER_METRICS } from './server-metrics.js'
 
 export function renderMetricsManual(): string {
-  const latencies = Object.entries(LATENCIES).map(([name, text]) => `| \`hyperbyte_${name}\` | ${text} |`)
+  const ofPostgres = Object.values(POSTGRES_COUNTERS).map(({ metric, text }) => ({ name: metric, text }))
+  const latencies = Object.entries(LATENCIES).map(([name, text]) => ({ name, text }))
   return [
     ...renderTable('Database', 'hyperbyte', ENGINE_COUNTERS),
     ...renderTable('HTTP', 'httpd', REQUEST_COUNTERS, 'http_'),
-    '## PostgreSQL clients',
-    '',
-    '| `/metrics` | Kind | Meaning |',
-    '|---|---|---|',
-    ...Object.values(POSTGRES_COUNTERS).map(
-      ({ metric, kind, text }) => `| \`hyperbyte_${metric}\` | ${kind} | ${text} |`,
-    ),
-    '',
-    '## Durations',
-    '',
-    'Histograms, in seconds.',
-    '',
-    '| `/metrics` | Meaning |',
-    '|---|---|',
-    ...latencies,
-    '',
-    ...renderLabelled('Databases, refusals and continuous queries', LABELLED_METRICS),
-    ...renderLabelled('Inputs', INPUT_METRICS),
-    ...renderLabelled('Tiering', TIER_METRICS),
-    ...renderLabelled('ClickHouse', CLICKHOUSE_METRICS),
-    '## Cluster',
-    '',
-    'Only on nodes of a [cluster](cluster.md).',
-    '',
-    '| `/metrics` | Meaning |',
-    '|---|---|',
-    ...Object.entries(CLUSTER_METRICS).map(([name, text]) => `| \`hyperbyte_cluster_${name}\` | ${text} |`),
-    '',
+    ...renderGroups('PostgreSQL clients', [{ labels: [], metrics: ofPostgres }]),
+    ...renderGroups('Histograms of durations', [{ labels: [], metrics: latencies }]),
+    ...Object.entries(SERVER_METRICS).flatMap(([title, groups]) => renderGroups(title, groups)),
+    ...SECTIONS.flatMap(({ title, metrics }) => renderGroups(title, metrics)),
   ].join('\n')
 }
 
@@ -63,14 +38,12 @@ function renderTable(title: string, module: string, rows: Record<string, Counter
   ]
 }
 
-function renderLabelled(title: string, metrics: Readonly<Record<string, LabelledMetric>>): string[] {
-  const lines = Object.entries(metrics).map(
-    ([name, { labels, text }]) =>
-      `| \`hyperbyte_${name}\` | ${labels.map((label) => `\`${label}\``).join(', ')} | ${text} |`,
-  )
-  return [`## ${title}`, '', '| `/metrics` | Labels | Meaning |', '|---|---|---|', ...lines, '']
-}
-
-function snakeName(name: string): string {
-  return Object.keys(toSnakeNames({ [name]: 0 }))[0]
+function renderGroups(title: string, groups: readonly Omit<MetricGroup<never>, 'read'>[]): string[] {
+  const lines = groups.flatMap(({ labels, metrics }) => {
+    const labelText = labels.map((label) => `\`${label}\``).join(', ')
+    return metrics.map(({ name, text }) => `| \`hyperbyte_${name}\` | ${labelText} | ${text} |`)
+  })
+  return lines.length === 0
+    ? []
+    : [`## ${title}`, '', '| `/metrics` | Labels | Meaning |', '|---|---|---|', ...lines, '']
 }

@@ -1,4 +1,4 @@
-/** Builds the document of `GET /api/v1/top` from facts about engine, requests, process and activity. Pure. */
+/** Builds the document of `GET /api/v1/top` from facts about engine, requests, process and activity. */
 
 import { hostname } from 'node:os'
 import { describeEnd, RENEWAL_HINT } from '../../client/documents/certificate-end.js'
@@ -10,13 +10,12 @@ import {
   type ServerSample,
   type StorageSample,
 } from '../../client/documents/server-sample.js'
+import { type FoundSection, measureSections, NODE_SECTIONS, sampleOf } from '../../client/sections/sections.js'
 import { thisMachine } from '../../config/this-machine.js'
 import {
-  type BackupNote,
-  type Damage,
   type DatabaseInsight,
   ENGINE_COUNTERS,
-  type EngineInsight,
+  type Engine,
   type QueryInfo,
   type StatementInfo,
   type StorageInsight,
@@ -41,33 +40,32 @@ const EXPIRY_COUNT_MAX = 5
 /** Without a limit, a statement of megabytes would be sent every second. */
 const TEXT_CHARACTERS_MAX = 4000
 
-export interface SampleFacts {
-  readonly nowMs: number
-  readonly startedAtMs: number
-  readonly version: string
-  readonly address: string
-  readonly dataDir: string
-  readonly damages: readonly Damage[]
-  readonly observe: EngineInsight
-  readonly clickhouse: ServerSample['clickhouse']
-  readonly tier: ServerSample['tier']
-  readonly queries: readonly QueryInfo[]
+export interface SampleSources {
+  readonly engine: Engine
   readonly requests: RequestMetrics
+  readonly activity: ServerActivity
+  readonly clients: ClientRecords
+  readonly version: string
+  readonly dataDir: string
+  readonly startedAtMs: number
+  readonly backupAgeMsMax: number | null
+}
+
+interface SampleFacts extends SampleSources {
+  readonly nowMs: number
+  readonly address: string
   readonly writeLatency: HistogramSample
   readonly queryLatency: HistogramSample
   readonly slow: SlowFacts
   readonly growth: GrowthHistory
-  readonly activity: ServerActivity
-  readonly clients: ClientRecords
-  /** Newest first. */
-  readonly backups: readonly BackupNote[]
-  readonly backupAgeMsMax: number | null
   /** Why the cluster lets this node take no writes; null = it does, undefined = a single node. */
   readonly refusal: string | null | undefined
 }
 
 export function buildSample(facts: SampleFacts): ServerSample {
-  const { nowMs, version, observe, activity } = facts
+  const { nowMs, version, engine, activity } = facts
+  const { observe } = engine
+  const sections = measureSections(engine, NODE_SECTIONS)
   const id = hostname()
   const storage = observe.storage()
   const databases = [...observe.databases()].sort((a, b) => b.byteCount - a.byteCount)
@@ -77,15 +75,14 @@ export function buildSample(facts: SampleFacts): ServerSample {
     product: 'hyperbyte',
     version,
     clusterName: '',
-    nodes: [nodeOf(id, facts, storage)],
+    nodes: [nodeOf(id, facts, storage, sections)],
     replication: [],
     raft: null,
     databases: databases.slice(0, DATABASE_COUNT_MAX).map((database) => databaseOf(database, facts)),
     databaseCount: databases.length,
     storage: storageOf(storage),
-    clickhouse: facts.clickhouse,
-    tier: facts.tier,
-    queries: facts.queries.slice(0, QUERY_COUNT_MAX).map(queryOf),
+    ...sampleOf(sections),
+    queries: engine.runningQueries().slice(0, QUERY_COUNT_MAX).map(queryOf),
     statements: observe.statements(STATEMENT_COUNT_MAX).map(statementOf),
     jobs: activity.jobs.list(),
     events: activity.events.list(EVENT_COUNT_MAX).map((event) => ({ ...event, node: id })),
@@ -94,9 +91,10 @@ export function buildSample(facts: SampleFacts): ServerSample {
   }
 }
 
-function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight): NodeSample {
-  const { nowMs, startedAtMs, damages, slow, growth, requests, writeLatency, queryLatency, refusal } = facts
-  const stats = facts.observe.stats()
+function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight, sections: FoundSection[]): NodeSample {
+  const { nowMs, startedAtMs, engine, slow, growth, requests, writeLatency, queryLatency, refusal } = facts
+  const stats = engine.observe.stats()
+  const damages = engine.damages.list()
   const cpu = process.cpuUsage()
   const memory = process.memoryUsage()
   return {
@@ -133,14 +131,14 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight): NodeSa
       {
         name: 'ready',
         isPassing: !stats.isReadOnly,
-        message: stats.isReadOnly ? `refuses writes: ${facts.observe.writeRefusal()}` : 'accepts writes and queries',
+        message: stats.isReadOnly ? `refuses writes: ${engine.observe.writeRefusal()}` : 'accepts writes and queries',
       },
       {
         name: 'stored data',
         isPassing: damages.length === 0,
         message: damages.length === 0 ? 'nothing is known to be lost' : describeDamages(damages),
       },
-      ...clickhouseProbes(facts.clickhouse),
+      ...sections.flatMap(sectionProbes),
       ...certificateProbes(requests.counts.certificateEndSeconds * 1000, nowMs),
       ...(refusal === undefined
         ? []
@@ -152,11 +150,10 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight): NodeSa
   }
 }
 
-function clickhouseProbes(clickhouse: ServerSample['clickhouse']): NodeSample['probes'] {
-  if (clickhouse === null) return []
-  return [
-    { name: 'clickhouse', isPassing: clickhouse.fault === null, message: clickhouse.fault ?? 'each shard responds' },
-  ]
+function sectionProbes({ key, outage, state }: FoundSection): NodeSample['probes'] {
+  if (outage === undefined) return []
+  const fault = outage.faultOf(state)
+  return [{ name: key, isPassing: fault === null, message: fault ?? outage.passingText }]
 }
 
 function certificateProbes(endsAtMs: number, nowMs: number): NodeSample['probes'] {
@@ -170,8 +167,8 @@ function certificateProbes(endsAtMs: number, nowMs: number): NodeSample['probes'
 /** Read once, because listing the processors takes longer than building the rest of the sample. */
 const coreCount = thisMachine().cpuCount
 
-function backupOf({ backups, backupAgeMsMax }: SampleFacts): ServerSample['backup'] {
-  const note = newestNote(backups)
+function backupOf({ engine, backupAgeMsMax }: SampleFacts): ServerSample['backup'] {
+  const note = newestNote(engine.backups.list())
   return {
     time: timeOfNs(note?.timeNs ?? null),
     isWhole: note?.covers === 'all',
@@ -200,22 +197,10 @@ function databaseOf(database: DatabaseInsight, { growth, nowMs }: SampleFacts): 
   }
 }
 
+type Stored = Omit<DatabaseInsight['policies'][number], 'policy'>
+
 /** Translates names of the engine into names of the document. */
-export function storedOf({
-  fileCount,
-  byteCount,
-  rowCount,
-  memoryRowCount,
-  minNs,
-  maxNs,
-}: {
-  readonly fileCount: number
-  readonly byteCount: number
-  readonly rowCount: number
-  readonly memoryRowCount: number
-  readonly minNs: bigint | null
-  readonly maxNs: bigint | null
-}) {
+export function storedOf({ fileCount, byteCount, rowCount, memoryRowCount, minNs, maxNs }: Stored) {
   return {
     fileCount,
     fileBytes: byteCount,

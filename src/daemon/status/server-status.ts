@@ -5,32 +5,18 @@ import type { ClusterDocument } from '../../client/documents/cluster-documents.j
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import type { HistogramSample, ServerSample } from '../../client/documents/server-sample.js'
 import { judgeServer } from '../../client/verdict/judge-server.js'
-import type { Engine } from '../../engine/index.js'
-import type { ServerActivity } from '../activity/server-activity.js'
-import type { ClientRecords } from '../clients/client-records.js'
 import type { ClusterControl } from '../http/http-settings.js'
-import type { RequestMetrics } from '../metrics/request-metrics.js'
-import { buildSample } from './build-sample.js'
-import { clickhouseSampleOf } from './clickhouse-sample.js'
+import { buildSample, type SampleSources } from './build-sample.js'
 import { withCluster } from './cluster-sample.js'
 import { GrowthHistory } from './growth-history.js'
 import { type DiskFacts, ProcessFacts, readDisk } from './process-facts.js'
-import { tierSampleOf } from './tier-sample.js'
 import { type RunningFacts, verdictFactsOf } from './verdict-facts.js'
 
 const SAMPLE_AGE_MS_MAX = 1000
 const WATCH_INTERVAL_MS = 60_000
 
-export interface StatusSources {
-  readonly engine: Engine
-  readonly requests: RequestMetrics
+export interface StatusSources extends SampleSources {
   readonly inputs: RunningFacts['inputs']
-  readonly activity: ServerActivity
-  readonly clients: ClientRecords
-  readonly version: string
-  readonly dataDir: string
-  readonly startedAtMs: number
-  readonly backupAgeMsMax: number | null
   readonly nowMs: () => number
   /** Absent on a single node. */
   readonly cluster?: ClusterControl | undefined
@@ -99,28 +85,14 @@ export class ServerStatus {
 
   /** Of this server alone. */
   async #measure(address: string, nowMs: number): Promise<ServerSample> {
-    const { engine, requests, cluster } = this.#sources
+    const { requests, cluster } = this.#sources
     const [slow, writeLatency, queryLatency] = await Promise.all([
       this.#facts.slow(nowMs),
       readHistogram(requests.writeLatency.histogram),
       readHistogram(requests.queryLatency.histogram),
     ])
-    return buildSample({
-      ...this.#sources,
-      refusal: cluster?.refusalOf('writes'),
-      nowMs,
-      address,
-      damages: engine.damages.list(),
-      observe: engine.observe,
-      clickhouse: clickhouseSampleOf(engine),
-      tier: tierSampleOf(engine),
-      backups: engine.backups.list(),
-      queries: engine.runningQueries(),
-      slow,
-      writeLatency,
-      queryLatency,
-      growth: this.#growth,
-    })
+    const measured = { nowMs, address, slow, writeLatency, queryLatency, growth: this.#growth }
+    return buildSample({ ...this.#sources, ...measured, refusal: cluster?.refusalOf('writes') })
   }
 
   async #watchGrowth(): Promise<void> {

@@ -4,17 +4,15 @@ import { resolve } from 'node:path'
 import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
 import type { VerdictFacts } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
-import { type BackupNote, type Engine, formatTime } from '../../engine/index.js'
+import { measureSections, statesOf } from '../../client/sections/sections.js'
+import type { BackupNote, Engine } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import { describeDamages } from '../debug/make-damage.js'
 import { newestNote, toDebugBackup } from '../debug/to-debug-backup.js'
 import type { InputCounters } from '../inputs/input-counters.js'
 import type { RequestCounts } from '../metrics/request-counters.js'
-import { clickhouseSampleOf } from './clickhouse-sample.js'
 import { refusalSamples } from './client-samples.js'
-import { continuousQueryStateOf } from './continuous-query-states.js'
 import type { DiskFacts } from './process-facts.js'
-import { tierSampleOf } from './tier-sample.js'
 
 /** What only a running server knows. */
 export interface RunningFacts {
@@ -41,18 +39,6 @@ export interface VerdictSources {
 export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: VerdictSources): VerdictFacts {
   const damages = engine.damages.list()
   const backupAgeMsMax = running?.backupAgeMsMax ?? null
-  const troubled = engine.continuousQueries
-    .list()
-    .filter(({ run }) => run !== null && (run.error !== null || (run.failedRanges ?? []).length > 0))
-  const views = engine.views.list().map((view) => ({
-    database: view.database,
-    name: view.name,
-    buckets_waiting: view.waitingCount,
-    last_error: view.error,
-    held_shard_groups: view.heldGroupCount,
-    held_bytes: view.heldByteCount,
-    kept_rows: view.keptRanges.map(({ startNs, endNs }) => ({ from: formatTime(startNs), to: formatTime(endNs) })),
-  }))
   const refusals = running === null ? [] : refusalSamples(running.clients, Number(nowNs / 1_000_000n))
   return {
     data_dir: resolve(dataDir),
@@ -72,10 +58,7 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
       fault === null ? [] : [{ input: name, address, reason: fault }],
     ),
     refusals: refusals.map((refusal) => toSnakeNames(refusal)),
-    failed_continuous_queries: troubled.map((query) => toSnakeNames(continuousQueryStateOf(query))),
-    ...(views.length > 0 && { materialized_views: views }),
-    ...(engine.clickhouse && { clickhouse: toSnakeNames(clickhouseSampleOf(engine)) }),
-    ...(engine.files?.tier && { tier: toSnakeNames(tierSampleOf(engine)) }),
+    ...toSnakeNames(statesOf(measureSections(engine))),
   }
 }
 

@@ -39,7 +39,11 @@ export function doneBytesOf(tasks: readonly { readonly doneBytes: number }[]): n
   return tasks.reduce((sum, { doneBytes }) => sum + doneBytes, 0)
 }
 
-async function checkFolder(repository: Repository, id: string, set: ClickHouseSet): ReturnType<SetContent['checkFolder']> {
+async function checkFolder(
+  repository: Repository,
+  id: string,
+  set: ClickHouseSet,
+): ReturnType<SetContent['checkFolder']> {
   const sizes = await repository.folderSizes(id)
   const faults = [...clickhouseSet(id, set).folderFiles()].flatMap(([name, size]) => {
     const found = sizes.get(name)

@@ -1,6 +1,6 @@
 /** Checks each server of ClickHouse, and that all shards are named. */
 
-import { serverTroubles } from '../../client/verdict/clickhouse-reasons.js'
+import { serverTroubles } from '../../client/sections/clickhouse-section.js'
 import type { ExaminedServer } from '../../engine/index.js'
 import { type Finding, fail, ok, warn } from './finding.js'
 

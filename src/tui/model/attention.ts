@@ -4,6 +4,7 @@
  */
 
 import { forecastOf, type NodeSample, type ServerSample } from '../../client/documents/server-sample.js'
+import { SECTIONS } from '../../client/sections/sections.js'
 import type { StatusNotice } from '../../client/verdict/node-reasons.js'
 import { formatAbout, formatBytes, formatLatency, formatRate, formatShare, formatSpan } from '../text/units.js'
 import type { Rates } from './rates.js'
@@ -48,17 +49,8 @@ const PLACES: Readonly<Record<string, readonly [kind: string, view: ViewId]>> = 
   disk_full: ['disk-free', 'storage'],
   disk_tight: ['disk-free', 'storage'],
   disk_filling: ['disk-forecast', 'storage'],
-  clickhouse_away: ['probe clickhouse', 'storage'],
-  clickhouse_replica_away: ['clickhouse replica', 'storage'],
-  clickhouse_disk_tight: ['clickhouse disk', 'storage'],
-  clickhouse_parts: ['clickhouse parts', 'storage'],
-  tier_fails: ['tier', 'storage'],
-  tier_foreign: ['tier', 'storage'],
   backup_overdue: ['backup', 'jobs'],
-  continuous_query_fails: ['continuous_query_fails', 'log'],
-  continuous_query_gap: ['continuous_query_gap', 'log'],
-  view_fails: ['view_fails', 'log'],
-  view_behind: ['view_behind', 'log'],
+  ...Object.fromEntries(SECTIONS.flatMap(({ places = {} }) => Object.entries(places))),
 }
 
 export function listAttention(sample: ServerSample, rates: Rates | null): readonly AttentionItem[] {

@@ -1,8 +1,8 @@
 /** Prints numbers for people: short, of similar width, and `–` for unknown values. */
 
-import { formatBytes, formatCount, UNKNOWN } from '../../client/text/format-number.js'
+import { formatBytes, formatCount, formatShare, UNKNOWN } from '../../client/text/format-number.js'
 
-export { formatBytes, formatCount, UNKNOWN }
+export { formatBytes, formatCount, formatShare, UNKNOWN }
 
 /** A rate per second. Small rates keep one decimal. */
 export function formatRate(rate: number | null): string {
@@ -37,10 +37,6 @@ export function formatAbout(seconds: number | null): string {
   if (seconds < 48 * 3600) return `${Math.round(seconds / 3600)} h`
   if (seconds < 730 * 86_400) return `${Math.round(seconds / 86_400)} d`
   return `${Math.round(seconds / (365 * 86_400))} y`
-}
-
-export function formatShare(share: number | null): string {
-  return share === null || !Number.isFinite(share) ? UNKNOWN : `${Math.round(share * 100)}%`
 }
 
 /** The time `03:44:17` of an RFC 3339 text. */

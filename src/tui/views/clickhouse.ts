@@ -1,6 +1,6 @@
 /** View 7 when the rows are in ClickHouse: the inserts of the node that answers, and each server. */
 
-import type { ClickHouseSample } from '../../client/documents/clickhouse-sample.js'
+import type { ClickHouseSample } from '../../client/sections/clickhouse-section.js'
 import { flexibleColumn, numberCell, numberColumn, type Table, textCell, textColumn } from '../model/table.js'
 import { type Line, span } from '../text/line.js'
 import { formatBytes, formatCount, formatLatency } from '../text/units.js'

@@ -1,7 +1,7 @@
 /** View 5: databases → policies → measurements → fields and tags → the most frequent values of a tag. */
 
 import type { DatabaseSample, MeasurementSample, PolicySample } from '../../client/documents/server-sample.js'
-import { hasFiles } from '../../client/documents/server-sample.js'
+import { hasFiles, storeOf } from '../../client/documents/server-sample.js'
 import {
   type Cell,
   type Column,
@@ -140,7 +140,7 @@ function policyTable(state: TopState): Table {
       numberColumn('shard', 'SHARD', 8, 4),
       ...STORED_COLUMNS,
     ],
-    rows: policies.map((policy) => ({ id: policy.name, cells: policyCells(policy, !state.sample?.clickhouse) })),
+    rows: policies.map((policy) => ({ id: policy.name, cells: policyCells(policy, storeOf(state.sample) === null) })),
     emptyText: 'the database no longer exists',
     isText: false,
   }
@@ -163,7 +163,7 @@ function measurementTable(state: TopState): Table {
     columns: [flexibleColumn('measurement', 'MEASUREMENT', 12), numberColumn('series', 'SERIES', 7), ...STORED_COLUMNS],
     rows: measurements.map((measurement) => ({
       id: measurement.name,
-      cells: measurementCells(measurement, !state.sample?.clickhouse),
+      cells: measurementCells(measurement, storeOf(state.sample) === null),
     })),
     emptyText: emptyTextOf(answer, 'there are no points here'),
     isText: false,

@@ -1,6 +1,6 @@
 /** View 2: the nodes. Enter shows all facts about a node. */
 
-import { forecastOf, type HistogramSample, type NodeSample } from '../../client/documents/server-sample.js'
+import { forecastOf, type HistogramSample, type NodeSample, storeOf } from '../../client/documents/server-sample.js'
 import { NO_RATES, quantileOf } from '../model/rates.js'
 import { type Table, textTable } from '../model/table.js'
 import { crumbOf, type TopState } from '../model/top-state.js'
@@ -51,7 +51,7 @@ function nodePage(state: TopState, id: string): Table {
     '',
     ...trafficLines(state, node),
     '',
-    ...storeLines(node, Boolean(state.sample?.clickhouse)),
+    ...storeLines(node, storeOf(state.sample)),
     '',
     ...probeLines(node),
   ])
@@ -105,7 +105,7 @@ function latencies({ boundsSeconds, counts }: HistogramSample): string[] {
   return [`p50 ${at(0.5)}`, `p90 ${at(0.9)}`, `p99 ${at(0.99)}`, `p99.9 ${at(0.999)}`, 'since the start']
 }
 
-function storeLines(node: NodeSample, isInClickHouse: boolean): string[] {
+function storeLines(node: NodeSample, store: string | null): string[] {
   const { disk } = node
   return [
     row(
@@ -121,7 +121,7 @@ function storeLines(node: NodeSample, isInClickHouse: boolean): string[] {
       `${node.cpuCount} cores`,
       node.openFileCount === null ? '' : `${node.openFileCount} open files`,
     ),
-    ...(isInClickHouse ? [row('rows', 'in ClickHouse')] : fileLines(node)),
+    ...(store === null ? fileLines(node) : [row('rows', `in ${store}`)]),
     row('series', formatCount(node.seriesCount)),
     row(
       'disk',

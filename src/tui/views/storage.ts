@@ -2,7 +2,7 @@
 
 import type { MergeGroupSample, StorageSample } from '../../client/documents/server-sample.js'
 import { forecastOf, hasFiles } from '../../client/documents/server-sample.js'
-import { type TierSample, totalIn } from '../../client/documents/tier-sample.js'
+import { sectionsOfSample } from '../../client/sections/sections.js'
 import { NO_RATES } from '../model/rates.js'
 import {
   flexibleColumn,
@@ -32,9 +32,12 @@ export const storageView: View = {
   above: (state) => {
     if (state.sample === null || state.crumbs.length > 0) return []
     const { clickhouse } = state.sample
-    if (clickhouse) return [{ shrinkRank: 2, lineCountMin: 2, lines: [...insertLines(clickhouse), []] }]
+    const figures = sectionsOfSample(state.sample).flatMap((section) =>
+      section.figures ? [section.figures(section.state).flatMap(([title, value]) => pair(title, value))] : [],
+    )
+    if (clickhouse) return [{ shrinkRank: 2, lineCountMin: 2, lines: [...insertLines(clickhouse), ...figures, []] }]
     return [
-      { shrinkRank: 2, lineCountMin: 2, lines: [...headLines(state), []] },
+      { shrinkRank: 2, lineCountMin: 2, lines: [...headLines(state), ...figures, []] },
       { shrinkRank: 4, lineCountMin: 0, lines: sizeLines(state, state.sample.storage) },
     ]
   },
@@ -74,19 +77,6 @@ function headLines(state: TopState): Line[] {
       ...pair('disk free', formatBytes(sum(({ disk }) => disk.freeBytes))),
       ...pair('full in', forecasts.length === 0 ? 'no forecast' : `about ${formatAbout(Math.min(...forecasts))}`),
     ],
-    ...(sample?.tier ? [tierLine(sample.tier)] : []),
-  ]
-}
-
-function tierLine({ policies, cacheBytes, counts }: TierSample): Line {
-  const readCount = counts.cacheHitCount + counts.cacheMissCount
-  return [
-    ...pair('cold', formatBytes(totalIn(policies, 'cold').byteCount)),
-    ...pair('waiting', formatBytes(totalIn(policies, 'waiting').byteCount)),
-    ...pair('cache', formatBytes(cacheBytes)),
-    ...pair('hits', readCount === 0 ? '–' : formatShare(counts.cacheHitCount / readCount)),
-    ...pair('GETs', formatCount(counts.getCount)),
-    ...pair('PUTs', formatCount(counts.putCount)),
   ]
 }
 

@@ -2,8 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished, test } from 'vitest'
-import { clickhouseReasons } from '../../../src/client/verdict/clickhouse-reasons.js'
-import { clickhouseSampleOf } from '../../../src/daemon/status/clickhouse-sample.js'
+import { clickhouseSection } from '../../../src/client/sections/clickhouse-section.js'
 import { DeletedMasks } from '../../../src/engine/clickhouse/deleted-masks.js'
 import { Servers } from '../../../src/engine/clickhouse/servers.js'
 import { type ClickHouseOptions, examineServers, type HttpPost } from '../../../src/engine/index.js'
@@ -39,7 +38,7 @@ class FakeShard {
   async open(more: Partial<ClickHouseOptions> = {}) {
     const db = await openTestEngine({ randomBytes, clickhouse: this.options(more) })
     onTestFinished(() => db.remove())
-    return { ...db, reasons: () => clickhouseReasons(clickhouseSampleOf(db.engine)!) }
+    return { ...db, reasons: () => clickhouseSection.reasons(clickhouseSection.measure(db.engine)!) }
   }
 
   last(pattern: RegExp): Sent {

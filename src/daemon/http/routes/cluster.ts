@@ -5,6 +5,7 @@
  */
 
 import { NO_CLUSTER } from '../../../client/documents/cluster-documents.js'
+import { measureSections, STORE_SECTIONS } from '../../../client/sections/sections.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
 import type { ClusterControl } from '../http-settings.js'
@@ -14,8 +15,9 @@ import { STATUS_OF_ERROR } from '../status-of-error.js'
 export async function serveCluster({ engine, settings, activity }: ServerContext, exchange: Exchange): Promise<void> {
   const { cluster } = settings
   if (cluster === undefined) return exchange.error(404, NO_CLUSTER)
-  if (engine.clickhouse && (exchange.param('repair') === 'true' || exchange.param('diff') !== '')) {
-    return exchange.error(400, 'the nodes have no rows to compare or repair: all rows are in ClickHouse')
+  const store = measureSections(engine, STORE_SECTIONS).at(0)
+  if (store && (exchange.param('repair') === 'true' || exchange.param('diff') !== '')) {
+    return exchange.error(400, `the nodes have no rows to compare or repair: all rows are in ${store.title}`)
   }
   if (exchange.req.method === 'POST' && exchange.param('repair') === 'true') return await repair(cluster, exchange)
   if (exchange.req.method === 'POST') {

@@ -3,20 +3,16 @@
  * known yet is null. Users see the queries of databases that they may see.
  */
 
-import type { ContinuousQueryInfo, Engine } from '../../../engine/index.js'
+import { continuousQueryStateOf } from '../../../client/sections/continuous-query-section.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'
-import { continuousQueryStateOf } from '../../status/continuous-query-states.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 
 export function serveContinuousQueries({ engine }: ServerContext, exchange: Exchange, identity: Identity) {
   if (identity.kind === 'anonymous') return exchange.error(403, 'create admin user first or disable authentication')
-  const continuousQueries = visibleQueries(engine, identity).map(continuousQueryStateOf)
-  exchange.body(200, 'application/json', `${JSON.stringify({ continuousQueries })}\n`)
-}
-
-export function visibleQueries(engine: Engine, identity: Identity): readonly ContinuousQueryInfo[] {
   const isVisible = visibilityOf(identity, engine.catalog)
-  return engine.continuousQueries.list().filter(({ database }) => isVisible(database))
+  const visible = engine.continuousQueries.list().filter(({ database }) => isVisible(database))
+  const continuousQueries = visible.map(continuousQueryStateOf)
+  exchange.body(200, 'application/json', `${JSON.stringify({ continuousQueries })}\n`)
 }

@@ -2,9 +2,10 @@
  * `/health`, in InfluxDB's form: "fail" while writes are refused, and while stored rows are lost or unreadable. Only
  * the first case has status 503, for clients that look at the status, such as load balancers: a server that misses a
  * file still takes writes and answers for everything else. `/health/ready` and `/ready`, for load balancers: 503 while a listener is not
- * bound, writes are refused, or a node of a cluster is far behind the others. All three fail while ClickHouse is not usable.
+ * bound, writes are refused, or a node of a cluster is far behind the others. All three fail while a section has an outage.
  */
 
+import { SECTIONS } from '../../../client/sections/sections.js'
 import type { Engine } from '../../../engine/index.js'
 import { countDamages } from '../../debug/make-damage.js'
 import type { Exchange } from '../exchange.js'
@@ -17,10 +18,17 @@ interface Check {
   readonly message: string
 }
 
-export function serveHealth(context: ServerContext, exchange: Exchange): void {
-  const isDiskWritable = !context.engine.observe.stats().isReadOnly
-  const refusal = context.settings.cluster?.refusalOf('writes') ?? null
-  const checks = failedChecks(context.engine, isDiskWritable, refusal)
+export function serveHealth({ engine, settings }: ServerContext, exchange: Exchange): void {
+  const checks = outagesOf(engine)
+  const fail = (name: string, message: string) => checks.push({ name, status: 'fail', message })
+  const refusal = settings.cluster?.refusalOf('writes') ?? null
+  if (refusal !== null) fail('cluster', refusal)
+  if (engine.observe.stats().isReadOnly) {
+    fail('writes', `ready for queries; writes are refused until the disk recovers: ${engine.observe.writeRefusal()}`)
+  }
+  const status = checks.length === 0 ? 200 : 503
+  const damages = engine.damages.list()
+  if (damages.length > 0) fail('stored-data', `${countDamages(damages)}; see hyperbyte debug damage`)
   const body = {
     checks,
     message: checks.length === 0 ? 'ready for queries and writes' : checks.map(({ message }) => message).join('; '),
@@ -28,36 +36,14 @@ export function serveHealth(context: ServerContext, exchange: Exchange): void {
     status: checks.length === 0 ? 'pass' : 'fail',
     version: INFLUXDB_VERSION,
   }
-  exchange.json(
-    isDiskWritable && refusal === null && clickhouseFaultOf(context.engine) === null ? 200 : 503,
-    JSON.stringify(body),
-  )
+  exchange.json(status, JSON.stringify(body))
 }
 
-/** `refusal`: why the cluster does not want this node to be asked. */
-function failedChecks(engine: Engine, isWritable: boolean, refusal: string | null): Check[] {
-  const { damages, observe } = engine
-  const checks: Check[] = []
-  const fault = clickhouseFaultOf(engine)
-  if (fault !== null) checks.push({ name: 'clickhouse', status: 'fail', message: fault })
-  if (refusal !== null) checks.push({ name: 'cluster', status: 'fail', message: refusal })
-  if (!isWritable) {
-    const message = `ready for queries; writes are refused until the disk recovers: ${observe.writeRefusal()}`
-    checks.push({ name: 'writes', status: 'fail', message })
-  }
-  const found = damages.list()
-  if (found.length > 0) {
-    const message = `${countDamages(found)}; see hyperbyte debug damage`
-    checks.push({ name: 'stored-data', status: 'fail', message })
-  }
-  return checks
-}
-
-/** These routes are public, so the text has no addresses. */
-function clickhouseFaultOf({ clickhouse }: Engine): string | null {
-  return clickhouse?.status.fault
-    ? 'writes and queries fail, because ClickHouse is not usable; see hyperbyte debug status'
-    : null
+function outagesOf(engine: Engine): Check[] {
+  return SECTIONS.flatMap(({ key, measure, outage }) => {
+    const state = outage && measure(engine)
+    return state && outage?.faultOf(state) ? { name: key, status: 'fail', message: outage.publicText } : []
+  })
 }
 
 /** With `?queries`, a server is ready when it answers queries, even if it refuses writes. */
@@ -66,7 +52,8 @@ export function serveReady({ engine, settings, unbound }: ServerContext, exchang
   const isRefused = use === 'writes' && engine.observe.stats().isReadOnly
   const text = `writes are refused until the disk recovers: ${engine.observe.writeRefusal()}`
   const [listener] = unbound
-  const reason = listener ?? settings.cluster?.refusalOf(use) ?? clickhouseFaultOf(engine) ?? (isRefused ? text : null)
+  const outage = outagesOf(engine).at(0)?.message
+  const reason = listener ?? settings.cluster?.refusalOf(use) ?? outage ?? (isRefused ? text : null)
   const isReady = reason === null
   const body = { status: isReady ? 'ready' : 'not ready', ...(reason === null ? {} : { reason }) }
   exchange.json(isReady ? 200 : 503, `${JSON.stringify(body)}\n`)

@@ -3,16 +3,12 @@
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { toSnakeNames } from '../../../client/documents/read-shape.js'
-import type { DatabaseInsight, Engine } from '../../../engine/index.js'
+import type { DatabaseInsight } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'
 import { printDebugVars } from '../../metrics/debug-vars.js'
-import { printLabelledMetrics } from '../../metrics/labelled-metrics.js'
-import { clickhouseSampleOf } from '../../status/clickhouse-sample.js'
-import { tierSampleOf } from '../../status/tier-sample.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
-import { visibleQueries } from './continuous-queries.js'
 
 const JSON_TYPE = 'application/json; charset=utf-8'
 
@@ -21,47 +17,31 @@ const PROFILE_SECONDS_DEFAULT = 10
 const PROFILE_SECONDS_MAX = 3600
 
 export async function serveMetrics(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const { metricsPage, engine, clients } = context
+  const { metricsPage, engine } = context
   const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
-  const refused = isAdmin ? clients.refused() : []
-  const [queries, databases] = [visibleQueries(engine, identity), visibleDatabases(engine, identity)]
   const isVisible = visibilityOf(identity, engine.catalog)
-  const labelled = await printLabelledMetrics({
-    clients,
-    refused,
-    queries,
-    views: engine.views.list().filter(({ database }) => isVisible(database)),
-    databases,
-    inputs: context.inputs.all,
-    clickhouse: clickhouseSampleOf(engine),
-    tier: tierSampleOf(engine),
-  })
-  exchange.body(200, metricsPage.contentType, `${await metricsPage.print()}\n${labelled}`)
+  exchange.body(200, metricsPage.contentType, await metricsPage.print({ isAdmin, isVisible }))
 }
 
 const STATS = ['seriesCount', 'measurementCount', 'rowCount', 'fileCount', 'byteCount'] as const
-/** These are null when the rows are in ClickHouse. */
+/** These are null on a server without files. */
 const OF_FILES: readonly string[] = ['rowCount', 'fileCount', 'byteCount']
 
 /** The size of each database that the user may see, and their sums. */
 export function serveStats({ engine }: ServerContext, exchange: Exchange, identity: Identity) {
   if (identity.kind === 'anonymous') return exchange.error(403, 'create admin user first or disable authentication')
-  const visible = visibleDatabases(engine, identity)
+  const isVisible = visibilityOf(identity, engine.catalog)
+  const visible = engine.observe.databases().filter(({ name }) => isVisible(name))
   const sumsOf = (parts: readonly DatabaseInsight[]) =>
     Object.fromEntries(
       STATS.map((key) => [
         key,
-        engine.clickhouse && OF_FILES.includes(key) ? null : parts.reduce((sum, part) => sum + part[key], 0),
+        engine.files === null && OF_FILES.includes(key) ? null : parts.reduce((sum, part) => sum + part[key], 0),
       ]),
     )
   const databases = visible.map((database) => ({ name: database.name, ...sumsOf([database]) }))
   const stats = { databaseCount: visible.length, ...sumsOf(visible), databases }
   exchange.json(200, `${JSON.stringify(toSnakeNames(stats))}\n`)
-}
-
-function visibleDatabases(engine: Engine, identity: Identity): readonly DatabaseInsight[] {
-  const isVisible = visibilityOf(identity, engine.catalog)
-  return engine.observe.databases().filter(({ name }) => isVisible(name))
 }
 
 export function serveDebugVars(context: ServerContext, exchange: Exchange): void {

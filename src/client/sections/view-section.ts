@@ -1,0 +1,99 @@
+/** The status of materialized views. One that fails is a warning. One with many waiting buckets is a notice, which shows its progress. */
+
+import { formatTime } from '../../engine/client.js'
+import type { Engine } from '../../engine/index.js'
+import { count, listOf, object, optional, type Shape, text } from '../documents/read-shape.js'
+import { formatBytes } from '../text/format-number.js'
+import { quoteName } from '../text/quote-influxql.js'
+import { metricGroup } from './metric-group.js'
+import type { Section, SectionSources, Trouble } from './section.js'
+
+/** A few buckets wait after each late write. */
+const NOTICED_BUCKET_COUNT = 100
+
+const readView = object({
+  database: text,
+  name: text,
+  bucketsWaiting: count,
+  lastError: optional(text),
+  /** Expired raw data that stays until the view has computed it. */
+  heldShardGroups: count,
+  heldBytes: count,
+  keptRows: listOf(object({ from: text, to: text })),
+})
+
+type ViewState = Shape<typeof readView>
+
+const metrics = [
+  metricGroup(['database', 'view'], visibleViews, {
+    view_buckets_waiting: ['Buckets that the materialized view has to compute.', (view) => view.waitingCount],
+    view_complete_timestamp_seconds: [
+      'Each bucket before this time is computed, waiting or frozen; 0 before the first run.',
+      (view) => Number((view.completeNs ?? 0n) / 1_000_000_000n),
+    ],
+    view_failing: ['1 while the view has an error, else 0.', (view) => view.error !== null],
+    view_held_bytes: [
+      'Files of expired raw data that stay until the view has computed them.',
+      (view) => view.heldByteCount,
+    ],
+  }),
+]
+
+export const viewSection = {
+  title: 'Materialized views',
+  scope: 'database',
+  read: listOf(readView),
+  measure,
+  metrics,
+  reasons,
+  notices,
+  places: { view_fails: ['view_fails', 'log'], view_behind: ['view_behind', 'log'] },
+} satisfies Section<readonly ViewState[]>
+
+function visibleViews({ engine, isVisible }: SectionSources<unknown>) {
+  return engine.views.list().flatMap((view) => (isVisible(view.database) ? { view: view.name, ...view } : []))
+}
+
+function measure(engine: Engine): ViewState[] | null {
+  const views = engine.views.list().map((view) => ({
+    database: view.database,
+    name: view.name,
+    bucketsWaiting: view.waitingCount,
+    lastError: view.error,
+    heldShardGroups: view.heldGroupCount,
+    heldBytes: view.heldByteCount,
+    keptRows: view.keptRanges.map(({ startNs, endNs }) => ({ from: formatTime(startNs), to: formatTime(endNs) })),
+  }))
+  return views.length === 0 ? null : views
+}
+
+function reasons(views: readonly ViewState[]): Trouble[] {
+  return views.flatMap((view) => {
+    if (view.lastError === null) return []
+    const text = `${nameOf(view)} fails${holdOf(view)}: ${view.lastError}`
+    const drop = `DROP MATERIALIZED VIEW ${quoteName(view.name)} ON ${quoteName(view.database)}`
+    const more =
+      view.heldShardGroups === 0
+        ? 'SHOW MATERIALIZED VIEWS shows its progress'
+        : `to let the raw data expire instead: ${drop}`
+    const hint = `correct the cause, and the view catches up by itself; ${more}`
+    return [{ code: 'view_fails', severity: 'warning', text, hint }]
+  })
+}
+
+function notices(views: readonly ViewState[]): Omit<Trouble, 'severity'>[] {
+  return views.flatMap((view) => {
+    if (view.lastError !== null || view.bucketsWaiting < NOTICED_BUCKET_COUNT) return []
+    const text = `${nameOf(view)} has ${view.bucketsWaiting} buckets to compute${holdOf(view)}`
+    return [{ code: 'view_behind', text, hint: 'it computes the newest buckets first' }]
+  })
+}
+
+function holdOf({ heldShardGroups: count, heldBytes }: ViewState): string {
+  if (count === 0) return ''
+  return `, and holds ${formatBytes(heldBytes)} of expired raw data in ${count} shard group${count === 1 ? '' : 's'}`
+}
+
+function nameOf({ name, database }: ViewState): string {
+  return `materialized view ${name} of ${database}`
+}
