@@ -1,6 +1,11 @@
 /** Talks to a server as any client does. Answers come as MessagePack, because it tells the integer 2 from the float 2. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Row, titleOf, type Value } from './model/values.js'
+
+const OUTAGE_STATUSES = [503, 504]
+const ATTEMPT_COUNT_MAX = 30
+const RETRY_MS = 500
 
 /** The rows of each series, by its title. */
 export type Answer = Map<string, Row<Value>[]>
@@ -26,11 +31,16 @@ export async function askSql(url: string, db: string, statement: string): Promis
   return answersOf(await post(`${url}/sql?db=${db}&epoch=ns`, statement), [statement])[0]
 }
 
+/** Repeats the request while nodes of a cluster miss each other, as they do on a busy machine. */
 export async function post(url: string, body: string | URLSearchParams = ''): Promise<Buffer> {
-  const response = await fetch(url, { method: 'POST', body, headers: { accept: 'application/x-msgpack' } })
-  const bytes = Buffer.from(await response.arrayBuffer())
-  if (!response.ok) throw new Error(`${new URL(url).pathname} responds with ${response.status}: ${bytes}`)
-  return bytes
+  for (let attempt = 1; ; attempt++) {
+    const response = await fetch(url, { method: 'POST', body, headers: { accept: 'application/x-msgpack' } })
+    const bytes = Buffer.from(await response.arrayBuffer())
+    const isOutage = response.ok ? bytes.includes('no leader') : OUTAGE_STATUSES.includes(response.status)
+    if (isOutage && attempt < ATTEMPT_COUNT_MAX) await sleep(RETRY_MS)
+    else if (response.ok) return bytes
+    else throw new Error(`${new URL(url).pathname} responds with ${response.status}: ${bytes}`)
+  }
 }
 
 function answersOf(bytes: Buffer, statements: readonly string[]): Answer[] {
