@@ -2,7 +2,7 @@ import { readdir, rename, rm, utimes, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { StoredFiles } from '../../src/engine/storage/files/stored-files.js'
+import { DiskFiles } from '../../src/engine/storage/files/disk-files.js'
 import { openAt, openTestEngine, type TestEngine } from './open-test-engine.js'
 
 let db: TestEngine
@@ -37,8 +37,8 @@ test('a file that cannot be looked at when the engine starts is not passed over'
 })
 
 test('a file that was missing for a moment when the engine started is no orphan', async () => {
-  const { findMissing } = StoredFiles.prototype
-  vi.spyOn(StoredFiles.prototype, 'findMissing').mockImplementationOnce(async function (this: StoredFiles, files) {
+  const { findMissing } = DiskFiles.prototype
+  vi.spyOn(DiskFiles.prototype, 'findMissing').mockImplementationOnce(async function (this: DiskFiles, files) {
     await rename(file, `${file}.away`)
     return await findMissing.call(this, files).finally(() => rename(`${file}.away`, file))
   })

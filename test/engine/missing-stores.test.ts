@@ -4,7 +4,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { inspectWal, repairStores } from '../../src/engine/index.js'
 import { Registry } from '../../src/engine/registry/registry.js'
-import { StoredFiles } from '../../src/engine/storage/files/stored-files.js'
+import { DiskFiles } from '../../src/engine/storage/files/disk-files.js'
 import { openAt, openTestEngine } from './open-test-engine.js'
 
 let folder: string
@@ -84,7 +84,7 @@ test.each([
   await removeStore(dataDir, 'wal', isFolderKept)
   expect((await inspectWal(dataDir, () => {})).damage?.reason).toMatch(/the WAL is missing/)
   // The loss is noted before anything else can go wrong at the start.
-  vi.spyOn(StoredFiles.prototype, 'findMissing').mockRejectedValueOnce(new Error('killed'))
+  vi.spyOn(DiskFiles.prototype, 'findMissing').mockRejectedValueOnce(new Error('killed'))
   await expect(openAt(dataDir, {})).rejects.toThrow('killed')
   let db = await openAt(dataDir, {})
   const [damage, ...others] = db.engine.damages.list()

@@ -1,7 +1,7 @@
 /** An operator accepts a loss: the registry forgets the files, and queries answer without their rows. */
 
 import type { FileState } from '../file-state.js'
-import { type FileEntry, isCold } from '../registry/file-entry.js'
+import type { FileEntry } from '../registry/file-entry.js'
 import type { RowDeletions } from '../row-deletions.js'
 import { unlessDamage } from '../storage/cold/cold-objects.js'
 import { setAside } from '../storage/files/set-aside.js'
@@ -54,8 +54,7 @@ async function lookAgain(state: FileState, ids: ReadonlySet<number>): Promise<vo
     for (const file of files) {
       if (!fileIds.has(file.id)) continue
       // A bucket that is away does not tell whether the file is back.
-      if (isCold(file)) await state.storage.files.checkCold(file).catch(unlessDamage)
-      else await state.storage.files.isIntact(file)
+      await state.storage.files.check(file).catch(unlessDamage)
       await new Promise((resolve) => setImmediate(resolve))
     }
   }

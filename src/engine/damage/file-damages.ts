@@ -1,5 +1,6 @@
 import type { FileEntry } from '../registry/file-entry.js'
-import type { FileFault, FileFaults } from '../storage/files/stored-files.js'
+import type { FileFault } from '../storage/files/file-bytes.js'
+import type { FileFaults } from '../storage/files/stored-files.js'
 import { isFileDamage } from './damage.js'
 import type { DamageBook } from './damage-book.js'
 

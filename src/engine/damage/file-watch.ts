@@ -99,7 +99,7 @@ export class FileWatch {
     if (isColdDue) this.#faultyColdLookMs = this.#faultyLookMs
     for (const file of this.#files().filter(fileDamages.isFaulty)) {
       if (isCold(file) && !isColdDue) continue
-      await storage.files.isIntact(file)
+      await storage.files.check(file).catch(() => {})
       // Let the event loop run: a thousand missing files in a row would block it.
       await new Promise((resolve) => setImmediate(resolve))
     }

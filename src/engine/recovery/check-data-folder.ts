@@ -17,8 +17,8 @@ import type { Reserve } from '../leveldb/reserve.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange, RemovedFile } from '../registry/registry.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
+import { missingFile } from '../storage/files/file-bytes.js'
 import { setAside } from '../storage/files/set-aside.js'
-import { missingFile } from '../storage/files/stored-files.js'
 import type { Wal } from '../wal/wal.js'
 import { findUnregistered, type KnownContent } from './unregistered-files.js'
 
@@ -60,7 +60,9 @@ async function check(state: FolderState, known: KnownContent, pause?: () => Prom
   const folder = dataFolderOf(options.dataDir)
   const { leftovers, unknown, unseen } = await findUnregistered(folder, known, pause)
   // A missing file stays in the list: a query that needs its rows has to fail.
-  const missing = (await storage.files.findMissing(unseen)).filter((file) => storage.filesOf(file.table).includes(file))
+  const missing = (await storage.files.disk.findMissing(unseen)).filter((file) =>
+    storage.filesOf(file.table).includes(file),
+  )
   await state.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
   // An operator may have put a lost cold file here.
   const faulty = new Set(known.files.filter(state.fileDamages.isFaulty).map((file) => file.path))

@@ -18,8 +18,6 @@ import type { FileEntry } from '../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
 import { ColumnCache, type WarmPart } from './blocks/column-cache.js'
 import { type CachedPiece, FileReader } from './blocks/file-reader.js'
-import { OpenFiles } from './files/open-files.js'
-import { QuickReads } from './files/read-bytes.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
 import { makePauses } from './pacer.js'
@@ -56,7 +54,6 @@ export interface RowsToHide extends Pick<Tombstone, 'range' | 'seriesIds'> {
 export class Storage {
   readonly #parts: StorageParts
   readonly #cache: ColumnCache<CachedPiece>
-  readonly #openFiles = new OpenFiles()
   readonly reader: TableReader
   #nextTombstoneId = 1
 
@@ -77,12 +74,10 @@ export class Storage {
   /** No query may run any more. */
   async close(): Promise<void> {
     await this.#parts.filesWriter.settle()
-    this.#openFiles.close()
-    await this.#parts.files.settle()
-    await this.#parts.files.cold?.close()
+    await this.#parts.files.close()
   }
 
-  get files(): Omit<StoredFiles, 'hold' | 'remove' | 'retire' | 'trust'> {
+  get files(): Omit<StoredFiles, 'hold' | 'remove' | 'retire'> {
     return this.#parts.files
   }
 
@@ -363,27 +358,21 @@ export class Storage {
 
   #makeParts(options: StorageOptions, firstFileId: number): StorageParts {
     const { dataDir, duckdb, writer, spare, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
-    const forget = (file: FileEntry): void => {
-      this.#cache.forget(file)
-      this.#openFiles.forget(files.pathOf(file))
-    }
-    const reads = new QuickReads(monotonicMs)
     const files = new StoredFiles({
       dataDir,
       monotonicMs,
-      reads,
       faults: fileFaults,
       isMember,
       onRemoved,
       log,
-      forget,
+      forget: (file) => this.#cache.forget(file),
       cold: options.cold,
     })
     let tableNumber = 0
     const nextTableName = (): string => `${OWN_TABLE_PREFIX}${tableNumber++}`
     const isFlushBehind = (): boolean => this.frozenCount > 1
     const { ofReads: pause, ofFlushes } = makePauses(monotonicMs, isFlushBehind)
-    const fileReader = new FileReader(this.#cache, { duckdb, files, openFiles: this.#openFiles, reads, pause })
+    const fileReader = new FileReader(this.#cache, { duckdb, files, pause })
     const logFault = (action: string, error: unknown): void =>
       log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
     return {

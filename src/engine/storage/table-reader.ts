@@ -64,8 +64,6 @@ interface HeldSources {
   release(): void
 }
 
-const COLD_REASON = 'the blocks of cold files would take more than half of their cache'
-
 export class TableReader implements Scanner {
   readonly #parts: StorageParts
 
@@ -215,7 +213,7 @@ export class TableReader implements Scanner {
     const { files, options } = this.#parts
     if (isCold(file)) {
       const textOf = (error: HyperbyteError) => (error.code === 'corrupt' ? error.message : Promise.reject(error))
-      return await files.checkCold(file).then(() => null, textOf)
+      return await files.check(file).then(() => null, textOf)
     }
     return await files
       .withRehashed([file], () => findDisorder(options.duckdb, file, files.pathOf(file)))
@@ -264,7 +262,7 @@ export class TableReader implements Scanner {
   async *#scan(request: ScanRequest, read: OpenRead): AsyncGenerator<GroupRows> {
     const { set, groups, signal } = read
     const { queryMemory, readLimits, monotonicMs } = this.#parts.options
-    const { plan, context } = await this.#plan(request, read, planScan, { kind: 'sql', reason: COLD_REASON })
+    const { plan, context } = await this.#plan(request, read, planScan)
     switch (plan.kind) {
       case 'first-rows':
         return yield* scanFirstRows(context, set, request)
@@ -289,10 +287,7 @@ export class TableReader implements Scanner {
 
   async *#aggregate(request: AggregateRequest, read: OpenRead): AsyncGenerator<GroupAggregates> {
     const { set, groups, signal } = read
-    const { plan, context } = await this.#plan(request, read, planAggregate, {
-      kind: 'sql-aggregate',
-      reason: COLD_REASON,
-    })
+    const { plan, context } = await this.#plan(request, read, planAggregate)
     switch (plan.kind) {
       case 'ends':
         return yield* aggregateEnds(context, set, request)
@@ -309,7 +304,6 @@ export class TableReader implements Scanner {
     request: R,
     { set, groups, context, signal, onPlan }: OpenRead,
     planRead: (request: R, facts: ReadFacts, limits: ReadLimits) => P,
-    bySql: NoInfer<P>,
   ): Promise<{ plan: P; context: BlockContext }> {
     const { readLimits } = this.#parts.options
     const facts = this.#factsOf(request, set, groups)
@@ -318,10 +312,10 @@ export class TableReader implements Scanner {
     const files = cold === null ? [] : coldFilesOf(set)
     const isLocating = needsPlaces(plan, facts, readLimits)
     // The other plans open only the files that they reach.
-    if (files.length > 0 && (isLocating || needsFooters(plan))) {
-      if (!(await fetchAhead(context, { cold: cold!, files, request, isLocating, signal }))) plan = bySql
-    }
-    if (isLocating && plan !== bySql) context = { ...context, places: await locateSeries(context, set, request) }
+    const isFetching = files.length > 0 && (isLocating || needsFooters(plan))
+    if (isFetching && !(await fetchAhead(context, { cold: cold!, files, request, isLocating, signal }))) {
+      plan = planRead(request, { ...facts, isFetchTooLarge: true }, readLimits)
+    } else if (isLocating) context = { ...context, places: await locateSeries(context, set, request) }
     if (needsFooters(plan)) {
       const blocks = await estimateBlocks(context, set, request)
       plan = planRead(request, { groups, sources: facts.sources, memory: this.#memoryFacts(), blocks }, readLimits)
@@ -371,7 +365,7 @@ export class TableReader implements Scanner {
   async #openForSql(set: SourceSet, needs: FileNeeds): Promise<HeldSources> {
     const { pathOf, release } = await this.#parts.files.open(filesOf(set), needs)
     const sources = set.sources.map((source) =>
-      source.kind === 'file' && isCold(source.file) ? { ...source, path: pathOf(source.file) } : source,
+      source.kind === 'file' ? { ...source, path: pathOf(source.file) } : source,
     )
     return { set: { ...set, sources }, release }
   }

@@ -11,10 +11,8 @@ import { decodeTexts } from '../../parquet/decode-texts.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
-import { type FileEntry, isCold } from '../../registry/file-entry.js'
+import type { FileEntry } from '../../registry/file-entry.js'
 import { chunksOf } from '../cold/cold-index.js'
-import type { OpenFiles } from '../files/open-files.js'
-import { type QuickReads, readByPool } from '../files/read-bytes.js'
 import type { StoredFiles } from '../files/stored-files.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
 import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
@@ -55,9 +53,7 @@ interface ColumnRead {
 /** The ways to the bytes of files. */
 export interface FileAccess {
   readonly duckdb: Duckdb
-  readonly openFiles: OpenFiles
-  readonly reads: QuickReads
-  readonly files: Pick<StoredFiles, 'pathOf' | 'verify' | 'readSmall' | 'cold'>
+  readonly files: Pick<StoredFiles, 'pathOf' | 'verify' | 'bytesOf'>
   readonly pause: () => Promise<void>
 }
 
@@ -86,28 +82,18 @@ export class BlockLoader {
 
   /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, for a cold file, or for DuckDB. */
   loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
-    const { openFiles, reads, files } = this.#access
     const { content } = place.layout
     const { chunk } = planRead(column, 0, place, rowCountOf(place))
     if (chunk === null || this.#codecs === null) return undefined
     if (content !== null)
       return chunk.decode(content.subarray(chunk.offset, chunk.offset + chunk.byteCount), this.#codecs)
-    if (isCold(place.file)) return undefined
-    const path = files.pathOf(place.file)
-    const handle = openFiles.opened(path)
-    if (handle === null) return undefined
-    try {
-      const bytes = reads.part(handle, chunk.offset, chunk.byteCount)
-      return bytes === null ? undefined : chunk.decode(bytes, this.#codecs)
-    } catch (error) {
-      // The next reader looks at the disk again.
-      openFiles.forget(path)
-      throw error
-    }
+    const codecs = this.#codecs
+    const source = this.#access.files.bytesOf(place.file)
+    return source.readAtOnce(place.file, chunk.offset, chunk.byteCount, (bytes) => chunk.decode(bytes, codecs))
   }
 
   async #decode({ file, layout: { content } }: BlockPlace, reads: readonly ColumnRead[]): Promise<Piece[]> {
-    const { openFiles, files, pause } = this.#access
+    const { files, pause } = this.#access
     this.#codecs ??= await openCodecs()
     const chunks = reads.map(({ chunk }) => chunk!)
     if (content !== null) {
@@ -117,15 +103,7 @@ export class BlockLoader {
         pause,
       )
     }
-    if (isCold(file))
-      return await decodeChunks(
-        (start, byteCount) => files.cold!.read(file, { start, end: start + byteCount }),
-        chunks,
-        pause,
-      )
-    return await openFiles.use(files.pathOf(file), (handle) =>
-      decodeChunks((offset, byteCount) => readByPool(handle, offset, byteCount), chunks, pause),
-    )
+    return await files.bytesOf(file).withReader(file, (read) => decodeChunks(read, chunks, pause))
   }
 
   async #collect(
@@ -147,11 +125,9 @@ export class BlockLoader {
       : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
     const sql = `SELECT ${names.join(', ')} FROM ${FILE_RELATION} ${rows}`
     const { duckdb, files } = this.#access
-    const collect = (path: string) => duckdb.collect(sql, [literalPath(path)], collector)
-    if (isCold(file)) {
-      const columns = reads.map(({ column }) => column.column)
-      await files.cold!.withRanges(file, chunksOf(layout, columns, isNumberHidden ? null : block), collect)
-    } else await collect(files.pathOf(file))
+    const columns = reads.map(({ column }) => column.column)
+    const ranges = () => chunksOf(layout, columns, isNumberHidden ? null : block)
+    await files.bytesOf(file).withRanges(file, ranges, (path) => duckdb.collect(sql, [literalPath(path)], collector))
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
     return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
   }

@@ -4,17 +4,15 @@
  * decoded, and most queries need no SQL.
  */
 
-import type { FileHandle } from 'node:fs/promises'
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { assert } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { literalPath } from '../../duckdb/literal-path.js'
-import { FileLayout, footerBytesOf, TAIL_BYTES } from '../../parquet/file-layout.js'
+import { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
-import { type FileColumn, type FileEntry, isCold } from '../../registry/file-entry.js'
+import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
-import { readByPool } from '../files/read-bytes.js'
-import { isSmall } from '../files/stored-files.js'
+import { isSmall } from '../files/file-bytes.js'
 import {
   BlockLoader,
   type BlockPlace,
@@ -90,16 +88,9 @@ export class FileReader {
   }
 
   async #loadLayout(file: FileEntry): Promise<FileLayout> {
-    const layout = new FileLayout(await this.#readEnd(file), isSmall(file))
+    const layout = new FileLayout(await this.#access.files.bytesOf(file).readEnd(file), isSmall(file))
     assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
     return layout
-  }
-
-  #readEnd(file: FileEntry): Promise<Uint8Array> {
-    const { openFiles, files } = this.#access
-    if (isSmall(file)) return files.readSmall(file)
-    if (isCold(file)) return files.cold!.readTail(file)
-    return openFiles.use(files.pathOf(file), (handle) => readEnd(handle, file.byteCount))
   }
 
   /** Whether the cache has this column of the block. */
@@ -203,12 +194,6 @@ export class FileReader {
   #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {
     return Promise.resolve(this.#cache.peek(key) ?? this.#cache.load(key, load())) as Promise<T>
   }
-}
-
-/** Returns the footer and the tail. */
-async function readEnd(handle: FileHandle, byteCount: number): Promise<Uint8Array> {
-  const endBytes = footerBytesOf(await readByPool(handle, byteCount - TAIL_BYTES, TAIL_BYTES)) + TAIL_BYTES
-  return await readByPool(handle, byteCount - endBytes, endBytes)
 }
 
 function layoutKeyOf({ id }: FileEntry): string {

@@ -12,9 +12,10 @@ import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { ObjectRequests } from '../../tier/object-requests.js'
 import type { ByteRange } from '../../tier/tier-options.js'
+import { type FileBytes, isSmall, type ReadRange, type ReportFault } from '../files/file-bytes.js'
 import { PAGE_BYTES, requestsFor, wholeOf, wrongPages } from './cold-index.js'
 import { coldNameOf } from './cold-name.js'
-import { ColdObjects, type ColdObjectsOptions } from './cold-objects.js'
+import { ColdObjects } from './cold-objects.js'
 import {
   diskBytesIn,
   type FileNeeds,
@@ -40,7 +41,7 @@ interface Loaded {
   readonly refusal: Error | null
 }
 
-export class ColdFiles {
+export class ColdFiles implements FileBytes {
   readonly requests: ObjectRequests
   readonly objects: ColdObjects
   readonly cache: SparseCache
@@ -50,12 +51,12 @@ export class ColdFiles {
   /** The files that DuckDB is reading in the cache. */
   readonly #opened = new Set<readonly FileEntry[]>()
 
-  constructor({ requests, directory, cacheBytesMax }: ColdOptions, onFault: ColdObjectsOptions['onFault']) {
+  constructor({ requests, directory, cacheBytesMax }: ColdOptions, onFault: ReportFault) {
     this.requests = requests
     this.objects = new ColdObjects({ requests, folder: path.join(directory, COLD_FOLDERS.indexes), onFault })
     this.cache = new SparseCache(path.join(directory, COLD_FOLDERS.cache), cacheBytesMax)
     this.#copies = new ThinCopies(path.join(directory, COLD_FOLDERS.copies), {
-      tailOf: (file) => this.readTail(file),
+      tailOf: async (file) => await this.#read(file, await this.#tailOf(file)),
       load: async (file, range) => (await this.#load(file, range, false)).bytes,
     })
   }
@@ -66,7 +67,7 @@ export class ColdFiles {
   }
 
   /** Works on a full disk too. */
-  async read(file: FileEntry, { start, end }: ByteRange): Promise<Uint8Array> {
+  async #read(file: FileEntry, { start, end }: ByteRange): Promise<Uint8Array> {
     const isWholeWanted = isFetchedWhole(file) && this.cache.bytesOf(file) < file.byteCount
     const ranges = requestsFor(file, [isWholeWanted ? wholeOf(file) : { start, end }])
     const parts = await Promise.all(ranges.map(async (range) => (await this.#load(file, range, true)).bytes))
@@ -76,11 +77,26 @@ export class ColdFiles {
     )
   }
 
-  async readTail(file: FileEntry): Promise<Uint8Array> {
-    return await this.read(file, await this.#tailOf(file))
+  async readEnd(file: FileEntry): Promise<Uint8Array> {
+    if (isSmall(file)) return new Uint8Array(await this.#read(file, wholeOf(file)))
+    return await this.#read(file, await this.#tailOf(file))
   }
 
-  /** Brings ranges into the cache, because `read` will soon ask for them one by one. */
+  withReader<T>(file: FileEntry, work: (read: ReadRange) => Promise<T>): Promise<T> {
+    return work((start, byteCount) => this.#read(file, { start, end: start + byteCount }))
+  }
+
+  readAtOnce(): undefined {}
+
+  stream(file: FileEntry): AsyncIterable<Uint8Array> {
+    return this.objects.stream(file)
+  }
+
+  check(file: FileEntry): Promise<void> {
+    return this.objects.check(file)
+  }
+
+  /** Brings ranges into the cache, because a reader will soon ask for them one by one. */
   async fetch(file: FileEntry, ranges: readonly ByteRange[], signal: EndSignal): Promise<void> {
     await eachAtOnce(requestsFor(file, isFetchedWhole(file) ? [wholeOf(file)] : ranges), RANGES_AT_A_TIME, (range) => {
       throwIfEnded(signal)
@@ -88,12 +104,15 @@ export class ColdFiles {
     })
   }
 
-  /** Calls `work` with the path of a file that has the tail and these ranges. */
-  async withRanges<T>(file: FileEntry, ranges: readonly ByteRange[], work: (path: string) => Promise<T>): Promise<T> {
+  async withRanges<T>(
+    file: FileEntry,
+    ranges: () => readonly ByteRange[],
+    work: (path: string) => Promise<T>,
+  ): Promise<T> {
     await this.cache.load()
     const unpin = this.cache.pin(file)
     try {
-      await this.#fill(file, isFetchedWhole(file) ? [wholeOf(file)] : [...ranges, await this.#tailOf(file)])
+      await this.#fill(file, isFetchedWhole(file) ? [wholeOf(file)] : [...ranges(), await this.#tailOf(file)])
       return await work(this.cache.pathOf(file))
     } finally {
       unpin()
@@ -124,8 +143,7 @@ export class ColdFiles {
     })
   }
 
-  /** Removes what the local disk has of a file. */
-  async forget(file: FileEntry): Promise<void> {
+  async remove(file: FileEntry): Promise<void> {
     await this.cache.forget(file)
     await this.objects.forget(file)
   }

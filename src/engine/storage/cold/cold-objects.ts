@@ -15,7 +15,7 @@ import { indexKeyOf, ownerOf, tokenKeyOf } from '../../tier/bucket-keys.js'
 import type { ObjectRequests } from '../../tier/object-requests.js'
 import { LOST_FOLDER_HINT } from '../../tier/ownership.js'
 import type { ByteRange } from '../../tier/tier-options.js'
-import type { FileFault } from '../files/stored-files.js'
+import type { ReportFault } from '../files/file-bytes.js'
 import { type ColdIndex, decodeIndex, type PageSums, requestsFor, wholeOf, wrongPages } from './cold-index.js'
 import { coldNameOf } from './cold-name.js'
 
@@ -29,8 +29,7 @@ export interface ColdObjectsOptions {
   readonly requests: ObjectRequests
   /** Has a copy of each index. */
   readonly folder: string
-  /** Reports the fault, and returns the error for the reader. */
-  readonly onFault: (file: FileEntry, fault: FileFault) => Error
+  readonly onFault: ReportFault
 }
 
 export class ColdObjects {

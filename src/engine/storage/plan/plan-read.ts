@@ -20,6 +20,8 @@ export interface ReadFacts {
   readonly memory: MemoryFacts
   /** Null until the footers have been read. */
   readonly blocks: BlockEstimate | null
+  /** Known only after the footers of cold files have been fetched. */
+  readonly isFetchTooLarge?: boolean
 }
 
 export interface BlocksPlan {
@@ -49,6 +51,7 @@ export type ReadPlan = ScanPlan | AggregatePlan
 type Objection = string | null
 
 const MIXED_TYPES = 'a file or memtable has a field in two types'
+const LARGE_FETCH = 'the blocks of cold files would take more than half of their cache'
 const MANY_LOOKUPS = 'there are many series with few rows each'
 const MANY_DECODES = 'the blocks do not fit into memory, and many series share each block'
 /** The time of a row, and at worst a series of its own. */
@@ -69,6 +72,7 @@ export function needsPlaces(plan: ReadPlan, facts: ReadFacts, limits: ReadLimits
 
 export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
   const { peak, rowLimitPerGroup, fields } = request
+  if (facts.isFetchTooLarge) return { kind: 'sql', reason: LARGE_FETCH }
   if (facts.sources.hasMixedTypes) return { kind: 'sql', reason: MIXED_TYPES }
   const isAllCheap = hasShortSeries(facts, limits) && (facts.blocks?.byteCount ?? 0) <= facts.memory.heldBytes
   if (rowLimitPerGroup > 0 && !isAllCheap && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
@@ -83,6 +87,7 @@ export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLim
 }
 
 export function planAggregate(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): AggregatePlan {
+  if (facts.isFetchTooLarge) return { kind: 'sql-aggregate', reason: LARGE_FETCH }
   const { calls, window } = request
   if (facts.sources.hasMixedTypes) return { kind: 'sql-aggregate', reason: MIXED_TYPES }
   const isFirstNear = facts.sources.memtableRowsMax <= limits.firstInMemtableRowsMax

@@ -111,7 +111,7 @@ function finishFlush(
       continue
     }
     tables.get(key)?.replaceFiles([], ofTable)
-    files.trust(ofTable)
+    files.disk.trust(ofTable)
   }
   for (const [key, ofTable] of groupBy(late, ({ table }) => tableKey(table))) {
     tables.get(key)?.putTombstones(ofTable)

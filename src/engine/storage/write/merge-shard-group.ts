@@ -116,7 +116,7 @@ async function mergeShardGroup(
   const merged = await parts.filesWriter.write({ merged: plan.map(shortHash) }, (context) =>
     mergeFiles(context, inputs),
   )
-  if (merged !== null) parts.files.trust([merged])
+  if (merged !== null) parts.files.disk.trust([merged])
   return mergeChange(parts, table, plan, merged, tombstones)
 }
 

@@ -128,7 +128,7 @@ export class BucketUpkeep {
         readBytes += file.byteCount
       }
       if (!storage.filesOf(file.table).includes(file)) continue
-      await storage.files.checkCold(file).then(() => this.#checked.add(key + found?.etag), unlessDamage)
+      await storage.files.check(file).then(() => this.#checked.add(key + found?.etag), unlessDamage)
     }
     const keys = [...files.map(({ cold }) => cold!.key), ...(await registry.garbage()).map(({ key }) => key)]
     for (const key of [tokenKeyOf(owner), heartbeatKeyOf(owner), catalogKeyOf(owner), ...keys, ...keys.map(indexKeyOf)])

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import type { Warmup } from '../../../../../src/engine/query/operators/technical-analysis/exponential-average.js'
 import {
   type IndicatorFunction,
   makeIndicator,
-  type Warmup,
 } from '../../../../../src/engine/query/operators/technical-analysis/make-indicator.js'
 
 function run(name: IndicatorFunction, period: number, warmup: Warmup, values: readonly number[]) {

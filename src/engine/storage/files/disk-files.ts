@@ -1,0 +1,270 @@
+/**
+ * The Parquet files on the local disk: their paths, their bytes, and whether these are the bytes that were written.
+ *
+ * A flipped bit in a Parquet file can change an answer without any error. So a file is hashed before its first use.
+ * Before later uses, its size, modification time and inode are compared, and if one is different, it is hashed again.
+ * Changes below the file system leave no such trace. The scrub finds them (file-scrub.ts).
+ */
+
+import { createHash } from 'node:crypto'
+import { createReadStream, statSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { HyperbyteError } from '../../domain/errors.js'
+import type { EndSignal } from '../../domain/work/ending.js'
+import { footerBytesOf, TAIL_BYTES } from '../../parquet/file-layout.js'
+import { sha256OfFile } from '../../parquet/write-parquet-file.js'
+import { throwIfEnded } from '../../query/pace.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import { type FileBytes, type FileFault, isSmall, missingFile, type ReadRange, type ReportFault } from './file-bytes.js'
+import { OpenFiles } from './open-files.js'
+import { QuickReads, readByPool } from './read-bytes.js'
+
+/** While a file is in use, its size, modification time and inode are read this often. This takes 5 µs. */
+const STAT_AGE_MS_MAX = 1000
+/** How many files get a stat between two turns of the event loop. This takes a millisecond. */
+const STATS_PER_TURN = 200
+
+const READ_BYTES = 2 ** 20
+export interface DiskFilesOptions {
+  readonly dataDir: string
+  readonly monotonicMs: () => number
+  readonly onFault: ReportFault
+  /** The file has the bytes that were written. */
+  readonly onIntact: (file: FileEntry) => void
+  /** The file has changed since its last check. */
+  readonly onChange: (file: FileEntry) => void
+}
+
+/** The size, modification time and inode of a file. A changed file has others. */
+interface FileStat {
+  readonly byteCount: number
+  readonly text: string
+}
+
+interface FileCheck {
+  /** Taken before the file was read; null = there was no file. */
+  readonly stat: FileStat | null
+  checkedAtMs: number
+  /** Rejects when the file does not have the bytes that were written. */
+  readonly result: Promise<void>
+}
+
+const INTACT = Promise.resolve()
+
+/** Errors of a process that lacks resources. They do not mean that the file is damaged. */
+const PASSING_ERRORS = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN'])
+
+export class DiskFiles implements FileBytes {
+  readonly openFiles = new OpenFiles()
+  readonly #options: DiskFilesOptions
+  /** With a separator at its end. Joining paths again for each file of each query takes too long. */
+  readonly #folder: string
+  readonly #reads: QuickReads
+  readonly #checks = new Map<number, FileCheck>()
+
+  constructor(options: DiskFilesOptions) {
+    this.#options = options
+    this.#folder = path.join(options.dataDir, path.sep)
+    this.#reads = new QuickReads(options.monotonicMs)
+  }
+
+  pathOf(file: Pick<FileEntry, 'path'>): string {
+    return this.#folder + file.path
+  }
+
+  async readEnd(file: FileEntry): Promise<Uint8Array> {
+    if (isSmall(file)) return (await this.rehash(file))!
+    return await this.withReader(file, async (read) => {
+      const endBytes = footerBytesOf(await read(file.byteCount - TAIL_BYTES, TAIL_BYTES)) + TAIL_BYTES
+      return await read(file.byteCount - endBytes, endBytes)
+    })
+  }
+
+  withReader<T>(file: FileEntry, work: (read: ReadRange) => Promise<T>): Promise<T> {
+    return this.openFiles.use(this.pathOf(file), (handle) =>
+      work((offset, byteCount) => readByPool(handle, offset, byteCount)),
+    )
+  }
+
+  readAtOnce<T>(file: FileEntry, offset: number, byteCount: number, decode: (bytes: Uint8Array) => T): T | undefined {
+    const path = this.pathOf(file)
+    const handle = this.openFiles.opened(path)
+    if (handle === null) return undefined
+    try {
+      const bytes = this.#reads.part(handle, offset, byteCount)
+      return bytes === null ? undefined : decode(bytes)
+    } catch (error) {
+      // The next reader looks at the disk again.
+      this.openFiles.forget(path)
+      throw error
+    }
+  }
+
+  withRanges<T>(file: FileEntry, _ranges: unknown, work: (path: string) => Promise<T>): Promise<T> {
+    return work(this.pathOf(file))
+  }
+
+  async *stream(file: FileEntry): AsyncGenerator<Uint8Array> {
+    try {
+      yield* createReadStream(this.pathOf(file), { highWaterMark: READ_BYTES })
+    } catch (cause) {
+      const { code, message } = cause as NodeJS.ErrnoException
+      const what = code === 'ENOENT' ? 'it is missing' : message
+      throw new HyperbyteError('corrupt', `${what}; restore it, or continue without its rows: hyperbyte debug damage`, {
+        cause,
+      })
+    }
+  }
+
+  /** Hashes the file only if it has changed since the last check. */
+  check(file: FileEntry): Promise<void> {
+    return this.verify([file], null, 0)
+  }
+
+  async remove(file: FileEntry): Promise<void> {
+    this.#checks.delete(file.id)
+    await rm(this.pathOf(file), { force: true })
+  }
+
+  exists(file: FileEntry): boolean {
+    return this.#stat(file) !== null
+  }
+
+  wasChecked({ id }: FileEntry): boolean {
+    return this.#checks.has(id)
+  }
+
+  /** Whether its size is not what was written, or it has changed since the last check. Reads no byte of it. */
+  hasChanged(file: FileEntry): boolean {
+    const known = this.#checks.get(file.id)
+    const stat = this.#stat(file)
+    return stat?.byteCount !== file.byteCount || (known !== undefined && known.stat?.text !== stat.text)
+  }
+
+  /** Returns the files that are not on the disk, without reading any. */
+  async findMissing(files: readonly FileEntry[]): Promise<FileEntry[]> {
+    const missing: FileEntry[] = []
+    for (const [i, file] of files.entries()) {
+      if (!this.exists(file)) missing.push(file)
+      if (i % STATS_PER_TURN === STATS_PER_TURN - 1) await nextTurn()
+    }
+    return missing
+  }
+
+  /** Marks files as intact without reading them, because this process has hashed their bytes already. */
+  trust(files: readonly FileEntry[]): void {
+    for (const file of files) this.#remember(file, this.#stat(file), INTACT)
+  }
+
+  /** Throws `corrupt` for a missing or damaged file. Repeats each stat that is older than `statAgeMsMax`. */
+  async verify(files: readonly FileEntry[], signal: EndSignal | null, statAgeMsMax = STAT_AGE_MS_MAX): Promise<void> {
+    const newestMs = this.#options.monotonicMs() - statAgeMsMax
+    let statCount = 0
+    for (const file of files) {
+      let check = this.#checks.get(file.id)
+      if (check === undefined || check.checkedAtMs <= newestMs) {
+        if (++statCount % STATS_PER_TURN === 0) await nextTurn()
+        if (signal !== null) throwIfEnded(signal)
+        check = this.#checkAgain(file)
+      }
+      await check.result
+    }
+  }
+
+  /**
+   * Hashes the file, and remembers the result. Returns the bytes of a small file. Calls `pause` after each piece. An error
+   * of `pause` ends the reading.
+   */
+  async rehash(file: FileEntry, pause?: () => Promise<void>): Promise<Uint8Array | null> {
+    const stat = this.#stat(file)
+    try {
+      const bytes = await this.#read(file, stat, pause)
+      this.#remember(file, stat, INTACT)
+      return bytes
+    } catch (error) {
+      if (isVerdict(error)) this.#remember(file, stat, Promise.reject(error)).result.catch(() => {})
+      else this.#checks.delete(file.id)
+      throw error
+    }
+  }
+
+  /** Returns the known result if the file has not changed. Else reads the file. */
+  #checkAgain(file: FileEntry): FileCheck {
+    const stat = this.#stat(file)
+    const known = this.#checks.get(file.id)
+    if (known !== undefined && known.stat?.text === stat?.text) {
+      known.checkedAtMs = this.#options.monotonicMs()
+      return known
+    }
+    if (known !== undefined) this.#options.onChange(file)
+    // The check must not keep the bytes.
+    const result = this.#read(file, stat).then(() => {})
+    const check = this.#remember(file, stat, result)
+    check.result.catch((error) => {
+      // The next try may succeed.
+      if (!isVerdict(error) && this.#checks.get(file.id) === check) this.#checks.delete(file.id)
+    })
+    return check
+  }
+
+  #remember(file: FileEntry, stat: FileStat | null, result: Promise<void>): FileCheck {
+    const check = { stat, checkedAtMs: this.#options.monotonicMs(), result }
+    this.#checks.set(file.id, check)
+    return check
+  }
+
+  /** Null when there is no file. */
+  #stat(file: FileEntry): FileStat | null {
+    try {
+      const found = statSync(this.pathOf(file), { throwIfNoEntry: false })
+      if (found === undefined) return null
+      return { byteCount: found.size, text: `${found.size} ${found.mtimeMs} ${found.ino}` }
+    } catch (error) {
+      // Reading the file will show the actual fault.
+      return { byteCount: file.byteCount, text: (error as Error).message }
+    }
+  }
+
+  async #read(file: FileEntry, stat: FileStat | null, pause?: () => Promise<void>): Promise<Uint8Array | null> {
+    const { fault, cause, bytes = null } = await this.#findFault(file, stat, pause)
+    if (fault !== null) throw this.#options.onFault(file, fault, cause)
+    this.#options.onIntact(file)
+    return bytes
+  }
+
+  async #findFault(
+    file: FileEntry,
+    stat: FileStat | null,
+    pause?: () => Promise<void>,
+  ): Promise<{ fault: FileFault | null; cause?: unknown; bytes?: Uint8Array | null }> {
+    const name = `the Parquet file ${file.path}`
+    if (stat === null) return { fault: missingFile(file) }
+    if (stat.byteCount !== file.byteCount) {
+      const text = `${name} is damaged: it has ${stat.byteCount} bytes, and ${file.byteCount} were written`
+      return { fault: { kind: 'damaged-file', text } }
+    }
+    try {
+      const path = this.pathOf(file)
+      const bytes = isSmall(file) ? await this.#reads.whole(path, file.byteCount) : null
+      if (bytes !== null) await pause?.()
+      const sha256 = bytes === null ? await sha256OfFile(path, pause) : createHash('sha256').update(bytes).digest('hex')
+      if (sha256 === file.sha256) return { fault: null, bytes }
+      return { fault: { kind: 'damaged-file', text: `${name} is damaged: its SHA-256 is not what was written` } }
+    } catch (cause) {
+      const { code, message } = cause as NodeJS.ErrnoException
+      // The error comes from `pause`, not from the file system.
+      if (code === undefined) throw cause
+      if (code === 'ENOENT') return { fault: missingFile(file), cause }
+      if (PASSING_ERRORS.has(code))
+        throw new HyperbyteError('unavailable', `cannot read ${name}: ${message}`, { cause })
+      return { fault: { kind: 'damaged-file', text: `cannot read ${name}: ${message}` }, cause }
+    }
+  }
+}
+
+/** Whether the error says that the bytes are wrong, not that they could not be read. */
+function isVerdict(error: unknown): boolean {
+  return error instanceof HyperbyteError && error.code === 'corrupt' && error.cause === undefined
+}

@@ -1,0 +1,47 @@
+/**
+ * The bytes of a Parquet file, wherever it is: on the local disk (disk-files.ts), or in the bucket (storage/cold/cold-files.ts).
+ * `StoredFiles.bytesOf` chooses. The file must be pinned.
+ */
+
+import type { HyperbyteError } from '../../domain/errors.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { ByteRange } from '../../tier/tier-options.js'
+
+/** Reading and hashing this many bytes takes less than 0.1 ms. */
+const SMALL_BYTES_MAX = 64 * 1024
+
+export type ReadRange = (offset: number, byteCount: number) => Promise<Uint8Array>
+
+export interface FileBytes {
+  /** The end of the file, with the whole footer. Of a file that `isSmall`: all bytes, verified, in a buffer of their own. */
+  readEnd(file: FileEntry): Promise<Uint8Array>
+  withReader<T>(file: FileEntry, work: (read: ReadRange) => Promise<T>): Promise<T>
+  /** Returns undefined when the read would have to wait. The bytes are valid only inside `decode`. */
+  readAtOnce<T>(file: FileEntry, offset: number, byteCount: number, decode: (bytes: Uint8Array) => T): T | undefined
+  /** Calls `work` with a path at which DuckDB finds the footer and these ranges. */
+  withRanges<T>(file: FileEntry, ranges: () => readonly ByteRange[], work: (path: string) => Promise<T>): Promise<T>
+  /** All bytes as they are. The reader checks the hash. */
+  stream(file: FileEntry): AsyncIterable<Uint8Array>
+  /** Throws `corrupt` unless the file has the bytes that were written, and `unavailable` when that cannot be known now. */
+  check(file: FileEntry): Promise<void>
+  /** Removes what the local disk has of the file. */
+  remove(file: FileEntry): Promise<void>
+}
+
+export interface FileFault {
+  readonly kind: 'missing-file' | 'damaged-file'
+  /** A sentence that names the file. */
+  readonly text: string
+}
+
+/** Returns the error for the reader. */
+export type ReportFault = (file: FileEntry, fault: FileFault, cause?: unknown) => HyperbyteError
+
+/** A small file is read in one piece, and is not kept open. */
+export function isSmall({ byteCount }: FileEntry): boolean {
+  return byteCount <= SMALL_BYTES_MAX
+}
+
+export function missingFile({ path }: FileEntry): FileFault {
+  return { kind: 'missing-file', text: `the Parquet file ${path} is missing` }
+}
