@@ -8,9 +8,9 @@ import { gatherColumn } from '../query/operators/column-slice.js'
 import { bucketEnd, bucketStart, isCalendar } from '../query/operators/window.js'
 import { type AggregateCall, type AggregateRequest, type GroupAggregates, seriesCountOf } from '../query/scan.js'
 import { type ColumnPiece, concatColumns, endOfRun } from '../storage/concat-columns.js'
-import type { Read } from './clickhouse-reader.js'
 import type { Block } from './native-format.js'
 import { fieldIdOf } from './schema.js'
+import type { Read } from './select-values.js'
 import { COLUMN_COUNT_MAX, isReadBy, type Selection, selectValues, valueAs } from './select-values.js'
 
 /** Buckets in local time go to ClickHouse as a list. */

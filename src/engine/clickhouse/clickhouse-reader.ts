@@ -9,22 +9,14 @@ import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
 import { pacer } from '../storage/pacer.js'
 import { aggregateValues } from './aggregate-values.js'
-import type { Block } from './native-format.js'
 import { firstRows, scanValues } from './scan-values.js'
 import { DAY_NS } from './schema.js'
-import { READ_SETTINGS, type Source } from './select-values.js'
-import type { ExternalTable } from './server.js'
+import { READ_SETTINGS, type Read } from './select-values.js'
 import type { Servers } from './servers.js'
 
 /** The rows of a search from the near end stay in memory until it is over. */
 const HELD_VALUES_MAX = 2 ** 20
 const BLOCK_ROWS = 65_536
-
-export interface Read {
-  readonly source: Source
-  pause(): Promise<void>
-  select(sql: string, table: ExternalTable | null, blockRows?: number): AsyncIterable<Block>
-}
 
 export class ClickHouseReader implements Scanner {
   readonly #state: Metadata

@@ -5,7 +5,7 @@ import { sliceColumn } from '../query/operators/column-slice.js'
 import { decidingFieldCount, type GroupRows, type ScanField, type ScanRequest } from '../query/scan.js'
 import { endOfRun } from '../storage/concat-columns.js'
 import { filterRows } from '../storage/filter-rows.js'
-import type { Read } from './clickhouse-reader.js'
+import type { Read } from './select-values.js'
 import { COLUMN_COUNT_MAX, isReadBy, type Selection, selectValues } from './select-values.js'
 import { spreadValues, VALUE_LISTS } from './spread-values.js'
 

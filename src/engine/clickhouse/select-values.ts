@@ -14,10 +14,17 @@ import type { Expr } from '../influxql/ast.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
 import { type ScanField, type ScanRequest, seriesCountOf } from '../query/scan.js'
 import { compileCondition, type FilterDialect } from '../storage/sql/compile-filter.js'
+import type { Block } from './native-format.js'
 import { encodeBlock } from './native-format.js'
 import { fieldIdOf } from './schema.js'
 import type { ExternalTable, Settings } from './server.js'
 import { floatLiteral, isIn, isInRange, stringLiteral } from './sql-text.js'
+
+export interface Read {
+  readonly source: Source
+  pause(): Promise<void>
+  select(sql: string, table: ExternalTable | null, blockRows?: number): AsyncIterable<Block>
+}
 
 /** More series go along as a table. */
 const WRITTEN_SERIES_MAX = 256

@@ -14,3 +14,8 @@ export const FIELD_TYPE_PRECEDENCE: readonly FieldType[] = ['float', 'integer', 
 export function isNumeric(type: FieldType | 'time'): boolean {
   return type === 'float' || type === 'integer' || type === 'unsigned'
 }
+
+/** Whether a field with these types has values that a SELECT over all of them cannot convert. */
+export function hasOutrankedType(types: ReadonlySet<FieldType>): boolean {
+  return types.size > 1 && ![...types].every(isNumeric)
+}

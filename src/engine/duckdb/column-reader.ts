@@ -9,8 +9,12 @@
 import type { DuckDBDataChunk } from '@duckdb/node-api'
 import type { Vector } from '@duckdb/node-bindings'
 import { type Column, type ColumnType, type ColumnValues, validityWordCount } from '../domain/columns/column.js'
-import type { ColumnChunk } from './duckdb.js'
 import { duckdbBindings } from './duckdb-library.js'
+
+export interface ColumnChunk {
+  readonly rowCount: number
+  readonly columns: readonly Column[]
+}
 
 const VALUE_BYTES = { float: 8, integer: 8, unsigned: 8, time: 8, boolean: 1, string: 16 } satisfies Record<
   ColumnType,

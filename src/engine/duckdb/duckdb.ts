@@ -11,12 +11,12 @@ import type {
   DuckDBPreparedStatement,
   DuckDBResult,
 } from '@duckdb/node-api'
-import type { Column, ColumnType } from '../domain/columns/column.js'
+import type { ColumnType } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { ColumnAppender, PartAppender } from './column-appender.js'
 import type { CollectedColumn, ColumnCollector } from './column-collector.js'
-import { ColumnReader } from './column-reader.js'
+import { type ColumnChunk, ColumnReader } from './column-reader.js'
 import { duckdbLibrary } from './duckdb-library.js'
 import { literalPath } from './literal-path.js'
 import { quoteString } from './quote-sql.js'
@@ -48,11 +48,6 @@ const PART_COLUMNS_MAX = 256
 export type SqlListener = (sql: string) => (rowCount: number) => void
 
 export type SqlValue = bigint | number | string | boolean
-
-export interface ColumnChunk {
-  readonly rowCount: number
-  readonly columns: readonly Column[]
-}
 
 /** Binds the values of a statement and starts it. */
 export type StartStatement = (prepared: DuckDBPreparedStatement) => Promise<DuckDBResult>

@@ -9,7 +9,13 @@ import type { EndSignal } from '../domain/work/ending.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import type { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Pieces, Steps } from '../domain/work/steps.js'
-import type { QueryProgress } from './running-queries.js'
+
+/** Numbers that a query updates while it runs. */
+export interface QueryProgress {
+  readRowCount: number
+  answeredRowCount: number
+  heldBytes: number
+}
 
 /** The work between two pauses. A step cannot be interrupted, so it may take twice as long. */
 const WORK_MS_MAX = 5

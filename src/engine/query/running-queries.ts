@@ -8,7 +8,7 @@ import { Ending } from '../domain/work/ending.js'
 import { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import { MemoryBudget } from '../domain/work/memory-budget.js'
 import { Holds } from '../metadata/series/series-holds.js'
-import type { QueryResources } from './pace.js'
+import type { QueryProgress, QueryResources } from './pace.js'
 
 const BURST_GAP_MS = 100
 
@@ -28,13 +28,6 @@ export interface QueryInfo {
   readonly answeredRowCount: number
   /** Estimate of memory: the largest piece of rows so far. */
   readonly heldBytes: number
-}
-
-/** Numbers that a query updates while it runs. */
-export interface QueryProgress {
-  readRowCount: number
-  answeredRowCount: number
-  heldBytes: number
 }
 
 export interface RunningQuery {

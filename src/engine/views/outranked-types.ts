@@ -5,7 +5,7 @@
 
 import { isValid } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { type FieldType, isNumeric } from '../domain/field-type.js'
+import { type FieldType, hasOutrankedType } from '../domain/field-type.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { seriesKey, takeRows } from './compare-rows.js'
 
@@ -17,7 +17,7 @@ export async function selectAllTypes(
   select: (passed?: readonly FieldType[]) => Promise<SeriesRows[]>,
 ): Promise<SeriesRows[]> {
   const first = await select()
-  const mixed = [...types.values()].filter((each) => each.size > 1 && ![...each].every(isNumeric))
+  const mixed = [...types.values()].filter(hasOutrankedType)
   if (mixed.length === 0) return first
   const passes = mixed.some((each) => each.has('boolean')) ? [NUMBERS, [...NUMBERS, 'string' as const]] : [NUMBERS]
   let parts = first

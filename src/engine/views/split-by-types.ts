@@ -3,7 +3,7 @@
  * floats, which an older shard group of the view may refuse. So a view computes the times before and after such a change of type apart.
  */
 
-import { type FieldType, isNumeric } from '../domain/field-type.js'
+import { type FieldType, hasOutrankedType } from '../domain/field-type.js'
 import { isInside, type TimeRange } from '../domain/time-range.js'
 import type { BucketRun } from '../metadata/bucket-list.js'
 import type { FieldTypes } from '../metadata/field-types.js'
@@ -23,7 +23,7 @@ export function splitByTypes({ measurement, range }: BucketRun, view: ViewQuery,
     return groups.filter((_, i) => i > 0 && signatures[i] !== signatures[i - 1]).map(({ startNs }) => startNs)
   }
   const mixed = mixedIn(sourcePolicy, measurement)
-  const outranked = mixed.filter(([, types]) => ![...types].every(isNumeric))
+  const outranked = mixed.filter(([, types]) => hasOutrankedType(types))
   const cuts = changesIn(sourcePolicy, measurement, outranked).flatMap((startNs) => [
     cutBefore(window, startNs),
     cutFrom(window, startNs),

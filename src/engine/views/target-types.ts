@@ -1,7 +1,7 @@
 /** A field has one type in each shard group of a view's policy. This file fits the rows of a view to these types, or says how to. */
 
 import { isValid } from '../domain/columns/column.js'
-import { isNumeric } from '../domain/field-type.js'
+import { hasOutrankedType } from '../domain/field-type.js'
 import { ALL_TIME, intersection, isInside, rangeAround, type TimeRange } from '../domain/time-range.js'
 import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import type { BucketRun } from '../metadata/bucket-list.js'
@@ -74,7 +74,7 @@ export function printRemedy(group: TimeRange, run: BucketRun, place: ViewPlace):
   const boundsOf = ({ startNs, endNs }: TimeRange): string[] => [startNs, endNs - 1n].map(formatTime)
   const range = bucketsStartingIn(group, place.view)
   const raw = [...sourceTypes({ ...run, range }, place).values()]
-  if (raw.some((types) => types.size > 1 && ![...types].every(isNumeric))) {
+  if (raw.some(hasOutrankedType)) {
     const between = boundsOf(range).join(' and ')
     return `delete the raw points of one type between ${between}, or create the view again without this field`
   }

@@ -8,13 +8,15 @@ import type { FieldType } from '../../domain/field-type.js'
 import { isNumeric } from '../../domain/field-type.js'
 import { floorToInterval, type TimeRange } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
-import type { ColumnChunk, SqlValue } from '../../duckdb/duckdb.js'
+import type { ColumnChunk } from '../../duckdb/column-reader.js'
+import type { SqlValue } from '../../duckdb/duckdb.js'
 import { calendarStarts } from '../../query/operators/calendar-window.js'
 import { isCalendar } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
 import { type ColumnPiece, concatColumns, endOfRun } from '../concat-columns.js'
 import type { GroupSurvey } from '../plan/read-facts.js'
 import { clipToSources, type SourceSet } from '../source-set.js'
+import { FITS_BIGINT, wrapped } from './compile-field.js'
 import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
 import { joinSelection, type SelectionContext, seriesPredicate, withSelection } from './series-selection.js'
@@ -238,24 +240,7 @@ function sumAsFloat(field: string): string {
  * once.
  */
 function asFloat(whole: string): string {
-  return (
-    `(CASE WHEN ${whole} BETWEEN ${INTEGER_MIN} AND ${INTEGER_MAX} THEN ${whole}::BIGINT::DOUBLE ` +
-    `ELSE ${whole}::VARCHAR::DOUBLE END)`
-  )
-}
-
-const INTEGER_MIN = '-9223372036854775808'
-const INTEGER_MAX = '9223372036854775807'
-
-/** Wraps an integer of 128 bits to 64, as Go's arithmetic does. */
-function wrapped(whole: string, type: FieldType): string {
-  const modulus = '18446744073709551616'
-  const positive = `((${whole} % ${modulus}) + ${modulus}) % ${modulus}`
-  if (type === 'unsigned') return `(${positive})::UBIGINT`
-  return (
-    `(CASE WHEN ${whole} BETWEEN ${INTEGER_MIN} AND ${INTEGER_MAX} THEN ${whole} ` +
-    `WHEN ${positive} > ${INTEGER_MAX} THEN ${positive} - ${modulus} ELSE ${positive} END)::BIGINT`
-  )
+  return `(CASE WHEN ${whole} ${FITS_BIGINT} THEN ${whole}::BIGINT::DOUBLE ` + `ELSE ${whole}::VARCHAR::DOUBLE END)`
 }
 
 interface ReadOptions {

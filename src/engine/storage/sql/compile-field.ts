@@ -61,20 +61,24 @@ function castExpression(sql: string, from: FieldType, to: FieldType): string | n
   if (from === to) return sql
   if (!isNumeric(from) || !isNumeric(to)) return null
   if (to === 'float') return `CAST(${sql} AS ${SQL_TYPE[to]})`
-  if (from !== 'float') return wrapped(sql, to)
+  if (from !== 'float') return wrapped(`(${sql})::HUGEINT`, to)
   // Go truncates where DuckDB rounds, and makes the smallest integer of values that do not fit.
   const integer = `coalesce(try_cast(trunc(${sql}) AS BIGINT), ${INTEGER_MIN})`
   if (to === 'integer') return `CASE WHEN ${sql} IS NULL THEN NULL ELSE ${integer} END`
   const large = `coalesce(try_cast(trunc(${sql}) AS UBIGINT), 0)`
-  return `CASE WHEN ${sql} IS NULL THEN NULL WHEN ${sql} < ${HALF_RANGE} THEN ${wrapped(integer, to)} ELSE ${large} END`
+  return `CASE WHEN ${sql} IS NULL THEN NULL WHEN ${sql} < ${HALF_RANGE} THEN ${wrapped(`${integer}::HUGEINT`, to)} ELSE ${large} END`
 }
 
 const HALF_RANGE = '9223372036854775808'
+export const FITS_BIGINT = 'BETWEEN -9223372036854775808 AND 9223372036854775807'
 
-/** Reads the same 64 bits with or without a sign. */
-function wrapped(sql: string, to: FieldType): string {
-  const whole = `(${sql})::HUGEINT`
-  return to === 'unsigned'
-    ? `((${whole} + 18446744073709551616) % 18446744073709551616)::UBIGINT`
-    : `((${whole} + ${HALF_RANGE}) % 18446744073709551616 - ${HALF_RANGE})::BIGINT`
+/** Wraps an integer of 128 bits to 64, as Go's arithmetic does. */
+export function wrapped(whole: string, type: FieldType): string {
+  const modulus = '18446744073709551616'
+  const positive = `((${whole} % ${modulus}) + ${modulus}) % ${modulus}`
+  if (type === 'unsigned') return `(${positive})::UBIGINT`
+  return (
+    `(CASE WHEN ${whole} ${FITS_BIGINT} THEN ${whole} ` +
+    `WHEN ${positive} >= ${HALF_RANGE} THEN ${positive} - ${modulus} ELSE ${positive} END)::BIGINT`
+  )
 }

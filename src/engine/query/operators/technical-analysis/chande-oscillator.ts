@@ -3,7 +3,7 @@
  * between the last values, or averages of all rises and all falls.
  */
 
-import type { Indicator, Warmup } from './make-indicator.js'
+import type { Indicator, Warmup } from './exponential-average.js'
 import { RecentValues } from './recent-values.js'
 import { ChangeAverages } from './relative-strength.js'
 

@@ -3,7 +3,17 @@
  * `period` values, the weight is that of a period as long as the values so far, or the average is their plain mean.
  */
 
-import type { Warmup } from './make-indicator.js'
+/**
+ * How an average starts. `exponential` weighs the first values as if the period were as long as the values so far.
+ * `simple` takes their mean. `none` means no smoothing, so there is nothing to start.
+ */
+export type Warmup = 'exponential' | 'simple' | 'none'
+
+export interface Indicator {
+  readonly warmCount: number
+  /** The result may be NaN or infinite. */
+  next(value: number): number
+}
 
 export interface AverageSpec {
   readonly period: number

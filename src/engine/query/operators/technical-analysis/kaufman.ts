@@ -4,7 +4,7 @@
  * the first one is 0.
  */
 
-import type { Indicator } from './make-indicator.js'
+import type { Indicator } from './exponential-average.js'
 import { RecentValues } from './recent-values.js'
 
 export function kaufmanRatio(period: number): Indicator {

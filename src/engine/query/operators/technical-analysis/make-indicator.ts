@@ -6,16 +6,11 @@
 
 import { doubleAverage, singleAverage, tripleAverage, tripleDerivative } from './average-chain.js'
 import { chandeOscillator, smoothedChandeOscillator } from './chande-oscillator.js'
+import type { Indicator, Warmup } from './exponential-average.js'
 import { kaufmanAverage, kaufmanRatio } from './kaufman.js'
 import { relativeStrength } from './relative-strength.js'
 
 export type IndicatorFunction = keyof typeof INDICATORS
-
-/**
- * How an average starts. `exponential` weighs the first values as if the period were as long as the values so far.
- * `simple` takes their mean. `none` means no smoothing, so there is nothing to start.
- */
-export type Warmup = 'exponential' | 'simple' | 'none'
 
 export interface IndicatorSpec {
   readonly kind: 'indicator'
@@ -24,12 +19,6 @@ export interface IndicatorSpec {
   /** The number of first results that are not shown. Null = as many as the indicator needs to warm up. */
   readonly holdPeriod: number | null
   readonly warmup: Warmup
-}
-
-export interface Indicator {
-  readonly warmCount: number
-  /** The result may be NaN or infinite. */
-  next(value: number): number
 }
 
 export function makeIndicator({ function: name, period, warmup }: IndicatorSpec): Indicator {
