@@ -6,23 +6,35 @@ import type { AnswerSeries, AnswerValue } from './query-answer.js'
 import type { Target } from './target.js'
 import { kindOfStatementError } from './translate-answer.js'
 
-export interface StatementPlace {
+export interface StatementOptions {
   readonly database?: string
-  readonly retentionPolicy?: string
   /** As in `QueryCall`. */
   readonly paramsJson?: string
+  readonly signal?: AbortSignal
 }
+
+/** Values by the names of their columns. */
+export type AnswerRow = Readonly<Record<string, AnswerValue>>
 
 export async function runStatement(
   target: Target,
   text: string,
-  { database = '', retentionPolicy = '', paramsJson = '' }: StatementPlace = {},
+  { database = '', paramsJson = '', signal }: StatementOptions = {},
 ): Promise<readonly AnswerSeries[]> {
-  const call = { text, database, retentionPolicy, epoch: 'ns', paramsJson, isPretty: false }
+  const call = { text, database, retentionPolicy: '', epoch: 'ns', paramsJson, isPretty: false, signal }
   const { results = [], error } = await mergeAnswers(target.query(call))
   const failure = error ?? results.find((result) => result.error !== undefined)?.error
-  if (failure !== undefined) throw new ClientError(kindOfStatementError(failure), failure)
-  return results.flatMap((result) => result.series ?? [])
+  if (failure === undefined) return results.flatMap((result) => result.series ?? [])
+  throw new ClientError(kindOfStatementError(failure), failure, target.kind === 'server' ? { host: target.name } : {})
+}
+
+/** The rows of all series, or of the series with this name. */
+export function rowsOf(series: readonly AnswerSeries[], name?: string): AnswerRow[] {
+  return series
+    .filter((one) => name === undefined || one.name === name)
+    .flatMap(({ columns, values = [] }) =>
+      values.map((row) => Object.fromEntries(columns.map((key, i) => [key, row[i]]))),
+    )
 }
 
 /** The values of one column in all series, without nulls. */

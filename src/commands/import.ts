@@ -13,8 +13,8 @@ import { describeFiles, runImportTables } from '../cli/import/import-tables-comm
 import { refuseMergedPolicies } from '../cli/import/refuse-merged-policies.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { resumeCommand } from '../cli/resume-command.js'
+import { runStatement } from '../client/run-statement.js'
 import { quoteName } from '../client/text/quote-influxql.js'
-import { ask } from '../operations/ask.js'
 import { coarseUnitOf } from '../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
 import { TIME_UNITS } from '../operations/transfer/table/values/read-time.js'
@@ -213,7 +213,9 @@ EXIT CODES
       refuseMergedPolicies({ paths: argv.map(String), files, database, rp: flags.rp, dataDir: flags['data-dir'] })
     }
     if (flags['create-database'] && database !== '' && !flags['dry-run']) {
-      await withTarget(flags, (target) => ask(target, `CREATE DATABASE ${quoteName(database)}`), { isCreated: true })
+      await withTarget(flags, (target) => runStatement(target, `CREATE DATABASE ${quoteName(database)}`), {
+        isCreated: true,
+      })
     }
     const place = {
       statePath: flags.resume && first !== '-' ? `${first.replace(/\/+$/, '')}.import-state` : null,

@@ -56,7 +56,15 @@ export type {
 } from './domain/sql-values.js'
 export { isStampField } from './domain/stamp-field.js'
 export type { TableName } from './domain/table-name.js'
-export { ALL_TIME, type TimeRange } from './domain/time-range.js'
+export {
+  ALL_TIME,
+  earlier,
+  floorToInterval,
+  intersection,
+  later,
+  rangeAround,
+  type TimeRange,
+} from './domain/time-range.js'
 export { Ending } from './domain/work/ending.js'
 export { SerialQueue } from './domain/work/serial-queue.js'
 export { SharedRounds } from './domain/work/shared-rounds.js'

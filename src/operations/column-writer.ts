@@ -9,7 +9,7 @@ import { isRefusal } from '../client/find-rejected.js'
 import type { Target } from '../client/target.js'
 import type { PointColumns } from '../engine/index.js'
 import { halveRows } from './halve-rows.js'
-import { retryBusy } from './retry-busy.js'
+import { retryBusy } from './retry.js'
 
 /** Either function may throw, which ends the writing. */
 export interface RefusalHandler {

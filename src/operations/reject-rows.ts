@@ -7,7 +7,7 @@ import { encodeLines } from '../client/codec/encode-line-protocol.js'
 import { findRejected } from '../client/find-rejected.js'
 import type { ColumnWriterOptions, RefusalHandler } from './column-writer.js'
 import type { RejectedLines } from './rejected-lines.js'
-import { retryBusy } from './retry-busy.js'
+import { retryBusy } from './retry.js'
 
 export interface RejectRowsOptions extends Omit<ColumnWriterOptions, 'refusals'> {
   readonly rejected: RejectedLines

@@ -23,7 +23,7 @@ import { type RunTally, runBackfill } from '../../operations/backfill/run-backfi
 import type { ServerSource } from '../../operations/backfill/server-source.js'
 import type { BackfillSettings, StateDirectory } from '../../operations/backfill/state-directory.js'
 import { TargetSink } from '../../operations/backfill/target-sink.js'
-import type { Slice } from '../../operations/backfill/work-list.js'
+import type { Slice } from '../../operations/rows/work-list.js'
 import { windowOf } from '../flags/source-flags.js'
 import { describeConflict } from './describe-conflict.js'
 import type { Source } from './open-source.js'

@@ -1,7 +1,7 @@
 /** `--redo cpu`, `--redo cpu@2026-01-01..2026-02-01` → the slices to copy again. */
 
 import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
-import type { Slice } from '../../operations/backfill/work-list.js'
+import type { Slice } from '../../operations/rows/work-list.js'
 import { parseTimeFlag } from '../flags/parse-time-flag.js'
 import { windowOf } from '../flags/source-flags.js'
 

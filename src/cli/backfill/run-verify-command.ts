@@ -1,13 +1,14 @@
 /** Runs `backfill verify`: compares all databases of the state directory and returns the differences. */
 
+import type { TimeRange } from '../../engine/index.js'
 import { type BackfillPlan, conflictsOf, namesDigestOf, toRange } from '../../operations/backfill/backfill-plan.js'
 import { outputsOf } from '../../operations/backfill/query-outputs.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
 import type { StateDirectory } from '../../operations/backfill/state-directory.js'
-import { clipRanges, type TimeRange } from '../../operations/backfill/time-ranges.js'
 import { type Verification, verifyBackfill } from '../../operations/backfill/verify-backfill.js'
 import type { SourceDamage } from '../../operations/influx-files/shard.js'
+import { clipRanges } from '../../operations/rows/time-ranges.js'
 import { windowOf } from '../flags/source-flags.js'
 import { type TargetFlagValues, withTarget } from '../open-target.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'

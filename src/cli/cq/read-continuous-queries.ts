@@ -2,12 +2,12 @@
 
 import { listOf, object, toSnakeNames } from '../../client/documents/read-shape.js'
 import { HttpClient } from '../../client/http-client.js'
-import { columnOf, runStatement } from '../../client/run-statement.js'
 import {
   type ContinuousQueryState,
   continuousQueryStateOf,
   readContinuousQuery,
 } from '../../client/sections/continuous-query-section.js'
+import { listDatabases } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -21,7 +21,7 @@ export async function readContinuousQueries(
 ): Promise<readonly ContinuousQueryState[]> {
   const queries = await readAll(target)
   if (database === undefined) return queries
-  if (!columnOf(await runStatement(target, 'SHOW DATABASES'), 'name').includes(database)) {
+  if (!(await listDatabases(target)).includes(database)) {
     const hint = 'hyperbyte db list lists them'
     throw new OperationError(`there is no database ${database} in ${target.name}`, { exit: 'missing', hint })
   }

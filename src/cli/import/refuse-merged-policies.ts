@@ -1,6 +1,7 @@
 /** An import of tables writes one retention policy, so it must not take the directory of `export --all-policies` as a whole. */
 
 import { dirname, resolve } from 'node:path'
+import { ENDLESS, printPolicy } from '../../client/ensure-policy.js'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
 import { type PolicyNote, readPolicyNote } from '../../operations/transfer/policy-note.js'
@@ -41,11 +42,10 @@ export function refuseMergedPolicies({ paths, files, database, rp, dataDir }: Ta
   const args = process.argv.slice(2)
   const others = args.filter((word, at) => !paths.includes(word) || NAMING_FLAGS.includes(args[at - 1]))
   const place = dataDir === undefined ? connectionFlagsOf(args) : ['--data-dir', dataDir]
-  const statements = [...notes.values()].map(({ name, settings = '' }) => {
-    const { duration = 'INF', shardDuration = '' } = parsePolicySettings(settings) ?? {}
-    const shard = shardDuration === '' ? '' : ` SHARD DURATION ${shardDuration}`
-    return `CREATE RETENTION POLICY ${quoteName(name)} ON ${quoteName(database)} DURATION ${duration} REPLICATION 1${shard}`
-  })
+  const statements = [...notes.values()].map(
+    ({ name, settings = '' }) =>
+      `CREATE ${printPolicy(database, { name, ...(parsePolicySettings(settings) ?? ENDLESS) })}`,
+  )
   const commands = [
     ...[...new Set([`CREATE DATABASE ${quoteName(database)}`, ...statements])].map((statement) =>
       resumeCommand(['query', ...place, '-e', statement]),

@@ -4,10 +4,10 @@
  */
 
 import type { QueryCall } from '../../client/http-client.js'
+import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { parseBindParams } from '../../daemon/http/parse-bind-params.js'
 import { type FieldType, parseQuery, printStatement, type Statement } from '../../engine/index.js'
-import { ask } from '../../operations/ask.js'
 import { OperationError } from '../failure/operation-error.js'
 
 export type SelectStatement = Extract<Statement, { kind: 'select' }>
@@ -135,7 +135,7 @@ async function readFieldTypes(
       limit: 0,
       offset: 0,
     })
-    for (const { values } of await ask(target, text, database)) {
+    for (const values of rowsOf(await runStatement(target, text, { database }))) {
       const name = String(values['fieldKey'])
       stored.set(name, (stored.get(name) ?? new Set()).add(values['fieldType'] as FieldType))
     }

@@ -5,7 +5,8 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { confirmDestruction, yesFlag } from '../../cli/confirm-destruction.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
-import { columnOf, runStatement } from '../../client/run-statement.js'
+import { listDatabases, listMeasurements } from '../../client/list-schema.js'
+import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
 
@@ -37,7 +38,7 @@ EXIT CODES
 
 /** Fails for a database that does not exist. InfluxQL would accept the drop, and the user would not see a wrong name. */
 async function countMeasurements(target: Target, database: string): Promise<number> {
-  const names = columnOf(await runStatement(target, 'SHOW DATABASES'), 'name')
+  const names = await listDatabases(target)
   if (!names.includes(database)) throw new OperationError(`database not found: ${database}`, { exit: 'missing' })
-  return columnOf(await runStatement(target, `SHOW MEASUREMENTS ON ${quoteName(database)}`), 'name').length
+  return (await listMeasurements(target, database)).length
 }

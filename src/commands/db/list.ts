@@ -4,9 +4,8 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { listFlags } from '../../cli/output/list-table.js'
 import { printTable } from '../../cli/output/print-table.js'
-import { columnOf, runStatement } from '../../client/run-statement.js'
+import { listDatabases, listPolicies } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
 
 const COLUMNS = [
   { name: 'DATABASE', align: 'left' },
@@ -41,17 +40,15 @@ export default class DbList extends BaseCommand {
 }
 
 async function readDatabases(target: Target) {
-  const names = columnOf(await runStatement(target, 'SHOW DATABASES'), 'name').map(String)
+  const names = await listDatabases(target)
   return await Promise.all(names.map(async (name) => ({ name, policies: await readPolicies(target, name) })))
 }
 
 async function readPolicies(target: Target, database: string) {
-  const series = await runStatement(target, `SHOW RETENTION POLICIES ON ${quoteName(database)}`)
-  const rows = series.flatMap(({ values = [] }) => values)
-  return rows.map(([name, duration, shardDuration, , isDefault]) => ({
-    name: String(name),
-    duration: String(duration),
-    shard_duration: String(shardDuration),
-    default: isDefault === true,
+  return (await listPolicies(target, database)).map(({ name, duration, shardGroupDuration, isDefault }) => ({
+    name,
+    duration,
+    shard_duration: shardGroupDuration,
+    default: isDefault,
   }))
 }

@@ -122,6 +122,11 @@ export function toRange({ startNs, endNs }: PlannedRange): TimeRange {
   return { startNs: BigInt(startNs), endNs: BigInt(endNs) }
 }
 
+/** The times of a policy's shard groups; none when the plan lacks the policy. */
+export function rangesOf({ policies }: BackfillPlan, retentionPolicy: string): TimeRange[] {
+  return policies.find(({ name }) => name === retentionPolicy)?.ranges.map(toRange) ?? []
+}
+
 export function windowOfPlan({ window }: BackfillPlan): TimeRange {
   return window === undefined ? ALL_TIME : toRange(window)
 }

@@ -1,11 +1,11 @@
 /** What a backfill reads from: a running InfluxDB (`ServerSource`), or its files (`FileSource`). Each has its own way to copy. */
 
+import type { FieldDigest } from '../rows/digest.js'
+import type { Slice } from '../rows/work-list.js'
 import type { BackfillPlan, PlannedMeasurement } from './backfill-plan.js'
-import type { FieldDigest } from './digest.js'
 import type { DiscoverOptions } from './discover-source.js'
 import type { PlanOptions } from './plan-backfill.js'
 import type { TypeChoice } from './settle-types.js'
-import type { Slice } from './work-list.js'
 
 export interface BackfillSource {
   /** Without `_internal`. */

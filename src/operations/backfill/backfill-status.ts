@@ -1,9 +1,10 @@
 /** Computes from plan and journal how far a backfill is, by measurement. Pure. */
 
+import type { TimeRange } from '../../engine/index.js'
+import { subtractRanges } from '../rows/time-ranges.js'
 import { upsert } from '../upsert.js'
 import { type BackfillPlan, toRange } from './backfill-plan.js'
 import { type DonePass, doneSlices, isRedone, type JournalEntry } from './journal.js'
-import { subtractRanges, type TimeRange } from './time-ranges.js'
 
 export interface BackfillStatus {
   /** null = several databases. */

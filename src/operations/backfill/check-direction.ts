@@ -3,9 +3,9 @@
  * into an InfluxDB, where it would overwrite the points to be kept.
  */
 
-import { ClientError } from '../../client/client-error.js'
 import type { HttpClient, ServerIdentity } from '../../client/http-client.js'
-import { ask } from '../ask.js'
+import { rowsOf, runStatement } from '../../client/run-statement.js'
+import { isRefused } from '../retry.js'
 
 export interface Direction {
   readonly source: HttpClient
@@ -38,12 +38,12 @@ async function isSameServer(source: HttpClient, target: HttpClient): Promise<boo
 /** Machine, process and its start, which one server tells under all its addresses; null when this user may not ask. */
 async function processOf(server: HttpClient): Promise<string | null> {
   try {
-    const rows = await ask(server, 'SHOW DIAGNOSTICS')
-    const factOf = (series: string, column: string) => rows.find((row) => row.series === series)?.values[column]
+    const found = await runStatement(server, 'SHOW DIAGNOSTICS')
+    const factOf = (series: string, column: string) => rowsOf(found, series).at(0)?.[column]
     const facts = [factOf('network', 'hostname'), factOf('system', 'PID'), factOf('system', 'started')]
     return facts.includes(undefined) ? null : facts.join(' ')
   } catch (error) {
-    if (error instanceof ClientError && error.kind !== 'unreachable') return null
+    if (isRefused(error)) return null
     throw error
   }
 }

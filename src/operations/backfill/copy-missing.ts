@@ -6,17 +6,19 @@
  * is copied: once the target computes values itself, those of the source may be partial.
  */
 
-import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
-import { HyperbyteError, rangeSetOf } from '../../engine/index.js'
+import type { TimeRange } from '../../engine/index.js'
+import { rangeSetOf } from '../../engine/index.js'
+import { isTooMuch } from '../retry.js'
+import { countValues } from '../rows/read-rows.js'
+import { subtractRanges } from '../rows/time-ranges.js'
 import { type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
 import { toDurationMs } from './carry-metadata.js'
-import { copySlice } from './copy-slice.js'
-import { countFields, type Side } from './count-values.js'
+import { copyRange } from './copy-slice.js'
 import { doneSlices } from './journal.js'
 import { outputsOf, type Place } from './query-outputs.js'
 import type { RunOptions } from './run-backfill.js'
-import { subtractRanges, type TimeRange } from './time-ranges.js'
+import { tableOf } from './settle-types.js'
 
 export interface MissingOptions extends RunOptions {
   readonly target: Target
@@ -72,22 +74,18 @@ function expiryNs({ duration }: PlannedPolicy, nowMs: number): bigint {
 
 class Search implements CopiedCounts {
   readonly #options: MissingOptions
-  readonly #source: Side
-  readonly #target: Side
   readonly #writerOf: (place: Place) => string | null
   rowCount = 0
   pointCount = 0
 
   constructor(options: MissingOptions) {
     this.#options = options
-    this.#source = { target: options.source, database: options.plan.source.database }
-    this.#target = { target: options.target, database: options.targetDatabase }
     this.#writerOf = outputsOf([options.plan])
   }
 
   /** Whether a continuous query writes it. The target then computes values too, and they may be the better ones. */
   isComputed({ retentionPolicy, name }: PlannedMeasurement): boolean {
-    return this.#writerOf({ database: this.#source.database, retentionPolicy, measurement: name }) !== null
+    return this.#writerOf({ database: this.#options.plan.source.database, retentionPolicy, measurement: name }) !== null
   }
 
   /** `ranges`: ascending, at least one. */
@@ -106,7 +104,7 @@ class Search implements CopiedCounts {
    * computed measurement the target may have more.
    */
   async #differingCount(measurement: PlannedMeasurement, span: TimeRange): Promise<number> {
-    const { choice, signal } = this.#options
+    const { source, plan, target, targetDatabase, choice, signal } = this.#options
     signal.throwIfAborted()
     // After the copy renamed or left out values of a field, its counts cannot be compared.
     const isAsItWas = choice === 'keep' || choice === 'fail'
@@ -114,14 +112,13 @@ class Search implements CopiedCounts {
     if (fields.length === 0) return 0
     try {
       const [expected, actual] = await Promise.all([
-        countFields(this.#source, measurement, fields, span),
-        countFields(this.#target, measurement, fields, span),
+        countValues({ range: span, signal, ...tableOf(source, plan.source.database, measurement) }, fields),
+        countValues({ range: span, signal, ...tableOf(target, targetDatabase, measurement) }, fields),
       ])
       const isComputed = this.isComputed(measurement)
       if (expected.every((count, i) => count === actual[i] || (isComputed && count < actual[i]))) return 0
       return Math.max(1, sum(expected))
     } catch (error) {
-      if (signal.aborted) throw signal.reason
       // The span is too large to count at once; its halves may not be.
       if (!isTooMuch(error) || span.endNs - span.startNs <= COPIED_NS_MIN) throw error
       return Number.POSITIVE_INFINITY
@@ -129,20 +126,10 @@ class Search implements CopiedCounts {
   }
 
   async #copy(measurement: PlannedMeasurement, range: TimeRange): Promise<void> {
-    const { openSink, plan } = this.#options
-    const slice = { retentionPolicy: measurement.retentionPolicy, measurement: measurement.name, ...range }
-    const { database } = plan.source
-    const tally = await copySlice(slice, openSink, { ...this.#options, database, measurement, onRows: () => {} })
+    const tally = await copyRange(measurement, range, this.#options)
     this.rowCount += tally.rowCount
     this.pointCount += tally.pointCount
   }
-}
-
-function isTooMuch(error: unknown): boolean {
-  if (error instanceof HyperbyteError) return error.code === 'query-timeout' || error.code === 'limit-exceeded'
-  return (
-    error instanceof ClientError && /timeout|timed out|time limit|memory|max-select|limit exceeded/i.test(error.message)
-  )
 }
 
 /** Halves a list of ranges, or a single range. */

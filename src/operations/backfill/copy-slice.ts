@@ -1,15 +1,12 @@
 /** Copies one slice: reads it from the source, settles the types of its fields, and writes it to a sink. */
 
 import type { Target } from '../../client/target.js'
-import type { PointColumns } from '../../engine/index.js'
-import { isValid } from '../../engine/index.js'
+import { isValid, type PointColumns, type TimeRange } from '../../engine/index.js'
 import type { RateLimiter } from '../rate-limiter.js'
-import type { PlannedMeasurement } from './backfill-plan.js'
-import { fromText, selectRowsText } from './influxql-text.js'
-import { markUnsigned } from './mark-unsigned.js'
-import { readByTags } from './read-by-tags.js'
-import { fieldTypesOf, settleTypes, type TypeChoice } from './settle-types.js'
-import type { Slice } from './work-list.js'
+import { readRows } from '../rows/read-rows.js'
+import type { Slice } from '../rows/work-list.js'
+import type { BackfillPlan, PlannedMeasurement } from './backfill-plan.js'
+import { fieldTypesOf, settleTypes, type TypeChoice, tableOf } from './settle-types.js'
 
 /** Takes the rows of one slice. */
 export interface SliceSink {
@@ -26,13 +23,13 @@ export type OpenSink = (slice: Slice) => SliceSink | Promise<SliceSink>
 
 export interface CopyOptions {
   readonly source: Target
-  readonly database: string
-  readonly measurement: PlannedMeasurement
+  readonly plan: BackfillPlan
+  readonly openSink: OpenSink
   readonly choice: TypeChoice
   /** Limits the values per second. */
   readonly limiter: RateLimiter | null
   readonly signal: AbortSignal
-  readonly onRows: (rowCount: number, pointCount: number) => void
+  readonly onRows?: (rowCount: number, pointCount: number) => void
 }
 
 export interface CopyTally {
@@ -41,29 +38,29 @@ export interface CopyTally {
   readonly pointCount: number
 }
 
-/** A failure of the source, as opposed to one of the sink. */
-export class SourceFailure extends Error {
-  override readonly cause: Error
-
-  constructor(cause: Error) {
-    super(cause.message)
-    this.cause = cause
-  }
+/** Reads a span of time in one shard group, and copies it. */
+export function copyRange(measurement: PlannedMeasurement, range: TimeRange, options: CopyOptions): Promise<CopyTally> {
+  const { source, plan, signal } = options
+  const slice = { retentionPolicy: measurement.retentionPolicy, measurement: measurement.name, ...range }
+  const rows = readRows({ range, signal, ...tableOf(source, plan.source.database, measurement) })
+  return copySlice({ slice, measurement, rows }, options)
 }
 
-/**
- * Throws `SourceFailure` when the source fails, and the sink's own error when the sink fails. It reads from the source
- * before it opens the sink, because opening may wait for the target.
- */
-export async function copySlice(slice: Slice, openSink: OpenSink, options: CopyOptions): Promise<CopyTally> {
-  const { measurement, choice, limiter, signal, onRows } = options
+interface SliceRows {
+  readonly slice: Slice
+  readonly measurement: PlannedMeasurement
+  readonly rows: AsyncIterable<PointColumns>
+}
+
+/** It reads from the source before it opens the sink, because opening may wait for the target. */
+export async function copySlice({ slice, measurement, rows }: SliceRows, options: CopyOptions): Promise<CopyTally> {
+  const { openSink, choice, limiter, signal, onRows } = options
   const fieldTypes = fieldTypesOf(measurement)
   let rowCount = 0
   let pointCount = 0
   let sink: SliceSink | null = null
   try {
-    for await (const part of readSlice(slice, options)) {
-      signal.throwIfAborted()
+    for await (const part of rows) {
       sink ??= await openSink(slice)
       const points = countValues(part)
       await limiter?.take(points, signal)
@@ -72,7 +69,7 @@ export async function copySlice(slice: Slice, openSink: OpenSink, options: CopyO
       await sink.write(columns)
       rowCount += part.rowCount
       pointCount += points
-      onRows(part.rowCount, points)
+      onRows?.(part.rowCount, points)
     }
     sink ??= await openSink(slice)
     await sink.finish()
@@ -81,26 +78,6 @@ export async function copySlice(slice: Slice, openSink: OpenSink, options: CopyO
     throw error
   }
   return { rowCount, pointCount }
-}
-
-export async function* readSlice(
-  slice: Slice,
-  { source, database, measurement, signal }: Pick<CopyOptions, 'source' | 'database' | 'measurement' | 'signal'>,
-): AsyncGenerator<PointColumns> {
-  const fields = measurement.fields.map(({ name }) => name)
-  const types = fieldTypesOf(measurement)
-  const read = (tagCondition: string) => {
-    const parts = { ...slice, fields, range: slice, tagCondition }
-    const textOf = (selection: string) => `SELECT ${selection} ${fromText(parts)}`
-    const rows = source.readColumns({ text: selectRowsText(parts), database, types, signal })
-    return markUnsigned(rows, { source, database, types, textOf, signal })
-  }
-  try {
-    yield* readByTags({ ...slice, source, database, tagKeys: measurement.tagKeys }, read)
-  } catch (error) {
-    if (signal.aborted) throw signal.reason
-    throw new SourceFailure(error as Error)
-  }
 }
 
 /** Number of values that are not null. */

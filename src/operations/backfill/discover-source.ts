@@ -4,23 +4,22 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import type { AnswerValue } from '../../client/query-answer.js'
+import { listDatabases, listPolicies } from '../../client/list-schema.js'
+import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
-import type { FieldType } from '../../engine/index.js'
-import { type AnswerRow, ask } from '../ask.js'
-import { upsert } from '../upsert.js'
+import type { TimeRange } from '../../engine/index.js'
+import { listShardGroups, listTables, shardRanges } from '../rows/list-tables.js'
+import { clipRanges } from '../rows/time-ranges.js'
 import {
   type BackfillPlan,
   namesDigestOf,
   type PlannedContinuousQuery,
-  type PlannedField,
   type PlannedMeasurement,
   type PlannedPolicy,
   type PlannedUser,
   plannedLimits,
 } from './backfill-plan.js'
-import { clipRanges, type TimeRange } from './time-ranges.js'
 
 export interface DiscoverOptions {
   readonly database: string
@@ -37,13 +36,9 @@ export interface DiscoverOptions {
 /** Names shown in a message. */
 const SHOWN_MAX = 10
 
-/** When shards have different types, a query uses the type that is first here. */
-const TYPE_ORDER: readonly FieldType[] = ['float', 'integer', 'unsigned', 'string', 'boolean']
-
 /** All databases except for `_internal`, in which InfluxDB keeps its own statistics. */
-export async function listDatabases(source: Target): Promise<string[]> {
-  const rows = await ask(source, 'SHOW DATABASES')
-  return rows.map(({ values }) => text(values['name'])).filter((name) => name !== '_internal')
+export async function listSourceDatabases(source: Target): Promise<string[]> {
+  return (await listDatabases(source)).filter((name) => name !== '_internal')
 }
 
 function someOf(names: readonly string[]): string {
@@ -54,7 +49,7 @@ function someOf(names: readonly string[]): string {
 /** Throws `missing` when the source has no such database. */
 export async function discoverSource(source: Target, options: DiscoverOptions): Promise<BackfillPlan> {
   const { database } = options
-  refuseUnknownDatabase(source.name, database, await listDatabases(source))
+  refuseUnknownDatabase(source.name, database, await listSourceDatabases(source))
   const policies = await discoverPolicies(source, options)
   const measurements: PlannedMeasurement[] = []
   for (const { name } of policies) measurements.push(...(await discoverMeasurements(source, database, name)))
@@ -119,78 +114,45 @@ export function refuseUnknown(what: string, wanted: readonly string[], existing:
 
 async function discoverPolicies(source: Target, options: DiscoverOptions): Promise<PlannedPolicy[]> {
   const { database, retentionPolicies, window, areNamesChecked } = options
-  const rows = await ask(source, `SHOW RETENTION POLICIES ON ${quoteName(database)}`)
-  const names = rows.map(({ values }) => text(values['name']))
+  const policies = await listPolicies(source, database)
+  const names = policies.map(({ name }) => name)
   if (areNamesChecked) refuseUnknown('retention policy', retentionPolicies, names)
-  const groups = await ask(source, 'SHOW SHARD GROUPS')
-  return rows
-    .map(({ values }) => ({
-      name: text(values['name']),
-      duration: text(values['duration']),
-      shardGroupDuration: text(values['shardGroupDuration']),
-      ...plannedLimits(text(values['futureWriteLimit'] ?? '0s'), text(values['pastWriteLimit'] ?? '0s')),
-      isDefault: values['default'] === true,
-    }))
+  const groups = await listShardGroups(source)
+  return policies
     .filter(({ name }) => retentionPolicies.length === 0 || retentionPolicies.includes(name))
-    .map((policy) => ({ ...policy, ranges: rangesOf(groups, database, policy.name, window) }))
+    .map(({ futureLimit, pastLimit, isDefault, ...policy }) => {
+      const times = clipRanges(shardRanges(groups, { database, retentionPolicy: policy.name }), window)
+      const ranges = times.map(({ startNs, endNs }) => ({ startNs: `${startNs}`, endNs: `${endNs}` }))
+      return { ...policy, ...plannedLimits(futureLimit, pastLimit), isDefault, ranges }
+    })
 }
 
-function rangesOf(groups: readonly AnswerRow[], database: string, policy: string, window: TimeRange) {
-  return shardRanges(groups, { database, policy, window }).map(({ startNs, endNs }) => ({
-    startNs: `${startNs}`,
-    endNs: `${endNs}`,
-  }))
-}
-
-export interface ShardPlace {
-  readonly database: string
-  readonly policy: string
-  readonly window: TimeRange
-}
-
-/** Times of a policy's shard groups inside the window, ascending; `groups` are the rows of SHOW SHARD GROUPS. */
-export function shardRanges(groups: readonly AnswerRow[], { database, policy, window }: ShardPlace): TimeRange[] {
-  const ranges = groups
-    .filter(({ values }) => values['database'] === database && values['retention_policy'] === policy)
-    .map(({ values }) => ({ startNs: parseTime(values['start_time']), endNs: parseTime(values['end_time']) }))
-    .sort((a, b) => (a.startNs < b.startNs ? -1 : 1))
-  return clipRanges(ranges, window)
-}
-
-async function discoverMeasurements(source: Target, database: string, policy: string): Promise<PlannedMeasurement[]> {
-  const place = `ON ${quoteName(database)} FROM ${quoteName(policy)}./.*/`
-  const fields = new Map<string, Map<string, Set<FieldType>>>()
-  for (const { series, values } of await ask(source, `SHOW FIELD KEYS ${place}`)) {
-    const byName = upsert(fields, series, () => new Map<string, Set<FieldType>>())
-    upsert(byName, text(values['fieldKey']), () => new Set<FieldType>()).add(text(values['fieldType']) as FieldType)
-  }
-  const tagKeys = new Map<string, string[]>()
-  for (const { series, values } of await ask(source, `SHOW TAG KEYS ${place}`)) {
-    upsert(tagKeys, series, () => []).push(text(values['tagKey']))
-  }
-  return [...fields].map(([name, byName]) => ({
-    retentionPolicy: policy,
-    name,
-    tagKeys: tagKeys.get(name) ?? [],
-    fields: [...byName].map(([field, types]): PlannedField => ({ name: field, types: inOrder(types) })),
+async function discoverMeasurements(
+  target: Target,
+  database: string,
+  retentionPolicy: string,
+): Promise<PlannedMeasurement[]> {
+  return (await listTables({ target, database, retentionPolicy })).map(({ measurement, tagKeys, types }) => ({
+    retentionPolicy,
+    name: measurement,
+    tagKeys,
+    fields: Array.from(types, ([name, all]) => ({ name, types: all })),
   }))
 }
 
 async function discoverContinuousQueries(source: Target, database: string): Promise<PlannedContinuousQuery[]> {
-  const rows = await ask(source, 'SHOW CONTINUOUS QUERIES')
-  return rows
-    .filter(({ series }) => series === database)
-    .map(({ values }) => ({ name: text(values['name']), text: text(values['query']) }))
+  const rows = rowsOf(await runStatement(source, 'SHOW CONTINUOUS QUERIES'), database)
+  return rows.map(({ name, query }) => ({ name: String(name), text: String(query) }))
 }
 
 async function discoverUsers(source: Target, database: string, warnings: string[]): Promise<PlannedUser[]> {
   try {
     const users: PlannedUser[] = []
-    for (const { values } of await ask(source, 'SHOW USERS')) {
-      const name = text(values['user'])
-      const grants = await ask(source, `SHOW GRANTS FOR ${quoteName(name)}`)
-      const grant = grants.find((row) => row.values['database'] === database)
-      users.push({ name, isAdmin: values['admin'] === true, privilege: grant ? text(grant.values['privilege']) : null })
+    for (const { user, admin } of rowsOf(await runStatement(source, 'SHOW USERS'))) {
+      const name = String(user)
+      const grants = rowsOf(await runStatement(source, `SHOW GRANTS FOR ${quoteName(name)}`))
+      const grant = grants.find((row) => row['database'] === database)
+      users.push({ name, isAdmin: admin === true, privilege: grant ? String(grant['privilege']) : null })
     }
     return users
   } catch (error) {
@@ -200,8 +162,7 @@ async function discoverUsers(source: Target, database: string, warnings: string[
 
 async function discoverSubscriptions(source: Target, database: string, warnings: string[]): Promise<string[]> {
   try {
-    const rows = await ask(source, 'SHOW SUBSCRIPTIONS')
-    return rows.filter(({ series }) => series === database).map(({ values }) => text(values['name']))
+    return rowsOf(await runStatement(source, 'SHOW SUBSCRIPTIONS'), database).map(({ name }) => String(name))
   } catch (error) {
     return warnInstead(error, 'subscriptions', warnings)
   }
@@ -212,23 +173,4 @@ function warnInstead(error: unknown, what: string, warnings: string[]): [] {
   if (!(error instanceof ClientError)) throw error
   warnings.push(`cannot list ${what}: ${error.message}`)
   return []
-}
-
-export function inOrder(types: ReadonlySet<FieldType>): FieldType[] {
-  return TYPE_ORDER.filter((type) => types.has(type))
-}
-
-function text(value: AnswerValue | undefined): string {
-  return String(value ?? '')
-}
-
-/** Parses `2023-11-13T00:00:00Z`. The year may be negative: a shard group of infinite length begins that early. */
-export function parseTime(value: AnswerValue | undefined): bigint {
-  const match = /^(-?\d+)-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d+))?Z$/.exec(text(value))
-  if (match === null) throw new ClientError('unexpected', `"${value}" is not a time`)
-  const [, year, month, day, hour, minute, second, fraction = ''] = match
-  const date = new Date(0)
-  date.setUTCFullYear(Number(year), Number(month) - 1, Number(day))
-  date.setUTCHours(Number(hour), Number(minute), Number(second))
-  return BigInt(date.getTime()) * 1_000_000n + BigInt(fraction.padEnd(9, '0').slice(0, 9))
 }

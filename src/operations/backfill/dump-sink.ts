@@ -13,9 +13,9 @@ import { createGzip, type Gzip } from 'node:zlib'
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
 import { makeDirectory, type PointColumns, syncPath } from '../../engine/index.js'
 import type { RejectedLines } from '../rejected-lines.js'
+import type { Slice } from '../rows/work-list.js'
 import type { SliceSink } from './copy-slice.js'
 import { encodeFileName } from './encode-file-name.js'
-import type { Slice } from './work-list.js'
 
 export interface DumpSinkOptions {
   readonly directory: string

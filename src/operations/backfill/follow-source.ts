@@ -4,13 +4,14 @@
  * and continuous queries. For a small share of the time it counts values, to find points that came even later.
  */
 
+import type { TimeRange } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
 import { sleepUnlessAborted } from '../rate-limiter.js'
-import type { BackfillPlan } from './backfill-plan.js'
+import { clipRanges } from '../rows/time-ranges.js'
+import { rangesOf } from './backfill-plan.js'
 import { type CopiedCounts, copyMissing, type MissingOptions } from './copy-missing.js'
-import { copySlice } from './copy-slice.js'
+import { copyRange } from './copy-slice.js'
 import type { Journal } from './journal.js'
-import { clipRanges, type TimeRange } from './time-ranges.js'
 
 const NS_PER_MS = 1_000_000n
 
@@ -88,22 +89,14 @@ async function copyNewPoints(followed: Followed, isCounted: boolean, options: Fo
 }
 
 async function copyWindow(options: Omit<MissingOptions, 'nowMs'>, window: TimeRange): Promise<CopiedCounts> {
-  const { plan, openSink } = options
-  const { database } = plan.source
+  const { plan } = options
   const total = { rowCount: 0, pointCount: 0 }
   for (const measurement of plan.measurements) {
-    const { retentionPolicy, name } = measurement
-    for (const range of clipRanges(rangesOf(plan, retentionPolicy), window)) {
-      const slice = { retentionPolicy, measurement: name, ...range }
-      const tally = await copySlice(slice, openSink, { ...options, database, measurement, onRows: () => {} })
+    for (const range of clipRanges(rangesOf(plan, measurement.retentionPolicy), window)) {
+      const tally = await copyRange(measurement, range, options)
       total.rowCount += tally.rowCount
       total.pointCount += tally.pointCount
     }
   }
   return total
-}
-
-function rangesOf(plan: BackfillPlan, retentionPolicy: string): TimeRange[] {
-  const { ranges } = plan.policies.find(({ name }) => name === retentionPolicy)!
-  return ranges.map(({ startNs, endNs }) => ({ startNs: BigInt(startNs), endNs: BigInt(endNs) }))
 }

@@ -6,8 +6,8 @@
  */
 
 import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs'
+import type { TimeRange } from '../../engine/index.js'
 import type { SourceDamage } from '../influx-files/shard.js'
-import type { TimeRange } from './time-ranges.js'
 
 export interface DoneSlice extends TimeRange {
   readonly retentionPolicy: string

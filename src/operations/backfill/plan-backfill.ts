@@ -4,10 +4,11 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
-import type { BackfillPlan, PlannedMeasurement, PlannedRange } from './backfill-plan.js'
-import { countFields } from './count-values.js'
+import type { TimeRange } from '../../engine/index.js'
+import { countValues } from '../rows/read-rows.js'
+import { type BackfillPlan, type PlannedMeasurement, rangesOf } from './backfill-plan.js'
 import { type DiscoverOptions, discoverSource } from './discover-source.js'
-import type { TimeRange } from './time-ranges.js'
+import { tableOf } from './settle-types.js'
 
 export interface PlanOptions extends Omit<DiscoverOptions, 'version' | 'nowMs'> {
   readonly isEstimated: boolean
@@ -31,19 +32,14 @@ export async function planBackfill(source: HttpClient, options: PlanOptions): Pr
 async function estimate(source: HttpClient, plan: BackfillPlan): Promise<number | null> {
   const deadlineMs = performance.now() + ESTIMATE_MS_MAX
   const samples = plan.measurements.map((measurement) => {
-    const { ranges } = plan.policies.find(({ name }) => name === measurement.retentionPolicy)!
-    return { measurement, ranges: fromMiddle(ranges), countedCount: 0, sum: 0 }
+    return { measurement, ranges: fromMiddle(rangesOf(plan, measurement.retentionPolicy)), countedCount: 0, sum: 0 }
   })
   const roundCount = Math.max(0, ...samples.map(({ ranges }) => ranges.length))
   for (let round = 0; round < roundCount; round++) {
     for (const sample of samples) {
       if (round >= sample.ranges.length) continue
       if (performance.now() > deadlineMs) return extrapolate(samples)
-      const { startNs, endNs } = sample.ranges[round]
-      sample.sum += await countValues(source, plan, sample.measurement, {
-        startNs: BigInt(startNs),
-        endNs: BigInt(endNs),
-      })
+      sample.sum += await countOrZero(source, plan, sample.measurement, sample.ranges[round])
       sample.countedCount++
     }
   }
@@ -51,7 +47,7 @@ async function estimate(source: HttpClient, plan: BackfillPlan): Promise<number 
 }
 
 interface Sample {
-  readonly ranges: readonly PlannedRange[]
+  readonly ranges: readonly TimeRange[]
   countedCount: number
   sum: number
 }
@@ -72,7 +68,7 @@ function fromMiddle<T>(items: readonly T[]): T[] {
 }
 
 /** 0 when the source refuses to count. */
-async function countValues(
+async function countOrZero(
   source: HttpClient,
   plan: BackfillPlan,
   measurement: PlannedMeasurement,
@@ -80,7 +76,7 @@ async function countValues(
 ): Promise<number> {
   const fields = measurement.fields.map(({ name }) => name)
   try {
-    const counts = await countFields({ target: source, database: plan.source.database }, measurement, fields, range)
+    const counts = await countValues({ range, ...tableOf(source, plan.source.database, measurement) }, fields)
     return counts.reduce((sum, count) => sum + count, 0)
   } catch (error) {
     if (!(error instanceof ClientError)) throw error

@@ -4,9 +4,9 @@
  * measurements that it names stay.
  */
 
+import type { TimeRange } from '../../engine/index.js'
 import { type BackfillPlan, isEdited, type PlannedMeasurement, toRange } from './backfill-plan.js'
 import type { BackfillSource } from './backfill-source.js'
-import type { TimeRange } from './time-ranges.js'
 
 /** What the user chose, for plans of versions that did not store it. */
 export interface PlanScope {

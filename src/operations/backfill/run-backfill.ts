@@ -4,35 +4,27 @@
  * halves.
  */
 
-import type { Target } from '../../client/target.js'
+import type { PointColumns, TimeRange } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
-import type { RateLimiter } from '../rate-limiter.js'
+import { SliceReader } from '../rows/slice-reader.js'
+import { type PlannedWork, type Slice, WorkList } from '../rows/work-list.js'
 import type { BackfillPlan, PlannedMeasurement } from './backfill-plan.js'
 import { sliceCountOf, toRange } from './backfill-plan.js'
-import { copySlice, type OpenSink, SourceFailure } from './copy-slice.js'
+import { type CopyOptions, copySlice } from './copy-slice.js'
 import { doneSlices, type Journal } from './journal.js'
-import type { TypeChoice } from './settle-types.js'
-import { SlicePatience } from './slice-patience.js'
+import { tableOf } from './settle-types.js'
 import type { SourceGuard } from './source-guard.js'
-import type { TimeRange } from './time-ranges.js'
-import { type PlannedWork, type Slice, WorkList } from './work-list.js'
 
-export interface RunOptions {
-  readonly source: Target
-  readonly plan: BackfillPlan
+export interface RunOptions extends Omit<CopyOptions, 'onRows'> {
   readonly journal: Journal
-  readonly choice: TypeChoice
   /** Slices copied at the same time. */
   readonly jobCount: number
   /** When a slice has more values than this, the next ones are made shorter. */
   readonly slicePointCount: number
-  readonly limiter: RateLimiter | null
   readonly guard: SourceGuard
   readonly progress: ProgressSink
-  readonly signal: AbortSignal
   /** Number of points rejected so far. */
   readonly rejectedCount: () => number
-  readonly openSink: OpenSink
   /** Name of the slice's file in a dump. Called after the slice is written and before the journal notes it. */
   readonly fileOf: (slice: Slice) => string | undefined
 }
@@ -92,7 +84,7 @@ class Run {
   readonly #measurements: ReadonlyMap<string, PlannedMeasurement>
   readonly #tally: RunTally = { ...NO_TALLY }
   readonly #plannedCount: number
-  readonly #patience: SlicePatience
+  readonly #reader: SliceReader
   /** Stops all jobs when one of them fails. */
   readonly #stop = new AbortController()
   readonly #signal: AbortSignal
@@ -108,8 +100,12 @@ class Run {
     )
     this.#plannedCount = sliceCountOf(options.plan)
     this.#signal = AbortSignal.any([options.signal, this.#stop.signal])
-    const warn = (message: string): void => options.progress.warn(message)
-    this.#patience = new SlicePatience({ work: this.#work, warn, signal: this.#signal })
+    this.#reader = new SliceReader({
+      work: this.#work,
+      tableOf: (slice) => tableOf(options.source, options.plan.source.database, this.#measurementOf(slice)),
+      warn: (message) => options.progress.warn(message),
+      signal: this.#signal,
+    })
   }
 
   async run(): Promise<RunTally> {
@@ -125,54 +121,43 @@ class Run {
 
   async #job(): Promise<void> {
     try {
-      for (let slice = this.#work.take(); slice !== null; slice = this.#work.take()) {
-        await this.#options.guard.pass(this.#signal)
-        await this.#copy(slice)
-      }
+      await this.#reader.run((slice, rows) => this.#copy(slice, rows))
     } catch (error) {
       this.#stop.abort(STOPPED)
       throw error
     }
   }
 
-  async #copy(slice: Slice): Promise<void> {
-    const { source, plan, choice, limiter, journal, openSink, fileOf, slicePointCount, rejectedCount } = this.#options
-    const measurement = this.#measurements.get(keyOf(slice.retentionPolicy, slice.measurement))!
+  async #copy(slice: Slice, rows: AsyncIterable<PointColumns>): Promise<void> {
+    const { guard, journal, fileOf, slicePointCount, rejectedCount } = this.#options
+    await guard.pass(this.#signal)
     const startedMs = performance.now()
     const rejectedBefore = rejectedCount()
-    try {
-      const tally = await copySlice(slice, openSink, {
-        source,
-        database: plan.source.database,
-        measurement,
-        choice,
-        limiter,
-        signal: this.#signal,
-        onRows: (rowCount, pointCount) => {
-          this.#tally.rowCount += rowCount
-          this.#tally.pointCount += pointCount
-          this.#report()
-        },
-      })
-      const elapsedMs = Math.round(performance.now() - startedMs)
-      const rejected = rejectedCount() - rejectedBefore
-      const file = fileOf(slice)
-      journal.append({
-        kind: 'done',
-        ...slice,
-        ...tally,
-        rejectedCount: rejected,
-        elapsedMs,
-        ...(file !== undefined && { file }),
-      })
-      this.#patience.afterSuccess()
-      this.#tally.sliceCount++
-      this.#work.finish(slice, tally.pointCount / slicePointCount)
+    const onRows = (rowCount: number, pointCount: number): void => {
+      this.#tally.rowCount += rowCount
+      this.#tally.pointCount += pointCount
       this.#report()
-    } catch (error) {
-      if (!(error instanceof SourceFailure) || this.#signal.aborted) throw error
-      await this.#patience.afterFailure(slice, error.cause)
     }
+    const measurement = this.#measurementOf(slice)
+    const tally = await copySlice({ slice, measurement, rows }, { ...this.#options, signal: this.#signal, onRows })
+    const elapsedMs = Math.round(performance.now() - startedMs)
+    const rejected = rejectedCount() - rejectedBefore
+    const file = fileOf(slice)
+    journal.append({
+      kind: 'done',
+      ...slice,
+      ...tally,
+      rejectedCount: rejected,
+      elapsedMs,
+      ...(file !== undefined && { file }),
+    })
+    this.#tally.sliceCount++
+    this.#work.finish(slice, tally.pointCount / slicePointCount)
+    this.#report()
+  }
+
+  #measurementOf({ retentionPolicy, measurement }: Slice): PlannedMeasurement {
+    return this.#measurements.get(keyOf(retentionPolicy, measurement))!
   }
 
   #report(): void {

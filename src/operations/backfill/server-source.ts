@@ -1,14 +1,13 @@
 /** A running InfluxDB 1.x as the source of a backfill. It is asked with InfluxQL. */
 
 import type { HttpClient } from '../../client/http-client.js'
+import { digestOf, type FieldDigest } from '../rows/digest.js'
+import { countValues, type Reading, readRows } from '../rows/read-rows.js'
 import type { BackfillPlan } from './backfill-plan.js'
 import type { BackfillSource, SliceCall } from './backfill-source.js'
-import { readSlice } from './copy-slice.js'
-import { countFields } from './count-values.js'
-import { type FieldDigest, SliceDigest } from './digest.js'
-import { type DiscoverOptions, discoverSource, listDatabases } from './discover-source.js'
+import { type DiscoverOptions, discoverSource, listSourceDatabases } from './discover-source.js'
 import { type PlanOptions, planBackfill } from './plan-backfill.js'
-import { fieldTypesOf, settleTypes } from './settle-types.js'
+import { settleTypes, tableOf } from './settle-types.js'
 
 export class ServerSource implements BackfillSource {
   readonly kind = 'server'
@@ -19,7 +18,7 @@ export class ServerSource implements BackfillSource {
   }
 
   listDatabases(): Promise<string[]> {
-    return listDatabases(this.client)
+    return listSourceDatabases(this.client)
   }
 
   plan(options: PlanOptions): Promise<BackfillPlan> {
@@ -30,15 +29,16 @@ export class ServerSource implements BackfillSource {
     return discoverSource(this.client, options)
   }
 
-  async digest({ plan, measurement, slice, choice, signal }: SliceCall): Promise<Map<string, FieldDigest>> {
-    const fieldTypes = fieldTypesOf(measurement)
-    const digest = new SliceDigest()
-    const reading = { source: this.client, database: plan.source.database, measurement, signal }
-    for await (const part of readSlice(slice, reading)) digest.add(settleTypes(part, fieldTypes, choice).columns)
-    return digest.fields()
+  async digest(call: SliceCall): Promise<Map<string, FieldDigest>> {
+    const reading = this.#readingOf(call)
+    return (await digestOf(readRows(reading), (part) => settleTypes(part, reading.types, call.choice).columns)).fields()
   }
 
-  count({ plan, measurement, slice }: SliceCall, fields: readonly string[]): Promise<number[]> {
-    return countFields({ target: this.client, database: plan.source.database }, measurement, fields, slice)
+  count(call: SliceCall, fields: readonly string[]): Promise<number[]> {
+    return countValues(this.#readingOf(call), fields)
+  }
+
+  #readingOf({ plan, measurement, slice: range, signal }: SliceCall): Reading {
+    return { range, signal, ...tableOf(this.client, plan.source.database, measurement) }
   }
 }

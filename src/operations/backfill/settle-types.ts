@@ -8,7 +8,10 @@
  * Pure: columns in, columns out.
  */
 
+import type { FieldTypes } from '../../client/list-schema.js'
+import type { Target } from '../../client/target.js'
 import { type FieldColumn, type FieldType, isValid, type PointColumns } from '../../engine/index.js'
+import type { Table } from '../rows/list-tables.js'
 import type { PlannedMeasurement } from './backfill-plan.js'
 
 export const TYPE_CHOICES = ['fail', 'keep', 'float', 'suffix', 'skip'] as const
@@ -20,11 +23,15 @@ export interface SettledColumns {
   readonly skipped: PointColumns | null
 }
 
-/** For each field of a measurement, its types in order of precedence. */
-export type FieldTypes = ReadonlyMap<string, readonly FieldType[]>
-
+/** The types of each field are in order of precedence. */
 export function fieldTypesOf({ fields }: PlannedMeasurement): FieldTypes {
   return new Map(fields.map(({ name, types }) => [name, types]))
+}
+
+/** The planned measurement in a database of the source or of the target. */
+export function tableOf(target: Target, database: string, planned: PlannedMeasurement): Table {
+  const { retentionPolicy, name: measurement } = planned
+  return { target, database, retentionPolicy, measurement, types: fieldTypesOf(planned) }
 }
 
 type NameAndType = Pick<FieldColumn, 'name' | 'type'>

@@ -6,26 +6,26 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
+import type { TimeRange } from '../../engine/index.js'
 import { ALL_TIME, type FieldType, HyperbyteError } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
+import { compareDigests, type Difference, digestOf, type FieldDigest } from '../rows/digest.js'
+import { countValues, readRows } from '../rows/read-rows.js'
+import { clipRanges, oldestKeptNs, subtractRanges } from '../rows/time-ranges.js'
+import type { Slice } from '../rows/work-list.js'
 import { upsert } from '../upsert.js'
 import {
   type BackfillPlan,
   hasWriteLimit,
   type PlannedMeasurement,
   type PlannedPolicy,
-  toRange,
+  rangesOf,
 } from './backfill-plan.js'
 import type { BackfillSource } from './backfill-source.js'
 import { limitsText, toDurationMs } from './carry-metadata.js'
-import { readSlice } from './copy-slice.js'
-import { countFields } from './count-values.js'
-import { compareDigests, type Difference, type FieldDigest, SliceDigest } from './digest.js'
 import { discoverSource } from './discover-source.js'
 import { refreshPlan } from './refresh-plan.js'
-import { fieldTypesOf, settledField, type TypeChoice } from './settle-types.js'
-import { clipRanges, oldestKeptNs, subtractRanges, type TimeRange } from './time-ranges.js'
-import type { Slice } from './work-list.js'
+import { fieldTypesOf, settledField, type TypeChoice, tableOf } from './settle-types.js'
 
 export interface VerifyOptions {
   readonly source: BackfillSource
@@ -181,11 +181,6 @@ function keptBy(plans: readonly BackfillPlan[], retentionPolicy: string, nowMs: 
   return { ...ALL_TIME, startNs: oldestKeptNs(Math.min(...durations), nowMs) }
 }
 
-function rangesOf(plan: BackfillPlan, retentionPolicy: string): TimeRange[] {
-  const policy = plan.policies.find(({ name }) => name === retentionPolicy)
-  return (policy?.ranges ?? []).map(toRange)
-}
-
 /** After the copy renamed or left out values of a field, its counts cannot be compared. */
 function needsReading({ fields }: PlannedMeasurement, choice: TypeChoice): boolean {
   return choice !== 'keep' && choice !== 'fail' && fields.some(({ types }) => types.length > 1)
@@ -199,7 +194,7 @@ async function compareCounts(
   const none = names.map(() => 0)
   const [expected, actual] = await Promise.all([
     isHere ? source.count({ plan, measurement, slice, choice, signal }, names) : none,
-    isThere ? countFields({ target, database: targetDatabase }, measurement, names, slice) : none,
+    isThere ? countValues({ range: slice, signal, ...tableOf(target, targetDatabase, measurement) }, names) : none,
   ])
   const differences: Difference[] = []
   for (const [i, field] of names.entries()) {
@@ -217,15 +212,14 @@ async function compareRows(
   const digests = isHere
     ? await source.digest({ plan, measurement, slice, choice, signal })
     : new Map<string, FieldDigest>()
-  const actual = new SliceDigest()
   const settled = settledMeasurement(measurement, choice)
   const names = new Set(settled.fields.map(({ name }) => name))
   const fields = [...settled.fields, ...extraFields.filter(({ name }) => !names.has(name))]
-  const there = { source: target, database: targetDatabase, measurement: { ...settled, fields }, signal }
-  if (isThere) for await (const part of readSlice(slice, there)) actual.add(part)
+  const there = { range: slice, signal, ...tableOf(target, targetDatabase, { ...settled, fields }) }
+  const actual = isThere ? (await digestOf(readRows(there))).fields() : new Map()
   let pointCount = 0
   for (const { count } of digests.values()) pointCount += count
-  return { pointCount, differences: compareDigests(digests, actual.fields()) }
+  return { pointCount, differences: compareDigests(digests, actual) }
 }
 
 /** The measurement with the fields and types that the copy gave it in the target. */

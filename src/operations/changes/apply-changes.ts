@@ -5,14 +5,14 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import { ENDLESS, ensureDatabase, ensurePolicy } from '../../client/ensure-policy.js'
 import { isRefusal } from '../../client/find-rejected.js'
-import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
 import { BatchWriter, type BatchWriterOptions, type WriteTotals } from '../../client/write-batches.js'
 import { decodeSeriesKey, type FieldColumn, type PointChange, type PointColumns } from '../../engine/index.js'
+import { outlast } from '../retry.js'
 import { applyRemoval } from './apply-removal.js'
-import { outlast } from './outlast.js'
 import type { Section } from './split-changes.js'
 
 interface Place {
@@ -130,11 +130,9 @@ class PointWriter {
 /** The feed does not say how long a policy keeps points, so a new one keeps them forever. */
 async function createPlace({ database, retentionPolicy }: Place, { target, warn }: ApplyOptions): Promise<void> {
   const name = `${quoteName(retentionPolicy)} ON ${quoteName(database)}`
-  const create = `CREATE RETENTION POLICY ${name} DURATION INF REPLICATION 1`
   try {
-    await runStatement(target, `CREATE DATABASE ${quoteName(database)}`)
-    const policies = await runStatement(target, `SHOW RETENTION POLICIES ON ${quoteName(database)}`)
-    if (!columnOf(policies, 'name').includes(retentionPolicy)) await runStatement(target, create)
+    await ensureDatabase(target, database)
+    await ensurePolicy(target, database, { name: retentionPolicy, ...ENDLESS })
   } catch (error) {
     if (!(error instanceof ClientError) || error.kind !== 'denied') throw error
     const hint = 'create it as an admin, then run both commands again'

@@ -2,7 +2,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
-import { outlast } from './outlast.js'
+import { outlast } from '../retry.js'
 
 export interface FetchOptions {
   /** A position, `oldest` or `now`. */

@@ -5,12 +5,12 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import { listPolicies } from '../../client/list-schema.js'
+import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
 import { earlier, later } from '../../engine/client.js'
 import type { PastQuery, TimeRange } from '../../engine/index.js'
-import { ask } from '../ask.js'
 
 export interface PastRunRequest {
   readonly target: Target
@@ -64,14 +64,13 @@ export async function planPastRun(request: PastRunRequest): Promise<PastRunPlan>
 }
 
 /** The target's policy counts too: it refuses older points. */
-async function readRetention({ target, query, nowNs, signal }: PastRunRequest): Promise<() => Floor | null> {
+async function readRetention({ target, query, nowNs }: PastRunRequest): Promise<() => Floor | null> {
   const limited: { readonly durationNs: bigint; readonly reason: string }[] = []
   for (const { database, retentionPolicy } of query.policies) {
-    const rows = await ask(target, `SHOW RETENTION POLICIES ON ${quoteName(database)}`, database, signal)
     const name = `${database}.${retentionPolicy}`
-    const duration = rows.find(({ values }) => values['name'] === retentionPolicy)?.values['duration']
+    const duration = (await listPolicies(target, database)).find((policy) => policy.name === retentionPolicy)?.duration
     if (duration === undefined) throw new ClientError('missing', `retention policy not found: ${name}`)
-    const ms = parseDurationMs(String(duration).replace(/\.\d+s$/, 's'))
+    const ms = parseDurationMs(duration.replace(/\.\d+s$/, 's'))
     if (ms === null) throw new ClientError('unexpected', `cannot read the duration of ${name}: ${duration}`)
     const reason = `the retention policy ${name} keeps points for ${duration}`
     if (ms > 0) limited.push({ durationNs: BigInt(ms) * NS_PER_MS, reason })
@@ -97,8 +96,11 @@ async function readSourceStart(request: PastRunRequest, askedNs: bigint) {
 }
 
 async function readOldest({ target, database, signal }: PastRunRequest, from: string): Promise<bigint | null> {
-  const rows = await ask(target, `SELECT *::field FROM ${from} LIMIT 1`, database, signal)
-  return rows.length === 0 ? null : rows.map(({ values }) => BigInt(values['time']!)).reduce(earlier)
+  const times = columnOf(
+    await runStatement(target, `SELECT *::field FROM ${from} LIMIT 1`, { database, signal }),
+    'time',
+  )
+  return times.length === 0 ? null : times.map((time) => BigInt(time!)).reduce(earlier)
 }
 
 /** Returns the start of the first bucket that needs no point before `keptNs`. */

@@ -3,10 +3,10 @@
  * same points, so the start of the current slice is all the state of a run.
  */
 
+import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { TimeRange } from '../../engine/index.js'
-import { ask } from '../ask.js'
 import type { ProgressSink } from '../progress.js'
-import { retryBusy } from '../retry-busy.js'
+import { retryBusy } from '../retry.js'
 import { type PastRunRequest, planPastRun, type SkippedBuckets } from './plan-past-run.js'
 
 export interface PastRunOptions extends PastRunRequest {
@@ -36,8 +36,8 @@ export async function runPast(options: PastRunOptions): Promise<PastRunTotals> {
     const floor = plan.retained()
     const fromNs = floor !== null && floor.startNs > startNs ? floor.startNs : startNs
     if (fromNs < endNs) {
-      const [row] = await ask(target, query.selectOver({ startNs: fromNs, endNs }, nowNs()), database, signal)
-      pointCount += Number(row.values['written'])
+      const text = query.selectOver({ startNs: fromNs, endNs }, nowNs())
+      pointCount += Number(columnOf(await runStatement(target, text, { database, signal }), 'written')[0])
     }
     if (fromNs > startNs) skipped.push({ startNs, endNs: fromNs < endNs ? fromNs : endNs, reason: floor!.reason })
   }

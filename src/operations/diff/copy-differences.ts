@@ -9,7 +9,6 @@ import { ColumnWriter } from '../column-writer.js'
 import { rejectRows } from '../reject-rows.js'
 import { RejectedLines } from '../rejected-lines.js'
 import type { DifferingPart } from './diff-targets.js'
-import { selectFields } from './select-fields.js'
 import { SideReader, type SideReaderOptions } from './side-reader.js'
 
 export interface CopyDifferencesOptions extends Omit<SideReaderOptions, 'databaseAs'> {
@@ -41,15 +40,14 @@ export async function copyDifferences(
     const database = toDatabase ?? table.database
     const place = { target: to, database, retentionPolicy, isCompressed: true }
     const writer = new ColumnWriter({ ...place, refusals: rejectRows({ ...place, rejected, signal }), signal })
-    const selections = selectFields([fields])
-    const ranges = await reader.rangesOf(table, selections, range)
+    const ranges = await reader.rangesOf(table, fields, range)
     const onProgress = (_fraction: number, count: number): void => {
       rowCount += count
       onRows(count)
     }
     // When a slice has to be read again, its rows are written again, which changes nothing.
     const gathering = { add: (columns: PointColumns) => writer.add(columns), keep: () => {} }
-    await reader.read({ table, selections, ranges, onProgress }, () => gathering)
+    await reader.read({ table, types: fields, ranges, onProgress }, () => gathering)
     await writer.drain()
   }
   await to.flush()

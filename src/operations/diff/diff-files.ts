@@ -5,9 +5,9 @@
  */
 
 import type { DebugFile, DebugTable } from '../../client/documents/debug-documents.js'
-import { parseTime } from '../backfill/discover-source.js'
-import type { TimeRange } from '../backfill/time-ranges.js'
-import { endOfDay } from './day-hashes.js'
+import type { TimeRange } from '../../engine/index.js'
+import { parseTime } from '../rows/list-tables.js'
+import { dayOf } from '../rows/time-ranges.js'
 import type { DiffTable } from './side-reader.js'
 
 export interface FileDifference {
@@ -58,7 +58,7 @@ function diffShardGroup(
   const [{ database, retention_policy, measurement, bucket }] = differing
   const isThere = ({ table }: DifferingDay): boolean =>
     table.database === database && table.policy === retention_policy && table.measurement === measurement
-  const ranges = days.filter(isThere).map(({ dayNs }) => ({ startNs: dayNs, endNs: endOfDay(dayNs) }))
+  const ranges = days.filter(isThere).map(({ dayNs }) => dayOf(dayNs))
   return [
     {
       database,

@@ -6,19 +6,17 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { DebugFile } from '../../client/documents/debug-documents.js'
+import { type FieldTypes, listDatabases, listFields, listMeasurements, listPolicies } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { formatDay } from '../../client/text/format-number.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
-import type { FieldType, PointColumns } from '../../engine/index.js'
-import type { AnswerRow } from '../ask.js'
-import type { TimeRange } from '../backfill/time-ranges.js'
+import { intersection, type PointColumns, type TimeRange } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
 import type { RateLimiter } from '../rate-limiter.js'
-import { type DayFacts, DayHashes, endOfDay } from './day-hashes.js'
+import { type DayDigest, Digest } from '../rows/digest.js'
+import { dayOf } from '../rows/time-ranges.js'
 import { type DifferingDay, diffFiles, type FileDifference } from './diff-files.js'
 import { printRows } from './print-rows.js'
-import { type FieldTypesByName, type Selection, selectFields } from './select-fields.js'
-import { type DiffTable, SideReader, type TableReading } from './side-reader.js'
+import { type DiffTable, joinTypes, SideReader, type TableReading } from './side-reader.js'
 
 export type DiffLevel = 'metadata' | 'bucket' | 'file' | 'row'
 
@@ -60,7 +58,7 @@ export interface DifferingPart {
   /** Number of rows in `a`; null when they were not counted, because `b` lacks the measurement. */
   readonly rowCount: number | null
   /** Types of the fields in `a`. */
-  readonly fields: FieldTypesByName
+  readonly fields: FieldTypes
   /** Why the rows cannot be copied; null when they can. */
   readonly obstacle: string | null
 }
@@ -90,15 +88,15 @@ export async function diffTargets(a: Target, b: Target, options: DiffOptions): P
 
 interface TableToCompare {
   readonly table: DiffTable
-  readonly fields: Both<FieldTypesByName>
-  readonly selections: readonly Selection[]
+  readonly fields: Both<FieldTypes>
+  readonly types: FieldTypes
   /** Spans of time in which each side may have rows. */
   readonly ranges: Both<readonly TimeRange[]>
 }
 
 interface DayToCompare {
   readonly table: DiffTable
-  readonly selections: readonly Selection[]
+  readonly types: FieldTypes
   readonly range: TimeRange
   /** Number of rows on the side that has more. */
   readonly rowCount: number
@@ -170,7 +168,8 @@ class Diff {
     const { databases } = this.#options
     const isWanted = (name: string) => name !== '_internal'
     const [namesA, namesB] = await this.#both(async (reader) => {
-      const names = textsOf(await reader.askOnce('SHOW DATABASES'), 'name')
+      // The first request is not repeated: when a server does not answer it, the address is wrong.
+      const names = await listDatabases(reader.target)
       return databases === null
         ? names.filter(isWanted)
         : databases.filter((name) => names.includes(reader.nameOf(name)))
@@ -206,27 +205,20 @@ class Diff {
   async #addTable(table: DiffTable): Promise<void> {
     const fields = await this.#both((reader) => readFields(reader, table))
     this.#common('field', `${nameOf(table)}.`, printTypes(fields[0]), printTypes(fields[1]))
-    const selections = selectFields(fields)
+    const types = joinTypes(...fields)
     const isRead = this.#options.level !== 'metadata'
-    const ranges = await this.#both(async (reader) =>
-      isRead ? await reader.rangesOf(table, selections, this.#window) : [],
-    )
-    this.tables.push({ table, fields, selections, ranges })
+    const ranges = await this.#both(async (reader) => (isRead ? await reader.rangesOf(table, types, this.#window) : []))
+    this.tables.push({ table, fields, types, ranges })
     this.#report('metadata', 0)
   }
 
-  #addPart(table: DiffTable, range: TimeRange, rowCount: number | null, fields: FieldTypesByName): void {
+  #addPart(table: DiffTable, range: TimeRange, rowCount: number | null, fields: FieldTypes): void {
     const [mixed] = [...fields].filter(([, types]) => types.length > 1).map(([name]) => name)
     const obstacle = mixed === undefined ? null : `the field ${mixed} has several types`
     this.parts.push({ table, range, rowCount, fields, obstacle })
   }
 
-  #clipped({ startNs, endNs }: TimeRange): TimeRange {
-    const { startNs: from, endNs: to } = this.#window
-    return { startNs: from > startNs ? from : startNs, endNs: to < endNs ? to : endNs }
-  }
-
-  async #diffTable({ table, fields, selections, ranges }: TableToCompare): Promise<void> {
+  async #diffTable({ table, fields, types, ranges }: TableToCompare): Promise<void> {
     const fractions = [0, 0]
     const [daysA, daysB] = await this.#both((reader, side) => {
       const onProgress = (fraction: number, rowCount: number): void => {
@@ -234,7 +226,7 @@ class Diff {
         this.#readCount += rowCount
         this.#report(nameOf(table), fractions[0] + fractions[1])
       }
-      return readDays(reader, { table, selections, ranges: ranges[side], onProgress })
+      return readDays(reader, { table, types, ranges: ranges[side], onProgress })
     })
     for (const facts of daysA.values()) this.rowCounts.a += facts.rowCount
     for (const facts of daysB.values()) this.rowCounts.b += facts.rowCount
@@ -243,19 +235,19 @@ class Diff {
       if (a?.rowCount === b?.rowCount && a?.hash === b?.hash) continue
       this.#note('bucket', `${nameOf(table)} ${formatDay(day)}`, printFacts(a), printFacts(b))
       this.#days.push({ table, dayNs: day })
-      const range = this.#clipped({ startNs: day, endNs: endOfDay(day) })
+      const range = intersection(dayOf(day), this.#window)
       if (a !== undefined) this.#addPart(table, range, a.rowCount, fields[0])
       if (this.#options.level !== 'row') continue
       const rowCount = Math.max(a?.rowCount ?? 0, b?.rowCount ?? 0)
-      await this.#diffRows({ table, selections, range, rowCount })
+      await this.#diffRows({ table, types, range, rowCount })
     }
   }
 
   /** Compares the day piece by piece, so that memory does not grow with the number of rows. */
-  async #diffRows({ table, selections, range, rowCount }: DayToCompare): Promise<void> {
+  async #diffRows({ table, types, range, rowCount }: DayToCompare): Promise<void> {
     let namedCount = 0
     for (const piece of cut(range, Math.ceil(rowCount / PRINTED_ROWS))) {
-      const [a, b] = await this.#both((reader) => readTexts(reader, table, selections, piece))
+      const [a, b] = await this.#both((reader) => readTexts(reader, table, types, piece))
       for (const point of [...new Set([...a.keys(), ...b.keys()])].sort()) {
         if (a.get(point) === b.get(point)) continue
         if (++namedCount > this.#options.rowCountMax) return
@@ -306,24 +298,24 @@ class Diff {
   }
 }
 
-async function readDays(reader: SideReader, reading: TableReading): Promise<Map<bigint, DayFacts>> {
-  const total = new DayHashes()
+async function readDays(reader: SideReader, reading: TableReading): Promise<Map<bigint, DayDigest>> {
+  const total = new Digest()
   await reader.read(reading, () => {
-    const hashes = new DayHashes()
-    return { add: (columns) => hashes.add(columns), keep: () => total.merge(hashes) }
+    const digest = new Digest()
+    return { add: (columns) => digest.add(columns), keep: () => total.merge(digest) }
   })
-  return total.facts()
+  return total.days()
 }
 
 /** Point → text of its fields. */
 async function readTexts(
   reader: SideReader,
   table: DiffTable,
-  selections: readonly Selection[],
+  types: FieldTypes,
   range: TimeRange,
 ): Promise<Map<string, string>> {
   const texts = new Map<string, string>()
-  await reader.read({ table, selections, ranges: [range], onProgress: () => {} }, () => {
+  await reader.read({ table, types, ranges: [range] }, () => {
     const rows = new Map<string, string>()
     const add = (columns: PointColumns): void => {
       for (const { point, fields } of printRows(columns)) {
@@ -349,7 +341,7 @@ function nameOf({ database, policy, measurement }: DiffTable): string {
   return `${database}.${policy}.${measurement}`
 }
 
-function printFacts(facts: DayFacts | undefined): string | null {
+function printFacts(facts: DayDigest | undefined): string | null {
   return facts === undefined ? null : `${facts.rowCount} rows, hash ${facts.hash}`
 }
 
@@ -358,11 +350,11 @@ function thereOf(names: readonly string[]): Map<string, string> {
 }
 
 async function readPolicies(reader: SideReader, database: string): Promise<Map<string, string>> {
-  const rows = await reader.ask(`SHOW RETENTION POLICIES ON ${quoteName(reader.nameOf(database))}`)
+  const policies = await reader.list(listPolicies, database)
   return new Map(
-    rows.map(({ values: { name, duration, shardGroupDuration, default: isDefault } }) => [
-      String(name),
-      `duration ${duration}, shard ${shardGroupDuration}${isDefault === true ? ', default' : ''}`,
+    policies.map(({ name, duration, shardGroupDuration, isDefault }) => [
+      name,
+      `duration ${duration}, shard ${shardGroupDuration}${isDefault ? ', default' : ''}`,
     ]),
   )
 }
@@ -373,25 +365,16 @@ async function readMeasurements(
   database: string,
   only: string | null,
 ): Promise<Map<string, string>> {
-  const names = textsOf(await reader.ask(`SHOW MEASUREMENTS ON ${quoteName(reader.nameOf(database))}`), 'name')
+  const names = await reader.list(listMeasurements, database)
   return thereOf(names.filter((name) => only === null || name === only))
 }
 
-async function readFields(reader: SideReader, { policy, measurement, ...table }: DiffTable): Promise<FieldTypesByName> {
-  const database = reader.nameOf(table.database)
-  const from = [database, policy, measurement].map(quoteName).join('.')
-  const types = new Map<string, FieldType[]>()
-  for (const { values } of await reader.ask(`SHOW FIELD KEYS ON ${quoteName(database)} FROM ${from}`)) {
-    const [field, type] = [String(values['fieldKey']), String(values['fieldType']) as FieldType]
-    types.set(field, [...(types.get(field) ?? []), type].sort())
-  }
-  return types
+async function readFields(reader: SideReader, table: DiffTable): Promise<FieldTypes> {
+  const place = { retentionPolicy: table.policy, measurement: table.measurement }
+  const found = await reader.list((target, database) => listFields({ target, database, ...place }), table.database)
+  return joinTypes(...found.values())
 }
 
-function printTypes(fields: FieldTypesByName): Map<string, string> {
+function printTypes(fields: FieldTypes): Map<string, string> {
   return new Map([...fields].map(([field, types]) => [field, types.join(' and ')]))
-}
-
-function textsOf(rows: readonly AnswerRow[], column: string): string[] {
-  return rows.map(({ values }) => String(values[column]))
 }

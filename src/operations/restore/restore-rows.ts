@@ -340,7 +340,7 @@ class RowRestore {
     const isRead = Math.floor((index + 1) * readShare) > Math.floor(index * readShare)
     if (isRead) return await compareSlice(slice, { staged, target, signal: pace.signal })
     if (!this.#options.isVerified) return null
-    return await checkSlice(slice, { staged, target, isMerged: ifExists === 'merge' })
+    return await checkSlice(slice, { staged, target, signal: pace.signal, isMerged: ifExists === 'merge' })
   }
 
   get #jobCount(): number {

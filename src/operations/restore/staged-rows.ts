@@ -3,7 +3,6 @@
  * group, where every field has one type.
  */
 
-import { quoteName } from '../../client/text/quote-influxql.js'
 import {
   assert,
   type Column,
@@ -122,7 +121,7 @@ export class StagedRows {
     const series = catalog.seriesIndex(slice.database).ordinalsOf(slice.measurement).slice()
     // The order of series in files, so that a scan reads few row groups.
     series.sort((a, b) => (seriesTable.idOf(a) < seriesTable.idOf(b) ? -1 : 1))
-    const range = this.#rangeOf(slice)
+    const range = this.rangeOf(slice)
     const { rowsPerScan } = this.#options
     const counts = slice.rowCount > rowsPerScan ? await this.#countRows(slice, series, range) : null
     if (counts === null) {
@@ -189,14 +188,8 @@ export class StagedRows {
     }
   }
 
-  /** A statement for the selected rows of the slice. It runs on the staged directory and on the target. */
-  selectText(slice: Slice, what: string, end: string): string {
-    const { startNs, endNs } = this.#rangeOf(slice)
-    const source = [slice.database, slice.retentionPolicy, slice.measurement].map(quoteName).join('.')
-    return `SELECT ${what} FROM ${source} WHERE time >= ${clampTime(startNs)} AND time <= ${clampTime(endNs - 1n)}${end}`
-  }
-
-  #rangeOf({ startNs, endNs }: Slice): TimeRange {
+  /** The selected time of the slice. */
+  rangeOf({ startNs, endNs }: Slice): TimeRange {
     const { start = null, end = null } = this.#options.selection ?? {}
     return {
       startNs: start === null ? startNs : latest(startNs, BigInt(start)),
@@ -246,12 +239,6 @@ function* cutRange({ startNs, endNs }: TimeRange, count: number): Generator<Time
   for (let fromNs = startNs; fromNs < endNs; fromNs += stepNs) {
     yield { startNs: fromNs, endNs: earliest(fromNs + stepNs, endNs) }
   }
-}
-
-/** The first and last shard group reach beyond the times that a statement can name. */
-function clampTime(timeNs: bigint): bigint {
-  const [min, max] = [-9_223_372_036_854_775_806n, 9_223_372_036_854_775_806n]
-  return timeNs < min ? min : timeNs > max ? max : timeNs
 }
 
 function latest(a: bigint, b: bigint): bigint {

@@ -1,10 +1,13 @@
 /** The databases of the target that a restore writes into: lists, creates and drops them. */
 
 import { ClientError } from '../../client/client-error.js'
+import { ensureDatabase, ensurePolicy, printPolicy } from '../../client/ensure-policy.js'
+import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../client/list-schema.js'
+import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
-import { type Database, HyperbyteError, printView, type Subscription, type ViewStatus } from '../../engine/index.js'
-import { type AnswerRow, ask } from '../ask.js'
+import { type Database, printView, type Subscription, type ViewStatus } from '../../engine/index.js'
+import { isRefused } from '../retry.js'
 
 export class TargetDatabases {
   readonly #target: Target
@@ -15,7 +18,7 @@ export class TargetDatabases {
 
   /** The names of databases that the target has. */
   async existing(names: readonly string[]): Promise<string[]> {
-    const present = new Set(await this.#column('SHOW DATABASES', 'name'))
+    const present = new Set(await listDatabases(this.#target))
     return names.filter((name) => present.has(name))
   }
 
@@ -29,8 +32,8 @@ export class TargetDatabases {
   /** The statements that give users their present privileges on these databases again: a drop revokes them. */
   async grantsOn(names: readonly string[]): Promise<string[]> {
     const grants: string[] = []
-    for (const user of names.length === 0 ? [] : await this.#column('SHOW USERS', 'user')) {
-      for (const { values } of await ask(this.#target, `SHOW GRANTS FOR ${quoteName(user)}`)) {
+    for (const user of names.length === 0 ? [] : await listUsers(this.#target)) {
+      for (const values of await this.#rowsOf(`SHOW GRANTS FOR ${quoteName(user)}`)) {
         const [database, privilege] = [String(values['database']), values['privilege']]
         if (!names.includes(database) || privilege === 'NO PRIVILEGES') continue
         grants.push(`GRANT ${privilege} ON ${quoteName(database)} TO ${quoteName(user)}`)
@@ -45,32 +48,26 @@ export class TargetDatabases {
   }
 
   async drop(names: readonly string[]): Promise<void> {
-    for (const name of names) await ask(this.#target, `DROP DATABASE ${quoteName(name)}`)
+    for (const name of names) await runStatement(this.#target, `DROP DATABASE ${quoteName(name)}`)
   }
 
   /**
    * Creates the database and its retention policies where the target lacks them. In a database that existed before,
    * existing policies keep their durations; the default policy of one just created gets those of the set.
    */
-  async create({ name, retentionPolicies, defaultRetentionPolicy }: Database): Promise<void> {
-    const database = quoteName(name)
-    const isPresent = (await this.existing([name])).length > 0
-    if (!isPresent) await ask(this.#target, `CREATE DATABASE ${database}`)
-    const known = new Set(await this.#column(`SHOW RETENTION POLICIES ON ${database}`, 'name'))
-    for (const policy of retentionPolicies) {
-      if (isPresent && known.has(policy.name)) continue
-      const verb = known.has(policy.name) ? 'ALTER' : 'CREATE'
-      const isDefault = policy.name === defaultRetentionPolicy && !isPresent ? ' DEFAULT' : ''
-      await ask(
-        this.#target,
-        `${verb} RETENTION POLICY ${quoteName(policy.name)} ON ${database} DURATION ${printDuration(policy.durationNs)} ` +
-          `REPLICATION ${policy.replication} SHARD DURATION ${printDuration(policy.shardGroupDurationNs)}${isDefault}`,
-      )
+  async create({ name: database, retentionPolicies, defaultRetentionPolicy }: Database): Promise<void> {
+    const target = this.#target
+    const isNew = await ensureDatabase(target, database)
+    for (const { name, durationNs, shardGroupDurationNs, replication } of retentionPolicies) {
+      const [duration, shardDuration] = [durationNs, shardGroupDurationNs].map(printDuration)
+      const policy = { name, duration, shardDuration, replication, isDefault: false }
+      await ensurePolicy(target, database, policy)
+      const end = name === defaultRetentionPolicy ? ' DEFAULT' : ''
+      if (isNew) await runStatement(target, `ALTER ${printPolicy(database, policy)}${end}`)
     }
-    if (isPresent) return
-    for (const madeName of known) {
-      if (retentionPolicies.some((policy) => policy.name === madeName)) continue
-      await ask(this.#target, `DROP RETENTION POLICY ${quoteName(madeName)} ON ${database}`)
+    for (const { name } of isNew ? await listPolicies(target, database) : []) {
+      if (retentionPolicies.some((policy) => policy.name === name)) continue
+      await runStatement(target, `DROP RETENTION POLICY ${quoteName(name)} ON ${quoteName(database)}`)
     }
   }
 
@@ -109,12 +106,12 @@ export class TargetDatabases {
   /** The names of users that the target does not have. */
   async missingUsers(names: readonly string[]): Promise<string[]> {
     if (names.length === 0) return []
-    const known = new Set(await this.#column('SHOW USERS', 'user'))
+    const known = new Set(await listUsers(this.#target))
     return names.filter((name) => !known.has(name))
   }
 
   async #describeContent(database: string): Promise<string> {
-    const { length } = await this.#column(`SHOW MEASUREMENTS ON ${quoteName(database)}`, 'name')
+    const { length } = await listMeasurements(this.#target, database)
     const measurements = `${length} measurement${length === 1 ? '' : 's'}`
     try {
       return `${measurements}, ${await this.#countRows(database)} rows`
@@ -127,10 +124,10 @@ export class TargetDatabases {
 
   async #countRows(database: string): Promise<number> {
     let rowCount = 0
-    for (const policy of await this.#column(`SHOW RETENTION POLICIES ON ${quoteName(database)}`, 'name')) {
-      const from = `${quoteName(database)}.${quoteName(policy)}./.*/`
+    for (const { name } of await listPolicies(this.#target, database)) {
+      const from = `${quoteName(database)}.${quoteName(name)}./.*/`
       // The count of a measurement is that of the field with the most values.
-      for (const { values } of await ask(this.#target, `SELECT count(*) FROM ${from}`, database)) {
+      for (const values of rowsOf(await runStatement(this.#target, `SELECT count(*) FROM ${from}`, { database }))) {
         const { time: _, ...counts } = values
         rowCount += Math.max(0, ...Object.values(counts).map(Number))
       }
@@ -141,21 +138,16 @@ export class TargetDatabases {
   /** Runs the statement. Resolves with the reason when the target refuses it, else with null. */
   async #refusalOf(text: string): Promise<string | null> {
     try {
-      await ask(this.#target, text)
+      await runStatement(this.#target, text)
       return null
     } catch (error) {
-      const isRefusal = error instanceof ClientError ? error.kind !== 'unreachable' : error instanceof HyperbyteError
-      if (!isRefusal) throw error
-      return (error as Error).message
+      if (!isRefused(error)) throw error
+      return error.message
     }
   }
 
-  async #rowsOf(text: string, database: string): Promise<AnswerRow['values'][]> {
-    return (await ask(this.#target, text)).filter(({ series }) => series === database).map(({ values }) => values)
-  }
-
-  async #column(text: string, name: string): Promise<string[]> {
-    return (await ask(this.#target, text)).map(({ values }) => String(values[name]))
+  async #rowsOf(text: string, database?: string) {
+    return rowsOf(await runStatement(this.#target, text), database)
   }
 }
 

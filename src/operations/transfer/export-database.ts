@@ -8,21 +8,19 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClientError } from '../../client/client-error.js'
+import { type FieldTypes, listPolicies, type Policy } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
-import { ALL_TIME, type FieldType, type PointColumns } from '../../engine/index.js'
-import { type AnswerRow, ask } from '../ask.js'
-import { inOrder, shardRanges } from '../backfill/discover-source.js'
-import { markUnsigned } from '../backfill/mark-unsigned.js'
-import { type FieldTypes, settledField, settleTypes } from '../backfill/settle-types.js'
-import type { TimeRange } from '../backfill/time-ranges.js'
+import { type FieldType, type PointColumns, rangeAround, type TimeRange } from '../../engine/index.js'
+import { settledField, settleTypes } from '../backfill/settle-types.js'
 import type { ProgressSink } from '../progress.js'
-import { upsert } from '../upsert.js'
+import { type ListedTable, listTables, shardRanges, tryShardGroups } from '../rows/list-tables.js'
+import { type Reading, readRows, readSpans } from '../rows/read-rows.js'
+import { selectByType } from '../rows/select-text.js'
+import { clipRanges, dayOf } from '../rows/time-ranges.js'
 import { type ExportFormat, type ExportTable, FORMATTERS, type TextFormat, tagColumnNames } from './export-format.js'
 import { fileNameOf } from './measurement-file.js'
 import { OutputFile } from './output-file.js'
 import { ParquetOutput } from './parquet-output.js'
-import { convertedFields, planReads, type Read, type StoredTable } from './plan-reads.js'
 import { writePolicyNote } from './policy-note.js'
 import { printPolicySettings } from './policy-settings.js'
 import { type CellCounts, cellWarnings, formulaWarning } from './spreadsheet-cells.js'
@@ -66,12 +64,11 @@ export interface ExportTotals extends CellCounts {
   leftOutPolicies: readonly string[]
 }
 
-interface TableFields extends ExportTable, StoredTable {
+interface TableFields extends ExportTable, ListedTable {
+  /** null: every field has one type, or the source does not list its shard groups. */
+  readonly shardGroups: readonly TimeRange[] | null
   readonly columns: readonly FieldColumnName[]
 }
-
-const DAY_NS = 86_400_000_000_000n
-const TIME_NS_MAX = 9_223_372_036_854_775_806n
 
 export async function exportDatabase(options: ExportOptions): Promise<ExportTotals> {
   const { signal } = options
@@ -121,10 +118,11 @@ function noteTable(table: TableFields, options: ExportOptions): void {
 
 function warnAboutTypes(table: TableFields, { format, progress }: ExportOptions, totals: ExportTotals): void {
   const { measurement, types, columns } = table
-  for (const name of convertedFields(table)) {
+  for (const [name, all] of table.shardGroups === null ? types : []) {
+    if (kindsOf(all).length === all.length) continue
     totals.convertedCount++
     progress.warn(
-      `${measurement}: ${name} has numbers of several types, and all are exported as ${types.get(name)![0]}, which may round them. ` +
+      `${measurement}: ${name} has numbers of several types, and all are exported as ${all[0]}, which may round them. ` +
         'To keep their types, the export needs SHOW SHARD GROUPS, which only an admin may run',
     )
   }
@@ -139,10 +137,9 @@ async function chooseTables(
   options: ExportOptions,
 ): Promise<{ readonly tables: readonly TableFields[]; readonly leftOutPolicies: readonly string[] }> {
   const { source, database, retentionPolicy, measurements } = options
-  const policies = await ask(source, `SHOW RETENTION POLICIES ON ${quoteName(database)}`)
-  const isChosen = ({ values }: AnswerRow): boolean =>
-    retentionPolicy === null ||
-    (retentionPolicy === '' ? values['default'] === true : values['name'] === retentionPolicy)
+  const policies = await listPolicies(source, database)
+  const isChosen = ({ name, isDefault }: Policy): boolean =>
+    retentionPolicy === null || (retentionPolicy === '' ? isDefault : name === retentionPolicy)
   const chosen = policies.filter(isChosen)
   if (chosen.length === 0) throw new ClientError('missing', `retention policy not found: ${retentionPolicy}`)
   const tables: TableFields[] = []
@@ -150,7 +147,7 @@ async function chooseTables(
   const others = retentionPolicy === '' ? policies.filter((policy) => !isChosen(policy)) : []
   const leftOutPolicies: string[] = []
   for (const policy of others) {
-    if ((await tablesOf(policy, options)).length > 0) leftOutPolicies.push(String(policy.values['name']))
+    if ((await tablesOf(policy, options)).length > 0) leftOutPolicies.push(policy.name)
   }
   const missing = measurements.find((name) => !tables.some(({ measurement }) => measurement === name))
   if (missing === undefined) return { tables, leftOutPolicies }
@@ -160,55 +157,25 @@ async function chooseTables(
 }
 
 async function tablesOf(
-  { values: policy }: AnswerRow,
+  policy: Policy,
   { source, database, measurements, directory }: ExportOptions,
 ): Promise<TableFields[]> {
-  const name = String(policy['name'])
-  const place = `ON ${quoteName(database)} FROM ${quoteName(name)}./.*/`
-  const found = new Map<string, Map<string, Set<FieldType>>>()
-  for (const { series, values } of await ask(source, `SHOW FIELD KEYS ${place}`)) {
-    if (measurements.length > 0 && !measurements.includes(series)) continue
-    const byName = upsert(found, series, () => new Map<string, Set<FieldType>>())
-    upsert(byName, String(values['fieldKey']), () => new Set<FieldType>()).add(values['fieldType'] as FieldType)
-  }
-  const isMixed = (byName: Map<string, Set<FieldType>>) => [...byName.values()].some(({ size }) => size > 1)
-  const groups = [...found.values()].some(isMixed) ? await listShardGroups(source) : []
-  const shardGroups = shardRanges(groups, { database, policy: name, window: ALL_TIME })
-  const tagKeys = new Map<string, string[]>()
-  for (const { series, values } of await ask(source, `SHOW TAG KEYS ${place}`)) {
-    tagKeys.set(series, [...(tagKeys.get(series) ?? []), String(values['tagKey'])])
-  }
-  const settings = {
-    duration: String(policy['duration']),
-    shardGroupDuration: String(policy['shardGroupDuration']),
-    isDefault: policy['default'] === true,
-  }
-  return [...found].map(([measurement, byName]) => {
-    const types = new Map([...byName].map(([field, all]) => [field, inOrder(all)]))
-    const columns = columnsOf(types)
+  const place = { target: source, database, retentionPolicy: policy.name }
+  const isChosen = ({ measurement }: ListedTable) => measurements.length === 0 || measurements.includes(measurement)
+  const isMixed = ({ types }: ListedTable) => [...types.values()].some(({ length }) => length > 1)
+  const tables = (await listTables(place)).filter(isChosen)
+  const shardGroups = tables.some(isMixed) ? shardRanges((await tryShardGroups(source)) ?? [], place) : []
+  return tables.map((table) => {
+    const columns = columnsOf(table.types)
     return {
-      database,
-      retentionPolicy: name,
-      policySettings: printPolicySettings(settings),
-      measurement,
-      tagKeys: tagKeys.get(measurement) ?? [],
+      ...table,
+      policySettings: printPolicySettings(policy),
       fields: columns.map(({ column }) => column),
       isMeasurementNamed: directory === null,
       columns,
-      types,
-      shardGroups: isMixed(byName) && shardGroups.length > 0 ? shardGroups : null,
+      shardGroups: isMixed(table) && shardGroups.length > 0 ? shardGroups : null,
     }
   })
-}
-
-/** None when the user is no admin, or the server does not have the statement, as InfluxDB 2.x. */
-async function listShardGroups(source: Target): Promise<readonly AnswerRow[]> {
-  try {
-    return await ask(source, 'SHOW SHARD GROUPS')
-  } catch (error) {
-    if (error instanceof ClientError && error.kind !== 'unreachable') return []
-    throw error
-  }
 }
 
 /** The first type of a field keeps its name; the others are `v_integer`, `v_string`, …. */
@@ -218,35 +185,32 @@ function columnsOf(types: FieldTypes): FieldColumnName[] {
   )
 }
 
-/** The days between the first and the last row. */
-async function daysOf(table: TableFields, options: ExportOptions): Promise<TimeRange[]> {
-  const edges: bigint[] = []
-  for (const read of planReads(table, options.window)) {
-    for (const order of ['ASC', 'DESC']) {
-      const text = `${selectText(table, read, options.where)} ORDER BY time ${order} LIMIT 1`
-      for (const { values } of await ask(options.source, text, table.database)) {
-        edges.push(BigInt(values['time'] as number | bigint))
-      }
-    }
-  }
-  if (edges.length === 0) return []
-  const firstNs = edges.reduce((a, b) => (a < b ? a : b))
-  const lastNs = edges.reduce((a, b) => (a > b ? a : b))
-  const days: TimeRange[] = []
-  for (let startNs = floorDay(firstNs); startNs <= lastNs; startNs += DAY_NS) {
-    const endNs = startNs + DAY_NS
-    const { window } = options
-    days.push({
-      startNs: startNs < window.startNs ? window.startNs : startNs,
-      endNs: endNs > window.endNs ? window.endNs : endNs,
-    })
-  }
-  return days
+/**
+ * A measurement with a field of several types takes a query for each shard group. Without shard groups, casts keep numbers,
+ * strings and booleans apart.
+ */
+function planReads(table: TableFields, range: TimeRange, { where, signal }: ExportOptions): Reading[] {
+  const { types, shardGroups } = table
+  if (shardGroups !== null)
+    return clipRanges(shardGroups, range).map((part) => ({ ...table, range: part, where, signal }))
+  const kinds = new Map(Array.from(types, ([name, all]) => [name, kindsOf(all)]))
+  return [{ ...table, range, where, signal, selections: selectByType(kinds, { isRenamed: false }) }]
 }
 
-function floorDay(ns: bigint): bigint {
-  const rest = ns % DAY_NS
-  return ns - rest - (rest < 0n ? DAY_NS : 0n)
+/** Types are in order of precedence, so the first number type stands for all numbers. */
+function kindsOf(types: readonly FieldType[]): FieldType[] {
+  return types.filter((type, i) => i === 0 || type === 'string' || type === 'boolean')
+}
+
+/** The days between the first and the last row. */
+async function daysOf(table: TableFields, options: ExportOptions): Promise<TimeRange[]> {
+  const spans: TimeRange[] = []
+  for (const reading of planReads(table, options.window, options)) spans.push(...(await readSpans(reading)))
+  if (spans.length === 0) return []
+  const { startNs, endNs } = spans.reduce(rangeAround)
+  const days: TimeRange[] = []
+  for (let day = dayOf(startNs); day.startNs < endNs; day = dayOf(day.endNs)) days.push(day)
+  return clipRanges(days, options.window)
 }
 
 async function exportRange(
@@ -263,7 +227,7 @@ async function exportRange(
   const output: Output = await openOutput(table, path, options, totals)
   let rowCount = 0
   try {
-    for await (const points of readRows(table, range, options)) {
+    for await (const points of readTable(table, range, options)) {
       await output.write(points)
       rowCount += points.rowCount
       totals.rowCount += points.rowCount
@@ -319,26 +283,11 @@ function openText(table: TableFields, path: string | null, options: ExportOption
   }
 }
 
-async function* readRows(table: TableFields, range: TimeRange, options: ExportOptions): AsyncGenerator<PointColumns> {
-  const { source, signal, where, format } = options
-  for (const read of planReads(table, range)) {
-    const call = { database: table.database, types: read.types, signal }
-    const textOf = (selection: string) => selectText(table, { ...read, selection }, where)
-    const rows = source.readColumns({ text: `${textOf(read.selection)} GROUP BY *`, ...call })
-    for await (const points of markUnsigned(rows, { source, textOf, ...call })) {
-      yield settleTypes(points, table.types, format === 'line' ? 'keep' : 'suffix').columns
-    }
+async function* readTable(table: TableFields, range: TimeRange, options: ExportOptions): AsyncGenerator<PointColumns> {
+  const choice = options.format === 'line' ? 'keep' : 'suffix'
+  for (const reading of planReads(table, range, options)) {
+    for await (const points of readRows(reading)) yield settleTypes(points, table.types, choice).columns
   }
-}
-
-function selectText(table: TableFields, { selection, range }: Read, where: string): string {
-  const lastNs = range.endNs - 1n > TIME_NS_MAX ? TIME_NS_MAX : range.endNs - 1n
-  const startNs = range.startNs < -TIME_NS_MAX ? -TIME_NS_MAX : range.startNs
-  const condition = where === '' ? '' : ` AND (${where})`
-  return (
-    `SELECT ${selection} FROM ${quoteName(table.retentionPolicy)}.${quoteName(table.measurement)} ` +
-    `WHERE time >= ${startNs} AND time <= ${lastNs}${condition}`
-  )
 }
 
 const ENDING = { line: 'lp', csv: 'csv', jsonl: 'jsonl', parquet: 'parquet', xlsx: 'xlsx' } as const satisfies Record<
@@ -360,6 +309,6 @@ function pathOf(table: ExportTable, range: TimeRange, options: ExportOptions): s
   const ending = ENDING[format] + (isCompressed && format in FORMATTERS ? '.gz' : '')
   const name = fileNameOf(table.measurement)
   if (!isDaily) return join(directory, `${name}.${ending}`)
-  const day = new Date(Number(floorDay(range.startNs) / 1_000_000n)).toISOString().slice(0, 10)
+  const day = new Date(Number(dayOf(range.startNs).startNs / 1_000_000n)).toISOString().slice(0, 10)
   return join(directory, name, `${day}.${ending}`)
 }

@@ -6,15 +6,17 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { LineSplitter } from '../../client/codec/split-lines.js'
+import { ignoreConflict } from '../../client/ensure-policy.js'
 import { findRejected, isRefusal, type RejectedLine } from '../../client/find-rejected.js'
+import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../client/text/quote-influxql.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import type { RejectedLines } from '../rejected-lines.js'
-import { retryBusy } from '../retry-busy.js'
+import { retryBusy } from '../retry.js'
 import { type ExportContext, type ExportPart, ExportSections } from './export-sections.js'
 import { countLines, LineCutter, withoutCarriageReturns } from './line-cutter.js'
-import { makePlace, runStatement } from './make-place.js'
+import { makePlace } from './make-place.js'
 
 export interface ImportLinesOptions {
   readonly pieces: AsyncIterable<Buffer>
@@ -121,7 +123,8 @@ async function storeParts(
   for (const part of parts) {
     if (part.kind === 'statement') {
       // When the user names another database, the one that the file creates is not needed.
-      if (target !== null && areStatementsRun && databaseOverride === null) await runStatement(target, part.text)
+      if (target === null || !areStatementsRun || databaseOverride !== null) continue
+      await runStatement(target, part.text).catch(ignoreConflict)
       continue
     }
     const database = databaseOverride ?? part.database

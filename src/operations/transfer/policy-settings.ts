@@ -5,27 +5,14 @@
  *   # POLICY-SETTINGS: DURATION 720h SHARD DURATION 24h DEFAULT
  */
 
-import { toDuration } from '../backfill/carry-metadata.js'
-
-export interface PolicySettings {
-  /** InfluxQL: `720h` or `INF`. */
-  readonly duration: string
-  /** '' = the server chooses. */
-  readonly shardDuration: string
-  readonly isDefault: boolean
-}
+import { type PolicySettings, toNamedPolicy } from '../../client/ensure-policy.js'
+import type { Policy } from '../../client/list-schema.js'
 
 const SETTINGS = /^DURATION (\w+)(?: SHARD DURATION (\w+))?( DEFAULT)?$/
 
-/** Takes durations as SHOW RETENTION POLICIES prints them. */
-export function printPolicySettings(policy: {
-  readonly duration: string
-  readonly shardGroupDuration: string
-  readonly isDefault: boolean
-}): string {
-  const shardDuration = toDuration(policy.shardGroupDuration)
-  const shard = shardDuration === 'INF' ? '' : ` SHARD DURATION ${shardDuration}`
-  return `DURATION ${toDuration(policy.duration)}${shard}${policy.isDefault ? ' DEFAULT' : ''}`
+export function printPolicySettings(policy: Policy): string {
+  const { duration, shardDuration, isDefault } = toNamedPolicy(policy)
+  return `DURATION ${duration}${shardDuration && ` SHARD DURATION ${shardDuration}`}${isDefault ? ' DEFAULT' : ''}`
 }
 
 /** Null when the text is not of this form. */

@@ -9,8 +9,9 @@ import { afterAll, beforeAll, vi } from 'vitest'
 import { openClient } from '../../../src/cli/open-client.js'
 import { encodeLines } from '../../../src/client/codec/encode-line-protocol.js'
 import type { HttpClient } from '../../../src/client/http-client.js'
+import { listMeasurements } from '../../../src/client/list-schema.js'
+import { runStatement } from '../../../src/client/run-statement.js'
 import Import from '../../../src/commands/import.js'
-import { ask } from '../../../src/operations/ask.js'
 import { typesIn } from '../../../src/operations/transfer/table/open-tables.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
@@ -61,7 +62,7 @@ export function serveImports(): (files: Files) => Promise<ImportPlace> {
   return async (files) => {
     const database = `d${placeCount++}`
     const folder = join(root, database)
-    await ask(client, `CREATE DATABASE ${database}`)
+    await runStatement(client, `CREATE DATABASE ${database}`)
     mkdirSync(folder)
     for (const [name, content] of Object.entries(files)) {
       mkdirSync(dirname(join(folder, name)), { recursive: true })
@@ -103,8 +104,7 @@ export async function runCommand(
 
 async function pointsIn(target: HttpClient, database: string): Promise<string[]> {
   const lines: string[] = []
-  for (const { values } of await ask(target, 'SHOW MEASUREMENTS', database)) {
-    const name = String(values['name'])
+  for (const name of await listMeasurements(target, database)) {
     const types = await typesIn({ target, database, retentionPolicy: '' }, name)
     const call = { text: `SELECT * FROM "${name}" GROUP BY *`, database, types, signal: new AbortController().signal }
     for await (const points of target.readColumns(call)) lines.push(...encodeLines(points).lines)

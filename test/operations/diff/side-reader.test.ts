@@ -4,10 +4,9 @@ import type { QueryCall } from '../../../src/client/http-client.js'
 import type { QueryAnswer } from '../../../src/client/query-answer.js'
 import type { ReadCall, Target } from '../../../src/client/target.js'
 import type { PointColumns } from '../../../src/engine/index.js'
-import { DayHashes } from '../../../src/operations/diff/day-hashes.js'
-import { selectFields } from '../../../src/operations/diff/select-fields.js'
 import { type Gathering, SideReader } from '../../../src/operations/diff/side-reader.js'
 import { RateLimiter } from '../../../src/operations/rate-limiter.js'
+import { Digest } from '../../../src/operations/rows/digest.js'
 
 const SECOND = 1_000_000_000n
 const ROW_COUNT = 1000
@@ -48,17 +47,17 @@ function columnsOf(times: readonly bigint[]): PointColumns {
 async function read(side: Target, signal = new AbortController().signal, limiter: RateLimiter | null = null) {
   const warnings: string[] = []
   const reader = new SideReader(side, { limiter, signal, warn: (message) => warnings.push(message) })
-  const total = new DayHashes()
+  const total = new Digest()
   const begin = (): Gathering => {
-    const hashes = new DayHashes()
+    const hashes = new Digest()
     return { add: (columns) => hashes.add(columns), keep: () => total.merge(hashes) }
   }
-  const selections = selectFields([new Map([['v', ['float']]])])
-  const reading = reader.read({ table: TABLE, selections, ranges: [RANGE], onProgress: () => {} }, begin)
+  const types = new Map([['v', ['float'] as const]])
+  const reading = reader.read({ table: TABLE, types, ranges: [RANGE], onProgress: () => {} }, begin)
   const outcome = Promise.allSettled([reading])
   await vi.runAllTimersAsync()
   const [{ status, ...rest }] = await outcome
-  return { status, reason: 'reason' in rest ? (rest.reason as Error) : null, facts: total.facts(), warnings }
+  return { status, reason: 'reason' in rest ? (rest.reason as Error) : null, facts: total.days(), warnings }
 }
 
 const stopAbove = (rowCountMax: number) => (rowCount: number) => {
@@ -122,8 +121,8 @@ test('without the right to see shard groups, the edges of every type of a field 
   }
   const side = { kind: 'server', name: 'http://db1', query } as unknown as Target
   const reader = new SideReader(side, { limiter: null, signal: new AbortController().signal, warn: () => {} })
-  const selections = selectFields([new Map([['v', ['integer', 'string']]])])
-  expect(await reader.rangesOf(TABLE, selections, { startNs: 6n, endNs: 1000n })).toEqual([
+  const types = new Map([['v', ['integer', 'string'] as const]])
+  expect(await reader.rangesOf(TABLE, types, { startNs: 6n, endNs: 1000n })).toEqual([
     { startNs: 6n, endNs: 8n },
     { startNs: 100n, endNs: 101n },
   ])

@@ -4,9 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runStatement } from '../../../src/client/run-statement.js'
+import { rowsOf, runStatement } from '../../../src/client/run-statement.js'
 import { DirectoryTarget } from '../../../src/daemon/directory-target.js'
-import { ask } from '../../../src/operations/ask.js'
 import { NO_PROGRESS } from '../../../src/operations/progress.js'
 import { RejectedLines } from '../../../src/operations/rejected-lines.js'
 import { exportDatabase } from '../../../src/operations/transfer/export-database.js'
@@ -87,7 +86,7 @@ async function load(files: readonly string[]): Promise<string[]> {
 }
 
 const policiesOf = async (from: DirectoryTarget, database: string) =>
-  (await ask(from, `SHOW RETENTION POLICIES ON ${database}`)).map(({ values }) => values)
+  rowsOf(await runStatement(from, `SHOW RETENTION POLICIES ON ${database}`))
 
 test('an export of the default policy names the others that have points', async () => {
   const directory = path.join(folder, 'default')
@@ -106,9 +105,9 @@ test('all policies come back with their points, durations and default', async ()
   expect(await load(files)).toEqual([])
   const wanted = (await policiesOf(source, 'db')).filter(({ name }) => name !== 'empty')
   expect(await policiesOf(target, 'db')).toEqual(expect.arrayContaining(wanted))
-  expect(await ask(target, 'SELECT v FROM db."a 9".cpu, db.long.cpu')).toMatchObject([
-    { values: { v: 2 } },
-    { values: { v: 1 } },
+  expect(rowsOf(await runStatement(target, 'SELECT v FROM db."a 9".cpu, db.long.cpu'))).toMatchObject([
+    { v: 2 },
+    { v: 1 },
   ])
 })
 

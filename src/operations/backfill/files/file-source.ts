@@ -5,15 +5,15 @@ import { findInfluxFiles } from '../../influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxShard, OpenShard } from '../../influx-files/influx-files.js'
 import type { ShardSurvey, SourceDamage } from '../../influx-files/shard.js'
 import type { ProgressSink } from '../../progress.js'
+import { Digest, type FieldDigest } from '../../rows/digest.js'
+import { clipRanges } from '../../rows/time-ranges.js'
 import { runParallel } from '../../run-parallel.js'
 import { upsert } from '../../upsert.js'
 import type { BackfillPlan, FileChoices } from '../backfill-plan.js'
 import type { BackfillSource, SliceCall } from '../backfill-source.js'
-import { type FieldDigest, SliceDigest } from '../digest.js'
 import { type DiscoverOptions, refuseUnknown, refuseUnknownDatabase } from '../discover-source.js'
 import type { PlanOptions } from '../plan-backfill.js'
 import { fieldTypesOf, settleTypes } from '../settle-types.js'
-import { clipRanges } from '../time-ranges.js'
 import {
   isExpired,
   planFromFiles,
@@ -50,7 +50,7 @@ export class FileSource implements BackfillSource {
   /** By their JSON text. */
   readonly #damages = new Map<string, SourceDamage>()
   /** One pass over the shards of a time range gives the digests of all measurements. */
-  #digested: { readonly key: string; readonly digests: Map<string, SliceDigest> } | null = null
+  #digested: { readonly key: string; readonly digests: Map<string, Digest> } | null = null
 
   private constructor(files: InfluxFiles, options: FileSourceOptions) {
     this.#files = files
@@ -170,11 +170,11 @@ export class FileSource implements BackfillSource {
     return { shards: found.flat(), surveys }
   }
 
-  async #digestAll({ plan, slice, choice, signal }: SliceCall): Promise<Map<string, SliceDigest>> {
+  async #digestAll({ plan, slice, choice, signal }: SliceCall): Promise<Map<string, Digest>> {
     const planned = plan.measurements.filter(({ retentionPolicy }) => retentionPolicy === slice.retentionPolicy)
     const fieldTypes = new Map(planned.map((measurement) => [measurement.name, fieldTypesOf(measurement)]))
     const scope = { measurements: new Set(fieldTypes.keys()), window: { startNs: slice.startNs, endNs: slice.endNs } }
-    const digests = new Map<string, SliceDigest>()
+    const digests = new Map<string, Digest>()
     for (const { policy, shard, range } of this.shardsOf(plan).shards) {
       if (policy.name !== slice.retentionPolicy || clipRanges([range], slice).length === 0) continue
       const opened = await this.openShard(shard, [], signal)
@@ -183,7 +183,7 @@ export class FileSource implements BackfillSource {
           this.noteDamages(damages)
           for (const part of columns) {
             const settled = settleTypes(part, fieldTypes.get(part.measurement)!, choice).columns
-            upsert(digests, part.measurement, () => new SliceDigest()).add(settled)
+            upsert(digests, part.measurement, () => new Digest()).add(settled)
           }
         }
       } finally {

@@ -5,11 +5,11 @@
 
 import type { Target } from '../../../client/target.js'
 import { ALL_TIME } from '../../../engine/index.js'
+import { clipRanges } from '../../rows/time-ranges.js'
+import type { Slice } from '../../rows/work-list.js'
 import { toRange } from '../backfill-plan.js'
 import { discoverSource } from '../discover-source.js'
 import type { DonePass } from '../journal.js'
-import { clipRanges } from '../time-ranges.js'
-import type { Slice } from '../work-list.js'
 
 /** `passes`: the last ones of the shards that the source still has. */
 export async function findLost(target: Target, database: string, passes: readonly DonePass[]): Promise<Slice[]> {

@@ -1,11 +1,14 @@
 /** Makes the plan of a database from its metadata and the surveys of its shards. Pure. */
 
 import { createHash } from 'node:crypto'
+import { toDuration } from '../../../client/ensure-policy.js'
 import { formatBytes, formatCount } from '../../../client/text/format-number.js'
 import { SERIES_LIMITS } from '../../../config/option-table.js'
 import { type FieldType, formatGoDuration, type TimeRange } from '../../../engine/index.js'
 import type { InfluxDatabase, InfluxFiles, InfluxPolicy, InfluxShard } from '../../influx-files/influx-files.js'
 import { SAMPLE_STEP, type ShardSurvey, type SurveyedMeasurement } from '../../influx-files/shard.js'
+import { inOrder } from '../../rows/list-tables.js'
+import { clipRanges, joinOverlapping, oldestKeptNs } from '../../rows/time-ranges.js'
 import { upsert } from '../../upsert.js'
 import {
   type BackfillPlan,
@@ -14,9 +17,7 @@ import {
   type PlannedMeasurement,
   plannedLimits,
 } from '../backfill-plan.js'
-import { toDuration } from '../carry-metadata.js'
-import { chooseMeasurements, type DiscoverOptions, inOrder, resampleWarnings } from '../discover-source.js'
-import { clipRanges, joinOverlapping, oldestKeptNs } from '../time-ranges.js'
+import { chooseMeasurements, type DiscoverOptions, resampleWarnings } from '../discover-source.js'
 import { guessShardDuration } from './guess-shard-duration.js'
 
 /** A shard with points in the window of the plan. */

@@ -3,10 +3,9 @@
  * the type that the target has when that can hold the values.
  */
 
+import { listFields, listTagKeys } from '../../../client/list-schema.js'
 import type { Target } from '../../../client/target.js'
 import { quoteName } from '../../../client/text/quote-influxql.js'
-import type { FieldType } from '../../../engine/index.js'
-import { ask } from '../../ask.js'
 import { measurementOf } from '../measurement-file.js'
 import { readStart } from '../read-head.js'
 import { namesIn, type RoleWishes, TIMESTAMP_NAMES } from './assign-roles.js'
@@ -176,16 +175,7 @@ export function sourceIn({ retentionPolicy }: TablePlace, measurement: string): 
 }
 
 export async function typesIn(place: TablePlace, measurement: string): Promise<ExistingTypes> {
-  const types = new Map<string, FieldType[]>()
-  for (const { values } of await ask(
-    place.target,
-    `SHOW FIELD KEYS FROM ${sourceIn(place, measurement)}`,
-    place.database,
-  )) {
-    const name = String(values['fieldKey'])
-    types.set(name, [...(types.get(name) ?? []), values['fieldType'] as FieldType])
-  }
-  return types
+  return (await listFields({ ...place, measurement })).get(measurement) ?? new Map()
 }
 
 /** The tag keys of the measurement and `more`, without those that are also fields. */
@@ -195,7 +185,7 @@ async function tagKeysIn(
   more: readonly string[],
 ): Promise<ReadonlySet<string>> {
   if (place === null) return new Set(more)
-  const rows = await ask(place.target, `SHOW TAG KEYS FROM ${quoteName(measurement)}`, place.database)
+  const keys = (await listTagKeys({ ...place, retentionPolicy: '', measurement })).get(measurement) ?? []
   const fields = await typesIn(place, measurement)
-  return new Set([...rows.map(({ values }) => String(values['tagKey'])), ...more].filter((key) => !fields.has(key)))
+  return new Set([...keys, ...more].filter((key) => !fields.has(key)))
 }

@@ -1,16 +1,17 @@
 import { expect, test } from 'vitest'
 import { columnsOfSeries } from '../../../src/client/codec/columns-of-series.js'
 import type { AnswerSeries } from '../../../src/client/query-answer.js'
-import { DayHashes, dayOf } from '../../../src/operations/diff/day-hashes.js'
+import { Digest } from '../../../src/operations/rows/digest.js'
+import { dayOf } from '../../../src/operations/rows/time-ranges.js'
 
 const DAY = 86_400_000_000_000n
 
 test('days begin at midnight, also before 1970', () => {
-  expect([dayOf(0n), dayOf(DAY - 1n), dayOf(-1n), dayOf(-DAY)]).toEqual([0n, 0n, -DAY, -DAY])
+  expect([0n, DAY - 1n, -1n, -DAY].map((timeNs) => dayOf(timeNs).startNs)).toEqual([0n, 0n, -DAY, -DAY])
 })
 
-function hashesOf(...series: readonly AnswerSeries[]): DayHashes {
-  const hashes = new DayHashes()
+function hashesOf(...series: readonly AnswerSeries[]): Digest {
+  const hashes = new Digest()
   for (const each of series) hashes.add(columnsOfSeries(each, new Map()))
   return hashes
 }
@@ -33,7 +34,7 @@ test('a hash knows no order of series, rows or columns, and no nulls', () => {
       [1, null, 1],
     ],
   }
-  expect(hashesOf(ONE).facts()).toEqual(hashesOf(two).facts())
+  expect(hashesOf(ONE).days()).toEqual(hashesOf(two).days())
 })
 
 test('another tag, time, field or value is another hash', () => {
@@ -63,7 +64,7 @@ test('another tag, time, field or value is another hash', () => {
       ],
     },
   ]
-  const hashes = [ONE, ...others].map((series) => hashesOf(series).facts().get(0n)?.hash)
+  const hashes = [ONE, ...others].map((series) => hashesOf(series).days().get(0n)?.hash)
   expect(new Set(hashes).size).toBe(others.length + 1)
   expect(hashes[0]).toMatch(/^[0-9a-f]{16}$/)
 })
@@ -74,8 +75,8 @@ test('a hash does not depend on how the rows were cut', () => {
   const pieces = hashesOf({ ...ONE, values: [second] })
   pieces.merge(hashesOf({ ...ONE, values: [[Number(DAY), 3, null]] }))
   pieces.merge(hashesOf({ ...ONE, values: [first] }))
-  expect(pieces.facts()).toEqual(whole.facts())
-  expect([...whole.facts()].map(([day, { rowCount }]) => [day, rowCount])).toEqual([
+  expect(pieces.days()).toEqual(whole.days())
+  expect([...whole.days()].map(([day, { rowCount }]) => [day, rowCount])).toEqual([
     [0n, 2],
     [DAY, 1],
   ])

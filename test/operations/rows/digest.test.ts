@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { PointColumns } from '../../../src/engine/index.js'
-import { compareDigests, SliceDigest } from '../../../src/operations/backfill/digest.js'
+import { compareDigests, Digest } from '../../../src/operations/rows/digest.js'
 
 function digest(...parts: PointColumns[]) {
-  const digest = new SliceDigest()
+  const digest = new Digest()
   for (const part of parts) digest.add(part)
   return digest.fields()
 }

@@ -4,7 +4,8 @@
  * many points, and doubled again after two slices that were small. Pure state, no clock.
  */
 
-import { subtractRanges, type TimeRange } from './time-ranges.js'
+import { earlier, later, type TimeRange } from '../../engine/index.js'
+import { subtractRanges } from './time-ranges.js'
 
 export interface Slice extends TimeRange {
   readonly retentionPolicy: string
@@ -73,7 +74,7 @@ export class WorkList {
       const [range] = part.remaining
       if (range === undefined) continue
       const { retentionPolicy, measurement, divisor } = part
-      const endNs = minimum(range.endNs, range.startNs + maximum(range.wholeNs / divisor, SLICE_NS_MIN))
+      const endNs = earlier(range.endNs, range.startNs + later(range.wholeNs / divisor, SLICE_NS_MIN))
       if (endNs === range.endNs) part.remaining.shift()
       else part.remaining[0] = { ...range, startNs: endNs }
       return { retentionPolicy, measurement, startNs: range.startNs, endNs }
@@ -119,12 +120,4 @@ export class WorkList {
 
 function lengthOf(ranges: readonly TimeRange[]): bigint {
   return ranges.reduce((sum, { startNs, endNs }) => sum + endNs - startNs, 0n)
-}
-
-function maximum(a: bigint, b: bigint): bigint {
-  return a > b ? a : b
-}
-
-function minimum(a: bigint, b: bigint): bigint {
-  return a < b ? a : b
 }

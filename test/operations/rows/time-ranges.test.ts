@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { clipRanges, subtractRanges, type TimeRange } from '../../../src/operations/backfill/time-ranges.js'
+import type { TimeRange } from '../../../src/engine/index.js'
+import { clipRanges, subtractRanges } from '../../../src/operations/rows/time-ranges.js'
 import { fc } from '../../support/fixed-random.js'
 
 function range(startNs: number, endNs: number): TimeRange {

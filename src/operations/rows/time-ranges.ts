@@ -1,8 +1,14 @@
 /** Computes with sets of time ranges, half-open, in nanoseconds. Pure. */
 
-import { rangeSetOf, subtractRangeSet, type TimeRange } from '../../engine/index.js'
+import { floorToInterval, intersection, rangeSetOf, subtractRangeSet, type TimeRange } from '../../engine/index.js'
 
-export type { TimeRange }
+const DAY_NS = 86_400_000_000_000n
+
+/** The day that the time is in, UTC. */
+export function dayOf(timeNs: bigint): TimeRange {
+  const startNs = floorToInterval(timeNs, DAY_NS)
+  return { startNs, endNs: startNs + DAY_NS }
+}
 
 /**
  * The parts of `ranges` that no range of `done` covers, ascending. Ranges keep their borders; neighbours are not
@@ -33,14 +39,9 @@ export function oldestKeptNs(durationMs: number, nowMs: number): bigint {
 
 /** The parts of `ranges` inside `window`. */
 export function clipRanges(ranges: readonly TimeRange[], window: TimeRange): TimeRange[] {
-  return ranges
-    .map(({ startNs, endNs }) => ({
-      startNs: startNs < window.startNs ? window.startNs : startNs,
-      endNs: endNs > window.endNs ? window.endNs : endNs,
-    }))
-    .filter(({ startNs, endNs }) => startNs < endNs)
+  return ranges.map((range) => intersection(range, window)).filter(({ startNs, endNs }) => startNs < endNs)
 }
 
-function byStart(a: TimeRange, b: TimeRange): number {
+export function byStart(a: TimeRange, b: TimeRange): number {
   return a.startNs < b.startNs ? -1 : a.startNs > b.startNs ? 1 : 0
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ClientError } from '../../../src/client/client-error.js'
-import { readByTags } from '../../../src/operations/backfill/read-by-tags.js'
-import { fakeSource, table } from './fake-source.js'
+import { readByTags } from '../../../src/operations/rows/read-by-tags.js'
+import { fakeSource, table } from '../backfill/fake-source.js'
 
 const LIMIT = 3
 const SERIES = ['a', 'b', 'c', 'd', ''].flatMap((host) => ['1', '2', '3', '4'].map((core) => ({ host, core })))
@@ -18,15 +18,18 @@ function choose(condition: string): { readonly host: string; readonly core: stri
   return chosen
 }
 
-const source = fakeSource([
-  [/KEY = "host"/, () => [table('m', ...['a', 'b', 'c', 'd'].map((value) => ({ key: 'host', value })))]],
-  [/KEY = "core"/, () => [table('m', ...['1', '2', '3', '4'].map((value) => ({ key: 'core', value })))]],
-])
-const PLACE = { source, database: 'd', retentionPolicy: 'rp', measurement: 'm' }
+function placeWith(tagKeys: readonly string[]) {
+  const target = fakeSource([
+    [/^SHOW TAG KEYS/, () => [table('m', ...tagKeys.map((tagKey) => ({ tagKey })))]],
+    [/KEY = "host"/, () => [table('m', ...['a', 'b', 'c', 'd'].map((value) => ({ key: 'host', value })))]],
+    [/KEY = "core"/, () => [table('m', ...['1', '2', '3', '4'].map((value) => ({ key: 'core', value })))]],
+  ])
+  return { target, database: 'd', retentionPolicy: 'rp', measurement: 'm' }
+}
 
 test('where a source refuses so many series, each is read once by the values of its tags', async () => {
   const read: string[] = []
-  const parts = readByTags({ ...PLACE, tagKeys: ['host', 'core'] }, async function* (condition) {
+  const parts = readByTags(placeWith(['host', 'core']), async function* (condition) {
     yield* choose(condition)
   })
   for await (const { host, core } of parts) read.push(host + core)
@@ -39,7 +42,7 @@ test('a limit that no tag gets around is told, and so is any other failure', asy
       if (failure !== null) throw failure
       yield* choose(condition)
     }
-    for await (const _ of readByTags({ ...PLACE, tagKeys }, read));
+    for await (const _ of readByTags(placeWith(tagKeys), read));
   }
   await expect(readAll(['host'], null)).rejects.toThrow('max-select-series')
   await expect(readAll(['host'], new ClientError('denied', 'no'))).rejects.toThrow('no')

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
+import { toDuration } from '../../../src/client/ensure-policy.js'
 import { quoteName, quoteText } from '../../../src/client/text/quote-influxql.js'
-import { toDuration } from '../../../src/operations/backfill/carry-metadata.js'
-import { parseTime } from '../../../src/operations/backfill/discover-source.js'
-import { selectCountsText, selectRowsText } from '../../../src/operations/backfill/influxql-text.js'
+import { parseTime } from '../../../src/operations/rows/list-tables.js'
+import { selectCounts, selectStored, selectText } from '../../../src/operations/rows/select-text.js'
 
+const FIELDS = ['f', 'x y']
 const PLACE = {
   retentionPolicy: 'zwei rp',
   measurement: 'a"b\\c\n',
-  fields: ['f', 'x y'],
   range: { startNs: -(2n ** 63n), endNs: 2n ** 63n - 1n },
 }
 
@@ -17,11 +17,12 @@ test('names and texts are quoted', () => {
 })
 
 test('a slice asks for its fields as fields, within the times that InfluxDB has', () => {
-  expect(selectRowsText(PLACE)).toBe(
+  const { text } = selectStored(new Map(FIELDS.map((name) => [name, ['float']])))
+  expect(selectText(text, PLACE)).toBe(
     'SELECT "f"::field, "x y"::field FROM "zwei rp"."a\\"b\\\\c\\n" ' +
-      'WHERE time >= -9223372036854775806 AND time <= 9223372036854775806 GROUP BY *',
+      'WHERE time >= -9223372036854775806 AND time <= 9223372036854775806',
   )
-  expect(selectCountsText({ ...PLACE, range: { startNs: 0n, endNs: 10n } })).toContain(
+  expect(selectText(selectCounts(FIELDS), { ...PLACE, range: { startNs: 0n, endNs: 10n } })).toContain(
     'SELECT count("f"::field) AS "c0", count("x y"::field) AS "c1" FROM "zwei rp"."a\\"b\\\\c\\n" WHERE time >= 0 AND time <= 9',
   )
 })

@@ -1,0 +1,199 @@
+/**
+ * Summarises rows, so that two databases can be compared without moving rows between them. A digest has for each day and
+ * field the number of values, the earliest and latest time, the sum of numbers, and a hash. The hash adds up 64 bits for
+ * each (series, time, field, value): two sums of 32 bits with different seeds. So it depends neither on the order of
+ * rows, series or columns, nor on how the rows were cut into answers. Nulls and empty tags do not count.
+ */
+
+import { earlier, type FieldColumn, isValid, later, type PointColumns } from '../../engine/index.js'
+import { HASH_SEED, hasherOf, hashSeries, hashText, mix } from '../hash-values.js'
+import { upsert } from '../upsert.js'
+import { dayOf } from './time-ranges.js'
+
+export interface FieldDigest {
+  readonly count: number
+  readonly minNs: bigint
+  readonly maxNs: bigint
+  /** 0 for strings. Booleans count as 0 and 1. */
+  readonly sum: number
+  /** The halves of the hash. */
+  readonly low: number
+  readonly high: number
+}
+
+export interface DayDigest {
+  readonly rowCount: number
+  /** 16 hex digits. */
+  readonly hash: string
+}
+
+interface Day {
+  rowCount: number
+  readonly fields: Map<string, FieldDigest>
+}
+
+const SECOND_SEED = 0x2545f491
+const NO_VALUES: FieldDigest = { count: 0, minNs: 2n ** 63n, maxNs: -(2n ** 63n), sum: 0, low: 0, high: 0 }
+
+export class Digest {
+  readonly #days = new Map<bigint, Day>()
+
+  add(points: PointColumns): void {
+    const { rowCount, timestamps, fields } = points
+    const [lows, highs] = [hashPoints(points, HASH_SEED), hashPoints(points, SECOND_SEED)]
+    const columns = fields.map((field) => {
+      const key = `${field.name} ${field.type}`
+      const [lowSeed, highSeed] = [hashText(key, HASH_SEED), hashText(key, SECOND_SEED)]
+      return { key, field, timestamps, lows, highs, lowSeed, highSeed, hash: hasherOf(field) }
+    })
+    for (let from = 0, to = 0; from < rowCount; from = to) {
+      const { startNs, endNs } = dayOf(timestamps[from])
+      while (to < rowCount && timestamps[to] >= startNs && timestamps[to] < endNs) to++
+      const day = this.#day(startNs)
+      day.rowCount += to - from
+      for (const column of columns) addTo(day.fields, column.key, digestValues(column, from, to))
+    }
+  }
+
+  /** Adds the digest of other rows. */
+  merge(other: Digest): void {
+    for (const [dayNs, { rowCount, fields }] of other.#days) {
+      const day = this.#day(dayNs)
+      day.rowCount += rowCount
+      for (const [key, digest] of fields) addTo(day.fields, key, digest)
+    }
+  }
+
+  /** `name type` → the digest of all days. Two types under one name are two fields. */
+  fields(): Map<string, FieldDigest> {
+    const all = new Map<string, FieldDigest>()
+    for (const { fields } of this.#days.values()) for (const [key, digest] of fields) addTo(all, key, digest)
+    return new Map([...all].sort())
+  }
+
+  /** Start of the day → the digest of all fields. */
+  days(): Map<bigint, DayDigest> {
+    const hashOf = ({ fields }: Day) => printHash([...fields.values()].reduce(join, NO_VALUES))
+    return new Map(Array.from(this.#days, ([dayNs, day]) => [dayNs, { rowCount: day.rowCount, hash: hashOf(day) }]))
+  }
+
+  #day(dayNs: bigint): Day {
+    return upsert(this.#days, dayNs, () => ({ rowCount: 0, fields: new Map() }))
+  }
+}
+
+/** `change` gets each part before it is added. */
+export async function digestOf(
+  parts: AsyncIterable<PointColumns>,
+  change = (part: PointColumns) => part,
+): Promise<Digest> {
+  const digest = new Digest()
+  for await (const part of parts) digest.add(change(part))
+  return digest
+}
+
+/** A hash of series and time for each row. */
+function hashPoints({ series, seriesOfRow, rowCount, timestamps }: PointColumns, seed: number): Int32Array {
+  const ofSeries = series.map((tags) => hashSeries(tags, seed))
+  const halves = new Int32Array(timestamps.buffer, timestamps.byteOffset, rowCount * 2)
+  const hashes = new Int32Array(rowCount)
+  for (let row = 0; row < rowCount; row++) {
+    const ofTags = ofSeries[seriesOfRow === null ? 0 : seriesOfRow[row]]
+    hashes[row] = mix(mix(ofTags, halves[2 * row]), halves[2 * row + 1])
+  }
+  return hashes
+}
+
+interface HashedColumn {
+  readonly field: FieldColumn
+  readonly timestamps: BigInt64Array
+  readonly lows: Int32Array
+  readonly highs: Int32Array
+  readonly lowSeed: number
+  readonly highSeed: number
+  readonly hash: ReturnType<typeof hasherOf>
+}
+
+function digestValues(column: HashedColumn, from: number, to: number): FieldDigest {
+  const { field, timestamps, lows, highs, lowSeed, highSeed, hash } = column
+  const numbers = field.type === 'string' ? null : field.values
+  let { count, sum, low, high } = NO_VALUES
+  let first = -1
+  let last = -1
+  for (let row = from; row < to; row++) {
+    if (!isValid(field.validity, row)) continue
+    if (count++ === 0) first = last = row
+    else if (timestamps[row] > timestamps[last]) last = row
+    else if (timestamps[row] < timestamps[first]) first = row
+    if (numbers !== null) sum += Number(numbers[row])
+    low = (low + hash(row, mix(lows[row], lowSeed))) | 0
+    high = (high + hash(row, mix(highs[row], highSeed))) | 0
+  }
+  return count === 0 ? NO_VALUES : { count, minNs: timestamps[first], maxNs: timestamps[last], sum, low, high }
+}
+
+function addTo(digests: Map<string, FieldDigest>, key: string, digest: FieldDigest): void {
+  if (digest.count > 0) digests.set(key, join(digests.get(key) ?? NO_VALUES, digest))
+}
+
+function join(a: FieldDigest, b: FieldDigest): FieldDigest {
+  const [minNs, maxNs] = [earlier(a.minNs, b.minNs), later(a.maxNs, b.maxNs)]
+  return {
+    count: a.count + b.count,
+    minNs,
+    maxNs,
+    sum: a.sum + b.sum,
+    low: (a.low + b.low) | 0,
+    high: (a.high + b.high) | 0,
+  }
+}
+
+function printHash({ low, high }: FieldDigest): string {
+  return [high, low].map((half) => (half >>> 0).toString(16).padStart(8, '0')).join('')
+}
+
+export interface Difference {
+  readonly field: string
+  readonly what: 'missing' | 'extra' | 'count' | 'time' | 'sum' | 'hash'
+  readonly source: string
+  readonly target: string
+}
+
+/** Returns the differences; none when the digests are equal. */
+export function compareDigests(
+  source: ReadonlyMap<string, FieldDigest>,
+  target: ReadonlyMap<string, FieldDigest>,
+): Difference[] {
+  const differences: Difference[] = []
+  for (const [field, expected] of source) {
+    const actual = target.get(field)
+    if (actual === undefined) differences.push({ field, what: 'missing', source: `${expected.count}`, target: '0' })
+    else differences.push(...compareField(field, expected, actual))
+  }
+  for (const [field, { count }] of target) {
+    if (!source.has(field)) differences.push({ field, what: 'extra', source: '0', target: `${count}` })
+  }
+  return differences
+}
+
+function compareField(field: string, source: FieldDigest, target: FieldDigest): Difference[] {
+  if (source.count !== target.count) {
+    return [{ field, what: 'count', source: `${source.count}`, target: `${target.count}` }]
+  }
+  if (source.minNs !== target.minNs || source.maxNs !== target.maxNs) {
+    return [
+      { field, what: 'time', source: `${source.minNs}..${source.maxNs}`, target: `${target.minNs}..${target.maxNs}` },
+    ]
+  }
+  // Hashes decide whether the values differ; sums only help to say how. Sums alone would not do: a sum of large numbers
+  // with both signs depends on their order.
+  if (printHash(source) === printHash(target)) return []
+  return isSameSum(source.sum, target.sum)
+    ? [{ field, what: 'hash', source: printHash(source), target: printHash(target) }]
+    : [{ field, what: 'sum', source: `${source.sum}`, target: `${target.sum}` }]
+}
+
+/** Allows a small deviation: the two sides add floats in different orders. */
+function isSameSum(a: number, b: number): boolean {
+  return Object.is(a, b) || Math.abs(a - b) <= 1e-9 * Math.max(Math.abs(a), Math.abs(b), 1)
+}

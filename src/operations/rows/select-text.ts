@@ -1,0 +1,62 @@
+/**
+ * Builds the queries that read a table. A query returns a field as one type, and converts other numbers to it. So a
+ * query either stays inside one shard group, or it selects one type of each field by a cast. Pure.
+ */
+
+import type { FieldTypes } from '../../client/list-schema.js'
+import { quoteName } from '../../client/text/quote-influxql.js'
+import { ALL_TIME, type FieldType, intersection, type TimeRange } from '../../engine/index.js'
+
+export interface Selection {
+  /** Stands between SELECT and FROM. */
+  readonly text: string
+  /** Types of the answer's columns. */
+  readonly types: FieldTypes
+}
+
+export interface SelectPlace {
+  readonly retentionPolicy: string
+  readonly measurement: string
+  readonly range: TimeRange
+  /** An InfluxQL condition; absent or '' = none. */
+  readonly where?: string
+}
+
+/** Each field with the type that it has in the shard group. The cast to `field` keeps out a tag of the same name. */
+export function selectStored(types: FieldTypes): Selection {
+  return { text: Array.from(types.keys(), (name) => `${quoteName(name)}::field`).join(', '), types }
+}
+
+/**
+ * The first selection has the first type of each field, the second has the second type of those that have one, and so on.
+ * `isRenamed`: when there are several selections, a column is named `v::float`.
+ */
+export function selectByType(types: FieldTypes, { isRenamed }: { readonly isRenamed: boolean }): Selection[] {
+  const passCount = Math.max(0, ...Array.from(types.values(), ({ length }) => length))
+  return Array.from({ length: passCount }, (_, pass) => {
+    const texts: string[] = []
+    const columns = new Map<string, FieldType[]>()
+    for (const [field, all] of types) {
+      if (pass >= all.length) continue
+      const name = isRenamed && passCount > 1 ? `${field}::${all[pass]}` : field
+      const alias = name === field ? '' : ` AS ${quoteName(name)}`
+      texts.push(`${quoteName(field)}::${all.length === 1 ? 'field' : all[pass]}${alias}`)
+      columns.set(name, [all[pass]])
+    }
+    return { text: texts.join(', '), types: columns }
+  })
+}
+
+/** Counts the values of each field, as columns `c0`, `c1`, …. */
+export function selectCounts(fields: readonly string[]): string {
+  return fields.map((name, i) => `count(${quoteName(name)}::field) AS "c${i}"`).join(', ')
+}
+
+/** `tagCondition` is one of `readByTags`. The first and the last shard group reach beyond the times that a query can name. */
+export function selectText(selection: string, place: SelectPlace, tagCondition = ''): string {
+  const { retentionPolicy, measurement, range, where = '' } = place
+  const { startNs, endNs } = intersection(range, ALL_TIME)
+  const conditions = [`time >= ${startNs}`, `time <= ${endNs - 1n}`, where && `(${where})`, tagCondition]
+  const from = `${quoteName(retentionPolicy)}.${quoteName(measurement)}`
+  return `SELECT ${selection} FROM ${from} WHERE ${conditions.filter((text) => text !== '').join(' AND ')}`
+}
