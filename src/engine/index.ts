@@ -143,6 +143,7 @@ export {
   type SqlResult,
   type SqlTable,
 } from './sql.js'
+export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
 export { refuseInfluxql } from './sql-query/sql-errors.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export { catalogKeyOf } from './tier/bucket-keys.js'

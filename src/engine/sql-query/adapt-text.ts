@@ -24,10 +24,11 @@ const NARROW_TYPE = /^("?)(numeric|decimal|dec|float)\1$/
 /** DuckDB wants seconds before an offset, and no space. */
 const TIME_WITH_OFFSET = /^('\d{4}-\d\d-\d\d[t ]\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(z|[+-]\d\d(?::?\d\d)?)'$/
 const BY_TIME: Readonly<Record<string, string>> = { first: 'arg_min', last: 'arg_max' }
+const GROWTH_MAX = 2 ** 20
 
 /** Throws `SqlError`. */
 export function adaptText(text: string, facts: StatementFacts): string {
-  const editor = new TokenEditor(text)
+  const editor = new TokenEditor(text, GROWTH_MAX)
   for (const node of facts.expressions) {
     if (node.class === 'CAST') adaptCast(editor, node)
     if (node.class === 'FUNCTION') adaptFirstOrLast(editor, node, text)

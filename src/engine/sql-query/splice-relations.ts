@@ -16,6 +16,7 @@ import type { OpenRelation } from '../storage/sql/open-relation.js'
 import { TIME_NS_COLUMN } from './find-tables.js'
 import { type Expression, foldCase, type QueryNode, type SyntaxNode } from './parse-sql.js'
 import { aliasOf, readStatement, type StatementFacts } from './read-statement.js'
+import { TokenEditor } from './token-editor.js'
 
 /** Returns a SELECT with the columns as users see them. `columns` are those of the relation's request. */
 export function compileTable(
@@ -37,17 +38,8 @@ export function compileTable(
   return `SELECT ${list.join(', ')} ${sql === null ? 'WHERE false' : `FROM (${sql})`}`
 }
 
-interface Edit {
-  readonly node: SyntaxNode
-  /** The name at the node's place has so many parts. */
-  readonly partCount: number
-  readonly text: string
-}
-
-const GAP = String.raw`(?:\s|--[^\n]*\n|/\*(?:[^*]|\*(?!/))*\*/)*`
-const PART = String.raw`(?:"(?:[^"]|"")*"|'(?:[^']|'')*'|[\w$\u0080-\uffff]+)`
 /** After these keywords DuckDB expects a name or a whole SELECT. */
-const BEFORE_BARE_NAME = /(?<![\w$"])(?:table|(describe|desc|summarize|show))\s+$/i
+const BEFORE_BARE_NAME = ['table', 'describe', 'desc', 'summarize', 'show']
 
 /** `tables` and `relations` are in the order of `facts.tables`. */
 export function spliceRelations(
@@ -56,30 +48,30 @@ export function spliceRelations(
   tables: readonly TableName[],
   relations: readonly string[],
 ): string {
-  const edits = facts.tables.map((use, i): Edit => {
+  const editor = new TokenEditor(text)
+  for (const [i, use] of facts.tables.entries()) {
     const alias = use.node.alias === undefined ? ` AS ${quoteIdentifier(aliasOf(use))}` : ''
-    return { node: use.node, partCount: use.name.length, text: ` ${relations[i]}${alias} ` }
-  })
+    const at = replaceName(editor, use.node, use.name.length, ` ${relations[i]}${alias} `)
+    const before = editor.word(at - 1)
+    if (BEFORE_BARE_NAME.includes(before)) editor.replace(at - 1, before === 'table' ? ' FROM' : `${before} FROM`)
+  }
   const unaliased = tables.filter((_, i) => facts.tables[i].node.alias === undefined)
   for (const node of facts.columnRefs) {
     const names = node.column_names ?? []
     if (!unaliased.some((table) => isQualifiedBy(names, table))) continue
-    edits.push({ node, partCount: names.length, text: ` ${names.slice(-2).map(quoteIdentifier).join('.')} ` })
+    replaceName(editor, node, names.length, ` ${names.slice(-2).map(quoteIdentifier).join('.')} `)
   }
-  const bytes = Buffer.from(text)
-  const offsetOf = ({ node }: Edit): number => Math.min(node.query_location ?? bytes.length, bytes.length)
-  // A part of the text may be in the tree twice.
-  const sorted = [...new Map(edits.map((edit) => [offsetOf(edit), edit]))].sort(([a], [b]) => a - b)
-  let spliced = bytes.toString('utf8', 0, sorted[0]?.[0])
-  for (const [i, [offset, { node, partCount, text: replacement }]] of sorted.entries()) {
-    const rest = bytes.toString('utf8', offset, sorted[i + 1]?.[0])
-    const name = new RegExp(`^${PART}(?:${GAP}\\.${GAP}${PART}){${partCount - 1}}`).exec(rest)
-    if (name === null) throw misplaced()
-    const keyword = node.type === 'BASE_TABLE' ? BEFORE_BARE_NAME.exec(spliced.slice(-64)) : null
-    if (keyword !== null) spliced = `${spliced.slice(0, -keyword[0].length)}${keyword[1] ?? ''} FROM`
-    spliced += replacement + rest.slice(name[0].length)
+  return editor.print()
+}
+
+/** Replaces the name at the node's place, with all its parts and dots. Returns its first token. */
+function replaceName(editor: TokenEditor, node: SyntaxNode, partCount: number, text: string): number {
+  const at = editor.indexOf(node)
+  for (let i = 0; i < 2 * partCount - 1; i++) {
+    if (!(i % 2 === 0 ? editor.isName(at + i) : editor.word(at + i) === '.')) throw misplaced()
+    editor.replace(at + i, i === 0 ? text : '')
   }
-  return spliced
+  return at
 }
 
 /** Whether a column is written with its policy or database, as Metabase does. */

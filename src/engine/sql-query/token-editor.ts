@@ -1,40 +1,33 @@
 /** Finds the tokens of the nodes of a tree, and prints the statement with some tokens replaced. */
 
 import { SqlError } from '../sql.js'
+import { lexSql, type SqlToken } from './lex-sql.js'
 import { foldCase, type SyntaxNode } from './parse-sql.js'
-
-const TOKEN =
-  /--[^\n\r]*|\/\*|[eE]'(?:[^'\\]|\\.|'')*'|'[^']*(?:''[^']*)*'|"[^"]*(?:""[^"]*)*"|(\$(?:[a-zA-Z_\x80-\xff][\w\x80-\xff]*)?\$).*?\1|[\w$\x80-\xff]+|::|[^ \t\n\r\f]/gs
 
 /** DuckDB reads these as a space, and its offsets behind them are wrong. */
 const UNICODE_SPACE = /[\u00a0\u2000-\u200f\u202f\u205f\u2060\u3000\ufeff]/
 
-const GROWTH_MAX = 2 ** 20
-
 export class TokenEditor {
   /** One character for each byte, since the tree counts bytes. */
   readonly #bytes: string
-  readonly #tokens: { readonly start: number; readonly text: string }[] = []
+  readonly #tokens: readonly SqlToken[]
   readonly #indexOfStart = new Map<number, number>()
   readonly #partners = new Map<number, number>()
   readonly #replacements = new Map<number, string>()
   readonly #prefixes = new Map<number, Map<number, string>>()
-  #areOffsetsWrong = false
-  #growth = 0
+  #growthLeft: number
+  #hasUnicodeSpace: boolean | undefined
 
-  constructor(text: string) {
+  /** `growthMax`: the length of all replacements. */
+  constructor(text: string, growthMax = Number.POSITIVE_INFINITY) {
     this.#bytes = Buffer.from(text).toString('latin1')
+    this.#tokens = [...lexSql(this.#bytes)]
+    this.#growthLeft = growthMax
     const open: number[] = []
-    const pattern = new RegExp(TOKEN)
-    for (let match = pattern.exec(this.#bytes); match !== null; match = pattern.exec(this.#bytes)) {
-      const [token] = match
-      if (token === '/*') pattern.lastIndex = endOfComment(this.#bytes, match.index)
-      if (token === '/*' || token.startsWith('--')) continue
-      const at = this.#tokens.push({ start: match.index, text: token }) - 1
-      this.#indexOfStart.set(match.index, at)
-      this.#areOffsetsWrong ||= !/['"$]$/.test(token) && /[\x80-\xff]/.test(token) && UNICODE_SPACE.test(decode(token))
-      if (token === '(' || token === '[') open.push(at)
-      const partner = token === ')' || token === ']' ? open.pop() : undefined
+    for (const [at, { start }] of this.#tokens.entries()) {
+      this.#indexOfStart.set(start, at)
+      if ('(['.includes(this.#bytes[start])) open.push(at)
+      const partner = ')]'.includes(this.#bytes[start]) ? open.pop() : undefined
       if (partner !== undefined) this.#partners.set(at, partner).set(partner, at)
     }
   }
@@ -46,7 +39,13 @@ export class TokenEditor {
 
   /** In lower case; '' outside of the text. */
   word(at: number): string {
-    return foldCase(this.#tokens[at]?.text ?? '')
+    const { start = 0, end = 0 } = this.#tokens[at] ?? {}
+    return foldCase(this.#bytes.slice(start, end))
+  }
+
+  /** Whether the token can be a part of a name. DuckDB takes a string as well. */
+  isName(at: number): boolean {
+    return ['word', 'name', 'string'].includes(this.#tokens[at]?.kind)
   }
 
   /** The other bracket of a pair, or -1. */
@@ -70,8 +69,8 @@ export class TokenEditor {
   }
 
   replace(at: number, text: string): void {
-    this.#growth += text.length
-    if (this.#growth > GROWTH_MAX) throw new SqlError('invalid', '54000', 'the statement is too long')
+    this.#growthLeft -= text.length
+    if (this.#growthLeft < 0) throw new SqlError('invalid', '54000', 'the statement is too long')
     this.#replacements.set(at, text)
   }
 
@@ -82,32 +81,25 @@ export class TokenEditor {
 
   print(): string {
     let printed = ''
-    let end = 0
-    for (const [at, { start, text }] of this.#tokens.entries()) {
+    let from = 0
+    for (const [at, { start, end }] of this.#tokens.entries()) {
       if (!this.#replacements.has(at) && !this.#prefixes.has(at)) continue
       const prefix = [...(this.#prefixes.get(at)?.values() ?? [])].join('')
-      printed += decode(this.#bytes.slice(end, start)) + prefix + (this.#replacements.get(at) ?? decode(text))
-      end = start + text.length
+      printed += this.#decode(from, start) + prefix + (this.#replacements.get(at) ?? this.#decode(start, end))
+      from = end
     }
-    return printed + decode(this.#bytes.slice(end))
+    return printed + this.#decode(from, this.#bytes.length)
   }
 
   /** For callers that must not miss a token. Throws `SqlError`. */
   requireOffsets(): void {
-    if (this.#areOffsetsWrong) throw new SqlError('unsupported', '0A000', 'use only ASCII spaces in this statement')
+    this.#hasUnicodeSpace ??= this.#tokens.some(
+      ({ kind, start, end }) => kind === 'word' && UNICODE_SPACE.test(this.#decode(start, end)),
+    )
+    if (this.#hasUnicodeSpace) throw new SqlError('unsupported', '0A000', 'use only ASCII spaces in this statement')
   }
-}
 
-function decode(bytes: string): string {
-  return Buffer.from(bytes, 'latin1').toString()
-}
-
-/** Comments nest. */
-function endOfComment(bytes: string, start: number): number {
-  let depth = 0
-  for (const { 0: mark, index } of bytes.slice(start).matchAll(/\/\*|\*\//g)) {
-    depth += mark === '/*' ? 1 : -1
-    if (depth === 0) return start + index + 2
+  #decode(start: number, end: number): string {
+    return Buffer.from(this.#bytes.slice(start, end), 'latin1').toString()
   }
-  return bytes.length
 }

@@ -96,3 +96,12 @@ test('a measurement hides the catalog table of its name, and the catalog shows i
     ['tables', '1'],
   ])
 })
+
+test('comments nest in every layer that edits a statement', async () => {
+  const client = await postgres.connect()
+  const plain = 'SELECT count(*)::numeric, pg_catalog.current_schema() FROM autogen.cpu'
+  const commented = plain.replace(/::|\./g, (mark) => `/* ; /* ( */ ' */${mark}`)
+  expect((await client.query(commented)).rows.map(Object.values)).toEqual(
+    (await client.query(plain)).rows.map(Object.values),
+  )
+})
