@@ -3,11 +3,11 @@
  * that a user has chosen.
  */
 
+import { quoteName } from '../engine/client.js'
 import { ClientError } from './client-error.js'
 import { listDatabases, listFields, listPolicies, type Policy } from './list-schema.js'
 import { runStatement } from './run-statement.js'
 import type { Target } from './target.js'
-import { quoteName } from './text/quote-influxql.js'
 
 /** A server creates it with each database, to keep points for ever. */
 export const USUAL_POLICY = 'autogen'

@@ -3,6 +3,7 @@
  * It loads no storage and no library. `index.ts` is the entry to the whole engine.
  */
 
+export { ByteWriter } from './domain/collections/byte-writer.js'
 export { isValid } from './domain/columns/column.js'
 export { takeTimes, takeValues } from './domain/columns/take-values.js'
 export { silentNodesWarning } from './domain/consistency.js'
@@ -11,7 +12,17 @@ export type { FieldType } from './domain/field-type.js'
 export type { FieldColumn } from './domain/points/point-batch.js'
 export { ColumnBuilder, MeasurementBuilder } from './domain/points/point-batch-builder.js'
 export type { PointColumns, TagSet } from './domain/points/point-columns.js'
-export { earlier, later } from './domain/time-range.js'
-export { formatTime, quoteIdent, quoteString } from './influxql/print-expr.js'
+export { escapeKey, fieldsSpeller, spellFloat, spellKey, spellSeries } from './domain/points/spell-line.js'
+export { rangeSetOf, subtractRanges as subtractRangeSet } from './domain/range-set.js'
+export {
+  ALL_TIME,
+  earlier,
+  floorToInterval,
+  intersection,
+  later,
+  rangeAround,
+  type TimeRange,
+} from './domain/time-range.js'
+export { formatTime, quoteIdent, quoteName, quoteString as quoteText } from './influxql/print-expr.js'
 export { heartbeatKeyOf } from './tier/bucket-keys.js'
 export { type ObjectFault, type ObjectStore, ObjectStoreError } from './tier/tier-options.js'

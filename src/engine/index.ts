@@ -43,7 +43,6 @@ export type { FieldColumn } from './domain/points/point-batch.js'
 export { ColumnBuilder, MeasurementBuilder } from './domain/points/point-batch-builder.js'
 export type { PointColumns, TagSet } from './domain/points/point-columns.js'
 export type { Precision } from './domain/points/precision.js'
-export { rangeSetOf, subtractRanges as subtractRangeSet } from './domain/range-set.js'
 export type {
   SqlChunk,
   SqlColumn,
@@ -56,15 +55,7 @@ export type {
 } from './domain/sql-values.js'
 export { isStampField } from './domain/stamp-field.js'
 export type { TableName } from './domain/table-name.js'
-export {
-  ALL_TIME,
-  earlier,
-  floorToInterval,
-  intersection,
-  later,
-  rangeAround,
-  type TimeRange,
-} from './domain/time-range.js'
+export { ALL_TIME, type TimeRange } from './domain/time-range.js'
 export { Ending } from './domain/work/ending.js'
 export { SerialQueue } from './domain/work/serial-queue.js'
 export { SharedRounds } from './domain/work/shared-rounds.js'

@@ -1,7 +1,7 @@
 /** Decides which failures of a request are worth another try, and repeats requests. A request must be safe to repeat. */
 
 import { ClientError } from '../client/client-error.js'
-import { HyperbyteError } from '../engine/index.js'
+import { HyperbyteError } from '../engine/client.js'
 import { sleepUnlessAborted } from './rate-limiter.js'
 
 /** A minute and a half in all: a server restarts within seconds. */

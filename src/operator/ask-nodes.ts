@@ -4,7 +4,7 @@ import { ClientError } from '../client/client-error.js'
 import type { ClusterDocument } from '../client/documents/cluster-documents.js'
 import { HttpClient } from '../client/http-client.js'
 import { runStatement } from '../client/run-statement.js'
-import { quoteName, quoteText } from '../client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../engine/client.js'
 
 const ANSWER_MS_MAX = 5000
 /** A node that leaves first hands over its records. */

@@ -2,12 +2,12 @@
 
 import { listOf, object, toSnakeNames } from '../../client/documents/read-shape.js'
 import { HttpClient } from '../../client/http-client.js'
+import { listDatabases } from '../../client/list-schema.js'
 import {
   type ContinuousQueryState,
   continuousQueryStateOf,
   readContinuousQuery,
 } from '../../client/sections/continuous-query-section.js'
-import { listDatabases } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
 import { OperationError } from '../failure/operation-error.js'

@@ -2,7 +2,7 @@
 
 import { Flags } from '@oclif/core'
 import { runStatement } from '../../client/run-statement.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
 import { type TargetFlagValues, withTarget } from '../open-target.js'
 

@@ -1,6 +1,6 @@
 /** Finds the candidates for the word at the cursor, with quotes where they need them. */
 
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 import { type CompletionRequest, completionRequest, type NameSource } from './completion-request.js'
 
 /** Asks for names of one kind. Resolves with none when the server is too slow. */

@@ -2,7 +2,7 @@
 
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 import type { AskNames } from './complete-line.js'
 import type { NameSource } from './completion-request.js'
 

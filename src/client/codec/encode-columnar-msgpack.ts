@@ -4,8 +4,7 @@
  */
 
 import { endianness } from 'node:os'
-import { type FieldColumn, type FieldType, isValid, type PointColumns } from '../../engine/client.js'
-import { GrowingBuffer } from './growing-buffer.js'
+import { ByteWriter, type FieldColumn, type FieldType, isValid, type PointColumns } from '../../engine/client.js'
 
 const TYPE_TAGS = {
   float: 'Float',
@@ -39,8 +38,8 @@ export function isColumnarWorthwhile(parts: readonly PointColumns[]): boolean {
   return rowCount >= seriesCount * ROWS_PER_RUN_MIN
 }
 
-export function encodeColumnarMsgpack(parts: readonly PointColumns[]): Buffer {
-  const out = new GrowingBuffer(1 << 20)
+export function encodeColumnarMsgpack(parts: readonly PointColumns[]): Uint8Array {
+  const out = new ByteWriter(1 << 20)
   const runs = parts.map(runsOf)
   arrayHead(
     out,
@@ -49,7 +48,7 @@ export function encodeColumnarMsgpack(parts: readonly PointColumns[]): Buffer {
   for (const [i, part] of parts.entries()) {
     for (const run of runs[i]) writeBlock(out, part, run)
   }
-  return out.take()
+  return out.finish()
 }
 
 function runsOf({ seriesOfRow, rowCount }: PointColumns): Run[] {
@@ -64,7 +63,7 @@ function runsOf({ seriesOfRow, rowCount }: PointColumns): Run[] {
   return runs
 }
 
-function writeBlock(out: GrowingBuffer, part: PointColumns, run: Run): void {
+function writeBlock(out: ByteWriter, part: PointColumns, run: Run): void {
   const tags = part.series[run.seriesIndex]
   mapHead(out, 4)
   text(out, 'measurement')
@@ -87,7 +86,7 @@ function writeBlock(out: GrowingBuffer, part: PointColumns, run: Run): void {
   packed(out, part.timestamps, run)
 }
 
-function writeColumn(out: GrowingBuffer, field: FieldColumn, run: Run): void {
+function writeColumn(out: ByteWriter, field: FieldColumn, run: Run): void {
   if (field.type !== 'string' && isDense(field.validity, run)) {
     packed(out, field.values, run)
     return
@@ -95,32 +94,23 @@ function writeColumn(out: GrowingBuffer, field: FieldColumn, run: Run): void {
   arrayHead(out, run.to - run.from)
   for (let row = run.from; row < run.to; row++) {
     if (isValid(field.validity, row)) writeValue(out, field, row)
-    else out.byte(0xc0)
+    else out.u8(0xc0)
   }
 }
 
-function writeValue(out: GrowingBuffer, field: FieldColumn, row: number): void {
+function writeValue(out: ByteWriter, field: FieldColumn, row: number): void {
   switch (field.type) {
     case 'float':
-      out.reserve(9)
-      out.bytes[out.length] = 0xcb
-      out.bytes.writeDoubleBE(field.values[row], out.length + 1)
-      out.length += 9
+      withCode(out, 0xcb, 8).setFloat64(out.length - 8, field.values[row])
       break
     case 'integer':
-      out.reserve(9)
-      out.bytes[out.length] = 0xd3
-      out.bytes.writeBigInt64BE(field.values[row], out.length + 1)
-      out.length += 9
+      withCode(out, 0xd3, 8).setBigInt64(out.length - 8, field.values[row])
       break
     case 'unsigned':
-      out.reserve(9)
-      out.bytes[out.length] = 0xcf
-      out.bytes.writeBigUInt64BE(field.values[row], out.length + 1)
-      out.length += 9
+      withCode(out, 0xcf, 8).setBigUint64(out.length - 8, field.values[row])
       break
     case 'boolean':
-      out.byte(field.values[row] === 0 ? 0xc2 : 0xc3)
+      out.u8(field.values[row] === 0 ? 0xc2 : 0xc3)
       break
     case 'string':
       text(out, field.values[row])
@@ -135,47 +125,38 @@ function isDense(validity: Uint32Array | null, { from, to }: Run): boolean {
 
 type Packable = Float64Array | BigInt64Array | BigUint64Array | Uint8Array
 
-function packed(out: GrowingBuffer, values: Packable, { from, to }: Run): void {
+function packed(out: ByteWriter, values: Packable, { from, to }: Run): void {
   const width = values.BYTES_PER_ELEMENT
   const byteCount = (to - from) * width
-  out.reserve(5 + byteCount)
-  out.bytes[out.length] = 0xc6
-  out.bytes.writeUInt32BE(byteCount, out.length + 1)
-  out.length += 5
-  out.append(new Uint8Array(values.buffer, values.byteOffset + from * width, byteCount))
+  sized(out, 0xc6, byteCount)
+  out.bytes(new Uint8Array(values.buffer, values.byteOffset + from * width, byteCount))
 }
 
-function arrayHead(out: GrowingBuffer, length: number): void {
-  if (length < 16) out.byte(0x90 | length)
+function arrayHead(out: ByteWriter, length: number): void {
+  if (length < 16) out.u8(0x90 | length)
   else sized(out, 0xdd, length)
 }
 
-function mapHead(out: GrowingBuffer, length: number): void {
-  if (length < 16) out.byte(0x80 | length)
+function mapHead(out: ByteWriter, length: number): void {
+  if (length < 16) out.u8(0x80 | length)
   else sized(out, 0xdf, length)
 }
 
-function text(out: GrowingBuffer, value: string): void {
-  // Assume a head of one byte. Move the text when it needs a longer one.
-  const head = out.length
-  out.reserve(5)
-  out.length += 1
+function text(out: ByteWriter, value: string): void {
+  const byteCount = Buffer.byteLength(value)
+  if (byteCount < 32) out.u8(0xa0 | byteCount)
+  else sized(out, 0xdb, byteCount)
   out.utf8(value)
-  const byteCount = out.length - head - 1
-  if (byteCount < 32) {
-    out.bytes[head] = 0xa0 | byteCount
-    return
-  }
-  out.reserve(4)
-  out.bytes.copyWithin(head + 5, head + 1, out.length)
-  out.bytes[head] = 0xdb
-  out.bytes.writeUInt32BE(byteCount, head + 1)
-  out.length += 4
 }
 
-function sized(out: GrowingBuffer, code: number, length: number): void {
-  out.reserve(5)
-  out.bytes[out.length] = code
-  out.bytes.writeUInt32BE(length, out.length + 1)
-  out.length += 5
+function sized(out: ByteWriter, code: number, length: number): void {
+  withCode(out, code, 4).setUint32(out.length - 4, length)
+}
+
+/** Writes the code, and skips `byteCount` bytes for the caller to fill. */
+function withCode(out: ByteWriter, code: number, byteCount: number): DataView {
+  const view = out.reserve(1 + byteCount)
+  view.setUint8(out.length, code)
+  out.skip(1 + byteCount)
+  return view
 }

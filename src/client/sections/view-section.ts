@@ -1,10 +1,9 @@
 /** The status of materialized views. One that fails is a warning. One with many waiting buckets is a notice, which shows its progress. */
 
-import { formatTime } from '../../engine/client.js'
+import { formatTime, quoteName } from '../../engine/client.js'
 import type { Engine } from '../../engine/index.js'
 import { count, listOf, object, optional, type Shape, text } from '../documents/read-shape.js'
 import { formatBytes } from '../text/format-number.js'
-import { quoteName } from '../text/quote-influxql.js'
 import { metricGroup } from './metric-group.js'
 import type { Section, SectionSources, Trouble } from './section.js'
 

@@ -5,7 +5,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { runStatement } from '../../client/run-statement.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 
 export default class DbCreate extends BaseCommand {
   static override summary = 'Create a database'

@@ -8,7 +8,7 @@ import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { listDatabases, listMeasurements } from '../../client/list-schema.js'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 
 export default class DbDrop extends BaseCommand {
   static override summary = 'Drop a database and all its data'

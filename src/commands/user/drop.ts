@@ -5,7 +5,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { confirmDestruction, yesFlag } from '../../cli/confirm-destruction.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { runStatement } from '../../client/run-statement.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 
 export default class UserDrop extends BaseCommand {
   static override summary = 'Remove a user'

@@ -6,7 +6,7 @@ import { listFlags } from '../../cli/output/list-table.js'
 import { printTable } from '../../cli/output/print-table.js'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 
 const COLUMNS = [
   { name: 'USER', align: 'left' },

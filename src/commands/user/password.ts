@@ -5,7 +5,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { newPasswordFlags, readNewPassword } from '../../cli/read-new-password.js'
 import { runStatement } from '../../client/run-statement.js'
-import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../../engine/client.js'
 
 export default class UserPassword extends BaseCommand {
   static override summary = "Change a user's password"

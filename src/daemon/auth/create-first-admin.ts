@@ -4,8 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
 import type { ConfigValues } from '../../config/option-table.js'
+import { quoteName, quoteText } from '../../engine/client.js'
 import { type Engine, type EngineLog, HyperbyteError, hasAdmin } from '../../engine/index.js'
 import type { StopSignals } from '../stop-signals.js'
 import { createSystemClock } from '../system-clock.js'

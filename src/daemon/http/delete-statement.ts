@@ -3,7 +3,7 @@
  * by AND. The tag `_measurement` is the name of the measurement.
  */
 
-import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../../engine/client.js'
 import { HyperbyteError } from '../../engine/index.js'
 
 export interface DeleteOrder {

@@ -6,8 +6,9 @@
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { isValid } from '../domain/columns/column.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
+import { spellField } from '../domain/points/spell-line.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import { linePrinter, printValue } from '../line-protocol/print-lines.js'
+import { linePrinter } from '../line-protocol/print-lines.js'
 import { allRowsOf, type RemovedRows } from '../metadata/row-removals.js'
 import { decodeRecord, readRecordHead, type WalRecord } from '../wal/wal-record.js'
 import type { Change } from './change-header.js'
@@ -89,7 +90,7 @@ function* printRows({ table, batch, keys, start, end }: RowsOfRecord, before: nu
     if (lines !== '') yield { itemCount, change: { kind: 'lines', ...table }, lines }
     if (before + row > itemCount) continue
     const valid = batch.fields.filter(({ validity }) => isValid(validity, row))
-    const fields = valid.map((field) => [field.name, printValue(field, row)] as const)
+    const fields = valid.map((field) => [field.name, spellField(field, row)] as const)
     const point = { series: bytesText(keys[batch.series[row]]), timeNs: batch.timestamps[row++], fields }
     if (fields.length > 0) yield { itemCount, change: { kind: 'point', ...point, ...table }, lines: '' }
   }

@@ -95,7 +95,11 @@ export function printDecimal(value: number): string {
 
 /** Quotes a name, except when it has only letters, digits and underscores, does not start with a digit, and is no keyword. */
 export function quoteIdent(name: string): string {
-  if (BARE.test(name) && keywordOf(name) === undefined) return name
+  return BARE.test(name) && keywordOf(name) === undefined ? name : quoteName(name)
+}
+
+/** Always with quotes, because another version of the server may have other keywords. */
+export function quoteName(name: string): string {
   return `"${name.replace(/[\n\\"]/g, escapeOf)}"`
 }
 
@@ -107,7 +111,7 @@ export function quoteSegments(segments: readonly string[]): string {
     .map((segment, i) => {
       const isLast = i === segments.length - 1
       if (segment === '') return i === 0 || isLast ? '""' : ''
-      return isLast ? quoteIdent(segment) : `"${segment.replace(/[\n\\"]/g, escapeOf)}"`
+      return isLast ? quoteIdent(segment) : quoteName(segment)
     })
     .join('.')
 }

@@ -3,8 +3,8 @@
  * in escaped form already. The lines come in pieces, so that a large batch never becomes one large text.
  */
 
-import { isValid } from '../domain/columns/column.js'
-import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
+import type { MeasurementBatch } from '../domain/points/point-batch.js'
+import { fieldsSpeller } from '../domain/points/spell-line.js'
 
 export interface LinePiece {
   /** Whole lines, each with its line feed. */
@@ -37,10 +37,10 @@ export function* printLines(
 
 /** Returns a function that prints one row with its line feed. A row without a value is ''. */
 export function linePrinter(batch: MeasurementBatch, keyOf: (series: number) => Uint8Array): (row: number) => string {
-  const names = batch.fields.map(({ name }) => name.replace(/[,= ]/g, '\\$&'))
+  const spellFields = fieldsSpeller(batch.fields)
   const keys = new Map<number, string>()
   return (row) => {
-    const fields = printFields(batch.fields, names, row)
+    const fields = spellFields(row)
     return fields === '' ? '' : `${keyText(keys, batch.series[row], keyOf)} ${fields} ${batch.timestamps[row]}\n`
   }
 }
@@ -49,28 +49,4 @@ function keyText(keys: Map<number, string>, series: number, keyOf: (series: numb
   let text = keys.get(series)
   if (text === undefined) keys.set(series, (text = Buffer.from(keyOf(series)).toString()))
   return text
-}
-
-function printFields(fields: readonly FieldColumn[], names: readonly string[], row: number): string {
-  let text = ''
-  for (let i = 0; i < fields.length; i++) {
-    if (!isValid(fields[i].validity, row)) continue
-    text += `${text === '' ? '' : ','}${names[i]}=${printValue(fields[i], row)}`
-  }
-  return text
-}
-
-export function printValue(field: FieldColumn, row: number): string {
-  switch (field.type) {
-    case 'float':
-      return Object.is(field.values[row], -0) ? '-0' : String(field.values[row])
-    case 'integer':
-      return `${field.values[row]}i`
-    case 'unsigned':
-      return `${field.values[row]}u`
-    case 'boolean':
-      return field.values[row] === 0 ? 'false' : 'true'
-    case 'string':
-      return `"${field.values[row].replace(/[\\"]/g, '\\$&')}"`
-  }
 }

@@ -15,7 +15,7 @@ import {
 import { listUsers } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../../engine/client.js'
 import { isRefused } from '../retry.js'
 import {
   type BackfillPlan,

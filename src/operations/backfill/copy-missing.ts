@@ -7,8 +7,8 @@
  */
 
 import type { Target } from '../../client/target.js'
+import { rangeSetOf } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
-import { rangeSetOf } from '../../engine/index.js'
 import { isTooMuch } from '../retry.js'
 import { countValues } from '../rows/read-rows.js'
 import { subtractRanges } from '../rows/time-ranges.js'

@@ -3,7 +3,7 @@
  * revokes or replaces anything there. Pure.
  */
 
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 import { type BackfillPlan, hasPrivilege, type PlannedUser } from './backfill-plan.js'
 
 export interface ChangeOptions {

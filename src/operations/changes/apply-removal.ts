@@ -3,7 +3,7 @@
 import { ClientError } from '../../client/client-error.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../../engine/client.js'
 import { ALL_TIME, decodeSeriesKey, parseExpr, printExpr, type RemovalChange } from '../../engine/index.js'
 
 export async function applyRemoval(target: Target, removal: RemovalChange): Promise<void> {

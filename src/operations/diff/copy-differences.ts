@@ -4,7 +4,7 @@
  */
 
 import type { Target } from '../../client/target.js'
-import type { PointColumns } from '../../engine/index.js'
+import type { PointColumns } from '../../engine/client.js'
 import { ColumnWriter } from '../column-writer.js'
 import { rejectRows } from '../reject-rows.js'
 import { RejectedLines } from '../rejected-lines.js'

@@ -5,7 +5,7 @@
  */
 
 import type { DebugFile, DebugTable } from '../../client/documents/debug-documents.js'
-import type { TimeRange } from '../../engine/index.js'
+import type { TimeRange } from '../../engine/client.js'
 import { parseTime } from '../rows/list-tables.js'
 import { dayOf } from '../rows/time-ranges.js'
 import type { DiffTable } from './side-reader.js'

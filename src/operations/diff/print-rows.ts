@@ -3,7 +3,7 @@
  * are equal.
  */
 
-import { type FieldColumn, isValid, type PointColumns, type TagSet } from '../../engine/index.js'
+import { type FieldColumn, isValid, type PointColumns, type TagSet } from '../../engine/client.js'
 
 export interface PrintedRow {
   /** Series and time: what makes two rows the same point. */

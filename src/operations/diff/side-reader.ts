@@ -6,7 +6,7 @@
 import type { FieldTypes } from '../../client/list-schema.js'
 import type { AnswerRow } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { ALL_TIME, type FieldType, type PointColumns, rangeSetOf, type TimeRange } from '../../engine/index.js'
+import { ALL_TIME, type FieldType, type PointColumns, rangeSetOf, type TimeRange } from '../../engine/client.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import { retryBusy } from '../retry.js'
 import { shardRanges, tryShardGroups } from '../rows/list-tables.js'

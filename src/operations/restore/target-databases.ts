@@ -5,7 +5,7 @@ import { ensureDatabase, ensurePolicy, printPolicy } from '../../client/ensure-p
 import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../../engine/client.js'
 import { type Database, printView, type Subscription, type ViewStatus } from '../../engine/index.js'
 import { isRefused } from '../retry.js'
 

@@ -8,7 +8,7 @@ import { type FieldTypes, listFields, listTagKeys, type SchemaPlace } from '../.
 import type { AnswerValue } from '../../client/query-answer.js'
 import { type AnswerRow, rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import type { FieldType, TimeRange } from '../../engine/index.js'
+import type { FieldType, TimeRange } from '../../engine/client.js'
 import { isRefused } from '../retry.js'
 import { byStart } from './time-ranges.js'
 

@@ -6,7 +6,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { listTagKeys, listTagValues, type SchemaPlace } from '../../client/list-schema.js'
-import { quoteName, quoteText } from '../../client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../../engine/client.js'
 
 interface TagCondition {
   readonly key: string

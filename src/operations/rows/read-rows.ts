@@ -6,8 +6,7 @@
 
 import type { FieldTypes } from '../../client/list-schema.js'
 import { type AnswerRow, rowsOf, runStatement } from '../../client/run-statement.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
-import { type FieldColumn, type PointColumns, rangeAround, type TimeRange } from '../../engine/index.js'
+import { type FieldColumn, type PointColumns, quoteName, rangeAround, type TimeRange } from '../../engine/client.js'
 import type { Table } from './list-tables.js'
 import { readByTags } from './read-by-tags.js'
 import { type Selection, type SelectPlace, selectCounts, selectStored, selectText } from './select-text.js'

@@ -4,8 +4,7 @@
  */
 
 import type { FieldTypes } from '../../client/list-schema.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
-import { ALL_TIME, type FieldType, intersection, type TimeRange } from '../../engine/index.js'
+import { ALL_TIME, type FieldType, intersection, quoteName, type TimeRange } from '../../engine/client.js'
 
 export interface Selection {
   /** Stands between SELECT and FROM. */

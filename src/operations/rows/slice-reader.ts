@@ -3,7 +3,7 @@
  * a wait that grows with each failure in a row. After too many failures the work ends.
  */
 
-import type { PointColumns } from '../../engine/index.js'
+import type { PointColumns } from '../../engine/client.js'
 import { sleepUnlessAborted } from '../rate-limiter.js'
 import { isWorthHalving } from '../retry.js'
 import { type Reading, readRows } from './read-rows.js'

@@ -1,6 +1,6 @@
 /** Computes with sets of time ranges, half-open, in nanoseconds. Pure. */
 
-import { floorToInterval, intersection, rangeSetOf, subtractRangeSet, type TimeRange } from '../../engine/index.js'
+import { floorToInterval, intersection, rangeSetOf, subtractRangeSet, type TimeRange } from '../../engine/client.js'
 
 const DAY_NS = 86_400_000_000_000n
 

@@ -4,7 +4,7 @@
  * many points, and doubled again after two slices that were small. Pure state, no clock.
  */
 
-import { earlier, later, type TimeRange } from '../../engine/index.js'
+import { earlier, later, type TimeRange } from '../../engine/client.js'
 import { subtractRanges } from './time-ranges.js'
 
 export interface Slice extends TimeRange {

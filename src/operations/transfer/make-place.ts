@@ -5,7 +5,7 @@
 
 import { ENDLESS, ensureDatabase, ensurePolicy, toDuration, USUAL_POLICY } from '../../client/ensure-policy.js'
 import type { Target } from '../../client/target.js'
-import { quoteName } from '../../client/text/quote-influxql.js'
+import { quoteName } from '../../engine/client.js'
 import type { ExportContext } from './export-sections.js'
 import { parsePolicySettings } from './policy-settings.js'
 

@@ -1,6 +1,6 @@
 /** The seeded life of one database in a real influxd: writes that overwrite each other, deletes and drops. */
 
-import { quoteName } from '../../../src/client/text/quote-influxql.js'
+import { quoteName } from '../../../src/engine/client.js'
 import { Random } from '../../conformance/harness/random.js'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
 import { query, write } from './from-influxd.js'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { toDuration } from '../../../src/client/ensure-policy.js'
-import { quoteName, quoteText } from '../../../src/client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../../../src/engine/client.js'
 import { parseTime } from '../../../src/operations/rows/list-tables.js'
 import { selectCounts, selectStored, selectText } from '../../../src/operations/rows/select-text.js'
 

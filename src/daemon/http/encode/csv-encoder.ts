@@ -5,6 +5,7 @@
  * client expects, and the request fails.
  */
 
+import { escapeKey } from '../../../engine/client.js'
 import { type ErrorCode, HyperbyteError, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
 import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { viewColumns } from './column-view.js'
@@ -95,9 +96,5 @@ export class CsvEncoder implements ResultEncoder {
 function tagsText({ tags }: SeriesFrame): string {
   if (tags === null) return ''
   const pairs = tags.filter(([, value]) => value !== '')
-  return pairs.map(([key, value]) => `${escapeTag(key)}=${escapeTag(value)}`).join()
-}
-
-function escapeTag(text: string): string {
-  return text.replace(/[,= ]/g, '\\$&')
+  return pairs.map(([key, value]) => `${escapeKey(key)}=${escapeKey(value)}`).join()
 }

@@ -3,7 +3,7 @@
  * InfluxQL statement, with its privileges and errors. A user sees the buckets of the databases that SHOW DATABASES lists.
  */
 
-import { quoteName } from '../../../client/text/quote-influxql.js'
+import { quoteName } from '../../../engine/client.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'

@@ -7,8 +7,9 @@
 
 import type { InputValues } from '../../../config/inputs/input-options.js'
 import type { CollectdTypes } from '../../../config/inputs/read-input-files.js'
+import { spellFloat } from '../../../engine/client.js'
 import { checkSignature, decrypt, type PasswordOf } from './collectd-security.js'
-import { Lines, spellFloat, spellName, spellSeries, toByteString, UNSPELLABLE } from './lines.js'
+import { Lines, spellName, spellSeries, toByteString, UNSPELLABLE } from './lines.js'
 import { SpellingCache } from './spelling-cache.js'
 
 const [HOST, TIME, PLUGIN, PLUGIN_INSTANCE, TYPE, TYPE_INSTANCE, VALUES] = [0, 1, 2, 3, 4, 5, 6]

@@ -7,6 +7,7 @@
  */
 
 import type { Tag } from '../../../config/inputs/graphite-template.js'
+import { escapeKey, spellSeries as spellAnySeries, spellFloat } from '../../../engine/client.js'
 
 export type ParseDrop = 'malformed' | 'not_finite' | 'login'
 
@@ -69,26 +70,12 @@ const AMBIGUOUS = /\n|\\(?:[,= ]|$)/
 /** Spells a tag key, a tag value or a field key. Null when line protocol cannot spell it. */
 export function spellName(name: string): string | null {
   if (!SPECIAL.test(name)) return name === '' ? null : name
-  return AMBIGUOUS.test(name) ? null : name.replace(/[,= ]/g, '\\$&')
+  return AMBIGUOUS.test(name) ? null : escapeKey(name)
 }
 
 /** `cpu,host=a`. Tags without a value are left out. Null when line protocol cannot spell a name. */
 export function spellSeries(measurement: string, tags: Iterable<Tag>): string | null {
-  if (measurement === '' || AMBIGUOUS.test(measurement) || /^[#\t\0]/.test(measurement)) return null
-  let series = measurement.replace(/[, ]/g, '\\$&')
-  for (const [key, value] of tags) {
-    if (value === '') continue
-    const spelledKey = spellName(key)
-    const spelledValue = spellName(value)
-    if (spelledKey === null || spelledValue === null) return null
-    series += `,${spelledKey}=${spelledValue}`
-  }
-  return series
-}
-
-/** The shortest text that gives the same double. `value` is finite. */
-export function spellFloat(value: number): string {
-  return Object.is(value, -0) ? '-0' : String(value)
+  return /^[\t\0]/.test(measurement) ? null : spellAnySeries(measurement, tags, spellName)
 }
 
 const PLAIN_NUMBER = /^-?\d{1,30}(?:\.\d{1,30})?$/

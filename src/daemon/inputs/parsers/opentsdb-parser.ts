@@ -4,7 +4,8 @@
  */
 
 import type { Tag } from '../../../config/inputs/graphite-template.js'
-import { Lines, quote, spellFloat, spellSeries, spellValue, toByteString, UNSPELLABLE } from './lines.js'
+import { spellFloat } from '../../../engine/client.js'
+import { Lines, quote, spellSeries, spellValue, toByteString, UNSPELLABLE } from './lines.js'
 import { SpellingCache } from './spelling-cache.js'
 
 const PUT = /^[\t-\r ]*put[\t-\r ]+([^\t-\r ]+)[\t-\r ]+([^\t-\r ]+)[\t-\r ]+([^\t-\r ]+)(.*)$/s

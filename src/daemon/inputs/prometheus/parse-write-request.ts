@@ -8,8 +8,9 @@
 
 import { bytesKey, doubleKey, integerKey, ProtobufReader } from '../../../client/codec/protobuf.js'
 import type { Tag } from '../../../config/inputs/graphite-template.js'
+import { spellFloat } from '../../../engine/client.js'
 import { HyperbyteError } from '../../../engine/index.js'
-import { Lines, spellFloat, spellSeries, UNSPELLABLE } from '../parsers/lines.js'
+import { Lines, spellSeries, UNSPELLABLE } from '../parsers/lines.js'
 
 export const NAME_LABEL = '__name__'
 /** InfluxDB's measurement for a series without that label. */

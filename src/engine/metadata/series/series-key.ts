@@ -8,6 +8,7 @@
 import { bytesText } from '../../domain/collections/bytes-text.js'
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { HyperbyteError } from '../../domain/errors.js'
+import { escapeKey, escapeMeasurement } from '../../domain/points/spell-line.js'
 import type { Tag } from './series-table.js'
 
 const BACKSLASH = 0x5c
@@ -19,9 +20,9 @@ export const SERIES_KEY_BYTES_MAX = 65535
 
 /** `tags` in any order, keys unique, values not empty. Throws `invalid` for names that have no unambiguous spelling. */
 export function encodeSeriesKey(measurement: string, tags: readonly Tag[]): Uint8Array {
-  let text = escapeName(measurement, /[, ]/g)
+  let text = escapeMeasurement(checked(measurement))
   for (const [key, value] of [...tags].sort(byKeyBytes)) {
-    text += ',' + escapeName(key, /[,= ]/g) + '=' + escapeName(value, /[,= ]/g)
+    text += ',' + escapeKey(checked(key)) + '=' + escapeKey(checked(value))
   }
   return Buffer.from(text)
 }
@@ -29,7 +30,7 @@ export function encodeSeriesKey(measurement: string, tags: readonly Tag[]): Uint
 /** One `key=value` of a canonical key; null when no canonical key can contain it. */
 export function encodeTag(key: string, value: string): Uint8Array | null {
   if (key.endsWith('\\') || value.endsWith('\\')) return null
-  return Buffer.from(escapeName(key, /[,= ]/g) + '=' + escapeName(value, /[,= ]/g))
+  return Buffer.from(escapeKey(key) + '=' + escapeKey(value))
 }
 
 export interface DecodedSeriesKey {
@@ -85,9 +86,9 @@ function byKeyBytes(a: Tag, b: Tag): number {
   return compareBytewise(a[0], b[0])
 }
 
-function escapeName(name: string, special: RegExp): string {
+function checked(name: string): string {
   if (name.endsWith('\\')) throw new HyperbyteError('invalid', `name must not end with a backslash: ${name}`)
-  return name.replace(special, '\\$&')
+  return name
 }
 
 function unescapedIndexOf(bytes: Uint8Array, from: number, stop: number): number {

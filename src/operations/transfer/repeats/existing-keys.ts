@@ -1,6 +1,6 @@
 /** Reads what the target has already: the values of the column of `--skip-existing`, or points in the time of the files. */
 
-import { quoteName } from '../../../client/text/quote-influxql.js'
+import { quoteName } from '../../../engine/client.js'
 import { isValid, type PointColumns } from '../../../engine/index.js'
 import { indexOfName } from '../table/assign-roles.js'
 import { TableFault } from '../table/cell.js'

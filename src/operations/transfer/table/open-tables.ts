@@ -5,7 +5,7 @@
 
 import { listFields, listTagKeys } from '../../../client/list-schema.js'
 import type { Target } from '../../../client/target.js'
-import { quoteName } from '../../../client/text/quote-influxql.js'
+import { quoteName } from '../../../engine/client.js'
 import { measurementOf } from '../measurement-file.js'
 import { readStart } from '../read-head.js'
 import { namesIn, type RoleWishes, TIMESTAMP_NAMES } from './assign-roles.js'

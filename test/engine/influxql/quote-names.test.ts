@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { quoteName, quoteText } from '../../../src/client/text/quote-influxql.js'
+import { quoteName, quoteText } from '../../../src/engine/client.js'
 import { parseQuery } from '../../../src/engine/index.js'
 import { fc } from '../../support/fixed-random.js'
 
