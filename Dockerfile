@@ -7,16 +7,12 @@ COPY tsconfig.json tsconfig.build.json ./
 COPY bin bin
 COPY scripts scripts
 COPY src src
-# Only debuggers and editors read maps and declarations: a third of the packages.
-RUN npm run build \
-  && npm prune --omit=dev --ignore-scripts \
-  && find dist node_modules -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.d.mts' -o -name '*.d.cts' \) -delete
+RUN npm run build && npm prune --omit=dev --ignore-scripts
 
 FROM node:24-bookworm-slim
 COPY --from=build /opt/hyperbyte/package.json /opt/hyperbyte/oclif.manifest.json /opt/hyperbyte/
 COPY --from=build /opt/hyperbyte/bin /opt/hyperbyte/bin
-COPY --from=build /opt/hyperbyte/build /opt/hyperbyte/build
-COPY --from=build /opt/hyperbyte/dist /opt/hyperbyte/dist
+COPY --from=build /opt/hyperbyte/bundle /opt/hyperbyte/bundle
 COPY --from=build /opt/hyperbyte/node_modules /opt/hyperbyte/node_modules
 # The group 0 may write, too: some clusters choose the user themselves, and always give it this group.
 RUN ln -s /opt/hyperbyte/bin/run.js /usr/local/bin/hyperbyte \

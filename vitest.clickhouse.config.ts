@@ -15,7 +15,7 @@ export default defineConfig({
     globalSetup: [
       'scripts/build-kernel.mjs',
       'test/support/temporary-folder.ts',
-      'test/support/bundle-program.ts',
+      'test/support/built-bin.ts',
       'test/clickhouse/share-clickhouse.ts',
     ],
     projects: [

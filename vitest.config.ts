@@ -75,11 +75,7 @@ const slow = [
 
 export default defineConfig({
   test: {
-    globalSetup: [
-      'scripts/build-kernel.mjs',
-      'test/support/temporary-folder.ts',
-      ...(isSlowIncluded ? ['test/support/bundle-program.ts'] : []),
-    ],
+    globalSetup: ['scripts/build-kernel.mjs', 'test/support/temporary-folder.ts', 'test/support/built-bin.ts'],
     // `npm test` runs several vitests, whose live summaries would overwrite each other on a terminal.
     ...(mode === 'built' && { reporters: [['default', { summary: false }], 'json'] }),
     projects: isSlowIncluded ? [fast, ...slow] : [fast],

@@ -9,7 +9,7 @@ if (major < 20 || (major === 20 && (minor < 18 || (minor === 18 && patch < 1))))
 
 const path = require('node:path')
 const root = path.dirname(__dirname)
-if (!require('node:fs').existsSync(path.join(root, 'dist'))) {
+if (!require('node:fs').existsSync(path.join(root, 'bundle'))) {
   process.stderr.write(`hyperbyte: not built yet; run "npm install" in ${root} first\n`)
   process.exit(1)
 }
@@ -29,20 +29,8 @@ if (fault !== null) {
 process.env.UV_THREADPOOL_SIZE ??= '16'
 
 fillUserFacts(process.env)
-const { execute, settings } = require('@oclif/core')
-
-// Commands are what the build made, also while NODE_ENV=test.
-settings.enableAutoTranspile = false
-
-Promise.all([import('../dist/cli/rewrite-influx-flags.js'), import('../dist/cli/failure/stdout-failure.js')]).then(
-  ([{ rewriteInfluxFlags }, { endWhenStdoutFails }]) => {
-    endWhenStdoutFails()
-    return execute({
-      args: rewriteInfluxFlags(process.argv.slice(2)),
-      loadOptions: { root },
-    })
-  },
-)
+const load = require('./load-bundle.js').loadBundle({ isServing })
+load('./start-program.js').startProgram(root)
 
 /** A user may have no entry in the system's list, as in bare containers; libraries ask for home and shell, and fail. */
 function fillUserFacts(environment) {

@@ -17,7 +17,7 @@ const pages = manual({
   bin: oclif.bin,
   version,
   description,
-  commands: Object.values(commands),
+  commands: Object.values(commands).filter(({ pluginName }) => pluginName === facts.name),
   topics: oclif.topics,
 })
 for (const [name, text] of pages) writeFileSync(new URL(name, folder), text)

@@ -1,5 +1,5 @@
 // `npm run package:deb`: builds the Debian packages in build/, and prints their paths. See docs/service.md.
-// A package has the built program, its libraries from package-lock.json, and a Node.js: the one that runs this, or that of --node.
+// A package has the built program, its native libraries from package-lock.json, and a Node.js: the one that runs this, or that of --node.
 // No code of the target architecture runs, so one machine builds both.
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -31,8 +31,8 @@ const FILES = [
   ['hyperbyte-backup.default', 'etc/default/hyperbyte-backup', 0o600],
   ['copyright', `${DOC}/copyright`, 0o644],
 ]
-/** Files for debuggers and editors, and binaries for musl and the Bare runtime. */
-const UNUSED = /\.(map|bare|d\.[cm]?ts)$|\.musl\.node$|\/\.hyperbyte-build$/
+/** Files for editors, binaries for musl, and the sources of LevelDB. */
+const UNUSED = /\.d\.[cm]?ts$|\.musl\.node$|classic-level\/deps\/.*\.(cc|h)$/
 
 const work = fs.mkdtempSync(path.join(tmpdir(), 'hyperbyte-deb-'))
 try {
@@ -101,7 +101,7 @@ async function buildPackage({ program, architecture, license }, { revision, out 
 
 function addProgram(tree, processor) {
   const home = path.join(tree, HOME)
-  copy(['bin', 'build/kernel.wasm', 'dist', 'oclif.manifest.json', 'package.json', 'package-lock.json'], home)
+  copy(['bin', 'bundle', 'oclif.manifest.json', 'package.json', 'package-lock.json'], home)
   const platform = ['--os=linux', `--cpu=${processor}`, '--libc=glibc']
   const plain = ['--ignore-scripts', '--no-bin-links', '--no-audit', '--no-fund', '--loglevel=error']
   run('npm', ['ci', '--omit=dev', ...platform, ...plain], home)

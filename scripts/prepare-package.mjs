@@ -1,32 +1,34 @@
-// npm runs this when it installs the packages of a clone, or packs it: there may be no dist/ yet.
-// Without the compiler, an install goes on: the clone may have been built elsewhere. Packing fails, because the package
-// would have no program, or an old one.
+// npm runs this when it installs the packages of a clone, packs it, or installs a git address: there may be no bundle/ yet.
+// Without the build tools, an install in a clone goes on: the clone may have been built elsewhere. Packing fails, because the
+// package would have no program, or an old one.
 import { spawnSync } from 'node:child_process'
-import { createRequire } from 'node:module'
+import { existsSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 
-if (!hasCompiler()) {
-  const way = wayToPack(process.env)
-  console.error(`hyperbyte: not built, because typescript is not installed${way === null ? '' : `; ${way}`}`)
-  process.exit(way === null ? 0 : 1)
-}
-const { status } = spawnSync('npm', ['run', '--silent', 'build'], {
-  stdio: 'inherit',
-  shell: process.platform === 'win32',
-})
-process.exit(status ?? 1)
+const ROOT = fileURLToPath(new URL('..', import.meta.url))
+// npm sets the second variable while it prepares a git address.
+const { npm_command: command, _PACOTE_NO_PREPARE_: gitAddress } = process.env
 
-function hasCompiler() {
-  try {
-    createRequire(import.meta.url).resolve('typescript/package.json')
-    return true
-  } catch {
-    return false
+if (!existsSync(`${ROOT}node_modules/rolldown`)) {
+  if (!gitAddress) {
+    const isPacking = command === 'pack' || command === 'publish'
+    console.error(`hyperbyte: not built, because its tools are not installed${isPacking ? '; run "npm ci" first' : ''}`)
+    process.exit(isPacking ? 1 : 0)
   }
+  // With --global, npm installs no packages in its temporary clone, and passes that setting on.
+  npm(
+    'ci',
+    '--global=false',
+    '--location=project',
+    `--prefix=${ROOT}`,
+    '--include=dev',
+    '--ignore-scripts',
+    '--no-audit',
+  )
 }
+npm('run', '--global=false', '--location=project', `--prefix=${ROOT}`, '--silent', 'build')
 
-/** What to do instead; null when npm makes no package. */
-function wayToPack({ npm_command: command, _PACOTE_NO_PREPARE_: gitAddress }) {
-  // npm sets this variable while it prepares a git address. With --global it installs no packages in its clone.
-  if (gitAddress) return 'run "npm pack" with the git address, then "npm install --global" with the file that it makes'
-  return command === 'pack' || command === 'publish' ? 'run "npm ci" first' : null
+function npm(...args) {
+  const { status } = spawnSync('npm', args, { cwd: ROOT, stdio: 'inherit', shell: process.platform === 'win32' })
+  if (status !== 0) process.exit(status ?? 1)
 }

@@ -24,7 +24,9 @@ export function prepare() {
     'package.json',
     'tsconfig.json',
     'tsconfig.build.json',
-    'scripts/build-manifest.mjs',
+    'package-lock.json',
+    ...listFiles('bin'),
+    ...listFiles('scripts').filter((name) => path.basename(name).startsWith('build')),
     ...listFiles('src'),
   ]
   stampedStep('building', BUILD_STAMP, hashFiles(sources), () => run('npm', ['run', '--silent', 'build']))

@@ -1,12 +1,14 @@
 // `npm run test:install`: installs the last commit with the commands of docs/installing.md, into a temporary prefix, and
-// uses the program. Also checks that the forms which cannot work fail. It needs the package registry, and a few minutes.
+// uses the program. Also checks that packing without the build tools fails. It needs the package registry, and a few minutes.
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { ROOT } from './prepare.mjs'
+
+const MEGABYTES_MAX = 130
 
 const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-install-'))
 const prefix = path.join(folder, 'prefix')
@@ -38,29 +40,27 @@ function fail(commands, advice) {
   assert.match(stderr, advice)
 }
 
-/** The file must carry the libraries themselves: npm 12 ignores a lock in a package. A range could bring one that needs a newer Node.js. */
-function checkLibraries() {
-  const { packages } = JSON.parse(readFileSync(path.join(ROOT, 'package-lock.json'), 'utf8'))
-  const packed = new Set(succeed('tar -tzf hyperbyte-*.tgz').split('\n'))
-  for (const [place, { version, dev, devOptional, optional }] of Object.entries(packages)) {
-    if (place === '' || dev || devOptional || optional) continue
-    const file = path.join(prefix, 'lib/node_modules/hyperbyte', place, 'package.json')
-    assert.ok(existsSync(file), `${place} is not installed`)
-    if (/@duckdb|detect-libc/.test(place)) continue
-    assert.ok(packed.has(`package/${place}/package.json`), `${place} is not in the file`)
-    assert.equal(JSON.parse(readFileSync(file, 'utf8')).version, version, place)
-  }
+/** Uses the program. The package brings no library but the native ones. */
+function checkPackage(prefix) {
+  const bin = `${prefix}/bin/hyperbyte`
+  succeed(`echo "m v=42 1" > m.lp; ${bin} import m.lp --data-dir ${prefix}-data -d db --create-database`)
+  assert.match(succeed(`${bin} query --data-dir ${prefix}-data -d db "SELECT v FROM m"`), /\b42\b/)
+  const home = `${prefix}/lib/node_modules/hyperbyte`
+  succeed(`test ! -L ${home}; test ! -e ${home}/node_modules/@oclif; test -s ${home}/bundle/LICENSES.txt`)
+  const megabytes = (Number.parseInt(succeed(`du -sk ${home}`), 10) * 1024) / 1e6
+  console.log(`installed: ${megabytes.toFixed(0)} MB`)
+  assert.ok(megabytes <= MEGABYTES_MAX)
 }
 
 try {
   const url = `${pathToFileURL(ROOT).href.replace(/\/$/, '')}#${succeed('git -C "$ROOT" rev-parse HEAD').trim()}`
   fail('git clone -q "$ROOT" clone; cd clone; npm pack', /run "npm ci" first/)
-  fail(`npm install --global --prefix other 'git+${url}'`, /run "npm pack" with the git address/)
-  const [, documented] = /```sh\n(.*?)\n```/s.exec(readFileSync(path.join(ROOT, 'docs/installing.md'), 'utf8'))
-  succeed(documented.replace('git+URL', `'git+${url}'`))
-  checkLibraries()
-  succeed('echo "m v=42 1" > m.lp; prefix/bin/hyperbyte import m.lp --data-dir data -d db --create-database')
-  assert.match(succeed('prefix/bin/hyperbyte query --data-dir data -d db "SELECT v FROM m"'), /\b42\b/)
+  const page = readFileSync(path.join(ROOT, 'docs/installing.md'), 'utf8').replaceAll('git+URL', `'git+${url}'`)
+  const [direct, packed] = [...page.matchAll(/```sh\n(.*?)\n```/gs)].map(([, commands]) => commands)
+  succeed(direct)
+  checkPackage('prefix')
+  succeed(`export npm_config_prefix="$PWD/other"\n${packed}`)
+  checkPackage('other')
   console.log('the installed package works')
 } finally {
   rmSync(folder, { recursive: true, force: true })

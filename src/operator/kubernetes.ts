@@ -1,13 +1,22 @@
-/** Every call of the operator to the API server of Kubernetes. It loads the client, which takes most of a second. */
+/** Every call of the operator to the API server of Kubernetes. The bundle has only those parts of the client that this file names. */
 
-import type {
-  ApiConstructor,
-  ApiType,
+import {
+  type ApiConstructor,
+  type ApiType,
+  AppsV1Api,
+  CoreV1Api,
+  CustomObjectsApi,
+  createConfiguration,
   KubeConfig,
-  KubernetesObject,
-  V1PersistentVolumeClaim,
-  V1Pod,
-  V1StatefulSet,
+  type KubernetesObject,
+  KubernetesObjectApi,
+  makeInformer,
+  PatchStrategy,
+  ServerConfiguration,
+  setHeaderOptions,
+  type V1PersistentVolumeClaim,
+  type V1Pod,
+  type V1StatefulSet,
 } from '@kubernetes/client-node'
 import { selectorOf } from './describe-objects.js'
 import { API_VERSION, type ClusterStatus, type HyperbyteCluster, KIND, RESOURCE } from './hyperbyte-cluster.js'
@@ -15,8 +24,6 @@ import { API_VERSION, type ClusterStatus, type HyperbyteCluster, KIND, RESOURCE 
 const MANAGER = 'hyperbyte-operator'
 const ANSWER_MS_MAX = 30_000
 const NOT_FOUND = 404
-
-type Client = typeof import('@kubernetes/client-node')
 
 /** What Kubernetes has of one cluster. */
 export interface ClusterParts {
@@ -33,28 +40,25 @@ export interface Watching {
 }
 
 export class Kubernetes {
-  readonly #client: Client
   readonly #config: KubeConfig
   readonly #apps
   readonly #core
   readonly #custom
   readonly #objects
 
-  private constructor(client: Client, config: KubeConfig) {
-    this.#client = client
+  private constructor(config: KubeConfig) {
     this.#config = config
-    this.#apps = this.#open(client.AppsV1Api)
-    this.#core = this.#open(client.CoreV1Api)
-    this.#custom = this.#open(client.CustomObjectsApi)
-    this.#objects = this.#open(client.KubernetesObjectApi)
+    this.#apps = this.#open(AppsV1Api)
+    this.#core = this.#open(CoreV1Api)
+    this.#custom = this.#open(CustomObjectsApi)
+    this.#objects = this.#open(KubernetesObjectApi)
   }
 
   /** Takes the address and the rights from the pod in which it runs, from `KUBECONFIG`, or from `~/.kube/config`. */
   static async open(): Promise<Kubernetes> {
-    const client = await import('@kubernetes/client-node')
-    const config = new client.KubeConfig()
+    const config = new KubeConfig()
     config.loadFromDefault()
-    return new Kubernetes(client, config)
+    return new Kubernetes(config)
   }
 
   /** `namespace`: null = all. Returns a function that ends it. */
@@ -65,11 +69,7 @@ export class Kubernetes {
       namespace === null
         ? this.#custom.listClusterCustomObject(RESOURCE)
         : this.#custom.listNamespacedCustomObject({ ...RESOURCE, namespace })
-    const informer = this.#client.makeInformer<KubernetesObject>(
-      this.#config,
-      `/apis/${group}/${version}/${place}`,
-      list,
-    )
+    const informer = makeInformer<KubernetesObject>(this.#config, `/apis/${group}/${version}/${place}`, list)
     informer.on('add', (object) => onChange(object as HyperbyteCluster))
     informer.on('update', (object) => onChange(object as HyperbyteCluster))
     informer.on('delete', (object) => onDelete(object as HyperbyteCluster))
@@ -133,7 +133,7 @@ export class Kubernetes {
 
   /** Creates the object, or changes what is different. Returns it as it is now. */
   async apply<T extends KubernetesObject>(object: T): Promise<T> {
-    const { ServerSideApply } = this.#client.PatchStrategy
+    const { ServerSideApply } = PatchStrategy
     return await this.#objects.patch(object, undefined, undefined, MANAGER, true, ServerSideApply)
   }
 
@@ -184,12 +184,11 @@ export class Kubernetes {
   }
 
   #merging() {
-    return this.#client.setHeaderOptions('Content-Type', this.#client.PatchStrategy.MergePatch)
+    return setHeaderOptions('Content-Type', PatchStrategy.MergePatch)
   }
 
   /** As `makeApiClient` of the configuration, with an end to waiting. */
   #open<T extends ApiType>(Api: ApiConstructor<T>): T {
-    const { createConfiguration, ServerConfiguration } = this.#client
     return new Api(
       createConfiguration({
         baseServer: new ServerConfiguration(this.#config.getCurrentCluster()!.server, {}),

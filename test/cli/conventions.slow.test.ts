@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { spawn } from '@lydell/node-pty'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { QUICK_BIN, requireBuild, runBin } from '../support/built-bin.js'
+import { BIN, requireBuild, runBin } from '../support/built-bin.js'
 import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
 import { runHere } from '../support/run-here.js'
@@ -218,7 +218,7 @@ describe('on a terminal', () => {
   /** What it showed; `keys` are typed when it asks for a yes. */
   async function onTerminal(args: readonly string[], { keys = '', columnCount = 100, environment = {} }: Terminal) {
     const { FORCE_COLOR: _, NO_COLOR: __, CI: ___, ...rest } = process.env
-    const shell = spawn(process.execPath, [QUICK_BIN, ...args], {
+    const shell = spawn(process.execPath, [BIN, ...args], {
       cols: columnCount,
       rows: 30,
       env: { ...rest, TERM: 'xterm', XDG_CONFIG_HOME: '/nonexistent', ...environment },

@@ -9,7 +9,7 @@ import { DuckDBInstance } from '@duckdb/node-api'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { startHyperbyte } from '../conformance/hyperbyte.js'
-import { QUICK_BIN, requireBuild, runBin } from '../support/built-bin.js'
+import { BIN, requireBuild, runBin } from '../support/built-bin.js'
 import { runHere } from '../support/run-here.js'
 import { splitShellWords } from '../support/split-shell-words.js'
 
@@ -314,14 +314,14 @@ test('a packed file that is not whole is named, and packed lines are read from s
   expect(stderr).toContain('cannot read cut.lp.gz: unexpected end of file')
   writeFileSync(join(folder, 'whole.lp.gz'), packed)
   const place = `-H ${server.url} -d iot`
-  const piped = spawnSync('sh', ['-c', `node "${QUICK_BIN}" write ${place} - < whole.lp.gz`], {
+  const piped = spawnSync('sh', ['-c', `node "${BIN}" write ${place} - < whole.lp.gz`], {
     cwd: folder,
     encoding: 'utf8',
   })
   expect(piped.status, piped.stderr).toBe(0)
   const headed = spawnSync(
     'bash',
-    ['-c', `node "${QUICK_BIN}" export ${place} -m packed | head -1; echo \${PIPESTATUS[0]}`],
+    ['-c', `node "${BIN}" export ${place} -m packed | head -1; echo \${PIPESTATUS[0]}`],
     {
       cwd: folder,
       encoding: 'utf8',

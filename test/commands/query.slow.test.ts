@@ -9,7 +9,7 @@ import { spawn } from '@lydell/node-pty'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { startHyperbyte } from '../conformance/hyperbyte.js'
-import { outcomeOf, QUICK_BIN, requireBuild, spawnBin } from '../support/built-bin.js'
+import { BIN, outcomeOf, requireBuild, spawnBin } from '../support/built-bin.js'
 import { listen } from '../support/listen.js'
 import { runHere } from '../support/run-here.js'
 
@@ -197,7 +197,7 @@ test('a query that never ends is ended by --max-rows', async () => {
 })
 
 test('a Parquet file is not shown on a terminal', async () => {
-  const args = [QUICK_BIN, 'query', ...places.server, '-e', 'SELECT * FROM cpu', '--format', 'parquet']
+  const args = [BIN, 'query', ...places.server, '-e', 'SELECT * FROM cpu', '--format', 'parquet']
   const shell = spawn(process.execPath, args, { cols: 100, rows: 30 })
   let screen = ''
   shell.onData((data) => {

@@ -1,9 +1,9 @@
-/** Our server from the built `dist`, started as a user starts it. A test that restarts it passes its own data folder. */
+/** Our server from the bundle, started as a user starts it. A test that restarts it passes its own data folder. */
 
 import { existsSync, mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { BIN, QUICK_BIN } from '../support/built-bin.js'
+import { BIN } from '../support/built-bin.js'
 import { type ServerProcess, startServer } from './harness/server-process.js'
 
 /** `npm run build` has been run. */
@@ -14,8 +14,6 @@ export interface HyperbyteOptions {
   readonly folder?: string
   /** Default: any that is free. */
   readonly port?: number
-  /** The test measures its memory, so it runs from `dist`, with the server's own settings of V8. */
-  readonly isMeasured?: boolean
   readonly flags?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
 }
@@ -27,15 +25,7 @@ export function startHyperbyte(options: HyperbyteOptions = {}): Promise<ServerPr
   return startServer({
     name: 'hyperbyte',
     command: process.execPath,
-    args: [
-      options.isMeasured ? BIN : QUICK_BIN,
-      'serve',
-      '--data-dir',
-      dataDir,
-      '--bind',
-      `127.0.0.1:${options.port ?? 0}`,
-      ...(options.flags ?? []),
-    ],
+    args: [BIN, 'serve', '--data-dir', dataDir, '--bind', `127.0.0.1:${options.port ?? 0}`, ...(options.flags ?? [])],
     folder,
     isFolderTemporary: options.folder === undefined,
     env: options.env,

@@ -34,7 +34,6 @@ test.runIf(isHyperbyteBuilt)(
   { timeout: 300_000 + COUNT * 10 * TIMEOUT_MS },
   async () => {
     const server = await startHyperbyte({
-      isMeasured: true,
       env: {
         HYPERBYTE_COORDINATOR_QUERY_TIMEOUT: `${TIMEOUT_MS}ms`,
         HYPERBYTE_MEMORY_LIMIT: String(MEMORY_BYTES),

@@ -34,7 +34,7 @@ test.runIf(canMount && existsSync(GROUPS))(
     const wrapper = ['sh', '-c', `echo $$ > ${group}/tasks && exec "$@"`, 'sh']
     const clients = ['a', 'b'].map((name, i) => new Client(name, SEED * 1000 + i))
     // The limits that the server chooses by itself for a machine of this size.
-    const options = { wrapper, engine: {}, clockSpeed: 1, isMeasured: true }
+    const options = { wrapper, engine: {}, clockSpeed: 1 }
     const server = await serve(place, options)
     await ask(server, 'CREATE DATABASE db')
     let isAlive = true

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -7,13 +7,24 @@ import { expect, onTestFinished, test } from 'vitest'
 test.each([
   ['packing fails', { npm_command: 'pack' }, 1, 'run "npm ci" first'],
   ['publishing fails', { npm_command: 'publish' }, 1, 'run "npm ci" first'],
-  ['installing a git address fails', { npm_command: 'install', _PACOTE_NO_PREPARE_: 'git+file:///a' }, 1, 'npm pack'],
   ['installing the packages of a built clone goes on', { npm_command: 'ci' }, 0, 'not built'],
-])('without the compiler, %s', (_name, env, status, text) => {
+])('without the build tools, %s', (_name, env, status, text) => {
+  expect(prepareClone(env)).toMatchObject({ status, stderr: expect.stringContaining(text) })
+})
+
+test('for a git address, the tools are installed in the clone without their scripts, and the build follows', () => {
+  const { status, stdout } = prepareClone({ npm_command: 'install', _PACOTE_NO_PREPARE_: 'git+file:///a' })
+  expect(status).toBe(0)
+  expect(stdout).toMatch(/^ci --global=false .*--include=dev --ignore-scripts.*\nrun .* build\n$/)
+})
+
+/** Its npm prints its arguments. */
+function prepareClone(env: Readonly<Record<string, string>>) {
   const clone = mkdtempSync(path.join(tmpdir(), 'hyperbyte-'))
   onTestFinished(() => rmSync(clone, { recursive: true }))
-  const script = path.join(clone, 'prepare-package.mjs')
+  const script = path.join(clone, 'scripts/prepare-package.mjs')
+  mkdirSync(path.dirname(script))
   copyFileSync(new URL('../../scripts/prepare-package.mjs', import.meta.url), script)
-  const ran = spawnSync(process.execPath, [script], { env, encoding: 'utf8' })
-  expect(ran).toMatchObject({ status, stderr: expect.stringContaining(text) })
-})
+  writeFileSync(path.join(clone, 'npm'), '#!/bin/sh\necho "$@"\n', { mode: 0o755 })
+  return spawnSync(process.execPath, [script], { env: { PATH: clone, ...env }, encoding: 'utf8' })
+}

@@ -8,14 +8,6 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 export const BIN = fileURLToPath(new URL('../../bin/run.js', import.meta.url))
-/** The same program, which starts three times as fast. See bundle-program.ts. */
-export const QUICK_BIN = bundled('bin/run.js') ?? BIN
-
-/** Where the bundle of this test run has a file; null when the run has no bundle. */
-export function bundled(name: string): string | null {
-  const folder = process.env['TEST_BUNDLE']
-  return folder === undefined ? null : `${folder}/${name}`
-}
 
 export interface Outcome {
   readonly exit: number | null
@@ -28,18 +20,22 @@ export interface SpawnOptions {
   readonly stdin?: string
   readonly environment?: Readonly<Record<string, string>>
   readonly cwd?: string
-  /** The entry of the program. Default: `QUICK_BIN`. */
+  /** The entry of the program. Default: `BIN`. */
   readonly bin?: string | undefined
 }
 
+/** A global setup of vitest. */
+export const setup = requireBuild
+
 export function requireBuild(): void {
-  if (existsSync(new URL('../../man/hyperbyte.1', import.meta.url))) return
+  if (['bundle', 'dist', 'man/hyperbyte.1'].every((name) => existsSync(new URL(`../../${name}`, import.meta.url))))
+    return
   execFileSync('npm', ['run', '--silent', 'build'], { cwd: fileURLToPath(new URL('../..', import.meta.url)) })
 }
 
 export function spawnBin(
   args: readonly string[],
-  { environment = {}, cwd, bin = QUICK_BIN }: SpawnOptions = {},
+  { environment = {}, cwd, bin = BIN }: SpawnOptions = {},
 ): ChildProcess {
   return spawn(process.execPath, [bin, ...args], { cwd, env: { ...cleanEnvironment(), ...environment } })
 }

@@ -7,7 +7,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { chmodSync, chownSync, mkdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { BIN, type Outcome, outcomeOf, QUICK_BIN } from './built-bin.js'
+import { BIN, type Outcome, outcomeOf } from './built-bin.js'
 
 const DOCKERFILE = readFileSync(new URL('../../Dockerfile', import.meta.url), 'utf8').replaceAll('\\\n', '')
 const NAMES = fileURLToPath(new URL('loopback-names.cjs', import.meta.url))
@@ -48,7 +48,7 @@ export function runContainer(container: Container, portsOf: ReadonlyMap<string, 
       .replace(/([\w.-]+):9086/g, (_, other: string) => `${other}:${portsOf.get(other)?.cluster}`),
   ])
   const user = userFor(image.user, volume)
-  const child = spawn(process.execPath, [QUICK_BIN, ...args], {
+  const child = spawn(process.execPath, [BIN, ...args], {
     cwd: '/',
     env: { ...Object.fromEntries(here), NODE_OPTIONS: `--require=${NAMES}`, TMPDIR: '/nonexistent' },
     ...user,

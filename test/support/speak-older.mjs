@@ -1,11 +1,9 @@
 // Preloaded into a server: it speaks the cluster's protocol of the first release, as a node that is not upgraded yet.
-import { register } from 'node:module'
+import fs from 'node:fs'
 
-const hooks = `
-export async function load(url, context, nextLoad) {
-  const module = await nextLoad(url, context)
-  if (!url.endsWith('/cluster/transport/requests.js')) return module
-  const source = String(module.source).replace(/PROTOCOL_VERSION = \\d+/, 'PROTOCOL_VERSION = 4')
-  return { ...module, source }
-}`
-register(`data:text/javascript,${encodeURIComponent(hooks)}`)
+const { readFileSync } = fs
+fs.readFileSync = (file, ...rest) => {
+  const content = readFileSync(file, ...rest)
+  if (!/\/bundle\/.*\.js$/.test(file)) return content
+  return Buffer.from(String(content).replace(/PROTOCOL_VERSION = \d+/, 'PROTOCOL_VERSION = 4'))
+}

@@ -1,9 +1,9 @@
-/** Opens LevelDB for the WAL and the registry, and translates its errors. Keys and values are bytes. */
+/** Opens LevelDB for the WAL and the registry, and translates its errors. Keys and values are bytes. The library loads at its first use. */
 
 import { existsSync, readdirSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { Level } from 'level'
+import type { Level } from 'level'
 import { makeDirectory } from '../domain/disk/make-directory.js'
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { unusedFiles } from './read-leveldb.js'
@@ -82,6 +82,7 @@ export function hasStore(directory: string): boolean {
 export async function checkUnlocked(directory: string): Promise<void> {
   // LevelDB would make the folder.
   if (!existsSync(directory)) return
+  const { Level } = await import('level')
   const store = new Level(directory)
   try {
     await store.open({ createIfMissing: false, errorIfExists: true })
@@ -111,6 +112,7 @@ export function isNoSpace(error: unknown): boolean {
 }
 
 async function open(directory: string, options: LevelOptions): Promise<LevelStore> {
+  const { Level } = await import('level')
   const store = new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',

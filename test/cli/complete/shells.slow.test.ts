@@ -8,7 +8,7 @@ import path from 'node:path'
 import { type IPty, spawn } from '@lydell/node-pty'
 import { afterAll, beforeAll, describe, test } from 'vitest'
 import { SET_UP_LINES } from '../../../src/cli/complete/shell-scripts.js'
-import { QUICK_BIN, requireBuild } from '../../support/built-bin.js'
+import { BIN, requireBuild } from '../../support/built-bin.js'
 import { listen } from '../../support/listen.js'
 import { pollUntil } from '../../support/poll-until.js'
 
@@ -33,7 +33,7 @@ beforeAll(async () => {
 if [ "$1" = complete ]; then
   tries=50
   case "$*" in *import*) tries=1 ;; esac
-  while names=$('${process.execPath}' '${QUICK_BIN}' "$@"); [ -z "$names" ] && [ $((tries -= 1)) -gt 0 ]; do :; done
+  while names=$('${process.execPath}' '${BIN}' "$@"); [ -z "$names" ] && [ $((tries -= 1)) -gt 0 ]; do :; done
   [ -z "$names" ] || printf '%s\\n' "$names"
   [ "$2" = --script ] || printf x >> '${answered}'
   exit

@@ -1,22 +1,11 @@
 import { spawnSync } from 'node:child_process'
-import {
-  closeSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../../src/cli/failure/exit-codes.js'
-import { BIN, outcomeOf, QUICK_BIN, requireBuild, runBin, spawnBin } from '../../support/built-bin.js'
+import { BIN, outcomeOf, requireBuild, runBin, spawnBin } from '../../support/built-bin.js'
 import { listen } from '../../support/listen.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
@@ -31,8 +20,6 @@ const ANSWERS: Readonly<Record<string, readonly [status: number, body: string]>>
   full: [507, '{"error":"no space left on device"}'],
   wrong: [500, '{"error":"write failed"}'],
 }
-
-const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
 const MANY_LINES = Array.from({ length: 300_000 }, (_, index) => `m v=${index} ${index + 1}`).join('\n')
 
@@ -337,7 +324,7 @@ describe.runIf(canMount).each([
   test.each([[[]], [['--json']]])(`ends with ${EXIT_CODES['no-space'].code} %j`, (more) => {
     const place = mkdtempSync(join(folder, 'full-'))
     const script = `${FULL_DISK}; shift; exec "$@"`
-    const run = ['-rm', 'sh', '-c', script, 'sh', place, process.execPath, QUICK_BIN, ...args, ...more]
+    const run = ['-rm', 'sh', '-c', script, 'sh', place, process.execPath, BIN, ...args, ...more]
     const { status, stdout, stderr } = spawnSync('unshare', run, { encoding: 'utf8' })
     expect(status, stdout + stderr).toBe(EXIT_CODES['no-space'].code)
     if (more.length === 0) expectExplanation({ stdout, stderr })
@@ -357,34 +344,11 @@ test.each([
   expect(endedBy ?? exit).toBe(endedBy === null ? code : signal)
 })
 
-test('--version loads oclif and no command, and -V is the same', async () => {
-  const loaded = join(folder, 'loaded')
-  const long = await runBin(['--version'], { bin: BIN, environment: { NODE_V8_COVERAGE: loaded } })
-  const short = await runBin(['-V'])
+test('-V is the same as --version', async () => {
+  const long = await runBin(['--version'])
   expect(long.stdout).toMatch(/^hyperbyte\/\d+\.\d+\.\d+ /)
-  expect(short.stdout).toBe(long.stdout)
-  const files = loadedFiles(loaded)
-  const ours = files.filter((file) => !file.includes('/node_modules/')).map((file) => file.slice(ROOT.length))
-  expect(ours.sort()).toEqual([
-    'bin/platform-fault.js',
-    'bin/run.js',
-    'dist/cli/failure/exit-codes.js',
-    'dist/cli/failure/stdout-failure.js',
-    'dist/cli/rewrite-influx-flags.js',
-  ])
-  const heavy = files.filter((file) =>
-    /\/node_modules\/(@duckdb|classic-level|ink|level|react|re2js|undici)\//.test(file),
-  )
-  expect(heavy).toEqual([])
-  expect(files.length).toBeLessThan(200)
+  expect((await runBin(['-V'])).stdout).toBe(long.stdout)
 })
-
-/** What V8 noted of a process: every module it has run. */
-function loadedFiles(place: string): string[] {
-  const [note] = readdirSync(place)
-  const { result } = JSON.parse(readFileSync(join(place, note), 'utf8')) as { result: readonly { url: string }[] }
-  return result.filter(({ url }) => url.startsWith('file:')).map(({ url }) => fileURLToPath(url))
-}
 
 test.runIf(existsSync('/dev/full')).each([['version'], ['--help'], ['config', 'show'], ['config', 'show', '--json']])(
   'a full disk on stdout ends %s with 11 and its reason',

@@ -19,7 +19,9 @@ const pageOf = ({ id }: { readonly id: string }) => `hyperbyte-${id.replaceAll('
 beforeAll(() => {
   requireBuild()
   const manifest = JSON.parse(readFileSync(new URL('oclif.manifest.json', ROOT), 'utf8'))
-  commands = Object.values(manifest.commands as Record<string, Command.Cached>).filter(({ hidden }) => hidden !== true)
+  commands = Object.values(manifest.commands as Record<string, Command.Cached>).filter(
+    ({ hidden, pluginName }) => hidden !== true && pluginName === 'hyperbyte',
+  )
   names = readdirSync(FOLDER)
 })
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { QUICK_BIN, requireBuild, runBin } from '../../support/built-bin.js'
+import { BIN, requireBuild, runBin } from '../../support/built-bin.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
@@ -81,7 +81,7 @@ describe.skipIf(!isInstalled)('-import counts what the influx shell counts', () 
   const importBy = (shell: (args: string[]) => string, args: readonly string[]) =>
     shell(['-host', '127.0.0.1', '-port', url.port, '-import', ...args]).replace(/^[\d/]+ [\d:]+ /gm, '')
   const influx = (args: string[]) => execFileSync('influx', args, { encoding: 'utf8' })
-  const ours = (args: string[]) => execFileSync(process.execPath, [QUICK_BIN, 'shell', ...args], { encoding: 'utf8' })
+  const ours = (args: string[]) => execFileSync(process.execPath, [BIN, 'shell', ...args], { encoding: 'utf8' })
 
   test('of a file, with a limit of points per second, and of a compressed one', () => {
     const plain = path.join(folder, 'shop.export')

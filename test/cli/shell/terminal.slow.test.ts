@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type IPty, spawn } from '@lydell/node-pty'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
-import { QUICK_BIN, requireBuild, runBin } from '../../support/built-bin.js'
+import { BIN, requireBuild, runBin } from '../../support/built-bin.js'
 import { pollUntil } from '../../support/poll-until.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
@@ -31,7 +31,7 @@ afterAll(async () => {
 
 beforeEach(async () => {
   screen = ''
-  shell = spawn(process.execPath, [QUICK_BIN, 'shell', '-H', url], {
+  shell = spawn(process.execPath, [BIN, 'shell', '-H', url], {
     cols: 100,
     rows: 30,
     env: { ...process.env, XDG_STATE_HOME: folder, PAGER: 'sed "s/^/PAGED /"', TERM: 'xterm', HOME: folder },

@@ -8,11 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { exchange, type HttpAnswer } from '../../conformance/harness/exchange.js'
 import { type ServerProcess, startServer } from '../../conformance/harness/server-process.js'
-import { bundled } from '../../support/built-bin.js'
 import type { Place } from './place.js'
 
-const SERVE = fileURLToPath(new URL('serve.mjs', import.meta.url))
-const QUICK_SERVE = bundled('test/faults/harness/serve.js') ?? SERVE
+const SERVE = fileURLToPath(new URL('serve.cjs', import.meta.url))
 const START_MS_MAX = 120_000
 
 /** A flush every few dozen writes, and a file at rest after half a second. */
@@ -29,8 +27,6 @@ export interface ServeOptions {
   readonly env?: Readonly<Record<string, string>>
   /** What runs node, with its arguments: `faketime`, for example. */
   readonly wrapper?: readonly string[]
-  /** The test measures its memory, so it runs from `dist`, with the server's own settings of V8. */
-  readonly isMeasured?: boolean
 }
 
 /** Rejects with all that it printed when it ends before it listens. */
@@ -63,7 +59,7 @@ function dataDirOf(place: Place, { dataDir }: ServeOptions): string {
 
 function commandOf(place: Place, options: ServeOptions) {
   const { engine = SMALL_LIMITS, clockSpeed = CLOCK_SPEED, clockFile, wrapper = [] } = options
-  const [command, ...args] = [...wrapper, process.execPath, options.isMeasured ? SERVE : QUICK_SERVE]
+  const [command, ...args] = [...wrapper, process.execPath, SERVE]
   const env = {
     ...place.environment,
     HYPERBYTE_DATA_DIR: dataDirOf(place, options),

@@ -7,7 +7,8 @@
  *   clockFile   holds milliseconds that are added to the wall clock; read ten times a second
  */
 
-import { readFileSync } from 'node:fs'
+const { readFileSync } = require('node:fs')
+const { loadBundle } = require('../../../bin/load-bundle.js')
 
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
 
@@ -29,9 +30,10 @@ function changed(options) {
 }
 
 async function main() {
-  const { readConfig } = await import('../../../dist/config/read-config.js')
-  const { runDaemon } = await import('../../../dist/daemon/run-daemon.js')
-  const { loadDaemonParts } = await import('../../../dist/daemon/daemon-parts.js')
+  const load = loadBundle({ isServing: true })
+  const { readConfig } = load('./read-config.js')
+  const { runDaemon } = load('./run-daemon.js')
+  const { loadDaemonParts } = load('./daemon-parts.js')
   const reloadConfig = async () => readConfig({ flags: new Map(), configFile: null, profile: null })
   const parts = await loadDaemonParts()
   await runDaemon(
@@ -41,7 +43,6 @@ async function main() {
   )
 }
 
-// No top-level await: the bundle is CommonJS.
 main().catch((error) => {
   console.error(error)
   process.exitCode = 1

@@ -1,0 +1,183 @@
+// Writes bundle/, the program that ships: src and its libraries as CommonJS, with source maps, compiled code and licences.
+// Only the `dependencies` of package.json stay outside. See docs/decisions/one-bundle.md.
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { build } from 'rolldown'
+import { writeCache } from '../bin/load-bundle.js'
+
+const ROOT = fileURLToPath(new URL('..', import.meta.url))
+const BUNDLE = path.join(ROOT, 'bundle')
+const SOURCE = path.join(ROOT, 'src', path.sep)
+const { resolve } = createRequire(import.meta.url)
+
+/** Files that are loaded by their names: by bin/run.js, by oclif, as worker threads, and by the fault suite. */
+const ENTRIES = {
+  'start-program': 'src/cli/start-program.ts',
+  'program-help': 'src/cli/help/program-help.ts',
+  'command-not-found': 'src/cli/failure/command-not-found.ts',
+  'help-command': 'node_modules/@oclif/plugin-help/lib/commands/help.js',
+  'shard-thread': 'src/operations/backfill/files/shard-thread.ts',
+  'duckdb-api': 'node_modules/@duckdb/node-api/lib/index.js',
+  bcryptjs: 'node_modules/bcryptjs/index.js',
+  'read-config': 'src/config/read-config.ts',
+  'run-daemon': 'src/daemon/run-daemon.ts',
+  'daemon-parts': 'src/daemon/daemon-parts.ts',
+}
+const ASSETS = ['#kernel.wasm', '@foxglove/wasm-zstd/dist/wasm-zstd.wasm']
+/** Native code. */
+const INSTALLED = ['@duckdb/node-bindings', 'classic-level/binding.js']
+/** Libraries try to load these, and work without them. */
+const OPTIONAL = ['bufferutil', 'utf-8-validate', 'typescript', 'pnpapi']
+/** Names in bundle/, which the bundler must leave as they are. */
+const NEIGHBOURS = ['./duckdb-api.js', './wasm-zstd.wasm']
+
+/** The end of a file's path, a text in it, and the replacement. The build fails when one of them no longer applies. */
+const PATCHES = [
+  // These look for files from their places in src or node_modules.
+  ['daemon/http/versions.ts', "'../../../package.json'", "'../package.json'"],
+  ['kernel/kernel.ts', "'#kernel.wasm'", "'./kernel.wasm'"],
+  ['metadata/bcrypt-hash.ts', "resolve('bcryptjs')", "resolve('./bcryptjs.js')"],
+  ...['index', 'iterator', 'chained-batch'].map((name) => [
+    `classic-level/${name}.js`,
+    "'./binding'",
+    "'classic-level/binding.js'",
+  ]),
+  // The bundler does not follow `createRequire`.
+  ['duckdb/duckdb-library.ts', 'const require = createRequire(import.meta.url)', ''],
+  ['duckdb/duckdb-library.ts', "require('@duckdb/node-api')", "require('./duckdb-api.js').default"],
+  ['parquet/open-codecs.ts', 'createRequire(import.meta.url)', 'require'],
+  ['subscriptions/destination.ts', 'createRequire(import.meta.url)', 'require'],
+  // The program uses no fetch, WebSocket or EventSource of undici. Loading them takes a tenth of a command's time.
+  ['undici/index.js', /^const fetchImpl = .*?(?=^module\.exports\.request =)/ms, ''],
+  ['undici/index.js', /^const \{ EventSource \} = .*/ms, ''],
+  ['undici/lib/dispatcher/client-h1.js', '= lazyllhttp()', `= (${optimizingLate})(lazyllhttp)`],
+  // CommonJS has no top-level await. Ink has it for React's developer tools, and for the WebAssembly of Yoga.
+  ['ink/build/reconciler.js', "await import('./devtools.js')", ''],
+  ['ink/build/reconciler.js', 'await loadPackageJson()', '{}'],
+  [
+    'yoga-layout/dist/src/index.js',
+    'const Yoga = wrapAssembly(await loadYoga());\nexport default Yoga;',
+    'let Yoga; export const loaded = loadYoga().then((yoga) => { Yoga = wrapAssembly(yoga) });\nexport { Yoga as default };',
+  ],
+  [
+    'tui/app/run-screen.ts',
+    "import('./mount-screen.js')",
+    "import('yoga-layout').then(({ loaded }) => loaded).then(() => import('./mount-screen.js'))",
+  ],
+]
+
+const unusedPatches = new Set(PATCHES)
+rmSync(BUNDLE, { recursive: true, force: true })
+const { output } = await build({
+  cwd: ROOT,
+  input: { ...ENTRIES, ...commandEntries() },
+  platform: 'node',
+  external: [...INSTALLED, ...OPTIONAL, ...NEIGHBOURS],
+  makeAbsoluteExternalsRelative: false,
+  plugins: [
+    { name: 'patch', transform: { filter: { id: PATCHES.map(([end]) => `**/${end}`) }, handler: patch } },
+    { name: 'export-values', renderChunk: exportValues },
+  ],
+  // A module of src is loaded only for the names that are used, also through the engine's index.ts.
+  treeshake: {
+    moduleSideEffects: [
+      { test: new RegExp(`^${SOURCE.replace(/\W/g, '\\$&')}`), sideEffects: false },
+      { test: /@kubernetes\/client-node\/dist\//, sideEffects: false },
+    ],
+  },
+  // test/support/speak-older.mjs changes a constant.
+  optimization: { inlineConst: false },
+  onLog: (_level, log) => {
+    if (log.code === 'UNRESOLVED_IMPORT') throw new Error(log.message)
+  },
+  output: {
+    dir: BUNDLE,
+    format: 'cjs',
+    chunkFileNames: '[name]-[hash].js',
+    // Code from a cache cannot call `import()`.
+    dynamicImportInCjs: false,
+    intro: ({ name }) => (name === 'shard-thread' ? "require('../bin/name-sources.js').nameSourcesInTraces();" : ''),
+    exports: 'named',
+    keepNames: true,
+    comments: false,
+    sourcemap: 'hidden',
+    sourcemapExcludeSources: true,
+  },
+})
+for (const [end, text] of unusedPatches) throw new Error(`no file ${end} contains ${text}`)
+
+const chunks = output.filter(({ type }) => type === 'chunk')
+writeFileSync(path.join(BUNDLE, 'package.json'), '{ "type": "commonjs" }\n')
+for (const file of ASSETS.map((name) => resolve(name))) copyFileSync(file, path.join(BUNDLE, path.basename(file)))
+writeFileSync(path.join(BUNDLE, 'LICENSES.txt'), librariesOf(chunks).map(describeLicense).join('\n\n'))
+for (const { fileName, moduleIds } of chunks) {
+  const file = path.join(BUNDLE, fileName)
+  if (fileName.includes('/') && moduleIds.some((id) => PATCHES.some(([end]) => id.endsWith(`/${end}`)))) {
+    throw new Error(`${fileName} contains a patched module, whose relative names are wrong in that folder`)
+  }
+  // Node reads the stack trace of each error that ends a stream, as undici's do in every command. That must not load a map.
+  if (!moduleIds.some((id) => id.startsWith(SOURCE))) rmSync(`${file}.map`, { force: true })
+  // The operator starts rarely, and its cache would be the largest.
+  if (!moduleIds.some((id) => id.includes('/@kubernetes/'))) writeCache(file)
+}
+
+function commandEntries() {
+  const names = readdirSync(path.join(ROOT, 'src/commands'), { recursive: true }).filter((name) => name.endsWith('.ts'))
+  return Object.fromEntries(names.sort().map((name) => [`commands/${name.slice(0, -3)}`, `src/commands/${name}`]))
+}
+
+/** A patch of src keeps the number of lines, so the source maps stay right. */
+function patch(code, id) {
+  for (const each of PATCHES) {
+    const [end, text, replacement] = each
+    if (!id.endsWith(`/${end}`) || code.replace(text, '') === code) continue
+    code = code.replace(text, replacement)
+    unusedPatches.delete(each)
+  }
+  return { code, map: null }
+}
+
+/** The bundler exports through getters, which slow down calls between files. A function or constant needs none. */
+function exportValues(code) {
+  const fixed = new Set([...code.matchAll(/^(?:const|(?:async )?function\*?) ([\w$]+)/gm)].map(([, name]) => name))
+  const getters =
+    /^Object\.defineProperty\(exports, ['"]([\w$]+)['"], \{\s+enumerable: true,\s+get: function ?\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);/gm
+  // They stand at the end, behind all lines that the source map knows.
+  const plain = (getter, name, value) => (fixed.has(value) ? `exports.${name} = ${value};` : getter)
+  return { code: code.replace(getters, plain), map: null }
+}
+
+/**
+ * Runs in the program, around the start of undici's HTTP parser. The V8 of Node 20 would optimize its WebAssembly after the first
+ * response, which doubles the CPU time of a command. A parser that runs for long is still optimized. The flag then gets its
+ * default back, because V8 accepts compiled code only under the flags of the build.
+ */
+function optimizingLate(instantiate) {
+  if (!process.versions.v8.startsWith('11.3.')) return instantiate()
+  const { setFlagsFromString } = require('node:v8')
+  setFlagsFromString('--wasm-tiering-budget=200000000')
+  try {
+    return instantiate()
+  } finally {
+    setFlagsFromString('--wasm-tiering-budget=1800000')
+  }
+}
+
+/** Returns their folders. */
+function librariesOf(chunks) {
+  const folderOf = (id) => /^\/.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []
+  return [...new Set(chunks.flatMap(({ moduleIds }) => moduleIds.flatMap(folderOf)))].sort()
+}
+
+function describeLicense(folder) {
+  const read = (name) => readFileSync(path.join(folder, name), 'utf8').trim()
+  const { name, version, license, author } = JSON.parse(read('package.json'))
+  const texts = readdirSync(folder)
+    .filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))
+    .map(read)
+  if (license === undefined && texts.length === 0) throw new Error(`${name} names no licence`)
+  const head = [`${name} ${version}`, license, author?.name ?? author].filter(Boolean).join(', ')
+  return ['='.repeat(80), head, '', ...texts].join('\n')
+}

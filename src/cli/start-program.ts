@@ -1,0 +1,13 @@
+/** The entry of the bundle, which `bin/run.js` calls. oclif loads the file of the command later. */
+
+import { execute, settings } from '@oclif/core'
+import { endWhenStdoutFails } from './failure/stdout-failure.js'
+import { rewriteInfluxFlags } from './rewrite-influx-flags.js'
+
+/** `root` is the folder of package.json. */
+export async function startProgram(root: string): Promise<void> {
+  // Commands are what the build made, also while NODE_ENV=test.
+  settings.enableAutoTranspile = false
+  endWhenStdoutFails()
+  await execute({ args: rewriteInfluxFlags(process.argv.slice(2)), loadOptions: { root } })
+}
