@@ -34,7 +34,7 @@ async function startZooKeeper(): Promise<string> {
       () => false,
     )
   }
-  await pollUntil(isListening, () => 'ZooKeeper does not listen')
+  await pollUntil(isListening, () => 'ZooKeeper does not listen', () => [child])
   return `<zookeeper><node><host>127.0.0.1</host><port>${port}</port></node><connection_timeout_ms>30000</connection_timeout_ms></zookeeper>`
 }
 

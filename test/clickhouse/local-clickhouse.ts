@@ -37,9 +37,8 @@ export class LocalClickHouse {
   }
 
   static async start(shardCount: number, more = '', layout: Layout = 'shards'): Promise<LocalClickHouse> {
-    const free = new Set<number>()
-    while (free.size < 2 * shardCount) free.add(await lastingPort())
-    const ports = [...free]
+    const ports: number[] = []
+    while (ports.length < 2 * shardCount) ports.push(await lastingPort())
     const clickhouse = new LocalClickHouse(
       ports.slice(shardCount).map((tcp, i) => ({ tcp, http: ports[i] })),
       layout,
@@ -73,13 +72,9 @@ export class LocalClickHouse {
     const args = [`--config-file=${file}`, `--path=${path.join(this.folder, String(shard))}`, '--query', LISTEN]
     const child = spawn(PROGRAM, args, { stdio: ['ignore', 'ignore', 'inherit'] })
     this.#processes.set(shard, child)
-    const isListening = async (): Promise<boolean> => {
-      if (child.signalCode !== null) throw new Error(`ClickHouse has got ${child.signalCode}`)
-      if (child.exitCode !== null) throw new Error(`ClickHouse has exited with code ${child.exitCode}`)
-      return (await fetch(`${this.urls[shard - 1]}/ping`).catch(() => null))?.ok ?? false
-    }
+    const isListening = async () => (await fetch(`${this.urls[shard - 1]}/ping`).catch(() => null))?.ok ?? false
     await once(child, 'spawn')
-    await pollUntil(isListening, () => `shard ${shard} does not listen`)
+    await pollUntil(isListening, () => `shard ${shard} does not listen`, () => [child])
     // ClickHouse 26.7 may abort when another shard resets a connection. A service manager would start it again.
     child.once('exit', () => {
       if (this.#processes.get(shard) === child) this.startShard(shard, more).catch(() => {})

@@ -176,6 +176,7 @@ export class TestCluster {
         return answer === '204'
       },
       () => `node ${node} takes a write: ${answer}`,
+      () => [this.#nodes.get(node)?.child],
     )
   }
 
@@ -205,6 +206,7 @@ export class TestCluster {
         return response?.status === 200
       },
       () => `node ${node} is ready: ${answer}\n${this.logOf(node)}`,
+      () => [this.#nodes.get(node)?.child],
     )
   }
 
@@ -217,6 +219,7 @@ export class TestCluster {
         return JSON.stringify(answer) === JSON.stringify([['1970-01-01T00:00:00Z', count]])
       },
       () => `node ${node} has ${count} points, not ${JSON.stringify(answer)}`,
+      () => [this.#nodes.get(node)?.child],
     )
   }
 
@@ -225,6 +228,7 @@ export class TestCluster {
     await pollUntil(
       async () => /^hyperbyte_wal_bytes 0$/m.test(await (await fetch(`${this.urlOf(node)}/metrics`)).text()),
       () => `node ${node} has flushed its log\n${this.logOf(node)}`,
+      () => [this.#nodes.get(node)?.child],
     )
   }
 
@@ -238,6 +242,7 @@ export class TestCluster {
       },
       () =>
         `${what}: ${JSON.stringify(status?.nodes)}\n${[...this.#nodes].map(([each, { log }]) => `node ${each}: ${log()}`).join('\n')}`,
+      () => [this.#nodes.get(node)?.child],
     )
   }
 }

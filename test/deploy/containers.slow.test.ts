@@ -62,10 +62,20 @@ class Containers {
   }
 
   async waitForReady(): Promise<void> {
-    for (const [name, { log }] of this.#running) {
+    for (const name of this.#running.keys()) {
       const isReady = async () => (await fetch(`${this.urlOf(name)}/health/ready`).catch(() => null))?.status === 200
-      await pollUntil(isReady, () => `${name} is ready: ${log()}`)
+      await this.waitUntil(isReady, `${name} is ready`)
     }
+  }
+
+  /** Fails when any container has ended. */
+  async waitUntil(isSo: () => Promise<boolean>, what: string): Promise<void> {
+    const running = [...this.#running]
+    await pollUntil(
+      isSo,
+      () => [what, ...running.map(([name, { log }]) => `${name}: ${log()}`)].join('\n'),
+      () => running.map(([, { child }]) => child),
+    )
   }
 
   async query(name: string, text: string, headers: Record<string, string> = {}): Promise<string> {
@@ -105,9 +115,9 @@ test('the pods of deploy/kubernetes become one cluster, and a node comes back in
   rmSync(pods[0].volume, { recursive: true })
   containers.run(pods[0])
   const addressesOfFirst = async () => (await containers.membersSeenBy(names[2])).filter(([name]) => name === names[0])
-  await pollUntil(
+  await containers.waitUntil(
     async () => (await addressesOfFirst()).length === 2,
-    () => 'the first node joins the old cluster as a new one',
+    'the first node joins the old cluster as a new one',
   )
   const strike = `${containers.urlOf(names[2])}/api/v1/cluster?remove=1&force=true`
   expect((await fetch(strike, { method: 'POST', headers: ADMIN })).status).toBe(200)
@@ -138,6 +148,6 @@ test('the services of deploy/compose.yaml become one cluster, and stop in order'
   expect(written.status).toBe(204)
   const hasPoint = async () =>
     (await containers.query(names[2], 'SELECT v FROM m')).includes('[["1970-01-01T00:00:00.000000001Z",1]]')
-  await pollUntil(hasPoint, () => 'the third node has the point')
+  await containers.waitUntil(hasPoint, 'the third node has the point')
   for (const name of names) expect(await containers.stop(name, 'SIGTERM')).toMatchObject({ exit: 0, signal: null })
 }, 600_000)

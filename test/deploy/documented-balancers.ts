@@ -61,6 +61,7 @@ export async function startBalancer(name: BalancerName, urls: readonly string[])
       return (await fetch(`${url}/ping`).catch(() => null))?.ok === true
     },
     () => `${name} answers`,
+    () => [child],
   )
   const stop = async () => {
     child.kill('SIGTERM')

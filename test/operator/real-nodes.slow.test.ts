@@ -10,6 +10,7 @@ import { WRITER_REST_MS } from '../cluster/test-cluster.js'
 import { requireBuild } from '../support/built-bin.js'
 import { containerOfPod } from '../support/container-of-pod.js'
 import { lastingPort } from '../support/lasting-port.js'
+import { pollUntil } from '../support/poll-until.js'
 import { type ContainerPorts, type RunningContainer, runContainer } from '../support/run-container.js'
 import type { ApiServer } from './api-server.js'
 import type { Machines } from './control-plane.js'
@@ -42,11 +43,12 @@ class Servers implements Machines {
     ])
     const volume = path.join(this.#folder, claim)
     const container = containerOfPod(name, spec!, { serviceName: 'm-nodes', sources, volume })
-    this.#running.set(name, runContainer(container, this.#ports))
+    const running = runContainer(container, this.#ports)
+    this.#running.set(name, running)
     const { http: port } = this.#ports.get(container.name)!
     const probe = spec!.containers[0].readinessProbe!.httpGet!
-    const isReady = async () => (await fetch(`http://127.0.0.1:${port}${probe.path}`).catch(() => null))?.ok
-    while (!(await isReady())) await sleep(100)
+    const isReady = async () => (await fetch(`http://127.0.0.1:${port}${probe.path}`).catch(() => null))?.ok === true
+    await pollUntil(isReady, () => `${name} is ready: ${running.log()}`, () => [running.child])
     return { port }
   }
 

@@ -52,11 +52,8 @@ export async function startMinio(parent: string = tmpdir()): Promise<LocalMinio>
     log += piece
   })
   const url = `http://${address}`
-  const isReady = async () => {
-    if (child.exitCode !== null) throw new Error(`MinIO ended with ${child.exitCode}: ${log}`)
-    return (await fetch(`${url}/minio/health/cluster`).catch(() => null))?.ok === true
-  }
-  await pollUntil(isReady, () => `MinIO does not start: ${log}`)
+  const isReady = async () => (await fetch(`${url}/minio/health/cluster`).catch(() => null))?.ok === true
+  await pollUntil(isReady, () => `MinIO does not start: ${log}`, () => [child])
   const noFile = path.join(folder, 'none')
   return {
     url,

@@ -71,7 +71,8 @@ export async function startServer(server: ServerCommand): Promise<ServerProcess>
 async function readyPort(child: ChildProcess, server: ServerCommand, output: () => string): Promise<number> {
   const deadlineMs = performance.now() + server.startMsMax
   while (performance.now() < deadlineMs) {
-    if (child.exitCode !== null) throw new Error(`${server.name} ended with ${child.exitCode}:\n${output()}`)
+    const ending = child.exitCode ?? child.signalCode
+    if (ending !== null) throw new Error(`${server.name} ended with ${ending}:\n${output()}`)
     for (const port of child.pid === undefined ? [] : listeningPorts(child.pid)) {
       if (await answersPing(port)) return port
     }
