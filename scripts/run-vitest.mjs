@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
+import { judgeSkips } from './judge-skips.mjs'
 import { ROOT } from './prepare.mjs'
 
 const SLOWEST_COUNT = 20
@@ -70,11 +71,31 @@ function printSlowest(files) {
   }
 }
 
-/** Prints the slowest files, the failures and one line of numbers, and sets the exit code. Each of `failures` counts as one failed test. */
-export function report(runs, failures = []) {
+/** ALLOWED_SKIPS names a file that lists the needs which may be missing. Without it, all may. */
+function judgeSkipsOf(files) {
+  const names = files.flatMap(({ name, status, assertionResults }) =>
+    assertionResults
+      .filter((test) => test.status !== 'passed' && test.status !== 'failed')
+      // A hook that fails also skips its tests, and is reported by itself.
+      .filter((test) => status !== 'failed' || test.fullName.includes('[needs '))
+      .map((test) => `${name} > ${test.fullName}`),
+  )
+  const list = process.env.ALLOWED_SKIPS
+  return judgeSkips(names, list === undefined ? null : JSON.parse(readFileSync(list, 'utf8')))
+}
+
+/**
+ * Prints the slowest files, what skipped tests need, the failures and one line of numbers, and sets the exit code.
+ * Each of `otherFailures` counts as one failed test.
+ */
+export function report(runs, otherFailures = []) {
+  const files = runs.flatMap((run) => run.files)
+  const skips = judgeSkipsOf(files)
+  const failures = [...otherFailures, ...skips.failures]
   const sum = (key) => runs.reduce((count, run) => count + run[key], 0)
   const [failedCount, skippedCount] = [failures.length + sum('failedCount'), sum('skippedCount')]
-  printSlowest(runs.flatMap(({ files }) => files))
+  printSlowest(files)
+  for (const line of skips.lines) console.log(line)
   for (const failure of [...failures, ...runs.flatMap((run) => run.failures)]) console.log(`failed: ${failure}`)
   console.log(
     `${sum('passedCount')} passed, ${failedCount} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`,

@@ -11,6 +11,7 @@ import { spawn } from '@lydell/node-pty'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { BIN, requireBuild, runBin } from '../support/built-bin.js'
 import { lastingPort } from '../support/lasting-port.js'
+import { needs } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { runHere } from '../support/run-here.js'
 
@@ -158,9 +159,7 @@ describe('servers', () => {
     expect(await runHere(['ping', '--unix-socket', `${place}.not`])).toMatchObject({ exit: 4 })
   })
 
-  const isOpensslThere = spawnSync('openssl', ['version']).status === 0
-
-  test.runIf(isOpensslThere)('a certificate is checked, against --ca-file when given, unless --insecure', async () => {
+  needs('openssl').test('a certificate is checked, against --ca-file when given, unless --insecure', async () => {
     const [key, cert] = ['key.pem', 'cert.pem'].map((name) => path.join(folder, name))
     const made = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=localhost', '-days', '2']
     const names = ['-addext', 'subjectAltName=IP:127.0.0.1']

@@ -1,15 +1,15 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
-import { isInfluxdInstalled } from '../conformance/influxd.js'
+import { expect, onTestFinished } from 'vitest'
 import { DATABASE, fillSource, query } from '../operations/backfill/from-influxd.js'
 import { OldServer } from '../operations/backfill/old-server.js'
+import { needs } from '../support/needs.js'
 import { runHere } from '../support/run-here.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 import { TestDatabase } from './test-database.js'
 
-test.runIf(isInfluxdInstalled)("InfluxDB's files arrive in ClickHouse, and old passwords log in", async () => {
+needs('influxd').test("InfluxDB's files arrive in ClickHouse, and old passwords log in", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hyperbyte-influx-files-'))
   const old = new OldServer(join(folder, 'old'))
   const database = TestDatabase.shared('all')

@@ -2,13 +2,14 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { Servers, troubleOf } from '../../src/engine/clickhouse/servers.js'
 import { lastingPort } from '../support/lasting-port.js'
+import { needs } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { LocalClickHouse } from './local-clickhouse.js'
 import { TestDatabase } from './test-database.js'
@@ -34,11 +35,15 @@ async function startZooKeeper(): Promise<string> {
       () => false,
     )
   }
-  await pollUntil(isListening, () => 'ZooKeeper does not listen', () => [child])
+  await pollUntil(
+    isListening,
+    () => 'ZooKeeper does not listen',
+    () => [child],
+  )
   return `<zookeeper><node><host>127.0.0.1</host><port>${port}</port></node><connection_timeout_ms>30000</connection_timeout_ms></zookeeper>`
 }
 
-test.skipIf(!existsSync(JAR))(
+needs('zookeeper').test(
   'a read-only replica is not used, and the advice for a replica with a new disk works',
   async () => {
     const keeper = await startZooKeeper()

@@ -74,7 +74,11 @@ export class LocalClickHouse {
     this.#processes.set(shard, child)
     const isListening = async () => (await fetch(`${this.urls[shard - 1]}/ping`).catch(() => null))?.ok ?? false
     await once(child, 'spawn')
-    await pollUntil(isListening, () => `shard ${shard} does not listen`, () => [child])
+    await pollUntil(
+      isListening,
+      () => `shard ${shard} does not listen`,
+      () => [child],
+    )
     // ClickHouse 26.7 may abort when another shard resets a connection. A service manager would start it again.
     child.once('exit', () => {
       if (this.#processes.get(shard) === child) this.startShard(shard, more).catch(() => {})

@@ -1,12 +1,13 @@
 import { randomBytes } from 'node:crypto'
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { bytesOf, piecesOf } from '../../src/client/store/bytes-of.js'
 import { openTierStore } from '../../src/client/store/tier-store.js'
 import type { ObjectStore } from '../../src/engine/index.js'
-import { BUCKET, type LocalMinio, MINIO, startMinio } from '../support/local-minio.js'
+import { BUCKET, type LocalMinio, startMinio } from '../support/local-minio.js'
+import { needs } from '../support/needs.js'
 import { S3Proxy } from '../support/s3-proxy.js'
 
-describe.skipIf(MINIO === null)('the store of tiering (needs MinIO)', () => {
+needs('minio').describe('the store of tiering', () => {
   const { signal } = new AbortController()
   const bytes = randomBytes(17 * 2 ** 20)
   let minio: LocalMinio

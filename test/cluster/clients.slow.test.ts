@@ -6,9 +6,9 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
-import { isInstalled } from '../conformance/harness/installed.js'
 import { runClient } from '../conformance/harness/run-client.js'
 import { requireBuild } from '../support/built-bin.js'
+import { needs } from '../support/needs.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 import { TelegrafOutput } from '../support/telegraf-output.js'
 import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
@@ -136,9 +136,7 @@ test("Grafana's requests get the same answers from each node as from a single se
   }
 }, 400_000)
 
-const isShellInstalled = isInstalled('influx', ['-version'])
-
-test.runIf(isShellInstalled)(
+needs('influx').test(
   'the influx shell may ask another node for each statement',
   async () => {
     const { cluster, single } = await emptyServers()
@@ -172,9 +170,7 @@ test.runIf(isShellInstalled)(
   400_000,
 )
 
-const isLibraryInstalled = isInstalled(PYTHON, ['-c', 'import influxdb'])
-
-test.runIf(isLibraryInstalled)(
+needs('python3-influxdb').test(
   'a session of the Python client is the same with each node',
   async () => {
     const { cluster, single } = await emptyServers()

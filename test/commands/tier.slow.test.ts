@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { lastingPort } from '../support/lasting-port.js'
-import { BUCKET, type LocalMinio, MINIO, startMinio } from '../support/local-minio.js'
+import { BUCKET, type LocalMinio, startMinio } from '../support/local-minio.js'
+import { needs } from '../support/needs.js'
 import { runHere } from '../support/run-here.js'
 import { S3Proxy } from '../support/s3-proxy.js'
 import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
@@ -66,7 +67,7 @@ function localFiles(name: string): string[] {
     .filter((file) => file.endsWith('.parquet'))
 }
 
-describe.skipIf(MINIO === null)('tiering (needs MinIO)', () => {
+needs('minio').describe('tiering', () => {
   beforeAll(async () => {
     folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-tier-'))
     minio = await startMinio()

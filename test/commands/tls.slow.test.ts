@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { isInstalled } from '../conformance/harness/installed.js'
 import { runClient } from '../conformance/harness/run-client.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { makeCertificate } from '../support/make-certificate.js'
+import { has } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
 
@@ -77,9 +77,8 @@ test('clients of InfluxDB speak TLS with it', async () => {
   ]
   const own = await runBin(['shell', ...shell])
   expect(own.stdout).toContain('42')
-  if (isInstalled('influx', ['-version']))
-    expect(await runClient('influx', shell)).toMatchObject({ stdout: own.stdout })
-  if (isInstalled('curl', ['--version'])) {
+  if (has('influx')) expect(await runClient('influx', shell)).toMatchObject({ stdout: own.stdout })
+  if (has('curl')) {
     const { stdout } = await runClient('curl', [
       '-s',
       '--cacert',
@@ -88,7 +87,7 @@ test('clients of InfluxDB speak TLS with it', async () => {
     ])
     expect(stdout).toContain('42')
   }
-  if (isInstalled('/usr/bin/python3', ['-c', 'import influxdb'])) {
+  if (has('python3-influxdb')) {
     const { stdout, stderr } = await runClient('/usr/bin/python3', ['-c', PYTHON, port, authorityFile])
     expect(stdout, stderr).toContain("'v': 42")
   }

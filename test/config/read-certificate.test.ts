@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load-config.js'
 import { checkCertificate, readCertificate } from '../../src/config/read-certificate.js'
 import { makeCertificate } from '../support/make-certificate.js'
+import { needs } from '../support/needs.js'
 
 const DAY_MS = 86_400_000
 const good = makeCertificate()
@@ -84,7 +85,7 @@ test('a fault names the option and the file, and says what to do', () => {
   `)
 })
 
-test.skipIf(process.getuid?.() === 0)('a file that may not be read says so', () => {
+needs('another user than root').test('a file that may not be read says so', () => {
   const config = configOf('closed.pem', '', { 'closed.pem': good.cert + good.key })
   chmodSync(join(directory, 'closed.pem'), 0)
   expect(() => readCertificate(config.values, Date.now())).toThrow(/may not read .*closed.pem/)

@@ -11,8 +11,9 @@
 
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect } from 'vitest'
 import { TestDatabase } from '../clickhouse/test-database.js'
+import { needs } from '../support/needs.js'
 import { isTierTest, startColdServer } from './cold-server.js'
 import type { Answer } from './harness/answer.js'
 import { compareAnswers, type Difference, withoutClock } from './harness/compare-answers.js'
@@ -20,7 +21,7 @@ import { type Case, parseCases, type Step } from './harness/parse-cases.js'
 import { parseRecording, printRecording, type Recording } from './harness/recording.js'
 import { type RunContext, runCase } from './harness/run-step.js'
 import type { ServerProcess } from './harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from './hyperbyte.js'
+import { startHyperbyte } from './hyperbyte.js'
 import { INFLUXD_VERSION, type IndexVersion, isInfluxdInstalled, startInfluxd } from './influxd.js'
 
 const FOLDER = path.join('test', 'conformance')
@@ -49,7 +50,7 @@ interface Count {
 const counts = new Map<string, Count>()
 
 for (const theme of themes) {
-  describe.runIf(!isOursRun || isHyperbyteBuilt)(theme, () => describeTheme(theme))
+  describe(theme, () => describeTheme(theme))
 }
 
 afterAll(() => {
@@ -99,8 +100,8 @@ function describeTheme(theme: string): void {
   })
 
   for (const each of file.cases) {
-    // These have no rows in a memtable that EXPLAIN could count.
-    test.skipIf((SHARDS || isTierTest) && each.title === 'a plan over rows in memory')(each.title, async () => {
+    const { test } = each.title === 'a plan over rows in memory' ? needs('a memtable') : needs()
+    test(each.title, async () => {
       const theirs = isInfluxdRun ? await runCase(influxd, each) : recordedAnswers(each, recording)
       each.steps.forEach((step, index) => {
         fresh.set(step.key, withoutClock(theirs[index], step.marks))

@@ -12,7 +12,8 @@
  */
 
 import { appendFileSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { needs } from '../support/needs.js'
 import { repetitions } from '../support/repetitions.js'
 import { type GeneratedData, generateData, printPoint } from './generate/generate-data.js'
 import {
@@ -28,8 +29,6 @@ import { type ShrinkCase, shrinkCase } from './generate/shrink.js'
 import { Tally } from './generate/tally.js'
 import type { Difference } from './harness/compare-answers.js'
 import { Random } from './harness/random.js'
-import { isHyperbyteBuilt } from './hyperbyte.js'
-import { isInfluxdInstalled } from './influxd.js'
 
 const SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1)
 const SEEDS = Number(process.env['HYPERBYTE_SEEDS'] ?? repetitions({ short: 1, long: 3 }))
@@ -46,7 +45,7 @@ interface Asked {
   readonly database: string
 }
 
-describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('generated questions', () => {
+needs('influxd').describe('generated questions', () => {
   const tally = new Tally()
   let servers: Servers
 

@@ -1,13 +1,10 @@
 /** Our server from the bundle, started as a user starts it. A test that restarts it passes its own data folder. */
 
-import { existsSync, mkdirSync, mkdtempSync } from 'node:fs'
+import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { BIN } from '../support/built-bin.js'
 import { type ServerProcess, startServer } from './harness/server-process.js'
-
-/** `npm run build` has been run. */
-export const isHyperbyteBuilt = existsSync('bin/run.js') && existsSync('dist')
 
 export interface HyperbyteOptions {
   /** Kept by its owner; default: a new temporary folder, removed by `stop`. */

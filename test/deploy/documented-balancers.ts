@@ -4,7 +4,6 @@ import { spawn } from 'node:child_process'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { isInstalled } from '../conformance/harness/installed.js'
 import { outcomeOf } from '../support/built-bin.js'
 import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
@@ -36,10 +35,6 @@ const PREPARE = {
 /** Debian has both outside of a user's PATH. */
 function programOf(name: BalancerName): string {
   return `/usr/sbin/${name}`
-}
-
-export function isBalancerInstalled(name: BalancerName): boolean {
-  return isInstalled(programOf(name), ['-v'])
 }
 
 /** `urls`: of the three nodes. */

@@ -4,13 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { balanceConnections } from '../support/connection-balancer.js'
+import { needs } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
-import { type Balancer, type BalancerName, isBalancerInstalled, startBalancer } from './documented-balancers.js'
+import { type Balancer, type BalancerName, startBalancer } from './documented-balancers.js'
 
 const NODES = [1, 2, 3]
 const NAMES = ['haproxy', 'nginx'] as const
@@ -20,7 +21,7 @@ const WRITE_COUNT = 240
 /** A balancer that waits for a frozen node takes longer, and a busy machine does not. */
 const PATIENCE_MS = 30_000
 
-describe.runIf(NAMES.every(isBalancerInstalled))('behind HAProxy and nginx', () => {
+needs('haproxy', 'nginx').describe('behind HAProxy and nginx', () => {
   const endings: (() => unknown)[] = []
   const balancers = {} as Record<BalancerName, Balancer>
   let cluster: TestCluster

@@ -6,6 +6,7 @@ import { NODE_SECTIONS } from '../../src/client/sections/sections.js'
 import { SERVER_METRICS } from '../../src/daemon/metrics/server-metrics.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
+import { needs } from '../support/needs.js'
 
 const fileOf = (name: string) => fileURLToPath(new URL(`../../deploy/monitoring/${name}`, import.meta.url))
 let served: string[]
@@ -31,8 +32,7 @@ test.each(['grafana-dashboard.json', 'prometheus-alerts.yaml'])('the manual name
   expect(readFileSync(new URL('../../docs/metrics.md', import.meta.url), 'utf8')).toContain(`deploy/monitoring/${name}`)
 })
 
-test('promtool accepts the rules', ({ skip }) => {
-  const { error, status, stderr } = spawnSync('promtool', ['check', 'rules', fileOf('prometheus-alerts.yaml')])
-  if (error !== undefined) skip('promtool is not installed')
+needs('promtool').test('promtool accepts the rules', () => {
+  const { status, stderr } = spawnSync('promtool', ['check', 'rules', fileOf('prometheus-alerts.yaml')])
   expect(status, String(stderr)).toBe(0)
 })

@@ -3,19 +3,19 @@
  * on the path.
  */
 
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import xterm from '@xterm/headless'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect } from 'vitest'
 import { screenToSvg } from '../../scripts/screen-to-svg.mjs'
+import { needs } from '../support/needs.js'
 
 const IMAGES = fileURLToPath(new URL('../../docs/images', import.meta.url))
 const CELL_WIDTH = 8.4
 const MARGIN = 14
-const hasChromium = spawnSync('chromium', ['--version']).status === 0
 
 /** Runs in the page: every word of the picture with the place of its first character. */
 const MEASURE = `
@@ -54,7 +54,7 @@ async function wordsOf(svg: string): Promise<Word[]> {
   return JSON.parse(json.replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&')) as Word[]
 }
 
-test.skipIf(!hasChromium)('a browser shows each word in its column, blanks or not', async () => {
+needs('chromium').test('a browser shows each word in its column, blanks or not', async () => {
   const rows = [
     'WRITES/s      1.2k   \x1b[1mbold   x\x1b[0m',
     ' \x1b[7m  inverse   a \x1b[0m   end <&>',
@@ -81,7 +81,7 @@ test.skipIf(!hasChromium)('a browser shows each word in its column, blanks or no
   ])
 })
 
-test.skipIf(!hasChromium)('in the pictures of the manual no word runs into the next', async () => {
+needs('chromium').test('in the pictures of the manual no word runs into the next', async () => {
   for (const name of await readdir(IMAGES)) {
     const words = await wordsOf(await readFile(path.join(IMAGES, name), 'utf8'))
     expect(words.length, name).toBeGreaterThan(50)

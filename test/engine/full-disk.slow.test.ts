@@ -6,7 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { copyFile, cp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, afterEach, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, expect, test } from 'vitest'
+import { needs } from '../support/needs.js'
 import { openAt, type TestEngine } from './open-test-engine.js'
 
 const ROWS_PER_WRITE = 50
@@ -33,7 +34,7 @@ afterAll(() => {
   rmSync(disk, { recursive: true, force: true })
 })
 
-describe.runIf(isMounted)('on a full disk', () => {
+needs('mount').describe('on a full disk', () => {
   test.each(DROPS)('the database starts, and %s makes room for rows', async (statement) => {
     const dataDir = path.join(disk, 'data')
     let db = await openAt(dataDir, {})

@@ -16,7 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Random } from '../conformance/harness/random.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from '../conformance/hyperbyte.js'
+import { startHyperbyte } from '../conformance/hyperbyte.js'
 import { type Outcome, spawnBin } from '../support/built-bin.js'
 import { runHere } from '../support/run-here.js'
 import { countOf, SEED } from './harness/counts.js'
@@ -30,7 +30,7 @@ const BULK_PAUSE_MS = countOf('BULK_PAUSE_MS', { short: 500, long: 20 })
 /** The short form has less to copy. */
 const KILL_MS_MAX = countOf('KILL_MS', { short: 600, long: 1500 })
 
-describe.runIf(isHyperbyteBuilt)('backups under load', () => {
+describe('backups under load', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-backup-load-'))
   const repo = path.join(folder, 'repo')
   const random = new Random(SEED)

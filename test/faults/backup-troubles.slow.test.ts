@@ -12,8 +12,9 @@ import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../src/cli/failure/exit-codes.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from '../conformance/hyperbyte.js'
+import { startHyperbyte } from '../conformance/hyperbyte.js'
 import { type Outcome, outcomeOf, runBin, spawnBin } from '../support/built-bin.js'
+import { needs } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { runHere } from '../support/run-here.js'
 import { ask, post } from './harness/server.js'
@@ -31,7 +32,7 @@ interface ListedSet {
   readonly added_bytes: string | null
 }
 
-describe.runIf(isHyperbyteBuilt)('a backup in trouble', () => {
+describe('a backup in trouble', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-backup-faults-'))
   const disk = path.join(folder, 'disk')
   mkdirSync(disk)
@@ -153,7 +154,7 @@ describe.runIf(isHyperbyteBuilt)('a backup in trouble', () => {
     expect(await runHere(['backup', 'verify', '--repo', repo, '--all', '-q'])).toMatchObject({ exit: 0 })
   })
 
-  test.runIf(isMounted)(
+  needs('mount').test(
     'to a disk that is full goes on when there is room, and is read from one that is read-only',
     async () => {
       const repo = path.join(disk, 'repo')

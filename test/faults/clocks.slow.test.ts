@@ -5,11 +5,12 @@
  * HYPERBYTE_CLOCK_JUMPS: how many of each kind. The second test needs `faketime` and is skipped without it.
  */
 
-import { existsSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, expect, test } from 'vitest'
 import { Random } from '../conformance/harness/random.js'
+import { FAKETIME, needs } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { auditAll, Client, expectLossIsFound, workUntil } from './harness/client.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
@@ -20,7 +21,6 @@ const JUMPS = countOf('CLOCK_JUMPS', { short: 5, long: 100 })
 const HOUR_MS = 3_600_000
 const JUMPS_MS = [-9600, -24, -1, 1, 24, 960, 9600].map((hours) => hours * HOUR_MS)
 /** Preloaded rather than started as `faketime`, which would be a process between the test and its server. */
-const FAKETIME = '/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1'
 
 const place = openPlace('clocks')
 afterAll(() => place.close())
@@ -62,7 +62,7 @@ test('a clock that is weeks ahead makes no policy drop its rows, until somebody 
   await server.stop()
 })
 
-test.runIf(existsSync(FAKETIME))(
+needs('faketime').test(
   `${JUMPS} starts in other times cost nothing`,
   { timeout: 300_000 + JUMPS * 60_000 },
   async () => {

@@ -17,9 +17,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { Random } from '../conformance/harness/random.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
+import { has } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
-import { canMount, fillDisk, mountMemory, openPlace } from './harness/place.js'
+import { fillDisk, mountMemory, openPlace } from './harness/place.js'
 
 const FAULTS = countOf('CLUSTER_FAULTS', { short: 5, long: 300 })
 const LOSSES = countOf('CLUSTER_LOSSES', { short: 2, long: 300 })
@@ -204,7 +205,7 @@ async function replace(cluster: TestCluster, node: number, id: string): Promise<
 
 async function startCluster(name: string, hasLinks: boolean): Promise<TestCluster> {
   const directory = place.makeFolder(name)
-  if (canMount) {
+  if (has('mount')) {
     for (const node of NODES) mountMemory(place.makeFolder(`${name}/n${node}`), DISK_SIZE)
   }
   // Flushes all the time: positions in the logs of others are then kept in the registry.
@@ -215,7 +216,7 @@ async function startCluster(name: string, hasLinks: boolean): Promise<TestCluste
 }
 
 test(`${FAULTS} faults of single nodes lose nothing`, { timeout: 300_000 + FAULTS * 60_000 }, async () => {
-  const kinds = Object.entries(FAULT_KINDS).filter(([name]) => canMount || name !== 'full disk')
+  const kinds = Object.entries(FAULT_KINDS).filter(([name]) => has('mount') || name !== 'full disk')
   await survive(kinds, FAULTS, repeatWith('cluster', 'CLUSTER_FAULTS', FAULTS))
 })
 

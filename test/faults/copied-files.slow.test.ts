@@ -8,13 +8,14 @@
 import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
+import { needs } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { countOf } from './harness/counts.js'
-import { canMount, fillDisk, mountMemory, openPlace } from './harness/place.js'
+import { fillDisk, mountMemory, openPlace } from './harness/place.js'
 
 const place = openPlace('copied-files')
 beforeAll(requireBuild)
@@ -55,7 +56,7 @@ async function giverOf(cluster: TestCluster, node: number): Promise<number> {
   throw new Error(`no node has the number ${id}`)
 }
 
-test.skipIf(!canMount)('a copy goes on after a full disk, a lost giver and a crash', { timeout: 900_000 }, async () => {
+needs('mount').test('a copy goes on after a full disk, a lost giver and a crash', { timeout: 900_000 }, async () => {
   const cluster = await startCluster('copy')
   await cluster.ask(1, 'CREATE DATABASE db WITH DURATION INF SHARD DURATION 1h')
   await cluster.writeSurely(1, 'm v=0i -1')
@@ -88,7 +89,7 @@ test.skipIf(!canMount)('a copy goes on after a full disk, a lost giver and a cra
   expect((await runBin(['debug', 'damage', '--host', cluster.urlOf(3)])).stdout).toContain('no damage')
 })
 
-test.skipIf(!canMount)(
+needs('mount').test(
   'a cluster whose disks are all full starts, and a DROP makes room, also on a node that needs files',
   async () => {
     const cluster = await startCluster('full')

@@ -9,12 +9,13 @@
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
 import { Random } from '../conformance/harness/random.js'
 import { runBin } from '../support/built-bin.js'
+import { needs } from '../support/needs.js'
 import { auditAll, Client, expectLossIsFound, workUntil } from './harness/client.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
-import { canFailDisk, type DiskRule, FailingDisk } from './harness/failing-disk.js'
+import { type DiskRule, FailingDisk } from './harness/failing-disk.js'
 import { openPlace } from './harness/place.js'
 import { ask, post, rowsOf, serve } from './harness/server.js'
 
@@ -38,7 +39,7 @@ const CALLS = [['write'], ['sync'], ['open', 'rename']] as const
 const place = openPlace('disk-errors')
 afterAll(() => place.close())
 
-describe.runIf(canFailDisk)('a disk that fails', () => {
+needs('gcc').describe('a disk that fails', () => {
   for (const [name, part] of Object.entries(PARTS)) {
     test(`for the ${name} costs nothing that was acknowledged`, { timeout: 300_000 + ROUNDS * 600_000 }, async () => {
       const disk = new FailingDisk(place)

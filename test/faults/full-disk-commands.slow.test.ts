@@ -7,12 +7,13 @@ import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
 import path from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../src/cli/failure/exit-codes.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
+import { needs } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { runHere } from '../support/run-here.js'
-import { canMount, mountMemory, openPlace } from './harness/place.js'
+import { mountMemory, openPlace } from './harness/place.js'
 import { ask, post, rowsOf, SMALL_LIMITS, serve } from './harness/server.js'
 
 const DISK_SIZE = '48m'
@@ -21,7 +22,7 @@ const TEXT_BYTES = 2 ** 20
 /** No merge runs in the background, where it could end just after the disk has filled. */
 const QUIET = { clockSpeed: 1, engine: { ...SMALL_LIMITS, hasHousekeeping: false } }
 
-describe.runIf(canMount)('with a full data disk', () => {
+needs('mount').describe('with a full data disk', () => {
   const place = openPlace('full-disk-commands')
   const disk = place.makeFolder('disk')
   const dataDir = path.join(disk, 'data')

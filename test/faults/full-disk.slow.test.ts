@@ -9,13 +9,14 @@ import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect } from 'vitest'
 import { Random } from '../conformance/harness/random.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
+import { needs } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { auditAll, Client, expectLossIsFound, workUntil } from './harness/client.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
-import { canMount, fillDisk, mountMemory, openPlace } from './harness/place.js'
+import { fillDisk, mountMemory, openPlace } from './harness/place.js'
 import { ask, post, rowsOf, SMALL_LIMITS, serve } from './harness/server.js'
 
 const FULL_DISKS = countOf('FULL_DISKS', { short: 2, long: 50 })
@@ -26,7 +27,7 @@ const BULK_MIB = 16
 const place = openPlace('full-disk')
 afterAll(() => place.close())
 
-test.runIf(canMount)(
+needs('mount').test(
   `a disk that is full ${FULL_DISKS} times costs nothing and has a way out`,
   {
     timeout: 300_000 + FULL_DISKS * 120_000,

@@ -7,7 +7,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { isHyperbyteBuilt, startHyperbyte } from '../conformance/hyperbyte.js'
+import { startHyperbyte } from '../conformance/hyperbyte.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { type Examined, examine } from './heavy/examine.js'
 import { loadData } from './heavy/load-data.js'
@@ -29,28 +29,24 @@ function faultsOf({ statement, lateMs, slowestPingMs, memoryBytes }: Examined): 
   return faults.map((fault) => `${statement}\n  ${fault}`)
 }
 
-test.runIf(isHyperbyteBuilt)(
-  `${COUNT} heavy statements keep nobody waiting`,
-  { timeout: 300_000 + COUNT * 10 * TIMEOUT_MS },
-  async () => {
-    const server = await startHyperbyte({
-      env: {
-        HYPERBYTE_COORDINATOR_QUERY_TIMEOUT: `${TIMEOUT_MS}ms`,
-        HYPERBYTE_MEMORY_LIMIT: String(MEMORY_BYTES),
-      },
-    })
-    const faults: string[] = []
-    try {
-      await loadData(server.port, { pointCount: POINTS, seriesCount: POINTS / 10, fieldCount: 8000 })
-      for (const statement of heavyStatements(SEED, COUNT)) {
-        faults.push(...faultsOf(await examine(server, statement, TIMEOUT_MS)))
-      }
-    } finally {
-      await server.stop()
+test(`${COUNT} heavy statements keep nobody waiting`, { timeout: 300_000 + COUNT * 10 * TIMEOUT_MS }, async () => {
+  const server = await startHyperbyte({
+    env: {
+      HYPERBYTE_COORDINATOR_QUERY_TIMEOUT: `${TIMEOUT_MS}ms`,
+      HYPERBYTE_MEMORY_LIMIT: String(MEMORY_BYTES),
+    },
+  })
+  const faults: string[] = []
+  try {
+    await loadData(server.port, { pointCount: POINTS, seriesCount: POINTS / 10, fieldCount: 8000 })
+    for (const statement of heavyStatements(SEED, COUNT)) {
+      faults.push(...faultsOf(await examine(server, statement, TIMEOUT_MS)))
     }
-    expect(faults, repeatWith('heavy-statements', 'STATEMENTS', COUNT)).toEqual([])
-  },
-)
+  } finally {
+    await server.stop()
+  }
+  expect(faults, repeatWith('heavy-statements', 'STATEMENTS', COUNT)).toEqual([])
+})
 
 test('a server that serves nobody else while it works is found', async () => {
   const child = fork(fileURLToPath(new URL('heavy/busy-server.mjs', import.meta.url)))

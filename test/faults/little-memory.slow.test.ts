@@ -4,14 +4,15 @@
  * acknowledged is lost. Needs root and the memory controller of cgroup v1 or v2.
  */
 
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect } from 'vitest'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
+import { needs } from '../support/needs.js'
 import { auditAll, Client, expectLossIsFound, workUntil } from './harness/client.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
-import { canMount, openPlace } from './harness/place.js'
+import { openPlace } from './harness/place.js'
 import { ask, post, serve } from './harness/server.js'
 
 const SECONDS = countOf('MEMORY_SECONDS', { short: 6, long: 120 })
@@ -22,7 +23,7 @@ const BULK_ROWS = 20_000
 const place = openPlace('memory')
 afterAll(() => place.close())
 
-test.runIf(canMount && existsSync(GROUPS))(
+needs('mount', 'cgroup v1').test(
   `${SECONDS} s with ${MEMORY_BYTES / 2 ** 20} MiB cost nothing`,
   {
     timeout: 300_000 + SECONDS * 5000,

@@ -6,13 +6,14 @@
  * HYPERBYTE_POWER_LOSSES: how many for each mode. Needs root, for mounts.
  */
 
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
 import { Random } from '../conformance/harness/random.js'
+import { needs } from '../support/needs.js'
 import { auditAll, Client, workUntil } from './harness/client.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { Disk } from './harness/disk.js'
 import type { Promised } from './harness/ledger.js'
-import { canMount, openPlace } from './harness/place.js'
+import { openPlace } from './harness/place.js'
 import { ask, serve } from './harness/server.js'
 
 const LOSSES = countOf('POWER_LOSSES', { short: 2, long: 100 })
@@ -32,7 +33,7 @@ const MODES: Readonly<Record<string, Promised>> = {
 const place = openPlace('power')
 afterAll(() => place.close())
 
-describe.runIf(canMount)('power losses', () => {
+needs('mount').describe('power losses', () => {
   for (const [durability, promised] of Object.entries(MODES)) {
     test(`${LOSSES} with ${durability} leave what was promised`, { timeout: 300_000 + LOSSES * 60_000 }, async () => {
       for await (const [loss, faults] of loseInLoop(durability, promised, LOSSES)) {

@@ -6,13 +6,14 @@
  */
 
 import path from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect } from 'vitest'
 import { exchange } from '../conformance/harness/exchange.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
 import { runBin } from '../support/built-bin.js'
+import { needs } from '../support/needs.js'
 import { Disk } from './harness/disk.js'
-import { canFailDisk, FailingDisk } from './harness/failing-disk.js'
-import { canMount, openPlace } from './harness/place.js'
+import { FailingDisk } from './harness/failing-disk.js'
+import { openPlace } from './harness/place.js'
 import { ask, post, rowsOf, serve } from './harness/server.js'
 
 const CAUSE = 'the file system is read-only'
@@ -22,7 +23,7 @@ const DAY_S = 86_400
 const place = openPlace('read-only')
 afterAll(() => place.close())
 
-test.runIf(canMount)(
+needs('mount').test(
   'a disk that turns read-only refuses changes, answers queries, and is whole after a restart',
   async () => {
     const disk = new Disk(place, 'disk')
@@ -42,7 +43,7 @@ test.runIf(canMount)(
   },
 )
 
-test.runIf(canFailDisk)('a running server takes writes again when the file system can be written', async () => {
+needs('gcc').test('a running server takes writes again when the file system can be written', async () => {
   const disk = new FailingDisk(place)
   const dataDir = place.makeFolder('mended')
   const server = await serve(place, { dataDir, env: disk.environment })

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Random } from '../conformance/harness/random.js'
 import type { ServerProcess } from '../conformance/harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from '../conformance/hyperbyte.js'
+import { startHyperbyte } from '../conformance/hyperbyte.js'
 import { openAt } from '../engine/open-test-engine.js'
 import { outcomeOf, spawnBin } from '../support/built-bin.js'
 import { lastingPort } from '../support/lasting-port.js'
@@ -27,7 +27,7 @@ const BUCKET_ROWS = countOf('BUCKET_ROWS', { short: 5000, long: 20_000 })
 const RATE_KIB = Math.round(BUCKET_ROWS / 5)
 const WEEK_NS = 604_800_000_000_000n
 
-describe.runIf(isHyperbyteBuilt)('restores into a running server', () => {
+describe('restores into a running server', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-restore-kills-'))
   const repo = path.join(folder, 'repo')
   const staging = path.join(folder, 'staging')

@@ -8,12 +8,13 @@ import { once } from 'node:events'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { openTierStore } from '../../src/client/store/tier-store.js'
 import type { TierStatus } from '../../src/engine/index.js'
 import { seededRandom } from '../bench/seeded-random.js'
 import { queryRequestOf, TEST_NOW_NS, testEngineOptions } from '../engine/open-test-engine.js'
-import { BUCKET, MINIO, startMinio } from '../support/local-minio.js'
+import { BUCKET, startMinio } from '../support/local-minio.js'
+import { needs } from '../support/needs.js'
 import { repetitions } from '../support/repetitions.js'
 import { S3Proxy } from '../support/s3-proxy.js'
 
@@ -110,8 +111,8 @@ class History {
   }
 }
 
-test.skipIf(MINIO === null)(
-  `${KILL_COUNT} kills lose, double and change no row, and leave no orphan (needs MinIO)`,
+needs('minio').test(
+  `${KILL_COUNT} kills lose, double and change no row, and leave no orphan`,
   { timeout: 900_000 },
   async () => {
     const minio = await startMinio()

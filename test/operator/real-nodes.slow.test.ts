@@ -48,7 +48,11 @@ class Servers implements Machines {
     const { http: port } = this.#ports.get(container.name)!
     const probe = spec!.containers[0].readinessProbe!.httpGet!
     const isReady = async () => (await fetch(`http://127.0.0.1:${port}${probe.path}`).catch(() => null))?.ok === true
-    await pollUntil(isReady, () => `${name} is ready: ${running.log()}`, () => [running.child])
+    await pollUntil(
+      isReady,
+      () => `${name} is ready: ${running.log()}`,
+      () => [running.child],
+    )
     return { port }
   }
 

@@ -1,9 +1,9 @@
 /** The generated test of the whole product on real processes: the built program, and InfluxDB as a check of the model. */
 
 import { beforeAll, expect, test } from 'vitest'
-import { isInfluxdInstalled } from '../conformance/influxd.js'
 import { requireBuild } from '../support/built-bin.js'
-import { isLongTest, repetitions } from '../support/repetitions.js'
+import { needs } from '../support/needs.js'
+import { repetitions } from '../support/repetitions.js'
 import { checkHistories, type Plan, timeoutOf } from './check-histories.js'
 import { INFLUXD } from './sites/influxd.js'
 import { ONE_PROCESS, THREE_NODES } from './sites/processes.js'
@@ -17,7 +17,7 @@ function planOf(name: string, seconds: number): Plan {
 
 const [ONE, THREE, REFERENCE] = [planOf('process', 200), planOf('cluster', 450), planOf('influxd', 200)]
 
-test.runIf(isLongTest)('one process agrees with the model, through kill -9', timeoutOf(ONE), async () => {
+needs('the long form').test('one process agrees with the model, through kill -9', timeoutOf(ONE), async () => {
   expect(await checkHistories(ONE_PROCESS, ONE)).toContain('read')
 })
 
@@ -25,7 +25,7 @@ test('each of three nodes agrees with the model', timeoutOf(THREE), async () => 
   expect(await checkHistories(THREE_NODES, THREE)).toContain('read')
 })
 
-test.runIf(isInfluxdInstalled)(
+needs('influxd').test(
   'influxd agrees with the model, and so does a backfill from it',
   timeoutOf(REFERENCE),
   async () => {

@@ -9,7 +9,7 @@ import path from 'node:path'
 import { lastingPort } from './lasting-port.js'
 import { pollUntil } from './poll-until.js'
 
-/** Null when there is none. Tests then skip with `describe.skipIf(MINIO === null)('… (needs MinIO)')`. */
+/** Null when there is none. */
 export const MINIO =
   [
     process.env['HYPERBYTE_MINIO'],
@@ -53,7 +53,11 @@ export async function startMinio(parent: string = tmpdir()): Promise<LocalMinio>
   })
   const url = `http://${address}`
   const isReady = async () => (await fetch(`${url}/minio/health/cluster`).catch(() => null))?.ok === true
-  await pollUntil(isReady, () => `MinIO does not start: ${log}`, () => [child])
+  await pollUntil(
+    isReady,
+    () => `MinIO does not start: ${log}`,
+    () => [child],
+  )
   const noFile = path.join(folder, 'none')
   return {
     url,

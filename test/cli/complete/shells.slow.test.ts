@@ -1,15 +1,15 @@
 /** The scripts for bash, zsh and fish in the shells themselves: keys go in, and the arguments that came of them come out. */
 
-import { spawnSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type IPty, spawn } from '@lydell/node-pty'
-import { afterAll, beforeAll, describe, test } from 'vitest'
+import { afterAll, beforeAll, test } from 'vitest'
 import { SET_UP_LINES } from '../../../src/cli/complete/shell-scripts.js'
 import { BIN, requireBuild } from '../../support/built-bin.js'
 import { listen } from '../../support/listen.js'
+import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
 
 let folder: string
@@ -55,7 +55,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-const SHELLS: readonly (readonly [name: string, args: readonly string[], start: string])[] = [
+const SHELLS: readonly (readonly [name: 'bash' | 'zsh' | 'fish', args: readonly string[], start: string])[] = [
   ['bash', ['--norc', '--noprofile', '-i'], SET_UP_LINES.bash],
   ['zsh', ['-f', '-i'], `autoload -U compinit; compinit -D -u; ${SET_UP_LINES.zsh}`],
   ['fish', ['--no-config', '-i'], SET_UP_LINES.fish],
@@ -75,7 +75,9 @@ const CASES: readonly (readonly [typed: string, given: string])[] = [
   ['hyperbyte import points\t', '[import][points of today.lp]'],
 ]
 
-describe.each(SHELLS.filter(([name]) => spawnSync(name, ['--version']).status === 0))('%s', (name, args, start) => {
+for (const shell of SHELLS) needs(shell[0]).describe(shell[0], () => describeShell(...shell))
+
+function describeShell(name: string, args: readonly string[], start: string): void {
   let shell: IPty
   let screen: Screen
 
@@ -118,7 +120,7 @@ describe.each(SHELLS.filter(([name]) => spawnSync(name, ['--version']).status ==
     shell.write('\r')
     await screen.until(`GIVEN${given}END`)
   })
-})
+}
 
 /** How often a shell has asked the program, and got its answer. */
 function answeredCount(): number {

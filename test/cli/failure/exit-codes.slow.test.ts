@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../../src/cli/failure/exit-codes.js'
 import { BIN, outcomeOf, requireBuild, runBin, spawnBin } from '../../support/built-bin.js'
 import { listen } from '../../support/listen.js'
+import { needs } from '../../support/needs.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
@@ -313,9 +314,8 @@ describe.each([
 
 /** A disk of 2 MiB without a free byte, in name spaces of our own: needs neither root nor a clean-up. */
 const FULL_DISK = 'mount -t tmpfs -o size=2m tmpfs "$1" && cd "$1" && { head -c 4m /dev/zero > ballast; } 2> /dev/null'
-const canMount = spawnSync('unshare', ['-rm', 'sh', '-c', 'mount -t tmpfs tmpfs /mnt']).status === 0
 
-describe.runIf(canMount).each([
+needs('user namespaces').describe.each([
   ['configuration file', ['config', 'init', './x.toml']],
   ['log file', ['version', '--log-file', './x.log']],
   ['server', ['serve', '--data-dir', './data', '--bind', '127.0.0.1:0', '--log-level', 'error']],
@@ -350,7 +350,7 @@ test('-V is the same as --version', async () => {
   expect((await runBin(['-V'])).stdout).toBe(long.stdout)
 })
 
-test.runIf(existsSync('/dev/full')).each([['version'], ['--help'], ['config', 'show'], ['config', 'show', '--json']])(
+needs('linux').test.each([['version'], ['--help'], ['config', 'show'], ['config', 'show', '--json']])(
   'a full disk on stdout ends %s with 11 and its reason',
   (...args) => {
     const full = openSync('/dev/full', 'w')
@@ -361,7 +361,7 @@ test.runIf(existsSync('/dev/full')).each([['version'], ['--help'], ['config', 's
   },
 )
 
-test.runIf(process.getuid?.() === 0)('a user without home and without an entry in the system starts it', () => {
+needs('root').test('a user without home and without an entry in the system starts it', () => {
   const options = { uid: 54_321, gid: 54_321, env: {}, cwd: '/' }
   const { status, stderr } = spawnSync(process.execPath, [BIN, 'version'], options)
   expect(status, `${stderr}`).toBe(0)

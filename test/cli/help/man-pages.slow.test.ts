@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import type { Command } from '@oclif/core'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { requireBuild } from '../../support/built-bin.js'
+import { needs } from '../../support/needs.js'
 
 const ROOT = new URL('../../../', import.meta.url)
 const FOLDER = fileURLToPath(new URL('man', ROOT))
@@ -57,16 +58,14 @@ test('every page that another names is there', () => {
 })
 
 describe('programs that read it', () => {
-  const isThere = (program: string) => spawnSync(program, ['--version']).status === 0
-
-  test.runIf(isThere('groff'))('groff has no warning', () => {
+  needs('groff').test('groff has no warning', () => {
     for (const name of names) {
       const args = ['-man', '-ww', '-z', '-Tutf8', `${FOLDER}/${name}`]
       expect(spawnSync('groff', args, { encoding: 'utf8' }), name).toMatchObject({ status: 0, stderr: '' })
     }
   })
 
-  test.runIf(isThere('man'))('man shows an example as it is typed', () => {
+  needs('man').test('man shows an example as it is typed', () => {
     const { stdout } = spawnSync('man', ['-l', `${FOLDER}/hyperbyte-query.1`], {
       encoding: 'utf8',
       env: { ...process.env, MANWIDTH: '200', LC_ALL: 'C.UTF-8', MANPAGER: 'cat' },

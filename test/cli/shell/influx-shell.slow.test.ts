@@ -1,14 +1,13 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BIN, requireBuild, runBin } from '../../support/built-bin.js'
+import { has, needs } from '../../support/needs.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
-
-const isInstalled = spawnSync('influx', ['-version']).status === 0
 
 const POINTS = `cpu,host=a,region=eu usage=1.5,n=3i,s="a b",ok=true 1000000000
 cpu,host=b usage=2,n=4i 2000000000
@@ -40,7 +39,7 @@ let server: ServedBin
 let url: URL
 
 beforeAll(async () => {
-  if (!isInstalled) return
+  if (!has('influx')) return
   requireBuild()
   folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-shell-'))
   server = await serveBin(['--data-dir', path.join(folder, 'data')])
@@ -50,12 +49,12 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
-  if (!isInstalled) return
+  if (!has('influx')) return
   await stopServed(server)
   rmSync(folder, { recursive: true, force: true })
 })
 
-describe.skipIf(!isInstalled)('what the shell prints is what the influx shell prints', () => {
+needs('influx').describe('what the shell prints is what the influx shell prints', () => {
   test.each(STATEMENTS)('%s', async (statement) => {
     for (const format of [['column'], ['csv'], ['json'], ['json', '-pretty'], ['column', '-precision', 'rfc3339']]) {
       const args = ['-port', url.port, '-database', 'telegraf', '-format', ...format, '-execute', statement]
@@ -77,7 +76,7 @@ sales,store=south amount=7 1566000060000000000
 visits count=40i 1566000000000000000
 `
 
-describe.skipIf(!isInstalled)('-import counts what the influx shell counts', () => {
+needs('influx').describe('-import counts what the influx shell counts', () => {
   const importBy = (shell: (args: string[]) => string, args: readonly string[]) =>
     shell(['-host', '127.0.0.1', '-port', url.port, '-import', ...args]).replace(/^[\d/]+ [\d:]+ /gm, '')
   const influx = (args: string[]) => execFileSync('influx', args, { encoding: 'utf8' })
@@ -108,7 +107,7 @@ describe.skipIf(!isInstalled)('-import counts what the influx shell counts', () 
   })
 })
 
-test.skipIf(!isInstalled)('-version ends at once', async () => {
+needs('influx').test('-version ends at once', async () => {
   const { exit, stdout } = await runBin(['shell', '-version'])
   expect(stdout).toMatch(/^hyperbyte shell version \d/)
   expect(exit).toBe(0)

@@ -4,16 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect } from 'vitest'
+import { needs } from '../../support/needs.js'
 import { transcriptOfBoth } from '../harness/both-servers.js'
-import { isInstalled } from '../harness/installed.js'
 import { runClient } from '../harness/run-client.js'
 import type { ServerProcess } from '../harness/server-process.js'
-import { isHyperbyteBuilt } from '../hyperbyte.js'
 
-const isCurlInstalled = isInstalled('curl', ['--version'])
-
-describe.runIf(isHyperbyteBuilt)(`curl${isCurlInstalled ? '' : ' (not installed)'}`, () => {
+describe('curl', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'curl-'))
   const file = (name: string, content: string | Uint8Array): string => {
     writeFileSync(path.join(folder, name), content)
@@ -38,7 +35,7 @@ describe.runIf(isHyperbyteBuilt)(`curl${isCurlInstalled ? '' : ' (not installed)
 
   const withHost = (server: ServerProcess) => (arg: string) => arg.replace('http://host', server.url)
 
-  test.runIf(isCurlInstalled)('databases, writes and queries', async () => {
+  needs('curl').test('databases, writes and queries', async () => {
     const points = file('points.txt', 'cpu,host=a v=1 1566000000000000000\ncpu,host=b v=2i\n'.replace('2i', '2'))
     const packed = file('points.gz', gzipSync('cpu,host=c v=3 1566000001000000000\n'))
     const statements = file('statements.txt', 'SELECT v FROM cpu WHERE time < 1600000000s GROUP BY host')

@@ -4,9 +4,8 @@ import { FieldType, InfluxDB, toNanoDate } from 'influx'
 import { describe, expect, test } from 'vitest'
 import { transcriptOfBoth } from '../harness/both-servers.js'
 import type { ServerProcess } from '../harness/server-process.js'
-import { isHyperbyteBuilt } from '../hyperbyte.js'
 
-describe.runIf(isHyperbyteBuilt)('node-influx', () => {
+describe('node-influx', () => {
   const connect = (server: ServerProcess, database = 'app') =>
     new InfluxDB({
       host: '127.0.0.1',

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type AccessFacts, formatAccessLine } from '../../../src/daemon/http/access-line.js'
 import { AccessLog, type AccessLogSettings } from '../../../src/daemon/http/access-log.js'
+import { needs } from '../../support/needs.js'
 import { FakeEngine } from './fake-engine.js'
 import { openServerFor } from './open-test-server.js'
 
@@ -101,7 +102,7 @@ test('status filters and suppress-write-log leave lines out', async () => {
   await expect.poll(requests).toEqual(['"GET /ping HTTP/1.1" 204 0', '"GET /none HTTP/1.1" 404 19'])
 })
 
-test.runIf(process.platform === 'linux')('on a full disk requests are served, and the server warns once', async () => {
+needs('linux').test('on a full disk requests are served, and the server warns once', async () => {
   const { send, warnings } = await openLogged({ path: '/dev/full' })
   for (let i = 0; i < 3; i++) expect((await send('GET', '/ping')).status).toBe(204)
   await expect.poll(() => warnings).toEqual(['lines of the access log are lost'])

@@ -8,6 +8,7 @@ import { HyperbyteError } from '../../../src/engine/index.js'
 import { collectdPacket, encryptPacket, signPacket } from '../../bench/input-encoders.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 import { makeCertificate } from '../../support/make-certificate.js'
+import { needs } from '../../support/needs.js'
 import { runHere } from '../../support/run-here.js'
 import { openTestInputs, section, sendDatagrams, sendStream, TYPES_DB, writeTemporary } from './open-test-inputs.js'
 
@@ -92,7 +93,7 @@ describe('UDP', () => {
     expect(await input.ask('SELECT count(v) FROM m')).toEqual([expect.stringContaining('count=8')])
   })
 
-  test.runIf(process.platform === 'linux')('each datagram is received, or counted as lost by the system', async () => {
+  needs('linux').test('each datagram is received, or counted as lost by the system', async () => {
     const input = await open('udp', { 'read-buffer': 4096 })
     await Promise.all(Array.from({ length: 100 }, (_, i) => sendDatagrams(input.port, [`m v=1 ${i}`])))
     await expect.poll(() => input.counters.receivedCount + input.counters.lostDatagramCount()).toBe(100)

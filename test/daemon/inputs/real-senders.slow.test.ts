@@ -2,17 +2,15 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { isInstalled } from '../../conformance/harness/installed.js'
+import { afterAll, beforeAll, expect, onTestFinished } from 'vitest'
 import { listeningPorts } from '../../conformance/harness/listening-ports.js'
+import { needs } from '../../support/needs.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 import { section, writeTemporary } from './open-test-inputs.js'
 
 const COLLECTD = '/usr/sbin/collectd'
 const LEVELS = ['none', 'sign', 'encrypt']
-const hasCollectd = existsSync(COLLECTD)
 
 let served: ServedBin
 
@@ -52,7 +50,7 @@ async function ask(database: string, text: string): Promise<unknown[] | undefine
   return JSON.parse(await response.text()).results[0].series?.[0].values[0]
 }
 
-test.skipIf(!hasCollectd)('collectd writes at each level of security, and as Graphite and line protocol', async () => {
+needs('collectd').test('collectd writes at each level of security, and as Graphite and line protocol', async () => {
   const servers = LEVELS.map(
     (level) =>
       `<Server "127.0.0.1" "${portOf(`${level}_db`)}">\nSecurityLevel "${level}"\nUsername "alice"\nPassword "open sesame"\n</Server>`,
@@ -75,29 +73,26 @@ test.skipIf(!hasCollectd)('collectd writes at each level of security, and as Gra
   expect(served.log()).not.toMatch(/writes? refused/)
 })
 
-test.skipIf(!isInstalled('prometheus', ['--version']))(
-  'one Prometheus writes its samples, and another one reads them',
-  async () => {
-    await ask('', 'CREATE DATABASE prom')
-    const start = (text: string) => {
-      const config = writeTemporary('prometheus.yml', text)
-      return run('prometheus', [
-        `--config.file=${config}`,
-        `--storage.tsdb.path=${config}.data`,
-        '--web.listen-address=127.0.0.1:0',
-      ])
-    }
-    start(`
+needs('prometheus').test('one Prometheus writes its samples, and another one reads them', async () => {
+  await ask('', 'CREATE DATABASE prom')
+  const start = (text: string) => {
+    const config = writeTemporary('prometheus.yml', text)
+    return run('prometheus', [
+      `--config.file=${config}`,
+      `--storage.tsdb.path=${config}.data`,
+      '--web.listen-address=127.0.0.1:0',
+    ])
+  }
+  start(`
 scrape_configs: [{ job_name: hyperbyte, scrape_interval: 500ms, static_configs: [{ targets: ['${new URL(served.url).host}'] }] }]
 remote_write: [{ url: '${served.url}/api/v1/prom/write?db=prom', queue_config: { batch_send_deadline: 200ms } }]`)
-    const reader = start(`remote_read: [{ url: '${served.url}/api/v1/prom/read?db=prom', read_recent: true }]`)
-    await expect.poll(() => ask('prom', 'SELECT job, value FROM up')).toEqual([expect.any(String), 'hyperbyte', 1])
-    const query = new URLSearchParams({ query: '{__name__=~"up|nothing", job!="other"}' })
-    const readBack = async () =>
-      (await fetch(`http://127.0.0.1:${listeningPorts(reader.pid!)[0]}/api/v1/query?${query}`)).json()
-    await expect.poll(readBack).toMatchObject({
-      data: { result: [{ metric: { __name__: 'up', job: 'hyperbyte' }, value: [expect.any(Number), '1'] }] },
-    })
-    expect(served.log()).not.toMatch(/writes? refused/)
-  },
-)
+  const reader = start(`remote_read: [{ url: '${served.url}/api/v1/prom/read?db=prom', read_recent: true }]`)
+  await expect.poll(() => ask('prom', 'SELECT job, value FROM up')).toEqual([expect.any(String), 'hyperbyte', 1])
+  const query = new URLSearchParams({ query: '{__name__=~"up|nothing", job!="other"}' })
+  const readBack = async () =>
+    (await fetch(`http://127.0.0.1:${listeningPorts(reader.pid!)[0]}/api/v1/query?${query}`)).json()
+  await expect.poll(readBack).toMatchObject({
+    data: { result: [{ metric: { __name__: 'up', job: 'hyperbyte' }, value: [expect.any(Number), '1'] }] },
+  })
+  expect(served.log()).not.toMatch(/writes? refused/)
+})

@@ -20,6 +20,7 @@ import { Random } from '../../conformance/harness/random.js'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
 import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
+import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
 import * as generate from './generate-messages.js'
 import {
@@ -202,7 +203,7 @@ test.each(Object.keys(CASES))('%s stores the points that influxd stores', async 
   expect(`${pointCount} points, SHA-256 ${createHash('sha256').update(points).digest('hex')}`).toMatchSnapshot()
 })
 
-test.skipIf(!isInfluxdInstalled).each<PromMatcher[]>([
+needs('influxd').test.each<PromMatcher[]>([
   [['__name__', '=', 'up']],
   [
     ['__name__', '=', 'job:rate5m'],

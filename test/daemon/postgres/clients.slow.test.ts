@@ -1,7 +1,7 @@
 /** Real clients against one built server with authentication and TLS. A client that is not installed is skipped. */
 
-import { execFile, spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
@@ -9,6 +9,7 @@ import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { requireBuild } from '../../support/built-bin.js'
 import { makeCertificate } from '../../support/make-certificate.js'
+import { needs } from '../../support/needs.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 import { CPU_LINES, stateOf } from './open-test-postgres.js'
@@ -17,13 +18,6 @@ import { CPU_LINES, stateOf } from './open-test-postgres.js'
 const PYTHON = '/usr/bin/python3'
 const JDBC_JAR = '/usr/share/java/postgresql.jar'
 const MANUAL = readFileSync(new URL('../../../docs/postgres.md', import.meta.url), 'utf8')
-
-const works = (program: string, ...args: string[]) => spawnSync(program, args).status === 0
-const hasModules = (...names: string[]) =>
-  works(PYTHON, '-c', `import importlib.util as u; assert all(map(u.find_spec, ${JSON.stringify(names)}))`)
-const hasPsql = works('psql', '--version')
-const hasPandas = hasModules('psycopg2', 'sqlalchemy', 'pandas')
-const hasJdbc = existsSync(JDBC_JAR) && works('which', 'javac')
 
 const recipeIn = (language: string) => new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 's').exec(MANUAL)![1]
 const clientFile = (name: string) => path.join(import.meta.dirname, 'clients', name)
@@ -96,7 +90,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-test.skipIf(!hasPsql)('psql lists databases, policies, measurements and columns', async () => {
+needs('psql').test('psql lists databases, policies, measurements and columns', async () => {
   const commands = [
     '\\l',
     '\\dn',
@@ -117,14 +111,14 @@ test.skipIf(!hasPsql)('psql lists databases, policies, measurements and columns'
   await expect(output.replace(/ +$/gm, '')).toMatchFileSnapshot('../../golden/postgres/psql.txt')
 })
 
-test.skipIf(!hasPsql)("the manual's psql recipe exports CSV", async () => {
+needs('psql').test("the manual's psql recipe exports CSV", async () => {
   await run('sh', '-c', recipeIn('sh'))
   expect(readFileSync(path.join(folder, 'cpu.csv'), 'utf8')).toBe(
     'time,host,usage\n2023-11-14 22:13:20+00,a,1.5\n2023-11-14 22:14:20.123456+00,b,2.5\n',
   )
 })
 
-test.skipIf(!hasPandas)(
+needs('python3-psycopg2', 'python3-sqlalchemy', 'python3-pandas').test(
   "psycopg2, SQLAlchemy and pandas read rows and reflect tables, and the manual's recipe runs",
   async () => {
     // In one process, because loading pandas takes most of the time.
@@ -146,7 +140,7 @@ test.skipIf(!hasPandas)(
   },
 )
 
-test.skipIf(!hasModules('psycopg'))('psycopg 3 gets back the values that it sends, as text and as binary', async () => {
+needs('python3-psycopg').test('psycopg 3 gets back the values that it sends, as text and as binary', async () => {
   expect(JSON.parse(await run(PYTHON, clientFile('with_psycopg3.py')))).toEqual({
     text: [],
     binary: [],
@@ -160,7 +154,7 @@ test.skipIf(!hasModules('psycopg'))('psycopg 3 gets back the values that it send
   })
 })
 
-test.skipIf(!hasJdbc)('JDBC reads metadata, prepares statements and streams rows', async () => {
+needs('javac', 'postgresql-jdbc').test('JDBC reads metadata, prepares statements and streams rows', async () => {
   const url = `jdbc:postgresql://127.0.0.1:${portOf(served)}/db?sslmode=verify-ca&sslrootcert=ca.pem`
   const options = ['-XX:TieredStopAtLevel=1', '-Duser.timezone=Asia/Tokyo', '-cp', JDBC_JAR]
   await expect(await run('java', ...options, clientFile('WithJdbc.java'), url, 'ann', 'secret')).toMatchFileSnapshot(

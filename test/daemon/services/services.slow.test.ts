@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from '../../conformance/hyperbyte.js'
+import { startHyperbyte } from '../../conformance/hyperbyte.js'
 import { listen } from '../../support/listen.js'
 import { pollUntil } from '../../support/poll-until.js'
 
@@ -62,7 +62,7 @@ async function writeUntilMoreAreCounted(than: number): Promise<void> {
   await pollUntil(isMore, () => server?.output() ?? '')
 }
 
-test.runIf(isHyperbyteBuilt)('a continuous query runs by itself, and goes on after a restart', async () => {
+test('a continuous query runs by itself, and goes on after a restart', async () => {
   await start()
   await query('CREATE DATABASE db')
   await query('CREATE CONTINUOUS QUERY q ON db BEGIN SELECT count(v) INTO counts FROM m GROUP BY time(1s) END')
@@ -76,7 +76,7 @@ test.runIf(isHyperbyteBuilt)('a continuous query runs by itself, and goes on aft
   await writeUntilMoreAreCounted(await countedSum())
 })
 
-test.runIf(isHyperbyteBuilt)('what is written reaches the destination of a subscription', async () => {
+test('what is written reaches the destination of a subscription', async () => {
   const received: string[] = []
   const receiver = createServer(async (req, res) => {
     let body = ''
@@ -98,7 +98,7 @@ test.runIf(isHyperbyteBuilt)('what is written reaches the destination of a subsc
   await new Promise((resolve) => receiver.close(resolve))
 })
 
-test.runIf(isHyperbyteBuilt)('a heavy query ends with KILL QUERY and says that it was interrupted', async () => {
+test('a heavy query ends with KILL QUERY and says that it was interrupted', async () => {
   await start()
   await query('CREATE DATABASE db')
   for (let part = 0; part < 5; part++) {

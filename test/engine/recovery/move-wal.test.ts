@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type EngineOptions, inspectWal } from '../../../src/engine/index.js'
 import { OWN_HOME, readPlace, writeOwner, writePlace } from '../../../src/engine/recovery/wal-place.js'
 import { openTestRepository } from '../../operations/backup/open-test-repository.js'
+import { needs } from '../../support/needs.js'
 import { openAt, type TestEngine } from '../open-test-engine.js'
 
 let root: string
@@ -129,26 +130,29 @@ test('after a restore has replaced the database, its WAL replaces the old one', 
   await expectRows(2, at('a'))
 })
 
-test.for(['a', 'data'])('when the disk of %s is full, writes are refused until it has room', async (name, { skip }) => {
-  await mkdir(at(name))
-  if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=8m', 'tmpfs', at(name)]).status !== 0) skip()
-  mounts.push(at(name))
-  const first = await open(at('a'))
-  await first.ask('CREATE DATABASE db', '')
-  await first.write('m v=0 0')
-  await writeFile(at(name, 'ballast'), Buffer.alloc(2 ** 23)).catch(() => {})
-  let count = 1
-  const write = async ({ write }: TestEngine) => {
-    await write(`m v=1,s="${randomBytes(4000).toString('hex')}" ${count}`)
-    count++
-  }
-  await expect.poll(() => write(first).catch(({ code }) => code)).toBe('no-space')
-  const second = (db = await first.reopen())
-  await rm(at(name, 'ballast'))
-  await expect.poll(() => write(second).then(() => 'stored')).toBe('stored')
-  await second.engine.close()
-  await expectRows(count)
-})
+needs('mount').test.for(['a', 'data'])(
+  'when the disk of %s is full, writes are refused until it has room',
+  async (name) => {
+    await mkdir(at(name))
+    expect(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=8m', 'tmpfs', at(name)]).status).toBe(0)
+    mounts.push(at(name))
+    const first = await open(at('a'))
+    await first.ask('CREATE DATABASE db', '')
+    await first.write('m v=0 0')
+    await writeFile(at(name, 'ballast'), Buffer.alloc(2 ** 23)).catch(() => {})
+    let count = 1
+    const write = async ({ write }: TestEngine) => {
+      await write(`m v=1,s="${randomBytes(4000).toString('hex')}" ${count}`)
+      count++
+    }
+    await expect.poll(() => write(first).catch(({ code }) => code)).toBe('no-space')
+    const second = (db = await first.reopen())
+    await rm(at(name, 'ballast'))
+    await expect.poll(() => write(second).then(() => 'stored')).toBe('stored')
+    await second.engine.close()
+    await expectRows(count)
+  },
+)
 
 test('a disk that is unmounted under a running server gets no new WAL in its place', async () => {
   const { engine, ask, write } = await open(at('a'))

@@ -6,8 +6,9 @@
 import { chown, lstat, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, vi } from 'vitest'
 import { checkWritable, repairStores } from '../../../src/engine/index.js'
+import { needs } from '../../support/needs.js'
 import { openAt } from '../open-test-engine.js'
 
 /** The system's `access` asks for the real user, whom a process can change only once; here it asks for the effective one. */
@@ -22,7 +23,6 @@ vi.mock('node:fs', async (importOriginal) => {
 })
 
 const SERVICE = 65_533
-const isRoot = process.getuid?.() === 0
 
 let dataDir: string
 
@@ -56,7 +56,7 @@ function asService<T>(act: () => T): T {
   }
 }
 
-test.runIf(isRoot)('what root writes and repairs belongs to the owner of the directory', async () => {
+needs('root').test('what root writes and repairs belongs to the owner of the directory', async () => {
   await chown(dataDir, SERVICE, SERVICE)
   await writeAsRoot()
   expect(await filesOfRoot()).toEqual([])
@@ -66,7 +66,7 @@ test.runIf(isRoot)('what root writes and repairs belongs to the owner of the dir
   asService(() => checkWritable(dataDir))
 })
 
-test.runIf(isRoot)('a file of another user is named, with the command that mends it', async () => {
+needs('root').test('a file of another user is named, with the command that mends it', async () => {
   await chown(dataDir, SERVICE, SERVICE)
   await writeAsRoot()
   const fix = `run chown -R ${SERVICE} ${dataDir}`

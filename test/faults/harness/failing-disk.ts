@@ -1,6 +1,5 @@
 /** A disk that fails on demand, for a server or a command that is started with `environment`. Needs gcc: see failing-disk.c. */
 
-import { spawnSync } from 'node:child_process'
 import { closeSync, openSync, readSync, writeFileSync, writeSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,8 +8,6 @@ import { type Place, run } from './place.js'
 const SOURCE = fileURLToPath(new URL('failing-disk.c', import.meta.url))
 const PAGE_BYTES = 4096
 const COUNT_AT = 2048
-
-export const canFailDisk = spawnSync('gcc', ['--version']).status === 0
 
 /** `lies`: it reports success and does nothing. */
 export const ERRNO = { lies: 0, EIO: 5, ENOSPC: 28, EROFS: 30 } as const

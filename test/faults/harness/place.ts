@@ -41,9 +41,6 @@ export function openPlace(name: string): Place {
   }
 }
 
-/** Root may mount; without it the tests that need a disk of their own are skipped. */
-export const canMount = spawnSync('unshare', ['--mount', 'true']).status === 0
-
 export function run(command: string, ...args: string[]): void {
   const { status, stderr, error } = spawnSync(command, args, { encoding: 'utf8' })
   if (status !== 0) throw new Error(`${command} ${args.join(' ')}: ${error?.message ?? stderr}`)

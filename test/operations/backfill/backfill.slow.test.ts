@@ -3,15 +3,16 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from '../../conformance/hyperbyte.js'
-import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
+import { startHyperbyte } from '../../conformance/hyperbyte.js'
+import { startInfluxd } from '../../conformance/influxd.js'
 import { outcomeOf, spawnBin } from '../../support/built-bin.js'
+import { needs } from '../../support/needs.js'
 import { runHere } from '../../support/run-here.js'
 import { DATABASE, fillMuch, fillSource, query } from './from-influxd.js'
 
-describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill from a real influxd', () => {
+needs('influxd').describe('a backfill from a real influxd', () => {
   let source: ServerProcess
   let folder: string
 

@@ -4,11 +4,10 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Random } from '../../conformance/harness/random.js'
-import { isHyperbyteBuilt } from '../../conformance/hyperbyte.js'
-import { isInfluxdInstalled } from '../../conformance/influxd.js'
 import { outcomeOf, spawnBin } from '../../support/built-bin.js'
+import { needs } from '../../support/needs.js'
 import { repetitions } from '../../support/repetitions.js'
 import { runHere } from '../../support/run-here.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
@@ -25,7 +24,7 @@ const TSM = /\.tsm$/
 const WAL = /\.wal$/
 const COMPACTED = /-0*(?:[2-9]|[1-9]\d+)\.tsm$/
 
-describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a copy of InfluxDB's files", () => {
+needs('influxd').describe("a copy of InfluxDB's files", () => {
   let folder: string
   let old: OldServer
 

@@ -5,12 +5,13 @@ import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from '../../conformance/hyperbyte.js'
-import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
+import { startHyperbyte } from '../../conformance/hyperbyte.js'
+import { startInfluxd } from '../../conformance/influxd.js'
 import { spawnBin } from '../../support/built-bin.js'
 import { listen } from '../../support/listen.js'
+import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
 import { runHere } from '../../support/run-here.js'
 import { Spoken } from '../../support/spoken.js'
@@ -20,7 +21,7 @@ const DATABASE = 'live'
 const HOUR_COUNT = 20
 const ROWS_PER_HOUR = 500
 
-describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a backfill in the hands of an operator', () => {
+needs('influxd').describe('a backfill in the hands of an operator', () => {
   let source: ServerProcess
   let target: ServerProcess
   let folder: string

@@ -4,11 +4,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from '../../conformance/hyperbyte.js'
-import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
+import { startHyperbyte } from '../../conformance/hyperbyte.js'
+import { startInfluxd } from '../../conformance/influxd.js'
 import { spawnBin } from '../../support/built-bin.js'
+import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
 import { runHere } from '../../support/run-here.js'
 import { Spoken } from '../../support/spoken.js'
@@ -17,7 +18,7 @@ import { query, write } from './from-influxd.js'
 const DAY_MS = 86_400_000
 const ago = (days: number): bigint => BigInt(Date.now() - days * DAY_MS) * 1_000_000n
 
-describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a switch from influxd', () => {
+needs('influxd').describe('a switch from influxd', () => {
   let source: ServerProcess
   let target: ServerProcess
   let folder: string
@@ -191,7 +192,7 @@ describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)('a switch from influxd', 
   })
 })
 
-test.runIf(isInfluxdInstalled && isHyperbyteBuilt)(
+needs('influxd').test(
   'a source with users and a limit on series is copied with credentials in its address',
   async () => {
     const limits = { INFLUXDB_HTTP_AUTH_ENABLED: 'true', INFLUXDB_COORDINATOR_MAX_SELECT_SERIES: '10' }

@@ -3,14 +3,15 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { toSelection } from '../../../src/operations/backup/selection.js'
-import { canMount, mountMemory, openPlace, type Place } from '../../faults/harness/place.js'
+import { mountMemory, openPlace, type Place } from '../../faults/harness/place.js'
+import { needs } from '../../support/needs.js'
 import { openTestRepository, type TestRepository } from '../backup/open-test-repository.js'
 
 const MIB = 2 ** 20
 
-describe.runIf(canMount)('on a small disk', () => {
+needs('mount').describe('on a small disk', () => {
   let place: Place
   let repo: TestRepository
   let disk: string

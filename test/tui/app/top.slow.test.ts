@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { isInstalled } from '../../conformance/harness/installed.js'
-import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
+import { startInfluxd } from '../../conformance/influxd.js'
 import { BIN, requireBuild, runBin } from '../../support/built-bin.js'
 import { lastingPort } from '../../support/lasting-port.js'
+import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 import { openTerminal, type TestTerminal } from './open-terminal.js'
@@ -274,7 +274,7 @@ describe('on a pipe', () => {
   })
 })
 
-it.skipIf(!isInstalled('tmux', ['-V']))('works in tmux', async () => {
+needs('tmux').test('works in tmux', async () => {
   const socket = path.join(folder, 'tmux')
   const tmux = (...args: string[]) => execFileSync('tmux', ['-S', socket, ...args], { encoding: 'utf8' })
   const command = `env CI=false "${process.execPath}" "${BIN}" top -H ${server.url} --refresh 500ms`
@@ -296,7 +296,7 @@ it.skipIf(!isInstalled('tmux', ['-V']))('works in tmux', async () => {
   }
 })
 
-it.skipIf(!isInfluxdInstalled)('shows an InfluxDB 1.x server as far as it can', async () => {
+needs('influxd').test('shows an InfluxDB 1.x server as far as it can', async () => {
   const influxd = await startInfluxd()
   try {
     // influxd has statistics of a database only once a write has succeeded.

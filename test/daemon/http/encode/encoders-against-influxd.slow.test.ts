@@ -4,11 +4,12 @@
  * these frames. Failing statements are left out: they keep their error here, as since InfluxDB 1.9.
  */
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type AnswerShape, encoderOf, type InfluxFormat } from '../../../../src/daemon/http/encode/encoder-of.js'
 import type { Column, QueryEvent } from '../../../../src/engine/index.js'
 import type { ServerProcess } from '../../../conformance/harness/server-process.js'
-import { isInfluxdInstalled, startInfluxd } from '../../../conformance/influxd.js'
+import { startInfluxd } from '../../../conformance/influxd.js'
+import { needs } from '../../../support/needs.js'
 import { columnOf, frameOf } from '../fake-engine.js'
 
 const LINES = [
@@ -66,7 +67,7 @@ const PLAIN: AnswerShape = { epoch: '', isPretty: false, isChunked: false, chunk
 
 let influxd: ServerProcess
 
-describe.skipIf(!isInfluxdInstalled)('encoders', () => {
+needs('influxd').describe('encoders', () => {
   beforeAll(async () => {
     influxd = await startInfluxd()
     await fetch(`${influxd.url}/query?q=CREATE+DATABASE+d`, { method: 'POST' })

@@ -13,11 +13,12 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ServerProcess } from '../../../conformance/harness/server-process.js'
-import { isHyperbyteBuilt, startHyperbyte } from '../../../conformance/hyperbyte.js'
-import { isInfluxdInstalled, startInfluxd } from '../../../conformance/influxd.js'
+import { startHyperbyte } from '../../../conformance/hyperbyte.js'
+import { startInfluxd } from '../../../conformance/influxd.js'
 import { faultsOf, parseShape } from '../../../support/json-shape.js'
+import { needs } from '../../../support/needs.js'
 import { pollUntil } from '../../../support/poll-until.js'
 import { runHere } from '../../../support/run-here.js'
 import { tsmFile } from '../../influx-files/shard/write-files.js'
@@ -28,7 +29,7 @@ const NOW_NS = BigInt(Date.now()) * 1_000_000n
 const THIS_WEEK = 1_700_000_000_000_000_000n
 const LAST_YEAR = 1_670_000_000_000_000_000n
 
-describe.runIf(isInfluxdInstalled && isHyperbyteBuilt)("a backfill from InfluxDB's files", () => {
+needs('influxd').describe("a backfill from InfluxDB's files", () => {
   let folder: string
   let source: ServerProcess
   let target: ServerProcess
