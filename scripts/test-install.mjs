@@ -61,6 +61,9 @@ try {
   checkPackage('prefix')
   succeed(`export npm_config_prefix="$PWD/other"\n${packed}`)
   checkPackage('other')
+  // Over an installed package.
+  succeed(`rm -r other-data; export npm_config_prefix="$PWD/other"\n${direct}`)
+  checkPackage('other')
   console.log('the installed package works')
 } finally {
   rmSync(folder, { recursive: true, force: true })

@@ -1,5 +1,14 @@
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -18,13 +27,28 @@ test('for a git address, the tools are installed in the clone without their scri
   expect(stdout).toMatch(/^ci --global=false .*--include=dev --ignore-scripts.*\nrun .* build\n$/)
 })
 
+test.each([
+  ['to the clone gives way to the folder that npm has moved aside', true, ['hyperbyte']],
+  ['to another place stays', false, ['.hyperbyte-oNBcwGqj', 'hyperbyte']],
+])('a global link %s', (_name, isOwn, names) => {
+  const prefix = mkdtempSync(path.join(tmpdir(), 'hyperbyte-'))
+  onTestFinished(() => rmSync(prefix, { recursive: true }))
+  const folder = path.join(prefix, 'lib/node_modules')
+  const link = path.join(folder, 'hyperbyte')
+  mkdirSync(path.join(folder, '.hyperbyte-oNBcwGqj'), { recursive: true })
+  const env = { npm_config_global_prefix: prefix, _PACOTE_NO_PREPARE_: 'git+file:///a' }
+  expect(prepareClone(env, (clone) => symlinkSync(isOwn ? clone : prefix, link)).status).toBe(0)
+  expect([readdirSync(folder).sort(), lstatSync(link).isDirectory()]).toEqual([names, isOwn])
+})
+
 /** Its npm prints its arguments. */
-function prepareClone(env: Readonly<Record<string, string>>) {
+function prepareClone(env: Readonly<Record<string, string>>, before = (_clone: string) => {}) {
   const clone = mkdtempSync(path.join(tmpdir(), 'hyperbyte-'))
   onTestFinished(() => rmSync(clone, { recursive: true }))
   const script = path.join(clone, 'scripts/prepare-package.mjs')
   mkdirSync(path.dirname(script))
   copyFileSync(new URL('../../scripts/prepare-package.mjs', import.meta.url), script)
   writeFileSync(path.join(clone, 'npm'), '#!/bin/sh\necho "$@"\n', { mode: 0o755 })
+  before(clone)
   return spawnSync(process.execPath, [script], { env: { PATH: clone, ...env }, encoding: 'utf8' })
 }
