@@ -41,7 +41,7 @@ export function project(name: string, test: TestProjectInlineConfiguration['test
     test: {
       name,
       dir: 'test',
-      setupFiles: ['test/support/explain-timeout.ts'],
+      setupFiles: ['test/support/explain-timeout.ts', 'test/support/around-file.ts'],
       pool: 'forks',
       // The files of a worker share its modules, so a test must undo what it changes in them.
       isolate: false,

@@ -1,14 +1,14 @@
 // Runs vitest for `npm test` and `npm run test:clickhouse`, and counts the tests in its own reports.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { judgeSkips } from './judge-skips.mjs'
 import { ROOT } from './prepare.mjs'
 
-const SLOWEST_COUNT = 20
+const COSTLIEST_COUNT = 30
 const FAILURE_CHARACTERS_MAX = 900
 
 export async function succeeds([command, ...args], env = {}) {
@@ -25,10 +25,15 @@ export async function succeeds([command, ...args], env = {}) {
 export async function runVitest(args, { mode, niceness = 0 }) {
   const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-test-'))
   const file = path.join(folder, 'report.json')
+  const costs = path.join(folder, 'costs.txt')
+  writeFileSync(costs, '')
   const vitest = ['npx', '--no-install', 'vitest', 'run', ...args, `--outputFile.json=${file}`]
-  const isGreen = await succeeds(['nice', '-n', String(niceness), ...vitest], { HYPERBYTE_TEST: mode })
+  const isGreen = await succeeds(['nice', '-n', String(niceness), ...vitest], {
+    HYPERBYTE_TEST: mode,
+    TEST_COSTS: costs,
+  })
   try {
-    return countTests(JSON.parse(readFileSync(file, 'utf8')), isGreen)
+    return countTests(JSON.parse(readFileSync(file, 'utf8')), readCosts(costs), isGreen)
   } catch (error) {
     console.error(error.message)
     return { files: [], failures: ['the test runner left no report'], passedCount: 0, failedCount: 1, skippedCount: 0 }
@@ -37,9 +42,19 @@ export async function runVitest(args, { mode, niceness = 0 }) {
   }
 }
 
+/** Seconds of CPU time by test file, as test/support/around-file.ts writes them. */
+function readCosts(file) {
+  const lines = readFileSync(file, 'utf8').matchAll(/^(\S+) (.+)$/gm)
+  return new Map(Array.from(lines, ([, seconds, name]) => [name, Number(seconds)]))
+}
+
 /** A file that could not even be loaded has no tests to count, and is one failure; so is an error outside of all tests. */
-function countTests(report, isGreen) {
-  const files = report.testResults.map((file) => ({ ...file, name: path.relative(ROOT, file.name) }))
+function countTests(report, costs, isGreen) {
+  const files = report.testResults.map((file) => ({
+    ...file,
+    name: path.relative(ROOT, file.name),
+    cpuSeconds: costs.get(file.name) ?? 0,
+  }))
   const failed = files.filter((file) => file.status === 'failed')
   const broken = failed.filter((file) => file.assertionResults.length === 0)
   const failedCount = report.numFailedTests + broken.length
@@ -63,11 +78,13 @@ function describeFailures({ name, message, assertionResults }) {
   )
 }
 
-function printSlowest(files) {
-  const timed = files.map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }))
-  console.log(`The ${SLOWEST_COUNT} slowest files, from their first test to their last:`)
-  for (const { name, seconds } of timed.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_COUNT)) {
-    console.log(`${seconds.toFixed(0).padStart(5)} s  ${name}`)
+/** The cores are busy for the whole run, so CPU time says which file makes it long. */
+function printCostliest(files) {
+  const total = files.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0)
+  const column = (seconds) => `${seconds.toFixed(0).padStart(5)} s`
+  console.log(`The tests took ${total.toFixed(0)} s of CPU time. The costliest files, with CPU and elapsed time:`)
+  for (const file of files.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, COSTLIEST_COUNT)) {
+    console.log(`${column(file.cpuSeconds)} ${column((file.endTime - file.startTime) / 1000)}  ${file.name}`)
   }
 }
 
@@ -85,7 +102,7 @@ function judgeSkipsOf(files) {
 }
 
 /**
- * Prints the slowest files, what skipped tests need, the failures and one line of numbers, and sets the exit code.
+ * Prints the costliest files, what skipped tests need, the failures and one line of numbers, and sets the exit code.
  * Each of `otherFailures` counts as one failed test.
  */
 export function report(runs, otherFailures = []) {
@@ -94,7 +111,7 @@ export function report(runs, otherFailures = []) {
   const failures = [...otherFailures, ...skips.failures]
   const sum = (key) => runs.reduce((count, run) => count + run[key], 0)
   const [failedCount, skippedCount] = [failures.length + sum('failedCount'), sum('skippedCount')]
-  printSlowest(files)
+  printCostliest(files)
   for (const line of skips.lines) console.log(line)
   for (const failure of [...failures, ...runs.flatMap((run) => run.failures)]) console.log(`failed: ${failure}`)
   console.log(

@@ -1,4 +1,4 @@
-// `npm test`: everything. Types, lint, import rules, and all tests, the slow ones included. Prints the slowest files, then
+// `npm test`: everything. Types, lint, import rules, and all tests, the slow ones included. Prints the costliest files, then
 // one line of numbers taken from the test runner's own reports, in which a failed check counts as one failure.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
