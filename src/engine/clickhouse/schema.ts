@@ -112,12 +112,14 @@ export function createStatements(access: ClickHouseAccess, place: Place): string
 
 /** For ClickHouse's own tools. */
 export function createView({ points, names }: TableNames, database: string): string {
+  // ClickHouse refuses an alias that is also the name of the database.
+  const [p, k, n] = ['p', 'k', 'n'].map((alias) => (alias === database ? `${alias}_` : alias))
   const named = (kind: string): string =>
     `(SELECT id, any(measurement) AS m, any(name) AS n FROM ${names} WHERE type ${kind} 0 GROUP BY id)`
   return `CREATE VIEW IF NOT EXISTS \`${database}\`.readable AS
-    SELECT p.policy AS policy, k.m AS measurement, k.n AS series, n.n AS field, fromUnixTimestamp64Nano(p.time, 'UTC') AS time,
-      if(p.type = 1, p.f, NULL) AS float, if(p.type IN (2, 3, 5), p.i, NULL) AS integer, if(p.type = 4, p.s, NULL) AS string
-    FROM ${points} AS p FINAL GLOBAL JOIN ${named('=')} AS k ON k.id = p.series GLOBAL JOIN ${named('>')} AS n ON n.id = p.field`
+    SELECT ${p}.policy AS policy, ${k}.m AS measurement, ${k}.n AS series, ${n}.n AS field, fromUnixTimestamp64Nano(${p}.time, 'UTC') AS time,
+      if(${p}.type = 1, ${p}.f, NULL) AS float, if(${p}.type IN (2, 3, 5), ${p}.i, NULL) AS integer, if(${p}.type = 4, ${p}.s, NULL) AS string
+    FROM ${points} AS ${p} FINAL GLOBAL JOIN ${named('=')} AS ${k} ON ${k}.id = ${p}.series GLOBAL JOIN ${named('>')} AS ${n} ON ${n}.id = ${p}.field`
 }
 
 /** ClickHouse does not sync by default. */
