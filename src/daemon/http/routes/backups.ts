@@ -4,22 +4,15 @@
  */
 
 import { readBackupNote } from '../../../client/documents/backup-note.js'
-import { HyperbyteError } from '../../../engine/index.js'
 import { toDebugBackup } from '../../debug/to-debug-backup.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
-import { STATUS_OF_ERROR } from '../status-of-error.js'
 
 export async function serveBackups({ engine, activity }: ServerContext, exchange: Exchange): Promise<void> {
   if (exchange.req.method === 'POST') {
     const note = readBackupNote((name) => exchange.param(name))
     if ('wrong' in note) return exchange.error(400, `${note.wrong} is missing or wrong`)
-    try {
-      await engine.backups.add(note)
-    } catch (error) {
-      if (!(error instanceof HyperbyteError)) throw error
-      return exchange.error(STATUS_OF_ERROR[error.code], error.message)
-    }
+    await engine.backups.add(note)
     const { id, repository, verified } = note
     const word = verified === 'none' ? 'not read back' : 'read back'
     activity.events.add('info', 'backup', `${id} in ${repository}, ${word}`)

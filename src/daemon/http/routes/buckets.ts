@@ -12,7 +12,6 @@ import type { Exchange } from '../exchange.js'
 import { refuseUnread } from '../refuse-unread.js'
 import { runChange } from '../run-change.js'
 import type { ServerContext } from '../server-context.js'
-import { STATUS_OF_ERROR } from '../status-of-error.js'
 import { readQueryBody } from './query.js'
 
 export const BUCKETS_PATH = '/api/v2/buckets'
@@ -59,12 +58,7 @@ async function answer(
   // The statement depends on the databases that exist. A read may be stale, as any query.
   const doubt = exchange.req.method === 'GET' ? null : await context.settings.cluster?.learnNames()
   if (doubt) return exchange.error(503, doubt)
-  try {
-    await serve({ context, exchange, identity, body })
-  } catch (error) {
-    if (!(error instanceof HyperbyteError)) throw error
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
-  }
+  await serve({ context, exchange, identity, body })
 }
 
 function list(call: Call): void {

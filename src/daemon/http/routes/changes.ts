@@ -11,7 +11,6 @@ import type { Identity } from '../../auth/authenticator.js'
 import { checkChanges } from '../../auth/check-changes.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
-import { STATUS_OF_ERROR } from '../status-of-error.js'
 
 const LIMIT = size({ min: 1, max: 32 * 2 ** 20 })
 const WAIT_MS_MAX = 300_000
@@ -33,9 +32,6 @@ export async function serveChanges(context: ServerContext, exchange: Exchange, i
     const body = Buffer.concat([...page.pieces, Buffer.from(printHeader(page.next, { kind: 'end' }))])
     const headers = ['X-Hyperbyte-Next', page.next, 'X-Hyperbyte-More', String(page.hasMore)]
     exchange.body(200, 'text/plain; charset=utf-8', body, 'Cache-Control', 'no-store', ...headers)
-  } catch (error) {
-    if (!(error instanceof HyperbyteError)) throw error
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
   } finally {
     context.runningQueries.delete(ending)
   }

@@ -14,7 +14,6 @@ import type { Identity } from '../../auth/authenticator.js'
 import { CHECKPOINT_EXPIRY_MS } from '../checkpoint-sessions.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
-import { STATUS_OF_ERROR } from '../status-of-error.js'
 
 export const CHECKPOINTS_PATH = '/api/v1/checkpoints'
 
@@ -42,13 +41,7 @@ export async function serveCheckpoints(context: ServerContext, exchange: Exchang
   if (part === undefined) return exchange.json(200, describe(id, checkpoint))
   const pieces = piecesOf(checkpoint, part, fileId)
   if (pieces === null) return exchange.error(404, `the checkpoint has no file ${fileId}`)
-  try {
-    await context.checkpoints.whileSending(id, () => send(exchange, pieces))
-  } catch (error) {
-    // A missing file is noticed before the first byte, so the answer can still be an error.
-    if (!(error instanceof HyperbyteError) || exchange.res.headersSent) throw error
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
-  }
+  await context.checkpoints.whileSending(id, () => send(exchange, pieces))
 }
 
 /** null when the identity may use checkpoints. */
@@ -58,14 +51,9 @@ function refusalOf(identity: Identity): string | null {
 }
 
 async function openCheckpoint({ checkpoints, settings }: ServerContext, exchange: Exchange): Promise<void> {
-  try {
-    const opened = await checkpoints.open(await settings.cluster?.gather())
-    if (opened === null) return exchange.error(503, 'too many checkpoints are open')
-    exchange.json(201, describe(opened.id, opened.checkpoint))
-  } catch (error) {
-    if (!(error instanceof HyperbyteError)) throw error
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
-  }
+  const opened = await checkpoints.open(await settings.cluster?.gather())
+  if (opened === null) return exchange.error(503, 'too many checkpoints are open')
+  exchange.json(201, describe(opened.id, opened.checkpoint))
 }
 
 function describe(id: string, { info }: Checkpoint): string {

@@ -6,11 +6,9 @@
 
 import { NO_CLUSTER } from '../../../client/documents/cluster-documents.js'
 import { measureSections, STORE_SECTIONS } from '../../../client/sections/sections.js'
-import { HyperbyteError } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
 import type { ClusterControl } from '../http-settings.js'
 import type { ServerContext } from '../server-context.js'
-import { STATUS_OF_ERROR } from '../status-of-error.js'
 
 export async function serveCluster({ engine, settings, activity }: ServerContext, exchange: Exchange): Promise<void> {
   const { cluster } = settings
@@ -23,12 +21,7 @@ export async function serveCluster({ engine, settings, activity }: ServerContext
   if (exchange.req.method === 'POST') {
     const node = Number(exchange.param('remove'))
     if (!Number.isInteger(node) || node < 1) return exchange.error(400, 'remove must be a node ID')
-    try {
-      await cluster.remove(node, exchange.param('force') === 'true')
-    } catch (error) {
-      if (!(error instanceof HyperbyteError)) throw error
-      return exchange.error(STATUS_OF_ERROR[error.code], error.message)
-    }
+    await cluster.remove(node, exchange.param('force') === 'true')
     activity.events.add('info', 'cluster', `node ${node} was removed`)
   }
   if (exchange.param('diff') !== '') return await diff(cluster, exchange)
@@ -61,10 +54,5 @@ async function repair(cluster: ClusterControl, exchange: Exchange): Promise<void
 }
 
 async function answer(exchange: Exchange, work: () => Promise<unknown>): Promise<void> {
-  try {
-    exchange.json(200, `${JSON.stringify(await work())}\n`)
-  } catch (error) {
-    if (!(error instanceof HyperbyteError)) throw error
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
-  }
+  exchange.json(200, `${JSON.stringify(await work())}\n`)
 }

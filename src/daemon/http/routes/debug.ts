@@ -10,13 +10,11 @@
  */
 
 import { isChange } from '../../../client/documents/debug-documents.js'
-import { HyperbyteError } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { isDebugName, makeDocument, printDocument } from '../../debug/make-document.js'
 import type { DiskFacts } from '../../status/process-facts.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
-import { STATUS_OF_ERROR } from '../status-of-error.js'
 
 export const DEBUG_PATH = '/api/v1/debug/'
 
@@ -37,16 +35,11 @@ export async function serveDebug(context: ServerContext, exchange: Exchange, ide
     runningFacts: (disk: DiskFacts) => context.status.runningFacts(disk),
     raftLog: (count: number) => settings.cluster?.view?.raftLog(count) ?? [],
   }
-  try {
-    const params = Object.fromEntries(exchange.params)
-    const document = await makeDocument(
-      name,
-      { engine, nowNs, startedAtMs, server, mergeJobs, signal: gone.signal },
-      params,
-    )
-    exchange.json(200, `${printDocument(document)}\n`)
-  } catch (error) {
-    if (!(error instanceof HyperbyteError)) throw error
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
-  }
+  const params = Object.fromEntries(exchange.params)
+  const document = await makeDocument(
+    name,
+    { engine, nowNs, startedAtMs, server, mergeJobs, signal: gone.signal },
+    params,
+  )
+  exchange.json(200, `${printDocument(document)}\n`)
 }

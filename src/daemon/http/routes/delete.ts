@@ -10,7 +10,6 @@ import type { Exchange } from '../exchange.js'
 import { refuseUnread } from '../refuse-unread.js'
 import { runChange } from '../run-change.js'
 import type { ServerContext } from '../server-context.js'
-import { STATUS_OF_ERROR } from '../status-of-error.js'
 import { readQueryBody } from './query.js'
 import { readBucket } from './write.js'
 
@@ -32,13 +31,8 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   if (isMissing()) return refuseUnread(exchange, 404, `bucket not found: ${JSON.stringify(exchange.param('bucket'))}`)
   const body = await readQueryBody(context, exchange)
   if (body === null) return
-  try {
-    await runChange(context, identity, { text: deleteStatement({ retentionPolicy, ...orderOf(body) }), database })
-    exchange.json(200, '')
-  } catch (error) {
-    if (!(error instanceof HyperbyteError)) throw error
-    exchange.error(STATUS_OF_ERROR[error.code], error.message)
-  }
+  await runChange(context, identity, { text: deleteStatement({ retentionPolicy, ...orderOf(body) }), database })
+  exchange.json(200, '')
 }
 
 function orderOf(body: Uint8Array): { start: string; stop: string; predicate: string } {
