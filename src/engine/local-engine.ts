@@ -2,7 +2,9 @@
 
 import { existsSync } from 'node:fs'
 import { BackupNotes } from './backup/backup-notes.js'
+import { checkStorage } from './clickhouse/check-storage.js'
 import { ClickHouseRows } from './clickhouse/clickhouse-rows.js'
+import { withRowsInClickHouse } from './clickhouse/with-rows-in-clickhouse.js'
 import { acceptDamages } from './damage/accept-damages.js'
 import type { DatabaseRuntime } from './database-runtime.js'
 import type { AskedConsistency } from './domain/consistency.js'
@@ -10,7 +12,8 @@ import { HyperbyteError } from './domain/errors.js'
 import type { PointBatch } from './domain/points/point-batch.js'
 import { EventLoopTurns } from './domain/work/event-loop-turns.js'
 import type { Damages, Engine, StoredListener, StoredPoints } from './engine.js'
-import type { EngineState } from './engine-state.js'
+import type { EngineOptions } from './engine-options.js'
+import { EngineState, type EngineStores } from './engine-state.js'
 import { QueryShapes } from './influxql/query-shapes.js'
 import { isNoSpace } from './leveldb/open-leveldb.js'
 import { printLines } from './line-protocol/print-lines.js'
@@ -52,6 +55,8 @@ import { WriteProofs } from './write/write-proofs.js'
 import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './write/write-request.js'
 import { writeSeriesRows } from './write/write-series-rows.js'
 
+const INSTANCE_ID_BYTES = 16
+
 export class LocalEngine implements Engine, WritePath {
   readonly turns = new EventLoopTurns()
   readonly #state: EngineState
@@ -82,18 +87,20 @@ export class LocalEngine implements Engine, WritePath {
   readonly #counts = { writtenCount: 0, rejectedCount: 0, parseMs: 0 }
   #closing: Promise<void> | null = null
 
-  constructor(state: EngineState) {
+  constructor(given: EngineOptions, stores: EngineStores) {
+    const { clickhouse, agreement: cluster, monotonicMs, log } = given
+    const agreement = clickhouse && cluster ? withRowsInClickHouse(cluster, () => this.clickhouse!) : cluster
+    const state = new EngineState({ ...given, ...(agreement && { agreement }) }, stores)
     this.#state = state
-    const { agreement, monotonicMs, log } = state.options
     const deletions = new RowDeletions(state)
-    const changes = new MetadataChanges(state, deletions)
+    const changes = new MetadataChanges(state, deletions, { isIndexMirrored: clickhouse !== undefined })
     const flusher = new Flusher(state)
     const disk = new DiskRecovery({ state, flusher, changes, deletions })
     this.#deletions = deletions
     this.#changes = changes
     this.#flusher = flusher
     this.#disk = disk
-    this.clickhouse = state.options.clickhouse ? new ClickHouseRows(state, changes) : null
+    this.clickhouse = clickhouse ? new ClickHouseRows(state, changes) : null
     this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
     this.catalog = makeCatalog(state, this.rows)
     const housekeeping = new Housekeeping(state, flusher, disk, this.rows)
@@ -167,13 +174,15 @@ export class LocalEngine implements Engine, WritePath {
   }
 
   async start(): Promise<void> {
+    const { options, reserve, registry } = this.#state
+    await checkStorage(options, registry)
+    this.#state.ownInstanceId = await registry.instanceId(() => options.randomBytes(INSTANCE_ID_BYTES))
     const files = await loadState(this.#state)
     await this.#lateWrites.load()
     if (this.#isInCluster && !this.#state.hasStamps) await this.#beginStamps()
     await checkDataFolder(this.#state, files)
     await this.#changes.finishDrops()
     await replayLog(this.#state, this.#changes, this.#deletions, this.#flusher, this.#disk.pending)
-    const { reserve, registry } = this.#state
     // On a full disk the next write saves them.
     await this.#state.saveShardGroups().catch((error) => {
       if (!isNoSpace(error)) throw error
@@ -184,11 +193,11 @@ export class LocalEngine implements Engine, WritePath {
       await this.#state.commits.recordOwed()
       await registry.countStart()
     }
-    await this.clickhouse?.open()
+    await this.rows.open()
     await this.continuousQueries.load()
     await this.backups.load()
     await this.files?.load()
-    if (this.#state.options.hasHousekeeping === false) return
+    if (options.hasHousekeeping === false) return
     this.#housekeeping.start()
     this.files?.start()
   }
@@ -308,7 +317,7 @@ export class LocalEngine implements Engine, WritePath {
   }
 
   async #close(): Promise<void> {
-    await this.clickhouse?.close()
+    await this.rows.close()
     await this.files?.stop()
     const release = this.#flusher.limitStop()
     await this.#housekeeping.stop()

@@ -27,11 +27,14 @@ export type DropRecord = Extract<WalRecord, { kind: 'drop' }>
 export class MetadataChanges {
   readonly #state: EngineState
   readonly #deletions: RowDeletions
+  readonly #isIndexMirrored: boolean
   readonly #queue = new SerialQueue()
   /** Drops that the WAL does not have yet. */
   #unlogged: readonly DropRecord[] = []
 
-  constructor(state: EngineState, deletions: RowDeletions) {
+  /** `isIndexMirrored`: the row store fills the series index, and says itself which series remain after a drop. */
+  constructor(state: EngineState, deletions: RowDeletions, { isIndexMirrored = false } = {}) {
+    this.#isIndexMirrored = isIndexMirrored
     this.#state = state
     this.#deletions = deletions
   }
@@ -219,8 +222,7 @@ export class MetadataChanges {
   /** Takes the policy's rows and field types out of memory. The returned function tells the registry of that, and of `more`. */
   #forgetPolicy(runtime: DatabaseRuntime, retentionPolicy: string, more: readonly MetaChange[]): () => Promise<void> {
     const { name: database, fieldTypes } = runtime
-    // With ClickHouse, its names say which series remain.
-    const measurements = this.#state.options.clickhouse ? [] : fieldTypes.measurementsOf(retentionPolicy)
+    const measurements = this.#isIndexMirrored ? [] : fieldTypes.measurementsOf(retentionPolicy)
     const facts = [...more, ...forgetTypes(runtime, (entry) => entry.retentionPolicy === retentionPolicy)]
     fieldTypes.removePolicy(retentionPolicy)
     const removal = this.#state.storage.drop(

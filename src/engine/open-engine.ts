@@ -12,7 +12,6 @@
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { withRowsInClickHouse } from './clickhouse/with-rows-in-clickhouse.js'
 import { DamageBook } from './damage/damage-book.js'
 import { makeDirectory } from './domain/disk/make-directory.js'
 import { makePrivateDirectory } from './domain/disk/private-directory.js'
@@ -20,7 +19,7 @@ import { HyperbyteError } from './domain/errors.js'
 import { openDuckdbs } from './duckdb/open-duckdbs.js'
 import type { Engine } from './engine.js'
 import type { EngineOptions } from './engine-options.js'
-import { EngineState, type EngineStores } from './engine-state.js'
+import type { EngineStores } from './engine-state.js'
 import { isLevelError, translateLevelError } from './leveldb/open-leveldb.js'
 import { Reserve } from './leveldb/reserve.js'
 import { Witness } from './leveldb/witness.js'
@@ -36,8 +35,6 @@ import { raftDirectoryOf } from './replica/agreement.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { Wal } from './wal/wal.js'
 
-const INSTANCE_ID_BYTES = 16
-
 /**
  * Throws `locked` when another process has the directory open, `corrupt` when its WAL or registry is damaged, `conflict`
  * when it is a member's and `options` names no other nodes.
@@ -49,10 +46,6 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     const text = `${dataDir} belongs to a node of a cluster: start it with --cluster, and use --host in other commands; hyperbyte cluster forget makes it a single node`
     throw new HyperbyteError('conflict', text, { hint: 'start the node with the same --cluster address as before' })
   }
-  if (options.tier !== undefined && options.clickhouse !== undefined) {
-    const hint = 'remove tier.url; ClickHouse has storage policies of its own for S3'
-    throw new HyperbyteError('unsupported', 'tier.url moves Parquet files, and storage = clickhouse has none', { hint })
-  }
   checkWritable(dataDir)
   await makePrivateDirectory(dataDir)
   await makeDirectory(dataFolderOf(dataDir))
@@ -63,13 +56,8 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     if (options.agreement === undefined) await repairLogs(dataDir, options.nowNs(), options.log)
     const { registry, wal, reserve } = await openStores(options, opened)
     const duckdbs = await openDuckdbs(options, (duckdb) => opened.push(duckdb))
-    await checkStorage(options, registry)
-    const agreement =
-      options.clickhouse && options.agreement && withRowsInClickHouse(options.agreement, () => engine.clickhouse!)
-    const state = new EngineState({ ...options, ...(agreement && { agreement }) }, { registry, wal, reserve, duckdbs })
-    state.ownInstanceId = await registry.instanceId(() => options.randomBytes(INSTANCE_ID_BYTES))
-    const engine: LocalEngine = new LocalEngine(state)
-    if (engine.clickhouse !== null) opened.push(engine.clickhouse)
+    const engine = new LocalEngine(options, { registry, wal, reserve, duckdbs })
+    opened.push(engine.rows)
     await engine.start()
     await giveToOwner(dataDir)
     return engine
@@ -77,24 +65,6 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     for (const part of opened.reverse()) await part.close()
     await giveToOwner(dataDir)
     throw withRepair(dataDir, error)
-  }
-}
-
-/** Throws `conflict` when the directory has its rows in the other store. */
-async function checkStorage({ dataDir, clickhouse }: EngineOptions, registry: Registry): Promise<void> {
-  const isInClickHouse = (await registry.features()).includes('clickhouse')
-  if (isInClickHouse && clickhouse === undefined) {
-    const hint = 'start the server with --storage clickhouse, and use --host in other commands'
-    throw new HyperbyteError('conflict', `the rows of ${dataDir} are in ClickHouse`, { hint })
-  }
-  if (
-    !isInClickHouse &&
-    clickhouse !== undefined &&
-    ((await registry.metaState()) !== null || existsSync(raftDirectoryOf(dataDir)))
-  ) {
-    const hint =
-      'to move them to ClickHouse, start with an empty data directory, then use hyperbyte backfill or restore --host'
-    throw new HyperbyteError('conflict', `the rows of ${dataDir} are in Parquet files`, { hint })
   }
 }
 

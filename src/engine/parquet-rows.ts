@@ -15,6 +15,8 @@ export function parquetRows(
   const { state, deletions } = parts
   return {
     refusals: null,
+    open: async () => {},
+    close: async () => {},
     get reader() {
       return state.storage.reader
     },

@@ -32,6 +32,9 @@ export interface StoreRefusals {
 export interface RowStore {
   /** Null when the store has all features. */
   readonly refusals: StoreRefusals | null
+  /** Call it after the replay of the WAL. */
+  open(): Promise<void>
+  close(): Promise<void>
   readonly reader: Scanner & Pick<TableReader, 'openRelation'>
   /** What a read of this range would touch. */
   sourceCounts(table: TableName, range: TimeRange): Omit<TableFacts, 'shardGroupCount'>

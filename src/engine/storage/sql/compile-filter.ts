@@ -15,7 +15,7 @@ export interface CompiledFilter {
   readonly values: readonly SqlValue[]
 }
 
-/** What differs between DuckDB and ClickHouse. */
+/** What differs between the SQL of the row stores. */
 export interface FilterDialect {
   literal(value: SqlValue): string
   match(column: string, source: string): string
