@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { copyFile, cp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, afterEach, expect, test } from 'vitest'
+import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest'
 import { needs } from '../support/needs.js'
 import { openAt, type TestEngine } from './open-test-engine.js'
 
@@ -76,7 +76,9 @@ needs('mount').describe('on a full disk', () => {
     ['a change feed without limits', { changeFeed: { ageMsMax: Infinity, byteCountMax: Infinity } }],
   ])('records that are kept for %s give their space back before rows are refused', async (_, options) => {
     resize(LARGE_DISK_MIB)
-    const db = await openAt(path.join(disk, 'data'), options)
+    // A merge needs room for a copy of its files, at a moment that the test does not choose.
+    const db = await openAt(path.join(disk, 'data'), { ...options, hasHousekeeping: false })
+    onTestFinished(() => db.engine.close())
     await db.ask('CREATE DATABASE old', '')
     // Files and records take more than the whole disk together.
     for (let mib = 0; mib < (LARGE_DISK_MIB * 5) / 8; mib++) {

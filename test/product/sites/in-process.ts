@@ -80,7 +80,7 @@ class InProcessSite implements Site {
       columnCacheBytesMax: CACHE_BYTES[tuning % CACHE_BYTES.length],
       ...this.#options,
     })
-    if (tuning % 5 === 0) await engine.requireFiles().warmUp(1000)
+    if (tuning % 5 === 0) await engine.files?.warmUp(1000)
     const query = engine.query.bind(engine)
     engine.query = (request) => query({ onPlan: ({ kind }) => takenWays.add(kind), ...request })
     this.#served = await openServerFor(engine)
@@ -100,8 +100,9 @@ class InProcessSite implements Site {
     return this.#served!.engine.flush()
   }
 
-  merge(): Promise<void> {
-    return this.#served!.engine.requireFiles().compact()
+  /** ClickHouse merges by itself. */
+  async merge(): Promise<void> {
+    await this.#served!.engine.files?.compact()
   }
 
   runViews(): Promise<boolean> {
