@@ -17,14 +17,12 @@ const SMALL_MEMORY_BYTES = 4 * 2 ** 30
 const SMALL_GROWTH_PERCENT = 40
 const GROWTH_PERCENT = 100
 
-/** Goes on as long as the process lives. */
+/** Begins with the first full collection: once a flag has changed, V8 refuses the compiled code of the files that a start loads. */
 export function paceGarbage(memoryBytes: number): void {
-  const setGrowth = (): void =>
-    setFlagsFromString(`--heap-growing-percent=${growthPercentOf(getHeapStatistics().used_heap_size, memoryBytes)}`)
-  setGrowth()
   new PerformanceObserver((list) => {
     const kinds = list.getEntries().map((entry) => (entry as { detail?: NodeGCPerformanceDetail }).detail?.kind)
-    if (kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) setGrowth()
+    if (!kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return
+    setFlagsFromString(`--heap-growing-percent=${growthPercentOf(getHeapStatistics().used_heap_size, memoryBytes)}`)
   }).observe({ entryTypes: ['gc'] })
 }
 

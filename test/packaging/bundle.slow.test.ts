@@ -1,7 +1,7 @@
 /** What the program that ships loads at its start, and how it uses its compiled code and source maps. */
 
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -107,8 +107,11 @@ describe('compiled code', () => {
 
   const change = (edit: (bytes: Buffer) => Uint8Array) => () => writeFileSync(cache, edit(readFileSync(cache)))
 
-  test('a command uses it, and a server does not', () => {
+  test('a command uses all of it, and a server only that of the top level', () => {
     build()
+    expect([run(), run({ isServing: true })]).toEqual(['42 cached', '42 cached'])
+    expect(statSync(`${source}.top.cache`).size).toBeLessThan(statSync(cache).size)
+    rmSync(`${source}.top.cache`)
     expect([run(), run({ isServing: true })]).toEqual(['42 cached', '42 compiled'])
   })
 
