@@ -16,7 +16,15 @@ const WAITING = [
   `{conformance/clients,daemon,operations/backfill,operations/backup/store}/${SLOW}`,
   'product/processes.slow.test.ts',
 ]
-/** Load balancers give up on a node after seconds, so `npm test` gives these the first call on the cores. */
+/** Slow tests that move hundreds of megabytes or start dozens of servers. `npm test` leaves them to `npm run test:heavy`. */
+const HEAVY = [
+  'cluster/{backup,clients,copy-files,damaged-wal,lost-directory,upgrade}',
+  'engine/{long-texts,storage/late-points}',
+  'faults/{backup-troubles,cluster,copied-files,disk-errors,heavy-statements,little-memory,restore-kills,tier-kills}',
+  'operations/backfill/from-files',
+  'operator/real-nodes',
+].map((name) => `${name}.slow.test.ts`)
+/** Load balancers give up on a node after seconds, so `npm run test:heavy` runs these before its other tests. */
 const URGENT = ['deploy/load-balancers.slow.test.ts']
 /** These use `vi.mock`, so they can neither share modules nor import `dist`. */
 const MOCKING = ['engine/recovery/owners.slow.test.ts', 'simulator/commit-by-counting.slow.test.ts']
@@ -56,7 +64,7 @@ export function project(name: string, test: TestProjectInlineConfiguration['test
       expect: {
         poll: {
           timeout: isSlowIncluded ? 90_000 : 30_000,
-          interval: name === 'waiting' || name === 'urgent' ? 200 : 50,
+          interval: ['waiting', 'urgent', 'heavy'].includes(name) ? 200 : 50,
         },
       },
       ...test,
@@ -66,11 +74,12 @@ export function project(name: string, test: TestProjectInlineConfiguration['test
 
 const fast = project('fast', { include: ['**/*.test.{ts,tsx}'], exclude: [SLOW, CLICKHOUSE] })
 const slow = [
-  project('computing', { include: [SLOW], exclude: [...WAITING, ...MOCKING] }),
+  project('computing', { include: [SLOW], exclude: [...WAITING, ...MOCKING, ...HEAVY] }),
   project('mocking', { include: MOCKING, isolate: true }),
-  // vitest runs this group after the others. `npm test` runs it beside them, in a second vitest.
-  project('waiting', { include: WAITING, exclude: URGENT, maxWorkers: 6, sequence: { groupOrder: 1 } }),
+  // vitest runs the groups in turn. `npm test` runs this one beside the first, in a second vitest.
+  project('waiting', { include: WAITING, exclude: [...URGENT, ...HEAVY], maxWorkers: 6, sequence: { groupOrder: 1 } }),
   project('urgent', { include: URGENT, sequence: { groupOrder: 2 } }),
+  project('heavy', { include: HEAVY, maxWorkers: 4, sequence: { groupOrder: 3 } }),
 ]
 
 export default defineConfig({

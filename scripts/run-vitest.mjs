@@ -1,4 +1,4 @@
-// Runs vitest for `npm test` and `npm run test:clickhouse`, and counts the tests in its own reports.
+// Runs vitest for `npm test` and the other test scripts, and counts the tests in its own reports.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// `npm test`: everything. Types, lint, import rules, and all tests, the slow ones included. Prints the costliest files, then
-// one line of numbers taken from the test runner's own reports, in which a failed check counts as one failure.
+// `npm test`: types, lint, import rules, and all tests but the heavy ones and those of ClickHouse. Prints the costliest files,
+// then one line of numbers taken from the test runner's own reports, in which a failed check counts as one failure.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { prepare, ROOT } from './prepare.mjs'
@@ -10,8 +10,8 @@ const CHECKS = [
   ['npx', '--no-install', 'biome', 'check', '--error-on-warnings', '.'],
   [process.execPath, 'scripts/check-imports.mjs'],
 ]
-/** Tests that compute give way to the servers of the waiting tests, which have timeouts, and even more to the urgent ones. */
-const NICENESS = { urgent: 0, waiting: 12, computing: 14 }
+/** Tests that compute give way to the servers of the waiting tests, which have timeouts. */
+const NICENESS = { waiting: 12, computing: 14 }
 
 const manifest = readManifest()
 prepare()
@@ -23,12 +23,9 @@ const run = (projects, niceness) =>
     projects.map((name) => `--project=${name}`),
     { mode: 'built', niceness },
   )
-// Beside the urgent tests, the servers of the waiting ones would starve.
-const urgent = run(['urgent'], NICENESS.urgent)
 const [, ...runs] = await Promise.all([
   runChecks(),
-  urgent,
-  urgent.then(() => run(['waiting'], NICENESS.waiting)),
+  run(['waiting'], NICENESS.waiting),
   run(['fast', 'computing', 'mocking'], NICENESS.computing),
 ])
 report(runs, failures)

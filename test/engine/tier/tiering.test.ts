@@ -131,7 +131,9 @@ describe('moving files', () => {
   })
 
   test('tiering with ClickHouse is refused by name', async () => {
-    await expect(Tiered.open({}, { clickhouse: {} as never })).rejects.toThrow(/tier\.url.*clickhouse/)
+    await expect(Tiered.open({}, { clickhouse: { urls: [], database: 'db', cluster: '' } as never })).rejects.toThrow(
+      /tier\.url.*clickhouse/,
+    )
   })
 
   test('a checkpoint keeps the local file, and a start deletes what a crash has left of it', async () => {
