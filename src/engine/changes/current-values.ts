@@ -33,9 +33,14 @@ export function currentValues(state: FeedState, rows: RowsOfRecord, signal: EndS
     const rowsBySeries = indexRows(state, rows)
     const groups = [{ parts: [{ series: Uint32Array.from(rowsBySeries.keys()).sort(), filter: null }] }]
     const request = { table, groups, isDescending: false, rowLimitPerGroup: 0 }
-    for (const range of rowsBySeries.size === 0 ? [] : rangesOf(batch.timestamps.slice(start, end).sort())) {
-      // After a drop, a field may have another type. A scan would convert its numbers.
-      const types = state.runtimes.has(table.database) ? state.fieldTypes(table, range) : null
+    const typesIn = (range: TimeRange) => (state.runtimes.has(table.database) ? state.fieldTypes(table, range) : null)
+    // A scan would convert the numbers of another type: those of the next shard group, and those from after a drop.
+    const isMixed = (range: TimeRange): boolean => {
+      const types = typesIn(range)
+      return fields.some(({ name }) => (types?.get(name)?.size ?? 0) > 1)
+    }
+    for (const range of rowsBySeries.size === 0 ? [] : rangesOf(batch.timestamps.slice(start, end).sort(), isMixed)) {
+      const types = typesIn(range)
       const wanted = fields.filter(({ name, type }) => types?.get(name)?.has(type))
       if (wanted.length === 0) continue
       const scanned = {
@@ -76,12 +81,20 @@ function indexRows(state: FeedState, { table, batch, keys, start, end }: RowsOfR
   return rowsBySeries
 }
 
-function* rangesOf(sorted: BigInt64Array): Generator<TimeRange> {
+function* rangesOf(sorted: BigInt64Array, isMixed: (range: TimeRange) => boolean): Generator<TimeRange> {
   const gapNsMax = GAP_NS_MIN + (sorted[sorted.length - 1] - sorted[0]) / GAP_DIVISOR
-  let startNs = sorted[0]
+  let first = 0
   for (let i = 1; i <= sorted.length; i++) {
     if (i < sorted.length && sorted[i] - sorted[i - 1] <= gapNsMax) continue
-    yield { startNs, endNs: sorted[i - 1] + 1n }
-    startNs = sorted[i]
+    yield* halveMixed(sorted.subarray(first, i), isMixed)
+    first = i
   }
+}
+
+/** A single time lies in one shard group, where each field has one type. */
+function* halveMixed(sorted: BigInt64Array, isMixed: (range: TimeRange) => boolean): Generator<TimeRange> {
+  const range = { startNs: sorted[0], endNs: sorted[sorted.length - 1] + 1n }
+  if (range.endNs - range.startNs === 1n || !isMixed(range)) return yield range
+  yield* halveMixed(sorted.subarray(0, sorted.length >> 1), isMixed)
+  yield* halveMixed(sorted.subarray(sorted.length >> 1), isMixed)
 }

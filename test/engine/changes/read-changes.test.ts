@@ -187,6 +187,16 @@ test('a kept record that is missing ends the feed after the records before it', 
   expect((await readFeed(source.now.engine, 'oldest')).lines).toEqual(['# db=db rp=autogen', 'cpu v=3 3'])
 })
 
+test('the feed of a member keeps the type that a field has in each shard group', async () => {
+  const members = await TestMembers.open(2, () => FEED)
+  const { next } = await readFeed(members.at(1).engine, 'now')
+  // A shard group begins on the first Monday of 1970.
+  const mondayNs = 96n * HOUR_NS
+  const lines = [`cpu v=7u ${mondayNs - 2n}`, `cpu v=8u ${mondayNs - 1n}`, `cpu v=1.5 ${mondayNs}`]
+  await members.at(1).write(lines.join('\n'))
+  expect((await readFeed(members.at(1).engine, next)).lines).toEqual(['# db=db rp=autogen', ...lines])
+})
+
 test('files that a member copies end its positions, also after a restart', async () => {
   const members = await TestMembers.open(2, () => FEED)
   const { next } = await readFeed(members.at(1).engine, 'now')
