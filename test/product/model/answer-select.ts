@@ -45,7 +45,7 @@ export class Select {
   readonly #hasLooseTies: boolean
   /** Of all calls together. */
   readonly #range: Range
-  /** A field has one type in the whole statement. The range of the outermost SELECT decides. */
+  /** A field has one type in the whole statement. The range that the outermost SELECT reads decides. */
   readonly types: Readonly<Record<string, FieldType>>
 
   constructor(question: Question, database: readonly Table[], hasLooseTies = false) {
@@ -55,7 +55,7 @@ export class Select {
     this.#tables = database.filter((table) => table.policy === policy && (measurements?.includes(table.name) ?? true))
     this.#range = this.#rangeOf(calls.find(looksBack))
     const byField = groupBy(
-      this.#tables.flatMap((table) => table.typesIn(question.isSubquery ? {} : question)),
+      this.#tables.flatMap((table) => table.typesIn(question.isSubquery ? {} : this.#range)),
       ([field]) => field,
     )
     this.types = Object.fromEntries(

@@ -18,12 +18,13 @@ import { type ColumnKinds, type SourceColumns, subqueryColumns, tableColumns } f
 import { groupWindow, windowZoneOf } from './group-window.js'
 import { lookingBack } from './looking-back.js'
 import { planColumns, recallColumns } from './plan-columns.js'
+import { lookBackIn } from './read-call.js'
 import { resolveSources } from './resolve-sources.js'
 import type { SelectPlan } from './select-plan.js'
 
 /** What a subquery inherits from the outer select. */
 export interface OuterSelect extends Pick<SelectPlan, 'range' | 'window' | 'isDescending' | 'timeZone'> {
-  /** The range of the outermost select. It decides which type counts for a field that changed its type. */
+  /** The range of the outermost select, with its look-back. It decides which type counts for a field that changed its type. */
   readonly typeRange: TimeRange
 }
 
@@ -46,7 +47,7 @@ export function* normaliseSelect(
   }
   const { condition, range: ownRange } = timeOf(statement, ownWindow, nowNs)
   const range = outer === null ? ownRange : intersection(ownRange, outer.range)
-  const typeRange = outer?.typeRange ?? range
+  const typeRange = outer?.typeRange ?? typeRangeOf(statement, { range, window, isDescending })
   const tables = resolveSources(statement.sources.filter(isMeasurement), catalog, request)
   const subqueries: SelectPlan[] = []
   for (const source of statement.sources.filter(isSubquery)) {
@@ -107,6 +108,11 @@ export function* normaliseSelect(
     seriesOffset: statement.seriesOffset,
     timeZone: statement.timeZone,
   }
+}
+
+/** A float in the bucket before the first one must not be read as an integer. */
+function typeRangeOf({ fields }: SelectStatement, plan: Pick<SelectPlan, 'range' | 'window' | 'isDescending'>): TimeRange {
+  return plan.window === null ? plan.range : lookingBack(plan, lookBackIn(fields.map(({ expr }) => expr)))
 }
 
 function isMeasurement(source: Source): source is MeasurementRef {

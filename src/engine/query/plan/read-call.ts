@@ -5,7 +5,7 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Expr } from '../../influxql/ast.js'
-import type { Call, VarRef } from '../../influxql/walk-expr.js'
+import { type Call, type VarRef, walkExpr } from '../../influxql/walk-expr.js'
 import { isReduceFunction } from '../operators/reduce.js'
 import type { ReduceFunction } from '../operators/reducers/bucket-reducer.js'
 import {
@@ -106,6 +106,18 @@ function looksBack({ function: name, kind }: TransformSpec): boolean {
 export function lookBackMax(calls: readonly ReadCall[]): number {
   const windows = calls.flatMap(({ transforms }) => transforms.filter(looksBack).map(windowOf))
   return Math.max(0, ...windows)
+}
+
+/** As `lookBackMax`, for expressions whose wildcards and types are not resolved yet. */
+export function lookBackIn(exprs: readonly Expr[]): number {
+  let max = 0
+  for (const expr of exprs) {
+    walkExpr(expr, (node) => {
+      const transform = node.kind === 'call' ? readTransform(node, null) : null
+      if (transform !== null && looksBack(transform)) max = Math.max(max, windowOf(transform))
+    })
+  }
+  return max
 }
 
 /**
