@@ -111,7 +111,10 @@ export function* normaliseSelect(
 }
 
 /** A float in the bucket before the first one must not be read as an integer. */
-function typeRangeOf({ fields }: SelectStatement, plan: Pick<SelectPlan, 'range' | 'window' | 'isDescending'>): TimeRange {
+function typeRangeOf(
+  { fields }: SelectStatement,
+  plan: Pick<SelectPlan, 'range' | 'window' | 'isDescending'>,
+): TimeRange {
   return plan.window === null ? plan.range : lookingBack(plan, lookBackIn(fields.map(({ expr }) => expr)))
 }
 
