@@ -32,7 +32,7 @@ import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
 import { type ComputeContext, computeBuckets } from './compute-buckets.js'
 import { planStep } from './plan-step.js'
 import { splitByTypes } from './split-by-types.js'
-import { boundsOf, type PlacedView } from './view-bounds.js'
+import { boundsOf, type PlacedView, type ViewBounds } from './view-bounds.js'
 import type { ViewState } from './view-state.js'
 
 /** Each further query or write might wait for a timeout. */
@@ -72,6 +72,8 @@ export async function runStep(
   const { runs, buckets } = planStep(waiting, view.window, bounds, (run) => valueCounts(state, database, view, run))
   const { openNs: completeNs, floorNs } = bounds
   await advance(parts, placed, { kind: 'begin', runId, buckets, completeNs, floorNs, missing: NOTHING_MISSING })
+  // A policy has got longer since the plan, which passes over the buckets that were too old. They all stay on the list.
+  if ((currentBounds(state, placed, nowNs)?.firstNs ?? bounds.firstNs) < bounds.firstNs) return []
   const changes = state.changedBuckets.of(database, definition)
   const ask: ComputeContext['ask'] = (text, passedTypes) =>
     askFor(parts, { text, database, nowNs, signal, ...(passedTypes && { passedTypes }) })
@@ -184,12 +186,17 @@ function currentView(state: ViewState, { database, definition }: PlacedView): Pl
   return view === undefined ? null : { database, ...view }
 }
 
-function checkDue(state: ViewState, placed: PlacedView, range: TimeRange, nowNs: bigint): void {
+/** Null when the view is gone, or its policies no longer fit it. */
+function currentBounds(state: ViewState, placed: PlacedView, nowNs: bigint): ViewBounds | null {
   const view = currentView(state, placed)
-  const isDue =
-    view !== null &&
-    checkViewPolicies(viewQueryOf(view.definition), state.database(view.database)!) === null &&
-    boundsOf(state, view, nowNs).frozenNs <= range.startNs
+  const isRunnable =
+    view !== null && checkViewPolicies(viewQueryOf(view.definition), state.database(view.database)!) === null
+  return isRunnable ? boundsOf(state, view, nowNs) : null
+}
+
+function checkDue(state: ViewState, placed: PlacedView, range: TimeRange, nowNs: bigint): void {
+  const bounds = currentBounds(state, placed, nowNs)
+  const isDue = bounds !== null && bounds.frozenNs <= range.startNs
   if (!isDue) throw new HyperbyteError('unavailable', 'the view or its source has changed during a run')
 }
 
