@@ -45,7 +45,7 @@ const ENGINE_EDGES = {
   influxql: [],
   metadata: ['influxql'],
   leveldb: [],
-  wal: ['leveldb'],
+  wal: ['kernel', 'leveldb'],
   memtable: [],
   duckdb: [],
   kernel: [],

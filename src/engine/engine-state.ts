@@ -73,7 +73,7 @@ export class EngineState extends EngineMetadata implements FileState {
     this.wal = wal
     this.reserve = reserve
     this.duckdbs = duckdbs
-    this.registryPlace = new StorePlace('the registry', path.join(options.dataDir, 'meta'))
+    this.registryPlace = StorePlace.ofLevelDb('the registry', path.join(options.dataDir, 'meta'))
     this.queryMemory = new MemoryBudget(options.queryMemoryBytesMax ?? Number.POSITIVE_INFINITY)
     this.damages = new DamageBook({ store: registry, nowNs: options.nowNs, log: options.log })
     const logFault = (action: string, error: unknown): void => this.logFault(action, error)

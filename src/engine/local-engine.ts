@@ -30,6 +30,7 @@ import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import { type QueryInfo, RunningQueries } from './query/running-queries.js'
 import { StatementStatistics } from './query/statement-statistics.js'
+import { allowDowngrade } from './recovery/allow-downgrade.js'
 import { checkDataFolder } from './recovery/check-data-folder.js'
 import { DiskRecovery } from './recovery/disk-recovery.js'
 import { giveToOwner } from './recovery/owners.js'
@@ -328,7 +329,9 @@ export class LocalEngine implements Engine, WritePath {
       .dropFeature(wal.acknowledgedSequence)
       .catch((error) => this.#state.logFault('update the format of the directory', error))
     await storage.close()
-    for (const store of [duckdbs.spare, duckdbs.writer, duckdbs.duckdb, wal, registry]) await store.close()
+    for (const store of [duckdbs.spare, duckdbs.writer, duckdbs.duckdb, wal]) await store.close()
+    if (this.#state.placeFault === null) await allowDowngrade(this.#state)
+    await registry.close()
     await giveToOwner(this.#state.options.dataDir)
   }
 

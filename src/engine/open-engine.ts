@@ -34,6 +34,7 @@ import { Registry } from './registry/registry.js'
 import { raftDirectoryOf } from './replica/agreement.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { Wal } from './wal/wal.js'
+import { isOldWal } from './wal/wal-folder.js'
 
 /**
  * Throws `locked` when another process has the directory open, `corrupt` when its WAL or registry is damaged, `conflict`
@@ -109,6 +110,7 @@ async function openStores(
     await damages.report([{ kind: 'lost-records', firstSequence, lastSequence: null, rowCount: null, text: walLoss }])
   }
   const isSpared = options.isFeedSpared === true && (await registry.feedNote()) !== null
+  if (isOldWal(directory)) log.info('converting the WAL to segment files', { directory })
   const wal = await Wal.open({
     directory,
     durability,
@@ -119,6 +121,7 @@ async function openStores(
     witness,
     keptBytesMax,
     feedLimits: options.changeFeed ?? (isSpared ? { ageMsMax: Infinity, byteCountMax: Infinity } : undefined),
+    lockOut: () => registry.setFeature('segments', true),
   })
   opened.push(wal)
   return { registry, wal, reserve }

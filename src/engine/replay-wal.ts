@@ -13,7 +13,7 @@ import type { PendingRemovals } from './recovery/pending-removal.js'
 import type { RowDeletions } from './row-deletions.js'
 import type { Flusher } from './upkeep/flusher.js'
 import { RecalledKeys } from './wal/recalled-keys.js'
-import type { LostRecords } from './wal/replay-groups.js'
+import type { LostRecords } from './wal/replay-records.js'
 import { decodeRecord, NO_SERIES, readReceived, readRecordHead, type SeriesKeys } from './wal/wal-record.js'
 
 const PROGRESS_MS = 2000

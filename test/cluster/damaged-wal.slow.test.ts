@@ -17,7 +17,7 @@ async function writeThree(cluster: TestCluster, node: number): Promise<void> {
 async function killAndDamage(cluster: TestCluster, node: number): Promise<void> {
   await cluster.stop(node, 'SIGKILL')
   const folder = path.join(cluster.directoryOf(node), 'wal')
-  const file = path.join(folder, (await readdir(folder)).findLast((name) => name.endsWith('.log'))!)
+  const file = path.join(folder, (await readdir(folder)).findLast((name) => name.endsWith('.seg'))!)
   const bytes = await readFile(file)
   bytes.write('broken', bytes.indexOf('victim'))
   await writeFile(file, bytes)

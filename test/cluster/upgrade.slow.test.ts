@@ -132,13 +132,17 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   for (const node of NODES) await cluster.waitForCount(node, count)
 
   await cluster.stop(1, 'SIGTERM')
-  await cluster.startNode(1, OLDER)
-  await pollUntil(
-    async () => /start this node with the version that they have|run the same version/.test(cluster.logOf(1)),
-    () => `the older version is told what to do: ${cluster.logOf(1)}`,
-  )
-  expect(await cluster.readinessOf(1)).toBe(503)
-  // Last, because an older version does not open a directory with a view.
+  if (RELEASED_BIN === undefined) {
+    await cluster.startNode(1, OLDER)
+    await pollUntil(
+      async () => /start this node with the version that they have|run the same version/.test(cluster.logOf(1)),
+      () => `the older version is told what to do: ${cluster.logOf(1)}`,
+    )
+    expect(await cluster.readinessOf(1)).toBe(503)
+  } else {
+    // The WAL has stayed in segments.
+    await expect(cluster.startNode(1, OLDER)).rejects.toThrow('reads formats up to 2')
+  }
   await expect.poll(() => cluster.ask(3, view)).toBeUndefined()
 }, 900_000)
 

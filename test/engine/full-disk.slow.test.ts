@@ -7,6 +7,7 @@ import { copyFile, cp, readdir, rm, stat, truncate, writeFile } from 'node:fs/pr
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest'
+import { convertToOld, isOldWal } from '../../src/engine/wal/wal-folder.js'
 import { needs } from '../support/needs.js'
 import { openAt, type TestEngine } from './open-test-engine.js'
 
@@ -133,6 +134,38 @@ needs('mount').describe('on a full disk', () => {
     await db.write('m v=1 1', 'new')
     await db.remove()
   })
+
+  test.each(['a DROP', 'free space'])(
+    'an old WAL without room for its conversion answers queries, until %s',
+    async (remedy) => {
+      const dataDir = path.join(disk, 'data')
+      const running = await openAt(path.join(disk, 'running'), {})
+      await running.ask('CREATE DATABASE old; CREATE DATABASE new', '')
+      await running.write('m v=1 1', 'new')
+      for (const time of [1, 2, 3])
+        await running.write(`m v=1,text="${randomBytes(2 ** 19).toString('hex')}" ${time}`, 'old')
+      await cp(running.dataDir, dataDir, { recursive: true, filter: (name) => !name.includes('reserve') })
+      await running.remove()
+      await convertToOld(path.join(dataDir, 'wal'))
+      fillUp()
+      await truncate(ballast, (await stat(ballast)).size - FREE_BYTES)
+      let db = await openAt(dataDir, {})
+      onTestFinished(() => db.engine.close())
+      db = await db.reopen()
+      expect(isOldWal(path.join(dataDir, 'wal'))).toBe(true)
+      expect(await db.ask('SELECT count(v) FROM m', 'old')).toEqual(['m | time=0 count=3'])
+      await expect(db.write('m v=2 2', 'new')).rejects.toMatchObject({ code: 'no-space' })
+      await (remedy === 'a DROP' ? db.ask('DROP DATABASE old', '') : rm(ballast))
+      await expect.poll(() => db.write('m v=2 2', 'new').catch(String)).toBeUndefined()
+      expect(isOldWal(path.join(dataDir, 'wal'))).toBe(false)
+      db = await db.reopen()
+      expect(await db.ask('SELECT sum(v) FROM m', 'new')).toEqual(['m | time=0 sum=3'])
+      expect(await db.ask('SELECT count(v) FROM m', 'old').catch((error) => [error.message])).toEqual([
+        remedy === 'a DROP' ? 'database not found: old' : 'm | time=0 count=3',
+      ])
+      await db.engine.close()
+    },
+  )
 
   test('a start removes what a killed server was writing when it needs the room', async () => {
     const dataDir = await makeUnreserved(MANY_DATABASES)

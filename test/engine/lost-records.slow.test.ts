@@ -1,4 +1,4 @@
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -6,6 +6,7 @@ import { Witness } from '../../src/engine/leveldb/witness.js'
 import { Wal } from '../../src/engine/wal/wal.js'
 import { encodeRecord, NO_SERIES } from '../../src/engine/wal/wal-record.js'
 import { openAt, openTestEngine, type TestEngine } from './open-test-engine.js'
+import { segmentsIn } from './wal/stored-frames.js'
 
 const POINT_COUNT = 60
 const FAULT_COUNT = 40
@@ -23,18 +24,12 @@ afterEach(async () => {
   await rm(copies, { recursive: true, force: true })
 })
 
-/** The file that LevelDB writes its log to. */
-async function logFile(walDirectory: string): Promise<string> {
-  const names = await readdir(walDirectory)
-  return path.join(walDirectory, names.find((name) => name.endsWith('.log'))!)
-}
-
 test('after a crash and one flipped bit the database starts with the good rows, and tells of the others until they are accepted', async () => {
   db = await openTestEngine({ bootId: 'boot' })
   for (let i = 1; i <= POINT_COUNT; i++) await db.write(`m v=${i} ${i}`)
   const dataDir = path.join(copies, 'data')
   await cp(db.dataDir, dataDir, { recursive: true })
-  const file = await logFile(path.join(dataDir, 'wal'))
+  const [file] = segmentsIn(path.join(dataDir, 'wal'))
   const bytes = await readFile(file)
   bytes[bytes.length >> 1] ^= 1
   await writeFile(file, bytes)
@@ -43,7 +38,7 @@ test('after a crash and one flipped bit the database starts with the good rows, 
   const [{ id, kind, text }, ...others] = copy.engine.damages.list()
   expect(others).toEqual([])
   expect(kind).toBe('lost-records')
-  expect(text).toMatch(/^in the WAL, the record \d+ is lost$/)
+  expect(text).toMatch(/^the WAL has lost record \d+, which had been acknowledged$/)
   const count = POINT_COUNT - 1
   expect(await copy.ask('SELECT count(v) FROM m')).toEqual([`m | time=0 count=${count}`])
   await copy.write('m v=1 1000')
@@ -74,7 +69,7 @@ test('wherever a bit is flipped, or the file cut, every record is there or told 
   for (let i = 0; i < FAULT_COUNT; i++) {
     const directory = path.join(copies, String(i), 'wal')
     await cp(source, directory, { recursive: true })
-    const file = await logFile(directory)
+    const [file] = segmentsIn(directory)
     const bytes = await readFile(file)
     const at = random(bytes.length)
     if (i % 4 === 0) await writeFile(file, bytes.subarray(0, at))

@@ -38,7 +38,7 @@ async function parquetFiles(directory: string): Promise<string[]> {
 async function removeStore(dataDir: string, store: string, isFolderKept: boolean): Promise<void> {
   const directory = path.join(dataDir, store)
   if (!isFolderKept) return await rm(directory, { recursive: true })
-  for (const name of await readdir(directory)) await rm(path.join(directory, name))
+  for (const name of await readdir(directory)) await rm(path.join(directory, name), { recursive: true })
 }
 
 test.each([

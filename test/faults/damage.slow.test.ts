@@ -22,7 +22,7 @@ const STEP_NS = 300_000_000_000n
 const ZERO_BYTES = 4096
 
 /** Files by what is in them. The small files of LevelDB (MANIFEST, CURRENT) belong to the store they lead to. */
-const KINDS = { log: /^wal\/(?!LOCK|LOG)/, registry: /^meta\/(?!LOCK|LOG)/, parquet: /\.parquet$/ } as const
+const KINDS = { log: /^wal\/(?!holder)/, registry: /^meta\/(?!LOCK|LOG)/, parquet: /\.parquet$/ } as const
 type Kind = keyof typeof KINDS
 
 const DAMAGE = {
@@ -68,7 +68,7 @@ beforeAll(async () => {
     await running.ask(`DELETE FROM mem WHERE time >= ${flush * 58 + 1}h AND time < ${flush * 58 + 2}h`)
     await running.engine.flush()
   }
-  // What comes now is only in the log: many records, in several of LevelDB's blocks of 32 KiB.
+  // What comes now is only in the log: many records.
   for (let step = 2100; step < 3300; step += 20) await writeSteps(running, step, 20)
   await running.ask('DELETE FROM cpu WHERE time >= 200h AND time < 201h')
   cpSync(running.dataDir, whole, { recursive: true })

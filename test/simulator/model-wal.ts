@@ -2,7 +2,7 @@
 
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import { RecentRecords } from '../../src/engine/wal/recent-records.js'
-import type { ReplayedRecord } from '../../src/engine/wal/replay-groups.js'
+import type { ReplayedRecord } from '../../src/engine/wal/replay-records.js'
 import type { Wal, WalSnapshot } from '../../src/engine/wal/wal.js'
 import { sealRecord } from '../../src/engine/wal/wal-record.js'
 import { DISK_FULL, type ModelDisk } from './model-disk.js'
@@ -125,7 +125,7 @@ export class ModelWal implements WalPart {
         break
       }
       this.acknowledgedSequence = group[group.length - 1].sequence
-      this.#recent.add(group, Buffer.concat(group.map(({ bytes }) => bytes)))
+      this.#recent.add(group)
       for (const { sequence, resolve } of group) resolve(sequence)
       this.onWritten?.()
     }

@@ -1,10 +1,10 @@
 /**
  * A checkpoint: the whole database at one moment, to be copied while writes, flushes and merges go on. It has the same
- * content as the disk would have after a crash at that moment. Registry and WAL are LevelDB snapshots taken in one turn
+ * content as the disk would have after a crash at that moment. Registry and WAL are snapshots taken in one turn
  * of the event loop, and Parquet files never change. So the files and a replay of the WAL give exactly the rows that were
  * acknowledged at that moment.
  *
- * While a LevelDB snapshot is open, everything that is deleted later still takes disk space. So registry and WAL can be
+ * While a snapshot is open, everything that is deleted later still takes disk space. So registry and WAL can be
  * read only once, and each closes its snapshot afterwards. Parquet files stay until `release`.
  */
 
@@ -41,7 +41,7 @@ export interface Checkpoint {
   readonly info: CheckpointInfo
   /** All entries of the registry, encoded by registry-dump.ts. They describe all files as local. Call it once. */
   registry(): AsyncIterable<Uint8Array>
-  /** The WAL records that are not in files yet, one after the other. The first ones may be flushed already. Call it once. */
+  /** The WAL records that are not in files yet, one after the other. Call it once. */
   wal(): AsyncIterable<Uint8Array>
   /** Bytes of a Parquet file that the registry lists. Throws `invalid` for any other id. */
   file(id: number): AsyncIterable<Uint8Array>

@@ -6,11 +6,12 @@ import { HyperbyteError } from '../domain/errors.js'
 import { checkUnlocked } from '../leveldb/open-leveldb.js'
 import { directoriesOf, PLACE_FILE } from '../recovery/wal-place.js'
 import { Registry } from '../registry/registry.js'
+import { checkWalUnlocked, MARKER } from '../wal/wal-folder.js'
 
 /**
  * Files of registry and WAL. One of them is enough: a first start may be running or was cut off, and files may be lost.
  */
-const OUR_FILES = ['meta/CURRENT', 'meta/LOCK', 'wal/CURRENT', 'wal/LOCK', 'wal/witness', PLACE_FILE]
+const OUR_FILES = ['meta/CURRENT', 'meta/LOCK', 'wal/CURRENT', 'wal/LOCK', `wal/${MARKER}`, 'wal/witness', PLACE_FILE]
 
 /** Whether a server of this program has used the directory. */
 export function isDataDirectory(dataDir: string): boolean {
@@ -45,8 +46,8 @@ export async function inspectDataDirectory(dataDir: string): Promise<readonly Di
   if (!isDataDirectory(dataDir)) return null
   const metaDirectory = path.join(dataDir, 'meta')
   // A server that runs holds its locks, whichever files are lost.
-  const wals = directoriesOf(dataDir).map((directory) => path.join(directory, 'wal'))
-  for (const store of [metaDirectory, ...wals]) await checkUnlocked(store)
+  await checkUnlocked(metaDirectory)
+  for (const home of directoriesOf(dataDir)) await checkWalUnlocked(path.join(home, 'wal'))
   if (!existsSync(path.join(metaDirectory, 'CURRENT'))) return 'damaged'
   try {
     return await readContent(metaDirectory)

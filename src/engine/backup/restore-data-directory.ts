@@ -11,7 +11,9 @@ import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { Registry, type RegistryEntry } from '../registry/registry.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
-import { Wal } from '../wal/wal.js'
+import type { ReplayedRecord } from '../wal/replay-records.js'
+import { createWal } from '../wal/wal-folder.js'
+import { readRecordHead } from '../wal/wal-record.js'
 
 export interface DataDirectoryParts {
   readonly entries: AsyncIterable<RegistryEntry>
@@ -38,8 +40,14 @@ export async function restoreDataDirectory(
   const found = await readdir(wal).catch(() => [] as string[])
   if (found.length > 0) throw new HyperbyteError('conflict', `${wal} is not empty`)
   await Registry.restore(path.join(dataDir, 'meta'), entries)
-  await Wal.restore(wal, records)
+  const registry = await Registry.open(path.join(dataDir, 'meta'))
+  await registry.setFeature('segments', true).finally(() => registry.close())
+  await createWal(wal, withSequences(records))
   return openRestored(dataDir)
+}
+
+async function* withSequences(records: AsyncIterable<Uint8Array>): AsyncGenerator<ReplayedRecord> {
+  for await (const bytes of records) yield { kind: 'record', sequence: readRecordHead(bytes).sequence, bytes }
 }
 
 /**

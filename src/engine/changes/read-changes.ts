@@ -7,7 +7,7 @@ import { setImmediate } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { WalSnapshot } from '../wal/wal.js'
-import { checkRecord, splitRecords } from '../wal/wal-record.js'
+import { readRecordHead } from '../wal/wal-record.js'
 import { printHeader } from './change-header.js'
 import { currentValues, type RowsOfRecord } from './current-values.js'
 import type { FeedState } from './feed-history.js'
@@ -90,7 +90,7 @@ async function readPage(state: FeedState, from: Position, request: ChangesReques
   const pieces: Buffer[] = []
   let next = { ...from, run: feed.run }
   const page = () => ({ pieces, next, hasMore: next.sequence < end })
-  // A look into LevelDB takes 2 ms, and an idle consumer asks often.
+  // An idle consumer asks often.
   if (from.sequence >= end) return page()
   const correct = async (rows: RowsOfRecord) =>
     options.agreement === undefined ? rows.batch : await currentValues(state, rows, request.signal)
@@ -130,11 +130,10 @@ async function readPage(state: FeedState, from: Position, request: ChangesReques
 
 /** The records in `(after, end]` that are not damaged, and then the sequence behind `end` without bytes. */
 async function* goodRecords(snapshot: WalSnapshot, after: bigint, end: bigint) {
-  for await (const group of snapshot.records(after)) {
-    for (const bytes of splitRecords(group)) {
-      const sequence = checkRecord(bytes) ?? 0n
-      if (sequence > after && sequence <= end) yield { sequence, bytes }
-    }
+  for await (const bytes of snapshot.records(after)) {
+    const { sequence } = readRecordHead(bytes)
+    if (sequence > end) break
+    yield { sequence, bytes }
   }
   yield { sequence: end + 1n, bytes: null }
 }

@@ -24,6 +24,8 @@ interface Kernel {
     presence: number,
   ): number
   packDeltas(values: number, count: number, target: number): number
+  compressBlock(source: number, count: number, table: number, target: number): number
+  decompressBlock(block: number, end: number, target: number, count: number): 0 | 1
   readPageHeader(header: number, target: number): number
   readFooter(footer: number, chunks: number): number
   findRuns(values: number, count: number, runs: number, starts: number): number

@@ -14,7 +14,8 @@ export const REFUSAL_TEXTS = {
 
 const WORDS: readonly (readonly [RegExp, DiskRefusal])[] = [
   [/no space left on device/i, 'full'],
-  [/quota exceeded/i, 'quota'],
+  // Node has no name for EDQUOT.
+  [/quota exceeded|system error -122\b/i, 'quota'],
   [/read-only file system/i, 'read-only'],
   [/(input\/output|i\/o) error/i, 'failing'],
 ]

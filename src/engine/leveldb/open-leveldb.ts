@@ -1,4 +1,4 @@
-/** Opens LevelDB for the WAL and the registry, and translates its errors. Keys and values are bytes. The library loads at its first use. */
+/** Opens LevelDB, and translates its errors. Keys and values are bytes. The library loads at its first use. */
 
 import { existsSync, readdirSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
@@ -8,16 +8,10 @@ import { makeDirectory } from '../domain/disk/make-directory.js'
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { unusedFiles } from './read-leveldb.js'
 
-/** In Node, `Level` is classic-level. The types of `Level` have only the methods that also exist in browsers. */
-export type LevelStore = Level<Uint8Array, Uint8Array> & {
-  compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
-  /** Bytes in files, without the newest changes. */
-  approximateSize(start: Uint8Array, end: Uint8Array): Promise<number>
-}
+export type LevelStore = Level<Uint8Array, Uint8Array>
 
 export interface LevelOptions {
   readonly compression?: boolean
-  readonly writeBufferSize?: number
   readonly maxFileSize?: number
 }
 
@@ -26,7 +20,7 @@ const ATTEMPTS_MAX = 5
 
 /** Texts of the operating system for errors outside of LevelDB's files. Every other error means that the files are damaged. */
 const CODES: readonly (readonly [RegExp, ErrorCode])[] = [
-  [/no space left on device|quota exceeded/i, 'no-space'],
+  [/no space left on device|quota exceeded|system error -122\b/i, 'no-space'],
   [/permission denied|not permitted|read-only file system|too many open files|input\/output error/i, 'internal'],
 ]
 
@@ -40,9 +34,7 @@ export async function openLevelDb(
   options: LevelOptions,
   giveRoom: () => Promise<boolean>,
 ): Promise<LevelStore> {
-  if (unfinishedRepairOf(directory) !== null) {
-    throw new HyperbyteError('corrupt', `cannot open ${directory}: its repair was interrupted`)
-  }
+  checkRepaired(directory)
   await makeDirectory(directory)
   const names = await readdir(directory)
   // Without CURRENT, LevelDB would start a new store and delete the files of the old one.
@@ -62,9 +54,15 @@ export async function openLevelDb(
 }
 
 /** The repaired store of a repair that was interrupted before it replaced the damaged one; null when there is none. */
-export function unfinishedRepairOf(directory: string): string | null {
+export function unfinishedRepairOf(directory: string, isPresent = hasStore): string | null {
   const next = `${directory}.repaired`
-  return !hasStore(directory) && existsSync(next) ? next : null
+  return !isPresent(directory) && existsSync(next) ? next : null
+}
+
+/** Throws `corrupt` after an interrupted repair. */
+export function checkRepaired(directory: string, isPresent = hasStore): void {
+  if (unfinishedRepairOf(directory, isPresent) === null) return
+  throw new HyperbyteError('corrupt', `cannot open ${directory}: its repair was interrupted`)
 }
 
 /** Whether there is a store, or a part of one. A look at a missing store leaves a folder with a lock and messages. */
@@ -117,7 +115,7 @@ async function open(directory: string, options: LevelOptions): Promise<LevelStor
     keyEncoding: 'view',
     valueEncoding: 'view',
     ...options,
-  }) as LevelStore
+  })
   try {
     await store.open()
   } catch (cause) {
@@ -134,7 +132,7 @@ async function open(directory: string, options: LevelOptions): Promise<LevelStor
  * Removes the tables that a full disk has cut off while LevelDB was writing them; the store must be closed. LevelDB removes them itself
  * only after it has opened the store, and for that they may take the last space. Returns whether there were any.
  */
-export async function removeUnused(directory: string): Promise<boolean> {
+async function removeUnused(directory: string): Promise<boolean> {
   const tables = (await unusedFiles(directory)).filter((name) => name.endsWith('.ldb'))
   for (const name of tables) await rm(path.join(directory, name), { force: true })
   return tables.length > 0

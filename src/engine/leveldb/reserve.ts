@@ -1,7 +1,7 @@
 /**
- * Reserves disk space for the moment when the disk is full. LevelDB rewrites its logs when it opens, so a start needs as
- * much free space as they take. The file `reserve` in the data directory always has that size: the WAL gets a record only
- * after the reserve is large enough. On a full disk the engine gives the reserve up. The space then serves for a start,
+ * Reserves disk space for the moment when the disk is full. LevelDB rewrites the registry's logs when it opens, so a start needs as
+ * much free space as they take. The file `reserve` in the data directory has that size, and grows with the WAL for a last flush: the WAL
+ * gets a record only after the reserve is large enough. On a full disk the engine gives the reserve up. The space then serves for a start,
  * for the records of drops and deletes, and for a last flush. One part stays until the registry itself needs it, so that
  * the next start can open the registry, even if a process was killed after it had used the rest. The server accepts rows
  * again when the reserve is complete again.
@@ -23,6 +23,8 @@ const STEP_BYTES = 2 ** 20
 const REGISTRY_SLACK_BYTES = 2 ** 18
 /** The same space for the registry and the WAL together. */
 const SLACK_BYTES = 2 ** 19
+/** The reserve has as many bytes for a last flush as the WAL has got, up to this. */
+const FLUSH_BYTES_MAX = 4 * 2 ** 20
 /** After a full disk, so much space must be free besides the reserve. Otherwise the next write would fill the disk again. */
 const MARGIN_BYTES_MAX = 8 * 2 ** 20
 const MARGIN_SHARE = 1 / 16
@@ -37,11 +39,12 @@ export class Reserve {
   /** The data directory, and the directory that has the WAL when that is another one. */
   readonly #homes: readonly string[]
   readonly #registries: readonly string[]
-  readonly #stores: readonly string[]
   /** The size of each file while the reserve is whole. */
   #byteCount = 0
   /** Bytes that the WAL may still write before the logs are measured again. */
   #coveredByteCount = 0
+  /** What the WAL has got since the reserve was restored. */
+  #writtenByteCount = 0
   #isWhole = false
   #refusal: DiskRefusal = 'failing'
   #freeByteCount = Number.POSITIVE_INFINITY
@@ -52,7 +55,6 @@ export class Reserve {
   constructor(dataDir: string, walHome = dataDir) {
     this.#homes = [...new Set([path.resolve(dataDir), path.resolve(walHome)])]
     this.#registries = REGISTRY_STORES.map((name) => path.join(dataDir, name))
-    this.#stores = [path.join(walHome, 'wal'), ...this.#registries]
   }
 
   /** False after the disk was full, until `restore` has found enough space again. */
@@ -98,6 +100,7 @@ export class Reserve {
   cover(byteCount: number): boolean {
     if (byteCount > this.#coveredByteCount) return false
     this.#coveredByteCount -= byteCount
+    this.#writtenByteCount += byteCount
     return true
   }
 
@@ -107,8 +110,9 @@ export class Reserve {
    */
   grow(byteCount: number): Promise<void> {
     return this.#takeTurn(async () => {
-      const loggedByteCount = await this.#measureLogs(this.#stores)
-      const needed = roundUp(loggedByteCount + byteCount + SLACK_BYTES)
+      this.#writtenByteCount += byteCount
+      const used = (await this.#measureLogs()) + SLACK_BYTES + Math.min(this.#writtenByteCount, FLUSH_BYTES_MAX)
+      const needed = roundUp(used)
       try {
         if (!this.#isWhole) throw new Error('the reserve was given up')
         if (needed > this.#byteCount) await this.#write(needed)
@@ -117,7 +121,7 @@ export class Reserve {
         this.#isWhole = false
         throw new HyperbyteError('no-space', 'the disk has no room for more records in the WAL', { cause })
       }
-      this.#coveredByteCount = this.#byteCount - loggedByteCount - SLACK_BYTES - byteCount
+      this.#coveredByteCount = this.#writtenByteCount < FLUSH_BYTES_MAX ? this.#byteCount - used : FLUSH_BYTES_MAX
     })
   }
 
@@ -129,7 +133,7 @@ export class Reserve {
       // `restore` may have run until now and set it again.
       this.#isWhole = false
       this.#coveredByteCount = 0
-      const kept = part === 'all' ? 0 : (await this.#measureLogs(this.#registries)) + REGISTRY_SLACK_BYTES
+      const kept = part === 'all' ? 0 : (await this.#measureLogs()) + REGISTRY_SLACK_BYTES
       try {
         const [dataDir, walHome] = this.#homes
         const hasFreed = await shrink(dataDir, kept)
@@ -145,7 +149,8 @@ export class Reserve {
   restore(): Promise<boolean> {
     return this.#takeTurn(async () => {
       this.#coveredByteCount = 0
-      const needed = roundUp((await this.#measureLogs(this.#stores)) + SLACK_BYTES)
+      this.#writtenByteCount = 0
+      const needed = roundUp((await this.#measureLogs()) + SLACK_BYTES)
       try {
         for (const home of this.#homes) await makeSpares(home)
         await this.#write(needed)
@@ -181,9 +186,9 @@ export class Reserve {
   }
 
   /** Size of LevelDB's logs, which the next start rewrites. */
-  async #measureLogs(stores: readonly string[]): Promise<number> {
+  async #measureLogs(): Promise<number> {
     let sum = 0
-    for (const directory of stores) {
+    for (const directory of this.#registries) {
       const names = await readdir(directory).catch(() => [])
       for (const name of names) if (name.endsWith('.log')) sum += await sizeOf(path.join(directory, name))
     }

@@ -1,6 +1,6 @@
 /**
  * The witness: a file that says how many records the WAL and how many changes the registry must have when they are opened
- * again. LevelDB silently skips damaged records and those that were cut off, and the witness shows the loss. The engine
+ * again. Neither store notices that its end was cut off, and the witness shows the loss. The engine
  * overwrites it after every group of records and every change of the registry, and syncs it about once a second. It may
  * be behind the stores, but never ahead of them.
  *
@@ -111,18 +111,6 @@ export class Witness {
     this.#bytes.writeBigUInt64LE(revision, 24)
     this.#write()
     this.#syncSoon()
-  }
-
-  /** Call it after the WAL's directory was replaced by another one of the same name. */
-  moved(logDirectory: string): void {
-    try {
-      const file = openSync(path.join(logDirectory, NAME), 'w', 0o600)
-      if (this.#file !== null) closeSync(this.#file)
-      this.#file = file
-      this.#write()
-    } catch {
-      // The old witness was in the old directory. From here on there is none.
-    }
   }
 
   /**

@@ -71,7 +71,7 @@ export class DiskRecovery {
         const failure = await this.#changeWithReserve(run, removed, isFull)
         if (failure === null) return
         if (!isNoSpace(failure.error)) throw failure.error
-        // LevelDB says what is wrong; the WAL's own error only says that it cannot be written.
+        // The cause says what is wrong; the WAL's own error only says that it cannot be written.
         isFull = translateLevelError((failure.error as Error).cause, '').code === 'no-space'
         if (attempt < ATTEMPT_COUNT_MAX) continue
         if (record !== null && this.pending.has(record)) return await this.#carryOut(record)

@@ -1,19 +1,16 @@
 /**
  * Reads the WAL of a data directory that no process has open, record by record. This also works when the WAL is damaged
- * and the database would refuse to open. It only reads files, because LevelDB would rewrite its log without the damaged
- * parts.
+ * and the database would refuse to open. It only reads files, because a start would remove the damaged parts.
  */
 
 import path from 'node:path'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { checkUnlocked, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
-import { type LevelFault, readLevelDb, type StoredEntry } from '../leveldb/read-leveldb.js'
+import { type LevelFault, readLevelDb } from '../leveldb/read-leveldb.js'
 import { lookAtWitness } from '../leveldb/witness.js'
-import type { StoredGroup } from '../wal/replay-groups.js'
+import type { StoredItem } from '../wal/replay-records.js'
 import { type RecordsReport, reportWal, type WalRecordFacts } from '../wal/report-wal.js'
-import { isKeyBehind } from '../wal/sequence-key.js'
-import { directoryBytes } from '../wal/wal.js'
-import { checkRecord, splitRecords } from '../wal/wal-record.js'
+import { directoryBytes, hasWal, readWal } from '../wal/wal-folder.js'
 import { missingRegistry, missingWal, olderWal } from './missing-stores.js'
 import { checkWritable, giveToOwner } from './owners.js'
 import { walDirectoryOf } from './wal-place.js'
@@ -21,7 +18,7 @@ import { walDirectoryOf } from './wal-place.js'
 export type { WalRecordFacts }
 
 /** The records are in memory. Of a larger WAL, the flushed ones are left out: it may keep them without a limit. */
-const WHOLE_WAL_BYTES_MAX = 2 ** 29
+const WHOLE_WAL_BYTES_MAX = 2 ** 27
 
 export interface WalDamage {
   /** The last record before the first lost one. */
@@ -41,7 +38,7 @@ export interface WalReport {
 
 /** The readable content of both stores of a directory. */
 export interface DirectoryFacts {
-  readonly groups: readonly StoredGroup[]
+  readonly items: readonly StoredItem[]
   readonly flushedSequence: bigint
   readonly records: RecordsReport
   /** Sentences about faults that LevelDB would refuse, or skip without an error. */
@@ -87,27 +84,27 @@ export async function inspectStores(
   const registryFaults = [...unfinished(registry), ...inWords(registry, facts.faults), ...lostChanges]
   const noted = numberOf('flushed')
   const isLarge = (await directoryBytes(wal).catch(() => 0)) > WHOLE_WAL_BYTES_MAX
-  const content = await readLevelDb(wal, (key) => isKeyBehind(key, isLarge ? noted : 0n))
+  const content = await readWal(wal, isLarge ? noted : 0n)
   const isNew = !facts.entries.some(({ key }) => bytesText(key) === 'instance')
   const counts = { wal: witness?.startCount ?? 0, registry: Number(numberOf('starts')) }
   const walLoss = isNew ? [] : [missingWal(dataDir) ?? olderWal(dataDir, counts)].filter((text) => text !== null)
-  const groups = content.entries.map(toGroup)
+  const { items } = content
   // A damaged registry may have lost the latest flushed sequence. An undamaged WAL begins right after the flushed
   // records; when it is empty, all records are flushed.
   const isCutKnown = registryFaults.length > 0 && content.faults.length === 0
   const cut = !isCutKnown
     ? 0n
-    : groups.length > 0
-      ? sequenceBefore(groups)
+    : items.length > 0
+      ? sequenceBefore(items[0])
       : loss === null
         ? 0n
         : (witness?.synced ?? 0n)
   const flushedSequence = cut > noted ? cut : noted
   return {
-    groups,
+    items,
     flushedSequence,
-    records: await reportWal(groups, flushedSequence, witness?.synced ?? null, onRecord),
-    walFaults: [...unfinished(wal), ...walLoss, ...inWords(wal, content.faults)],
+    records: await reportWal(items, flushedSequence, witness?.synced ?? null, onRecord),
+    walFaults: [...unfinished(wal, hasWal), ...walLoss, ...inWords(wal, content.faults)],
     registryFaults,
     losses: [
       ...inWords(registry, facts.faults.filter(isLoss)),
@@ -118,8 +115,8 @@ export async function inspectStores(
   }
 }
 
-function unfinished(directory: string): string[] {
-  return unfinishedRepairOf(directory) === null ? [] : [`the repair of ${directory} was interrupted`]
+function unfinished(directory: string, isPresent?: (directory: string) => boolean): string[] {
+  return unfinishedRepairOf(directory, isPresent) === null ? [] : [`the repair of ${directory} was interrupted`]
 }
 
 function inWords(directory: string, faults: readonly LevelFault[]): string[] {
@@ -139,13 +136,7 @@ export function lossesInWords({ losses, damagedByteCount }: RecordsReport): stri
   return words.length === 0 && damagedByteCount > 0 ? ['a record that was never acknowledged is damaged'] : words
 }
 
-/** Returns the sequence before the first record of the WAL; 0 when there is none. */
-function sequenceBefore([first]: readonly StoredGroup[]): bigint {
-  if (first === undefined) return 0n
-  const [record] = splitRecords(first.bytes)
-  return (checkRecord(record) ?? 1n) - 1n
-}
-
-function toGroup({ key, value }: StoredEntry): StoredGroup {
-  return { sequence: Buffer.from(key).readBigUInt64BE(0), bytes: value }
+/** Returns 0 when the WAL begins with damage. */
+function sequenceBefore(first: StoredItem): bigint {
+  return first.kind === 'record' ? first.sequence - 1n : 0n
 }

@@ -15,7 +15,7 @@ import { isNoSpace } from '../leveldb/open-leveldb.js'
 import { readLevelDb, unusedFiles } from '../leveldb/read-leveldb.js'
 import { fileEntryOf, removedFileOf } from '../registry/registry.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
-import { isKeyBehind } from '../wal/sequence-key.js'
+import { readWal } from '../wal/wal-folder.js'
 import { removeEmptyFolders } from './remove-empty-folders.js'
 import { findUnregistered } from './unregistered-files.js'
 import { walDirectoryOf } from './wal-place.js'
@@ -98,10 +98,9 @@ async function filesIn(directory: string): Promise<{ readonly name: string; read
   return files
 }
 
-/** Keeps all groups behind `after` in memory. */
+/** Keeps all records behind `after` in memory. */
 async function* recordsIn(directory: string, after: bigint): AsyncGenerator<Uint8Array> {
-  const { entries } = await readLevelDb(directory, (key) => isKeyBehind(key, after))
-  for (const { value } of entries) yield value
+  for (const item of (await readWal(directory, after)).items) if (item.kind === 'record') yield item.bytes
 }
 
 function isNeeded(key: Uint8Array): boolean {

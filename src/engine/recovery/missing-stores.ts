@@ -1,5 +1,5 @@
 /**
- * Finds a directory that has lost its whole registry or its whole WAL. LevelDB would start an empty one. Then the database
+ * Finds a directory that has lost its whole registry or its whole WAL. A start would make an empty one. Then the database
  * would come up without a single row while its files still have them, or without the last rows and without a word. So would one whose
  * WAL was replaced by an older copy.
  */
@@ -10,6 +10,7 @@ import path from 'node:path'
 import { hasStore, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
 import { isDataFile } from '../parquet/file-path.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
+import { hasWal } from '../wal/wal-folder.js'
 import { walDirectoryOf } from './wal-place.js'
 
 /** Returns a sentence about the loss; null when the registry is there, or when the directory is new. */
@@ -19,8 +20,7 @@ export async function missingRegistry(dataDir: string): Promise<string | null> {
   // Other files without CURRENT are a damaged registry, which LevelDB's own files tell about.
   if (hasStore(registry)) return null
   // A first start makes the registry before the WAL.
-  const hasData =
-    existsSync(path.join(walDirectoryOf(dataDir), 'CURRENT')) || (await hasDataFiles(dataFolderOf(dataDir)))
+  const hasData = hasWal(walDirectoryOf(dataDir)) || (await hasDataFiles(dataFolderOf(dataDir)))
   return hasData ? `the registry of this database is missing: ${registry} is empty, and ${dataDir} has data` : null
 }
 
@@ -30,9 +30,9 @@ export async function missingRegistry(dataDir: string): Promise<string | null> {
  */
 export function missingWal(dataDir: string): string | null {
   const wal = walDirectoryOf(dataDir)
-  // On a full disk, a WAL without records is replaced; a witness or the old WAL tells that from a loss.
+  // On a full disk, earlier versions replace a WAL without records; a witness or the old WAL tells that from a loss.
   const traces = [path.join(wal, 'witness'), `${wal}.flushed`, `${wal}.repaired`]
-  if (hasStore(wal) || traces.some((file) => existsSync(file))) return null
+  if (hasWal(wal) || traces.some((file) => existsSync(file))) return null
   return `the WAL is missing: ${wal} was empty; all rows that were not in files yet are lost`
 }
 

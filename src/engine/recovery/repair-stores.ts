@@ -14,7 +14,7 @@ import { makeDirectory } from '../domain/disk/make-directory.js'
 import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EngineLog } from '../engine-options.js'
-import { isNoSpace, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
+import { hasStore, isNoSpace, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
 import { hasDamagedLog, readLevelDb, type StoredEntry } from '../leveldb/read-leveldb.js'
 import { dismissWitness } from '../leveldb/witness.js'
 import { isDataFile } from '../parquet/file-path.js'
@@ -23,9 +23,8 @@ import { fileEntryOf, Registry } from '../registry/registry.js'
 import { raftDirectoryOf } from '../replica/agreement.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import { setAside } from '../storage/files/set-aside.js'
-import { replayGroups } from '../wal/replay-groups.js'
-import { inOrder } from '../wal/report-wal.js'
-import { Wal } from '../wal/wal.js'
+import { type ReplayedRecord, replayRecords } from '../wal/replay-records.js'
+import { createWal, hasWal } from '../wal/wal-folder.js'
 import { placeholderRecord, readRecordHead } from '../wal/wal-record.js'
 import { type DirectoryFacts, inspectStores, lossesInWords } from './inspect-wal.js'
 import { giveToOwner } from './owners.js'
@@ -71,7 +70,7 @@ async function repair(dataDir: string, now: Date): Promise<RepairOutcome | null>
     })
   }
   const [wal, registry] = [walDirectoryOf(dataDir), path.join(dataDir, 'meta')]
-  const isFinished = [await finishRepair(wal), await finishRepair(registry)].includes(true)
+  const isFinished = [await finishRepair(wal, hasWal), await finishRepair(registry, hasStore)].includes(true)
   const facts = await inspectStores(dataDir)
   const recordLosses = lossesInWords(facts.records)
   const isWalDamaged = facts.walFaults.length > 0 || recordLosses.length > 0
@@ -84,8 +83,8 @@ async function repair(dataDir: string, now: Date): Promise<RepairOutcome | null>
     copies.push(await replaceStore(registry, suffix, (next) => rebuildRegistry(registry, next, facts)))
   }
   if (isWalDamaged) {
-    const after = await moveFlushedPosition(registry, facts)
-    copies.push(await replaceStore(wal, suffix, (next) => Wal.restore(next, recordsOf(facts, after))))
+    const after = await prepareRegistry(registry, facts)
+    copies.push(await replaceStore(wal, suffix, (next) => createWal(next, recordsOf(facts, after))))
   }
   await dismissWitness(wal)
   const strangers = isRegistryDamaged ? await findStrangers(dataDir) : []
@@ -122,8 +121,8 @@ async function reportLosses(registry: string, nowNs: bigint, found: readonly Fou
 }
 
 /** Finishes a repair that was interrupted between its two renames. Returns false when there was none. */
-async function finishRepair(directory: string): Promise<boolean> {
-  const next = unfinishedRepairOf(directory)
+async function finishRepair(directory: string, isPresent: (directory: string) => boolean): Promise<boolean> {
+  const next = unfinishedRepairOf(directory, isPresent)
   if (next === null) return false
   await rm(directory, { recursive: true, force: true })
   await rename(next, directory)
@@ -156,7 +155,7 @@ async function replaceStore(
 async function rebuildRegistry(
   directory: string,
   next: string,
-  { groups, flushedSequence }: DirectoryFacts,
+  { items, flushedSequence }: DirectoryFacts,
 ): Promise<void> {
   const stored = await readLevelDb(directory)
   const flushed = { key: Buffer.from('flushed'), value: Buffer.from(String(flushedSequence)) }
@@ -166,7 +165,7 @@ async function rebuildRegistry(
   // Databases in the WAL may have been dropped. They count only when the registry has no list of databases.
   if (!hasNames) {
     const bounds = { flushedSequence: 0n, promisedSequence: null, acknowledgedSequence: 0n }
-    for await (const item of replayGroups(inOrder(groups), bounds)) {
+    for await (const item of replayRecords(items, bounds)) {
       if (item.kind !== 'record') continue
       const { kind, database, retentionPolicy } = readRecordHead(item.bytes)
       if (kind === 'points' && database !== '') tables.push({ database, retentionPolicy, measurement: '' })
@@ -180,27 +179,32 @@ async function* eachOf(entries: readonly StoredEntry[]): AsyncGenerator<StoredEn
 }
 
 /**
- * When the WAL has lost its beginning, it now begins with the remaining records. Returns the sequence before the first
- * of them.
+ * Notes that the WAL has segments. When it has lost its beginning, it now begins with the remaining records. Returns the sequence before
+ * the first of them.
  */
-async function moveFlushedPosition(registry: string, { flushedSequence, records }: DirectoryFacts): Promise<bigint> {
+async function prepareRegistry(registry: string, { flushedSequence, records }: DirectoryFacts): Promise<bigint> {
   const first = records.losses.find(({ firstSequence }) => firstSequence === flushedSequence + 1n)
-  if (first === undefined) return flushedSequence
   const store = await Registry.open(registry)
   try {
-    await store.apply([{ kind: 'set-flushed', sequence: first.lastSequence }])
+    await store.setFeature('segments', true)
+    if (first !== undefined) await store.apply([{ kind: 'set-flushed', sequence: first.lastSequence }])
   } finally {
     await store.close()
   }
-  return first.lastSequence
+  return first?.lastSequence ?? flushedSequence
 }
 
 /** Returns all good records after `flushedSequence`, and empty records for lost ones. */
-async function* recordsOf({ groups, records }: DirectoryFacts, flushedSequence: bigint): AsyncGenerator<Uint8Array> {
+async function* recordsOf({ items, records }: DirectoryFacts, flushedSequence: bigint): AsyncGenerator<ReplayedRecord> {
   const bounds = { flushedSequence, promisedSequence: records.lastSequence, acknowledgedSequence: 0n }
-  for await (const item of replayGroups(inOrder(groups), bounds)) {
-    if (item.kind === 'record') yield item.bytes
-    else for (let at = item.firstSequence; at <= item.lastSequence; at++) yield placeholderRecord(at, 0n)
+  for await (const item of replayRecords(items, bounds)) {
+    if (item.kind === 'record') {
+      yield item
+      continue
+    }
+    for (let sequence = item.firstSequence; sequence <= item.lastSequence; sequence++) {
+      yield { kind: 'record', sequence, bytes: placeholderRecord(sequence, 0n) }
+    }
   }
 }
 

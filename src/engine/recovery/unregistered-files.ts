@@ -18,14 +18,14 @@ import { isDataFile } from '../parquet/file-path.js'
 import { sha256OfFile } from '../parquet/write-parquet-file.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { RemovedFile } from '../registry/registry.js'
-import { checkRecord, splitRecords } from '../wal/wal-record.js'
+import { readRecordHead } from '../wal/wal-record.js'
 
 export interface KnownContent {
   readonly files: readonly FileEntry[]
   readonly removed: readonly RemovedFile[]
   /** All records up to here are in registered files. */
   readonly flushedSequence: bigint
-  /** The groups of records behind `flushedSequence`. */
+  /** The good records behind `flushedSequence`. */
   readonly records: () => AsyncIterable<Uint8Array>
 }
 
@@ -106,13 +106,9 @@ async function readOrigin(file: string): Promise<FileOrigin | null> {
 /** Returns the last record before the first missing or damaged one. */
 async function lastInSequence({ flushedSequence, records }: KnownContent): Promise<bigint> {
   let last = flushedSequence
-  for await (const group of records()) {
-    for (const record of splitRecords(group)) {
-      const sequence = checkRecord(record)
-      if (sequence !== null && sequence <= last) continue
-      if (sequence !== last + 1n) return last
-      last = sequence
-    }
+  for await (const record of records()) {
+    if (readRecordHead(record).sequence !== last + 1n) break
+    last++
   }
   return last
 }

@@ -355,6 +355,14 @@ export class Registry {
     return { kind: 'set-features', features: [...new Set([...(await this.features()), feature])] }
   }
 
+  /** Writes nothing when the feature is so already. */
+  async setFeature(feature: Feature, isOn: boolean): Promise<void> {
+    const features = await this.features()
+    if (features.includes(feature) === isOn) return
+    const changed = isOn ? [...features, feature] : features.filter((each) => each !== feature)
+    await this.apply([{ kind: 'set-features', features: changed }])
+  }
+
   /** 0 = none was ever given. */
   async highestStamp(): Promise<bigint> {
     return BigInt((await this.#text('stamp')) ?? '0')

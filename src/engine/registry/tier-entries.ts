@@ -15,7 +15,7 @@ export function asLocal({ cold: _, ...file }: FileEntry): FileEntry {
   return file
 }
 
-/** Entries are sorted by key, so `features` comes before `format`. */
+/** Also drops the feature `segments`, because a backup has records and no WAL. Entries are sorted by key, so `features` comes before `format`. */
 export async function* withoutTier(entries: Entries): AsyncGenerator<RegistryEntry> {
   let format: string | null = null
   for await (const entry of entries) {
@@ -23,7 +23,7 @@ export async function* withoutTier(entries: Entries): AsyncGenerator<RegistryEnt
     if (kind === 'features') {
       const features = bytesText(entry.value)
         .split(',')
-        .filter((name) => name !== 'cold') as Feature[]
+        .filter((name) => name !== 'cold' && name !== 'segments') as Feature[]
       format = formatOf(features)
       if (format === FORMAT_WITH_FEATURES) yield withText(entry, features.join(','))
     } else if (kind === 'format') yield format === null ? entry : withText(entry, format)

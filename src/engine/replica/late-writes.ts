@@ -15,14 +15,7 @@ import { leaveOutRemoved } from '../metadata/leave-out-removed.js'
 import { type RowRemoval, removalsAfter } from '../metadata/row-removals.js'
 import { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import type { Wal } from '../wal/wal.js'
-import {
-  checkRecord,
-  decodeRecord,
-  isForOtherNodes,
-  readAgreedIndex,
-  readRecordHead,
-  splitRecords,
-} from '../wal/wal-record.js'
+import { decodeRecord, isForOtherNodes, readAgreedIndex, readRecordHead } from '../wal/wal-record.js'
 import { storePoints, type WritePath } from '../write/store-points.js'
 import type { Agreement } from './agreement.js'
 
@@ -138,21 +131,17 @@ export class LateWrites {
     let stamp = this.#doneStamp
     let records: Uint8Array[] = []
     try {
-      scan: for await (const group of snapshot.records(after)) {
-        for (const record of splitRecords(group)) {
-          const sequence = checkRecord(record)
-          if (sequence === null || sequence <= after) continue
-          isWhole &&= sequence === through + 1n
-          through = sequence
-          if (!isForOtherNodes(record)) continue
-          if (readAgreedIndex(record) >= endIndex) break scan
-          const timeNs = readRecordHead(record).timeNs!
-          if (timeNs <= stamp) continue
-          stamp = timeNs
-          if (records.push(record) < WRITE_COUNT_MAX) continue
-          await this.#rewriteAll(records, isStopped)
-          records = []
-        }
+      for await (const record of snapshot.records(after)) {
+        const { sequence, timeNs } = readRecordHead(record)
+        isWhole &&= sequence === through + 1n
+        through = sequence
+        if (!isForOtherNodes(record)) continue
+        if (readAgreedIndex(record) >= endIndex) break
+        if (timeNs! <= stamp) continue
+        stamp = timeNs!
+        if (records.push(record) < WRITE_COUNT_MAX) continue
+        await this.#rewriteAll(records, isStopped)
+        records = []
       }
       await this.#rewriteAll(records, isStopped)
       this.#doneStamp = stamp

@@ -150,7 +150,7 @@ export class LocalReplica implements Replica {
   }
 
   async readLog(after: bigint, byteCountMax: number): Promise<LogPiece | null> {
-    // Idle nodes ask once a second, and each look into LevelDB takes 2 ms.
+    // Idle nodes ask once a second.
     if (after >= this.logEnd) return { records: Buffer.alloc(0), through: after }
     return await this.#read(after, byteCountMax, (record) => (isForOtherNodes(record) ? record : null))
   }

@@ -3,9 +3,8 @@
  * The WAL keeps what either of them needs, within the room that the disk has.
  */
 
-import type { LevelStore } from '../leveldb/open-leveldb.js'
-import { isSequenceKey, sequenceKey } from './sequence-key.js'
-import { checkRecord, type RecordHead, readRecordHead, splitRecords } from './wal-record.js'
+import type { Segments } from './segments.js'
+import { readRecordHead } from './wal-record.js'
 
 /** The first limit that is reached cuts. Each may be infinite. */
 export interface KeepLimits {
@@ -24,24 +23,23 @@ export interface CutRequest {
 
 /** Returns the last record to remove, and about how many bytes of flushed records stay. */
 export async function planCut(
-  store: LevelStore,
+  segments: Segments,
   { truncated, flushed, limits, roomBytes, nowNs }: CutRequest,
 ): Promise<{ end: bigint; keptByteCount: number }> {
-  const bytesBehind = (after: bigint): Promise<number> =>
-    store.approximateSize(sequenceKey(after + 1n), sequenceKey(flushed + 1n))
+  const bytesBehind = (after: bigint): number => segments.bytesBetween(after, flushed)
   let end = flushed
   for (const { ageMsMax, byteCountMax } of limits) {
     const isOld = async (sequence: bigint): Promise<boolean> => {
-      const head = ageMsMax === Number.POSITIVE_INFINITY ? null : await firstHead(store, sequence).catch(() => null)
-      return head !== null && Number(nowNs - (head.timeNs ?? 0n)) / 1e6 > ageMsMax
+      const timeNs = ageMsMax === Number.POSITIVE_INFINITY ? null : await timeOf(segments, sequence).catch(() => null)
+      return timeNs !== null && Number(nowNs - timeNs) / 1e6 > ageMsMax
     }
     const isSurplus = async (sequence: bigint): Promise<boolean> =>
-      (await bytesBehind(sequence)) >= Math.min(byteCountMax, roomBytes) || (await isOld(sequence))
+      bytesBehind(sequence) >= Math.min(byteCountMax, roomBytes) || (await isOld(sequence))
     end = await lastWhere(truncated, end, isSurplus)
   }
   // The oldest record reaches over the limit. Counting all of it would ask for the next cut at once.
   const keptBytesMax = Math.min(roomBytes, Math.max(...limits.map(({ byteCountMax }) => byteCountMax)))
-  return { end, keptByteCount: Math.min(await bytesBehind(end), keptBytesMax) }
+  return { end, keptByteCount: Math.min(bytesBehind(end), keptBytesMax) }
 }
 
 /** A binary search in `(after, last]`. Returns `after` when the test holds for none. */
@@ -56,11 +54,10 @@ async function lastWhere(after: bigint, last: bigint, test: (sequence: bigint) =
   return low
 }
 
-/** The first good record from `first` on; null when there is none. */
-export async function firstHead(store: LevelStore, first: bigint): Promise<RecordHead | null> {
-  for await (const [key, group] of store.iterator({ gte: sequenceKey(first) })) {
-    if (!isSequenceKey(key)) continue
-    for (const record of splitRecords(group)) if ((checkRecord(record) ?? 0n) >= first) return readRecordHead(record)
+/** Of the first good record from `first` on; null when there is none. */
+async function timeOf(segments: Segments, first: bigint): Promise<bigint | null> {
+  for await (const item of segments.items(first - 1n)) {
+    if (item.kind === 'record') return readRecordHead(item.bytes).timeNs ?? 0n
   }
   return null
 }

@@ -1,7 +1,6 @@
-/**
- * The newest records of the WAL in memory. Other nodes read a record as soon as it is written, and a look into LevelDB takes 2 ms.
- */
+/** The newest records of the WAL in memory, because other nodes read a record as soon as it is written. */
 
+import type { SealedRecord } from './frames.js'
 import { isForOtherNodes } from './wal-record.js'
 
 /** As much as two answers to other nodes. */
@@ -26,8 +25,8 @@ export class RecentRecords {
     this.sharedSequence = startSequence
   }
 
-  /** `bytes`: all `records`, one behind the other. */
-  add(records: readonly { readonly sequence: bigint; readonly bytes: Uint8Array }[], bytes: Uint8Array): void {
+  add(records: readonly SealedRecord[]): void {
+    const bytes = records.length === 1 ? records[0].bytes : Buffer.concat(records.map((record) => record.bytes))
     this.#groups.push({ lastSequence: records[records.length - 1].sequence, bytes })
     this.#byteCount += bytes.length
     while (this.#byteCount > BYTES_MAX) {

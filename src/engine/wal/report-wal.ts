@@ -1,7 +1,7 @@
 /** Lists the records of a stored WAL, and finds out what is wrong with them. */
 
-import { type LostRecords, replayGroups, type StoredGroup } from './replay-groups.js'
-import { checkRecord, type RecordKind, readRecordHead, splitRecords } from './wal-record.js'
+import { type LostRecords, replayRecords, type StoredItem } from './replay-records.js'
+import { type RecordKind, readRecordHead } from './wal-record.js'
 
 export interface WalRecordFacts {
   readonly kind: RecordKind
@@ -26,7 +26,7 @@ export interface RecordsReport {
 
 /** `promisedSequence` is the last record that must exist; null = unknown. */
 export async function reportWal(
-  groups: readonly StoredGroup[],
+  items: readonly StoredItem[],
   flushedSequence: bigint,
   promisedSequence: bigint | null,
   onRecord: (record: WalRecordFacts) => void,
@@ -35,29 +35,23 @@ export async function reportWal(
   let byteCount = 0
   let damagedByteCount = 0
   let lastSequence = flushedSequence
-  for (const group of groups) {
-    byteCount += group.bytes.length
-    for (const record of splitRecords(group.bytes)) {
-      const sequence = checkRecord(record)
-      if (sequence === null) {
-        damagedByteCount += record.length
-        continue
-      }
-      const { kind, timeNs, database, retentionPolicy } = readRecordHead(record)
-      const isFlushed = sequence <= flushedSequence
-      recordCount++
-      if (sequence > lastSequence) lastSequence = sequence
-      onRecord({ kind, sequence, byteCount: record.length, timeNs, database, retentionPolicy, isFlushed })
+  for (const item of items) {
+    byteCount += item.kind === 'damage' ? item.byteCount : item.bytes.length
+    if (item.kind === 'damage') {
+      damagedByteCount += item.byteCount
+      continue
     }
+    const { sequence, bytes } = item
+    const { kind, timeNs, database, retentionPolicy } = readRecordHead(bytes)
+    const isFlushed = sequence <= flushedSequence
+    recordCount++
+    if (sequence > lastSequence) lastSequence = sequence
+    onRecord({ kind, sequence, byteCount: bytes.length, timeNs, database, retentionPolicy, isFlushed })
   }
   const losses: LostRecords[] = []
   const bounds = { flushedSequence, promisedSequence, acknowledgedSequence: 0n }
-  for await (const item of replayGroups(inOrder(groups), bounds)) {
+  for await (const item of replayRecords(items, bounds)) {
     if (item.kind === 'lost' && item.isPromised) losses.push(item)
   }
   return { lastSequence, recordCount, byteCount, damagedByteCount, losses }
-}
-
-export async function* inOrder(groups: readonly StoredGroup[]): AsyncGenerator<StoredGroup> {
-  yield* groups
 }

@@ -1,30 +1,39 @@
 /**
- * The write-ahead log (WAL): sealed records in LevelDB. Appends of many callers share one put and one fsync (group
- * commit): records that arrive while a group is being written go into the next group. The records of a group are stored
- * one after the other. The key is the big-endian sequence of the last one, so that deleting keys up to a sequence
- * deletes no later record.
+ * The write-ahead log (WAL): sealed records in segment files. Appends of many callers share one synced write (group commit): records that
+ * arrive while a group is being written go into the next group.
  *
- * LevelDB skips damaged records without an error. So `replay` looks for gaps in the sequences, and asks a witness for
- * the last record that must exist. After a failed write, LevelDB refuses all others until it is reopened. The WAL is
- * then `broken`, and `reopen` tries to repair it.
+ * A file can lose its end without a trace. So `replay` asks a witness for the last record that must exist. After a failed write, the WAL
+ * is `broken` and refuses all others, and `reopen` tries to repair it.
  */
 
-import { mkdir, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
+import { rm, statfs } from 'node:fs/promises'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { syncPath } from '../domain/disk/sync-path.js'
+import { makeDirectory } from '../domain/disk/make-directory.js'
 import { assert, HyperbyteError } from '../domain/errors.js'
-import { checkNotReadOnly, REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
-import { isNoSpace, type LevelStore, openLevelDb, removeUnused, translateLevelError } from '../leveldb/open-leveldb.js'
-import { readLevelDb } from '../leveldb/read-leveldb.js'
+import { REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
+import { checkRepaired, isNoSpace } from '../leveldb/open-leveldb.js'
 import { Reserve } from '../leveldb/reserve.js'
 import { StorePlace } from '../leveldb/store-place.js'
 import type { Witness } from '../leveldb/witness.js'
-import { firstHead, type KeepLimits, planCut } from './kept-records.js'
+import type { SealedRecord } from './frames.js'
+import { type KeepLimits, planCut } from './kept-records.js'
+import { readOldWal, streamOldWal } from './old-wal.js'
 import { RecentRecords } from './recent-records.js'
-import { type LostRecords, type ReplayedRecord, replayGroups, type StoredGroup } from './replay-groups.js'
-import { isSequenceKey, sequenceKey } from './sequence-key.js'
-import { readRecordHead, sealRecord } from './wal-record.js'
+import { type LostRecords, type ReplayedRecord, replayRecords, type StoredItem } from './replay-records.js'
+import { Segments } from './segments.js'
+import {
+  convertOld,
+  hasWal,
+  isOldWal,
+  lockWal,
+  MARKER,
+  markSegments,
+  probeDisk,
+  readWal,
+  syncFiles,
+  translateDiskError,
+} from './wal-folder.js'
+import { sealRecord } from './wal-record.js'
 
 /**
  * - `every_write`: fsync before the acknowledgement (group commit).
@@ -34,13 +43,6 @@ import { readRecordHead, sealRecord } from './wal-record.js'
  */
 export type Durability = 'every_write' | 'periodic' | 'os_default' | 'none'
 
-/**
- * LevelDB has two such buffers, each with a log, and rewrites these logs when it opens. With records of 1 MB and of 20
- * kB, it took no more time or processor time than with 32 MiB.
- */
-const LEVELDB_BUFFER_BYTES = 4 * 2 ** 20
-/** With LevelDB's default of 2 MiB, truncated records stay on disk for a long time. */
-const LEVELDB_FILE_BYTES = 32 * 2 ** 20
 /** While writes come in, `periodic` syncs at least this often. */
 const PERIODIC_SYNC_MS = 1000
 /**
@@ -50,14 +52,8 @@ const PERIODIC_SYNC_MS = 1000
 const BATCH_BYTES_MAX = 8 * 2 ** 20
 /** Parsing so many bytes of records takes about as long as a fast fsync. */
 const PROMPT_BYTES_MIN = 2 ** 14
-/** How much is read from LevelDB at once. */
-const READ_BYTES = 2 ** 20
-const PROBE_KEY = new Uint8Array([0])
-const BEHIND_ALL_KEYS = new Uint8Array(9).fill(0xff)
 
-interface PendingAppend {
-  readonly bytes: Uint8Array
-  readonly sequence: bigint
+interface PendingAppend extends SealedRecord {
   readonly resolve: (sequence: bigint) => void
   readonly reject: (error: unknown) => void
 }
@@ -78,17 +74,16 @@ export interface WalOptions {
   readonly keptBytesMax?: number
   /** What stays on disk for the change feed. Absent: nothing. */
   readonly feedLimits?: KeepLimits
+  /** Keeps versions that cannot read segments from opening the data directory. Called before a segment counts. */
+  readonly lockOut?: () => Promise<void>
 }
 
-/** Each cut rewrites a file of LevelDB. */
 const TRIM_INTERVAL_MS = 60_000
-const READERS_WAIT_MS_MAX = 10_000
-const READERS_LOOK_MS = 20
 
 /** The WAL at one moment. Until it is closed, records that are truncated keep their disk space. */
 export interface WalSnapshot {
   readonly lastSequence: bigint
-  /** Returns groups of records as they are stored. The first group may begin at or before `after`. */
+  /** Returns the good records behind `after`. Damaged ones leave a gap in the sequences. */
   records(after: bigint): AsyncIterable<Uint8Array>
   close(): Promise<void>
 }
@@ -96,15 +91,16 @@ export interface WalSnapshot {
 export class Wal {
   readonly #options: WalOptions
   readonly #reserve: Reserve
-  /** Null when the disk has no space to open the store. */
-  #store: LevelStore | null
-  /** Null while there is no store to watch. */
+  readonly #unlock: () => Promise<void>
+  /** Null while the disk has no space to make a new WAL, or to convert an old one. */
+  #segments: Segments | null = null
+  /** Null while there is nothing to watch. */
   #place: StorePlace | null = null
-  #nextSequence: bigint
+  #nextSequence = 1n
   #pending: PendingAppend[] = []
   #pendingByteCount = 0
   #writing: Promise<void> | null = null
-  #acknowledgedSequence: bigint
+  #acknowledgedSequence = 0n
   #syncedSequence = 0n
   #bytesBySequence: { sequence: bigint; byteCount: number }[] = []
   #truncatedSequence = 0n
@@ -117,7 +113,6 @@ export class Wal {
   #isBroken = false
   #reopening: Promise<boolean> | null = null
   #unsyncedTimer: NodeJS.Timeout | null = null
-  #snapshotCount = 0
   /** Null when no other node reads them. */
   #recent: RecentRecords | null = null
   /** Bytes of the records that are not in Parquet files yet. */
@@ -131,63 +126,63 @@ export class Wal {
   /** Called whenever `acknowledgedSequence` has grown. */
   onWritten: (() => void) | null = null
 
-  private constructor(options: WalOptions, reserve: Reserve, store: LevelStore | null, lastSequence: bigint) {
+  private constructor(options: WalOptions, unlock: () => Promise<void>) {
     this.#options = options
-    this.#reserve = reserve
-    this.#store = store
-    this.#isBroken = store === null
-    if (store !== null) this.#notePlace()
-    this.#nextSequence = lastSequence + 1n
-    this.#acknowledgedSequence = lastSequence
+    this.#reserve = options.reserve ?? new Reserve(path.dirname(options.directory))
+    this.#unlock = unlock
     this.#flushedSequence = options.flushedSequence
     this.#firstSequence = options.flushedSequence + 1n
   }
 
   /**
-   * Throws `locked` when another process has the directory open, and `corrupt` when LevelDB refuses to open it. Without
-   * disk space to open it, the WAL is broken from the start. It can then be replayed and reopened.
+   * Converts the WAL of an earlier version. Throws `locked` when another process has the directory open, and `corrupt` when LevelDB
+   * refuses such an old WAL. Without disk space, the WAL is broken from the start. It can then be replayed and reopened.
    */
   static async open(options: WalOptions): Promise<Wal> {
-    const reserve = options.reserve ?? new Reserve(path.dirname(options.directory))
-    await rm(flushedStoreOf(options.directory), { recursive: true, force: true })
-    const store = await openStore(options.directory, reserve).catch((error) => {
-      if (isNoSpace(error)) return null
+    const { directory, flushedSequence, keptBytesMax = 0 } = options
+    checkRepaired(directory, hasWal)
+    // Earlier versions left it when they replaced their WAL on a full disk.
+    await rm(`${directory}.flushed`, { recursive: true, force: true })
+    await makeDirectory(directory)
+    const wal = new Wal(options, await lockWal(directory))
+    await wal.#openFirst().catch(async (cause) => {
+      const error = translateDiskError(cause, `cannot open ${directory}`)
+      if (isNoSpace(error)) return wal.#breakOff([], error)
+      await wal.#unlock()
       throw error
     })
-    const last = store === null ? 0n : await lastSequence(store).catch(closeAndThrow(store, options.directory))
-    const { flushedSequence, keptBytesMax = 0 } = options
-    const wal = new Wal(options, reserve, store, last > flushedSequence ? last : flushedSequence)
-    // Damage in flushed records must not stop a start.
-    const first = store !== null && wal.#keepLimits.length > 0 ? await firstHead(store, 1n).catch(() => null) : null
-    if (first !== null && first.sequence <= flushedSequence) wal.#firstSequence = first.sequence
+    const { firstSequence = null, lastSequence = 0n } = wal.#segments ?? {}
+    wal.#acknowledgedSequence = lastSequence > flushedSequence ? lastSequence : flushedSequence
+    wal.#nextSequence = wal.#acknowledgedSequence + 1n
+    const hasKept = wal.#keepLimits.length > 0 && firstSequence !== null && firstSequence <= flushedSequence
+    if (hasKept) wal.#firstSequence = firstSequence
     if (keptBytesMax > 0) await wal.truncate(flushedSequence)
     return wal
   }
 
-  /**
-   * Makes a new WAL of records that were written elsewhere. Each array is one record. The sequences must be ascending.
-   */
-  static async restore(directory: string, records: AsyncIterable<Uint8Array>): Promise<void> {
-    const store = await openStore(directory)
-    try {
-      let group: Uint8Array[] = []
-      let byteCount = 0
-      const put = () => store.put(sequenceKey(readRecordHead(group[group.length - 1]).sequence), Buffer.concat(group))
-      for await (const record of records) {
-        group.push(record)
-        byteCount += record.length
-        if (byteCount < READ_BYTES) continue
-        await put()
-        group = []
-        byteCount = 0
-      }
-      if (group.length > 0) await put()
-      await store.put(PROBE_KEY, new Uint8Array(1), { sync: true })
-    } catch (error) {
-      throw error instanceof HyperbyteError ? error : translateLevelError(error, `cannot write ${directory}`)
-    } finally {
-      await store.close()
-    }
+  async #openFirst(): Promise<void> {
+    const { directory, flushedSequence } = this.#options
+    const convert = (after: bigint): Promise<void> =>
+      this.#convert(streamOldWal(directory, after, () => this.#reserve.giveUp('all but the registry')))
+    // Neither damage in flushed records nor their size may stop a start.
+    if (isOldWal(directory) && this.#keepLimits.length > 0) await convert(0n).catch(() => {})
+    if (isOldWal(directory)) await convert(flushedSequence)
+    await this.#openSegments()
+  }
+
+  #convert(items: AsyncIterable<StoredItem> | Iterable<StoredItem>): Promise<void> {
+    const { directory, lockOut = async () => {} } = this.#options
+    return convertOld(directory, items, lockOut)
+  }
+
+  async #openSegments(): Promise<Segments> {
+    const { directory, durability, lockOut } = this.#options
+    await markSegments(directory)
+    await lockOut?.()
+    const segments = await Segments.open(directory, durability === 'every_write')
+    this.#segments = segments
+    if (this.isKept) this.#place = new StorePlace('the WAL', directory, MARKER, () => segments.isWhole()).holdAnchor()
+    return segments
   }
 
   get isKept(): boolean {
@@ -208,10 +203,6 @@ export class Wal {
   async checkPlace(): Promise<void> {
     await this.#place?.look()
     if (this.placeFault !== null) this.#isBroken = true
-  }
-
-  #notePlace(): void {
-    if (this.isKept) this.#place = new StorePlace('the WAL', this.#options.directory)
   }
 
   /** The WAL refuses rows. It accepts drops and deletes, because they free space. */
@@ -287,75 +278,64 @@ export class Wal {
    */
   async *replay(): AsyncGenerator<ReplayedRecord | LostRecords> {
     const { flushedSequence, witness } = this.#options
-    const promisedSequence = witness?.isKnown ? witness.promisedSequence : null
+    // After a power loss, the witness may be a second behind the frames.
+    const synced = this.#segments?.syncedSequence ?? 0n
+    const promised = witness?.isKnown ? witness.promisedSequence : null
+    const promisedSequence = promised !== null && synced > promised ? synced : promised
     const bounds = { flushedSequence, promisedSequence, acknowledgedSequence: witness?.acknowledgedSequence ?? 0n }
     let lastSequence = flushedSequence
-    for await (const item of replayGroups(this.#groups(flushedSequence), bounds)) {
+    for await (const item of replayRecords(this.#items(flushedSequence), bounds)) {
       if (item.kind === 'record') {
         lastSequence = item.sequence
         this.#noteWritten(lastSequence, item.bytes.length)
       }
       if (item.kind === 'lost' && item.isPromised) lastSequence = item.lastSequence
-      if (item.kind === 'lost' && !item.isPromised) await this.#store?.clear({ gt: sequenceKey(lastSequence) })
       yield item
     }
     this.#acknowledgedSequence = lastSequence
     this.#nextSequence = lastSequence + 1n
     if (this.#options.keptBytesMax) this.#recent = new RecentRecords(lastSequence)
-    // At its start, LevelDB has rewritten and synced all records that it found.
-    this.#noteSynced(lastSequence)
+    await this.#segments?.cutBehind(lastSequence).catch((cause) => this.#breakOff([], cause))
+    if (!this.#isBroken) this.#noteSynced(lastSequence)
     if (witness?.isKnown === false) await witness.sync()
   }
 
-  async *#groups(after: bigint): AsyncGenerator<StoredGroup> {
+  async *#items(after: bigint): AsyncGenerator<StoredItem> {
     const { directory } = this.#options
-    const first = sequenceKey(after + 1n)
     try {
-      const entries = this.#store?.iterator({ gte: first }) ?? (await readEntries(directory, first))
-      for await (const [key, bytes] of entries) {
-        if (isSequenceKey(key)) yield { sequence: Buffer.from(key).readBigUInt64BE(0), bytes }
-      }
+      yield* this.#segments?.items(after) ?? (await readWal(directory, after)).items
     } catch (cause) {
-      throw translateLevelError(cause, `cannot read ${directory}`)
+      throw translateDiskError(cause, `cannot read ${directory}`)
     }
   }
 
-  /** Returns the groups of records behind `after` as they are stored, before the replay. */
+  /** Returns the good records behind `after`, before the replay. */
   async *stored(after: bigint): AsyncGenerator<Uint8Array> {
-    for await (const { bytes } of this.#groups(after)) yield bytes
+    for await (const item of this.#items(after)) if (item.kind === 'record') yield item.bytes
   }
 
   /** Returns the records that are acknowledged now. Later writes and truncations do not change it. */
   snapshot(): WalSnapshot {
-    const store = this.#store
-    if (store?.status !== 'open') throw this.#refusedError()
-    const snapshot = store.snapshot()
-    this.#snapshotCount++
-    let isClosed = false
+    if (this.#segments === null) throw this.#refusedError()
+    const hold = this.#segments.hold()
     const lastSequence = this.#acknowledgedSequence
+    const items = (after: bigint) => this.#items(after > hold.after ? after : hold.after)
     return {
       lastSequence,
       async *records(after) {
-        const range = {
-          gt: sequenceKey(after),
-          lte: sequenceKey(lastSequence),
-          snapshot,
-          highWaterMarkBytes: READ_BYTES,
+        if (after >= lastSequence) return
+        for await (const item of items(after)) {
+          if (item.sequence > lastSequence) return
+          if (item.kind === 'record') yield item.bytes
         }
-        for await (const [, group] of store.iterator(range)) yield group
       },
-      close: async () => {
-        if (!isClosed) this.#snapshotCount--
-        isClosed = true
-        await snapshot.close()
-      },
+      close: hold.release,
     }
   }
 
   /**
-   * Removes all records up to and including `sequence`, except those that are kept, and frees their disk space. The
-   * kept ones take at most half as much space as is free, and none is kept when the WAL is broken. Without this, LevelDB would keep deleted
-   * records until later ones push them out. Takes about 0.1 s for 60 MB, in the background.
+   * Removes all records up to and including `sequence`, except those that are kept. The kept ones take at most half as much space as is
+   * free, and none is kept when the WAL is broken.
    */
   async truncate(sequence: bigint): Promise<void> {
     this.#flushedSequence = sequence
@@ -364,7 +344,7 @@ export class Wal {
     if (end > this.#truncatedSequence) {
       this.#truncatedSequence = end
       // If a full disk refuses this, it is done after the WAL has been opened again.
-      if (!this.#isBroken) await this.#removeRecords().catch((cause) => this.#breakOff([], cause))
+      if (!this.#isBroken) await this.#segments!.removeUpTo(end).catch((cause) => this.#breakOff([], cause))
     }
     let kept = 0
     while (kept < this.#bytesBySequence.length && this.#bytesBySequence[kept].sequence <= sequence) {
@@ -396,11 +376,9 @@ export class Wal {
     const limits = this.#keepLimits
     if (limits.length === 0 || this.#isBroken) return { end: flushed, keptByteCount: 0 }
     const bounds = { truncated: this.#truncatedSequence, flushed, limits, nowNs: this.#options.nowNs() }
-    const store = this.#store!
-    return await planCut(store, { roomBytes: await this.#shareOfRoom(), ...bounds })
+    return await planCut(this.#segments!, { roomBytes: await this.#shareOfRoom(), ...bounds })
   }
 
-  /** To remove some records, LevelDB writes those beside them anew. */
   async #shareOfRoom(): Promise<number> {
     const { blocks, bavail, bsize } = await statfs(this.#options.directory)
     // Some file systems do not report their size.
@@ -408,8 +386,8 @@ export class Wal {
   }
 
   /**
-   * Tries to repair a broken WAL. On a full disk, it uses the space of the reserve. It reopens the store, removes
-   * records that were never acknowledged, and does one synced write. Returns true when records can be written again.
+   * Tries to repair a broken WAL. On a full disk, it uses the space of the reserve. It removes the truncated records and those that were
+   * never acknowledged, and does one synced write. Returns true when records can be written again.
    */
   reopen(): Promise<boolean> {
     this.#reopening ??= this.#reopen().finally(() => {
@@ -421,16 +399,13 @@ export class Wal {
   async #reopen(): Promise<boolean> {
     while (this.#writing !== null) await this.#writing
     if (!this.#isBroken) return true
-    // If its disk was unmounted, LevelDB would begin a new store below the mount point.
+    // If its disk was unmounted, new segments would be below the mount point.
     await this.checkPlace()
     if (this.placeFault !== null) return false
     try {
-      await stat(this.#options.directory)
-      await checkNotReadOnly(path.join(this.#options.directory, 'CURRENT'))
-      await this.#waitForReaders()
-      await this.#openAgain().catch(async (error) => {
-        if (!(await this.#reserve.giveUp('all but the registry')) && !(await this.#leaveFlushedStore())) throw error
-        await this.#openAgain()
+      await this.#mend().catch(async (error) => {
+        if (!(await this.#reserve.giveUp('all but the registry'))) throw error
+        await this.#mend()
       })
     } catch (error) {
       this.#reserve.noteRefusal(error)
@@ -441,69 +416,24 @@ export class Wal {
     return true
   }
 
-  /**
-   * Closes the store until `reopen`. On a full disk, an open one merges its tables again and again, and each time leaves half of the
-   * result there.
-   */
+  async #mend(): Promise<void> {
+    const { directory } = this.#options
+    if (this.#segments === null && isOldWal(directory)) {
+      await this.truncate(this.#flushedSequence)
+      await this.#convert((await readOldWal(directory, this.#truncatedSequence)).items)
+    }
+    const segments = this.#segments ?? (await this.#openSegments())
+    await segments.cutBehind(this.#acknowledgedSequence)
+    await segments.removeUpTo(this.#truncatedSequence)
+    await segments.outwaitHolds()
+    await probeDisk(directory)
+  }
+
+  /** Breaks the WAL until `reopen`, so that a truncation keeps no record. */
   async rest(): Promise<void> {
     await this.#reopening
     this.#isBroken = true
     while (this.#writing !== null) await this.#writing
-    await this.#waitForReaders()
-    await this.#store?.close()
-    this.#store = null
-    await removeUnused(this.#options.directory).catch(() => {})
-  }
-
-  /** A backup reads its snapshot within moments, and cannot go on when the store is closed. One that hangs has to begin anew. */
-  async #waitForReaders(): Promise<void> {
-    for (let waitedMs = 0; this.#snapshotCount > 0 && waitedMs < READERS_WAIT_MS_MAX; waitedMs += READERS_LOOK_MS) {
-      await sleep(READERS_LOOK_MS)
-    }
-  }
-
-  /**
-   * When all records are in Parquet files, replaces the store by a new one, which needs no space for the old one's files.
-   */
-  async #leaveFlushedStore(): Promise<boolean> {
-    if (this.#truncatedSequence < this.#acknowledgedSequence) return false
-    const { directory, witness } = this.#options
-    await this.#store?.close()
-    this.#store = null
-    this.#place = null
-    await rename(directory, flushedStoreOf(directory))
-    await mkdir(directory).catch(async (error) => {
-      await rename(flushedStoreOf(directory), directory)
-      throw error
-    })
-    witness?.moved(directory)
-    await rm(flushedStoreOf(directory), { recursive: true })
-    return true
-  }
-
-  async #openAgain(): Promise<void> {
-    await this.#store?.close()
-    this.#store = null
-    this.#store = await openStore(this.#options.directory, this.#reserve)
-    this.#notePlace()
-    // The key is after all records, where it gives LevelDB no reason to merge files.
-    const probeKey = Buffer.concat([sequenceKey(this.#acknowledgedSequence), PROBE_KEY])
-    await this.#store.put(probeKey, new Uint8Array(4096), { sync: true })
-    await this.#store.clear({ gt: sequenceKey(this.#acknowledgedSequence) })
-    if (this.#truncatedSequence > 0n) await this.#removeRecords()
-  }
-
-  /**
-   * Deletes the truncated records. They must be in one of LevelDB's files first: a compaction drops deleted records of
-   * older files, but writes out everything that is in memory. The range after the last key has no files, so compacting
-   * it only writes out the memory.
-   */
-  async #removeRecords(): Promise<void> {
-    const store = this.#store!
-    const highest = sequenceKey(this.#truncatedSequence)
-    await store.compactRange(BEHIND_ALL_KEYS, BEHIND_ALL_KEYS)
-    await store.clear({ gt: PROBE_KEY, lte: highest })
-    await store.compactRange(sequenceKey(0n), highest)
   }
 
   /**
@@ -522,7 +452,9 @@ export class Wal {
       await this.#sync()
       this.#unsyncedTimer = null
     }
-    await this.#store?.close()
+    await this.#segments?.close()
+    this.#place?.close()
+    await this.#unlock()
     await this.#options.witness?.close()
   }
 
@@ -535,12 +467,12 @@ export class Wal {
       const group = this.#takeGroup()
       const isSynced = this.#options.durability === 'every_write'
       const last = group[group.length - 1].sequence
-      const bytes = joinRecords(group)
+      const byteCount = group.reduce((sum, { bytes }) => sum + bytes.length, 0)
       const startedMs = monotonicMs()
       try {
         // Without a reserve the disk is full. Then these are records of changes that free space.
-        if (this.#reserve.isWhole && !this.#reserve.cover(bytes.length)) await this.#reserve.grow(bytes.length)
-        await this.#store!.put(sequenceKey(last), bytes, { sync: isSynced })
+        if (this.#reserve.isWhole && !this.#reserve.cover(byteCount)) await this.#reserve.grow(byteCount)
+        await this.#segments!.append(group, this.#syncedSequence)
       } catch (cause) {
         this.#pendingByteCount = 0
         this.#breakOff([...group, ...this.#pending.splice(0)], cause)
@@ -548,8 +480,8 @@ export class Wal {
       }
       this.appendCount++
       this.appendMs += monotonicMs() - startedMs
-      this.#noteWritten(last, bytes.length)
-      this.#recent?.add(group, bytes)
+      this.#noteWritten(last, byteCount)
+      this.#recent?.add(group)
       if (isSynced) this.fsyncCount++
       else this.#syncLater()
       this.#noteSynced(isSynced ? last : this.#syncedSequence)
@@ -583,14 +515,10 @@ export class Wal {
     this.#unsyncedTimer.unref()
   }
 
-  /**
-   * A synced write of LevelDB syncs only the log file that it writes to. The file before, which was closed when it was
-   * full, may still be only in the system's memory. A power loss would then leave a gap, so this syncs every log file.
-   */
   async #sync(): Promise<void> {
     const sequence = this.#acknowledgedSequence
     try {
-      await syncLogFiles(this.#options.directory)
+      await (this.#segments?.sync() ?? syncFiles(this.#options.directory))
       this.fsyncCount++
       if (sequence > this.#syncedSequence) this.#noteSynced(sequence)
     } catch (cause) {
@@ -615,77 +543,4 @@ export class Wal {
     this.#bytesBySequence.push({ sequence, byteCount })
     this.byteCount += byteCount
   }
-}
-
-async function syncLogFiles(directory: string): Promise<void> {
-  for (const name of await readdir(directory)) {
-    if (!name.endsWith('.log')) continue
-    await syncPath(path.join(directory, name)).catch((error: NodeJS.ErrnoException) => {
-      // LevelDB has removed the file, because its records are in a synced table.
-      if (error.code !== 'ENOENT') throw error
-    })
-  }
-}
-
-export async function openStore(
-  directory: string,
-  reserve = new Reserve(path.dirname(directory)),
-): Promise<LevelStore> {
-  const isNew = !(await readdir(directory).catch(() => [] as string[])).includes('CURRENT')
-  const options = { compression: false, writeBufferSize: LEVELDB_BUFFER_BYTES, maxFileSize: LEVELDB_FILE_BYTES }
-  const store = await openLevelDb(directory, options, () => reserve.giveUp('all but the registry'))
-  if (!isNew) return store
-  try {
-    // Without a first synced write, a new store cannot be opened after a power loss.
-    await store.put(PROBE_KEY, new Uint8Array(1), { sync: true })
-    await syncPath(directory)
-    await syncPath(path.dirname(directory))
-    return store
-  } catch (cause) {
-    await store.close()
-    throw translateLevelError(cause, `cannot write ${directory}`)
-  }
-}
-
-/** LevelDB reads its tables only when it needs them. */
-function closeAndThrow(store: LevelStore, directory: string): (cause: unknown) => Promise<never> {
-  return async (cause) => {
-    await store.close()
-    throw translateLevelError(cause, `cannot read ${directory}`)
-  }
-}
-
-async function lastSequence(store: LevelStore): Promise<bigint> {
-  for await (const key of store.keys({ reverse: true, limit: 2 })) {
-    if (isSequenceKey(key)) return Buffer.from(key).readBigUInt64BE(0)
-  }
-  return 0n
-}
-
-function joinRecords(group: readonly PendingAppend[]): Uint8Array {
-  if (group.length === 1) return group[0].bytes
-  const joined = Buffer.allocUnsafe(group.reduce((sum, { bytes }) => sum + bytes.length, 0))
-  let at = 0
-  for (const { bytes } of group) {
-    joined.set(bytes, at)
-    at += bytes.length
-  }
-  return joined
-}
-
-/** Keeps the remaining WAL in memory. */
-async function readEntries(directory: string, first: Uint8Array): Promise<[Uint8Array, Uint8Array][]> {
-  const { entries } = await readLevelDb(directory, (key) => Buffer.compare(key, first) >= 0)
-  return entries.map(({ key, value }) => [key, value])
-}
-
-function flushedStoreOf(directory: string): string {
-  return `${directory}.flushed`
-}
-
-/** Returns the size of a directory's files in bytes, for reports. */
-export async function directoryBytes(directory: string): Promise<number> {
-  let sum = 0
-  for (const name of await readdir(directory)) sum += (await stat(path.join(directory, name))).size
-  return sum
 }

@@ -1,10 +1,10 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { Level } from 'level'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EXIT_CODES } from '../../../src/cli/failure/exit-codes.js'
 import { inspectWal } from '../../../src/engine/index.js'
+import { addDamagedRecord } from '../../engine/wal/stored-frames.js'
 import { outcomeOf, requireBuild, spawnBin } from '../../support/built-bin.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
@@ -243,10 +243,5 @@ test('a torn log is told, and cut after a copy', async () => {
 /** A record that ends too soon, behind the last good one. */
 async function tearLog(dataDir: string): Promise<void> {
   const { lastSequence } = await inspectWal(dataDir, () => {})
-  const views = { keyEncoding: 'view', valueEncoding: 'view' } as const
-  const store = new Level<Uint8Array, Uint8Array>(path.join(dataDir, 'wal'), views)
-  const key = Buffer.alloc(8)
-  key.writeBigUInt64BE(lastSequence + 1n)
-  await store.put(key, Buffer.from([200, 0, 0, 0, 1, 2, 3]))
-  await store.close()
+  addDamagedRecord(path.join(dataDir, 'wal'), lastSequence + 1n)
 }

@@ -4,11 +4,11 @@ import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { rewriteRegistry } from '../../../src/engine/index.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
-import { sequenceKey } from '../../../src/engine/wal/sequence-key.js'
-import { openStore, Wal } from '../../../src/engine/wal/wal.js'
+import { Wal } from '../../../src/engine/wal/wal.js'
 import { FEED, openSource, readFeed, readPage } from '../../operations/changes/open-feed.js'
 import { openAt, TEST_NOW_NS } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
+import { removeFrame } from '../wal/stored-frames.js'
 
 const HOUR_NS = 3_600_000_000_000n
 
@@ -98,7 +98,6 @@ test('the size cuts the WAL before an infinite age does, but not what a cluster 
   ]) {
     const source = await openSource({ changeFeed: { ageMsMax: Infinity, byteCountMax: 250_000 }, keptLogBytesMax })
     for (let i = 0; i < 7; i++) await source.now.write(`cpu v="${randomBytes(50_000).toString('hex')}" ${i}`)
-    // LevelDB measures only its tables, and writes one at a start.
     source.now = await source.now.reopen()
     await source.now.write('cpu w=1 1')
     await source.now.engine.flush()
@@ -177,8 +176,7 @@ test('a kept record that is missing ends the feed after the records before it', 
   const source = await openSource()
   for (const i of [1, 2, 3]) await source.now.write(`cpu v=${i} ${i}`)
   await source.now.engine.close()
-  const store = await openStore(path.join(source.now.dataDir, 'wal'))
-  await store.del(sequenceKey(2n)).finally(() => store.close())
+  removeFrame(path.join(source.now.dataDir, 'wal'), 2n)
   source.now = await source.now.reopen()
   const first = await readPage(source.now.engine, 'oldest')
   if (first.kind === 'gone') throw new Error(first.cause)

@@ -10,7 +10,7 @@ let dataDir: string
 
 beforeEach(async () => {
   dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-reserve-'))
-  await mkdir(path.join(dataDir, 'wal'))
+  await mkdir(path.join(dataDir, 'meta'))
 })
 
 afterEach(async () => {
@@ -22,17 +22,18 @@ async function reservedBytes(): Promise<number> {
 }
 
 function putLog(byteCount: number): Promise<void> {
-  return writeFile(path.join(dataDir, 'wal', '000003.log'), new Uint8Array(byteCount))
+  return writeFile(path.join(dataDir, 'meta', '000003.log'), new Uint8Array(byteCount))
 }
 
-test('the reserve is never smaller than the logs and what is about to be logged', async () => {
+test("the reserve has room for the registry's logs, and for a flush of up to 4 MiB of the WAL", async () => {
+  await putLog(2 * MIB)
   const reserve = new Reserve(dataDir)
   expect(await reserve.restore()).toBe(true)
-  for (let logged = 0; logged < 5 * MIB; logged += 300_000) {
-    await putLog(logged)
+  for (let written = 300_000; written < 12 * MIB; written += 300_000) {
     if (!reserve.cover(300_000)) await reserve.grow(300_000)
-    expect(await reservedBytes()).toBeGreaterThanOrEqual(logged + 300_000)
+    expect(await reservedBytes()).toBeGreaterThanOrEqual(2 * MIB + Math.min(written, 4 * MIB))
   }
+  expect(await reservedBytes()).toBe(7 * MIB)
 })
 
 test('a reserve that was given up is no reserve until it is restored', async () => {
@@ -59,11 +60,11 @@ test('the reserve has empty files, whose inodes serve for a start, and a part of
   expect(await spareCount()).toBe(10)
 })
 
-test.each([6, 40])('the room for %i MiB of logs that are gone is given back', async (mebibytes) => {
+test('the room for a flush is given back', async () => {
   const reserve = new Reserve(dataDir)
   await reserve.restore()
-  await reserve.grow(mebibytes * MIB)
-  expect(await reservedBytes()).toBeGreaterThan(mebibytes * MIB)
+  await reserve.grow(6 * MIB)
+  expect(await reservedBytes()).toBeGreaterThan(4 * MIB)
   expect(await reserve.restore()).toBe(true)
   expect(await reservedBytes()).toBe(MIB)
 })

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { Level } from 'level'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { inspectWal, readRecordHead, repairStores, splitRecords } from '../../../src/engine/index.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { addDamagedRecord } from '../wal/stored-frames.js'
 
 let db: TestEngine
 
@@ -104,20 +104,12 @@ test('the log of a closed directory is read record by record', async () => {
 test('a torn tail is found, and left out by a repair; what was before it is still there', async () => {
   await db.engine.close()
   const { lastSequence } = await inspectWal(db.dataDir, () => {})
-  await putRaw(path.join(db.dataDir, 'wal'), lastSequence + 1n, Buffer.from([200, 0, 0, 0, 1, 2, 3]))
+  const lostByteCount = addDamagedRecord(path.join(db.dataDir, 'wal'), lastSequence + 1n)
   const { damage } = await inspectWal(db.dataDir, () => {})
-  expect(damage).toMatchObject({ lastGoodSequence: lastSequence, lostByteCount: 7 })
+  expect(damage).toMatchObject({ lastGoodSequence: lastSequence, lostByteCount })
   const repair = await repairStores(db.dataDir, new Date(0))
   expect(existsSync(repair!.copies[0])).toBe(true)
   expect(await inspectWal(db.dataDir, () => {})).toMatchObject({ damage: null, lastSequence })
   expect(await repairStores(db.dataDir, new Date(0))).toBe(null)
   db = await db.reopen()
 })
-
-async function putRaw(directory: string, sequence: bigint, bytes: Uint8Array): Promise<void> {
-  const store = new Level<Uint8Array, Uint8Array>(directory, { keyEncoding: 'view', valueEncoding: 'view' })
-  const key = Buffer.alloc(8)
-  key.writeBigUInt64BE(sequence)
-  await store.put(key, bytes)
-  await store.close()
-}

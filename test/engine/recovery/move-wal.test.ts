@@ -52,7 +52,7 @@ async function expectRows(count: number, walPath?: string, dataDir?: string): Pr
 test('a WAL with unflushed rows moves to a disk, to another one, and back', async () => {
   await writeAndKill('', 1)
   await writeAndKill(at('a'), 2)
-  expect([existsSync(at('data', 'wal')), existsSync(at('a', 'wal', 'CURRENT'))]).toEqual([false, true])
+  expect([existsSync(at('data', 'wal')), existsSync(at('a', 'wal', 'SEGMENTS'))]).toEqual([false, true])
   await writeAndKill(at('b'), 3)
   await expectRows(3, '')
   expect([await readdir(at('a')), await readdir(at('b'))]).toEqual([[], []])
@@ -157,15 +157,16 @@ needs('mount').test.for(['a', 'data'])(
 test('a disk that is unmounted under a running server gets no new WAL in its place', async () => {
   const { engine, ask, write } = await open(at('a'))
   await ask('CREATE DATABASE db', '')
+  await write('m v=1 0')
   await rename(at('a'), at('away'))
   await mkdir(at('a'))
-  let count = 0
+  let count = 1
   const writeNext = () =>
-    write(`m v=1,s="${'x'.repeat(500_000)}" ${count}`).then(
+    write(`m v=1,s="${randomBytes(250_000).toString('hex')}" ${count}`).then(
       () => ++count > 0,
       () => false,
     )
-  // LevelDB notices it when it begins its next file.
+  // The WAL notices it when it begins its next segment.
   await expect.poll(writeNext, { interval: 1 }).toBe(false)
   // A change tries to reopen the WAL at once.
   await expect(ask('DELETE FROM m WHERE time < 0')).rejects.toThrow()
@@ -192,7 +193,7 @@ test.each([
     'replaced',
   ],
   ['emptied in the data directory', 'data', () => emptied(at('data', 'wal')), 'removed or unmounted'],
-  ['left without its log', 'data', () => emptied(at('data', 'wal'), /\.log$/), 'partly removed'],
+  ['left without its segments', 'data', () => emptied(at('data', 'wal'), /\.seg$/), 'partly removed'],
 ])('when the WAL is %s under a running server, it flushes and refuses writes', async (_, home, harm, cause) => {
   const { engine, ask, write } = await open(at(home))
   await ask('CREATE DATABASE db', '')

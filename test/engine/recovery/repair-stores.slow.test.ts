@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { inspectWal, repairStores } from '../../../src/engine/index.js'
+import { convertToOld } from '../../../src/engine/wal/wal-folder.js'
 import { openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 const POINT_COUNT = 40
@@ -36,9 +37,6 @@ const flip: Damage = async (file) => {
 }
 
 test.each([
-  ['no CURRENT', 'wal', /^CURRENT$/, remove],
-  ['no MANIFEST', 'wal', /^MANIFEST/, remove],
-  ['a cut MANIFEST', 'wal', /^MANIFEST/, cut],
   ['no CURRENT', 'meta', /^CURRENT$/, remove],
   ['no MANIFEST', 'meta', /^MANIFEST/, remove],
   ['a cut MANIFEST', 'meta', /^MANIFEST/, cut],
@@ -70,7 +68,7 @@ test.each(['wal', 'meta'])(
     const dataDir = await mkdtemp(path.join(folder, 'damaged-'))
     await cp(path.join(folder, 'whole'), dataDir, { recursive: true })
     const names = await readdir(path.join(dataDir, store))
-    await flip(path.join(dataDir, store, names.find((each) => each.endsWith('.log'))!))
+    await flip(path.join(dataDir, store, names.find((each) => /\.(log|seg)$/.test(each))!))
     const repair = await repairStores(dataDir, new Date(0))
     expect(repair?.losses.length).toBeGreaterThan(0)
     expect(await repairStores(dataDir, new Date(0))).toBe(null)
@@ -82,13 +80,13 @@ test.each(['wal', 'meta'])(
 )
 
 test.each([
-  ['wal', [/\.ldb is missing$/, /^the records 41 to 80 are lost$/], POINT_COUNT],
+  ['wal', [/^the records 41 to 80 are lost$/], POINT_COUNT],
   [
     'meta',
     [/\.ldb is missing$/, /^the registry does not know a data file with 40 rows, now in .*damaged; .*hyperbyte import/],
     POINT_COUNT,
   ],
-])('a missing table of %s costs what was in it, and the repair says how much', async (store, losses, count) => {
+])('a missing file of %s costs what was in it, and the repair says how much', async (store, losses, count) => {
   const [opened, dataDir] = await Promise.all(['opened-', 'damaged-'].map((name) => mkdtemp(path.join(folder, name))))
   await cp(path.join(folder, 'whole'), opened, { recursive: true })
   // LevelDB makes tables of its logs when it opens.
@@ -105,12 +103,10 @@ test.each([
   await repaired.engine.close()
 })
 
-test('a table of the WAL that was cut off: the start is refused and names the command, which saves its beginning', async () => {
-  const [opened, dataDir] = await Promise.all(['opened-', 'damaged-'].map((name) => mkdtemp(path.join(folder, name))))
-  await cp(path.join(folder, 'whole'), opened, { recursive: true })
-  const running = await openAt(opened, {})
-  await cp(opened, dataDir, { recursive: true })
-  await running.engine.close()
+test('a table of an old WAL that was cut off: the start is refused and names the command, which saves its beginning', async () => {
+  const dataDir = await mkdtemp(path.join(folder, 'damaged-'))
+  await cp(path.join(folder, 'whole'), dataDir, { recursive: true })
+  await convertToOld(path.join(dataDir, 'wal'))
   const table = await largestTable(path.join(dataDir, 'wal'))
   await truncate(table, (await stat(table)).size - 100)
   await expect(openAt(dataDir, {})).rejects.toMatchObject({
@@ -145,7 +141,9 @@ test.each(['wal', 'meta'])(
 )
 
 async function largestTable(store: string): Promise<string> {
-  const tables = (await readdir(store)).filter((name) => name.endsWith('.ldb')).map((name) => path.join(store, name))
+  const tables = (await readdir(store))
+    .filter((name) => /\.(ldb|seg)$/.test(name))
+    .map((name) => path.join(store, name))
   const sizes = await Promise.all(tables.map(async (table) => (await stat(table)).size))
   return tables[sizes.indexOf(Math.max(...sizes))]
 }

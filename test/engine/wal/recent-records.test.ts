@@ -14,23 +14,23 @@ function record(sequence: bigint, origin: bigint | null = null) {
 
 test('records are found by what comes before them, as long as there is room', () => {
   const recent = new RecentRecords(4n)
-  const large = new Uint8Array(9 * 2 ** 20)
-  const small = record(7n)
+  const large = (sequence: bigint) => ({ sequence, bytes: Buffer.concat([record(sequence).bytes], 9 * 2 ** 20) })
   // Comparing millions of bytes takes minutes.
-  const behind = (sequence: bigint) => recent.behind(sequence)?.map((bytes) => (bytes === large ? 'large' : 'small'))
+  const behind = (sequence: bigint) =>
+    recent.behind(sequence)?.map((bytes) => (bytes.length > 2 ** 20 ? 'large' : 'small'))
   expect([behind(3n), behind(4n)]).toEqual([undefined, []])
-  recent.add([record(5n), record(6n)], large)
-  recent.add([small], small.bytes)
+  recent.add([record(5n), large(6n)])
+  recent.add([record(7n)])
   expect([4n, 5n, 6n, 7n].map(behind)).toEqual([['large', 'small'], ['large', 'small'], ['small'], []])
 
-  recent.add([record(8n)], large)
+  recent.add([large(8n)])
   expect([5n, 6n].map(behind)).toEqual([undefined, ['small', 'large']])
 })
 
 test('what a node received from another one is not for others', () => {
   const recent = new RecentRecords(4n)
   expect(recent.sharedSequence).toBe(4n)
-  recent.add([record(5n), record(6n, 2n)], new Uint8Array(1))
-  recent.add([record(7n, 2n)], new Uint8Array(1))
+  recent.add([record(5n), record(6n, 2n)])
+  recent.add([record(7n, 2n)])
   expect(recent.sharedSequence).toBe(5n)
 })

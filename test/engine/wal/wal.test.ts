@@ -1,11 +1,13 @@
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { appendFileSync, copyFileSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { Level } from 'level'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Witness } from '../../../src/engine/leveldb/witness.js'
 import { type Durability, Wal } from '../../../src/engine/wal/wal.js'
+import { readWal } from '../../../src/engine/wal/wal-folder.js'
 import { encodeRecord } from '../../../src/engine/wal/wal-record.js'
+import { changeFrame, removeFrame, segmentsIn } from './stored-frames.js'
 
 let directory: string
 
@@ -44,19 +46,6 @@ async function replayed(wal: Wal): Promise<(bigint | string)[]> {
   return items
 }
 
-/** Changes the store behind the log's back. */
-async function tamper(change: (store: Level<Uint8Array, Uint8Array>) => Promise<void>): Promise<void> {
-  const store = new Level<Uint8Array, Uint8Array>(directory, { keyEncoding: 'view', valueEncoding: 'view' })
-  await change(store)
-  await store.close()
-}
-
-function key(sequence: bigint): Uint8Array {
-  const bytes = Buffer.alloc(8)
-  bytes.writeBigUInt64BE(sequence)
-  return bytes
-}
-
 test('appends of many callers share fsyncs, resolve in order and are replayed in order', async () => {
   const wal = await open()
   const order: bigint[] = []
@@ -86,24 +75,102 @@ test('a lost record in the middle is told, and the records behind it are kept', 
   const wal = await open()
   for (let i = 0; i < 5; i++) await wal.append(record('db'))
   await wal.close()
-  await tamper((store) => store.del(key(3n)))
+  removeFrame(directory, 3n)
   const again = await open()
   expect(await replayed(again)).toEqual([1n, 2n, 'lost 3-3', 4n, 5n])
   expect(await again.append(record('db'))).toBe(6n)
   await again.close()
 })
 
-test('one flipped bit costs one record, also in the middle of a group', async () => {
+test('a flipped bit anywhere in a frame costs one record, also in the middle of a group', async () => {
   const wal = await open()
-  await Promise.all([1, 2, 3, 4].map((i) => wal.append(record(`db${i}`))))
+  await Promise.all([1, 2, 3, 4].map((i) => wal.append(record(`db${i}`.repeat(9)))))
   await wal.close()
-  await tamper(async (store) => {
-    const bytes = (await store.get(key(4n)))!.slice()
-    bytes[bytes.length / 2 - 3] ^= 4
-    await store.put(key(4n), bytes)
-  })
+  const [segment] = segmentsIn(directory)
+  copyFileSync(segment, `${directory}.whole`)
+  const results = new Set<string>()
+  for (let at = 0, isInside = true; isInside; at++) {
+    copyFileSync(`${directory}.whole`, segment)
+    changeFrame(directory, 2n, (frame) => {
+      isInside = at + 1 < frame.length
+      return frame.map((byte, i) => (i === at ? byte ^ (1 << (at % 8)) : byte))
+    })
+    const items: (bigint | string)[] = []
+    for (const item of (await readWal(directory, 0n)).items)
+      items.push(item.kind === 'record' ? item.sequence : 'damage')
+    results.add(items.join())
+  }
+  // Another distance can find the same bytes.
+  results.delete('1,2,3,4')
+  expect([...results]).toEqual(['1,damage,3,4'])
   const again = await open()
   expect(await replayed(again)).toEqual([1n, 'lost 2-2', 3n, 4n])
+  await again.close()
+})
+
+test.each([
+  ['half a frame', (frame: Buffer) => frame.subarray(0, frame.length - 3)],
+  ['half a header', (frame: Buffer) => frame.subarray(0, 9)],
+  ['zeros', (frame: Buffer) => Buffer.alloc(frame.length)],
+  ['a header and zeros', (frame: Buffer) => frame.fill(0, 28)],
+])('a write that a crash has torn to %s is no loss, and the next start removes it', async (_, tear) => {
+  const wal = await openWitnessed('boot')
+  await replayed(wal)
+  await wal.append(record('first'))
+  const witness = readFileSync(path.join(directory, 'witness'))
+  const [segment] = segmentsIn(directory)
+  const { size } = statSync(segment)
+  await wal.append(record('torn'))
+  await wal.close()
+  changeFrame(directory, 2n, tear)
+  await writeFile(path.join(directory, 'witness'), witness)
+  const again = await openWitnessed('next boot')
+  expect([await replayed(again), statSync(segment).size]).toEqual([[1n], size])
+  expect(await again.append(record('next'))).toBe(2n)
+  await again.close()
+})
+
+test('damage is a loss when a later frame says that the record was synced, also with a witness that is behind', async () => {
+  const wal = await openWitnessed('boot')
+  await replayed(wal)
+  const witness = readFileSync(path.join(directory, 'witness'))
+  for (let i = 0; i < 3; i++) await wal.append(record('db'))
+  await wal.close()
+  changeFrame(directory, 2n, (frame) => frame.fill(0))
+  await writeFile(path.join(directory, 'witness'), witness)
+  const again = await openWitnessed('next boot')
+  expect(await replayed(again)).toEqual([1n, 'lost 2-2', 3n])
+  await again.close()
+})
+
+test('the frame of another segment inside damaged bytes is no record', async () => {
+  const first = await open()
+  for (const name of ['a', 'forged']) await first.append(record(name))
+  await first.close()
+  const foreign = readFileSync(segmentsIn(directory)[0])
+  await rm(directory, { recursive: true })
+  const wal = await open()
+  await wal.append(record('a'))
+  await wal.close()
+  appendFileSync(segmentsIn(directory)[0], foreign)
+  const again = await open()
+  expect(await replayed(again)).toEqual([1n])
+  await again.close()
+})
+
+test.each([
+  ['missing', rmSync, 'lost 3-4'],
+  ['truncated', (file: string) => truncateSync(file, statSync(file).size - 1), 'lost 4-4'],
+])('a segment that is %s costs only its records', async (_, harm, loss) => {
+  for (let run = 0; run < 3; run++) {
+    const wal = await openWitnessed('boot')
+    await replayed(wal)
+    for (let i = 0; i < 2; i++) await wal.append(record('db'))
+    await wal.close()
+  }
+  harm(segmentsIn(directory)[1])
+  const again = await openWitnessed('boot')
+  expect((await replayed(again)).filter((item) => item !== 3n)).toEqual([1n, 2n, loss, 5n, 6n])
   await again.close()
 })
 
@@ -112,10 +179,7 @@ test('a log that ends too early has lost records, and their numbers are not give
   await replayed(wal)
   for (let i = 0; i < 5; i++) await wal.append(record('db'))
   await wal.close()
-  await tamper(async (store) => {
-    await store.del(key(4n))
-    await store.del(key(5n))
-  })
+  for (const sequence of [4n, 5n]) removeFrame(directory, sequence)
   const again = await openWitnessed('next boot')
   expect(await replayed(again)).toEqual([1n, 2n, 3n, 'lost 4-5'])
   expect(await again.append(record('db'))).toBe(6n)
@@ -127,7 +191,7 @@ test('a loss of power leaves the records before a hole, where the mode does not 
   await replayed(wal)
   for (let i = 0; i < 5; i++) await wal.append(record('db'))
   await wal.close()
-  await tamper((store) => store.del(key(3n)))
+  removeFrame(directory, 3n)
   const again = await openWitnessed('next boot', 'os_default')
   expect(await replayed(again)).toEqual([1n, 2n, 'never promised 3-3'])
   expect(await again.append(record('db'))).toBe(3n)
@@ -142,7 +206,7 @@ test('without a loss of power every acknowledged record has to be there, whateve
   await replayed(wal)
   for (let i = 0; i < 5; i++) await wal.append(record('db'))
   await wal.close()
-  await tamper((store) => store.del(key(5n)))
+  removeFrame(directory, 5n)
   const again = await openWitnessed('boot', 'os_default')
   expect(await replayed(again)).toEqual([1n, 2n, 3n, 4n, 'lost 5-5'])
   await again.close()
@@ -153,6 +217,7 @@ test('records of one group that are flushed already are not replayed', async () 
   await Promise.all([1, 2, 3, 4].map((i) => wal.append(record(`db${i}`))))
   await wal.truncate(2n)
   await wal.close()
+  expect((await readWal(directory, 0n)).items).toMatchObject([{ sequence: 3n }, { sequence: 4n }])
   const again = await open(2n)
   expect(await replayed(again)).toEqual([3n, 4n])
   await again.close()

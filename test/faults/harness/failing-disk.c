@@ -80,7 +80,10 @@ ssize_t write(int fd, const void *bytes, size_t count) {
 ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t at) {
   REAL(ssize_t, "pwrite64", int, const void *, size_t, off64_t);
   JUDGE(verdict_of_fd('w', fd), (ssize_t)count, -1);
-  return real(fd, bytes, count, at);
+  ssize_t written = real(fd, bytes, count, at);
+  /* Such a write also syncs, and that part can fail when the file has the bytes. */
+  if (written >= 0 && page != NULL && page[0] != 0 && (fcntl(fd, F_GETFL) & O_DSYNC)) JUDGE(verdict_of_fd('s', fd), written, -1);
+  return written;
 }
 
 ssize_t pwrite(int fd, const void *bytes, size_t count, off_t at) { return pwrite64(fd, bytes, count, at); }

@@ -9,6 +9,7 @@ import path from 'node:path'
 import { openTierStore } from '../../../src/client/store/tier-store.js'
 import { createSystemClock } from '../../../src/daemon/system-clock.js'
 import { type Engine, type EngineOptions, openEngine } from '../../../src/engine/index.js'
+import { convertToOld, hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { BY_SQL, testEngineOptions } from '../../engine/open-test-engine.js'
 import type { Place, Site, World } from './site.js'
@@ -70,6 +71,9 @@ class InProcessSite implements Site {
   }
 
   async start(_node: number, tuning: number): Promise<void> {
+    // As after an upgrade.
+    const wal = path.join(this.dataDir, 'wal')
+    if (tuning % 3 === 0 && hasWal(wal)) await convertToOld(wal)
     const engine = await openEngine({
       ...testEngineOptions(this.dataDir),
       nowNs: createSystemClock(),

@@ -1,0 +1,91 @@
+/**
+ * A segment is a row of frames, and each frame has one record. So damage costs only the records that it hits.
+ *
+ *   | crc32 u32 | length u32 | record's length u32 | sequence u64 | synced u64 | the record, see compress-record.ts |
+ *
+ * `crc32` covers the rest of the header, and the record has a checksum of its own. Behind a damaged header, a reader tries each offset
+ * for the next one. The checksum begins with the segment's random salt, so that the values of a point cannot pass for a header.
+ */
+
+import { crc32 } from 'node:zlib'
+import { compressedBytesMax, compressRecord, decompressRecord } from './compress-record.js'
+import type { StoredItem } from './replay-records.js'
+import { checkRecord } from './wal-record.js'
+
+const LENGTH_AT = 4
+const RECORD_LENGTH_AT = 8
+const SEQUENCE_AT = 12
+const SYNCED_AT = 20
+const HEADER_BYTES = 28
+
+export interface SealedRecord {
+  readonly sequence: bigint
+  readonly bytes: Uint8Array
+}
+
+export interface Frame {
+  readonly start: number
+  readonly end: number
+  /** 0 for bytes without a good header. */
+  readonly sequence: bigint
+  /** All records up to here were on disk before this frame was written. */
+  readonly syncedSequence: bigint
+}
+
+export function encodeFrames(records: readonly SealedRecord[], syncedSequence: bigint, salt: number): Buffer {
+  const sizeMax = records.reduce((sum, { bytes }) => sum + HEADER_BYTES + compressedBytesMax(bytes.length), 0)
+  const frames = Buffer.allocUnsafe(sizeMax)
+  let at = 0
+  for (const { sequence, bytes } of records) {
+    const end = compressRecord(bytes, frames, at + HEADER_BYTES)
+    frames.writeUInt32LE(end - at - HEADER_BYTES, at + LENGTH_AT)
+    frames.writeUInt32LE(bytes.length, at + RECORD_LENGTH_AT)
+    frames.writeBigUInt64LE(sequence, at + SEQUENCE_AT)
+    frames.writeBigUInt64LE(syncedSequence, at + SYNCED_AT)
+    frames.writeUInt32LE(checksumOf(frames, at, salt), at)
+    at = end
+  }
+  return frames.subarray(0, at)
+}
+
+/** Leaves out a last frame that ends too early: a crash has interrupted its write. */
+export function* findFrames(bytes: Buffer, salt: number): Generator<Frame> {
+  for (let start = 0; start + HEADER_BYTES <= bytes.length; ) {
+    const frame = isHeader(bytes, start, salt) ? frameAt(bytes, start) : damageAt(bytes, start, salt)
+    if (frame.end > bytes.length) return
+    yield frame
+    start = frame.end
+  }
+}
+
+export function decodeFrame(bytes: Buffer, { start, end, sequence }: Frame): StoredItem {
+  const blocks = bytes.subarray(start + HEADER_BYTES, end)
+  const record = sequence === 0n ? null : decompressRecord(blocks, bytes.readUInt32LE(start + RECORD_LENGTH_AT))
+  if (record !== null && checkRecord(record) === sequence) return { kind: 'record', sequence, bytes: record }
+  return { kind: 'damage', sequence, byteCount: end - start }
+}
+
+function frameAt(bytes: Buffer, start: number): Frame {
+  return {
+    start,
+    end: start + HEADER_BYTES + bytes.readUInt32LE(start + LENGTH_AT),
+    sequence: bytes.readBigUInt64LE(start + SEQUENCE_AT),
+    syncedSequence: bytes.readBigUInt64LE(start + SYNCED_AT),
+  }
+}
+
+function damageAt(bytes: Buffer, start: number, salt: number): Frame {
+  let end = start + 1
+  while (end < bytes.length && !isHeader(bytes, end, salt)) end++
+  return { start, end, sequence: 0n, syncedSequence: 0n }
+}
+
+function isHeader(bytes: Buffer, at: number, salt: number): boolean {
+  // The first tests spare most offsets the checksum: no sequence needs its highest byte, and no frame is empty.
+  if (at + HEADER_BYTES > bytes.length || bytes[at + SYNCED_AT - 1] !== 0) return false
+  return bytes.readUInt32LE(at + LENGTH_AT) > 0 && bytes.readUInt32LE(at) === checksumOf(bytes, at, salt)
+}
+
+function checksumOf(bytes: Buffer, at: number, salt: number): number {
+  return crc32(bytes.subarray(at + LENGTH_AT, at + HEADER_BYTES), salt)
+}
