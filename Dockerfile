@@ -1,4 +1,4 @@
-# docker build -t hyperbyte:0.3.0 .
+# docker build -t hyperbyte:0.4.0 .
 FROM node:24-bookworm-slim AS build
 WORKDIR /opt/hyperbyte
 COPY package.json package-lock.json ./
