@@ -21,7 +21,9 @@ const HEAVY = [
   'cluster/{backup,clients,continuous-queries,copy-files,damaged-file,damaged-wal,long-raft-log,lost-day,lost-directory,same-points,upgrade}',
   'engine/{full-disk,long-texts,storage/late-points}',
   'faults/{backup-troubles,cluster,copied-files,disk-errors,heavy-statements,little-memory,restore-kills,tier-kills}',
-  'operations/backfill/from-files',
+  'commands/tier',
+  'operations/backfill/{from-files,operate-backfill}',
+  'operations/rows/awkward-source',
   'operator/real-nodes',
 ].map((name) => `${name}.slow.test.ts`)
 /** Load balancers give up on a node after seconds, so `npm run test:heavy` runs these before its other tests. */

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
@@ -230,7 +231,8 @@ test('stamps go on above those of before a restart, also when the clock was set 
 
 test('flushed records are kept for other nodes up to a size, and who lacks more is told', async () => {
   const pair = await TestMembers.open(2, () => ({ keptLogBytesMax: 2 ** 20 }))
-  const text = 'x'.repeat(300_000)
+  // Random, because the limit is one of compressed bytes.
+  const text = randomBytes(225_000).toString('base64')
   for (let i = 1; i <= 10; i++) {
     await pair.nodes[0].write(`m s="${text}" ${i}`)
     await pair.bring(2, 1)

@@ -73,10 +73,10 @@ describe('moving files', () => {
     await expect.poll(() => t.filesIn('data')).toEqual([])
   })
 
-  test('a start needs the tier until all files are recalled, and then the format is the old one', async () => {
+  test('a start needs the tier until all files are recalled, and then the feature is gone', async () => {
     const t = await Tiered.open()
     await t.writeCold(`m v=1 1\nm v=2 ${WEEK_NS}`)
-    expect(await featuresOf(t)).toEqual(['cold'])
+    expect(await featuresOf(t)).toEqual(['segments', 'cold'])
     await expect(t.restart(null)).rejects.toThrow('has 2 files in a bucket, and tier.url is not set')
     await t.restart()
     expect(await t.tier.recall(null, signal)).toMatchObject({ fileCount: 0 })
@@ -84,7 +84,7 @@ describe('moving files', () => {
     await expect(t.tier.recall('other', signal)).rejects.toThrow('database not found')
     expect(await t.tier.recall('db', signal)).toMatchObject({ fileCount: 2 })
     await t.settleNextDay()
-    expect([t.bucket.dataKeys, t.filesIn('cold'), await featuresOf(t)]).toEqual([[], [], []])
+    expect([t.bucket.dataKeys, t.filesIn('cold'), await featuresOf(t)]).toEqual([[], [], ['segments']])
     await t.restart(null)
     expect(await t.db.ask(SUM)).toEqual(sumOf(3))
   })

@@ -249,11 +249,11 @@ test('a directory has the feature `views` until the last view is dropped', async
     return await registry.features().finally(() => registry.close())
   }
   await open(`m v=1 ${ago(9)}`)
-  expect(await featuresAfterStop()).toEqual(['views'])
+  expect(await featuresAfterStop()).toEqual(['segments', 'views'])
   db = await db.reopen()
   await db.ask('DROP MATERIALIZED VIEW hourly ON db')
   expect(await sums()).toBe('1')
-  expect(await featuresAfterStop()).toEqual([])
+  expect(await featuresAfterStop()).toEqual(['segments'])
 })
 
 test('a cluster refuses views until all its nodes know them', async () => {
