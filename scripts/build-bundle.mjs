@@ -21,6 +21,7 @@ const ENTRIES = {
   'shard-thread': 'src/operations/backfill/files/shard-thread.ts',
   'duckdb-api': 'node_modules/@duckdb/node-api/lib/index.js',
   bcryptjs: 'node_modules/bcryptjs/index.js',
+  'wasm-zstd': 'node_modules/@foxglove/wasm-zstd/dist/wasm-zstd.js',
   'read-config': 'src/config/read-config.ts',
   'run-daemon': 'src/daemon/run-daemon.ts',
   'daemon-parts': 'src/daemon/daemon-parts.ts',
@@ -39,6 +40,7 @@ const PATCHES = [
   ['daemon/http/versions.ts', "'../../../package.json'", "'../package.json'"],
   ['kernel/kernel.ts', "'#kernel.wasm'", "'./kernel.wasm'"],
   ['metadata/bcrypt-hash.ts', "resolve('bcryptjs')", "resolve('./bcryptjs.js')"],
+  ['parquet/open-codecs.ts', "'@foxglove/wasm-zstd/dist/wasm-zstd.js'", "'./wasm-zstd.js'"],
   ...['index', 'iterator', 'chained-batch'].map((name) => [
     `classic-level/${name}.js`,
     "'./binding'",
@@ -47,7 +49,6 @@ const PATCHES = [
   // The bundler does not follow `createRequire`.
   ['duckdb/duckdb-library.ts', 'const require = createRequire(import.meta.url)', ''],
   ['duckdb/duckdb-library.ts', "require('@duckdb/node-api')", "require('./duckdb-api.js').default"],
-  ['parquet/open-codecs.ts', 'createRequire(import.meta.url)', 'require'],
   ['subscriptions/destination.ts', 'createRequire(import.meta.url)', 'require'],
   // The program uses no fetch, WebSocket or EventSource of undici. Loading them takes a tenth of a command's time.
   ['undici/index.js', /^const fetchImpl = .*?(?=^module\.exports\.request =)/ms, ''],

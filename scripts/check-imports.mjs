@@ -40,7 +40,7 @@ const ENGINE_ROOMS = [
 /** Which stages a stage may import, besides itself and `domain`. */
 const ENGINE_EDGES = {
   domain: [],
-  'line-protocol': ['metadata'],
+  'line-protocol': ['kernel', 'metadata'],
   'msgpack-ingest': ['metadata'],
   influxql: [],
   metadata: ['influxql'],

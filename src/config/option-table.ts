@@ -358,7 +358,7 @@ export const OPTIONS = {
   }),
   'data.cache-snapshot-memory-size': option<number>({
     parser: size({ min: MIB, max: TIB }),
-    // 64 MiB hold about 600 k rows of ten fields. Their flush needs three times as much memory for a second.
+    // 64 MiB hold about 600 k rows of ten fields. Their flush needs 36 bytes more for each row.
     default: memoryShare(1 / 24, 16 * MIB, 64 * MIB),
     defaultText: 'a 24th of memory.limit, at most 64m',
     scope: 'start',

@@ -1,13 +1,12 @@
 /** Applies one record of the WAL to memtables and metadata. */
 
 import type { DatabaseRuntime } from './database-runtime.js'
+import { batchOf } from './domain/points/point-batch.js'
 import type { RecordPlace } from './domain/record-mark.js'
 import type { EngineState } from './engine-state.js'
 import type { MetadataChanges } from './metadata-changes.js'
 import type { RowDeletions } from './row-deletions.js'
-import type { WalRecord } from './wal/wal-record.js'
-
-type PointsRecord = Extract<WalRecord, { kind: 'points' }>
+import type { PointsRecord, WalRecord } from './wal/wal-record.js'
 
 /** Returns how many rows it stored; null for a drop, and for rows whose database or policy is gone. */
 export async function applyRecord(
@@ -34,7 +33,6 @@ export function storeRecord(
   { measurements, retentionPolicy, agreedIndex }: PointsRecord,
   place: Pick<RecordPlace, 'sequence' | 'timeNs'>,
 ): number | null {
-  const rowCount = measurements.reduce((sum, part) => sum + part.rowCount, 0)
-  const batch = { measurements, rowCount }
-  return state.store(runtime, retentionPolicy, batch, { ...place, agreedIndex }, null) ? rowCount : null
+  const batch = batchOf(measurements)
+  return state.store(runtime, retentionPolicy, batch, { ...place, agreedIndex }, null) ? batch.rowCount : null
 }

@@ -4,14 +4,12 @@
  */
 
 export { ByteWriter } from './domain/collections/byte-writer.js'
-export { isValid } from './domain/columns/column.js'
+export { isValid, setValid, validityWordCount } from './domain/columns/column.js'
 export { takeTimes, takeValues } from './domain/columns/take-values.js'
 export { silentNodesWarning } from './domain/consistency.js'
 export { assert, HyperbyteError } from './domain/errors.js'
 export type { FieldType } from './domain/field-type.js'
-export type { FieldColumn } from './domain/points/point-batch.js'
-export { ColumnBuilder, MeasurementBuilder } from './domain/points/point-batch-builder.js'
-export type { PointColumns, TagSet } from './domain/points/point-columns.js'
+export type { FieldColumn, PointColumns, TagSet } from './domain/points/point-columns.js'
 export { escapeKey, fieldsSpeller, spellFloat, spellKey, spellSeries } from './domain/points/spell-line.js'
 export { rangeSetOf, subtractRanges as subtractRangeSet } from './domain/range-set.js'
 export {

@@ -39,9 +39,7 @@ export { syncPath } from './domain/disk/sync-path.js'
 export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'
 export type { FieldType } from './domain/field-type.js'
 export type { PastRestore } from './domain/past-restore.js'
-export type { FieldColumn } from './domain/points/point-batch.js'
-export { ColumnBuilder, MeasurementBuilder } from './domain/points/point-batch-builder.js'
-export type { PointColumns, TagSet } from './domain/points/point-columns.js'
+export type { FieldColumn, PointColumns, TagSet } from './domain/points/point-columns.js'
 export type { Precision } from './domain/points/precision.js'
 export type {
   SqlChunk,
@@ -154,12 +152,6 @@ export type { RunningMerge } from './upkeep/merge-runner.js'
 export { type DoneMerge, type PlannedMerge, reasonOf } from './upkeep/planned-merge.js'
 export type { HeldShardGroup } from './upkeep/retention.js'
 export type { DayDigest, DayDigests } from './upkeep/row-digests.js'
-export {
-  checkRecord,
-  decodeRecord,
-  NO_SERIES,
-  placeholderRecord,
-  readRecordHead,
-  splitRecords,
-} from './wal/wal-record.js'
+export { NO_SERIES } from './wal/series-keys.js'
+export { checkRecord, decodeRecord, placeholderRecord, readRecordHead, splitRecords } from './wal/wal-record.js'
 export type { WriteFormat, WriteOutcome, WriteRequest } from './write/write-request.js'

@@ -369,8 +369,8 @@ export class LocalEngine implements Engine, WritePath {
       database: runtime.name,
       retentionPolicy,
       rowCount: batch.rowCount,
-      // A time, a series and each value take eight bytes. Short texts take no more.
-      byteCount: batch.measurements.reduce((sum, { rowCount, fields }) => sum + rowCount * (fields.length + 2) * 8, 0),
+      // A row has 20 bytes besides its values.
+      byteCount: batch.measurements.reduce((sum, { rowCount, words }) => sum + 20 * rowCount + words.byteLength, 0),
       lines: () => printLines(batch.measurements, (series) => keys.keyOf(series)),
     }
     for (const listener of this.#storedListeners) listener(points)

@@ -20,7 +20,8 @@ import type { MetaChange } from './registry/registry.js'
 import type { RowDeletions } from './row-deletions.js'
 import { forgetDatabase, forgetSeries, forgetTypes } from './stored-facts.js'
 import { startView } from './views/start-view.js'
-import { encodeRecord, NO_SERIES, type WalRecord } from './wal/wal-record.js'
+import { NO_SERIES } from './wal/series-keys.js'
+import { encodeRecord, type WalRecord } from './wal/wal-record.js'
 
 export type DropRecord = Extract<WalRecord, { kind: 'drop' }>
 

@@ -3,10 +3,11 @@
 import { setImmediate } from 'node:timers/promises'
 import { clusterWriter, singleNodeWriter, type WriterParts } from './catalog-writers.js'
 import type { EngineState } from './engine-state.js'
+import { SEGMENTS_LEVEL } from './metadata/meta-state.js'
 import { firstAfter, type ShardGroup } from './metadata/shard-groups.js'
 import type { CheckedRows, RowStore } from './row-store.js'
 import type { Flusher } from './upkeep/flusher.js'
-import { encodeRecord } from './wal/wal-record.js'
+import { encodeOldPoints, encodeRecord } from './wal/wal-record.js'
 
 export function parquetRows(
   parts: WriterParts & { readonly state: EngineState },
@@ -47,7 +48,8 @@ async function logAndStore(state: EngineState, { runtime, policy, batch, order }
     agreedIndex: mark.agreedIndex,
     measurements: batch.measurements,
   } as const
-  const sequence = await (wal.isKept ? wal.append(encodeRecord(record, runtime.seriesTable), mark.timeNs) : wal.skip())
+  const encode = state.hasLevel(SEGMENTS_LEVEL) ? encodeRecord : encodeOldPoints
+  const sequence = await (wal.isKept ? wal.append(encode(record, runtime.seriesTable), mark.timeNs) : wal.skip())
   // No pause follows, so rows enter the memtable in the order of the WAL.
   const isStored = state.store(runtime, policy.name, batch, { sequence, ...mark }, order.client ?? '')
   if (!isStored) return

@@ -14,7 +14,8 @@ import type { RowDeletions } from './row-deletions.js'
 import type { Flusher } from './upkeep/flusher.js'
 import { RecalledKeys } from './wal/recalled-keys.js'
 import type { LostRecords } from './wal/replay-records.js'
-import { decodeRecord, NO_SERIES, readReceived, readRecordHead, type SeriesKeys } from './wal/wal-record.js'
+import { NO_SERIES, type SeriesKeys } from './wal/series-keys.js'
+import { decodeRecord, readReceived, readRecordHead } from './wal/wal-record.js'
 
 const PROGRESS_MS = 2000
 const END_OF_LOG = 2n ** 64n

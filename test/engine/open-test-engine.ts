@@ -60,7 +60,7 @@ export function testEngineOptions(dataDir: string): EngineOptions {
     columnCacheBytesMax: 2 ** 24,
     duckdbMemoryBytesMax: 2 ** 28,
     duckdbThreads: 2,
-    // Some thousand rows are enough to reach DuckDB's writer.
+    // Some thousand rows are enough for a merge by DuckDB.
     fewValuesMax: 20_000,
     maxSeriesPerDatabase: 0,
     maxValuesPerTag: 0,

@@ -5,7 +5,7 @@ import { filesBelow } from '../../src/engine/domain/disk/files-below.js'
 import { Duckdb } from '../../src/engine/duckdb/duckdb.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { Storage } from '../../src/engine/storage/storage.js'
-import { FEW_VALUES_MAX } from '../../src/engine/storage/write/write-few-rows.js'
+import { FEW_VALUES_MAX } from '../../src/engine/storage/write/merge-files.js'
 import { openAt, openTestEngine, type TestEngine } from './open-test-engine.js'
 
 const WEEK_NS = 7n * 86_400n * 1_000_000_000n

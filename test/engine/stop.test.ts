@@ -1,8 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { Duckdb } from '../../src/engine/duckdb/duckdb.js'
+import { ParquetEncoder } from '../../src/engine/parquet/encode/parquet-encoder.js'
 import { openTestEngine, type TestEngine } from './open-test-engine.js'
 
-/** Enough for DuckDB. */
 const ROWS = 10_000
 
 let opened: TestEngine
@@ -19,19 +18,9 @@ test('a stop does not wait for a flush that takes long: the next start has the r
   opened = await openTestEngine({ log: { info: note, warn: note, error: note } })
   await opened.write(Array.from({ length: ROWS }, (_, i) => `m v=1 ${i}`).join('\n'))
   await opened.write('few v=1 1')
-  const { run } = Duckdb.prototype
-  const copying = new Promise<void>((resolve) => {
-    vi.spyOn(Duckdb.prototype, 'run').mockImplementation(function (this: Duckdb, sql) {
-      if (!sql.startsWith('COPY')) return run.call(this, sql)
-      resolve()
-      return run.call(this, 'SELECT sum(a.range * b.range) FROM range(10000000) a, range(10000000) b')
-    })
-  })
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  const closed = opened.engine.close()
-  await copying
-  vi.advanceTimersByTime(10_000)
-  await closed
+  vi.spyOn(ParquetEncoder.prototype, 'addRowGroup').mockImplementation(async () => void vi.advanceTimersByTime(10_000))
+  await opened.engine.close()
   vi.useRealTimers()
   vi.restoreAllMocks()
   expect(logged.filter((message) => message.includes('the next start reads them from the WAL'))).toHaveLength(1)

@@ -1,6 +1,7 @@
 /** Reads from the logs of all nodes what was written, and says by the one rule of the cluster what they must show. */
 
 import { FIELD_TYPE_PRECEDENCE, type FieldType, isNumeric } from '../../src/engine/domain/field-type.js'
+import { allColumnSlices } from '../../src/engine/domain/points/column-slices.js'
 import { isInside } from '../../src/engine/domain/time-range.js'
 import { isValid } from '../../src/engine/index.js'
 import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
@@ -39,7 +40,7 @@ export function* valuesOf(bytes: Uint8Array): Generator<WrittenValue> {
   if (record.kind !== 'points') return
   const { agreedIndex } = record
   const stamp = readRecordHead(bytes).timeNs!
-  for (const { measurement, rowCount, series: ordinals, timestamps, fields } of record.measurements) {
+  for (const { measurement, rowCount, series: ordinals, timestamps, fields } of allColumnSlices(record.measurements)) {
     for (let row = 0; row < rowCount; row++) {
       for (const { name: field, type, values, validity } of fields) {
         if (!isValid(validity, row)) continue

@@ -5,6 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
+import { columnSlices } from '../../src/engine/domain/points/column-slices.js'
+import type { ColumnBatch } from '../../src/engine/domain/points/point-columns.js'
 import type { TableName } from '../../src/engine/domain/table-name.js'
 import { tableKey } from '../../src/engine/domain/table-name.js'
 import { isInside } from '../../src/engine/domain/time-range.js'
@@ -131,6 +133,10 @@ export class ModelStorage implements StoragePart {
   }
 
   append(...[database, retentionPolicy, batch, sequence]: Parameters<Storage['append']>): void {
+    for (const slice of columnSlices(batch)) this.#appendSlice(database, retentionPolicy, slice, sequence)
+  }
+
+  #appendSlice(database: string, retentionPolicy: string, batch: ColumnBatch, sequence: bigint): void {
     const { measurement, rowCount, series, timestamps, fields } = batch
     const table = this.#open({ database, retentionPolicy, measurement })
     const { seriesTable } = this.#options.state.runtime(database)

@@ -1,8 +1,9 @@
 /** Makes typed columns from a series of a JSON answer, for servers that do not send MessagePack. */
 
-import { type ColumnBuilder, type FieldType, MeasurementBuilder, type PointColumns } from '../../engine/client.js'
+import type { FieldType, PointColumns } from '../../engine/client.js'
 import { ClientError } from '../client-error.js'
 import type { AnswerSeries, AnswerValue } from '../query-answer.js'
+import { type ColumnBuilder, MeasurementBuilder } from './measurement-builder.js'
 import type { DeclaredTypes } from './msgpack-column-reader.js'
 
 /** Needs an answer with `epoch=ns`. JSON does not distinguish 1.0 from 1, so a number without one declared type becomes float if it can. */

@@ -6,15 +6,10 @@
  * its start and waits for the next piece.
  */
 
-import {
-  type ColumnBuilder,
-  type FieldType,
-  MeasurementBuilder,
-  type PointColumns,
-  type TagSet,
-} from '../../engine/client.js'
+import type { FieldType, PointColumns, TagSet } from '../../engine/client.js'
 import { ClientError } from '../client-error.js'
 import { kindOfStatementError } from '../translate-answer.js'
+import { type ColumnBuilder, MeasurementBuilder } from './measurement-builder.js'
 
 /** Types that a field may have in the answer, by name; a field that is not listed takes the type of its first value. */
 export type DeclaredTypes = ReadonlyMap<string, readonly FieldType[]>

@@ -18,6 +18,7 @@ import { withoutTier } from '../registry/tier-entries.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { FileHold } from '../storage/files/stored-files.js'
 import type { Wal, WalSnapshot } from '../wal/wal.js'
+import { asOldRecord } from '../wal/wal-record.js'
 
 export interface CheckpointInfo {
   /** Which database this is, through restarts and restores, and on all nodes of a cluster: 32 hex digits. */
@@ -104,7 +105,8 @@ class LocalCheckpoint implements Checkpoint {
   async *wal(): AsyncGenerator<Uint8Array> {
     const { wal } = this.#parts
     try {
-      yield* wal.records(this.info.flushedSequence)
+      // So earlier versions restore the backup too.
+      for await (const record of wal.records(this.info.flushedSequence)) yield asOldRecord(record)
     } finally {
       await wal.close()
     }

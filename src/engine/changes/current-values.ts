@@ -5,31 +5,32 @@
  */
 
 import { isValid, setValid, validityWordCount } from '../domain/columns/column.js'
-import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
+import type { ColumnBatch, FieldColumn } from '../domain/points/point-columns.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { seriesIdOf } from '../metadata/series/series-id.js'
 import type { FeedState } from './feed-history.js'
 
-/** The rows from `start` to before `end`. The series of the batch are indexes of `keys`. */
+/** The series of the batch are indexes of `keys`. */
 export interface RowsOfRecord {
   readonly table: TableName
-  readonly batch: MeasurementBatch
+  readonly batch: ColumnBatch
   readonly keys: readonly Uint8Array[]
-  readonly start: number
-  readonly end: number
 }
 
 /** A stray time must not make a scan read all rows up to it. Ranges are cut at gaps above this part of their length. */
 const GAP_DIVISOR = 16n
 const GAP_NS_MIN = 3_600_000_000_000n
 
-/** Overwrites the values of the batch. In the result, only these rows have values, and a removed row has none. */
-export function currentValues(state: FeedState, rows: RowsOfRecord, signal: EndSignal): Promise<MeasurementBatch> {
+/** Overwrites the values of the batch. In the result, a removed row has none. */
+export function currentValues(state: FeedState, rows: RowsOfRecord, signal: EndSignal): Promise<ColumnBatch> {
   return state.holds.queries.during(async () => {
-    const { table, batch, start, end } = rows
-    const fields = batch.fields.map((field) => ({ ...field, validity: new Uint32Array(validityWordCount(end)) }))
+    const { table, batch } = rows
+    const fields = batch.fields.map((field) => ({
+      ...field,
+      validity: new Uint32Array(validityWordCount(batch.rowCount)),
+    }))
     const rowsBySeries = indexRows(state, rows)
     const groups = [{ parts: [{ series: Uint32Array.from(rowsBySeries.keys()).sort(), filter: null }] }]
     const request = { table, groups, isDescending: false, rowLimitPerGroup: 0 }
@@ -39,7 +40,7 @@ export function currentValues(state: FeedState, rows: RowsOfRecord, signal: EndS
       const types = typesIn(range)
       return fields.some(({ name }) => (types?.get(name)?.size ?? 0) > 1)
     }
-    for (const range of rowsBySeries.size === 0 ? [] : rangesOf(batch.timestamps.slice(start, end).sort(), isMixed)) {
+    for (const range of rowsBySeries.size === 0 ? [] : rangesOf(batch.timestamps.toSorted(), isMixed)) {
       const types = typesIn(range)
       const wanted = fields.filter(({ name, type }) => types?.get(name)?.has(type))
       if (wanted.length === 0) continue
@@ -65,12 +66,12 @@ export function currentValues(state: FeedState, rows: RowsOfRecord, signal: EndS
 }
 
 /** By the ordinal of a series that exists now, and by time: the last row. */
-function indexRows(state: FeedState, { table, batch, keys, start, end }: RowsOfRecord) {
+function indexRows(state: FeedState, { table, batch, keys }: RowsOfRecord) {
   const rowsBySeries = new Map<number, Map<bigint, number>>()
   const runtime = state.runtimes.get(table.database)
   if (runtime === undefined) return rowsBySeries
   const byKey = new Map<number, Map<bigint, number>>()
-  for (let row = start; row < end; row++) {
+  for (let row = 0; row < batch.rowCount; row++) {
     const key = batch.series[row]
     byKey.set(key, (byKey.get(key) ?? new Map()).set(batch.timestamps[row], row))
   }

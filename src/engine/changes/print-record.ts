@@ -5,11 +5,13 @@
 
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { isValid } from '../domain/columns/column.js'
-import type { MeasurementBatch } from '../domain/points/point-batch.js'
+import { columnSlices } from '../domain/points/column-slices.js'
+import type { ColumnBatch } from '../domain/points/point-columns.js'
 import { spellField } from '../domain/points/spell-line.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { linePrinter } from '../line-protocol/print-lines.js'
 import { allRowsOf, type RemovedRows } from '../metadata/row-removals.js'
+import { listedKeys } from '../wal/series-keys.js'
 import { decodeRecord, readRecordHead, type WalRecord } from '../wal/wal-record.js'
 import type { Change } from './change-header.js'
 import type { RowsOfRecord } from './current-values.js'
@@ -35,7 +37,7 @@ export interface PrintRequest {
   /** So many items are left out. */
   readonly itemCount: number
   /** May replace the logged values of some rows. */
-  readonly correct: (rows: RowsOfRecord) => Promise<MeasurementBatch>
+  readonly correct: (rows: RowsOfRecord) => Promise<ColumnBatch>
 }
 
 /** About a millisecond of printing. */
@@ -54,28 +56,28 @@ export async function* printRecord(bytes: Uint8Array, request: PrintRequest): As
   const head = readRecordHead(bytes)
   if (head.kind === 'points' && narrow({ ...allRowsOf(head.database), ...head }, filter) === null) return
   const keys: Uint8Array[] = []
-  const record = decodeRecord(bytes, () => ({ keyOf: (i) => keys[i], internKey: (key) => keys.push(key) - 1 }))
+  const record = decodeRecord(bytes, () => listedKeys(keys))
   if (record.kind !== 'points') return yield* printRemoval(record, keys, request)
   const place = { database: record.database, retentionPolicy: record.retentionPolicy }
   let before = 0
   for (const logged of record.measurements) {
     const { measurement, rowCount } = logged
     const first = filter.measurement === '' || filter.measurement === measurement ? itemCount - before : rowCount
-    for (let start = Math.max(0, first); start < rowCount; start += SLICE_ROW_COUNT) {
-      const end = Math.min(rowCount, start + SLICE_ROW_COUNT)
-      const rows = { table: { measurement, ...place }, batch: logged, keys, start, end }
-      yield* printRows({ ...rows, batch: await correct(rows) }, before)
+    let start = Math.max(0, first)
+    for (const batch of columnSlices(logged, start, SLICE_ROW_COUNT)) {
+      const rows = { table: { measurement, ...place }, batch, keys }
+      yield* printRows({ ...rows, batch: await correct(rows) }, before + start)
+      start += batch.rowCount
     }
     before += rowCount
   }
 }
 
-function* printRows({ table, batch, keys, start, end }: RowsOfRecord, before: number): Generator<Piece> {
+function* printRows({ table, batch, keys }: RowsOfRecord, before: number): Generator<Piece> {
+  const end = batch.rowCount
   const print = linePrinter(batch, (series) => keys[series])
   const suspects = batch.fields.filter(({ name, type }) => type === 'string' || UNSAFE_FIELD.test(name))
-  const unsafeKeys = new Set(
-    [...new Set(batch.series.subarray(start, end))].filter((series) => UNSAFE_KEY.test(bytesText(keys[series]))),
-  )
+  const unsafeKeys = new Set([...new Set(batch.series)].filter((series) => UNSAFE_KEY.test(bytesText(keys[series]))))
   const isUnsafe = (row: number): boolean =>
     unsafeKeys.has(batch.series[row]) ||
     suspects.some(
@@ -83,7 +85,7 @@ function* printRows({ table, batch, keys, start, end }: RowsOfRecord, before: nu
         isValid(field.validity, row) &&
         (UNSAFE_FIELD.test(field.name) || UNSAFE_STRING.test(field.values[row] as string)),
     )
-  for (let row = start; row < end; ) {
+  for (let row = 0; row < end; ) {
     const itemCount = before + row
     let lines = ''
     while (row < end && lines.length < PIECE_CHARACTERS && !isUnsafe(row)) lines += print(row++)

@@ -6,7 +6,8 @@
 import { ALL_TIME } from '../domain/time-range.js'
 import type { RemovedRows } from '../metadata/row-removals.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
-import { encodeRecord, NO_SERIES, type WalRecord } from '../wal/wal-record.js'
+import { NO_SERIES } from '../wal/series-keys.js'
+import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
 
 const NOTE = {
   kind: 'delete',

@@ -3,7 +3,9 @@
 import { ByteWriter } from '../domain/collections/byte-writer.js'
 import { isValid } from '../domain/columns/column.js'
 import { halvesOf, INLINE_VALUES_MAX } from '../domain/columns/halves-of.js'
-import type { FieldColumn, PointBatch } from '../domain/points/point-batch.js'
+import { allColumnSlices } from '../domain/points/column-slices.js'
+import type { PointBatch } from '../domain/points/point-batch.js'
+import type { FieldColumn } from '../domain/points/point-columns.js'
 import type { CheckedRows } from '../row-store.js'
 import { encodeBlock, type NativeColumn, writeString } from './native-format.js'
 import { fieldIdOf, TYPE_NUMBERS } from './schema.js'
@@ -13,12 +15,8 @@ export const VALUE_BYTES = 49
 
 export function countValues({ measurements }: PointBatch): number {
   let count = 0
-  for (const { fields, rowCount } of measurements) {
-    for (const { validity } of fields) {
-      if (validity === null) count += rowCount
-      else for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) count++
-    }
-  }
+  for (const { shapes, shapeOfRow } of measurements)
+    for (const shape of shapeOfRow) count += shapes[shape].fields.length
   return count
 }
 
@@ -39,7 +37,9 @@ export function encodeValues(writes: readonly CheckedRows[], valueCount: number,
   for (const write of writes) {
     const from = at
     const { seriesTable } = write.runtime
-    for (const { measurement, rowCount, series: ordinals, timestamps, fields } of write.batch.measurements) {
+    for (const { measurement, rowCount, series: ordinals, timestamps, fields } of allColumnSlices(
+      write.batch.measurements,
+    )) {
       const ids = new BigUint64Array(rowCount)
       for (let row = 0; row < rowCount; row++) ids[row] = seriesTable.idOf(ordinals[row])
       for (const column of fields) {

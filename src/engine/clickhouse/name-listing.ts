@@ -116,7 +116,7 @@ export class NameListing {
         const names = found.get(listed) ?? new Map()
         found.set(listed, names.set(key, { policy: policy.id!, measurement, startNs, endNs, type, id, name }))
       }
-      for (const { name, type } of part.fields) {
+      for (const { name, type } of part.shapes.flatMap(({ fields }) => fields)) {
         if (listed.fields.get(name) === TYPE_NUMBERS[type]) continue
         add(TYPE_NUMBERS[type] + name, TYPE_NUMBERS[type], fieldIdOf(measurement, name), Buffer.from(name))
       }

@@ -3,7 +3,10 @@
  * queries do not see it. Rows of a single node have no stamps: there, the later record wins.
  */
 
-import type { MeasurementBatch } from './points/point-batch.js'
+import { splitInteger } from './columns/halves-of.js'
+import { emptyPart } from './points/empty-part.js'
+import { copyWords, type MeasurementBatch } from './points/point-batch.js'
+import { type Shape, shapeOf } from './points/shape.js'
 
 export const STAMP_FIELD = { name: '', type: 'integer' } as const
 
@@ -11,7 +14,28 @@ export function isStampField({ name }: { readonly name: string }): boolean {
   return name === STAMP_FIELD.name
 }
 
+/** The stamp becomes the first value of each row. */
 export function withStamp(batch: MeasurementBatch, stamp: bigint): MeasurementBatch {
-  const values = new BigInt64Array(batch.rowCount).fill(stamp)
-  return { ...batch, fields: [...batch.fields, { values, validity: null, ...STAMP_FIELD }] }
+  const { measurement, rowCount, starts, words } = batch
+  const shapes = batch.shapes.map(stampedShape)
+  const part = emptyPart({ measurement, shapes, rowCount, wordCount: words.length + 2 * rowCount })
+  part.series.set(batch.series)
+  part.timestamps.set(batch.timestamps)
+  part.shapeOfRow.set(batch.shapeOfRow)
+  const [low, high] = splitInteger(stamp)
+  for (let row = 0; row < rowCount; row++) {
+    const at = part.starts[row]
+    part.words[at] = low
+    part.words[at + 1] = high
+    copyWords(words, starts[row], starts[row + 1], part.words, at + 2)
+    part.starts[row + 1] = starts[row + 1] + 2 * (row + 1)
+  }
+  return part
+}
+
+const STAMPED_SHAPES = new WeakMap<Shape, Shape>()
+
+function stampedShape(shape: Shape): Shape {
+  if (!STAMPED_SHAPES.has(shape)) STAMPED_SHAPES.set(shape, shapeOf([STAMP_FIELD, ...shape.fields]))
+  return STAMPED_SHAPES.get(shape)!
 }

@@ -7,7 +7,7 @@ import { assert } from '../domain/errors.js'
 /** The part of the platform's interface that is needed here. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object
-  readonly Instance: new (module: object) => { readonly exports: unknown }
+  readonly Instance: new (module: object, imports: object) => { readonly exports: unknown }
 }
 
 /** Numbers other than encodings, kinds, counts and sizes are places in `memory`. */
@@ -23,7 +23,19 @@ interface Kernel {
     size: number,
     presence: number,
   ): number
-  packDeltas(values: number, count: number, target: number): number
+  computePowers(): void
+  clearTemplates(start: number, end: number): void
+  areTemplatesFull(): 0 | 1
+  parseLines(
+    at: number,
+    end: number,
+    fields: number,
+    target: number,
+    unitNs: bigint,
+    unitsMax: bigint,
+    nowNs: bigint,
+  ): number
+  encodeChunk(kind: number, values: number, count: number, work: number, target: number, result: number): void
   compressBlock(source: number, count: number, table: number, target: number): number
   decompressBlock(block: number, end: number, target: number, count: number): 0 | 1
   readPageHeader(header: number, target: number): number
@@ -66,7 +78,15 @@ interface Kernel {
 
 // `scripts/build-kernel.mjs` writes the file, and `imports` in package.json says where.
 const compiled = new WebAssembly.Module(readFileSync(createRequire(import.meta.url).resolve('#kernel.wasm')))
-export const kernel = new WebAssembly.Instance(compiled).exports as Kernel
+export const kernel = openKernel()
+
+/** Each instance has its own memory. */
+export function openKernel(): Kernel {
+  const convertFloat = (start: number, end: number): number =>
+    Number(Buffer.from(opened.memory.buffer, start, end - start).toString('latin1'))
+  const opened = new WebAssembly.Instance(compiled, { 'read-value': { convertFloat } }).exports as Kernel
+  return opened
+}
 
 /** The first free place. */
 export const KERNEL_START = 8

@@ -1,73 +1,70 @@
 /** The state that all lines of one body share, in the fast parser and in the exact one. */
 
-import { splitInteger } from '../domain/columns/halves-of.js'
-import {
-  type ColumnBuilder,
-  type MeasurementBuilder,
-  type NewField,
-  PointBatchBuilder,
-} from '../domain/points/point-batch-builder.js'
-import { floorToInterval } from '../domain/time-range.js'
+import type { BatchWriter } from '../domain/points/batch-writer.js'
+import type { ParsedPoints } from '../domain/points/parsed-points.js'
+import { PointDrops } from '../domain/points/point-drops.js'
+import { NANOSECONDS_PER, type Precision } from '../domain/points/precision.js'
+import { floorToInterval, TIMESTAMP_NS_MAX } from '../domain/time-range.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
-import { NEWLINE } from './bytes.js'
-import { type LineShape, LineShapes } from './line-shape.js'
+import { decodeBytes } from './decode-bytes.js'
 
-const SHAPES = new WeakMap<MemorySeriesTable, LineShapes>()
+export interface LineProtocolOptions {
+  readonly table: MemorySeriesTable
+  readonly precision: Precision
+  /** For lines without a timestamp, truncated to the precision. */
+  readonly nowNs: bigint
+}
+
+interface Unit {
+  readonly unitNs: bigint
+  /** The largest timestamp in this unit. */
+  readonly unitsMax: bigint
+}
+
+const UNITS = new Map(
+  Object.entries(NANOSECONDS_PER).map(([name, unitNs]) => [name, { unitNs, unitsMax: TIMESTAMP_NS_MAX / unitNs }]),
+)
+
+/** Maximal text of errors for one body. It is more than any client shows, and small beside the largest body. */
+const ERROR_TEXT_MAX = 1 << 20
 
 export class LineContext {
   readonly body: Buffer
-  readonly view: DataView
-  /** Lines that start before this position have a newline ahead. */
-  readonly lastNewline: number
   readonly table: MemorySeriesTable
-  readonly shapes: LineShapes
-  readonly batch = new PointBatchBuilder()
-  readonly nanosecondsPerUnit: bigint
-  #nowNs: bigint
-  #buildersOfPart: MeasurementBuilder[] | null = null
-  #defaultTimestamp: Int32Array | null = null
-  /** Those of the last line that the fast parser has read. The exact parser may replace them, so it sets `builder` to null. */
-  builder: MeasurementBuilder | null = null
-  shape: LineShape | null = null
-  /** Columns that the current line has set so far. Giving up the line clears them. */
-  readonly touched: ColumnBuilder[] = []
-  /** Result of `scanSpelling`. */
-  hash = 0
-  /** The timestamp of the previous line: the position of its text, with the newline, and its value. */
-  timeStart = 0
-  timeLength = 0
-  readonly timestamp = new Int32Array(2)
+  readonly batch: BatchWriter
+  readonly unit: Unit
+  readonly nowNs: bigint
+  readonly drops = new PointDrops()
+  readonly #errors: string[] = []
+  #errorText = 0
+  #faultyCount = 0
 
-  constructor(body: Buffer, table: MemorySeriesTable, nanosecondsPerUnit: bigint, nowNs: bigint) {
-    this.body = body
-    this.view = new DataView(body.buffer, body.byteOffset, body.length)
-    this.lastNewline = body.lastIndexOf(NEWLINE)
+  constructor(body: Uint8Array, { table, precision, nowNs }: LineProtocolOptions, batch: BatchWriter) {
+    this.body = Buffer.isBuffer(body) ? body : Buffer.from(body.buffer, body.byteOffset, body.length)
     this.table = table
-    if (!SHAPES.has(table)) SHAPES.set(table, new LineShapes())
-    this.shapes = SHAPES.get(table)!
-    this.nanosecondsPerUnit = nanosecondsPerUnit
-    this.#nowNs = nowNs
+    this.batch = batch
+    this.unit = UNITS.get(precision)!
+    this.nowNs = this.unit.unitNs === 1n ? nowNs : floorToInterval(nowNs, this.unit.unitNs)
   }
 
-  /** For lines without a timestamp, as two 32-bit halves. */
-  get defaultTimestamp(): Int32Array {
-    this.#defaultTimestamp ??= splitInteger(floorToInterval(this.#nowNs, this.nanosecondsPerUnit))
-    return this.#defaultTimestamp
+  get hasRefusals(): boolean {
+    return this.#faultyCount + this.drops.count > 0
   }
 
-  /** Returns a list, which gets the builders of the following lines. A builder may be in it several times. */
-  beginPart(nowNs: bigint): readonly MeasurementBuilder[] {
-    this.#nowNs = nowNs
-    this.#defaultTimestamp = null
-    this.builder = null
-    this.#buildersOfPart = []
-    return this.#buildersOfPart
+  /** `[start, end)` is a line that is no point. */
+  addError(start: number, end: number, reason: string): void {
+    this.#faultyCount++
+    if (this.#errorText >= ERROR_TEXT_MAX) return
+    const room = ERROR_TEXT_MAX - this.#errorText
+    const line = decodeBytes(this.body, start, Math.min(end, start + room))
+    const text = `unable to parse '${line}${end - start > room ? '…' : ''}': ${reason.slice(0, ERROR_TEXT_MAX)}`
+    this.#errorText += text.length
+    this.#errors.push(text)
   }
 
-  /** As `PointBatchBuilder.builderFor`. */
-  builderFor(measurement: string, rowCountHint: number, fields: readonly NewField[]): MeasurementBuilder | null {
-    const builder = this.batch.builderFor(measurement, rowCountHint, fields)
-    if (builder !== null) this.#buildersOfPart?.push(builder)
-    return builder
+  finish(): ParsedPoints {
+    const { count: droppedCount, reason: dropReason } = this.drops
+    const batch = this.batch.finish()
+    return { batch, errors: this.#errors, faultyCount: this.#faultyCount, droppedCount, dropReason }
   }
 }

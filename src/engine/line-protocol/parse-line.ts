@@ -1,38 +1,39 @@
-/**
- * The exact parser. It follows every rule of InfluxDB, and makes objects and strings for that. It also remembers how the series
- * key and the fields are spelled, so that the fast parser can read the next line like this one.
- */
+/** The exact parser. It follows every rule of InfluxDB, and makes objects and strings for that. */
 
-import { splitInteger } from '../domain/columns/halves-of.js'
-import type { MeasurementBuilder } from '../domain/points/point-batch-builder.js'
-import type { PointDrops } from '../domain/points/point-drops.js'
+import { FIELD_COUNT_MAX, type FieldValue, TOO_MANY_FIELDS } from '../domain/points/batch-writer.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
+import { HASH, skipBlanks } from './bytes.js'
 import { decodeBytes, isValidUtf8 } from './decode-bytes.js'
 import type { LineContext } from './line-context.js'
 import { type FieldSpan, parseFields, unescapeString } from './parse-fields.js'
 import { parseInt64, parseUint64 } from './parse-integer-text.js'
-import { canonicalKey, checkKey, learnSpelling } from './parse-series-key.js'
-import {
-  checkRest,
-  keyTooLong,
-  LineFault,
-  type PointSpans,
-  parseTimestamp,
-  scanPoint,
-  scanTimestamp,
-} from './scan-point.js'
-import { scanSpelling } from './scan-spelling.js'
+import { canonicalKey, checkKey } from './parse-series-key.js'
+import { scanLine } from './scan-line.js'
+import { checkRest, keyTooLong, LineFault, parseTimestamp, scanPoint, scanTimestamp } from './scan-point.js'
 
 /** Length of the separator between series key and field name in InfluxDB's files. The limit of the key length includes it. */
 const FIELD_SEPARATOR_BYTES = 4
 
+/** Returns the start of the next line. */
+export function parseLine(context: LineContext, lineStart: number): number {
+  const { body } = context
+  const end = scanLine(body, lineStart)
+  const start = skipBlanks(body, lineStart, end)
+  try {
+    if (start < end && body[start] !== HASH) parsePoint(context, start, end)
+  } catch (error) {
+    if (!(error instanceof LineFault)) throw error
+    context.addError(start, end, error.reason)
+  }
+  return end + 1
+}
+
 /** `start` is the first byte that is not blank, `end` the end of the line. Throws `LineFault`. */
-export function parseLine(context: LineContext, drops: PointDrops, start: number, end: number): void {
-  const { body, view, batch, shapes } = context
-  context.builder = null
+function parsePoint(context: LineContext, start: number, end: number): void {
+  const { body, batch, table, drops } = context
   const spans = scanPoint(body, start, end, SERIES_KEY_BYTES_MAX)
-  const fields = parseFields(body, spans.fieldsStart, spans.fieldsEnd, batch.columnCountMax)
+  const fields = parseFields(body, spans.fieldsStart, spans.fieldsEnd, FIELD_COUNT_MAX)
   const keyBytes = spans.keyEnd - start
   for (const { nameStart, nameEnd } of fields) {
     // InfluxDB refuses it only after a space or comma. After a tab it accepts a field without a name.
@@ -40,11 +41,15 @@ export function parseLine(context: LineContext, drops: PointDrops, start: number
     const byteCount = keyBytes + FIELD_SEPARATOR_BYTES + nameEnd - nameStart
     if (byteCount > SERIES_KEY_BYTES_MAX) throw keyTooLong(byteCount, SERIES_KEY_BYTES_MAX)
   }
-  const timestamp = timestampOf(context, spans.fieldsEnd, end)
+  const timeNs = timestampOf(context, spans.fieldsEnd, end)
 
-  const series = seriesOf(context, drops, spans)
-  if (series < 0) return
-  const measurement = context.table.measurementOf(series)
+  const reason = checkKey(body, spans)
+  if (reason !== null) {
+    drops.add('key', reason)
+    return
+  }
+  const series = table.internKey(canonicalKey(body, spans))
+  const measurement = table.measurementOf(series)
   const storable = fields.filter((field) => field.name !== 'time')
   if (storable.length === 0) {
     drops.add('field', `invalid field name: input field "time" on measurement "${measurement}" is invalid`)
@@ -55,65 +60,33 @@ export function parseLine(context: LineContext, drops: PointDrops, start: number
     drops.add('field', `key contains invalid unicode: "${invalid.name}"`)
     return
   }
-  const builder = context.builderFor(measurement, 0, storable)
-  if (builder === null) throw new LineFault(`too many fields: more than ${batch.columnCountMax} in one request`)
-  for (const field of storable) {
-    setField(builder, body, field)
-    shapes.learn(measurement, body, view, field)
-  }
-  builder.commitRow(series, timestamp[0], timestamp[1])
+  const values = storable.map((field) => ({ name: field.name, type: field.type, value: readValue(body, field) }))
+  if (!batch.addRow(measurement, series, timeNs, values)) throw new LineFault(TOO_MANY_FIELDS)
 }
 
-function timestampOf(context: LineContext, fieldsEnd: number, end: number): Int32Array {
-  const { body } = context
+function timestampOf({ body, unit, nowNs }: LineContext, fieldsEnd: number, end: number): bigint {
   const time = scanTimestamp(body, fieldsEnd, end)
-  if (time.start === time.end) return context.defaultTimestamp
-  const value = parseTimestamp(decodeBytes(body, time.start, time.end)) * context.nanosecondsPerUnit
+  if (time.start === time.end) return nowNs
+  const value = parseTimestamp(decodeBytes(body, time.start, time.end)) * unit.unitNs
   if (value < TIMESTAMP_NS_MIN || value > TIMESTAMP_NS_MAX) {
     throw new LineFault(`time outside range ${TIMESTAMP_NS_MIN} - ${TIMESTAMP_NS_MAX}`)
   }
   checkRest(body, time.end, end)
-  return splitInteger(value)
+  return value
 }
 
-/** Returns the ordinal of the line's series. Returns -1 when it may not be stored, and counts the point in `drops`. */
-function seriesOf(context: LineContext, drops: PointDrops, spans: PointSpans): number {
-  const { body, table } = context
-  const { keyStart, keyEnd } = spans
-  // A known spelling has passed all checks before.
-  if (scanSpelling(context, body, context.view, keyStart) === keyEnd) {
-    const known = table.spellings.find(context.hash, context.view, keyStart, keyEnd - keyStart)
-    if (known >= 0) return known
-  }
-  const reason = checkKey(body, spans)
-  if (reason !== null) {
-    drops.add('key', reason)
-    return -1
-  }
-  const series = table.internKey(canonicalKey(body, spans))
-  learnSpelling(context, series, keyStart, keyEnd)
-  return series
-}
-
-function setField(builder: MeasurementBuilder, body: Buffer, field: FieldSpan): void {
-  const row = builder.rowCount
-  const column = builder.column(field.name, field.type)
-  const text = decodeBytes(body, field.valueStart, field.valueEnd)
-  switch (field.type) {
+function readValue(body: Buffer, { type, valueStart, valueEnd }: FieldSpan): FieldValue {
+  const text = decodeBytes(body, valueStart, valueEnd)
+  switch (type) {
     case 'float':
-      column.floats[row] = Number(text)
-      break
+      return Number(text)
     case 'integer':
-      column.setBigint(row, parseInt64(text) ?? 0n)
-      break
+      return parseInt64(text) ?? 0n
     case 'unsigned':
-      column.setBigint(row, parseUint64(text) ?? 0n)
-      break
+      return parseUint64(text) ?? 0n
     case 'boolean':
-      column.booleans[row] = text[0] === 't' || text[0] === 'T' ? 1 : 0
-      break
+      return text[0] === 't' || text[0] === 'T'
     case 'string':
-      column.setString(row, unescapeString(text))
+      return unescapeString(text)
   }
-  column.markValid(row, builder.rowCapacity)
 }

@@ -1,13 +1,11 @@
-/** Turns a series key as a line spells it into a series of the table, and remembers the spelling for the fast parser. */
+/** Checks a series key as a line spells it, and turns it into the canonical key. */
 
 import { encodeSeriesKey } from '../metadata/series/series-key.js'
 import type { Tag } from '../metadata/series/series-table.js'
 import { BACKSLASH, COMMA } from './bytes.js'
 import { decodeBytes, isValidUtf8 } from './decode-bytes.js'
-import type { LineContext } from './line-context.js'
 import { unescapeName } from './parse-fields.js'
 import { type KeySpans, sortTags } from './scan-point.js'
-import { isPlainSpelling, SPELLING_BYTES_MAX, scanSpelling } from './scan-spelling.js'
 
 const TAG_ESCAPES = /\\([,= ])/g
 
@@ -44,13 +42,4 @@ function reencodedKey(body: Buffer, spans: KeySpans): Uint8Array {
     return [key, decodeBytes(body, keyEnd + 1, valueEnd).replace(TAG_ESCAPES, '$1')]
   })
   return encodeSeriesKey(unescapeName(decodeBytes(body, spans.keyStart, spans.measurementEnd)), tags)
-}
-
-export function learnSpelling(context: LineContext, series: number, start: number, end: number): void {
-  const { body, table } = context
-  if (end - start > SPELLING_BYTES_MAX || !isPlainSpelling(body, start, end)) return
-  if (scanSpelling(context, body, context.view, start) !== end) return
-  if (table.spellings.find(context.hash, context.view, start, end - start) < 0) {
-    table.addSpelling(series, context.hash, body, start, end)
-  }
 }

@@ -3,7 +3,9 @@
  * in escaped form already. The lines come in pieces, so that a large batch never becomes one large text.
  */
 
+import { allColumnSlices } from '../domain/points/column-slices.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
+import type { ColumnBatch } from '../domain/points/point-columns.js'
 import { fieldsSpeller } from '../domain/points/spell-line.js'
 
 export interface LinePiece {
@@ -21,7 +23,7 @@ export function* printLines(
 ): Generator<LinePiece> {
   let text = ''
   let rowCount = 0
-  for (const batch of measurements) {
+  for (const batch of allColumnSlices(measurements)) {
     const print = linePrinter(batch, keyOf)
     for (let row = 0; row < batch.rowCount; row++) {
       text += print(row)
@@ -36,7 +38,7 @@ export function* printLines(
 }
 
 /** Returns a function that prints one row with its line feed. A row without a value is ''. */
-export function linePrinter(batch: MeasurementBatch, keyOf: (series: number) => Uint8Array): (row: number) => string {
+export function linePrinter(batch: ColumnBatch, keyOf: (series: number) => Uint8Array): (row: number) => string {
   const spellFields = fieldsSpeller(batch.fields)
   const keys = new Map<number, string>()
   return (row) => {

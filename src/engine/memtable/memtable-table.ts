@@ -1,8 +1,8 @@
 /**
- * The rows of one measurement in one memtable, as columns in order of arrival. The rows of each series are linked from
+ * The rows of one measurement in one memtable, in order of arrival and as a batch has them. The rows of each series are linked from
  * the newest time to the oldest (`previous`), so that a query can read only its own series.
  *
- * Rows are in chunks that never move. A chunk has room for 256 to 65,536 rows: a measurement with few rows takes little
+ * Rows are in chunks that never move. Each chunk has room for as many rows as came before it, up to a limit: a measurement with few rows takes little
  * memory, and one with many rows allocates rarely. A reader that remembers `rowCount` always sees the same rows before
  * it.
  *
@@ -10,17 +10,22 @@
  * repeat a point of earlier memtables. Both are exact while rows arrive nearly in order of time, and otherwise too wide.
  */
 
-import { type Column, type ColumnValues, validityWordCount } from '../domain/columns/column.js'
-import { orBits, setBits } from '../domain/columns/validity-bits.js'
-import type { FieldType } from '../domain/field-type.js'
-import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
+import { FieldSlots } from '../domain/points/field-slots.js'
+import { copyWords, type MeasurementBatch, type PackedRows } from '../domain/points/point-batch.js'
+import type { Field, Shape } from '../domain/points/shape.js'
 import { ALL_TIME, type TimeSpan } from '../domain/time-range.js'
 import { subsumes, type Tombstone } from '../domain/tombstone.js'
 import type { NewestTimes } from './newest-times.js'
 import { PAGE_ENTRY_MASK, PagedInt32 } from './paged-int32.js'
 
-const CHUNK_ROWS_MIN = 256
-const CHUNK_ROWS_MAX = 65536
+const CHUNK_ROWS_MIN = 64
+/** Only a single row can make a chunk larger. */
+const CHUNK_BYTES_MAX = 2 ** 21
+/** Time, series, link, shape and start. */
+const ROW_BYTES = 24
+/** About what `FieldSlots` takes for a field, and for each shape that has it. */
+const FIELD_BYTES = 256
+const SLOT_BYTES = 48
 /**
  * Links that `#insertByTime` follows to find the place of a row in its series. Rows in order of time need none, rows from
  * several connections a few. Beyond this number the table stops keeping the order, and readers sort.
@@ -29,18 +34,13 @@ const ORDERING_STEPS_MAX = 128
 
 const ANY_TIME: TimeSpan = { minNs: ALL_TIME.startNs, maxNs: ALL_TIME.endNs - 1n }
 
-export interface MemtableField {
-  readonly name: string
-  readonly type: FieldType
-}
-
 /** A tombstone hides only rows that are older than the delete: those with an index below `rowCount`. */
 export interface HiddenRows {
   readonly tombstone: Tombstone
   readonly rowCount: number
 }
 
-export interface MemtableChunk {
+export interface MemtableChunk extends PackedRows {
   /** Index of the chunk's first row in the table. */
   readonly firstRow: number
   readonly capacity: number
@@ -51,12 +51,11 @@ export interface MemtableChunk {
   readonly timeHalves: Int32Array
   /** Index of the next older row of the same series, or -1. Of two rows with the same time the later arrival comes first. */
   readonly previous: Int32Array
-  /** By field index of the table; undefined = no row of this chunk has the field. Strings grow by push. */
-  readonly columns: (Column | undefined)[]
 }
 
 export class MemtableTable {
-  readonly fields: MemtableField[] = []
+  readonly slots = new FieldSlots()
+  readonly fields: readonly Field[] = this.slots.fields
   readonly chunks: MemtableChunk[] = []
   rowCount = 0
   byteCount = 0
@@ -69,7 +68,7 @@ export class MemtableTable {
   /** In order of the deletes. The array is replaced, never changed in place, because running queries use it. */
   hidden: readonly HiddenRows[] = []
 
-  readonly #fieldIndexes = new Map<FieldType, Map<string, number>>()
+  #wordCount = 0
   readonly #newestRow = new PagedInt32(-1)
   readonly #newest: NewestTimes
   readonly #generation: number
@@ -97,107 +96,58 @@ export class MemtableTable {
 
   chunkOf(row: number): MemtableChunk {
     const chunks = this.chunks
-    let i = chunks.length - 1
-    while (chunks[i].firstRow > row) i--
-    return chunks[i]
+    let [low, high] = [0, chunks.length - 1]
+    if (chunks[high].firstRow <= row) return chunks[high]
+    while (high - low > 1) {
+      const middle = (low + high) >>> 1
+      if (chunks[middle].firstRow <= row) low = middle
+      else high = middle
+    }
+    return chunks[low]
   }
 
   append(batch: MeasurementBatch): void {
-    const fieldAt = batch.fields.map((field) => this.#indexOf(field))
-    for (let from = 0; from < batch.rowCount; ) {
-      const chunk = this.#openChunk(batch.rowCount - from)
-      const count = Math.min(batch.rowCount - from, chunk.capacity - chunk.rowCount)
-      this.#copyRows(chunk, batch, from, count, fieldAt)
-      this.#linkRows(chunk, chunk.rowCount, count)
-      this.#widenSpan(chunk, chunk.rowCount, count)
-      chunk.rowCount += count
-      this.rowCount += count
-      from += count
+    const { starts } = batch
+    const numbers = batch.shapes.map((shape) => this.#numberOf(shape))
+    for (let from = 0, to = 0; from < batch.rowCount; from = to) {
+      const chunk = this.#openChunk(batch, from)
+      const freeWords = chunk.words.length - chunk.starts[chunk.rowCount]
+      to = Math.min(batch.rowCount, from + chunk.capacity - chunk.rowCount)
+      while (starts[to] - starts[from] > freeWords) to--
+      copyRows(batch, from, to, numbers, chunk)
+      this.#linkRows(chunk, chunk.rowCount, to - from)
+      this.#widenSpan(chunk, chunk.rowCount, to - from)
+      chunk.rowCount += to - from
+      this.rowCount += to - from
+      this.#wordCount += starts[to] - starts[from]
     }
   }
 
-  #openChunk(wanted: number): MemtableChunk {
-    const last = this.chunks.at(-1)
-    if (last !== undefined && last.rowCount < last.capacity) return last
-    const capacity = chunkCapacity(Math.max(this.rowCount, wanted))
-    const timestamps = new BigInt64Array(capacity)
-    const chunk: MemtableChunk = {
-      firstRow: this.rowCount,
-      capacity,
-      rowCount: 0,
-      series: new Uint32Array(capacity),
-      timestamps,
-      timeHalves: new Int32Array(timestamps.buffer),
-      previous: new Int32Array(capacity),
-      columns: [],
+  #numberOf(shape: Shape): number {
+    const [shapeCount, fieldCount] = [this.slots.shapes.length, this.fields.length]
+    const number = this.slots.add(shape)
+    if (number === shapeCount) {
+      this.byteCount += SLOT_BYTES * shape.fields.length + FIELD_BYTES * (this.fields.length - fieldCount)
     }
-    this.byteCount += capacity * 16
+    return number
+  }
+
+  /** Returns a chunk with room for the row `from`. */
+  #openChunk({ rowCount, starts }: MeasurementBatch, from: number): MemtableChunk {
+    const firstWords = starts[from + 1] - starts[from]
+    const last = this.chunks.at(-1)
+    const hasRoom =
+      last && last.rowCount < last.capacity && last.starts[last.rowCount] + firstWords <= last.words.length
+    if (hasRoom) return last
+    const knownCount = this.rowCount + rowCount - from
+    const wordsPerRow = (this.#wordCount + starts[rowCount] - starts[from]) / knownCount
+    const fittingCount = Math.ceil(CHUNK_BYTES_MAX / (ROW_BYTES + 4 * wordsPerRow))
+    const capacity = Math.min(fittingCount, Math.max(CHUNK_ROWS_MIN, knownCount))
+    const wordCount = Math.max(firstWords, Math.ceil(capacity * wordsPerRow))
+    const chunk = emptyChunk(this.rowCount, capacity, wordCount, this.slots.shapes)
+    this.byteCount += chunk.words.buffer.byteLength
     this.chunks.push(chunk)
     return chunk
-  }
-
-  #copyRows(chunk: MemtableChunk, batch: MeasurementBatch, from: number, count: number, fieldAt: number[]): void {
-    const at = chunk.rowCount
-    chunk.series.set(batch.series.subarray(from, from + count), at)
-    chunk.timestamps.set(batch.timestamps.subarray(from, from + count), at)
-    for (let i = 0; i < fieldAt.length; i++) {
-      let column = chunk.columns[fieldAt[i]]
-      if (column === undefined) {
-        column = this.#makeColumn(batch.fields[i].type, chunk.capacity, at)
-        chunk.columns[fieldAt[i]] = column
-      }
-      chunk.columns[fieldAt[i]] = this.#copyValues(column, chunk.capacity, at, batch.fields[i], from, count)
-    }
-    if (fieldAt.length === this.fields.length) return
-    // Fields that the batch does not have get null in these rows.
-    const isGiven = new Uint8Array(this.fields.length)
-    for (const index of fieldAt) isGiven[index] = 1
-    for (let i = 0; i < chunk.columns.length; i++) {
-      const column = chunk.columns[i]
-      if (column === undefined || isGiven[i] === 1) continue
-      chunk.columns[i] = this.#appendNulls(column, chunk.capacity, at, count)
-    }
-  }
-
-  #makeColumn(type: FieldType, capacity: number, nullCount: number): Column {
-    const validity = nullCount === 0 ? null : new Uint32Array(validityWordCount(capacity))
-    const column = { type, values: makeValues(type, capacity), validity } as Column
-    if (column.type === 'string') for (let i = 0; i < nullCount; i++) column.values.push('')
-    this.byteCount += bytesPerValue(type) * capacity + (validity?.byteLength ?? 0)
-    return column
-  }
-
-  #copyValues(column: Column, capacity: number, at: number, field: FieldColumn, from: number, count: number): Column {
-    if (column.type === 'string') {
-      const source = field.values as string[]
-      const target = column.values
-      let length = 0
-      for (let i = from; i < from + count; i++) {
-        target.push(source[i])
-        length += source[i].length
-      }
-      this.byteCount += 2 * length
-    } else {
-      const target = column.values as Float64Array
-      target.set((field.values as Float64Array).subarray(from, from + count), at)
-    }
-    if (field.validity === null && column.validity === null) return column
-    const validity = column.validity ?? this.#fullValidity(capacity, at)
-    if (field.validity === null) setBits(validity, at, count)
-    else orBits(field.validity, from, validity, at, count)
-    return column.validity === null ? ({ ...column, validity } as Column) : column
-  }
-
-  #appendNulls(column: Column, capacity: number, at: number, count: number): Column {
-    if (column.type === 'string') for (let i = 0; i < count; i++) column.values.push('')
-    return column.validity === null ? ({ ...column, validity: this.#fullValidity(capacity, at) } as Column) : column
-  }
-
-  #fullValidity(capacity: number, count: number): Uint32Array {
-    const validity = new Uint32Array(validityWordCount(capacity))
-    setBits(validity, 0, count)
-    this.byteCount += validity.byteLength
-    return validity
   }
 
   /** Links rows `[at, at + count)` of the chunk into their series, and finds late rows. */
@@ -268,18 +218,6 @@ export class MemtableTable {
     const rowHigh = chunk.timeHalves[at + 1]
     return rowHigh !== high ? rowHigh - high : (chunk.timeHalves[at] >>> 0) - (low >>> 0)
   }
-
-  #indexOf({ name, type }: FieldColumn): number {
-    let byName = this.#fieldIndexes.get(type)
-    if (byName === undefined) this.#fieldIndexes.set(type, (byName = new Map()))
-    let index = byName.get(name)
-    if (index === undefined) {
-      index = this.fields.length
-      this.fields.push({ name, type })
-      byName.set(name, index)
-    }
-    return index
-  }
 }
 
 function compareHalves(halves: Int32Array, a: number, b: number): number {
@@ -293,28 +231,35 @@ function widen(span: TimeSpan | null, timeNs: bigint): TimeSpan {
   return timeNs > span.maxNs ? { minNs: span.minNs, maxNs: timeNs } : span
 }
 
-function chunkCapacity(rowCount: number): number {
-  let capacity = CHUNK_ROWS_MIN
-  while (capacity < rowCount && capacity < CHUNK_ROWS_MAX) capacity *= 2
-  return capacity
-}
-
-function makeValues(type: FieldType, capacity: number): ColumnValues[FieldType] {
-  switch (type) {
-    case 'float':
-      return new Float64Array(capacity)
-    case 'integer':
-      return new BigInt64Array(capacity)
-    case 'unsigned':
-      return new BigUint64Array(capacity)
-    case 'boolean':
-      return new Uint8Array(capacity)
-    case 'string':
-      return []
+function emptyChunk(firstRow: number, capacity: number, wordCount: number, shapes: readonly Shape[]): MemtableChunk {
+  const buffer = new ArrayBuffer(ROW_BYTES * capacity + 4 + 4 * wordCount)
+  return {
+    firstRow,
+    capacity,
+    rowCount: 0,
+    timestamps: new BigInt64Array(buffer, 0, capacity),
+    timeHalves: new Int32Array(buffer, 0, 2 * capacity),
+    series: new Uint32Array(buffer, 8 * capacity, capacity),
+    previous: new Int32Array(buffer, 12 * capacity, capacity),
+    shapes,
+    shapeOfRow: new Uint32Array(buffer, 16 * capacity, capacity),
+    starts: new Uint32Array(buffer, 20 * capacity, capacity + 1),
+    words: new Int32Array(buffer, ROW_BYTES * capacity + 4, wordCount),
   }
 }
 
-function bytesPerValue(type: FieldType): number {
-  // 24 bytes for a string's header and its slot in the array. `#copyValues` counts the characters.
-  return type === 'boolean' ? 1 : type === 'string' ? 24 : 8
+/** `numbers` has the table's index for each shape of the batch. */
+function copyRows(batch: MeasurementBatch, from: number, to: number, numbers: number[], chunk: MemtableChunk): void {
+  const start = chunk.starts[chunk.rowCount]
+  const shift = start - batch.starts[from]
+  for (let row = from, at = chunk.rowCount; row < to; row++, at++) {
+    chunk.series[at] = batch.series[row]
+    chunk.shapeOfRow[at] = numbers[batch.shapeOfRow[row]]
+    chunk.starts[at + 1] = batch.starts[row + 1] + shift
+  }
+  chunk.timestamps.set(
+    to - from === batch.rowCount ? batch.timestamps : batch.timestamps.subarray(from, to),
+    chunk.rowCount,
+  )
+  copyWords(batch.words, batch.starts[from], batch.starts[to], chunk.words, start)
 }

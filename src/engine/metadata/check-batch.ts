@@ -12,11 +12,11 @@
  *   group.
  */
 
-import { isValid } from '../domain/columns/column.js'
 import { timeBoundsOf } from '../domain/columns/time-bounds.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { MeasurementBatch, PointBatch } from '../domain/points/point-batch.js'
 import { selectRows } from '../domain/points/select-rows.js'
+import type { Field, Shape } from '../domain/points/shape.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import type { FieldTypeEntry, FieldTypes, ShardGroupTypes } from './field-types.js'
 import type { RetentionPolicy } from './meta-state.js'
@@ -105,6 +105,10 @@ function isOutside(window: TimeBounds['window'], timeNs: bigint): boolean {
   return window !== null && (timeNs < window.firstNs || timeNs > window.lastNs)
 }
 
+interface Conflict extends Field {
+  readonly known: FieldType
+}
+
 /** One shard group, with its stored field types and those that this request would add. */
 class Group {
   readonly startNs: bigint
@@ -132,27 +136,35 @@ class Group {
     this.#claimedType = claimedType
   }
 
-  /** Whether nothing but this request has given the field a type, in a group that does not exist yet. */
-  isNewFor(measurement: string, field: string): boolean {
-    return this.#known === undefined && this.#claimedType?.(this.startNs, measurement, field) === undefined
+  /** Adds the new types of the shape, and returns null. When a field has another type, it adds none, and returns that field. */
+  admit(measurement: string, { fields }: Shape): Conflict | null {
+    const stored = this.#known?.measurements.get(measurement)
+    const added: string[] = []
+    for (const { name, type } of fields) {
+      const known =
+        stored?.get(name) ??
+        this.#added.get(measurement)?.get(name) ??
+        this.#claimedType?.(this.startNs, measurement, name)
+      if (known === type) continue
+      const own = this.#added.get(measurement) ?? new Map<string, FieldType>()
+      if (known !== undefined) {
+        for (const earlier of added) own.delete(earlier)
+        return { name, type, known }
+      }
+      this.#added.set(measurement, own.set(name, type))
+      added.push(name)
+    }
+    return null
   }
 
-  typeOf(measurement: string, field: string): FieldType | undefined {
-    return (
-      this.#known?.measurements.get(measurement)?.get(field) ??
-      this.#added.get(measurement)?.get(field) ??
-      this.#claimedType?.(this.startNs, measurement, field)
-    )
-  }
-
-  add(measurement: string, field: string, type: FieldType): void {
-    const fields = this.#added.get(measurement)
-    if (fields === undefined) this.#added.set(measurement, new Map([[field, type]]))
-    else fields.set(field, type)
-  }
-
-  takeBack(measurement: string, field: string): void {
-    this.#added.get(measurement)?.delete(field)
+  refuse(measurement: string, { name, type, known }: Conflict): void {
+    this.refusedCount++
+    // Nothing but this request has given the field a type, in a group that does not exist yet.
+    if (this.#known === undefined && this.#claimedType?.(this.startNs, measurement, name) === undefined)
+      this.isRefused = true
+    this.reason ||=
+      `field type conflict: input field "${name}" on measurement "${measurement}" is type ${type}, ` +
+      `already exists as type ${known}`
   }
 
   listNewTypes(retentionPolicy: string, entries: FieldTypeEntry[]): void {
@@ -200,18 +212,14 @@ class Groups {
   }
 }
 
-/** Whether all rows are young enough and in one shard group, and each column has the right type. */
+/** Whether all rows are young enough and in one shard group, and each field has the right type. */
 function isPlain(groups: Groups, batch: MeasurementBatch, { oldestNs, window }: TimeBounds): boolean {
   const { minNs, maxNs } = timeBoundsOf(batch.timestamps, batch.rowCount)
   if (isOutside(window, minNs) || isOutside(window, maxNs)) return false
   if (oldestNs !== null && minNs < oldestNs) return false
   const group = groups.at(minNs)
   if (maxNs >= group.endNs) return false
-  for (const { name, type } of batch.fields) {
-    const expected = group.typeOf(batch.measurement, name)
-    if (expected === undefined) group.add(batch.measurement, name, type)
-    else if (expected !== type) return false
-  }
+  for (const shape of batch.shapes) if (group.admit(batch.measurement, shape) !== null) return false
   return true
 }
 
@@ -250,9 +258,9 @@ type RowGroup = Group | 'too-old' | 'outside' | 'refused'
 
 function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, window }: TimeBounds): RowGroup[] {
   const decided: RowGroup[] = new Array(batch.rowCount)
-  const checks = new Map<Group, ColumnChecks>()
-  let group: Group | null = null
-  let columns: ColumnChecks | null = null
+  const { measurement, shapes, shapeOfRow } = batch
+  /** By shape: the last group that has admitted it. */
+  const admittedBy: Group[] = []
   for (let row = 0; row < batch.rowCount; row++) {
     const timeNs = batch.timestamps[row]
     if (isOutside(window, timeNs)) {
@@ -264,72 +272,14 @@ function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, window 
       decided[row] = 'too-old'
       continue
     }
-    if (rowGroup !== group || columns === null) {
-      group = rowGroup
-      columns = checks.get(group) ?? new ColumnChecks(group, batch)
-      checks.set(group, columns)
-    }
-    group.rowCount++
-    decided[row] = columns.accepts(row) ? group : 'refused'
+    rowGroup.rowCount++
+    const shape = shapeOfRow[row]
+    const conflict = admittedBy[shape] === rowGroup ? null : rowGroup.admit(measurement, shapes[shape])
+    if (conflict === null) admittedBy[shape] = rowGroup
+    else rowGroup.refuse(measurement, conflict)
+    decided[row] = conflict === null ? rowGroup : 'refused'
   }
   return decided
-}
-
-/**
- * Compares the columns of one measurement with the types of one shard group. It checks a column only until its type is
- * sure.
- */
-class ColumnChecks {
-  readonly #group: Group
-  readonly #batch: MeasurementBatch
-  readonly #fits: Uint8Array
-  #unsureCount: number
-
-  constructor(group: Group, batch: MeasurementBatch) {
-    this.#group = group
-    this.#batch = batch
-    this.#fits = new Uint8Array(batch.fields.length)
-    this.#unsureCount = batch.fields.length
-  }
-
-  accepts(row: number): boolean {
-    if (this.#unsureCount === 0) return true
-    const { measurement, fields } = this.#batch
-    const added: number[] = []
-    for (let i = 0; i < fields.length; i++) {
-      const { name, type, validity } = fields[i]
-      if (this.#fits[i] === 1 || !isValid(validity, row)) continue
-      const expected = this.#group.typeOf(measurement, name)
-      if (expected !== undefined && expected !== type) {
-        for (const index of added) this.#group.takeBack(measurement, fields[index].name)
-        this.#refuse(name, type, expected)
-        return false
-      }
-      if (expected === undefined) {
-        this.#group.add(measurement, name, type)
-        added.push(i)
-      } else this.#settle(i)
-    }
-    for (const index of added) this.#settle(index)
-    return true
-  }
-
-  #settle(index: number): void {
-    this.#fits[index] = 1
-    this.#unsureCount--
-  }
-
-  #refuse(field: string, type: FieldType, known: FieldType): void {
-    const group = this.#group
-    const { measurement } = this.#batch
-    group.refusedCount++
-    if (group.isNewFor(measurement, field)) group.isRefused = true
-    if (group.reason === '') {
-      group.reason =
-        `field type conflict: input field "${field}" on measurement "${measurement}" is type ${type}, ` +
-        `already exists as type ${known}`
-    }
-  }
 }
 
 function keptRows(rowGroups: readonly RowGroup[]): Uint32Array {

@@ -1,7 +1,7 @@
 /** Leaves rows out of a batch that came in after their removal, see row-removals.ts. */
 
 import { timeBoundsOf } from '../domain/columns/time-bounds.js'
-import type { MeasurementBatch, PointBatch } from '../domain/points/point-batch.js'
+import { batchOf, type MeasurementBatch, type PointBatch } from '../domain/points/point-batch.js'
 import { selectRows } from '../domain/points/select-rows.js'
 import { isInside } from '../domain/time-range.js'
 import { finish, type Steps } from '../domain/work/steps.js'
@@ -21,7 +21,7 @@ export function leaveOutRemoved(
     if (kept.length === part.rowCount) return [part]
     return kept.length === 0 ? [] : [selectRows(part, Uint32Array.from(kept))]
   })
-  return { measurements, rowCount: measurements.reduce((sum, { rowCount }) => sum + rowCount, 0) }
+  return batchOf(measurements)
 }
 
 function keptRows(part: MeasurementBatch, removals: readonly RowRemoval[], seriesTable: SeriesTable): number[] {

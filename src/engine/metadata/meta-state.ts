@@ -123,7 +123,7 @@ export const CALENDAR_LEVEL = 5
 export const KEPT_ROWS_LEVEL = 6
 /** From this level on, nodes can drop the types of one measurement in some shard groups. */
 export const FREED_TYPES_LEVEL = 6
-/** From this level on, no node can go back to a version whose WAL is in LevelDB. */
+/** From this level on, no node can go back to a version whose WAL is in LevelDB, and has its points as columns. */
 export const SEGMENTS_LEVEL = 6
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }

@@ -25,7 +25,7 @@ export function typesInBatch(
   for (const { group, part } of measurements.flatMap((part) => splitByGroup(part, shardGroupAt))) {
     const { startNs, endNs } = group
     shardGroups.set(startNs, group)
-    for (const { name: field, type } of part.fields) {
+    for (const { name: field, type } of part.shapes.flatMap(({ fields }) => fields)) {
       newTypes.push({ retentionPolicy, startNs, endNs, measurement: part.measurement, field, type })
     }
   }

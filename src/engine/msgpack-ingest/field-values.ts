@@ -1,7 +1,7 @@
 /** Reads field values, for both forms of MessagePack bodies: points and columns. */
 
 import type { FieldType } from '../domain/field-type.js'
-import type { ColumnBuilder } from '../domain/points/point-batch-builder.js'
+import type { FieldValue } from '../domain/points/batch-writer.js'
 import { MessagePackFault, type MessagePackReader } from './message-pack-reader.js'
 
 /** Type names in the explicit form `{Integer: 5}`. */
@@ -12,8 +12,6 @@ export const FIELD_TYPE_TAGS: ReadonlyMap<string, FieldType> = new Map<string, F
   ['String', 'string'],
   ['Boolean', 'boolean'],
 ])
-
-export type FieldValue = number | bigint | string | boolean
 
 export interface TypedValue {
   readonly type: FieldType
@@ -76,13 +74,4 @@ export function readValueOf(reader: MessagePackReader, type: FieldType): FieldVa
 function checkRange(value: number | bigint, min: bigint, max: bigint, type: FieldType): number | bigint {
   if (value < min || value > max) throw new MessagePackFault(`${value} is out of range for type ${type}`)
   return value
-}
-
-export function setValue(column: ColumnBuilder, row: number, rowCapacity: number, value: FieldValue): void {
-  if (typeof value === 'string') column.setString(row, value)
-  else if (typeof value === 'boolean') column.booleans[row] = value ? 1 : 0
-  else if (typeof value === 'bigint') column.setBigint(row, value)
-  else if (column.type === 'float') column.floats[row] = value
-  else column.setInteger(row, value)
-  column.markValid(row, rowCapacity)
 }

@@ -4,33 +4,27 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import { BatchWriter, FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/batch-writer.js'
+import { packColumns } from '../domain/points/pack-columns.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
-import { type MeasurementBuilder, type NewField, PointBatchBuilder } from '../domain/points/point-batch-builder.js'
 import { PointDrops } from '../domain/points/point-drops.js'
 import { NANOSECONDS_PER } from '../domain/points/precision.js'
 import { floorToInterval } from '../domain/time-range.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { ColumnCursor } from './column-cursor.js'
-import { readTypeTag, setValue, type TypedValue } from './field-values.js'
+import { readTypeTag } from './field-values.js'
 import type { MessagePackOptions } from './message-pack-point-parser.js'
 import { MessagePackFault, MessagePackReader } from './message-pack-reader.js'
 import { SeriesResolver, type Span, skipToSpan } from './series-resolver.js'
 import { TimestampCursor } from './timestamp-cursor.js'
 
-const ROW_COUNT_HINT_MAX = 1 << 16
 const BLOCK_KEYS = new Set(['measurement', 'tags', 'field', 'values', 'fields', 'timestamps'])
-
-interface PresentValue extends TypedValue {
-  readonly name: string
-}
 
 /** The block that is being stored. */
 interface Block {
   readonly series: number
   readonly measurement: string
   readonly columns: readonly ColumnCursor[]
-  /** Every row has a value, so many rows can be copied at once. */
-  readonly isDense: boolean
   readonly times: TimestampCursor
   readonly rowCount: number
   row: number
@@ -43,7 +37,7 @@ export class MessagePackColumnParser implements PointParser {
   readonly #nowNs: bigint
   readonly #table: MemorySeriesTable
   readonly #series: SeriesResolver
-  readonly #batch = new PointBatchBuilder()
+  readonly #batch = new BatchWriter()
   readonly #drops = new PointDrops()
   /** Blocks that have not started; -1 = not known yet. */
   #blocksLeft = -1
@@ -69,8 +63,9 @@ export class MessagePackColumnParser implements PointParser {
           this.#beginBlock()
           // Finding the parts of a block only skips its bytes, which is a quarter of the work or less.
           bytesLeft -= (this.#reader.position - start) >>> 2
-        } else bytesLeft -= this.#block.isDense ? this.#storeRun(this.#block, bytesLeft) : this.#storeRow(this.#block)
+        } else bytesLeft -= this.#storeRows(this.#block, bytesLeft)
       }
+      this.#batch.cut()
       return false
     } catch (error) {
       if (!(error instanceof MessagePackFault)) throw error
@@ -126,10 +121,7 @@ export class MessagePackColumnParser implements PointParser {
       this.#drops.addCount(rowCount - 1)
       return
     }
-    const isDense = storable.some(({ isPacked }) => isPacked)
-    // A column without any value must not become a field.
-    const present = isDense ? storable.filter(({ isEmpty }) => !isEmpty) : storable
-    this.#block = { series, measurement, columns: present, isDense, times, rowCount, row: 0 }
+    this.#block = { series, measurement, columns: storable, times, rowCount, row: 0 }
   }
 
   #findParts(): Map<string, Span> {
@@ -167,7 +159,7 @@ export class MessagePackColumnParser implements PointParser {
     for (let count = reader.readMapLength(); count > 0; count--) {
       const name = reader.readName()
       if (name === '') throw new MessagePackFault('missing field key')
-      if (columns.length === this.#batch.columnCountMax) throw this.#tooManyFields()
+      if (columns.length === FIELD_COUNT_MAX) throw new MessagePackFault(TOO_MANY_FIELDS)
       const type = reader.kind() === 'map' ? readTypeTag(reader) : null
       columns.push(new ColumnCursor(name, type, this.#body, reader.position))
       reader.skip()
@@ -177,55 +169,17 @@ export class MessagePackColumnParser implements PointParser {
   }
 
   /** Stores at least one row, and about `byteCount` bytes of rows. Returns how many bytes they took. */
-  #storeRun(block: Block, byteCount: number): number {
-    const { columns, series, times } = block
-    const builder = this.#builderFor(block, columns)
-    const from = builder.rowCount
+  #storeRows(block: Block, byteCount: number): number {
+    const { measurement, columns, times } = block
     const bytesPerRow = 8 * (1 + columns.length)
-    const affordable = Math.ceil(byteCount / bytesPerRow)
-    const count = Math.min(block.rowCount - block.row, builder.rowCapacity - from, affordable)
-    times.appendTo(builder.timestamps, from, count)
-    for (const column of columns) {
-      column.appendTo(builder.column(column.name, column.type), from, count, builder.rowCapacity)
-    }
-    builder.commitRun(series, count)
-    this.#pass(block, count)
-    return bytesPerRow * count
-  }
-
-  /** Stores one row. Returns about how many bytes it took. */
-  #storeRow(block: Block): number {
-    const { columns } = block
-    const timeNs = block.times.next()
-    const present: PresentValue[] = []
-    for (const column of columns) {
-      const value = column.next()
-      if (value !== null) present.push({ name: column.name, type: column.type, value })
-    }
-    if (present.length > 0) {
-      const builder = this.#builderFor(block, present)
-      for (const { name, type, value } of present) {
-        setValue(builder.column(name, type), builder.rowCount, builder.rowCapacity, value)
-      }
-      builder.commitRow(block.series, Number(BigInt.asIntN(32, timeNs)), Number(BigInt.asIntN(32, timeNs >> 32n)))
-    }
-    this.#pass(block, 1)
-    return 8 * (1 + columns.length)
-  }
-
-  #pass(block: Block, rowCount: number): void {
+    const rowCount = Math.min(block.rowCount - block.row, Math.ceil(byteCount / bytesPerRow))
+    const series = new Uint32Array(rowCount).fill(block.series)
+    const timestamps = times.read(rowCount)
+    const fields = columns.map((column) => column.read(rowCount))
+    const part = packColumns({ measurement, rowCount, series, timestamps, fields })
+    if (part !== null && !this.#batch.addPart(part)) throw new MessagePackFault(TOO_MANY_FIELDS)
     block.row += rowCount
     if (block.row === block.rowCount) this.#block = null
-  }
-
-  #builderFor({ measurement, rowCount, row }: Block, fields: readonly NewField[]): MeasurementBuilder {
-    const hint = Math.min(ROW_COUNT_HINT_MAX, rowCount - row)
-    const builder = this.#batch.builderFor(measurement, hint, fields)
-    if (builder === null) throw this.#tooManyFields()
-    return builder
-  }
-
-  #tooManyFields(): MessagePackFault {
-    return new MessagePackFault(`too many fields: more than ${this.#batch.columnCountMax} in one request`)
+    return bytesPerRow * rowCount
   }
 }

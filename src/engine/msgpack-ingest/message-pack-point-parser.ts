@@ -4,22 +4,18 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import { BatchWriter, TOO_MANY_FIELDS, type ValuedField } from '../domain/points/batch-writer.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
-import { PointBatchBuilder } from '../domain/points/point-batch-builder.js'
 import { PointDrops } from '../domain/points/point-drops.js'
 import { NANOSECONDS_PER, type Precision } from '../domain/points/precision.js'
 import { floorToInterval } from '../domain/time-range.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
-import { readTypedValue, setValue, type TypedValue } from './field-values.js'
+import { readTypedValue } from './field-values.js'
 import { MessagePackFault, MessagePackReader } from './message-pack-reader.js'
 import { readTimestampNs } from './read-timestamp.js'
 import { SeriesResolver, type Span, skipToSpan } from './series-resolver.js'
 
 const POINT_KEYS = ['measurement', 'tags', 'fields', 'timestamp']
-
-/** Minimal size of a point, to estimate the number of rows. */
-const POINT_BYTES_MIN = 32
-const ROW_COUNT_HINT_MAX = 8192
 
 export interface MessagePackOptions {
   readonly table: MemorySeriesTable
@@ -28,15 +24,11 @@ export interface MessagePackOptions {
   readonly nowNs: bigint
 }
 
-interface Field extends TypedValue {
-  readonly name: string
-}
-
 /** The parts of a point that were read so far. */
 interface PointParts {
   measurement: Span | null
   tags: Span | null
-  fields: Field[]
+  fields: ValuedField[]
   timeNs: bigint
 }
 
@@ -46,9 +38,8 @@ export class MessagePackPointParser implements PointParser {
   readonly #nowNs: bigint
   readonly #table: MemorySeriesTable
   readonly #series: SeriesResolver
-  readonly #batch = new PointBatchBuilder()
+  readonly #batch = new BatchWriter()
   readonly #drops = new PointDrops()
-  readonly #rowCountHint: number
   /** Points in the body; -1 = not known yet. */
   #pointCount = -1
   #pointsRead = 0
@@ -59,7 +50,6 @@ export class MessagePackPointParser implements PointParser {
     this.#nowNs = floorToInterval(nowNs, this.#unitNs)
     this.#table = table
     this.#series = new SeriesResolver(this.#reader, table, this.#drops)
-    this.#rowCountHint = Math.min(ROW_COUNT_HINT_MAX, Math.ceil(body.length / POINT_BYTES_MIN))
   }
 
   parseSlice(byteCount: number): boolean {
@@ -70,6 +60,7 @@ export class MessagePackPointParser implements PointParser {
         this.#readPoint()
         this.#pointsRead++
       }
+      this.#batch.cut()
       return this.#isFinished()
     } catch (error) {
       if (!(error instanceof MessagePackFault)) throw error
@@ -128,7 +119,7 @@ export class MessagePackPointParser implements PointParser {
     }
   }
 
-  #readFields(fields: Field[]): void {
+  #readFields(fields: ValuedField[]): void {
     const reader = this.#reader
     for (let count = reader.readMapLength(); count > 0; count--) {
       const name = reader.readName()
@@ -148,13 +139,6 @@ export class MessagePackPointParser implements PointParser {
       this.#drops.add('field', `invalid field name: input field "time" on measurement "${measurement}" is invalid`)
       return
     }
-    const builder = this.#batch.builderFor(measurement, this.#rowCountHint, storable)
-    if (builder === null) {
-      throw new MessagePackFault(`too many fields: more than ${this.#batch.columnCountMax} in one request`)
-    }
-    for (const { name, type, value } of storable) {
-      setValue(builder.column(name, type), builder.rowCount, builder.rowCapacity, value)
-    }
-    builder.commitRow(series, Number(BigInt.asIntN(32, timeNs)), Number(BigInt.asIntN(32, timeNs >> 32n)))
+    if (!this.#batch.addRow(measurement, series, timeNs, storable)) throw new MessagePackFault(TOO_MANY_FIELDS)
   }
 }

@@ -32,7 +32,7 @@ export class TimestampCursor {
     if (count !== rowCount) throw new MessagePackFault(`${count} timestamps for ${rowCount} rows`)
   }
 
-  next(): bigint {
+  #next(): bigint {
     const { unitNs, nowNs } = this.#options
     const row = this.#row++
     if (this.#packed !== null) return checkTimestamp(this.#packed.readBigInt64LE(8 * row) * unitNs)
@@ -40,17 +40,15 @@ export class TimestampCursor {
     return reader === null || reader.skipNil() ? nowNs : readTimestampNs(reader, unitNs)
   }
 
-  /** Copies the times of the next `count` rows, at least one, to `target` from row `from` on. */
-  appendTo(target: BigInt64Array, from: number, count: number): void {
-    if (this.#packed === null || this.#options.unitNs !== 1n) {
-      for (let row = from; row < from + count; row++) target[row] = this.next()
-      return
-    }
-    const bytes = this.#packed.subarray(8 * this.#row, 8 * (this.#row + count))
-    new Uint8Array(target.buffer, target.byteOffset + 8 * from, 8 * count).set(bytes)
+  /** The times of the next `count` rows, at least one. */
+  read(count: number): BigInt64Array {
+    const times = new BigInt64Array(count)
+    if (this.#packed === null || this.#options.unitNs !== 1n) return times.map(() => this.#next())
+    new Uint8Array(times.buffer).set(this.#packed.subarray(8 * this.#row, 8 * (this.#row + count)))
     this.#row += count
-    const { minNs, maxNs } = timeBoundsOf(target.subarray(from), count)
+    const { minNs, maxNs } = timeBoundsOf(times, count)
     checkTimestamp(minNs)
     checkTimestamp(maxNs)
+    return times
   }
 }

@@ -3,7 +3,7 @@
  * names are synced once, at the end. Do not register a file before `settle` has resolved.
  */
 
-import { open, rename, rm } from 'node:fs/promises'
+import { open, rename, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { makeDirectory } from '../domain/disk/make-directory.js'
 import { syncPath } from '../domain/disk/sync-path.js'
@@ -13,6 +13,8 @@ import { syncPath } from '../domain/disk/sync-path.js'
  * more at once, the WAL and queries would wait for several syncs until they get a thread of Node's pool.
  */
 const WRITES_AT_A_TIME_MAX = 24
+/** Each piece takes a system call. A file with one row group has three. */
+const JOINED_PIECES_MAX = 3
 
 export class NewFiles {
   readonly #folders = new Set<string>()
@@ -43,8 +45,8 @@ export class NewFiles {
   }
 
   /** Starts to write a file, and resolves when the next one may start. `settle` rejects when a write has failed. */
-  async placeBytes(file: string, bytes: Uint8Array): Promise<void> {
-    const writing = this.place(file, (temporary) => writeSynced(temporary, bytes))
+  async placeBytes(file: string, pieces: readonly Uint8Array[]): Promise<void> {
+    const writing = this.place(file, (temporary) => writeSynced(temporary, pieces))
       .catch((error) => void this.#errors.push(error))
       .finally(() => this.#writing.delete(writing))
     this.#writing.add(writing)
@@ -74,10 +76,10 @@ export class NewFiles {
 }
 
 /** Writes the file and syncs it to disk. */
-async function writeSynced(file: string, bytes: Uint8Array): Promise<boolean> {
+async function writeSynced(file: string, pieces: readonly Uint8Array[]): Promise<boolean> {
   const handle = await open(file, 'w')
   try {
-    await handle.writeFile(bytes)
+    await writeFile(handle, pieces.length > JOINED_PIECES_MAX ? pieces : Buffer.concat(pieces))
     await handle.sync()
   } finally {
     await handle.close()

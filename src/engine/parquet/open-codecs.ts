@@ -28,12 +28,15 @@ interface Zstd {
   _decompress(target: number, targetBytes: number, source: number, sourceBytes: number): number
 }
 
+export const ZSTD_MODULE = createRequire(import.meta.url).resolve('@foxglove/wasm-zstd/dist/wasm-zstd.js')
+
 let opened: Promise<Codecs> | null = null
 
 export function openCodecs(): Promise<Codecs> {
-  opened ??= (createRequire(import.meta.url)('@foxglove/wasm-zstd/dist/wasm-zstd.js')() as Promise<Zstd>).then(
-    codecsWith,
-  )
+  if (opened !== null) return opened
+  const library = createRequire(import.meta.url)(ZSTD_MODULE)
+  // The bundle exports the function as `default`.
+  opened = ((library.default ?? library)() as Promise<Zstd>).then(codecsWith)
   return opened
 }
 

@@ -3,13 +3,6 @@
 import { type Column, setValid, validityWordCount } from '../domain/columns/column.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
 
-/** The tag keys of these series, sorted. */
-export function tagKeysOf(series: Iterable<number>, seriesTable: SeriesTable): string[] {
-  const keys = new Set<string>()
-  for (const ordinal of series) for (const [key] of seriesTable.tagsOf(ordinal)) keys.add(key)
-  return [...keys].sort()
-}
-
 export function tagValueColumns(
   series: readonly number[],
   tagKeys: readonly string[],

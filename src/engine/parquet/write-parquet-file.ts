@@ -1,5 +1,5 @@
 /**
- * Writes rows to one Parquet file with DuckDB's COPY, sorted by (`_series`, `time`).
+ * Writes the rows of a large merge to one Parquet file with DuckDB's COPY, sorted by (`_series`, `time`).
  *
  * The rows come without tags, because sorting them with ten string columns takes twice as long. A dictionary table
  * numbers the series in the order of their ids. DuckDB joins the rows with it, sorts them by number and time, and then
@@ -43,8 +43,6 @@ const ROW_GROUP_ROWS_MIN = 2048
  * default, measured on ten random walks 0..100).
  */
 const DICTIONARY_VALUES_MAX = 64
-/** 9 % larger than with level 9, in a fifth less time. A merge packs the rows again. */
-const HURRIED_ZSTD_LEVEL = 1
 /** From this many rows per series on, lists of tags are faster. The exact limit is 6 with ten tags and 20 with three. */
 const ROWS_PER_SERIES_MIN = 10
 
@@ -64,8 +62,6 @@ export interface ParquetRows {
   /** Where points may have several rows; null = nowhere. */
   readonly repeatsIn: TimeSpan | null
   readonly compression: Compression
-  /** Time matters more than size, because more rows wait in memory. */
-  readonly isHurried?: boolean
 }
 
 export interface WrittenFile extends TimeSpan {
@@ -137,8 +133,7 @@ function rowGroupRows({ rowCountMax, bytesPerRow }: ParquetRows): number {
 
 function copyStatement(rows: ParquetRows, target: string): string {
   const { columns, notes, hasManySeries, compression } = rows
-  const level = rows.isHurried ? HURRIED_ZSTD_LEVEL : compression.level
-  const codec = compression.codec === 'snappy' ? 'snappy' : `zstd, COMPRESSION_LEVEL ${level}`
+  const codec = compression.codec === 'snappy' ? 'snappy' : `zstd, COMPRESSION_LEVEL ${compression.level}`
   return (
     `COPY (${hasManySeries ? sortWithTags(rows) : sortThenPickTags(rows)}) ` +
     `TO ${quoteString(target)} (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION ${codec}, ` +

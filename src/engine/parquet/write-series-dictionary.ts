@@ -1,6 +1,6 @@
 /**
- * Writes the dictionary table for `writeParquetFile`. It has one row for each series: `idx` (numbers from 0 in the order
- * of the series ids), `_series`, and the tag values `t0`, `t1`, … (null when the series does not have the tag).
+ * Writes a table of DuckDB that gives rows in memory their tags. It has one row for each series: `idx` (numbers from 0),
+ * `_series`, and the tag values `t0`, `t1`, … (null when the series does not have the tag).
  */
 
 import type { Column } from '../domain/columns/column.js'
@@ -9,13 +9,7 @@ import type { Duckdb } from '../duckdb/duckdb.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
 import { tagValueColumns } from './tag-columns.js'
 
-/** Sorts ordinals by series id, which is the order of series in a file. */
-export function sortBySeriesId(series: readonly number[], seriesTable: SeriesTable): number[] {
-  const ids = BigUint64Array.from(series, (ordinal) => seriesTable.idOf(ordinal)).sort()
-  return Array.from(ids, (id) => seriesTable.findId(id))
-}
-
-/** Makes the table; the caller drops it. `series` come from `sortBySeriesId`. */
+/** Makes the table; the caller drops it. */
 export async function writeSeriesDictionary(
   duckdb: Duckdb,
   table: string,

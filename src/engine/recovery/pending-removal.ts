@@ -7,7 +7,8 @@
 import { constants, open } from 'node:fs/promises'
 import path from 'node:path'
 import { refusalOf } from '../leveldb/disk-refusal.js'
-import { checkRecord, encodeRecord, NO_SERIES, sealRecord, type WalRecord } from '../wal/wal-record.js'
+import { NO_SERIES } from '../wal/series-keys.js'
+import { checkRecord, encodeRecord, sealRecord, type WalRecord } from '../wal/wal-record.js'
 
 const FILE_BYTES = 4096
 /** A record begins with the length of what follows. */

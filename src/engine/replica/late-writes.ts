@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import { withoutFaults } from '../domain/points/parsed-points.js'
-import type { PointBatch } from '../domain/points/point-batch.js'
+import { batchOf, type PointBatch } from '../domain/points/point-batch.js'
 import { PointDrops } from '../domain/points/point-drops.js'
 import type { Metadata } from '../engine-metadata.js'
 import { isNoSpace } from '../leveldb/open-leveldb.js'
@@ -191,7 +191,7 @@ export class LateWrites {
     const unknown = removalsAfter(this.#state.meta, agreedIndex, database, retentionPolicy)
     const isSurelyLater = (removal: RowRemoval): boolean => !removal.bounds || sequence <= this.#positionIn(removal)
     const isLater = (removal: RowRemoval): boolean => isSurelyLater(removal) || timeNs! <= removal.bounds!.timeNs
-    const written = { measurements, rowCount: measurements.reduce((sum, { rowCount }) => sum + rowCount, 0) }
+    const written = batchOf(measurements)
     const late = leaveOutRemoved(written, unknown.filter(isSurelyLater), seriesTable)
     const kept = leaveOutRemoved(late, unknown.filter(isLater), seriesTable)
     const isHidden = leaveOutRemoved(kept, unknown, seriesTable).rowCount < kept.rowCount

@@ -13,6 +13,7 @@ import { keysInTurn } from '../replay-wal.js'
 import { removalBy } from '../row-deletions.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { RowDigests } from '../upkeep/row-digests.js'
+import type { SeriesKeys } from '../wal/series-keys.js'
 import {
   checkRecord,
   decodeRecord,
@@ -21,7 +22,6 @@ import {
   readAgreedIndex,
   readReceived,
   readRecordHead,
-  type SeriesKeys,
   splitRecords,
 } from '../wal/wal-record.js'
 import type { LateWrites } from './late-writes.js'

@@ -5,10 +5,11 @@
  * rows before anything else, so that a hidden value neither wins nor comes back.
  */
 
+import type { Field } from '../domain/points/shape.js'
 import { isStampField } from '../domain/stamp-field.js'
 import { ALL_TIME, type TimeRange, type TimeSpan } from '../domain/time-range.js'
 import type { Tombstone } from '../domain/tombstone.js'
-import type { HiddenRows, MemtableField, MemtableTable } from '../memtable/memtable-table.js'
+import type { HiddenRows, MemtableTable } from '../memtable/memtable-table.js'
 import type { FileColumn, FileEntry } from '../registry/file-entry.js'
 import type { StagedTable } from './sql/staged-table.js'
 import { clipSpan, unionSpans } from './time-span.js'
@@ -29,7 +30,7 @@ export interface MemtableSource {
   /** Rows from this index on came after the query began. */
   readonly rowCount: number
   /** The fields of these rows. Later rows may have others. */
-  readonly fields: readonly MemtableField[]
+  readonly fields: readonly Field[]
   readonly hidden: readonly HiddenRows[]
 }
 
@@ -79,7 +80,7 @@ export function isRanked(set: SourceSet): boolean {
   return set.dirtySpans.length > 0 && hasStamps(set)
 }
 
-export function storedFieldsOf(source: Source): readonly (FileColumn | MemtableField)[] {
+export function storedFieldsOf(source: Source): readonly (FileColumn | Field)[] {
   return source.kind === 'file' ? source.file.columns.filter(({ kind }) => kind === 'field') : source.fields
 }
 

@@ -388,6 +388,7 @@ export class Storage {
         nextTableName,
         pause: ofFlushes,
         isFlushBehind,
+        monotonicMs,
         firstFileId,
         fewValuesMax: options.fewValuesMax,
         compression: options.compression,

@@ -40,9 +40,12 @@ export class ByteReader {
   /** Returns a copy in its own buffer, beginning at the buffer's first byte. */
   copy(byteCount: number): Uint8Array<ArrayBuffer> {
     const from = this.take(byteCount)
-    const copied = new Uint8Array(byteCount)
-    copied.set(this.#bytes.subarray(from, from + byteCount))
-    return copied
+    return new Uint8Array(this.#bytes.subarray(from, from + byteCount))
+  }
+
+  fill(target: Uint8Array): void {
+    const from = this.take(target.length)
+    target.set(this.#bytes.subarray(from, from + target.length))
   }
 
   text(): string {

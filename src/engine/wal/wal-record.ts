@@ -6,33 +6,28 @@
  *                                                   length and crc32: each of all bytes after itself,
  *                                                   time: when it was written, ns; version 1 has none
  *
- *   kind 1, points: | database text | policy text | agreed u64 | measurement count u32 | measurement… |
- *     measurement:  | name text | rows u32 | series count u32 | series key bytes… | series index packed | timestamps packed |
- *                   | field count u32 | field… |
- *     field:        | name text | type u8 | has validity u8 | validity words u32… | values |
+ *   kind 5, points: | database text | policy text | agreed u64 | see row-points.ts |
+ *   kind 1, points: | database text | policy text | agreed u64 | see column-points.ts |
  *   kind 2, drop:   | scope u8 (1 database, 2 policy, 3 measurement) | database text | policy text | measurement text |
  *   kind 3, delete: | measurement text | start i64 | end i64 | shard group u32 | is all series u8 | series count u32 |
  *                   | series key bytes… |
  *   kind 4, received: | database text | policy text | origin u64 | record |
  *                   points of another node: `record` is the unchanged record in the WAL of the node `origin`
  *
- *   text, bytes: | length u32 | UTF-8 |        packed: | width u8 | integers |, see packed-integers.ts
- *   values:      integer and unsigned packed; float f64…; boolean u8…; string text…
+ *   text, bytes: | length u32 | UTF-8 |
  *
  * All numbers are little-endian. docs/formats/wal.md describes the format for other readers of WAL files.
  */
 
 import { crc32 } from 'node:zlib'
 import { ByteWriter } from '../domain/collections/byte-writer.js'
-import { validityWordCount } from '../domain/columns/column.js'
-import { halvesOf } from '../domain/columns/halves-of.js'
 import { assert, HyperbyteError } from '../domain/errors.js'
-import type { FieldType } from '../domain/field-type.js'
-import type { FieldColumn, MeasurementBatch } from '../domain/points/point-batch.js'
+import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { ByteReader } from './byte-reader.js'
-import { numberSeries } from './number-series.js'
-import { packedWidth, readPacked, writePacked } from './packed-integers.js'
+import { readColumnPoints, writeColumnPoints } from './column-points.js'
+import { readRowPoints, writeRowPoints } from './row-points.js'
+import { listedKeys, NO_SERIES, readKeys, type SeriesKeys, writeKeys } from './series-keys.js'
 
 const VERSION = 2
 /** Records of version 1 have no time. */
@@ -74,27 +69,14 @@ export type WalRecord =
       readonly series: Uint32Array | null
     }
 
-/** Turns series ordinals into canonical keys when encoding, and back when decoding. */
-export interface SeriesKeys {
-  keyOf(ordinal: number): Uint8Array
-  internKey(canonicalKey: Uint8Array): number
-}
+export type PointsRecord = Extract<WalRecord, { kind: 'points' }>
 
-/** For records without series. */
-export const NO_SERIES: SeriesKeys = {
-  keyOf: () => {
-    throw new Error('the record names no series')
-  },
-  internKey: () => 0,
-}
-
-const KIND_BYTE = { points: 1, drop: 2, delete: 3 } satisfies Record<WalRecord['kind'], number>
+const KIND_BYTE = { points: 5, drop: 2, delete: 3 } satisfies Record<WalRecord['kind'], number>
+const COLUMN_POINTS_BYTE = 1
 const RECEIVED_BYTE = 4
-const KINDS: readonly (WalRecord['kind'] | undefined)[] = [undefined, 'points', 'drop', 'delete', 'points']
+const KINDS: readonly (WalRecord['kind'] | undefined)[] = [undefined, 'points', 'drop', 'delete', 'points', 'points']
 const SCOPE_BYTE = { database: 1, 'retention-policy': 2, measurement: 3 } satisfies Record<DropScope, number>
 const SCOPES: readonly DropScope[] = ['database', 'retention-policy', 'measurement']
-const TYPE_BYTE = { float: 1, integer: 2, unsigned: 3, string: 4, boolean: 5 } satisfies Record<FieldType, number>
-const TYPES: readonly FieldType[] = ['float', 'integer', 'unsigned', 'string', 'boolean']
 
 /**
  * Records are built here and copied at their exact size, with one allocation each. All callers can share the buffer,
@@ -118,9 +100,30 @@ export function encodeRecord(record: WalRecord, series: SeriesKeys): Uint8Array 
     return writer.finish().slice()
   }
   writer.u64(record.agreedIndex)
-  writer.u32(record.measurements.length)
-  for (const batch of record.measurements) writeMeasurement(writer, batch, series)
+  writeRowPoints(writer, record.measurements, series)
   return writer.finish().slice()
+}
+
+/** As `encodeRecord`, in the kind that earlier versions read. */
+export function encodeOldPoints(record: PointsRecord, series: SeriesKeys): Uint8Array {
+  const writer = beginRecord(COLUMN_POINTS_BYTE, record)
+  writer.u64(record.agreedIndex)
+  writeColumnPoints(writer, record.measurements, series)
+  return writer.finish().slice()
+}
+
+/** Returns the same sealed record in the kinds that earlier versions read. */
+export function asOldRecord(bytes: Uint8Array): Uint8Array {
+  const { kind, sequence, timeNs } = openRecord(bytes)
+  const received = readReceived(bytes)
+  if (received === null && kind !== KIND_BYTE.points) return bytes
+  const keys = listedKeys([])
+  const old =
+    received === null
+      ? encodeOldPoints(decodeRecord(bytes, () => keys) as PointsRecord, keys)
+      : encodeReceived(received.origin, asOldRecord(received.record))
+  sealRecord(old, sequence, timeNs ?? 0n)
+  return old
 }
 
 /** Encodes a record of another node's WAL as a record of this node. `sealRecord` completes it like any other record. */
@@ -214,7 +217,7 @@ export function isForOtherNodes(bytes: Uint8Array): boolean {
 /** Returns an empty record. It replaces one whose rows are left out, so that the sequences have no gap. */
 export function placeholderRecord(sequence: bigint, timeNs: bigint): Uint8Array {
   const record = { kind: 'points', database: '', retentionPolicy: '', agreedIndex: 0n, measurements: [] } as const
-  const bytes = encodeRecord(record, NO_SERIES)
+  const bytes = encodeOldPoints(record, NO_SERIES)
   sealRecord(bytes, sequence, timeNs)
   return bytes
 }
@@ -241,10 +244,9 @@ export function decodeRecord(bytes: Uint8Array, seriesOf: (database: string) => 
     return { kind: 'drop', database, retentionPolicy, measurement, scope: SCOPES[reader.u8() - 1] }
   }
   if (kind === KIND_BYTE.delete) return { ...readDelete(reader, seriesOf(database)), database, retentionPolicy }
-  if (kind !== KIND_BYTE.points) throw new HyperbyteError('unsupported', `a WAL record has the unknown kind ${kind}`)
+  if (KINDS[kind] !== 'points') throw new HyperbyteError('unsupported', `a WAL record has the unknown kind ${kind}`)
   const agreedIndex = reader.u64()
-  const series = seriesOf(database)
-  const measurements = Array.from({ length: reader.u32() }, () => readMeasurement(reader, series))
+  const measurements = (kind === COLUMN_POINTS_BYTE ? readColumnPoints : readRowPoints)(reader, seriesOf(database))
   assert(reader.isAtEnd, 'a WAL record is read to its end')
   return { kind: 'points', database, retentionPolicy, agreedIndex, measurements }
 }
@@ -274,12 +276,7 @@ function writeDelete(
   writer.u64(BigInt.asUintN(64, range.endNs))
   writer.u32(shardGroupId)
   writer.u8(series === null ? 1 : 0)
-  writer.u32(series?.length ?? 0)
-  for (const ordinal of series ?? []) {
-    const key = keys.keyOf(ordinal)
-    writer.u32(key.length)
-    writer.bytes(key)
-  }
+  writeKeys(writer, series ?? [], keys)
 }
 
 function readDelete(reader: ByteReader, keys: SeriesKeys): Omit<DeleteRecord, 'database' | 'retentionPolicy'> {
@@ -287,102 +284,7 @@ function readDelete(reader: ByteReader, keys: SeriesKeys): Omit<DeleteRecord, 'd
   const range = { startNs: BigInt.asIntN(64, reader.u64()), endNs: BigInt.asIntN(64, reader.u64()) }
   const shardGroupId = reader.u32()
   const isAll = reader.u8() === 1
-  const series = Uint32Array.from({ length: reader.u32() }, () => keys.internKey(reader.bytes()))
+  const series = readKeys(reader, keys)
   assert(reader.isAtEnd, 'a WAL record is read to its end')
   return { kind: 'delete', measurement, range, shardGroupId, series: isAll ? null : series }
-}
-
-function writeMeasurement(writer: ByteWriter, batch: MeasurementBatch, series: SeriesKeys): void {
-  assert(batch.rowCount > 0, 'a measurement in a record has rows')
-  const { keys, indexHalves } = numberSeries(batch)
-  writer.text(batch.measurement)
-  writer.u32(batch.rowCount)
-  writer.u32(keys.length)
-  for (const ordinal of keys) {
-    const key = series.keyOf(ordinal)
-    writer.u32(key.length)
-    writer.bytes(key)
-  }
-  writeIntegers(writer, indexHalves, batch.rowCount)
-  writeIntegers(writer, halvesOf(batch.timestamps), batch.rowCount)
-  writer.u32(batch.fields.length)
-  for (const field of batch.fields) writeField(writer, field, batch.rowCount)
-}
-
-function writeField(writer: ByteWriter, field: FieldColumn, rowCount: number): void {
-  writer.text(field.name)
-  writer.u8(TYPE_BYTE[field.type])
-  writer.u8(field.validity === null ? 0 : 1)
-  if (field.validity !== null) {
-    const wordCount = validityWordCount(rowCount)
-    for (let i = 0; i < wordCount; i++) writer.u32(field.validity[i])
-  }
-  switch (field.type) {
-    case 'integer':
-    case 'unsigned':
-      writeIntegers(writer, halvesOf(field.values), rowCount)
-      break
-    case 'float': {
-      const { buffer, byteOffset } = field.values
-      writer.bytes(new Uint8Array(buffer, byteOffset, 8 * rowCount))
-      break
-    }
-    case 'boolean':
-      writer.bytes(field.values.subarray(0, rowCount))
-      break
-    case 'string':
-      for (let i = 0; i < rowCount; i++) writer.text(field.values[i])
-  }
-}
-
-function writeIntegers(writer: ByteWriter, halves: Int32Array, count: number): void {
-  const width = packedWidth(halves, count)
-  writer.u8(width)
-  const view = writer.reserve(count * width)
-  writePacked(view, writer.length, halves, count, width)
-  writer.skip(count * width)
-}
-
-function readMeasurement(reader: ByteReader, series: SeriesKeys): MeasurementBatch {
-  const measurement = reader.text()
-  const rowCount = reader.u32()
-  assert(rowCount > 0, 'a measurement in a record has rows')
-  const ordinals = new Uint32Array(reader.u32())
-  for (let i = 0; i < ordinals.length; i++) ordinals[i] = series.internKey(reader.bytes())
-  const indexHalves = readIntegers(reader, rowCount)
-  const rowSeries = new Uint32Array(rowCount)
-  for (let i = 0; i < rowCount; i++) rowSeries[i] = ordinals[indexHalves[2 * i]]
-  const timestamps = new BigInt64Array(readIntegers(reader, rowCount).buffer)
-  const fields = Array.from({ length: reader.u32() }, () => readField(reader, rowCount))
-  return { measurement, rowCount, series: rowSeries, timestamps, fields }
-}
-
-function readField(reader: ByteReader, rowCount: number): FieldColumn {
-  const name = reader.text()
-  const type = TYPES[reader.u8() - 1]
-  const validity =
-    reader.u8() === 0 ? null : Uint32Array.from({ length: validityWordCount(rowCount) }, () => reader.u32())
-  return { name, type, validity, values: readValues(reader, type, rowCount) } as FieldColumn
-}
-
-function readValues(reader: ByteReader, type: FieldType, rowCount: number): FieldColumn['values'] {
-  switch (type) {
-    case 'integer':
-      return new BigInt64Array(readIntegers(reader, rowCount).buffer)
-    case 'unsigned':
-      return new BigUint64Array(readIntegers(reader, rowCount).buffer)
-    case 'float':
-      return new Float64Array(reader.copy(8 * rowCount).buffer)
-    case 'boolean':
-      return reader.copy(rowCount)
-    case 'string':
-      return Array.from({ length: rowCount }, () => reader.text())
-  }
-}
-
-function readIntegers(reader: ByteReader, count: number): Int32Array<ArrayBuffer> {
-  const width = reader.u8()
-  const halves = new Int32Array(2 * count)
-  readPacked(reader.view, reader.take(count * width), halves, count, width)
-  return halves
 }

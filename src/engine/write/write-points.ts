@@ -13,8 +13,8 @@ import { MessagePackPointParser } from '../msgpack-ingest/message-pack-point-par
 import { storePoints, type WritePath } from './store-points.js'
 import type { WriteFormat, WriteOutcome, WriteRequest } from './write-request.js'
 
-/** 1 to 2 ms of parsing, so that a 25 MB body does not hold up queries. */
-const SLICE_BYTES = 2 ** 19
+/** About 2 ms of parsing, so that a 25 MB body does not hold up queries. */
+const SLICE_BYTES = 2 ** 20
 /** Smaller bodies take up to 0.1 ms of parsing and do not wait for a turn. */
 const UNPACED_BYTES_MAX = 2 ** 16
 

@@ -1,13 +1,14 @@
 /**
  * Writes the result of a query (SELECT … INTO). Its rows become one batch of points and go the same way as those of any
- * write. Columns are copied into columns, without line protocol in between.
+ * write. No line protocol is printed in between.
  */
 
 import { isValid } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { FieldType } from '../domain/field-type.js'
+import { BatchWriter } from '../domain/points/batch-writer.js'
+import { packColumns } from '../domain/points/pack-columns.js'
 import { type ParsedPoints, withoutFaults } from '../domain/points/parsed-points.js'
-import { type ColumnBuilder, type NewField, PointBatchBuilder } from '../domain/points/point-batch-builder.js'
+import type { FieldColumn } from '../domain/points/point-columns.js'
 import { PointDrops } from '../domain/points/point-drops.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
@@ -36,13 +37,13 @@ export async function writeSeriesRows(
 }
 
 function toPoints(table: MemorySeriesTable, rows: readonly SeriesRows[]): ParsedPoints {
-  const builder = new PointBatchBuilder()
+  const batch = new BatchWriter()
   const drops = new PointDrops()
   for (const part of rows) {
     const series = admit(table, part, drops)
-    if (series >= 0) appendRows(builder, series, part)
+    if (series >= 0) appendRows(batch, series, part)
   }
-  return withoutFaults(builder.finish(), drops)
+  return withoutFaults(batch.finish(), drops)
 }
 
 /** Returns the ordinal of the series. Returns -1 when its rows may not be stored, and counts them in `drops`. */
@@ -66,30 +67,20 @@ function admit(
   return table.internKey(key)
 }
 
-function appendRows(batch: PointBatchBuilder, series: number, part: SeriesRows): void {
+function appendRows(batch: BatchWriter, ordinal: number, part: SeriesRows): void {
   const { measurement, rowCount, timestamps } = part
   // A wildcard over many measurements gives each of them the columns of all.
-  const fields = part.fields.filter(({ column }) => column.validity?.some((bits) => bits !== 0) ?? true)
-  const halves = new Int32Array(timestamps.buffer, timestamps.byteOffset, rowCount * 2)
-  const newFields = fields.map(({ name, column }): NewField => ({ name, type: fieldTypeOf(column.type) }))
-  for (let row = 0; row < rowCount; row++) {
-    if (!isStorable(fields, row)) continue
-    const builder = batch.builderFor(measurement, rowCount, newFields)
-    if (builder === null) throw new HyperbyteError('limit-exceeded', 'too many fields in one result')
-    for (let i = 0; i < fields.length; i++) {
-      const { column } = fields[i]
-      // The batch counts a field as new in each row, until it has a column.
-      const target = builder.column(newFields[i].name, newFields[i].type)
-      if (!isValid(column.validity, row)) continue
-      setValue(target, builder.rowCount, column, row)
-      target.markValid(builder.rowCount, builder.rowCapacity)
-    }
-    builder.commitRow(series, halves[2 * row], halves[2 * row + 1])
+  const present = part.fields.filter(({ column }) => column.validity?.some((bits) => bits !== 0) ?? true)
+  const fields = present.map(
+    ({ name, column }) => ({ ...column, name, type: column.type === 'time' ? 'integer' : column.type }) as FieldColumn,
+  )
+  const rows: number[] = []
+  for (let row = 0; row < rowCount; row++) if (isStorable(present, row)) rows.push(row)
+  const series = new Uint32Array(rowCount).fill(ordinal)
+  const packed = packColumns({ measurement, rowCount, series, timestamps, fields }, rows)
+  if (packed !== null && !batch.addPart(packed)) {
+    throw new HyperbyteError('limit-exceeded', 'too many fields in one result')
   }
-}
-
-function fieldTypeOf(type: ResultColumn['column']['type']): FieldType {
-  return type === 'time' ? 'integer' : type
 }
 
 /** Whether the row has a value and no infinite one. InfluxDB also skips points with an infinite value. */
@@ -101,20 +92,4 @@ export function isStorable(fields: readonly ResultColumn[], row: number): boolea
     valueCount++
   }
   return valueCount > 0
-}
-
-function setValue(target: ColumnBuilder, targetRow: number, column: ResultColumn['column'], row: number): void {
-  switch (column.type) {
-    case 'float':
-      target.floats[targetRow] = column.values[row]
-      break
-    case 'string':
-      target.setString(targetRow, column.values[row])
-      break
-    case 'boolean':
-      target.booleans[targetRow] = column.values[row]
-      break
-    default:
-      target.setBigint(targetRow, column.values[row])
-  }
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
@@ -9,7 +10,7 @@ function parse(body: string | Uint8Array, table = new MemorySeriesTable()) {
 }
 
 function cellCount(batch: PointBatch): number {
-  return batch.measurements.reduce(
+  return [...allColumnSlices(batch.measurements)].reduce(
     (sum, { timestamps, fields }) =>
       sum + timestamps.length * (1 + fields.filter(({ type }) => type !== 'string').length),
     0,
@@ -28,7 +29,7 @@ test('a line of megabytes is refused, or stored if it is one long string', () =>
   expect(parse(`m v=${'1'.repeat(long)}i 1`).errors[0].length).toBeLessThan(2_300_000)
   expect(faultOf(`m v=${'1'.repeat(long)} 1`)).toMatch(/invalid float$/)
   const { batch } = parse(`m v="${'x'.repeat(long)}" 1\n`)
-  expect(batch.measurements[0].fields[0].values[0]).toHaveLength(long)
+  expect([...allColumnSlices(batch.measurements)][0].fields[0].values[0]).toHaveLength(long)
 })
 
 test('hundreds of thousands of fields in one line are refused', () => {
@@ -78,10 +79,13 @@ test('the errors of one body are bounded, and every bad line is counted', () => 
 test('keys that are not UTF-8 are refused, values have the faulty bytes replaced', () => {
   const body = Buffer.concat([Buffer.from('m s="a'), Buffer.from([0xff, 0xe2, 0x82]), Buffer.from('b" 1\n')])
   const { batch } = parse(Buffer.concat([body, body]))
-  expect(batch.measurements[0].fields[0].values).toEqual(['a\ufffd\ufffd\ufffdb', 'a\ufffd\ufffd\ufffdb'])
+  expect([...allColumnSlices(batch.measurements)][0].fields[0].values).toEqual([
+    'a\ufffd\ufffd\ufffdb',
+    'a\ufffd\ufffd\ufffdb',
+  ])
   const key = parse(Buffer.concat([Buffer.from('m,t='), Buffer.from([0xff]), Buffer.from(' v=1 1\n')]))
   const lenient = parse(Buffer.concat([Buffer.from('m s="'), Buffer.alloc(500_000, 0xff), Buffer.from('" 1')]))
-  expect(lenient.batch.measurements[0].fields[0].values[0]).toHaveLength(500_000)
+  expect([...allColumnSlices(lenient.batch.measurements)][0].fields[0].values[0]).toHaveLength(500_000)
   expect(key).toMatchObject({ droppedCount: 1, dropReason: 'key contains invalid unicode: "m,t=\ufffd"' })
   const field = parse(Buffer.concat([Buffer.from('m v'), Buffer.from([0xff]), Buffer.from('=1 1\n')]))
   expect(field).toMatchObject({ droppedCount: 1, dropReason: 'key contains invalid unicode: "v\ufffd"' })

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { isValid } from '../../../src/engine/domain/columns/column.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
 import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { shardGroupOf } from '../../../src/engine/domain/shard-group.js'
@@ -60,7 +61,7 @@ function write(body: Buffer, precision: Precision) {
 /** `series|time|field|type -> value`, the last one wins. */
 function pointsOf(batch: PointBatch, table: MemorySeriesTable): Map<string, unknown> {
   const points = new Map<string, unknown>()
-  for (const { measurement, rowCount, series, timestamps, fields } of batch.measurements) {
+  for (const { measurement, rowCount, series, timestamps, fields } of allColumnSlices(batch.measurements)) {
     for (let row = 0; row < rowCount; row++) {
       for (const { name, type, values, validity } of fields) {
         if (!isValid(validity, row)) continue

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { isValid } from '../../../src/engine/domain/columns/column.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
 import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { LineProtocolParser, parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
@@ -13,7 +14,7 @@ function parse(text: string, precision: Precision = 'ns', table = new MemorySeri
 
 /** Rows as readable objects, in batch order. */
 function rowsOf(batch: PointBatch, table: MemorySeriesTable) {
-  return batch.measurements.flatMap((part) =>
+  return [...allColumnSlices(batch.measurements)].flatMap((part) =>
     Array.from({ length: part.rowCount }, (_, row) => ({
       key: Buffer.from(table.keyOf(part.series[row])).toString(),
       time: part.timestamps[row],
@@ -88,7 +89,7 @@ test('tags in any order and any spelling name one series', () => {
 test('escapes are resolved in names and kept in canonical keys', () => {
   const { batch, table } = parse('my\\ m\\,x\\=y,ta\\ g=v\\=\\,1 fi\\ eld="a" 1\n'.repeat(2))
   expect(batch.measurements[0].measurement).toBe('my m,x=y')
-  expect(batch.measurements[0].fields[0].name).toBe('fi eld')
+  expect([...allColumnSlices(batch.measurements)][0].fields[0].name).toBe('fi eld')
   expect(table.tagsOf(0)).toEqual([['ta g', 'v=,1']])
   expect(table.count).toBe(1)
 })
@@ -101,13 +102,13 @@ test('missing fields leave holes, and a given-up line leaves nothing', () => {
     { a: ['integer', 1n], c: ['string', 'x'] },
     { a: ['integer', 3n] },
   ])
-  expect(bad.batch.measurements[0].fields[1].values).toEqual(['x', ''])
+  expect([...allColumnSlices(bad.batch.measurements)][0].fields[1].values).toEqual(['x', ''])
   expect(bad.errors).toEqual(['unable to parse \'m a=2i,c="y",b=x 2\': invalid boolean'])
 })
 
 test('a field of two types becomes two columns', () => {
   const { batch } = parse('m v=1 1\nm v=1i 2\nm v=2 3\n')
-  expect(batch.measurements[0].fields.map(({ name, type }) => [name, type])).toEqual([
+  expect([...allColumnSlices(batch.measurements)][0].fields.map(({ name, type }) => [name, type])).toEqual([
     ['v', 'float'],
     ['v', 'integer'],
   ])

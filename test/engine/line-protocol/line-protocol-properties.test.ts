@@ -1,10 +1,16 @@
 import { expect, test } from 'vitest'
+import { compareBytewise } from '../../../src/engine/domain/collections/compare-bytewise.js'
 import { isValid } from '../../../src/engine/domain/columns/column.js'
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
+import { BatchWriter } from '../../../src/engine/domain/points/batch-writer.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
+import { LineContext } from '../../../src/engine/line-protocol/line-context.js'
 import { LineProtocolParser, parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
-import { DEFAULT_SPELLING_LIMITS, MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
+import { parseLine } from '../../../src/engine/line-protocol/parse-line.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import { fc } from '../../support/fixed-random.js'
+import { repetitions } from '../../support/repetitions.js'
 
 interface Field {
   readonly name: string
@@ -99,7 +105,8 @@ function describePoints(points: readonly Point[]): string[] {
 }
 
 function describeBatch(batch: PointBatch, table: MemorySeriesTable): string[] {
-  return batch.measurements.flatMap((part) =>
+  const parts = batch.measurements.toSorted((a, b) => compareBytewise(a.measurement, b.measurement))
+  return [...allColumnSlices(parts)].flatMap((part) =>
     Array.from({ length: part.rowCount }, (_, row) => {
       const fields = part.fields
         .filter(({ validity }) => isValid(validity, row))
@@ -180,14 +187,39 @@ const mutatedBody = fc
     return Buffer.from(text)
   })
 
+function parseExactly(body: Uint8Array, table: MemorySeriesTable) {
+  const context = new LineContext(body, { table, ...OPTIONS }, new BatchWriter())
+  for (let pos = 0; pos < body.length; ) pos = parseLine(context, pos)
+  return context.finish()
+}
+
+test('the fast way and the exact one agree on each short text of the bytes that matter', () => {
+  const pieces = [...' ,="\\\n\t#-+.e019iutTFa', 'true', 'ALSE', 'time', '9223372036854775807', '\xff', 'é']
+  const piece = fc.array(fc.constantFrom(...pieces), { maxLength: 3 }).map((list) => list.join(''))
+  const parts = ['m', ',t=', 'v', ' ', 'a', '=', '1', ',b="', 'x', '"', ' ', '5', '\n']
+  const edits = fc.array(fc.tuple(fc.nat(parts.length - 1), fc.boolean(), piece), { minLength: 1, maxLength: 2 })
+  fc.assert(
+    fc.property(edits, (list) => {
+      const line = [...parts]
+      for (const [at, isKept, text] of list) line[at] = (isKept ? line[at] : '') + text
+      const body = Buffer.from(`${line.join('')}n c=1 7`.replaceAll('é', '\xc3\xa9'), 'latin1')
+      const [exact, fast] = [new MemorySeriesTable(), new MemorySeriesTable()]
+      const [expected, actual] = [parseExactly(body, exact), parseLineProtocol(body, { table: fast, ...OPTIONS })]
+      expect(JSON.stringify({ ...actual, batch: describeBatch(actual.batch, fast) })).toBe(
+        JSON.stringify({ ...expected, batch: describeBatch(expected.batch, exact) }),
+      )
+    }),
+    { numRuns: repetitions({ short: 5000, long: 500_000 }) },
+  )
+})
+
 test('the fast way through a mutated body ends where the exact way ends', () => {
-  const exactOnly = { ...DEFAULT_SPELLING_LIMITS, spellingCountMax: 0 }
   fc.assert(
     fc.property(mutatedBody, (body) => {
-      const repeated = Buffer.concat([body, Buffer.from('\n'), body, Buffer.from('\n')])
-      const exact = new MemorySeriesTable(exactOnly)
+      const repeated = Buffer.concat([body, Buffer.from('\n'), body.subarray(0, -1)])
+      const exact = new MemorySeriesTable()
       const known = new MemorySeriesTable()
-      const expected = parseLineProtocol(repeated, { table: exact, ...OPTIONS })
+      const expected = parseExactly(repeated, exact)
       for (let round = 0; round < 2; round++) {
         const actual = parseLineProtocol(repeated, { table: known, ...OPTIONS })
         expect({ ...actual, batch: describeBatch(actual.batch, known) }).toEqual({
@@ -196,7 +228,7 @@ test('the fast way through a mutated body ends where the exact way ends', () => 
         })
       }
     }),
-    { numRuns: 200 },
+    { numRuns: repetitions({ short: 200, long: 30_000 }) },
   )
 })
 

@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest'
-import { parseFloat64 } from '../../../src/engine/line-protocol/parse-float.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
+import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
+import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import { SeededRandom } from '../../bench/seeded-random.js'
 
-const floats = new Float64Array(1)
+function parse(texts: readonly string[]) {
+  const body = Buffer.from(texts.map((text) => `m v=${text}\n`).join(''))
+  return parseLineProtocol(body, { table: new MemorySeriesTable(), precision: 'n', nowNs: 0n })
+}
 
-function wrongOnes(texts: Iterable<string>): string[] {
-  return [...texts].filter(
-    (text) =>
-      parseFloat64(floats, 0, Buffer.from(`${text}\n`), 0) !== text.length || !Object.is(floats[0], Number(text)),
-  )
+function wrongOnes(texts: readonly string[]): string[] {
+  const floats = [...allColumnSlices(parse(texts).batch.measurements)].flatMap(({ fields }) => [...fields[0].values])
+  return texts.filter((text, i) => !Object.is(floats[i], Number(text)))
 }
 
 function digitsOf(random: SeededRandom, count: number): string {
@@ -45,9 +48,9 @@ test('a number at or next to the middle between two doubles is rounded as Number
   expect(wrongOnes(texts)).toEqual([])
 })
 
-test('short forms and exponents are read, and other text is left to the exact parser', () => {
+test('short forms and exponents are read, and other text is refused', () => {
   expect(wrongOnes(['0', '-0', '-0.0', '.5', '5.', '1e5', '1E-05', '-1.5e+300', '1e-400'])).toEqual([])
   for (const text of ['', '-', '.', '-.', 'e5', '1e', '1e+', '1e999', 'NaN']) {
-    expect(parseFloat64(floats, 0, Buffer.from(`${text}\n`), 0), text).toBe(-1)
+    expect(parse([text]).faultyCount, text).toBe(1)
   }
 })

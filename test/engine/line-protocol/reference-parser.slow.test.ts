@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { isValid } from '../../../src/engine/domain/columns/column.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import type { PointBatch } from '../../../src/engine/domain/points/point-batch.js'
 import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
@@ -105,7 +106,7 @@ function describePoint({ measurement, tags, fields, timeNs }: ReferencePoint): s
 }
 
 function pointsOf(batch: PointBatch, table: MemorySeriesTable): ReferencePoint[] {
-  return batch.measurements.flatMap(({ measurement, rowCount, series, timestamps, fields }) =>
+  return [...allColumnSlices(batch.measurements)].flatMap(({ measurement, rowCount, series, timestamps, fields }) =>
     Array.from({ length: rowCount }, (_, row): ReferencePoint => {
       const present = fields.filter(({ validity }) => isValid(validity, row))
       return {

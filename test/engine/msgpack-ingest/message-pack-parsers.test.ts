@@ -3,6 +3,7 @@ import { Encoder, encode } from '@msgpack/msgpack'
 import { expect, test } from 'vitest'
 import { isValid } from '../../../src/engine/domain/columns/column.js'
 import { HyperbyteError } from '../../../src/engine/domain/errors.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import type { PointParser } from '../../../src/engine/domain/points/parsed-points.js'
 import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
@@ -16,7 +17,7 @@ const NOW_NS = 1_600_000_000_123_456_789n
 function finish(parser: PointParser, table: MemorySeriesTable, sliceBytes = 1 << 20) {
   while (!parser.parseSlice(sliceBytes));
   const { batch, droppedCount, dropReason } = parser.finish()
-  const values = batch.measurements.flatMap(({ rowCount, series, timestamps, fields }) =>
+  const values = [...allColumnSlices(batch.measurements)].flatMap(({ rowCount, series, timestamps, fields }) =>
     Array.from({ length: rowCount }, (_, row) =>
       fields
         .filter(({ validity }) => isValid(validity, row))
@@ -26,7 +27,9 @@ function finish(parser: PointParser, table: MemorySeriesTable, sliceBytes = 1 <<
         }),
     ).flat(),
   )
-  const fieldNames = [...new Set(batch.measurements.flatMap(({ fields }) => fields.map(({ name }) => name)))].sort()
+  const fieldNames = [
+    ...new Set([...allColumnSlices(batch.measurements)].flatMap(({ fields }) => fields.map(({ name }) => name))),
+  ].sort()
   return { values, fieldNames, rowCount: batch.rowCount, droppedCount, dropReason }
 }
 

@@ -8,9 +8,9 @@ const ROW_COUNT = 2000
 let db: TestEngine
 afterEach(() => db.remove())
 
-async function flushRows(first: number): Promise<void> {
+async function flushRows(first: number, length = ROW_COUNT): Promise<void> {
   const line = (i: number) => `m,host=h${i % 3} v=${i}i,s="request ${(i * i) % 977} of many" ${i}`
-  await db.write(Array.from({ length: ROW_COUNT }, (_, i) => line(first + i)).join('\n'))
+  await db.write(Array.from({ length }, (_, i) => line(first + i)).join('\n'))
   await db.engine.flush()
 }
 
@@ -28,29 +28,32 @@ async function storedCodecs(): Promise<string[]> {
 test.each([
   ['our encoder', 1_000_000],
   ['DuckDB', 0],
-])('files of %s get the new codec, and both readers read them beside older ones', async (_, fewValuesMax) => {
-  const options = { fewValuesMax, hasHousekeeping: false, compression: { codec: 'snappy', level: 9 } } as const
-  db = await openTestEngine({ fewValuesMax })
-  await flushRows(0)
-  db = await db.reopen(options)
-  await flushRows(ROW_COUNT)
-  expect(await storedCodecs()).toEqual(['SNAPPY', 'ZSTD'])
-  const query = "SELECT sum(v), count(s) FROM m WHERE s != ''"
-  const answer = ['m | time=0 sum=7998000 count=4000']
-  expect(await db.ask(query)).toEqual(answer)
-  db = await db.reopen({ readLimits: BY_SQL })
-  expect(await db.ask(query)).toEqual(answer)
-  await db.engine.requireFiles().compact()
-  expect(await storedCodecs()).toEqual(['SNAPPY'])
-  expect(await db.ask(query)).toEqual(answer)
-})
+])(
+  'flushes, and merges by %s, get the new codec, and both readers read them beside older ones',
+  async (_, fewValuesMax) => {
+    const options = { fewValuesMax, hasHousekeeping: false, compression: { codec: 'snappy', level: 9 } } as const
+    db = await openTestEngine({ fewValuesMax })
+    await flushRows(0)
+    db = await db.reopen(options)
+    await flushRows(ROW_COUNT)
+    expect(await storedCodecs()).toEqual(['SNAPPY', 'ZSTD'])
+    const query = "SELECT sum(v), count(s) FROM m WHERE s != ''"
+    const answer = ['m | time=0 sum=7998000 count=4000']
+    expect(await db.ask(query)).toEqual(answer)
+    db = await db.reopen({ readLimits: BY_SQL })
+    expect(await db.ask(query)).toEqual(answer)
+    await db.engine.requireFiles().compact()
+    expect(await storedCodecs()).toEqual(['SNAPPY'])
+    expect(await db.ask(query)).toEqual(answer)
+  },
+)
 
-test('a higher level makes a smaller file', async () => {
-  db = await openTestEngine({ fewValuesMax: 0, compression: { codec: 'zstd', level: 1 } })
-  await flushRows(0)
+test('a higher level makes a smaller file of many rows', async () => {
+  db = await openTestEngine({ monotonicMs: () => 0, compression: { codec: 'zstd', level: 1 } })
+  await flushRows(0, 30_000)
   const atLowLevel = db.engine.observe.stats().parquetBytes
   await db.ask('DROP MEASUREMENT m')
   db = await db.reopen({ compression: { codec: 'zstd', level: 19 } })
-  await flushRows(0)
+  await flushRows(0, 30_000)
   expect(db.engine.observe.stats().parquetBytes).toBeLessThan(atLowLevel)
 })

@@ -10,22 +10,26 @@ import { expect, test } from 'vitest'
 import { type Column, isValid, setValid, validityWordCount } from '../../../src/engine/domain/columns/column.js'
 import { emptyValues } from '../../../src/engine/domain/columns/empty-column.js'
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
-import { finish } from '../../../src/engine/domain/work/steps.js'
+import { packColumns } from '../../../src/engine/domain/points/pack-columns.js'
+import type { FieldColumn } from '../../../src/engine/domain/points/point-columns.js'
+import { ALL_TIME } from '../../../src/engine/domain/time-range.js'
+import { MemtableTable } from '../../../src/engine/memtable/memtable-table.js'
+import { NewestTimes } from '../../../src/engine/memtable/newest-times.js'
+import type { SeriesId } from '../../../src/engine/metadata/series/series-id.js'
 import { DEFAULT_COMPRESSION } from '../../../src/engine/parquet/compression.js'
 import { decodeChunk, type NumberValues } from '../../../src/engine/parquet/decode-chunk.js'
 import { decodeTexts } from '../../../src/engine/parquet/decode-texts.js'
-import { encodeParquet } from '../../../src/engine/parquet/encode/encode-parquet.js'
-import { openPacker } from '../../../src/engine/parquet/encode/write-chunk.js'
 import { FileLayout } from '../../../src/engine/parquet/file-layout.js'
-import { nameColumns } from '../../../src/engine/parquet/name-columns.js'
 import { openCodecs } from '../../../src/engine/parquet/open-codecs.js'
+import type { WriteContext } from '../../../src/engine/storage/write/files-writer.js'
+import { writeRows } from '../../../src/engine/storage/write/write-rows.js'
 import { repetitions } from '../../support/repetitions.js'
 
 type Value = number | bigint | string | boolean | null
 
 const codecs = await openCodecs()
-const packer = await openPacker(DEFAULT_COMPRESSION)
-const NOTES = { table: { database: 'd', retentionPolicy: 'r', measurement: 'm' }, origin: { merged: [] } }
+const TABLE = { database: 'd', retentionPolicy: 'r', measurement: 'm' }
+const FIRST_ID = 2n ** 63n - 9n
 
 const INTEGERS = fc.oneof(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.constantFrom(-(2n ** 63n), 2n ** 63n - 1n, 0n))
 const VALUES: Record<FieldType, fc.Arbitrary<Value>> = {
@@ -37,7 +41,7 @@ const VALUES: Record<FieldType, fc.Arbitrary<Value>> = {
 }
 const TYPES = Object.keys(VALUES) as FieldType[]
 
-/** Rows repeat a few values in runs. Some columns make each string new, so that its dictionary is large. */
+/** Rows repeat a few values in runs. Some columns make each string or float new, so that they get no dictionary. */
 const TABLES = fc.record({
   rowCount: fc.oneof(fc.integer({ min: 1, max: 300 }), fc.constantFrom(129, 12_288, 12_289, 25_000)),
   seriesRows: fc.constantFrom(1, 3, 50, 100_000),
@@ -59,6 +63,7 @@ function valuesOf({ rowCount, fields }: Table): Value[][] {
   return fields.map(({ pool, runLength, isUnique }) =>
     Array.from({ length: rowCount }, (_, row) => {
       const value = pool[Math.floor(row / runLength) % pool.length]
+      if (isUnique && typeof value === 'number') return runLength === 1 ? row / 100 : Math.sqrt(row)
       return isUnique && typeof value === 'string' ? `${value}${row}` : value
     }),
   )
@@ -75,18 +80,48 @@ function columnOf(type: FieldType, given: readonly Value[]): Column {
   return { type, values, validity: given.includes(null) ? validity : null } as Column
 }
 
-function encode(table: Table) {
+/** The rows arrive backwards. Every third series lacks the tag. `columns` and `expected` have the tag and the fields with a value. */
+async function encode(table: Table) {
   const { rowCount, seriesRows, fields } = table
-  const columns = nameColumns(
-    [],
-    fields.map(({ type }, i) => ({ name: `fé${i}`, type })),
+  const timestamps = BigInt64Array.from(
+    { length: rowCount },
+    (_, row) => BigInt((row % seriesRows) ** 2) * 999_983n - 5n,
   )
-  const times = BigInt64Array.from({ length: rowCount }, (_, row) => BigInt((row % seriesRows) ** 2) * 999_983n - 5n)
-  const seriesIds = BigUint64Array.from(times, (_, row) => 2n ** 63n - 9n + BigInt(Math.floor(row / seriesRows)))
-  const expected = valuesOf(table)
-  const values = fields.map(({ type }, i) => columnOf(type, expected[i]))
-  const bytes = finish(encodeParquet({ columns, times, seriesIds, values }, NOTES, packer)).slice()
-  return { bytes, columns, expected, times: [...times], seriesIds: [...seriesIds] }
+  const series = Uint32Array.from(timestamps, (_, row) => Math.floor(row / seriesRows))
+  const tagOf = (ordinal: number) => (ordinal % 3 === 2 ? null : `hé${ordinal}`)
+  const values = new Map(valuesOf(table).map((list, i) => [`fé${i}`, list]))
+  values.set('always', Array.from(series, Number))
+  const given = [...values].map(
+    ([name, list], i) => ({ name, ...columnOf(fields[i]?.type ?? 'float', list) }) as FieldColumn,
+  )
+  const rows = new MemtableTable(new NewestTimes(0n), 0)
+  const backwards = Array.from(series, (_, row) => rowCount - 1 - row)
+  rows.append(packColumns({ measurement: 'm', rowCount, series, timestamps, fields: given }, backwards)!)
+  const seriesTable = {
+    idOf: (ordinal: number) => (FIRST_ID + BigInt(ordinal)) as SeriesId,
+    findId: (id: bigint) => Number(id - FIRST_ID),
+    tagsOf: (ordinal: number) => (tagOf(ordinal) === null ? [] : [['t', tagOf(ordinal)!] as const]),
+  }
+  let bytes = new Uint8Array(0)
+  const context = {
+    pause: async () => {},
+    isHurried: () => false,
+    compression: DEFAULT_COMPRESSION,
+    origin: { merged: [] },
+    nextFile: () => ({}),
+    newFiles: { placeBytes: (_: string, pieces: Uint8Array[]) => (bytes = new Uint8Array(Buffer.concat(pieces))) },
+  } as unknown as WriteContext
+  const [{ columns }] = await writeRows(context, {
+    table: TABLE,
+    rows,
+    hidden: [],
+    seriesTable,
+    shardGroups: [ALL_TIME],
+  })
+  values.set('t', Array.from(series, tagOf))
+  expect(columns).toHaveLength([...values.values()].filter((list) => list.some((value) => value !== null)).length)
+  const expected = columns.map(({ name }) => values.get(name)!)
+  return { bytes, columns, expected, times: [...timestamps], seriesIds: Array.from(series, seriesTable.idOf) }
 }
 
 function decode(bytes: Uint8Array, name: string, type: FieldType): Value[] {
@@ -121,7 +156,7 @@ test('DuckDB, hyparquet and the block reader all read the values that were encod
   const connection = await instance.connect()
   await fc.assert(
     fc.asyncProperty(TABLES, async (table) => {
-      const { bytes, columns, expected, times, seriesIds } = encode(table)
+      const { bytes, columns, expected, times, seriesIds } = await encode(table)
       writeFileSync(file, bytes)
       const sql = `SELECT epoch_ns(time), * EXCLUDE (time) FROM '${file}'`
       const [ownTimes, ownIds, ...ofDuckdb] = (await connection.runAndReadAll(sql)).getColumns()
@@ -139,19 +174,20 @@ test('DuckDB, hyparquet and the block reader all read the values that were encod
   instance.closeSync()
 })
 
-test('the footer has the bounds and the number of nulls of each chunk of integers', () => {
-  fc.assert(
-    fc.property(TABLES, (table) => {
-      const { bytes, columns, expected } = encode(table)
+test('the footer has the bounds and the number of nulls of each chunk of numbers', async () => {
+  await fc.assert(
+    fc.asyncProperty(TABLES, async (table) => {
+      const { bytes, columns, expected } = await encode(table)
       let from = 0
       for (const group of parquetMetadata(bytes.buffer).row_groups) {
         const to = from + Number(group.num_rows)
         for (const [i, { type }] of columns.entries()) {
-          if (type !== 'integer' && type !== 'unsigned') continue
+          if (type === 'string' || type === 'boolean') continue
           const present = (expected[i].slice(from, to) as bigint[]).filter((value) => value !== null)
           present.sort((a, b) => (a < b ? -1 : 1))
           const { min_value, max_value, null_count } = group.columns[i + 2].meta_data!.statistics!
-          const bits = (value: unknown) => value && BigInt.asUintN(64, value as bigint)
+          const bits = (value: unknown) =>
+            typeof value === 'bigint' ? BigInt.asUintN(64, value) : value === 0 ? 0 : value
           expect([min_value, max_value].map(bits)).toEqual([present[0], present.at(-1)].map(bits))
           expect(Number(null_count)).toBe(to - from - present.length)
         }

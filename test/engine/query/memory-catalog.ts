@@ -1,6 +1,7 @@
 /** A catalog for tests: metadata, series and field types as the engine would hold them; of rows only when they are. */
 
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import { floorToInterval, isInside, type TimeRange } from '../../../src/engine/domain/time-range.js'
 import { finish } from '../../../src/engine/domain/work/steps.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
@@ -110,7 +111,7 @@ export class MemoryCatalog implements Catalog, CatalogWriter {
     const { table, index } = this.#seriesOf(database)
     const { batch, errors } = parseLineProtocol(Buffer.from(lines), { table, precision: 'n', nowNs: 0n })
     if (errors.length > 0) throw new Error(errors[0])
-    for (const { measurement, rowCount, series, timestamps, fields } of batch.measurements) {
+    for (const { measurement, rowCount, series, timestamps, fields } of allColumnSlices(batch.measurements)) {
       for (let row = 0; row < rowCount; row++) {
         index.add(series[row])
         const shard = this.#shardOf({ database, retentionPolicy, measurement }, timestamps[row])

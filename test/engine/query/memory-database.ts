@@ -6,6 +6,7 @@
 import { isValid } from '../../../src/engine/domain/columns/column.js'
 import { HyperbyteError } from '../../../src/engine/domain/errors.js'
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { floorToInterval, intersects, isInside, type TimeRange } from '../../../src/engine/domain/time-range.js'
 import { finish } from '../../../src/engine/domain/work/steps.js'
@@ -59,7 +60,7 @@ export class MemoryDatabase implements Catalog, CatalogWriter {
     while (!parser.parseSlice(1 << 20));
     const { batch, errors } = parser.finish()
     if (errors.length > 0) throw new HyperbyteError('invalid', errors.join('\n'))
-    for (const { measurement, rowCount, series, timestamps, fields } of batch.measurements) {
+    for (const { measurement, rowCount, series, timestamps, fields } of allColumnSlices(batch.measurements)) {
       const table = { database, retentionPolicy, measurement }
       for (let row = 0; row < rowCount; row++) {
         const values = new Map<string, StoredValue>()

@@ -8,7 +8,6 @@ let db: TestEngine
 
 beforeEach(async () => {
   db = await openTestEngine({ readLimits: BY_SQL })
-  // Fewer are flushed without DuckDB.
   await db.write(Array.from({ length: ROWS }, (_, i) => `m,host=h${i % 2} v=${1 + (i % 2)} ${i}`).join('\n'))
 })
 
@@ -17,13 +16,10 @@ afterEach(async () => {
   await db.remove()
 })
 
-/** The `index`-th time that rows go to DuckDB, its memory does not suffice. Resolves with the instance afterwards. */
-function failAppend(index: number): () => Duckdb {
-  const { append } = Duckdb.prototype
+/** The next time that rows go to DuckDB, its memory does not suffice. The result returns that instance. */
+function failAppend(): () => Duckdb {
   let failed: Duckdb | null = null
-  let count = 0
-  vi.spyOn(Duckdb.prototype, 'append').mockImplementation(function (this: Duckdb, table, types, pause, work) {
-    if (count++ !== index) return append.call(this, table, types, pause, work)
+  vi.spyOn(Duckdb.prototype, 'append').mockImplementationOnce(function (this: Duckdb) {
     failed = this
     return Promise.reject(new Error('no room in a test'))
   })
@@ -36,17 +32,9 @@ async function tablesIn(duckdb: Duckdb): Promise<number> {
   return -1
 }
 
-test.each([0, 1])('a flush that fails at its %i. append leaves no table behind', async (index) => {
-  const failed = failAppend(index)
-  await expect(db.engine.flush()).rejects.toThrow('no room')
-  expect(await tablesIn(failed())).toBe(0)
+test('a query that fails leaves no table behind', async () => {
   await db.engine.flush()
-  expect(await db.ask('SELECT sum(v) FROM m')).toEqual([`m | time=0 sum=${1.5 * ROWS}`])
-})
-
-test('nor does a query that fails', async () => {
-  await db.engine.flush()
-  const failed = failAppend(0)
+  const failed = failAppend()
   await expect(db.ask('SELECT v FROM m')).rejects.toThrow('no room')
   expect(await tablesIn(failed())).toBe(0)
   expect(await db.ask('SELECT v FROM m')).toHaveLength(ROWS)

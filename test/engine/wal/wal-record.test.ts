@@ -1,9 +1,15 @@
 import { expect, test } from 'vitest'
-import type { FieldColumn, MeasurementBatch } from '../../../src/engine/domain/points/point-batch.js'
+import { isValid } from '../../../src/engine/domain/columns/column.js'
+import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
+import { packColumns } from '../../../src/engine/domain/points/pack-columns.js'
+import type { ColumnBatch, FieldColumn } from '../../../src/engine/domain/points/point-columns.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import {
+  asOldRecord,
   checkRecord,
   decodeRecord,
+  encodeOldPoints,
+  encodeReceived,
   encodeRecord,
   readRecordHead,
   sealRecord,
@@ -30,13 +36,13 @@ function fieldArbitrary(rowCount: number): fc.Arbitrary<FieldColumn> {
     .map(({ name, validity, column }) => ({ name, validity, ...column }) as FieldColumn)
 }
 
-const batchArbitrary: fc.Arbitrary<{ batch: MeasurementBatch; hosts: string[] }> = fc
+const batchArbitrary: fc.Arbitrary<{ batch: ColumnBatch; hosts: string[] }> = fc
   .integer({ min: 1, max: 32 })
   .chain((rowCount) =>
     fc.record({
       hosts: fc.array(fc.stringMatching(/^[a-z ,=é]+$/), { minLength: rowCount, maxLength: rowCount }),
       timestamps: fc.array(int64, { minLength: rowCount, maxLength: rowCount }),
-      fields: fc.array(fieldArbitrary(rowCount), { minLength: 1, maxLength: 5 }),
+      fields: fc.uniqueArray(fieldArbitrary(rowCount), { minLength: 1, maxLength: 5, selector: ({ name }) => name }),
       rowCount: fc.constant(rowCount),
     }),
   )
@@ -51,33 +57,48 @@ const batchArbitrary: fc.Arbitrary<{ batch: MeasurementBatch; hosts: string[] }>
     },
   }))
 
-test('a record decodes to what was encoded, into a table that never saw its series', () => {
+/** The rows that have a value. */
+function rowsOf(batches: Iterable<ColumnBatch>, table: MemorySeriesTable) {
+  return [...batches].flatMap(({ series, timestamps, fields }) =>
+    [...series].flatMap((ordinal, row) => {
+      const valid = fields.filter(({ validity }) => isValid(validity, row))
+      const values = new Map(valid.map(({ name, type, values }) => [name, [type, values[row]]]))
+      return valid.length === 0 ? [] : { tags: table.tagsOf(ordinal), timeNs: timestamps[row], values }
+    }),
+  )
+}
+
+test.each([
+  [5, encodeRecord],
+  [1, encodeOldPoints],
+])('a record of kind %i decodes to what was encoded, into a table that never saw its series', (kind, encode) => {
   fc.assert(
     fc.property(batchArbitrary, ({ batch, hosts }) => {
       const source = new MemorySeriesTable()
       const series = Uint32Array.from(hosts, (host) => source.intern('m', [['host', host]]))
-      const written: WalRecord = {
+      const written = {
         kind: 'points',
         database: 'd',
         retentionPolicy: 'p',
         agreedIndex: 7n,
-        measurements: [{ ...batch, series }],
-      }
-      const bytes = encodeRecord(written, source)
+        measurements: [packColumns({ ...batch, series }) ?? []].flat(),
+      } as const
+      const bytes = encode(written, source)
+      expect(bytes[9]).toBe(kind)
       sealRecord(bytes, 42n, 7n)
       expect(checkRecord(bytes)).toBe(42n)
+      const old = encodeOldPoints(written, source)
+      sealRecord(old, 42n, 7n)
+      const [received, oldReceived] = [bytes, old].map((record) => encodeReceived(3n, record))
+      for (const record of [received, oldReceived]) sealRecord(record, 50n, 8n)
+      expect([asOldRecord(bytes), asOldRecord(received)]).toEqual([old, oldReceived])
 
       const target = new MemorySeriesTable()
       target.intern('other', [])
       const read = decodeRecord(bytes, () => target)
       expect(read).toMatchObject({ kind: 'points', database: 'd', retentionPolicy: 'p', agreedIndex: 7n })
       if (read.kind !== 'points') throw new Error('a points record')
-      const [decoded] = read.measurements
-      expect(decoded.timestamps).toEqual(batch.timestamps)
-      expect([...decoded.series].map((ordinal) => target.tagsOf(ordinal))).toEqual(
-        hosts.map((host) => [['host', host]]),
-      )
-      expect(decoded.fields).toEqual(batch.fields)
+      expect(rowsOf(allColumnSlices(read.measurements), target)).toEqual(rowsOf([{ ...batch, series }], source))
     }),
   )
 })

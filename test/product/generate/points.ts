@@ -38,10 +38,16 @@ export function writePoints(write: Write, table: Table, isTame: boolean): TypedP
       fields[name] ??= randomValue(random, known[name], 4)
     }
     hidden.delete(table.groupOf(time))
-    const point = { tags: tags[host], time, fields, types }
+    const point = { tags: tags[host], time, fields: order === 'shuffled' ? inAnyOrder(fields, time) : fields, types }
     table.write(point)
     return [point]
   })
+}
+
+function inAnyOrder(fields: Record<string, Value>, time: bigint): Record<string, Value> {
+  const entries = Object.entries(fields)
+  const random = new SeededRandom(Number(BigInt.asUintN(64, time) % 999_983n))
+  return Object.fromEntries(random.sample(entries.length, entries.length).map((i) => entries[i]))
 }
 
 /** Returns a point beside a stored one, with a field of another type. */

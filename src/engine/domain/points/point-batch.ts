@@ -1,36 +1,40 @@
 /**
- * A batch of points as columns. Parsers make it and the write path stores it. One `MeasurementBatch` holds rows of one
- * measurement in order of arrival. A very wide and sparse request may give several of one measurement, also in order of
- * arrival.
+ * A batch of points. Parsers make it, and the write path stores it. The values of a row stay the same bytes from the parser over
+ * the WAL to the memtable:
  *
- * Series are named by their ordinal in the database's `SeriesTable`. A row always has at least one field value.
- * A field that occurs with two types in one batch is two columns of the same name.
+ *   | 8 bytes for each field of the row's shape | the UTF-8 of its strings, in order | zeros up to a multiple of 8 bytes |
+ *
+ * A number fills its 8 bytes, and a boolean is 0 or 1. A string has `| distance from here to its bytes u32 | their count u32 |`.
+ * Code moves these bytes as 32-bit words.
+ *
+ * Series are named by their ordinal in the database's `SeriesTable`. A batch may have several parts of one measurement. The parts,
+ * and the rows of each, are in order of arrival.
  */
 
-import type { ColumnValues } from '../columns/column.js'
-import type { FieldType } from '../field-type.js'
+import type { Shape } from './shape.js'
 
-export type FieldColumn = {
-  [T in FieldType]: {
-    readonly name: string
-    readonly type: T
-    /** At least `rowCount` long; for `string` exactly one entry a row, '' where invalid. */
-    readonly values: ColumnValues[T]
-    /** Bitmap as in column.ts; null = every row has a value. */
-    readonly validity: Uint32Array | null
-  }
-}[FieldType]
-
-export interface MeasurementBatch {
+export interface RowKeys {
   readonly measurement: string
   readonly rowCount: number
   /** Series ordinals, at least `rowCount` long. */
   readonly series: Uint32Array
   /** Nanoseconds, at least `rowCount` long. */
   readonly timestamps: BigInt64Array
-  readonly fields: readonly FieldColumn[]
+}
+
+export interface PackedRows {
+  readonly shapes: readonly Shape[]
+  /** Indexes of `shapes`. */
+  readonly shapeOfRow: Uint32Array
+  /** The first word of each row, and the end of the last row. The first row begins at 0. */
+  readonly starts: Uint32Array
+  readonly words: Int32Array
+}
+
+/** Has at least one row, and no shape without a row. Each array has exactly the length that the rows need. */
+export interface MeasurementBatch extends RowKeys, PackedRows {
   /** When the writes of several clients were joined: who wrote the first rows, who the next ones, and so on. */
-  readonly writers?: readonly WrittenRows[]
+  readonly writers?: readonly WrittenRows[] | undefined
 }
 
 export interface WrittenRows {
@@ -41,4 +45,27 @@ export interface WrittenRows {
 export interface PointBatch {
   readonly measurements: readonly MeasurementBatch[]
   readonly rowCount: number
+}
+
+export function batchOf(measurements: readonly MeasurementBatch[]): PointBatch {
+  let rowCount = 0
+  for (const part of measurements) rowCount += part.rowCount
+  return { measurements, rowCount }
+}
+
+/** The words of a row with so many fields and so many bytes of strings. */
+export function wordCountOf(fieldCount: number, textBytes: number): number {
+  return 2 * (fieldCount + ((textBytes + 7) >>> 3))
+}
+
+/** A call of `set` takes as long as a loop over so many words. */
+const LOOPED_WORDS_MAX = 64
+
+export function copyWords(source: Int32Array, from: number, to: number, target: Int32Array, at: number): void {
+  if (to - from > LOOPED_WORDS_MAX) target.set(source.subarray(from, to), at)
+  else for (; from < to; from++, at++) target[at] = source[from]
+}
+
+export function bytesOf({ buffer, byteOffset, byteLength }: Int32Array | Uint32Array | BigInt64Array): Buffer {
+  return Buffer.from(buffer, byteOffset, byteLength)
 }

@@ -1,9 +1,27 @@
 /**
- * Rows of one measurement as columns, with the names of tags. Bulk transfers write and read rows in this form, without text in
- * between. Inside the engine the same rows are a `MeasurementBatch`, where series are ordinals.
+ * Rows of one measurement as columns. Bulk transfers write and read `PointColumns`, which have the names of tags, without text in
+ * between. Inside the engine, series are ordinals.
  */
 
-import type { FieldColumn } from './point-batch.js'
+import type { ColumnValues } from '../columns/column.js'
+import type { FieldType } from '../field-type.js'
+import type { RowKeys } from './point-batch.js'
+
+export type FieldColumn = {
+  [T in FieldType]: {
+    readonly name: string
+    readonly type: T
+    /** At least `rowCount` long; for `string` exactly one entry a row, '' where invalid. */
+    readonly values: ColumnValues[T]
+    /** Bitmap as in column.ts; null = every row has a value. */
+    readonly validity: Uint32Array | null
+  }
+}[FieldType]
+
+/** A field that occurs with two types is two columns of the same name. */
+export interface ColumnBatch extends RowKeys {
+  readonly fields: readonly FieldColumn[]
+}
 
 /** In any order, keys unique, no empty values. */
 export type TagSet = readonly (readonly [key: string, value: string])[]

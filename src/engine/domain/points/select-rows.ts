@@ -1,25 +1,25 @@
-/** Copies some rows of a batch, in order. Leaves out columns that have no value in these rows. */
+/** Copies some rows of a batch, in order. There must be at least one. */
 
-import { takeValues } from '../columns/take-values.js'
-import type { FieldColumn, MeasurementBatch } from './point-batch.js'
+import { emptyPart } from './empty-part.js'
+import { copyWords, type MeasurementBatch } from './point-batch.js'
 
 export function selectRows(batch: MeasurementBatch, rows: Uint32Array): MeasurementBatch {
-  const fields: FieldColumn[] = []
-  for (const field of batch.fields) {
-    const column = selectColumn(field, rows)
-    if (column !== null) fields.push(column)
+  const { measurement, starts, shapeOfRow } = batch
+  const numbers = new Map<number, number>()
+  let wordCount = 0
+  for (const row of rows) {
+    if (!numbers.has(shapeOfRow[row])) numbers.set(shapeOfRow[row], numbers.size)
+    wordCount += starts[row + 1] - starts[row]
   }
-  return {
-    measurement: batch.measurement,
-    rowCount: rows.length,
-    series: rows.map((row) => batch.series[row]),
-    timestamps: BigInt64Array.from(rows, (row) => batch.timestamps[row]),
-    fields,
+  const shapes = Array.from(numbers.keys(), (number) => batch.shapes[number])
+  const part = emptyPart({ measurement, shapes, rowCount: rows.length, wordCount })
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows[i]
+    part.series[i] = batch.series[row]
+    part.timestamps[i] = batch.timestamps[row]
+    part.shapeOfRow[i] = numbers.get(shapeOfRow[row])!
+    part.starts[i + 1] = part.starts[i] + starts[row + 1] - starts[row]
+    copyWords(batch.words, starts[row], starts[row + 1], part.words, part.starts[i])
   }
-}
-
-function selectColumn(field: FieldColumn, rows: Uint32Array): FieldColumn | null {
-  const { values, validity } = takeValues(field, rows)
-  const isAbsent = validity?.every((word) => word === 0) ?? false
-  return isAbsent ? null : ({ ...field, values, validity } as FieldColumn)
+  return part
 }

@@ -4,8 +4,7 @@
  */
 
 import { isValid } from '../columns/column.js'
-import type { FieldColumn } from './point-batch.js'
-import type { TagSet } from './point-columns.js'
+import type { FieldColumn, TagSet } from './point-columns.js'
 
 /** For a tag key, a tag value or a field key. */
 export function escapeKey(name: string): string {

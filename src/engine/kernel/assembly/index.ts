@@ -1,12 +1,15 @@
 /** The loops that have to be fast from the first call on. */
 
 export { decodePage } from './decode-page'
+export { encodeChunk } from './encode-chunk'
 export { fillSteps, findSteps } from './equal-steps'
 export { findRuns } from './find-runs'
 export { findBuckets, finishTotals, foldRows, listBuckets } from './fold-rows'
+export { areTemplatesFull, clearTemplates } from './line-templates'
 export { compressBlock, decompressBlock } from './lz4'
-export { packDeltas } from './pack-deltas'
 export { findPageRuns, findPageSteps } from './page-runs'
+export { parseLines } from './parse-lines'
 export { readFooter } from './read-footer'
 export { readPageHeader } from './read-page-header'
+export { computePowers } from './read-value'
 export { widen } from './widen'

@@ -1,5 +1,7 @@
 /** The block format of LZ4. Both directions may touch up to seven bytes behind what they read and write. */
 
+import { copyWords } from './bytes'
+
 const HASH_BITS: u64 = 12
 const MATCH_BYTES_MIN: usize = 4
 const DISTANCE_MAX: usize = 65535
@@ -91,9 +93,4 @@ export function decompressBlock(block: usize, end: usize, target: usize, count: 
     at += length
   }
   return false
-}
-
-/** For short lengths, this is faster than `memory.copy`. */
-function copyWords(target: usize, source: usize, count: usize): void {
-  for (let i: usize = 0; i < count; i += 8) store<u64>(target + i, load<u64>(source + i))
 }

@@ -55,7 +55,7 @@ function writeInteger(target: usize, value: i64): usize {
   return writeVarint(target, ((value << 1) ^ (value >> 63)) as u64)
 }
 
-function writeVarint(target: usize, value: u64): usize {
+export function writeVarint(target: usize, value: u64): usize {
   for (; value >= 0x80; value >>>= 7) store<u8>(target++, (value | 0x80) as u8)
   store<u8>(target, value as u8)
   return target + 1

@@ -7,7 +7,7 @@
  * They can exceed the limit of values per tag by the values of the writes in flight.
  */
 
-import type { MeasurementBatch, PointBatch } from '../../domain/points/point-batch.js'
+import { batchOf, type MeasurementBatch, type PointBatch } from '../../domain/points/point-batch.js'
 import { selectRows } from '../../domain/points/select-rows.js'
 import type { Refusal } from '../refusal.js'
 import type { SeriesIndex } from '../tag-index/series-index.js'
@@ -66,14 +66,8 @@ export class SeriesLimits {
       }
     }
     if (reason === null) return { batch, refusals: [] }
-    const measurements = batch.measurements
-      .map((part) => selectRows(part, rowsOutside(part, refused)))
-      .filter((part) => part.rowCount > 0)
-    const rowCount = measurements.reduce((sum, part) => sum + part.rowCount, 0)
-    return {
-      batch: { measurements, rowCount },
-      refusals: [{ kind: 'series', rowCount: batch.rowCount - rowCount, reason }],
-    }
+    const kept = batchOf(batch.measurements.flatMap((part) => withoutSeries(part, refused)))
+    return { batch: kept, refusals: [{ kind: 'series', rowCount: batch.rowCount - kept.rowCount, reason }] }
   }
 
   /**
@@ -159,6 +153,7 @@ function addedValues(added: Added, measurement: string, key: string): Set<string
   return values
 }
 
-function rowsOutside(part: MeasurementBatch, refused: ReadonlySet<number>): Uint32Array {
-  return Uint32Array.from({ length: part.rowCount }, (_, row) => row).filter((row) => !refused.has(part.series[row]))
+function withoutSeries(part: MeasurementBatch, refused: ReadonlySet<number>): MeasurementBatch[] {
+  const rows = part.series.map((_, row) => row).filter((row) => !refused.has(part.series[row]))
+  return rows.length === 0 ? [] : [selectRows(part, rows)]
 }

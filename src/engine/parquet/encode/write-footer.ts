@@ -4,8 +4,18 @@ import type { ByteWriter } from '../../domain/collections/byte-writer.js'
 import type { ColumnType } from '../../domain/columns/column.js'
 import { METADATA_KEY } from '../column-metadata.js'
 import { ENCODING, PHYSICAL_TYPE } from '../format.js'
+import type { ChunkPages } from './encode-chunk.js'
 import { ThriftWriter } from './thrift-writer.js'
-import type { WrittenChunk } from './write-chunk.js'
+
+/** Offsets count from the start of the file. */
+export interface WrittenChunk extends Pick<ChunkPages, 'encoding' | 'nullCount' | 'bounds'> {
+  readonly codec: number
+  readonly offset: number
+  /** After `offset` when the chunk begins with a dictionary. */
+  readonly dataOffset: number
+  readonly byteCount: number
+  readonly unpackedByteCount: number
+}
 
 export interface SchemaColumn {
   readonly column: string

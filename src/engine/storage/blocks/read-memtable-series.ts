@@ -5,13 +5,12 @@
 
 import { indexByName } from '../../domain/collections/index-by-name.js'
 import { castColumn } from '../../domain/columns/cast-column.js'
-import { type Column, isValid, setValid } from '../../domain/columns/column.js'
-import { emptyColumn, missingColumn } from '../../domain/columns/empty-column.js'
-import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
+import { missingColumn } from '../../domain/columns/empty-column.js'
+import { RowList } from '../../domain/points/row-list.js'
 import { ALL_TIME, isInside, type TimeRange } from '../../domain/time-range.js'
 import { hidesSeries } from '../../domain/tombstone.js'
 import { mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
-import type { HiddenRows, MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
+import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
 import type { ScanField } from '../../query/scan.js'
 import type { MemtableSource } from '../source-set.js'
 import type { SeriesSegment } from './series-segment.js'
@@ -61,19 +60,20 @@ export function* copyMemtableRows(
   found: readonly number[],
   fields: readonly ScanField[],
 ): Steps<SeriesSegment> {
-  const parts = splitByChunk(rows, found)
-  const times = readColumn(parts, 'time', ({ timestamps }) => ({ type: 'time', values: timestamps, validity: null }))
+  const list = new RowList()
+  const times = new BigInt64Array(found.length)
+  for (let i = 0; i < found.length; i++) {
+    const chunk = rows.chunkOf(found[i])
+    list.add(chunk, found[i] - chunk.firstRow)
+    times[i] = chunk.timestamps[found[i] - chunk.firstRow]
+  }
   const indexOf = indexByName(rows.fields)
-  const columns = yield* mapColumnsInSteps(fields, found.length, (field) => {
-    const index = indexOf(field.name)
-    return index < 0
-      ? missingColumn(field.type, found.length)
-      : castColumn(
-          readColumn(parts, rows.fields[index].type, (chunk) => chunk.columns[index]),
-          field.type,
-        )
+  const columns = yield* mapColumnsInSteps(fields, found.length, ({ name, type }) => {
+    const index = indexOf(name)
+    const column = index < 0 ? null : list.read(rows.fields[index].type, rows.slots.slots[index])
+    return column === null ? missingColumn(type, found.length) : castColumn(column, type)
   })
-  return { times: times.values as BigInt64Array, columns }
+  return { times, columns }
 }
 
 interface WantedRows {
@@ -167,57 +167,4 @@ function sortByTime(rows: MemtableTable, found: number[]): void {
   const order = found.map((row) => ({ row, timeNs: timeOf(rows, row) }))
   order.sort((a, b) => (a.timeNs < b.timeNs ? -1 : a.timeNs > b.timeNs ? 1 : a.row - b.row))
   for (let k = 0; k < order.length; k++) found[k] = order[k].row
-}
-
-/** The found rows that one chunk has: where each is in the chunk, and where it goes in the segment. */
-interface ChunkRows {
-  readonly chunk: MemtableChunk
-  readonly sources: number[]
-  readonly targets: number[]
-}
-
-function splitByChunk(rows: MemtableTable, found: readonly number[]): ChunkRows[] {
-  const parts: ChunkRows[] = []
-  let part: ChunkRows | undefined
-  for (let k = 0; k < found.length; k++) {
-    const chunk = rows.chunkOf(found[k])
-    if (part?.chunk !== chunk) part = partOf(parts, chunk)
-    part.sources.push(found[k] - chunk.firstRow)
-    part.targets.push(k)
-  }
-  return parts
-}
-
-function partOf(parts: ChunkRows[], chunk: MemtableChunk): ChunkRows {
-  for (const part of parts) if (part.chunk === chunk) return part
-  return parts[parts.push({ chunk, sources: [], targets: [] }) - 1]
-}
-
-function readColumn(
-  parts: readonly ChunkRows[],
-  type: Column['type'],
-  columnOf: (chunk: MemtableChunk) => Column | undefined,
-): Column {
-  const rowCount = parts.reduce((sum, { targets }) => sum + targets.length, 0)
-  const isDense = parts.every(({ chunk }) => columnOf(chunk)?.validity === null)
-  const out = isDense ? emptyColumn(type, rowCount) : missingColumn(type, rowCount)
-  const isByValue = type === 'string' || type === 'boolean' || rowCount <= INLINE_VALUES_MAX
-  const halves = isByValue ? null : halvesOf(out.values as Float64Array)
-  for (const { chunk, sources, targets } of parts) {
-    const column = columnOf(chunk)
-    if (column === undefined) continue
-    if (halves !== null) moveHalves(halvesOf(column.values as Float64Array), sources, halves, targets)
-    else for (let k = 0; k < sources.length; k++) out.values[targets[k]] = column.values[sources[k]]
-    if (out.validity === null) continue
-    for (let k = 0; k < sources.length; k++)
-      if (isValid(column.validity, sources[k])) setValid(out.validity, targets[k])
-  }
-  return out
-}
-
-function moveHalves(from: Int32Array, sources: readonly number[], to: Int32Array, targets: readonly number[]): void {
-  for (let k = 0; k < sources.length; k++) {
-    to[2 * targets[k]] = from[2 * sources[k]]
-    to[2 * targets[k] + 1] = from[2 * sources[k] + 1]
-  }
 }

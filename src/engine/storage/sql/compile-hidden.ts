@@ -42,7 +42,7 @@ export function compileHidden(sources: readonly Source[]): string[] {
 }
 
 /** For a staged memtable part whose times are in `span`. */
-export function compileHiddenRows(hidden: readonly HiddenRows[], span: TimeSpan): string[] {
+function compileHiddenRows(hidden: readonly HiddenRows[], span: TimeSpan): string[] {
   return leaveOut(
     hidden
       .filter(({ tombstone }) => touchesSpan(tombstone, span))

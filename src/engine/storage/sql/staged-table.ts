@@ -1,10 +1,11 @@
 /**
  * A memtable table inside DuckDB. It has the same rows, with the columns `_series`, `time`, `c0`, `c1`, …, in the order
- * of arrival, which is also the `rowid`. Rows are appended only when a query or a flush needs them, and only new ones.
+ * of arrival, which is also the `rowid`. Rows are appended only when a query needs them, and only new ones.
  */
 
 import type { Column } from '../../domain/columns/column.js'
 import type { FieldType } from '../../domain/field-type.js'
+import { RowList } from '../../domain/points/row-list.js'
 import { type ColumnSlice, VECTOR_ROWS } from '../../duckdb/column-appender.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import { SQL_TYPE } from '../../duckdb/sql-type.js'
@@ -61,7 +62,7 @@ export class StagedTable {
         const start = row - chunk.firstRow
         const count = Math.min(VECTOR_ROWS, chunk.rowCount - start, target - row)
         for (let i = 0; i < count; i++) ids[i] = this.#series.idOf(chunk.series[start + i])
-        await appender.append(vectorSlices(chunk, start, ids, fieldTypes.length), count)
+        await appender.append(vectorSlices(this.#rows, { chunk, start, count }, ids, fieldTypes), count)
         row += count
       }
     })
@@ -83,13 +84,16 @@ export class StagedTable {
   }
 }
 
-function vectorSlices(chunk: MemtableChunk, start: number, ids: BigUint64Array, fieldCount: number): ColumnSlice[] {
+function vectorSlices(
+  { slots }: MemtableTable,
+  { chunk, start, count }: { chunk: MemtableChunk; start: number; count: number },
+  ids: BigUint64Array,
+  types: readonly FieldType[],
+): ColumnSlice[] {
+  const rows = new RowList()
+  for (let row = start; row < start + count; row++) rows.add(chunk, row)
   const series: Column = { type: 'unsigned', values: ids, validity: null }
   const time: Column = { type: 'time', values: chunk.timestamps, validity: null }
-  const slices: ColumnSlice[] = [
-    { column: series, start: 0 },
-    { column: time, start },
-  ]
-  for (let i = 0; i < fieldCount; i++) slices.push({ column: chunk.columns[i] ?? null, start })
-  return slices
+  const fields = types.map((type, i) => ({ column: rows.read(type, slots.slots[i]), start: 0 }))
+  return [{ column: series, start: 0 }, { column: time, start }, ...fields]
 }

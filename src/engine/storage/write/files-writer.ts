@@ -1,6 +1,6 @@
 /**
- * Writes the files of flushes and merges. Each file gets a number that no file had before. A separate DuckDB writes the
- * large ones.
+ * Writes the files of flushes and merges. Each file gets a number that no file had before. A separate DuckDB does the
+ * large merges.
  */
 
 import { rm } from 'node:fs/promises'
@@ -19,12 +19,13 @@ export interface FilesWriterOptions {
   readonly writer: Duckdb
   readonly spare: Duckdb
   readonly firstFileId: number
-  /** Files with more values are written by DuckDB. */
+  /** DuckDB does the merges with more values. */
   readonly fewValuesMax: number
   readonly compression: Compression
   /** Returns a name for a table inside DuckDB. */
   readonly nextTableName: () => string
   readonly pause: () => Promise<void>
+  readonly monotonicMs: () => number
   /** Whether another memtable waits for its flush. */
   readonly isFlushBehind: () => boolean
 }
@@ -38,7 +39,9 @@ export interface NewFile {
 }
 
 export interface WriteContext
-  extends Pick<FilesWriterOptions, 'nextTableName' | 'pause' | 'isFlushBehind' | 'fewValuesMax' | 'compression'> {
+  extends Pick<FilesWriterOptions, 'nextTableName' | 'pause' | 'fewValuesMax' | 'compression'> {
+  /** Whether time matters more than the size of the files. */
+  readonly isHurried: () => boolean
   readonly newFiles: NewFiles
   /** Where the rows of the new files come from. */
   readonly origin: FileOrigin
@@ -49,6 +52,9 @@ export interface WriteContext
 
 /** `isAwaited`: a flush, a merge or a stop waits for the end. */
 export type Preparation = (isAwaited: () => boolean) => Promise<void>
+
+/** A high level of Zstandard takes many seconds for a memtable of strings, and a stop waits for its flush. */
+const UNHURRIED_MS_MAX = 2000
 
 export class FilesWriter {
   readonly #options: FilesWriterOptions
@@ -67,13 +73,15 @@ export class FilesWriter {
    * When this resolves, the files that `work` makes are complete and on disk. When it rejects, none of them is left.
    */
   async write<T>(origin: FileOrigin, work: (context: WriteContext) => Promise<T>): Promise<T> {
-    const { pathOf, nextTableName, isFlushBehind, fewValuesMax, compression } = this.#options
+    const { pathOf, nextTableName, isFlushBehind, monotonicMs, fewValuesMax, compression } = this.#options
     this.#isAwaited = true
     await (this.#prepared = this.#prepared.catch(() => this.#prepare(() => true)))
     const pause = async (): Promise<void> => {
       this.#checkOpen()
       await this.#options.pause()
     }
+    const hurryAtMs = monotonicMs() + UNHURRIED_MS_MAX
+    const isHurried = (): boolean => isFlushBehind() || monotonicMs() > hurryAtMs
     const newFiles = new NewFiles()
     const named: string[] = []
     const nextFile = (table: TableName, bucketStartNs: bigint): NewFile => {
@@ -88,7 +96,7 @@ export class FilesWriter {
       const result = await work({
         nextTableName,
         pause,
-        isFlushBehind,
+        isHurried,
         fewValuesMax,
         compression,
         newFiles,

@@ -12,9 +12,10 @@ import type { FileEntry } from '../../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
 import type { StorageParts } from '../storage-parts.js'
 import type { TableState } from '../table-state.js'
+import { clipSpan, spansOverlap } from '../time-span.js'
 import type { FileChange } from './file-change.js'
-import { flushTable } from './flush-table.js'
-import type { FlushTask } from './flush-task.js'
+import type { WriteContext } from './files-writer.js'
+import { writeRows } from './write-rows.js'
 
 /** The files of a frozen memtable. `tables` are the keys of its tables, `flushedSequence` the last WAL record in them. */
 export interface FlushResult extends FileChange {
@@ -60,7 +61,7 @@ export async function flushMemtable(
       if (table === undefined || !memtable.tables.has(key)) continue
       if (rows.span !== null && isLeftOut({ ...rows.span, table: table.name })) continue
       left.set(key, rows.hidden)
-      written.push(...(await flushTable(context, flushTaskOf(parts, memtable, table, rows, unregistered))))
+      written.push(...(await flushTable(context, parts, { memtable, table, rows, unregistered })))
     }
     return written
   })
@@ -78,23 +79,38 @@ export async function flushMemtable(
   }
 }
 
-function flushTaskOf(
+interface FlushedTable {
+  readonly memtable: Memtable
+  readonly table: TableState
+  readonly rows: MemtableTable
+  readonly unregistered: readonly FileEntry[]
+}
+
+async function flushTable(
+  context: WriteContext,
   { options }: StorageParts,
-  { firstSequence, lastSequence }: Memtable,
-  { name, key, files }: TableState,
-  rows: MemtableTable,
-  unregistered: readonly FileEntry[],
-): FlushTask {
-  return {
-    table: name,
-    rows,
-    hidden: rows.hidden,
-    seriesTable: options.seriesTableOf(name.database),
-    shardGroups: options.shardGroupsOf(name.database, name.retentionPolicy),
-    minSequence: firstSequence,
-    maxSequence: lastSequence,
-    olderFiles: [...files, ...unregistered.filter((file) => tableKey(file.table) === key)],
-  }
+  { memtable, table: { name: table, key, files }, rows, unregistered }: FlushedTable,
+): Promise<FileEntry[]> {
+  const olderFiles = [...files, ...unregistered.filter((file) => tableKey(file.table) === key)]
+  const seriesTable = options.seriesTableOf(table.database)
+  const shardGroups = options.shardGroupsOf(table.database, table.retentionPolicy)
+  const placed = await writeRows(context, { table, rows, hidden: rows.hidden, seriesTable, shardGroups })
+  return placed.map(({ bucketStartNs, place: { id, path }, columns, written }) => {
+    const late = rows.late && clipSpan(rows.late, { startNs: written.minNs, endNs: written.maxNs + 1n })
+    return {
+      id,
+      table,
+      path,
+      bucketStartNs,
+      level: 0,
+      minSequence: memtable.firstSequence,
+      maxSequence: memtable.lastSequence,
+      origin: 0,
+      late: late !== null && olderFiles.some((older) => spansOverlap(older, late)) ? late : null,
+      columns,
+      ...written,
+    }
+  })
 }
 
 function finishFlush(

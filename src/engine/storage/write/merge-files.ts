@@ -20,8 +20,15 @@ import { type FileSource, hasStamps, isRanked, type SourceSet, selectSources } f
 import { compileRelation } from '../sql/compile-relation.js'
 import { clipSpan, hullOf, spansOverlap, unionSpans } from '../time-span.js'
 import type { WriteContext } from './files-writer.js'
-import { partsOfBlocks, readBlocks } from './parts-of-files.js'
-import { fewRowsMax, type PlacedFile, writeFewRows } from './write-few-rows.js'
+import { readFileRows } from './read-file-rows.js'
+import { type PlacedFile, writeRows } from './write-rows.js'
+
+/** A merge of up to so many values needs no DuckDB, which takes more than 20 ms for any file. */
+export const FEW_VALUES_MAX = 400_000
+/** The cost of a column besides its values, counted in values. */
+const VALUES_PER_COLUMN = 50
+/** Before compression. */
+const FEW_BYTES_MAX = 16 * 2 ** 20
 
 export interface MergeInputs {
   readonly plan: CompactionPlan
@@ -72,10 +79,18 @@ async function mergeRows(
   const hasOneTypeEach = new Set(fields.map(({ name }) => name)).size === fields.length
   // DuckDB compares the stamps, and overwrites a value in the columns of all its types.
   if (!isRanked(set) && hasOneTypeEach && (await isFew(context, plan, fields.length, reader))) {
-    const parts = partsOfBlocks(await readBlocks(reader, set.sources as FileSource[], fields), seriesTable)
     const [{ table, bucketStartNs }] = plan
-    // Without parts, the tags have to come from the files.
-    if (parts !== null) return await writeFewRows(context, { table, bucketStartNs, parts, fields, seriesTable })
+    const read = await readFileRows(reader, set.sources as FileSource[], seriesTable, context.pause)
+    // Otherwise the tags have to come from the files.
+    if (read !== null) {
+      const [file = null] = await writeRows(context, {
+        table,
+        hidden: [],
+        shardGroups: [{ startNs: bucketStartNs, endNs: ALL_TIME.endNs }],
+        ...read,
+      })
+      return file
+    }
   }
   return await context.withDuckdb((duckdb) => mergeManyRows(context, duckdb, set, columns))
 }
@@ -87,10 +102,10 @@ async function isFew(
   reader: FileReader,
 ): Promise<boolean> {
   const rowCount = plan.reduce((sum, file) => sum + file.rowCount, 0)
-  if (rowCount > fewRowsMax(context, fieldCount, 1)) return false
+  if ((rowCount + VALUES_PER_COLUMN) * (fieldCount + 2) > context.fewValuesMax) return false
   let byteCount = 0
   for (const file of plan) byteCount += (await reader.layout(file)).unpackedByteCount
-  return rowCount <= fewRowsMax(context, fieldCount, byteCount / rowCount)
+  return byteCount <= FEW_BYTES_MAX
 }
 
 async function mergeManyRows(
@@ -119,7 +134,7 @@ async function mergeManyRows(
       ...measured,
     }
     const written = await writeParquetFile(duckdb, context.newFiles, content, place.absolute)
-    return written === null ? null : { place, written, columns }
+    return written === null ? null : { bucketStartNs: file.bucketStartNs, place, written, columns }
   } finally {
     await duckdb.dropTable(dictionaryTable)
   }

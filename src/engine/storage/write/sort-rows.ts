@@ -1,210 +1,143 @@
 /**
- * Sorts rows into the order of a file: by series id, then by time. The rows come in parts, oldest first: chunks of a memtable, or row groups
- * of files. Each point occurs once in the result, and has the newest value of each field.
- *
- * The sort finds a place for each row. Then it copies the values to their places in the order of their age, so that newer ones replace older.
+ * Sorts the visible rows of a memtable table into the order of files: by shard group, series id and time. The rows of one point stay in
+ * order of arrival.
  */
 
-import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
-import { emptyValues } from '../../domain/columns/empty-column.js'
-import { halvesOf } from '../../domain/columns/halves-of.js'
-import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
-import { mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
-import type { MemtableField } from '../../memtable/memtable-table.js'
-import type { SeriesTable } from '../../metadata/series/series-table.js'
-import type { SortedRows } from '../../parquet/encode/encode-parquet.js'
-import { nameColumns } from '../../parquet/name-columns.js'
-import { tagKeysOf, tagValueColumns } from '../../parquet/tag-columns.js'
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
+import { assert } from '../../domain/errors.js'
+import { isInside, type TimeRange } from '../../domain/time-range.js'
+import { hidesSeries } from '../../domain/tombstone.js'
+import type { Steps } from '../../domain/work/steps.js'
+import type { HiddenRows } from '../../memtable/memtable-table.js'
+import { firstAfter } from '../../metadata/shard-groups.js'
+import { compareTimes, KEY_WORDS, ROW, type RowKeys } from './row-keys.js'
 
-export interface RowPart {
-  /** The rows of the columns that count, oldest first. */
-  readonly rows: Uint32Array
-  /** Ordinals. */
-  readonly series: Uint32Array
-  readonly timestamps: BigInt64Array
-  /** By field; undefined = no row of this part has it. */
-  readonly columns: readonly (Column | undefined)[]
+export interface SortedGroup {
+  readonly shardGroup: TimeRange
+  /** At least one key. */
+  readonly order: Uint32Array
 }
 
-/** The points of the result. */
-interface Points {
-  /** By row of all parts: its point. */
-  readonly places: Uint32Array
-  readonly times: BigInt64Array
-  /** By point: the rank of its series. */
-  readonly ranks: Uint32Array
+/** The places `[from, to)` of an order. */
+interface Run {
+  readonly from: number
+  to: number
 }
 
-const ROWS_IN_ONE_STEP = 8192
+/** Takes one or two milliseconds. */
+const ROWS_PER_STEP = 65_536
 
-/** Returns null when there is no row. The result lacks fields without a value. Only the first step reads `seriesTable`. */
+/** `shardGroups` are ascending, and every visible row is in one of them. Returns those that have rows. */
 export function* sortRows(
-  parts: readonly RowPart[],
-  fields: readonly MemtableField[],
-  seriesTable: SeriesTable,
-): Steps<SortedRows | null> {
-  const { series, times } = joinKeys(parts)
-  if (times.length === 0) return null
-  const { ordinals, ids, ranks } = rankSeries(series, seriesTable)
-  const tagKeys = tagKeysOf(ordinals, seriesTable)
-  const tagsBySeries = tagValueColumns(ordinals, tagKeys, seriesTable)
-  if (times.length > ROWS_IN_ONE_STEP) yield null
-  const points = findPoints(yield* orderRows(ranks, ordinals.length, times), ranks, times)
-  const count = points.times.length
-  const tags = yield* mapColumnsInSteps(tagsBySeries, count, (column) => takeValues(column, points.ranks))
-  const values = yield* mapColumnsInSteps(fields, count, ({ type }, field) => placeField(parts, field, type, points))
-  const kept = fields.filter((_, field) => values[field] !== null)
-  return {
-    columns: nameColumns(tagKeys, kept),
-    times: points.times,
-    seriesIds: takeValues({ type: 'unsigned', values: ids, validity: null }, points.ranks).values as BigUint64Array,
-    values: [...tags, ...values.filter((column) => column !== null)],
-  }
-}
-
-function joinKeys(parts: readonly RowPart[]): { series: Uint32Array; times: BigInt64Array } {
-  const rowCount = parts.reduce((sum, { rows }) => sum + rows.length, 0)
-  const series = new Uint32Array(rowCount)
-  const times = new BigInt64Array(rowCount)
-  let at = 0
-  for (const part of parts) {
-    times.set(takeTimes(part.timestamps, part.rows), at)
-    for (let i = 0; i < part.rows.length; i++) series[at++] = part.series[part.rows[i]]
-  }
-  return { series, times }
-}
-
-/** Numbers the series in the order of their ids. `ranks` has the number of each row's series. */
-function rankSeries(
-  series: Uint32Array,
-  seriesTable: SeriesTable,
-): { ordinals: number[]; ids: BigUint64Array; ranks: Uint32Array } {
-  const found = new Map<number, number>()
-  const ranks = new Uint32Array(series.length)
-  for (let row = 0; row < series.length; row++) {
-    let number = found.get(series[row])
-    if (number === undefined) found.set(series[row], (number = found.size))
-    ranks[row] = number
-  }
-  const sorted = Array.from(found, ([ordinal, number]) => ({ ordinal, number, id: seriesTable.idOf(ordinal) }))
-  sorted.sort((a, b) => (a.id < b.id ? -1 : 1))
-  const rankOf = new Uint32Array(sorted.length)
-  for (let rank = 0; rank < sorted.length; rank++) rankOf[sorted[rank].number] = rank
-  for (let row = 0; row < ranks.length; row++) ranks[row] = rankOf[ranks[row]]
-  return { ordinals: sorted.map(({ ordinal }) => ordinal), ids: BigUint64Array.from(sorted, ({ id }) => id), ranks }
-}
-
-/** A counting sort by series. Only a series whose rows came out of order is then sorted by time. */
-function* orderRows(ranks: Uint32Array, seriesCount: number, times: BigInt64Array): Steps<Uint32Array> {
-  const { order, ends } = orderBySeries(ranks, seriesCount)
-  const halves = halvesOf(times)
-  const byTime = (a: number, b: number): number =>
-    halves[2 * a + 1] - halves[2 * b + 1] || (halves[2 * a] >>> 0) - (halves[2 * b] >>> 0)
-  let sortedCount = 0
-  for (let rank = 0, from = 0; rank < seriesCount; from = ends[rank++]) {
-    let at = from + 1
-    while (at < ends[rank] && byTime(order[at - 1], order[at]) <= 0) at++
-    if (at >= ends[rank]) continue
-    order.subarray(from, ends[rank]).sort(byTime)
-    sortedCount += ends[rank] - from
-    if (sortedCount < ROWS_IN_ONE_STEP) continue
-    sortedCount = 0
+  keys: RowKeys,
+  hidden: readonly HiddenRows[],
+  shardGroups: readonly TimeRange[],
+): Steps<SortedGroup[]> {
+  const { ids, ends, words } = keys
+  const order = new Uint32Array(words.length / KEY_WORDS)
+  const runs = new Map<TimeRange, Run[]>()
+  let count = 0
+  for (let rank = 0, from = 0, pausedAt = 0; rank < ids.length; from = ends[rank++]) {
+    const hiding = hidden.filter(({ tombstone }) => hidesSeries(tombstone, ids[rank]))
+    const start = count
+    if (hiding.length === 0) count = listAll(from, ends[rank], order, count)
+    else count = yield* listVisible(keys, { from, to: ends[rank] }, hiding, order, count)
+    if (endOfRun(order, start, count, words) < count) yield* sortByTime(order.subarray(start, count), words)
+    cutByGroup(keys, order, { from: start, to: count }, shardGroups, runs)
+    if ((ends[rank] - pausedAt) * (1 + hidden.length) < ROWS_PER_STEP / 4) continue
+    pausedAt = ends[rank]
     yield null
   }
-  return order
+  const groups = Array.from(runs, ([shardGroup, list]) => ({ shardGroup, order: joinRuns(order, list) }))
+  return groups.sort((a, b) => (a.shardGroup.startNs < b.shardGroup.startNs ? -1 : 1))
 }
 
-function orderBySeries(ranks: Uint32Array, seriesCount: number): { order: Uint32Array; ends: Uint32Array } {
-  const next = new Uint32Array(seriesCount + 1)
-  for (let row = 0; row < ranks.length; row++) next[ranks[row] + 1]++
-  for (let rank = 1; rank < seriesCount; rank++) next[rank] += next[rank - 1]
-  const order = new Uint32Array(ranks.length)
-  for (let row = 0; row < ranks.length; row++) order[next[ranks[row]]++] = row
-  return { order, ends: next }
+/** Writes the keys of the rows `[from, to)` to `order` from `at` on, and returns their end. */
+function listAll(from: number, to: number, order: Uint32Array, at: number): number {
+  for (; from < to; from++) order[at++] = KEY_WORDS * from
+  return at
 }
 
-function findPoints(order: Uint32Array, rowRanks: Uint32Array, rowTimes: BigInt64Array): Points {
-  const places = new Uint32Array(order.length)
-  const ranks = new Uint32Array(order.length)
-  const times = new BigInt64Array(order.length)
-  const source = halvesOf(rowTimes)
-  const target = halvesOf(times)
-  let last = -1
-  for (let i = 0; i < order.length; i++) {
-    const row = order[i]
-    const low = source[2 * row]
-    const high = source[2 * row + 1]
-    if (last < 0 || ranks[last] !== rowRanks[row] || target[2 * last] !== low || target[2 * last + 1] !== high) {
-      ranks[++last] = rowRanks[row]
-      target[2 * last] = low
-      target[2 * last + 1] = high
+function* listVisible(
+  { words, times }: RowKeys,
+  { from, to }: Run,
+  hiding: readonly HiddenRows[],
+  order: Uint32Array,
+  at: number,
+): Steps<number> {
+  for (let i = from; i < to; i++) {
+    const key = KEY_WORDS * i
+    const hides = ({ rowCount, tombstone }: HiddenRows): boolean =>
+      words[key + ROW] < rowCount && isInside(tombstone.range, times[key / 2])
+    if (!hiding.some(hides)) order[at++] = key
+    if (i % 4096 === 4095) yield null
+  }
+  return at
+}
+
+/** The end of the rows from `from` on that are in order of time. */
+function endOfRun(order: Uint32Array, from: number, to: number, words: Int32Array): number {
+  let end = Math.min(to, from + 1)
+  while (end < to && compareTimes(words, order[end - 1], order[end]) <= 0) end++
+  return end
+}
+
+/** Merges neighbouring runs until one is left. Rows arrive nearly in order, so there are few. */
+function* sortByTime(order: Uint32Array, words: Int32Array): Steps<void> {
+  let workCount = 0
+  for (let sortedCount = 0; sortedCount < order.length; ) {
+    const source = order.slice()
+    for (let from = 0, to = 0; from < order.length; from = to) {
+      const middle = endOfRun(source, from, order.length, words)
+      to = endOfRun(source, middle, order.length, words)
+      mergeRuns(source, from, middle, to, words, order)
+      if (from === 0) sortedCount = to
+      workCount += to - from
+      if (workCount < ROWS_PER_STEP) continue
+      workCount = 0
+      yield null
     }
-    places[row] = last
   }
-  return { places, times: times.subarray(0, last + 1), ranks: ranks.subarray(0, last + 1) }
 }
 
-/** Returns null when no point has the field. */
-function placeField(parts: readonly RowPart[], field: number, type: Column['type'], points: Points): Column | null {
-  if (parts.every(({ columns }) => columns[field] === undefined)) return null
-  const count = points.times.length
-  const values = emptyValues(type, count)
-  const validity = new Uint32Array(validityWordCount(count))
+function mergeRuns(
+  source: Uint32Array,
+  from: number,
+  middle: number,
+  to: number,
+  words: Int32Array,
+  target: Uint32Array,
+): void {
+  for (let at = from, a = from, b = middle; at < to; at++) {
+    target[at] = a === middle || (b < to && compareTimes(words, source[b], source[a]) < 0) ? source[b++] : source[a++]
+  }
+}
+
+/** Adds the sorted rows of one series to the runs of their shard groups. */
+function cutByGroup(
+  { times }: RowKeys,
+  order: Uint32Array,
+  { from, to }: Run,
+  shardGroups: readonly TimeRange[],
+  runs: Map<TimeRange, Run[]>,
+): void {
+  const timeAt = (place: number): bigint => times[order[place] / 2]
+  while (from < to) {
+    const group = shardGroups[firstAfter(shardGroups, timeAt(from)) - 1]
+    assert(group !== undefined && timeAt(from) < group.endNs, 'a visible row has a shard group')
+    const end = timeAt(to - 1) < group.endNs ? to : firstNotBelow(timeAt, from, to, group.endNs)
+    const list = runs.get(group) ?? runs.set(group, []).get(group)!
+    const last = list.at(-1)
+    if (last?.to === from) last.to = end
+    else list.push({ from, to: end })
+    from = end
+  }
+}
+
+function joinRuns(order: Uint32Array, runs: readonly Run[]): Uint32Array {
+  if (runs.length === 1) return order.subarray(runs[0].from, runs[0].to)
+  const joined = new Uint32Array(runs.reduce((sum, { from, to }) => sum + to - from, 0))
   let at = 0
-  for (const { rows, columns } of parts) {
-    const column = columns[field]
-    const places = points.places.subarray(at, (at += rows.length))
-    if (column === undefined) continue
-    if (column.type === 'string') placeTexts(column.values, column.validity, rows, places, values as string[], validity)
-    else if (column.type === 'boolean') {
-      placeBytes(column.values, column.validity, rows, places, values as Uint8Array, validity)
-    } else placeHalves(halvesOf(column.values), column.validity, rows, places, halvesOf(values as never), validity)
-  }
-  const validCount = countBits(validity)
-  return validCount === 0 ? null : ({ type, values, validity: validCount === count ? null : validity } as Column)
-}
-
-type Place<T> = (
-  source: T,
-  sourceValidity: Uint32Array | null,
-  rows: Uint32Array,
-  places: Uint32Array,
-  target: T,
-  validity: Uint32Array,
-) => void
-
-// One loop for each kind of array, so that V8 compiles each for that kind alone.
-
-const placeHalves: Place<Int32Array> = (source, sourceValidity, rows, places, target, validity) => {
-  for (let i = 0; i < rows.length; i++) {
-    if (!isValid(sourceValidity, rows[i])) continue
-    target[2 * places[i]] = source[2 * rows[i]]
-    target[2 * places[i] + 1] = source[2 * rows[i] + 1]
-    setValid(validity, places[i])
-  }
-}
-
-const placeTexts: Place<string[]> = (source, sourceValidity, rows, places, target, validity) => {
-  for (let i = 0; i < rows.length; i++) {
-    if (!isValid(sourceValidity, rows[i])) continue
-    target[places[i]] = source[rows[i]]
-    setValid(validity, places[i])
-  }
-}
-
-const placeBytes: Place<Uint8Array> = (source, sourceValidity, rows, places, target, validity) => {
-  for (let i = 0; i < rows.length; i++) {
-    if (!isValid(sourceValidity, rows[i])) continue
-    target[places[i]] = source[rows[i]]
-    setValid(validity, places[i])
-  }
-}
-
-function countBits(words: Uint32Array): number {
-  let count = 0
-  for (let i = 0; i < words.length; i++) {
-    if (words[i] === 0xffff_ffff) count += 32
-    else for (let word = words[i] | 0; word !== 0; word &= word - 1) count++
-  }
-  return count
+  for (const { from, to } of runs) for (let i = from; i < to; i++) joined[at++] = order[i]
+  return joined
 }

@@ -14,8 +14,10 @@ beforeAll(async () => {
   for (let from = 0; from < ROWS; from += 1000) {
     const rows = Array.from({ length: 1000 }, (_, i) => from + i)
     await db.write(rows.map((row) => `m,host=${row % HOSTS} s="${textOf(row)}" ${row}`).join('\n'))
+    if (from % 2000 > 0) await db.engine.flush()
   }
-  await db.engine.flush()
+  // A flush writes smaller blocks than a merge.
+  await db.engine.requireFiles().compact()
 })
 
 afterEach(() => vi.restoreAllMocks())

@@ -1,0 +1,230 @@
+/**
+ * Makes a `PointBatch` of rows that arrive one by one, with their measurements mixed. The rows wait in memory that all writers share.
+ * `cut` copies them to one part for each measurement, whose size is known by then. Call it before each pause.
+ */
+
+import { halvesOf } from '../columns/halves-of.js'
+import { emptyPart } from './empty-part.js'
+import { FieldSlots } from './field-slots.js'
+import { batchOf, bytesOf, copyWords, type MeasurementBatch, type PointBatch, wordCountOf } from './point-batch.js'
+import { type Field, type Shape, shapeOf } from './shape.js'
+
+/** Of all measurements of a request together. Each field costs about half a KiB of metadata. */
+export const FIELD_COUNT_MAX = 2 ** 16
+
+export const TOO_MANY_FIELDS = `too many fields: more than ${FIELD_COUNT_MAX} in one request`
+
+/** A number that is no float is a safe integer. */
+export type FieldValue = number | bigint | string | boolean
+
+export interface ValuedField extends Field {
+  readonly value: FieldValue
+}
+
+/** The rows of one measurement since the last cut. */
+interface OpenPart {
+  readonly index: number
+  readonly measurement: string
+  readonly shapes: Shape[]
+  /** The index of each of `shapes`. Null while there is only one. */
+  numbers: Map<Shape, number> | null
+  rowCount: number
+  wordCount: number
+  readonly writers: { readonly client: string; rowCount: number }[] | undefined
+}
+
+/** `| part | shape | series | time, low | time, high | first word | end |` */
+const HEAD_WORDS = 7
+const WORD_COUNT_MIN = 2 ** 14
+const KEPT_WORDS_MAX = 2 ** 20
+
+let heads: Int32Array = new Int32Array(WORD_COUNT_MIN)
+let values: Int32Array = new Int32Array(WORD_COUNT_MIN)
+/** Has the rows that wait. */
+let owner: BatchWriter | null = null
+
+const TIME = new BigInt64Array(1)
+const TIME_HALVES = halvesOf(TIME)
+
+export class BatchWriter {
+  /** Set it when the rows of several clients are joined. */
+  client: string | null = null
+  rowCount = 0
+  readonly #parts: MeasurementBatch[] = []
+  readonly #open = new Map<string, OpenPart>()
+  #last: OpenPart | null = null
+  #headEnd = 0
+  #valueEnd = 0
+  /** Counts a field once for each shape that has it, until that is too many. Then `#fields` finds the exact number. */
+  #fieldCount = 0
+  /** By measurement. */
+  #fields: Map<string, FieldSlots> | null = null
+
+  /** Returns false, and adds nothing, when the request would have too many fields. */
+  addRow(measurement: string, series: number, timeNs: bigint, fields: readonly ValuedField[]): boolean {
+    let textBytes = 0
+    for (const { value } of fields) if (typeof value === 'string') textBytes += Buffer.byteLength(value)
+    const start = this.#reserve(wordCountOf(fields.length, textBytes))
+    packValues(fields, bytesOf(values.subarray(start, this.#valueEnd)).fill(0))
+    TIME[0] = timeNs
+    return this.addKept(measurement, shapeOf(fields), series, TIME_HALVES, 0, start, this.#valueEnd)
+  }
+
+  /** As `addRow`. After false, the batch has some of the rows. */
+  addPart({ measurement, rowCount, series, timestamps, shapes, shapeOfRow, starts, words }: MeasurementBatch): boolean {
+    const base = this.keep(words)
+    const times = halvesOf(timestamps)
+    for (let row = 0; row < rowCount; row++) {
+      const shape = shapes[shapeOfRow[row]]
+      const end = base + starts[row + 1]
+      if (!this.addKept(measurement, shape, series[row], times, 2 * row, base + starts[row], end)) return false
+    }
+    return true
+  }
+
+  /** Copies words that hold packed rows, and returns their place for `addKept`. It is valid until the next cut. */
+  keep(words: Int32Array): number {
+    const start = this.#reserve(words.length)
+    values.set(words, start)
+    return start
+  }
+
+  /** As `addRow`, for the kept words `[start, end)`. The halves of the time are at `timeAt` of `times`. */
+  addKept(
+    measurement: string,
+    shape: Shape,
+    series: number,
+    times: Int32Array,
+    timeAt: number,
+    start: number,
+    end: number,
+  ): boolean {
+    const part = this.#last?.measurement === measurement ? this.#last : this.#openPart(measurement)
+    const number = part.shapes[0] === shape ? 0 : (part.numbers?.get(shape) ?? this.#addShape(part, shape))
+    if (number < 0) return false
+    const at = this.#headEnd
+    if (at + HEAD_WORDS > heads.length) heads = grown(heads, at + HEAD_WORDS)
+    heads[at] = part.index
+    heads[at + 1] = number
+    heads[at + 2] = series
+    heads[at + 3] = times[timeAt]
+    heads[at + 4] = times[timeAt + 1]
+    heads[at + 5] = start
+    heads[at + 6] = end
+    this.#headEnd = at + HEAD_WORDS
+    part.rowCount++
+    part.wordCount += end - start
+    this.rowCount++
+    if (part.writers !== undefined) countRow(part.writers, this.client!)
+    return true
+  }
+
+  cut(): void {
+    if (owner !== this) return
+    const parts = Array.from(this.#open.values(), emptyPart)
+    spreadRows(heads, this.#headEnd, values, parts)
+    for (const part of parts) if (part.rowCount > 0) this.#parts.push(part)
+    this.#open.clear()
+    this.#last = null
+    this.#headEnd = 0
+    this.#valueEnd = 0
+    owner = null
+    if (heads.length > KEPT_WORDS_MAX) heads = new Int32Array(WORD_COUNT_MIN)
+    if (values.length > KEPT_WORDS_MAX) values = new Int32Array(WORD_COUNT_MIN)
+  }
+
+  finish(): PointBatch {
+    this.cut()
+    return batchOf(this.#parts)
+  }
+
+  #reserve(wordCount: number): number {
+    // The other writer was given up after an error.
+    if (owner !== this) owner?.cut()
+    owner = this
+    const start = this.#valueEnd
+    this.#valueEnd += wordCount
+    if (this.#valueEnd > values.length) values = grown(values, this.#valueEnd)
+    return start
+  }
+
+  #openPart(measurement: string): OpenPart {
+    let part = this.#open.get(measurement)
+    if (part === undefined) {
+      const writers = this.client === null ? undefined : []
+      part = { index: this.#open.size, measurement, shapes: [], numbers: null, rowCount: 0, wordCount: 0, writers }
+      this.#open.set(measurement, part)
+    }
+    this.#last = part
+    return part
+  }
+
+  /** Returns its index, or -1. */
+  #addShape(part: OpenPart, shape: Shape): number {
+    if (this.#fields === null && this.#fieldCount + shape.fields.length <= FIELD_COUNT_MAX) {
+      this.#fieldCount += shape.fields.length
+    } else if (!this.#admitFields(part.measurement, shape)) return -1
+    const number = part.shapes.push(shape) - 1
+    if (number > 0) (part.numbers ??= new Map()).set(shape, number)
+    return number
+  }
+
+  #admitFields(measurement: string, shape: Shape): boolean {
+    if (this.#fields === null) {
+      this.#fields = new Map()
+      this.#fieldCount = 0
+      for (const part of [...this.#parts, ...this.#open.values()]) {
+        for (const earlier of part.shapes) this.#admitFields(part.measurement, earlier)
+      }
+    }
+    const known = this.#fields.get(measurement) ?? new FieldSlots()
+    const newCount = shape.fields.filter((field) => known.indexOf(field) < 0).length
+    if (this.#fieldCount + newCount > FIELD_COUNT_MAX) return false
+    this.#fieldCount += newCount
+    this.#fields.set(measurement, known)
+    if (newCount > 0) known.add(shape)
+    return true
+  }
+}
+
+function grown(words: Int32Array, wordCount: number): Int32Array {
+  const larger = new Int32Array(Math.max(wordCount, 2 * words.length))
+  larger.set(words)
+  return larger
+}
+
+function countRow(writers: { readonly client: string; rowCount: number }[], client: string): void {
+  const last = writers.at(-1)
+  if (last?.client === client) last.rowCount++
+  else writers.push({ client, rowCount: 1 })
+}
+
+function packValues(fields: readonly ValuedField[], row: Buffer): void {
+  let textEnd = 8 * fields.length
+  for (const [slot, { type, value }] of fields.entries()) {
+    const at = 8 * slot
+    if (typeof value === 'string') {
+      const byteCount = value === '' ? 0 : row.write(value, textEnd)
+      row.writeUInt32LE(textEnd - at, at)
+      row.writeUInt32LE(byteCount, at + 4)
+      textEnd += byteCount
+    } else if (type === 'float') row.writeDoubleLE(Number(value), at)
+    else row.writeBigUInt64LE(BigInt.asUintN(64, BigInt(value)), at)
+  }
+}
+
+function spreadRows(heads: Int32Array, end: number, values: Int32Array, parts: readonly MeasurementBatch[]): void {
+  const rowCounts = parts.map(() => 0)
+  const times = parts.map(({ timestamps }) => halvesOf(timestamps))
+  for (let at = 0; at < end; at += HEAD_WORDS) {
+    const index = heads[at]
+    const { shapeOfRow, series, starts, words } = parts[index]
+    const row = rowCounts[index]++
+    shapeOfRow[row] = heads[at + 1]
+    series[row] = heads[at + 2]
+    times[index][2 * row] = heads[at + 3]
+    times[index][2 * row + 1] = heads[at + 4]
+    starts[row + 1] = starts[row] + heads[at + 6] - heads[at + 5]
+    copyWords(values, heads[at + 5], heads[at + 6], words, starts[row])
+  }
+}

@@ -1,0 +1,116 @@
+/** Turns columns into the rows of a batch. Bulk transfers, results of queries, files and old WAL records have columns. */
+
+import { isValid } from '../columns/column.js'
+import { halvesOf } from '../columns/halves-of.js'
+import { emptyPart } from './empty-part.js'
+import { bytesOf, type MeasurementBatch, wordCountOf } from './point-batch.js'
+import type { ColumnBatch, FieldColumn } from './point-columns.js'
+import { type Shape, shapeOf } from './shape.js'
+
+/** `rows` are ascending; absent: all. Leaves out rows without a value, and returns null when none remains. */
+export function packColumns(batch: ColumnBatch, rows?: ArrayLike<number>): MeasurementBatch | null {
+  const { measurement, fields } = batch
+  const kept = rowsWithValues(fields, rows ?? batch.rowCount)
+  const rowCount = kept.length
+  if (rowCount === 0) return null
+  const { shapes, shapeOfRow } = findShapes(fields, kept)
+  const starts = new Uint32Array(rowCount + 1)
+  for (const field of fields) if (field.type === 'string') addTextBytes(field, kept, starts.subarray(1))
+  for (let i = 0; i < rowCount; i++) {
+    starts[i + 1] = starts[i] + wordCountOf(shapes[shapeOfRow[i]].fields.length, starts[i + 1])
+  }
+  const part = emptyPart({ measurement, shapes, rowCount, wordCount: starts[rowCount] })
+  part.starts.set(starts)
+  part.shapeOfRow.set(shapeOfRow)
+  const [source, target] = [halvesOf(batch.timestamps), halvesOf(part.timestamps)]
+  for (let i = 0; i < rowCount; i++) {
+    part.series[i] = batch.series[kept[i]]
+    target[2 * i] = source[2 * kept[i]]
+    target[2 * i + 1] = source[2 * kept[i] + 1]
+  }
+  // From here on, `starts` has the next slot of each row, and `textEnds` the byte for its next string.
+  const textEnds = shapeOfRow.map((shape, i) => 4 * starts[i] + 8 * shapes[shape].fields.length)
+  for (const field of fields) {
+    if (field.type === 'string') putTexts(field, kept, part.words, starts, textEnds)
+    else if (field.type === 'boolean') putBooleans(field, kept, part.words, starts)
+    else putNumbers(halvesOf(field.values), field.validity, kept, part.words, starts)
+  }
+  return part
+}
+
+/** `rows` may be the number of all rows. */
+function rowsWithValues(fields: readonly FieldColumn[], rows: ArrayLike<number> | number): Uint32Array {
+  const all = typeof rows === 'number' ? new Uint32Array(rows).map((_, row) => row) : Uint32Array.from(rows)
+  if (fields.some(({ validity }) => validity === null)) return all
+  return all.filter((row) => fields.some(({ validity }) => isValid(validity, row)))
+}
+
+/** All rows begin in one class. Each field with gaps splits every class in two. */
+function findShapes(fields: readonly FieldColumn[], rows: Uint32Array): { shapes: Shape[]; shapeOfRow: Uint32Array } {
+  const shapeOfRow = new Uint32Array(rows.length)
+  let firstRows = [rows[0]]
+  for (const { validity } of fields) {
+    if (validity === null) continue
+    const next = new Int32Array(2 * firstRows.length).fill(-1)
+    firstRows = []
+    for (let i = 0; i < rows.length; i++) {
+      const split = 2 * shapeOfRow[i] + (isValid(validity, rows[i]) ? 1 : 0)
+      if (next[split] < 0) next[split] = firstRows.push(rows[i]) - 1
+      shapeOfRow[i] = next[split]
+    }
+  }
+  const shapes = firstRows.map((row) => shapeOf(fields.filter(({ validity }) => isValid(validity, row))))
+  return { shapes, shapeOfRow }
+}
+
+type ColumnOf<Type> = Extract<FieldColumn, { type: Type }>
+
+function addTextBytes({ values, validity }: ColumnOf<'string'>, rows: Uint32Array, sums: Uint32Array): void {
+  for (let i = 0; i < rows.length; i++) if (isValid(validity, rows[i])) sums[i] += Buffer.byteLength(values[rows[i]])
+}
+
+function putNumbers(
+  halves: Int32Array,
+  validity: Uint32Array | null,
+  rows: Uint32Array,
+  words: Int32Array,
+  slots: Uint32Array,
+): void {
+  for (let i = 0; i < rows.length; i++) {
+    if (!isValid(validity, rows[i])) continue
+    words[slots[i]] = halves[2 * rows[i]]
+    words[slots[i] + 1] = halves[2 * rows[i] + 1]
+    slots[i] += 2
+  }
+}
+
+function putBooleans(
+  { values, validity }: ColumnOf<'boolean'>,
+  rows: Uint32Array,
+  words: Int32Array,
+  slots: Uint32Array,
+): void {
+  for (let i = 0; i < rows.length; i++) {
+    if (!isValid(validity, rows[i])) continue
+    words[slots[i]] = values[rows[i]] === 0 ? 0 : 1
+    slots[i] += 2
+  }
+}
+
+function putTexts(
+  { values, validity }: ColumnOf<'string'>,
+  rows: Uint32Array,
+  words: Int32Array,
+  slots: Uint32Array,
+  textEnds: Uint32Array,
+): void {
+  const bytes = bytesOf(words)
+  for (let i = 0; i < rows.length; i++) {
+    if (!isValid(validity, rows[i])) continue
+    const byteCount = bytes.write(values[rows[i]], textEnds[i])
+    words[slots[i]] = textEnds[i] - 4 * slots[i]
+    words[slots[i] + 1] = byteCount
+    slots[i] += 2
+    textEnds[i] += byteCount
+  }
+}

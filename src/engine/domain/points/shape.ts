@@ -1,0 +1,54 @@
+/**
+ * The fields of a row, in the order of its values. Rows with the same fields share one shape. So types are checked, and names are
+ * logged, once for each shape and not for each value.
+ */
+
+import type { FieldType } from '../field-type.js'
+
+export interface Field {
+  readonly name: string
+  readonly type: FieldType
+}
+
+export interface Shape {
+  /** At least one. Of two equal fields, the later one counts. */
+  readonly fields: readonly Field[]
+  /** As the WAL has it: JSON with the name and the number of the type of each field, `["idle",1,"count",2]`. */
+  readonly text: string
+  /** The index of the last field that is a string, or -1. */
+  readonly lastStringSlot: number
+}
+
+/** By their numbers in the WAL and in the kernel, which begin with 1. */
+export const NUMBERED_TYPES: readonly FieldType[] = ['float', 'integer', 'unsigned', 'string', 'boolean']
+
+/** About 10 MiB with the fields. Beyond that, equal shapes may be several objects, which costs only time. */
+const KNOWN_CHARACTERS_MAX = 2 ** 20
+const CHARACTERS_PER_SHAPE = 16
+
+const known = new Map<string, Shape>()
+let knownCharacters = 0
+
+export function shapeOf(fields: readonly Field[]): Shape {
+  const list: (string | number)[] = []
+  for (const { name, type } of fields) list.push(name, NUMBERED_TYPES.indexOf(type) + 1)
+  return parseShape(JSON.stringify(list))
+}
+
+export function parseShape(text: string): Shape {
+  return known.get(text) ?? addShape(text)
+}
+
+function addShape(text: string): Shape {
+  const list = JSON.parse(text)
+  const fields: Field[] = []
+  for (let i = 0; i < list.length; i += 2) fields.push({ name: list[i], type: NUMBERED_TYPES[list[i + 1] - 1] })
+  if (knownCharacters > KNOWN_CHARACTERS_MAX) {
+    known.clear()
+    knownCharacters = 0
+  }
+  const shape = { fields, text, lastStringSlot: fields.findLastIndex(({ type }) => type === 'string') }
+  known.set(text, shape)
+  knownCharacters += text.length + CHARACTERS_PER_SHAPE
+  return shape
+}

@@ -1,0 +1,122 @@
+/**
+ * The fast parser. The kernel turns lines into rows, see parse-lines.ts there. This file finds the series of each row, and the shape
+ * of its template. Every line that is wrong or unusual goes to the exact parser, the only place that knows all of InfluxDB's rules.
+ */
+
+import { isUtf8 } from 'node:buffer'
+import { type Field, NUMBERED_TYPES, type Shape, shapeOf } from '../domain/points/shape.js'
+import { openKernel } from '../kernel/kernel.js'
+import { NEWLINE } from './bytes.js'
+import type { LineContext } from './line-context.js'
+import { unescapeName } from './parse-fields.js'
+import { parseLine } from './parse-line.js'
+import { canonicalKey, checkKey } from './parse-series-key.js'
+import { LineFault, scanKey } from './scan-point.js'
+
+/** The kernel gets so many bytes of lines at a time. Only the exact parser reads a longer line. */
+const WINDOW_BYTES = 2 ** 18
+
+// The parser has a kernel of its own, because the templates stay there. These places fit into the memory that it begins with.
+const LINES = 2 ** 12
+const FIELDS = LINES + WINDOW_BYTES + 64
+const ROWS = FIELDS + WINDOW_BYTES + 64
+const TEMPLATES = ROWS + 7 * WINDOW_BYTES + 128
+
+// The words of a row's head, and of a template and a name; see line-templates.ts.
+const HEAD = { rowEnd: 0, template: 1, number: 2, keyEnd: 3, keyHash: 4, nextLine: 5, time: 6, size: 8 } as const
+const TEMPLATE = { count: 2, fields: 6 } as const
+const NAME = { length: 2, bytes: 8 } as const
+const TYPE_MASK = 7
+
+const kernel = openKernel()
+const bytes = Buffer.from(kernel.memory.buffer)
+const words = new Int32Array(kernel.memory.buffer)
+const view = new DataView(kernel.memory.buffer)
+/** By the number of the template. Null: its lines need the exact parser. */
+let shapes: (Shape | null | undefined)[] = []
+kernel.computePowers()
+kernel.clearTemplates(TEMPLATES, bytes.length)
+
+/** Parses at least one line from `start` on, and none that begins at `stop` or later. Returns the start of the next line. */
+export function parseLines(context: LineContext, start: number, stop: number): number {
+  const { body } = context
+  const end = findWindowEnd(body, start, Math.min(stop, start + WINDOW_BYTES / 2))
+  if (end <= start) return parseLine(context, start)
+  const lines = end - start === body.length ? body : body.subarray(start, end)
+  bytes.set(lines, LINES)
+  let linesEnd = LINES + lines.length
+  if (body[end - 1] !== NEWLINE) bytes[linesEnd++] = NEWLINE
+  const isText = isUtf8(lines)
+  const offset = start - LINES
+  let pos = start
+  while (pos < end) {
+    if (kernel.areTemplatesFull()) {
+      kernel.clearTemplates(TEMPLATES, bytes.length)
+      shapes = []
+    }
+    const { unitNs, unitsMax } = context.unit
+    const rowsEnd = kernel.parseLines(pos - offset, linesEnd, FIELDS, ROWS, unitNs, unitsMax, context.nowNs)
+    if (rowsEnd > ROWS) pos = addRows(context, pos, offset, rowsEnd >>> 2, isText)
+    if (pos < end) pos = parseLine(context, pos)
+  }
+  return pos
+}
+
+/** The end of the line at `wantedEnd`, or its start when that line is too long. */
+function findWindowEnd(body: Buffer, start: number, wantedEnd: number): number {
+  const newline = wantedEnd < body.length ? body.indexOf(NEWLINE, wantedEnd - 1) : -1
+  const end = newline < 0 ? body.length : newline + 1
+  return end - start <= WINDOW_BYTES ? end : body.lastIndexOf(NEWLINE, wantedEnd - 1) + 1
+}
+
+/** The first row is that of the line at `pos`. A place in the kernel plus `offset` is one in the body. Returns the start of the next line. */
+function addRows(context: LineContext, pos: number, offset: number, end: number, isText: boolean): number {
+  const { body, table, batch } = context
+  const base = batch.keep(words.subarray(ROWS >>> 2, end)) - (ROWS >>> 2)
+  for (let head = ROWS >>> 2; head < end; head = words[head + HEAD.rowEnd] >>> 2) {
+    const next = words[head + HEAD.nextLine] + offset
+    const keyEnd = words[head + HEAD.keyEnd] + offset
+    const hash = words[head + HEAD.keyHash]
+    const shape = isText || isUtf8(body.subarray(pos, next)) ? shapeAt(head) : null
+    let series = shape === null ? -1 : table.spellings.find(hash, view, pos - offset, keyEnd - pos)
+    if (series < 0 && shape !== null) series = learnKey(context, pos, keyEnd, hash)
+    const [start, rowEnd] = [base + head + HEAD.size, base + (words[head + HEAD.rowEnd] >>> 2)]
+    const isAdded =
+      series >= 0 && batch.addKept(table.measurementOf(series), shape!, series, words, head + HEAD.time, start, rowEnd)
+    // The exact parser finds the same end of such a line.
+    if (!isAdded) parseLine(context, pos)
+    pos = next
+  }
+  return pos
+}
+
+function shapeAt(head: number): Shape | null {
+  const number = words[head + HEAD.number]
+  if (shapes[number] === undefined) shapes[number] = readTemplate(words[head + HEAD.template] >>> 2)
+  return shapes[number]
+}
+
+function readTemplate(template: number): Shape | null {
+  const first = template + TEMPLATE.fields
+  const fields = Array.from(words.subarray(first, first + words[template + TEMPLATE.count]), (field): Field => {
+    const name = (field & ~TYPE_MASK) >>> 2
+    const start = 4 * (name + NAME.bytes)
+    const spelled = bytes.toString('utf8', start, start + words[name + NAME.length] - 1)
+    return { name: unescapeName(spelled), type: NUMBERED_TYPES[(field & TYPE_MASK) - 1] }
+  })
+  return fields.some(({ name }) => name === 'time') ? null : shapeOf(fields)
+}
+
+/** Returns the series of a key whose spelling is new, or -1 when the key is wrong. */
+function learnKey({ body, table }: LineContext, start: number, end: number, hash: number): number {
+  try {
+    const spans = scanKey(body, start, end + 1)
+    if (spans.keyEnd !== end || checkKey(body, spans) !== null) return -1
+    const series = table.internKey(canonicalKey(body, spans))
+    table.addSpelling(series, hash, body, start, end)
+    return series
+  } catch (error) {
+    if (error instanceof LineFault) return -1
+    throw error
+  }
+}

@@ -1,0 +1,227 @@
+/** Takes the rows of a file's plan, one row group after the other. It collects the values of one column at a time, for the encoder. */
+
+import { ByteWriter } from '../../domain/collections/byte-writer.js'
+import { setValid, validityWordCount } from '../../domain/columns/column.js'
+import { halvesOf } from '../../domain/columns/halves-of.js'
+import { copyWords } from '../../domain/points/point-batch.js'
+import type { Shape } from '../../domain/points/shape.js'
+import { isStampField } from '../../domain/stamp-field.js'
+import type { MemtableTable } from '../../memtable/memtable-table.js'
+import type { ChunkValues } from '../../parquet/encode/encode-chunk.js'
+import { type FilePlan, LINK } from './plan-file.js'
+import { CHUNK, END, RANK, type RowKeys, SHAPE, START, TIME_HIGH, TIME_LOW } from './row-keys.js'
+
+/** Rows with long strings get smaller row groups, so that the block reader can decode each chunk. */
+const TEXT_WORDS_MAX = 2 ** 20
+
+/** A series, and the row of the group behind its last one. */
+interface SeriesRun {
+  readonly rank: number
+  end: number
+}
+
+// All writers share these, because a column is collected and encoded without a pause.
+let halves = new Int32Array(0)
+let validity = new Uint32Array(0)
+const texts = new ByteWriter(1 << 16)
+
+export class RowGroup {
+  /** Of the file. */
+  rowCount = 0
+  runs: SeriesRun[] = []
+  readonly #rows: MemtableTable
+  readonly #keys: RowKeys
+  #order: Uint32Array = new Uint32Array(0)
+  #links: Uint8Array = new Uint8Array(0)
+  /** A copy of the rows' values, because each column passes over all of them. */
+  #words = new Int32Array(0)
+  /** For each row: its first word, and the index of its shape in `#shapes`. */
+  #places = new Int32Array(0)
+  #shapes: Shape[] = []
+
+  constructor(rows: MemtableTable, keys: RowKeys) {
+    this.#rows = rows
+    this.#keys = keys
+  }
+
+  /** Takes about `rowCountMax` rows from `start` on, and returns their end. The rows of a point stay together. */
+  take({ order, links }: FilePlan, start: number, rowCountMax: number): number {
+    const { words } = this.#keys
+    const { shapes } = this.#rows.slots
+    const runs: SeriesRun[] = []
+    let run = { rank: -1, end: 0 }
+    let [rowCount, wordCount, slotCount, end] = [0, 0, 0, start]
+    for (; end < order.length; end++) {
+      const isFull = rowCount >= rowCountMax || wordCount - 2 * slotCount >= TEXT_WORDS_MAX
+      if (isFull && links[end] === LINK.newPoint) break
+      const key = order[end]
+      wordCount += words[key + END] - words[key + START]
+      slotCount += shapes[words[key + SHAPE]].fields.length
+      if (links[end] !== LINK.sameRow) rowCount++
+      if (words[key + RANK] !== run.rank) runs.push((run = { rank: words[key + RANK], end: 0 }))
+      run.end = rowCount
+    }
+    this.rowCount = rowCount
+    this.runs = runs
+    this.#order = order.subarray(start, end)
+    this.#links = links.subarray(start, end)
+    this.#copyRows(wordCount)
+    if (halves.length < 2 * rowCount) {
+      halves = new Int32Array(4 * rowCount)
+      validity = new Uint32Array(validityWordCount(2 * rowCount))
+    }
+    return end
+  }
+
+  #copyRows(wordCount: number): void {
+    const order = this.#order
+    if (this.#words.length < wordCount) this.#words = new Int32Array(Math.ceil(1.25 * wordCount))
+    if (this.#places.length < 2 * order.length) this.#places = new Int32Array(3 * order.length)
+    const [keys, target, places] = [this.#keys.words, this.#words, this.#places]
+    const { chunks, slots } = this.#rows
+    const numbers = new Map<number, number>()
+    for (let i = 0, at = 0, shape = -1, number = 0; i < order.length; i++) {
+      const key = order[i]
+      if (keys[key + SHAPE] !== shape) {
+        shape = keys[key + SHAPE]
+        number = numbers.get(shape) ?? numbers.set(shape, numbers.size).size - 1
+      }
+      places[2 * i] = at
+      places[2 * i + 1] = number
+      copyWords(chunks[keys[key + CHUNK]].words, keys[key + START], keys[key + END], target, at)
+      at += keys[key + END] - keys[key + START]
+    }
+    this.#shapes = Array.from(numbers.keys(), (shape) => slots.shapes[shape])
+  }
+
+  times(): ChunkValues {
+    copyTimes(this.#keys.words, this.#order, this.#links, halves)
+    return this.#chunk(this.rowCount)
+  }
+
+  seriesIds(): ChunkValues {
+    const ids = halvesOf(this.#keys.ids)
+    let start = 0
+    for (const { rank, end } of this.runs) {
+      repeat(halves, start, end, ids[2 * rank], ids[2 * rank + 1])
+      start = end
+    }
+    return this.#chunk(this.rowCount)
+  }
+
+  /** `values` has the tag of each of `runs`. */
+  tag(values: readonly (string | undefined)[]): ChunkValues {
+    const isSparse = values.includes(undefined)
+    if (isSparse) validity.fill(0, 0, validityWordCount(this.rowCount))
+    texts.clear()
+    let count = 0
+    for (let i = 0, start = 0; i < values.length; start = this.runs[i++].end) {
+      const { end } = this.runs[i]
+      const value = values[i]
+      const at = texts.length
+      if (value === undefined) continue
+      texts.utf8(value)
+      repeat(halves, count, (count += end - start), at, texts.length - at)
+      if (isSparse) for (let row = start; row < end; row++) setValid(validity, row)
+    }
+    return this.#chunk(count)
+  }
+
+  /** `index` is that of a field of the table. */
+  field(index: number): ChunkValues {
+    const { fields, slots } = this.#rows.slots
+    const offsets = this.#shapes.map((shape) => 2 * (slots[index].get(shape) ?? -1))
+    const isText = fields[index].type === 'string'
+    const isDense = offsets.length === 1 && offsets[0] >= 0 && this.rowCount === this.#links.length && !isText
+    if (isDense) return this.#chunk(copyAll(this.#words, this.#places, offsets[0], this.rowCount, halves))
+    validity.fill(0, 0, validityWordCount(this.rowCount))
+    // Each row of a point keeps its stamp.
+    const apart = isStampField(fields[index]) ? LINK.newStamp : LINK.newPoint
+    const count = locateNewest(this.#places, offsets, this.#links, apart, halves, validity)
+    if (isText) copyTexts(this.#words, count, halves)
+    else copyLocated(this.#words, count, halves)
+    return this.#chunk(count)
+  }
+
+  #chunk(valueCount: number): ChunkValues {
+    return { rowCount: this.rowCount, valueCount, validity, halves, texts: texts.finish() }
+  }
+}
+
+function copyTimes(keys: Int32Array, order: Uint32Array, links: Uint8Array, target: Int32Array): void {
+  for (let i = 0, at = 0; i < order.length; i++) {
+    if (links[i] === LINK.sameRow) continue
+    target[at++] = keys[order[i] + TIME_LOW]
+    target[at++] = keys[order[i] + TIME_HIGH]
+  }
+}
+
+function repeat(target: Int32Array, from: number, to: number, low: number, high: number): void {
+  for (let at = 2 * from; at < 2 * to; at += 2) {
+    target[at] = low
+    target[at + 1] = high
+  }
+}
+
+function copyAll(words: Int32Array, places: Int32Array, offset: number, count: number, target: Int32Array): number {
+  for (let at = 0; at < 2 * count; at += 2) {
+    const from = places[at] + offset
+    target[at] = words[from]
+    target[at + 1] = words[from + 1]
+  }
+  return count
+}
+
+/**
+ * Writes the first word of each value that counts to every other place of `target`, and returns their number. A value replaces the one
+ * before it, unless a link up to `apart` lies between them. `offsets` has the field's word in each shape; negative: it has none.
+ */
+function locateNewest(
+  places: Int32Array,
+  offsets: readonly number[],
+  links: Uint8Array,
+  apart: number,
+  target: Int32Array,
+  valid: Uint32Array,
+): number {
+  let count = 0
+  let holder = -1
+  for (let i = 0, row = -1; i < links.length; i++) {
+    if (links[i] !== LINK.sameRow) row++
+    if (links[i] <= apart) holder = -1
+    const offset = offsets[places[2 * i + 1]]
+    if (offset < 0) continue
+    if (holder < 0) count++
+    else valid[holder >>> 5] &= ~(1 << (holder & 31))
+    valid[row >>> 5] |= 1 << (row & 31)
+    target[2 * count - 2] = places[2 * i] + offset
+    holder = row
+  }
+  return count
+}
+
+function copyLocated(words: Int32Array, count: number, target: Int32Array): void {
+  for (let at = 0; at < 2 * count; at += 2) {
+    target[at + 1] = words[target[at] + 1]
+    target[at] = words[target[at]]
+  }
+}
+
+/** Copies whole words to `texts`, so a string has a few bytes of its neighbours around it. */
+function copyTexts(words: Int32Array, count: number, target: Int32Array): void {
+  let byteCount = 0
+  for (let at = 0; at < 2 * count; at += 2) byteCount += words[target[at] + 1] + 8
+  texts.clear()
+  const copies = new Int32Array(texts.reserve(byteCount).buffer, 0, byteCount >>> 2)
+  let end = 0
+  for (let at = 0; at < 2 * count; at += 2) {
+    const start = 4 * target[at] + words[target[at]]
+    const length = words[target[at] + 1]
+    const to = (start + length + 3) >>> 2
+    copyWords(words, start >>> 2, to, copies, end)
+    target[at] = 4 * end + (start & 3)
+    target[at + 1] = length
+    end += to - (start >>> 2)
+  }
+  texts.skip(4 * end)
+}

@@ -1,0 +1,87 @@
+/**
+ * The keys of the rows of a memtable table, in the order of their series ids, and within a series in order of arrival. The rows of a
+ * series lie far apart in the table. This list has all that a flush asks about a row in one place, so only its values miss the cache.
+ */
+
+import type { Steps } from '../../domain/work/steps.js'
+import type { MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
+import { PAGE_ENTRY_MASK, PagedInt32 } from '../../memtable/paged-int32.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
+
+/** The words of a key. A key is named by the index of its first word. `start` and `end` are those of the row's values in its chunk. */
+export const TIME_LOW = 0
+export const TIME_HIGH = 1
+export const RANK = 2
+export const ROW = 3
+export const SHAPE = 4
+export const CHUNK = 5
+export const START = 6
+export const END = 7
+export const KEY_WORDS = 8
+
+export interface RowKeys {
+  /** The series, ascending by id. Their indexes are the ranks. */
+  readonly ordinals: Uint32Array
+  readonly ids: BigUint64Array
+  /** By rank: the number of rows up to and including this series. */
+  readonly ends: Uint32Array
+  readonly words: Int32Array
+  /** The same memory. The time of a key is at half its index. */
+  readonly times: BigInt64Array
+}
+
+const SERIES_PER_STEP = 8192
+
+export function* readKeys(rows: MemtableTable, seriesTable: Pick<SeriesTable, 'idOf' | 'findId'>): Steps<RowKeys> {
+  const series = rows.series()
+  const ids = new BigUint64Array(series.length)
+  for (let i = 0; i < ids.length; i++) ids[i] = seriesTable.idOf(series[i])
+  ids.sort()
+  const ordinals = new Uint32Array(ids.length)
+  const rankOf = new PagedInt32(0)
+  for (let rank = 0; rank < ids.length; rank++) {
+    ordinals[rank] = seriesTable.findId(ids[rank])
+    rankOf.page(ordinals[rank])[ordinals[rank] & PAGE_ENTRY_MASK] = rank
+    if (rank % SERIES_PER_STEP === SERIES_PER_STEP - 1) yield null
+  }
+  const next = new Uint32Array(ids.length + 1)
+  for (const chunk of rows.chunks) countRows(chunk, rankOf, next)
+  for (let rank = 1; rank < next.length; rank++) next[rank] += next[rank - 1]
+  const words = new Int32Array(KEY_WORDS * rows.rowCount)
+  for (const [index, chunk] of rows.chunks.entries()) {
+    placeKeys(chunk, index, rankOf, next, words)
+    yield null
+  }
+  return { ordinals, ids, ends: next, words, times: new BigInt64Array(words.buffer) }
+}
+
+function countRows({ series, rowCount }: MemtableChunk, rankOf: PagedInt32, counts: Uint32Array): void {
+  for (let i = 0; i < rowCount; i++) counts[rankOf.get(series[i]) + 1]++
+}
+
+function placeKeys(
+  chunk: MemtableChunk,
+  index: number,
+  rankOf: PagedInt32,
+  next: Uint32Array,
+  words: Int32Array,
+): void {
+  const { firstRow, rowCount, series, timeHalves, shapeOfRow, starts } = chunk
+  for (let i = 0; i < rowCount; i++) {
+    const rank = rankOf.get(series[i])
+    const key = KEY_WORDS * next[rank]++
+    words[key + TIME_LOW] = timeHalves[2 * i]
+    words[key + TIME_HIGH] = timeHalves[2 * i + 1]
+    words[key + RANK] = rank
+    words[key + ROW] = firstRow + i
+    words[key + SHAPE] = shapeOfRow[i]
+    words[key + CHUNK] = index
+    words[key + START] = starts[i]
+    words[key + END] = starts[i + 1]
+  }
+}
+
+/** Below 0 when the row of `a` is older than that of `b`, above 0 when it is newer. */
+export function compareTimes(words: Int32Array, a: number, b: number): number {
+  return words[a + TIME_HIGH] - words[b + TIME_HIGH] || (words[a + TIME_LOW] >>> 0) - (words[b + TIME_LOW] >>> 0)
+}
