@@ -13,6 +13,7 @@ const PARTS = [
   'repeated',
   'slow-reader',
   'growth',
+  'churn',
   'shapes',
   'restart',
   'writes',
@@ -87,6 +88,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                        on request, with data of their own:
                          growth (of reads, with rows and fields); shapes (tz, top, max-select-point and the start,
                          against their plain forms); writes (single points); visible (a point and its query);
+                         churn (memory while a million series come and go; --scale multiplies them);
                          version (time of --version); backup; import; backfill;
                          influx-files (backfill from InfluxDB's files; --scale multiplies the rows);
                          sql (beside PostgreSQL 15; needs psycopg2; --scale multiplies its rows);

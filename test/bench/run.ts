@@ -13,6 +13,7 @@ import { rowCountOf } from './devops-load.js'
 import { type LoadFile, writeLoadFile } from './load-file.js'
 import { measureBackfill } from './measure-backfill.js'
 import { measureBackup } from './measure-backup.js'
+import { measureChurn } from './measure-churn.js'
 import { measureClickHouse } from './measure-clickhouse.js'
 import { measureCluster } from './measure-cluster.js'
 import { measureDisk } from './measure-disk.js'
@@ -168,6 +169,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('growth')) {
     announce('reads of more rows and of more fields')
     measured.growth = await measureGrowth(kinds.at(-1)!, workDir)
+  }
+  if (has('churn')) {
+    announce('series that come and go')
+    measured.churn = await measureChurn(withoutStallProbe(kinds.at(-1)!), run)
   }
   if (has('shapes') && !run.isSelfComparison) {
     announce('queries that need all rows, and the start')

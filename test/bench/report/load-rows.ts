@@ -7,7 +7,7 @@ import type { TrickleResult } from '../measure-trickle.js'
 import { geometricMean } from '../statistics.js'
 import { atMost, faster, limited, mebibytes, percent, type Row, rate, ratioRow, shorter, tenth, whole } from './row.js'
 
-const INGEST_SPEEDUPS = { fleet: 2.5, home: 2, devices: 1.5, events: 2 } satisfies Record<RealLoadName, number>
+const INGEST_SPEEDUPS = { fleet: 3, home: 3, devices: 2, events: 2.5 } satisfies Record<RealLoadName, number>
 const PANEL_SPEEDUP = 3
 /** Two times that differ by no more count as equal. */
 const EQUAL_MS = 1
@@ -31,7 +31,7 @@ function writeRows({ load, rowCount, writes, victoria, firstRuns }: LoadResult):
   ]
   if (victoria !== undefined) {
     const rates = [victoria.rowsPerSecond, ours.rowsPerSecond]
-    rows.push(faster('ingest against VictoriaMetrics, rows/s', rates, rate, load === 'fleet' ? 1 : undefined))
+    rows.push(faster('ingest against VictoriaMetrics, rows/s', rates, rate, load === 'events' ? undefined : 1))
   }
   if (writes.some(({ retryCount }) => retryCount > 0)) {
     rows.push(limited('requests sent again after a 5xx', ofWrites('retryCount'), rate))
@@ -92,7 +92,7 @@ export function trickleRows(results: TrickleResult[] | undefined): Row[] {
   }
   return [
     row('CPU time, s', 'cpuSeconds', tenth, 3),
-    row('written, MiB', 'writtenBytes', (bytes) => tenth(bytes / 2 ** 20), 2),
+    row('written, MiB', 'writtenBytes', (bytes) => tenth(bytes / 2 ** 20), 1.2),
     row('peak RSS, MiB', 'peakRssBytes', mebibytes),
   ]
 }

@@ -2,6 +2,7 @@
 
 import type { BackfillResult } from '../measure-backfill.js'
 import type { BackupResult } from '../measure-backup.js'
+import type { ChurnResult } from '../measure-churn.js'
 import type { ClickHouseResult } from '../measure-clickhouse.js'
 import type { ClusterResult } from '../measure-cluster.js'
 import type { DiskResult } from '../measure-disk.js'
@@ -28,7 +29,16 @@ import { clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
 import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-rows.js'
-import { diskRows, growthRows, pointRows, restartRows, shapeRows, slowReaderRows, versionRows } from './server-rows.js'
+import {
+  churnRows,
+  diskRows,
+  growthRows,
+  pointRows,
+  restartRows,
+  shapeRows,
+  slowReaderRows,
+  versionRows,
+} from './server-rows.js'
 import { sqlRows } from './sql-rows.js'
 import { tierRows } from './tier-rows.js'
 import { backfillRows, backupRows, importRows, influxFilesRows } from './transfer-rows.js'
@@ -49,6 +59,7 @@ export type Measurements = {
   smallMachine?: LoadResult
   slowReader?: SlowReaderResult
   growth?: GrowthResult[]
+  churn?: ChurnResult
   shapes?: ShapeResult[]
   sql?: SqlResult
   inputs?: InputResult[]
@@ -82,6 +93,7 @@ export function renderReport(measured: Measurements): string {
     ...smallMachineRows(measured.smallMachine),
     ...slowReaderRows(measured.slowReader),
     ...growthRows(measured.growth),
+    ...churnRows(measured.churn),
     ...shapeRows(measured.shapes),
     ...sqlRows(measured.sql),
     ...inputRows(measured.inputs),

@@ -1,4 +1,5 @@
 /** The rows for single points, unusual reads, disk space and starts. */
+import type { ChurnResult } from '../measure-churn.js'
 import type { DiskResult } from '../measure-disk.js'
 import type { GrowthResult } from '../measure-growth.js'
 import type { PointResult, VisibleResult } from '../measure-points.js'
@@ -6,7 +7,7 @@ import type { RestartResult } from '../measure-restart.js'
 import type { ShapeResult } from '../measure-shapes.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { VersionResult } from '../measure-version.js'
-import { faster, hundredth, limited, type Row, rate, ratioOf, shorter, tenth, whole } from './row.js'
+import { atMost, faster, hundredth, limited, mebibytes, type Row, rate, ratioOf, shorter, tenth, whole } from './row.js'
 
 export function pointRows(points: PointResult[] | undefined, visible: VisibleResult[] | undefined): Row[] {
   const rows: Row[] = []
@@ -123,4 +124,11 @@ export function versionRows(version: VersionResult | undefined): Row[] {
     limited('hyperbyte --version, median ms', [version.versionMs.median], whole, 200),
     limited('node -e 0, median ms', [version.emptyNodeMs.median], whole),
   ]
+}
+
+export function churnRows(result: ChurnResult | undefined): Row[] {
+  if (result === undefined) return []
+  const [second, last] = [result.peakRssBytes[1]!, result.peakRssBytes.at(-1)!]
+  const peaks = `${mebibytes(last)} MiB after the last round, ${mebibytes(second)} after the second`
+  return [atMost(`churn of ${rate(result.seriesCount)} series: ${peaks}, as a multiple`, last / second, 1.5, hundredth)]
 }

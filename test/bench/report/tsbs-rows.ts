@@ -21,7 +21,7 @@ export function ingestRows(results: IngestResult[] | undefined): Row[] {
       'ingest, rows/s',
       of((round) => round.rowsPerSecond),
       rate,
-      4,
+      5,
     ),
     faster(
       'ingest with clean stop, rows/s',
