@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { isValid } from '../../../src/engine/domain/columns/column.js'
+import { BatchWriter } from '../../../src/engine/domain/points/batch-writer.js'
 import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import { packColumns } from '../../../src/engine/domain/points/pack-columns.js'
 import type { ColumnBatch, FieldColumn } from '../../../src/engine/domain/points/point-columns.js'
@@ -100,6 +101,30 @@ test.each([
       if (read.kind !== 'points') throw new Error('a points record')
       expect(rowsOf(allColumnSlices(read.measurements), target)).toEqual(rowsOf([{ ...batch, series }], source))
     }),
+  )
+})
+
+test.each<[string, (row: number) => number[]]>([
+  ['each row has another field', (row) => [row % 2500]],
+  ['a few rows are wide', (row) => Array.from({ length: row % 1000 === 999 ? 1000 : 1 }, (_, field) => field)],
+])('a record with columns grows with its values, and not with rows times fields, when %s', (_, fieldsOf) => {
+  const table = new MemorySeriesTable()
+  const series = table.intern('m', [])
+  const writer = new BatchWriter()
+  for (let row = 0; row < 10_000; row++) {
+    const fields = fieldsOf(row).map((field) => ({ name: `f${field}`, type: 'float', value: row }) as const)
+    writer.addRow('m', series, BigInt(row), fields)
+  }
+  const { measurements } = writer.finish()
+  const bytes = encodeOldPoints(
+    { kind: 'points', database: 'd', retentionPolicy: 'p', agreedIndex: 0n, measurements },
+    table,
+  )
+  expect(bytes.length).toBeLessThan(4 * 2 ** 20)
+  sealRecord(bytes, 1n, 1n)
+  const read = decodeRecord(bytes, () => table) as Extract<WalRecord, { kind: 'points' }>
+  expect(rowsOf(allColumnSlices(read.measurements), table).map(({ values }) => values.size)).toEqual(
+    Array.from({ length: 10_000 }, (_, row) => fieldsOf(row).length),
   )
 })
 

@@ -1,6 +1,6 @@
 /**
- * Turns the rows of a batch into columns, for code that prints them or passes them on. A few wide rows among many narrow ones would
- * make far more cells than values, so the columns come in slices of limited size.
+ * Turns the rows of a batch into columns, for code that prints them or passes them on. Sparse rows would make far more cells than
+ * values, so the columns come in slices of limited size and sparseness.
  */
 
 import { FieldSlots } from './field-slots.js'
@@ -10,6 +10,9 @@ import { RowList } from './row-list.js'
 
 /** 8 MiB. */
 const CELL_COUNT_MAX = 2 ** 20
+const CELLS_PER_VALUE_MAX = 8
+/** A slice may have so many cells, however few values they hold. */
+const FREE_CELL_COUNT = 1024
 
 /** The rows from `start` on. A slice has only the fields that have a value in it. */
 export function* columnSlices(part: MeasurementBatch, start = 0, rowCountMax = part.rowCount): Generator<ColumnBatch> {
@@ -18,9 +21,11 @@ export function* columnSlices(part: MeasurementBatch, start = 0, rowCountMax = p
     const slots = new FieldSlots()
     const rows = new RowList()
     const limit = Math.min(part.rowCount, start + rowCountMax)
-    for (; end < limit && rows.rowCount * slots.fields.length < CELL_COUNT_MAX; end++) {
+    for (let valueCount = 0; end < limit; end++) {
       const shape = shapes[shapeOfRow[end]]
-      if (rows.rowCount * shape.fields.length > CELL_COUNT_MAX) break
+      valueCount += shape.fields.length
+      const cellCount = rows.rowCount * Math.max(slots.fields.length, shape.fields.length)
+      if (cellCount > Math.min(CELL_COUNT_MAX, FREE_CELL_COUNT + CELLS_PER_VALUE_MAX * valueCount)) break
       if (shape !== rows.shapes.at(-1)) slots.add(shape)
       rows.add(part, end)
     }
