@@ -19,7 +19,7 @@ type Reads = Pick<
   | 'features'
   | 'withFeature'
   | 'highestStamp'
-  | 'files'
+  | 'allFiles'
   | 'tombstones'
   | 'shardGroups'
   | 'types'

@@ -410,7 +410,7 @@ export class ModelStorage implements StoragePart {
 
   readonly pause = async (): Promise<void> => {}
 
-  close(): void {}
+  async close(): Promise<void> {}
 }
 
 function countOf({ tables }: ModelMemtable): number {
