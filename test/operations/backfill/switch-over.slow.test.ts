@@ -200,7 +200,6 @@ needs('influxd').test(
     const [source, target] = await Promise.all([startInfluxd('tsi1', '', limits), startHyperbyte()])
     const run = (...args: string[]) => runHere(args, { cwd: folder })
     try {
-      await query(source, `CREATE USER root WITH PASSWORD 'p@ss' WITH ALL PRIVILEGES`)
       const withName = source.url.replace('://', '://root:p%40ss@')
       const ask = (path: string, body: string) =>
         fetch(`${source.url}${path}`, {
@@ -208,7 +207,11 @@ needs('influxd').test(
           headers: { authorization: `Basic ${Buffer.from('root:p@ss').toString('base64')}` },
           body,
         })
-      await ask('/query?q=CREATE%20DATABASE%20wide', '')
+      const setUp = async (): Promise<unknown[]> => [
+        await query(source, `CREATE USER root WITH PASSWORD 'p@ss' WITH ALL PRIVILEGES`),
+        await (await ask('/query?q=CREATE%20DATABASE%20wide', '')).json(),
+      ]
+      await expect.poll(setUp).toEqual([expect.anything(), { results: [{ statement_id: 0 }] }])
       const lines = Array.from(
         { length: 60 },
         (_, i) => `m,host=h${i % 20},core=${i % 3} v=${i} ${1_700_000_000_000_000_000n + BigInt(i)}`,
