@@ -1,9 +1,6 @@
 // Loads the files of bundle/, with the compiled code that the build has put beside them. Node 20 has no such cache of its own.
 // Only the build writes a cache, so a user who can change one can change the program as well.
 //
-// FILE.cache has all functions of a file, for commands. FILE.top.cache has only its top level, for the server: that makes V8 compile
-// each function to machine code at its first call, and V8 does not do that with functions from a cache.
-//
 // A cache is | crc32 u32 | V8's data |. The checksum covers the build of Node, the source and the data, because V8 checks
 // little more than their lengths. A cache that is missing or does not match is ignored.
 const { readFileSync, writeFileSync } = require('node:fs')
@@ -17,7 +14,7 @@ const NODE_BUILD = JSON.stringify([process.platform, process.arch, process.versi
 const CHECKSUM_BYTES = 4
 
 /** Returns a function like `require`, for names that are relative to the bundle. */
-exports.loadBundle = ({ isServing }) => {
+exports.loadBundle = () => {
   nameSourcesInTraces()
   const modules = new Map()
   const requireIn = (base) => {
@@ -30,7 +27,7 @@ exports.loadBundle = ({ isServing }) => {
   }
   const run = (file) => {
     const source = readFileSync(file)
-    const body = compile(file, source, readCache(cacheOf(file, isServing), source)).runInThisContext()
+    const body = compile(file, source, readCache(cacheOf(file), source)).runInThisContext()
     const module = { exports: {}, filename: file }
     modules.set(file, module)
     try {
@@ -48,22 +45,18 @@ exports.loadBundle = ({ isServing }) => {
 exports.writeCache = (file) => {
   const { setFlagsFromString } = require('node:v8')
   const source = readFileSync(file)
-  for (const isServing of [true, false]) {
-    // V8 would compile a function only at its first call. It accepts a cache only under the flags that it was written with.
-    setFlagsFromString(isServing ? '--lazy' : '--no-lazy')
-    // V8 would return the script of the first round again.
-    setFlagsFromString('--no-compilation-cache')
-    const script = compile(file, source)
-    setFlagsFromString('--lazy --compilation-cache')
-    const data = script.createCachedData()
-    const checksum = Buffer.alloc(CHECKSUM_BYTES)
-    checksum.writeUInt32LE(checksumOf(source, data))
-    writeFileSync(cacheOf(file, isServing), Buffer.concat([checksum, data]))
-  }
+  // V8 would compile a function only at its first call. It accepts a cache only under the flags that it was written with.
+  setFlagsFromString('--no-lazy')
+  const script = compile(file, source)
+  setFlagsFromString('--lazy')
+  const data = script.createCachedData()
+  const checksum = Buffer.alloc(CHECKSUM_BYTES)
+  checksum.writeUInt32LE(checksumOf(source, data))
+  writeFileSync(cacheOf(file), Buffer.concat([checksum, data]))
 }
 
-function cacheOf(file, isServing) {
-  return `${file}${isServing ? '.top' : ''}.cache`
+function cacheOf(file) {
+  return `${file}.cache`
 }
 
 function compile(file, source, cachedData) {

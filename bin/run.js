@@ -29,7 +29,7 @@ if (fault !== null) {
 process.env.UV_THREADPOOL_SIZE ??= '16'
 
 fillUserFacts(process.env)
-const load = require('./load-bundle.js').loadBundle({ isServing })
+const load = require('./load-bundle.js').loadBundle()
 load('./start-program.js').startProgram(root)
 
 /** A user may have no entry in the system's list, as in bare containers; libraries ask for home and shell, and fail. */

@@ -9,8 +9,8 @@ import { setFlagsFromString } from 'node:v8'
 export function paceCompiler(): void {
   // Other versions of V8 have other flags.
   if (!process.versions.v8.startsWith('11.3.')) return
-  // The baseline compiler takes a function at its first call.
-  setFlagsFromString('--always-sparkplug')
+  // The baseline compiler takes a function when it first returns. `--always-sparkplug` does not apply to bytecode from a cache.
+  setFlagsFromString('--no-baseline-batch-compilation --interrupt-budget-factor-for-feedback-allocation=0')
   // With the default of 920, optimising takes longer. With 200, large writes are a tenth slower.
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=400')
   // V8 would throw away the code of queries during a long load, and the next query would have to compile it again.

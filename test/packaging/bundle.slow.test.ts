@@ -1,7 +1,7 @@
 /** What the program that ships loads at its start, and how it uses its compiled code and source maps. */
 
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -86,7 +86,7 @@ describe('compiled code', () => {
   }
 
   /** Returns the result of the file, and whether V8 has got and accepted its cache. */
-  function run({ before = '', isServing = false } = {}): string {
+  function run({ before = '' } = {}): string {
     return inNode(`${before}
       let use = 'compiled'
       vm.Script = class extends vm.Script {
@@ -95,7 +95,7 @@ describe('compiled code', () => {
           use = { false: 'cached', true: 'rejected' }[this.cachedDataRejected] ?? use
         }
       }
-      console.log(require('./bin/load-bundle.js').loadBundle({ isServing: ${isServing} })('./a.js').answer(), use)`)
+      console.log(require('./bin/load-bundle.js').loadBundle()('./a.js').answer(), use)`)
   }
 
   function build(): void {
@@ -107,12 +107,9 @@ describe('compiled code', () => {
 
   const change = (edit: (bytes: Buffer) => Uint8Array) => () => writeFileSync(cache, edit(readFileSync(cache)))
 
-  test('a command uses all of it, and a server only that of the top level', () => {
+  test('V8 accepts it', () => {
     build()
-    expect([run(), run({ isServing: true })]).toEqual(['42 cached', '42 cached'])
-    expect(statSync(`${source}.top.cache`).size).toBeLessThan(statSync(cache).size)
-    rmSync(`${source}.top.cache`)
-    expect([run(), run({ isServing: true })]).toEqual(['42 cached', '42 compiled'])
+    expect(run()).toBe('42 cached')
   })
 
   test.each([
@@ -142,11 +139,11 @@ describe('compiled code', () => {
   })
 })
 
-test.each([false, true])('a stack trace names the line in src, also after a move (server: %s)', (isServing) => {
+test('a stack trace names the line in src, also after a move', () => {
   const moved = path.join(folder, 'moved')
   const filter = (file: string) => !/\/commands$|\.wasm$|\/(kubernetes|s3-store|open-engine)-/.test(file)
   for (const name of ['bin', 'bundle']) cpSync(ROOT + name, path.join(moved, name), { recursive: true, filter })
-  const script = `const load = require('./bin/load-bundle.js').loadBundle({ isServing: ${isServing} })
+  const script = `const load = require('./bin/load-bundle.js').loadBundle()
     try {
       load('./read-config.js').readConfig({ flags: new Map(), configFile: 'none.toml', profile: null })
     } catch (error) {

@@ -30,7 +30,7 @@ function changed(options) {
 }
 
 async function main() {
-  const load = loadBundle({ isServing: true })
+  const load = loadBundle()
   const { readConfig } = load('./read-config.js')
   const { runDaemon } = load('./run-daemon.js')
   const { loadDaemonParts } = load('./daemon-parts.js')
