@@ -105,10 +105,11 @@ function withValues(page: Uint8Array, values: Uint32Array): Uint8Array {
 
 /** `| length u32 | UTF-8 |` for each string, from `at` on. Returns the start and the end of each, plus `offset`. */
 function findPlain(bytes: Buffer, at: number, offset: number): number[] {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const bounds: number[] = []
   while (at < bytes.length) {
     const start = at + LENGTH_BYTES
-    at = start + bytes.readUInt32LE(at)
+    at = start + view.getUint32(at, true)
     bounds.push(offset + start, offset + at)
   }
   return bounds

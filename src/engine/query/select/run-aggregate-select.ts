@@ -18,17 +18,18 @@ import { callPoints } from './call-points.js'
 import { type CallRunner, makeCallRunner, type OpenBuckets, viewsOf } from './call-runner.js'
 import type { GroupCalls } from './group-calls.js'
 import type { GroupPiece } from './group-pieces.js'
-import { type FrameRows, type FrameSeries, frameSeries, framesOf } from './series-frames.js'
+import { type FrameRows, type FrameSeries, framesOf, seriesStarter } from './series-frames.js'
 
 export async function* aggregateFrames(
   plan: SelectPlan,
   groups: AsyncIterable<GroupCalls>,
   pace: Pace,
 ): AsyncGenerator<SeriesFrame> {
+  const startSeries = seriesStarter(plan)
   const memory = pace.memory.open()
   try {
     for await (const { name, values, series } of groups) {
-      for (const frame of groupFrames(plan, frameSeries(plan, name, values), series, memory)) {
+      for (const frame of groupFrames(plan, startSeries(name, values), series, memory)) {
         if (frame !== null) yield frame
         if (pace.isPauseDue) await pace.pause()
       }

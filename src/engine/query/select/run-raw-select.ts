@@ -8,7 +8,7 @@ import type { SelectPlan } from '../plan/select-plan.js'
 import type { SeriesFrame } from '../result.js'
 import type { SelectContext } from '../select-context.js'
 import type { GroupPiece } from './group-pieces.js'
-import { type FrameRows, type FrameSeries, frameSeries, framesOf, sliceRows } from './series-frames.js'
+import { type FrameRows, type FrameSeries, framesOf, seriesStarter, sliceRows } from './series-frames.js'
 
 export async function* runRawSelect(
   plan: SelectPlan,
@@ -16,17 +16,18 @@ export async function* runRawSelect(
   context: SelectContext,
 ): AsyncGenerator<SeriesFrame> {
   let series: FrameSeries | null = null
+  const startSeries = seriesStarter(plan)
   const { limit } = plan
   let position = 0
   for await (const { name, values, rows, isLast } of pieces) {
     if (series === null) {
-      series = frameSeries(plan, name, values)
+      series = startSeries(name, values)
       position = 0
     }
     const wanted = withDefaults(cutRows(rows, plan.offset, limit, position), plan, series)
     position += rows.rowCount
     const isEnd = isLast || (limit > 0 && position >= plan.offset + limit)
-    if (wanted.rowCount > 0) yield* framesOf(plan, series, wanted, isEnd)
+    for (const frame of framesOf(plan, series, wanted, isEnd)) yield frame
     if (isLast) series = null
     if (context.pace.isPauseDue) await context.pace.pause()
   }

@@ -19,10 +19,14 @@ export interface FrameSeries {
   readonly carried: CarriedValues
 }
 
-/** `values` are those of the GROUP BY tags, in bytewise order of their keys. */
-export function frameSeries(plan: SelectPlan, name: string, values: readonly string[]): FrameSeries {
-  const keys = [...plan.dimensions].sort(compareBytewise)
-  return { name, tags: keys.length === 0 ? null : keys.map((key, i) => [key, values[i]] as const), carried: [] }
+/** The result starts a series. Its `values` are those of the GROUP BY tags, in bytewise order of their keys. */
+export function seriesStarter({ dimensions }: SelectPlan): (name: string, values: readonly string[]) => FrameSeries {
+  const keys = [...dimensions].sort(compareBytewise)
+  return (name, values) => ({
+    name,
+    tags: keys.length === 0 ? null : keys.map((key, i) => [key, values[i]]),
+    carried: [],
+  })
 }
 
 export interface FrameRows {

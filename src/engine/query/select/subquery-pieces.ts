@@ -22,15 +22,16 @@ export async function* subqueryPieces(
   frames: AsyncIterable<SeriesFrame>,
 ): AsyncGenerator<GroupPiece> {
   const keys = [...outer.dimensions].sort(compareBytewise)
+  const readers = new Set(outer.calls.map(({ input }) => input.ref))
   for await (const frame of frames) {
-    const rows = rowsOfFrame(outer, inner, frame)
+    const rows = rowsOfFrame(outer, inner, frame, readers)
     if (rows.rowCount === 0) continue
     yield { name: frame.name, values: keys.map((key) => tagOf(frame, key) ?? ''), rows, isLast: !frame.isPartial }
   }
 }
 
-function rowsOfFrame(outer: SelectPlan, inner: SelectPlan, frame: SeriesFrame): Rows {
-  const readers = new Set(outer.calls.map(({ input }) => input.ref))
+/** `readers`: the refs that functions read. */
+function rowsOfFrame(outer: SelectPlan, inner: SelectPlan, frame: SeriesFrame, readers: ReadonlySet<number>): Rows {
   const [time] = frame.columns
   const rows: Rows = {
     rowCount: frame.rowCount,

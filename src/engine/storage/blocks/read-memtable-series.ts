@@ -6,11 +6,12 @@
 import { indexByName } from '../../domain/collections/index-by-name.js'
 import { castColumn } from '../../domain/columns/cast-column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
+import { halvesOf } from '../../domain/columns/halves-of.js'
 import { RowList } from '../../domain/points/row-list.js'
-import { ALL_TIME, isInside, type TimeRange } from '../../domain/time-range.js'
+import { isInside, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { hidesSeries } from '../../domain/tombstone.js'
 import { mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
-import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
+import type { HiddenRows, MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
 import type { ScanField } from '../../query/scan.js'
 import type { MemtableSource } from '../source-set.js'
 import type { SeriesSegment } from './series-segment.js'
@@ -22,6 +23,8 @@ export interface MemtableRead {
 }
 
 const WALKED_PER_STEP = 16_384
+const BOUNDS = new BigInt64Array(2)
+const BOUND_HALVES = halvesOf(BOUNDS)
 
 /**
  * Returns at least the `newestCountMax` newest rows of the range. Rows with the same time stay together. Each field is
@@ -62,8 +65,9 @@ export function* copyMemtableRows(
 ): Steps<SeriesSegment> {
   const list = new RowList()
   const times = new BigInt64Array(found.length)
+  let chunk = rows.chunks[0]
   for (let i = 0; i < found.length; i++) {
-    const chunk = rows.chunkOf(found[i])
+    if (!holds(chunk, found[i])) chunk = rows.chunkOf(found[i])
     list.add(chunk, found[i] - chunk.firstRow)
     times[i] = chunk.timestamps[found[i] - chunk.firstRow]
   }
@@ -74,6 +78,10 @@ export function* copyMemtableRows(
     return column === null ? missingColumn(type, found.length) : castColumn(column, type)
   })
   return { times, columns }
+}
+
+function holds({ firstRow, rowCount }: MemtableChunk, row: number): boolean {
+  return row >= firstRow && row < firstRow + rowCount
 }
 
 interface WantedRows {
@@ -90,34 +98,52 @@ class SeriesWalk {
   readonly #rows: MemtableTable
   readonly #wanted: WantedRows
   #next: number
-  /** Of the rows that were found. When there are enough of them, earlier ones are left out. */
-  #earliestNs: bigint = ALL_TIME.endNs
+  /** The halves of the range's first and last time, and of the earliest time that was found. Comparing BigInts would take most of the time. */
+  readonly #times: readonly number[]
+  readonly #earliest: [low: number, high: number] = [0, Number.POSITIVE_INFINITY]
 
   constructor(rows: MemtableTable, series: number, wanted: WantedRows) {
     this.#rows = rows
     this.#wanted = wanted
     this.#next = rows.newestRowOf(series)
+    // A range may reach beyond the timestamps.
+    const { startNs, endNs } = wanted.range
+    if (startNs > TIMESTAMP_NS_MAX || endNs <= TIMESTAMP_NS_MIN) this.#next = -1
+    BOUNDS[0] = startNs < TIMESTAMP_NS_MIN ? TIMESTAMP_NS_MIN : startNs
+    BOUNDS[1] = endNs > TIMESTAMP_NS_MAX ? TIMESTAMP_NS_MAX : endNs - 1n
+    this.#times = [BOUND_HALVES[0] >>> 0, BOUND_HALVES[1], BOUND_HALVES[2] >>> 0, BOUND_HALVES[3]]
   }
 
   /** Follows some thousand links. Returns true at the end. */
   goOn(): boolean {
     const rows = this.#rows
     const { found } = this
-    const { rowCount, range, hiding, newestCountMax } = this.#wanted
+    const { isOrdered } = rows
+    const { rowCount, hiding, newestCountMax } = this.#wanted
+    const [firstLow, firstHigh, lastLow, lastHigh] = this.#times
+    const earliest = this.#earliest
+    let chunk = rows.chunks[0]
     for (let step = 0; this.#next >= 0; step++) {
       if (step === WALKED_PER_STEP) return false
       const row = this.#next
-      const { timestamps, previous, firstRow } = rows.chunkOf(row)
-      const timeNs = timestamps[row - firstRow]
-      if (timeNs < range.startNs && rows.isOrdered) break
-      this.#next = previous[row - firstRow]
-      if (row >= rowCount || !isInside(range, timeNs) || (hiding.length > 0 && isHidden(hiding, row, timeNs))) continue
-      if (found.length >= newestCountMax && timeNs < this.#earliestNs) {
-        this.isCut = true
-        if (rows.isOrdered) break
-        continue
+      if (!holds(chunk, row)) chunk = rows.chunkOf(row)
+      const at = row - chunk.firstRow
+      const low = chunk.timeHalves[2 * at] >>> 0
+      const high = chunk.timeHalves[2 * at + 1]
+      const isBefore = (high - firstHigh || low - firstLow) < 0
+      if (isBefore && isOrdered) break
+      this.#next = chunk.previous[at]
+      if (row >= rowCount || isBefore || (high - lastHigh || low - lastLow) > 0) continue
+      if (hiding.length > 0 && isHidden(hiding, row, chunk.timestamps[at])) continue
+      if ((high - earliest[1] || low - earliest[0]) < 0) {
+        if (found.length >= newestCountMax) {
+          this.isCut = true
+          if (isOrdered) break
+          continue
+        }
+        earliest[0] = low
+        earliest[1] = high
       }
-      if (timeNs < this.#earliestNs) this.#earliestNs = timeNs
       found.push(row)
     }
     return true
