@@ -19,7 +19,7 @@ import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { type FileBytes, type FileFault, isSmall, missingFile, type ReadRange, type ReportFault } from './file-bytes.js'
 import { OpenFiles } from './open-files.js'
-import { QuickReads, readByPool } from './read-bytes.js'
+import { DIRECT_BYTES_MAX, QuickReads, readByPool } from './read-bytes.js'
 
 /** While a file is in use, its size, modification time and inode are read this often. This takes 5 µs. */
 const STAT_AGE_MS_MAX = 1000
@@ -247,7 +247,9 @@ export class DiskFiles implements FileBytes {
     }
     try {
       const path = this.pathOf(file)
-      const bytes = isSmall(file) ? await this.#reads.whole(path, file.byteCount) : null
+      // With `pause`, no piece may hold the event loop for long.
+      const isWhole = isSmall(file) || (pause === undefined && file.byteCount < DIRECT_BYTES_MAX)
+      const bytes = isWhole ? await this.#reads.whole(path, file.byteCount) : null
       if (bytes !== null) await pause?.()
       const sha256 = bytes === null ? await sha256OfFile(path, pause) : createHash('sha256').update(bytes).digest('hex')
       if (sha256 === file.sha256) return { fault: null, bytes }

@@ -6,10 +6,12 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 import { type FileHandle, readFile } from 'node:fs/promises'
 
-const DIRECT_BYTES_MAX = 2 ** 20
+export const DIRECT_BYTES_MAX = 2 ** 20
 const SLOW_MS = 1
 /** The pool reads for this many times as long as a slow read took. So a slow disk holds the event loop for 2 % of the time. */
 const POOL_FACTOR = 50
+/** A read is also slow when the system runs another thread meanwhile. So slow reads may take this long before the pool takes over. */
+const GRACE_MS = 8
 
 const scratch = new Uint8Array(DIRECT_BYTES_MAX)
 
@@ -30,7 +32,7 @@ export class QuickReads {
     })
   }
 
-  /** Reads a small file that should have `byteCount` bytes. The result has another length if the file does. */
+  /** Reads a file that should have `byteCount` bytes, fewer than `DIRECT_BYTES_MAX`. The result has another length if the file does. */
   async whole(path: string, byteCount: number): Promise<Uint8Array> {
     return this.#direct(() => readWholeNow(path, byteCount)) ?? (await readFile(path))
   }
@@ -40,7 +42,9 @@ export class QuickReads {
     if (startMs < this.#directFromMs) return null
     const bytes = read()
     const elapsedMs = this.#monotonicMs() - startMs
-    if (elapsedMs > SLOW_MS) this.#directFromMs = startMs + elapsedMs * POOL_FACTOR
+    if (elapsedMs > SLOW_MS) {
+      this.#directFromMs = Math.max(this.#directFromMs, startMs - GRACE_MS * POOL_FACTOR) + elapsedMs * POOL_FACTOR
+    }
     return bytes
   }
 }

@@ -4,12 +4,12 @@ import { QuickReads, readByPool } from '../../../../src/engine/storage/files/rea
 
 test('the thread pool reads for a while after the disk has made the event loop wait', async () => {
   const file = await open(import.meta.filename)
-  // The start and the end of a fast read and of a slow one, the start of one soon after, and one much later.
-  const clock = [0, 0, 10, 20, 100, 1000, 1000]
+  // The start and the end of a fast read, of a slow one, and of a very slow one. The start of one soon after, and one much later.
+  const clock = [0, 0, 5, 8, 10, 20, 100, 1000, 1000]
   const reads = new QuickReads(() => clock.shift() ?? 2000)
   try {
     const port = new TextEncoder().encode('port')
-    for (const expected of [port, port, null, port]) expect(reads.part(file, 2, 4)).toEqual(expected)
+    for (const expected of [port, port, port, null, port]) expect(reads.part(file, 2, 4)).toEqual(expected)
     expect(await readByPool(file, 2, 4)).toEqual(port)
     expect(() => reads.part(file, 0, 100_000)).toThrow('ends early')
     await expect(readByPool(file, 0, 100_000)).rejects.toThrow('ends early')
