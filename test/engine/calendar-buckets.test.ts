@@ -25,7 +25,7 @@ test('DuckDB computes the same sums from files', async () => {
   const db = await open({ readLimits: BY_SQL })
   await expectCalendarSums(db, 'America/Havana', () => db.engine.flush())
   const plan = await db.ask("EXPLAIN ANALYZE SELECT sum(v) FROM m GROUP BY time(1mo) tz('America/Havana')")
-  expect(plan.join('\n')).toContain('only DuckDB has buckets of months')
+  expect(plan.join('\n')).toContain('way: sql-aggregate')
 })
 
 test.each([{}, { readLimits: BY_SQL }])('the first and the last bucket are cut to the timestamps', async (options) => {

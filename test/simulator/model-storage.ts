@@ -60,6 +60,7 @@ type StoragePart = Pick<
   Storage,
   | 'append'
   | 'freeze'
+  | 'awaiting'
   | 'renewEmpty'
   | 'frozenCount'
   | 'memoryByteCount'
@@ -409,6 +410,10 @@ export class ModelStorage implements StoragePart {
   }
 
   readonly pause = async (): Promise<void> => {}
+
+  awaiting<T>(work: Promise<T>): Promise<T> {
+    return work
+  }
 
   async close(): Promise<void> {}
 }

@@ -3,9 +3,9 @@
 import { type FieldType, isNumeric } from '../domain/field-type.js'
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { finishWith, type Steps } from '../domain/work/steps.js'
-import { calendarStarts } from '../query/operators/calendar-window.js'
 import { gatherColumn } from '../query/operators/column-slice.js'
-import { bucketEnd, bucketStart, isCalendar } from '../query/operators/window.js'
+import { isListed, listBuckets } from '../query/operators/list-buckets.js'
+import type { FixedWindow } from '../query/operators/window.js'
 import { type AggregateCall, type AggregateRequest, type GroupAggregates, seriesCountOf } from '../query/scan.js'
 import { type ColumnPiece, concatColumns, endOfRun } from '../storage/concat-columns.js'
 import type { Block } from './native-format.js'
@@ -14,8 +14,7 @@ import type { Read } from './select-values.js'
 import { COLUMN_COUNT_MAX, isReadBy, type Selection, selectValues, valueAs } from './select-values.js'
 
 /** Buckets in local time go to ClickHouse as a list. */
-const LOCAL_BUCKETS_MAX = 100_000n
-const BUCKETS_PER_STEP = 256
+const LOCAL_BUCKETS_MAX = 100_000
 
 /** Returns null when the operators must compute the calls. The request's range is not much longer than that of the stored rows. */
 export async function aggregateValues(
@@ -133,28 +132,15 @@ function compileAggregate(
 /** Returns SQL for the start of a row's bucket, or null. */
 function* compileBucket({ window, range }: AggregateRequest): Steps<string | null> {
   if (window === null) return `materialize(toInt64(${range.startNs}))`
-  if (isCalendar(window)) return roundDownTo(calendarStarts(window, range))
-  const { intervalNs, offsetNs, zoneOffset = null } = window
+  if (isListed(window)) {
+    const starts = yield* listBuckets(window, range, LOCAL_BUCKETS_MAX)
+    return starts && roundDownTo(starts)
+  }
+  const { intervalNs, offsetNs } = window as FixedWindow
   if (range.startNs - 2n * intervalNs <= TIMESTAMP_NS_MIN) return null
-  if (zoneOffset === null) {
-    const baseNs = floorToInterval(range.startNs - offsetNs, intervalNs) + offsetNs
-    // The difference may need all 64 bits.
-    return `time - toInt64(toUInt64(time - toInt64(${baseNs})) % toUInt64(${intervalNs}))`
-  }
-  if ((range.endNs - range.startNs) / intervalNs > LOCAL_BUCKETS_MAX) return null
-  const local = { intervalNs, offsetNs, zoneOffset }
-  const starts: bigint[] = []
-  for (let startNs = bucketStart(local, range.startNs); startNs < range.endNs; ) {
-    const endNs = bucketEnd(local, startNs)
-    // At a change of clocks, InfluxDB's buckets of some lengths overlap. Then the order of the rows decides.
-    const isClean = [startNs, endNs - 1n].every(
-      (ns) => bucketStart(local, ns) === startNs && bucketEnd(local, ns) === endNs,
-    )
-    if (!isClean || endNs <= startNs) return null
-    if (starts.push(startNs) % BUCKETS_PER_STEP === 0) yield null
-    startNs = endNs
-  }
-  return roundDownTo(starts)
+  const baseNs = floorToInterval(range.startNs - offsetNs, intervalNs) + offsetNs
+  // The difference may need all 64 bits.
+  return `time - toInt64(toUInt64(time - toInt64(${baseNs})) % toUInt64(${intervalNs}))`
 }
 
 function roundDownTo(starts: readonly bigint[]): string {

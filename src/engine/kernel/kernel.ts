@@ -54,14 +54,13 @@ interface Kernel {
   ): number
   fillSteps(target: number, count: number, first: bigint, step: bigint): void
   widen(values: number, size: number, count: number, target: number): void
-  findBuckets(times: number, count: number, base: bigint, interval: bigint, runs: number): void
+  findBuckets(times: number, count: number, starts: number, bucketCount: number, runs: number): void
   foldRows(kind: number, values: number, size: number, presence: number, totals: number): void
   listBuckets(
     totals: number,
     callCount: number,
     bucketCount: number,
-    base: bigint,
-    interval: bigint,
+    allStarts: number,
     numbers: number,
     starts: number,
   ): number

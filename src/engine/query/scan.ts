@@ -13,8 +13,7 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { Expr } from '../influxql/ast.js'
 import type { VarRef } from '../influxql/walk-expr.js'
-import type { CalendarWindow } from './operators/calendar-window.js'
-import type { FixedWindow } from './operators/window.js'
+import type { Window } from './operators/window.js'
 
 export type { TableName } from '../domain/table-name.js'
 
@@ -131,7 +130,9 @@ export interface AggregateRequest extends ScanRequest {
   /** Whether the times of the chosen points are needed. This is so for a single selector over the whole range. */
   readonly needsTimes: boolean
   /** Buckets `[offsetNs + k * intervalNs, …)`, or months, or null for one bucket over the whole range. With a zone they are in local time. */
-  readonly window: (Omit<FixedWindow, 'zoneOffset'> & Partial<FixedWindow>) | CalendarWindow | null
+  readonly window: Window | null
+  /** Storage sets it for months and local time, see list-buckets.ts. It covers `range`. */
+  readonly bucketStarts?: readonly bigint[]
   /** `pointCount` is needed, for max-select-point. */
   readonly needsPointCount?: boolean
   /** A forecast follows, which magnifies the last digits of a sum of floats. Those depend on the order of its terms. */

@@ -26,8 +26,8 @@ type FolderState = FileState & { readonly wal: Wal; readonly reserve: Reserve }
 
 /** Checking this many files takes some ten milliseconds. */
 const FEW_FILES = 500
-/** In the background, the check takes about a tenth of the event loop. */
-const REST_MS = 3
+/** In the background, the check takes about a twentieth of the event loop. */
+const REST_MS = 8
 
 /** `files`: all registered ones. */
 export async function checkDataFolder(state: FolderState, files: readonly FileEntry[]): Promise<void> {

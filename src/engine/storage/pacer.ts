@@ -4,44 +4,54 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 
 /** The work on the event loop between two pauses. */
 const PAUSE_MS = 4
-/** Some panels of a dashboard get their answers in this time. */
-const REST_MS = 8
+/** The panels of a dashboard ask one after the other, with shorter gaps than this. */
+const BURST_GAP_MS = 100
+/** During such a burst, background work takes a slice, and then rests. */
+const BURST_SLICE_MS = 1
+const BURST_REST_MS = 8
+
+/** What a pause returns while none is due. */
+export const NO_WAIT = Promise.resolve()
 
 /** Each lets the event loop run when its callers have held it for some milliseconds. */
 export interface Pauses {
   readonly ofReads: () => Promise<void>
-  /** Rests after reads, unless writes need the flush to end. */
-  readonly ofFlushes: () => Promise<void>
+  /** Gives way to reads, unless something waits for the work. */
+  readonly ofBackground: () => Promise<void>
 }
 
-export function makePauses(monotonicMs: () => number, isFlushBehind: () => boolean): Pauses {
+export function makePauses(monotonicMs: () => number, isAwaited: () => boolean): Pauses {
+  let readAtMs = Number.NEGATIVE_INFINITY
   let hasRead = false
-  const pause = pacer(monotonicMs)
+  const isResting = (): boolean => {
+    if (hasRead) readAtMs = monotonicMs()
+    hasRead = false
+    return monotonicMs() - readAtMs < BURST_GAP_MS && !isAwaited()
+  }
+  const [ofReads, working] = [pacer(monotonicMs), pacer(monotonicMs)]
+  const resting = pacer(monotonicMs, BURST_SLICE_MS, () => sleep(BURST_REST_MS))
   return {
     ofReads: () => {
       hasRead = true
-      return pause()
+      return ofReads()
     },
-    ofFlushes: pacer(monotonicMs, () => {
-      const isResting = hasRead && !isFlushBehind()
-      hasRead = false
-      return isResting ? sleep(REST_MS) : nextTurn()
-    }),
+    ofBackground: () => (isResting() ? resting() : working()),
   }
 }
 
 /** The time begins with the first call in a turn of the loop, so a short query never waits behind a large write. */
-export function pacer(monotonicMs: () => number, wait: () => Promise<void> = nextTurn): () => Promise<void> {
+export function pacer(monotonicMs: () => number, sliceMs = PAUSE_MS, wait: () => Promise<void> = nextTurn) {
   let beganMs: number | null = null
   const endTurn = (): void => {
     beganMs = null
   }
-  return async () => {
-    if (beganMs !== null) {
-      if (monotonicMs() - beganMs < PAUSE_MS) return
-      await wait()
-    }
+  const begin = (): void => {
     if (beganMs === null) setImmediate(endTurn)
     beganMs = monotonicMs()
+  }
+  return (): Promise<void> => {
+    if (beganMs === null) begin()
+    else if (monotonicMs() - beganMs >= sliceMs) return wait().then(begin)
+    return NO_WAIT
   }
 }

@@ -56,6 +56,7 @@ export class Storage {
   readonly #cache: ColumnCache<CachedPiece>
   readonly reader: TableReader
   #nextTombstoneId = 1
+  #awaitedCount = 0
 
   constructor(options: StorageOptions, files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]) {
     this.#cache = new ColumnCache(options.columnCacheBytesMax)
@@ -153,6 +154,12 @@ export class Storage {
   /** Restarts the age of an empty memtable. */
   renewEmpty(): void {
     this.#parts.generations.renewEmpty()
+  }
+
+  /** Until `work` ends, flushes and merges do not rest for queries. */
+  awaiting<T>(work: Promise<T>): Promise<T> {
+    this.#awaitedCount++
+    return work.finally(() => this.#awaitedCount--)
   }
 
   /** Writes the oldest frozen memtable to files. Returns null when there is none. */
@@ -371,7 +378,7 @@ export class Storage {
     let tableNumber = 0
     const nextTableName = (): string => `${OWN_TABLE_PREFIX}${tableNumber++}`
     const isFlushBehind = (): boolean => this.frozenCount > 1
-    const { ofReads: pause, ofFlushes } = makePauses(monotonicMs, isFlushBehind)
+    const { ofReads: pause, ofBackground } = makePauses(monotonicMs, () => this.#awaitedCount > 0 || isFlushBehind())
     const fileReader = new FileReader(this.#cache, { duckdb, files, pause })
     const logFault = (action: string, error: unknown): void =>
       log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
@@ -386,7 +393,7 @@ export class Storage {
         spare,
         pathOf: (file) => files.pathOf(file),
         nextTableName,
-        pause: ofFlushes,
+        pause: ofBackground,
         isFlushBehind,
         monotonicMs,
         firstFileId,

@@ -8,9 +8,10 @@ import { HyperbyteError } from '../domain/errors.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
+import { finishWith } from '../domain/work/steps.js'
 import { rowGroupRowsOf } from '../parquet/write-parquet-file.js'
 import type { TableFacts } from '../query/catalog.js'
-import { isCalendar } from '../query/operators/window.js'
+import { isListed, listBuckets } from '../query/operators/list-buckets.js'
 import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
@@ -24,6 +25,7 @@ import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
 import type { FileNeeds } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
 import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
+import { NO_WAIT } from './pacer.js'
 import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import {
   isWorthAggregating,
@@ -80,12 +82,19 @@ export class TableReader implements Scanner {
     signal: EndSignal,
     onPlan?: OnPlan,
   ): Promise<AsyncIterable<GroupAggregates> | null> {
-    const { window } = request
-    if (request.groups.length === 0 || request.needsPointCount || (window?.zoneOffset && !isCalendar(window)))
-      return null
-    const groups = await surveyGroups(request.groups, this.#pauseOf(signal))
+    if (request.groups.length === 0 || request.needsPointCount) return null
+    const { readLimits } = this.#parts.options
+    const pause = this.#pauseOf(signal)
+    const groups = await surveyGroups(request.groups, pause)
     const facts = this.#factsOf(request, this.#select(request.table, request.range), groups)
-    if (!isWorthAggregating(request, facts, this.#parts.options.readLimits)) return null
+    if (request.window !== null && isListed(request.window)) {
+      if (facts.sources.sourceCount === 0) return null
+      const range = facts.sources.storedRange
+      const bucketStarts = await finishWith(listBuckets(request.window, range, readLimits.listedBucketsMax), pause)
+      if (bucketStarts === null) return null
+      request = { ...request, range, bucketStarts }
+    }
+    if (!isWorthAggregating(request, facts, readLimits)) return null
     return this.#read(request, groups, signal, onPlan, (read) => this.#aggregate(request, read))
   }
 
@@ -234,7 +243,7 @@ export class TableReader implements Scanner {
     survey: GroupSurvey | null,
     signal: EndSignal,
     onPlan: OnPlan | undefined,
-    run: (read: OpenRead) => AsyncIterable<T>,
+    open: (read: OpenRead) => Promise<AsyncIterable<T>>,
   ): AsyncGenerator<T> {
     const { fileReader: reader, files, options } = this.#parts
     const { set, release } = this.#open(request.table, request.range)
@@ -244,7 +253,7 @@ export class TableReader implements Scanner {
       const pause = this.#pauseOf(signal)
       const seriesTable = options.seriesTableOf(request.table.database)
       const context = { reader, seriesTable, heldBytes: this.#heldBytes, pause, places: null }
-      yield* run({
+      yield* await open({
         set,
         groups: survey ?? (await surveyGroups(request.groups, pause)),
         context,
@@ -259,17 +268,17 @@ export class TableReader implements Scanner {
     }
   }
 
-  async *#scan(request: ScanRequest, read: OpenRead): AsyncGenerator<GroupRows> {
+  async #scan(request: ScanRequest, read: OpenRead): Promise<AsyncIterable<GroupRows>> {
     const { set, groups, signal } = read
     const { queryMemory, readLimits, monotonicMs } = this.#parts.options
     const { plan, context } = await this.#plan(request, read, planScan)
     switch (plan.kind) {
       case 'first-rows':
-        return yield* scanFirstRows(context, set, request)
+        return scanFirstRows(context, set, request)
       case 'peaks':
-        return yield* scanPeaks(context, set, request, plan.peak)
+        return scanPeaks(context, set, request, plan.peak)
       case 'blocks':
-        return yield* scanBlocks(context, set, request, plan, queryMemory)
+        return scanBlocks(context, set, request, plan, queryMemory)
       case 'sql': {
         const staged = await this.#stage(request, read)
         if (request.fields.some(({ type }) => type === 'string'))
@@ -280,22 +289,22 @@ export class TableReader implements Scanner {
           partBytesMin: readLimits.sqlPartBytesMin,
           monotonicMs,
         }
-        return yield* scanInParts({ ...parts, ...staged.context }, staged.set, request, groups, signal)
+        return scanInParts({ ...parts, ...staged.context }, staged.set, request, groups, signal)
       }
     }
   }
 
-  async *#aggregate(request: AggregateRequest, read: OpenRead): AsyncGenerator<GroupAggregates> {
+  async #aggregate(request: AggregateRequest, read: OpenRead): Promise<AsyncIterable<GroupAggregates>> {
     const { set, groups, signal } = read
     const { plan, context } = await this.#plan(request, read, planAggregate)
     switch (plan.kind) {
       case 'ends':
-        return yield* aggregateEnds(context, set, request)
+        return aggregateEnds(context, set, request)
       case 'kernel':
-        return yield* aggregateInKernel(context, set, request, plan.buckets)
+        return aggregateInKernel(context, set, request, plan.buckets)
       case 'sql-aggregate': {
         const staged = await this.#stage(request, read)
-        return yield* aggregateBySql(staged.context, staged.set, request, groups, this.#seriesCountOf(request), signal)
+        return aggregateBySql(staged.context, staged.set, request, groups, this.#seriesCountOf(request), signal)
       }
     }
   }
@@ -397,9 +406,10 @@ export class TableReader implements Scanner {
   }
 
   #pauseOf(signal: EndSignal): () => Promise<void> {
-    return async () => {
-      await this.#parts.pause()
-      throwIfEnded(signal)
+    const check = (): void => throwIfEnded(signal)
+    return () => {
+      const paused = this.#parts.pause()
+      return paused === NO_WAIT && !signal.aborted ? paused : paused.then(check)
     }
   }
 }

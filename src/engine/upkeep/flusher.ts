@@ -95,8 +95,9 @@ export class Flusher {
 
   /** Flushes all memtables. When it resolves, the registry has the files with all rows that were in memory at the call. */
   async flushAll(): Promise<void> {
-    this.#state.storage.freeze()
-    while (this.#state.storage.frozenCount > 0) await this.#flushOldest()
+    const { storage } = this.#state
+    storage.freeze()
+    while (storage.frozenCount > 0) await storage.awaiting(this.#flushOldest())
   }
 
   /** As `flushAll`. No replay reads a record again that was in the WAL at the call, not even one without rows. */
@@ -106,7 +107,7 @@ export class Flusher {
     // Until then the rows of these records are in the memtable.
     await setImmediate()
     await this.flushAll()
-    await this.#queue.run(async () => {
+    await this.#runSoon(async () => {
       if ((await registry.flushedSequence()) >= sequence) return
       await this.#state.recordFlushed(sequence)
       await wal.truncate(sequence)
@@ -152,7 +153,7 @@ export class Flusher {
    * rows as before.
    */
   flushWithout(isLeftOut: (rows: RowsOfTable) => boolean): Promise<void> {
-    return this.#queue.run(async () => {
+    return this.#runSoon(async () => {
       const { storage } = this.#state
       storage.freeze()
       const flushes = await storage.flushWithout(isLeftOut, this.#unrecorded)
@@ -164,7 +165,7 @@ export class Flusher {
 
   /** Runs `task` while nothing is flushed. */
   holdBack<T>(task: () => Promise<T>): Promise<T> {
-    return this.#queue.run(async () => {
+    return this.#runSoon(async () => {
       // Its files were written before, and do not know what the task changes.
       if (this.#unrecorded !== null) throw new HyperbyteError('no-space', 'the last flush is not registered yet')
       return await task()
@@ -191,8 +192,13 @@ export class Flusher {
       const remainingMs = giveUpAtMs - monotonicMs()
       if (remainingMs <= 0) throw new HyperbyteError('unavailable', 'too many writes in memory, waiting for the disk')
       this.#start()
-      await this.#nextFlush(remainingMs)
+      await storage.awaiting(this.#nextFlush(remainingMs))
     }
+  }
+
+  /** The caller waits, so the flush before it does not rest for queries. */
+  #runSoon<T>(task: () => Promise<T>): Promise<T> {
+    return this.#state.storage.awaiting(this.#queue.run(task))
   }
 
   #isMemoryFull(): boolean {

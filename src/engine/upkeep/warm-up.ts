@@ -6,6 +6,7 @@
 
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import type { FileState } from '../file-state.js'
+import { openCodecs } from '../parquet/open-codecs.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'
 
@@ -41,7 +42,8 @@ export class WarmUp {
   }
 
   start(): void {
-    this.#running = this.#run()
+    // The first read of any file needs them.
+    this.#running = openCodecs().then(() => this.#run())
   }
 
   async stop(): Promise<void> {

@@ -17,18 +17,30 @@ let rowTimes: usize = 0
 let runsStart: usize = 0
 let runsEnd: usize = 0
 
-/** Cuts ascending times into buckets, for the next calls of `foldRows`. Writes the number and the end of each to `runs`, in eight bytes. */
-export function findBuckets(times: usize, count: i32, base: i64, interval: u64, runs: usize): void {
+/**
+ * Cuts ascending times into buckets, for the next calls of `foldRows`. No time is before the first of `starts`. Writes the number and the
+ * end of each bucket to `runs`, in eight bytes.
+ */
+export function findBuckets(times: usize, count: i32, starts: usize, bucketCount: i32, runs: usize): void {
   rowTimes = times
   runsStart = runs
-  for (let row = 0; row < count; runs += 8) {
-    const bucket = ((timeOf(row) - base) as u64) / interval
-    const start = base + ((bucket * interval) as i64)
-    while (row < count && ((timeOf(row) - start) as u64) < interval) row++
-    store<i32>(runs, bucket as i32)
+  for (let row = 0, bucket = 0; row < count; runs += 8) {
+    const time = timeOf(row)
+    // Mostly it is the next one.
+    for (let after = bucketCount, middle = bucket + 1; bucket + 1 < after; middle = (bucket + after) >>> 1) {
+      if (startOf(starts, middle) <= time) bucket = middle
+      else after = middle
+    }
+    if (bucket + 1 === bucketCount) row = count
+    else for (const end = startOf(starts, bucket + 1); row < count && timeOf(row) < end; ) row++
+    store<i32>(runs, bucket++)
     store<i32>(runs, row, 4)
   }
   runsEnd = runs
+}
+
+function startOf(starts: usize, bucket: i32): i64 {
+  return load<i64>(starts + ((bucket as usize) << 3))
 }
 
 function timeOf(row: i32): i64 {
@@ -115,8 +127,7 @@ export function listBuckets(
   totals: usize,
   callCount: i32,
   bucketCount: i32,
-  base: i64,
-  interval: i64,
+  allStarts: usize,
   numbers: usize,
   starts: usize,
 ): i32 {
@@ -126,7 +137,7 @@ export function listBuckets(
     while (call < callCount && load<i64>(totals + ((call * bucketCount + bucket) as usize) * TOTAL_BYTES) === 0) call++
     if (call === callCount) continue
     store<i32>(numbers + (found << 2), bucket)
-    store<i64>(starts + (found << 3), base + (bucket as i64) * interval)
+    store<i64>(starts + (found << 3), startOf(allStarts, bucket))
     found++
   }
   return found as i32

@@ -1,6 +1,6 @@
 /**
  * Aggregates the slices of a group in the kernel. The series are not merged by time, integers stay as narrow as the cache has them,
- * and no value becomes an object. The kernel's memory has the totals first, and behind them the rows that are being added.
+ * and no value becomes an object. The kernel's memory has the starts of the buckets, then the totals, then the rows that are being added.
  */
 
 import { type Column, validityWordCount } from '../../domain/columns/column.js'
@@ -23,12 +23,11 @@ const VALUES_PER_STEP = 500_000
 /** Handing a column to the kernel takes as long as adding so many values. */
 const VALUES_PER_COLUMN = 200
 
-/** Every row lies in one of them. */
-export interface Buckets {
-  readonly baseNs: bigint
-  readonly intervalNs: bigint
-  readonly count: number
-}
+/** Every row lies in one of them. The first starts at `baseNs`, and the last has no end. */
+export type Buckets = { readonly baseNs: bigint; readonly count: number } & (
+  | { readonly intervalNs: bigint }
+  | { readonly starts: BigInt64Array }
+)
 
 /** The calls are of `FOLDED_FUNCTIONS`, and their fields are floats or integers. */
 export function* foldSlices(
@@ -37,8 +36,10 @@ export function* foldSlices(
   request: AggregateRequest,
   buckets: Buckets,
 ): Steps<GroupAggregates> {
-  const free = placeAfter(KERNEL_START, request.calls.length * buckets.count * TOTAL_BYTES)
-  kernelBytes().fill(0, KERNEL_START, free)
+  const free = placeAfter(totalsOf(request.calls.length, buckets), 0)
+  if ('starts' in buckets) placeValues(buckets.starts, 0, buckets.count, KERNEL_START)
+  else kernel.fillSteps(KERNEL_START, buckets.count, buckets.baseNs, buckets.intervalNs)
+  kernelBytes().fill(0, totalsOf(0, buckets), free)
   let valueCount = 0
   for (const { times, columns, from: start, to: end } of slices) {
     for (let from = start; from < end; from += ROWS_AT_ONCE) {
@@ -57,14 +58,14 @@ export function* foldSlices(
 }
 
 function totalsOf(call: number, { count }: Buckets): number {
-  return KERNEL_START + call * count * TOTAL_BYTES
+  return KERNEL_START + count * (8 + call * TOTAL_BYTES)
 }
 
 function addRows(slice: RowSlice, { calls, fields }: AggregateRequest, buckets: Buckets, timesAt: number): void {
   const rowCount = slice.to - slice.from
   const runsAt = placeTimes(slice.times, slice.from, slice.to, timesAt)
   const valuesAt = placeAfter(runsAt, rowCount * 8)
-  kernel.findBuckets(timesAt, rowCount, buckets.baseNs, buckets.intervalNs, runsAt)
+  kernel.findBuckets(timesAt, rowCount, KERNEL_START, buckets.count, runsAt)
   for (let i = 0; i < calls.length; i++) {
     const { field, function: name } = calls[i]
     const stored = slice.columns[field]
@@ -84,11 +85,11 @@ function addRows(slice: RowSlice, { calls, fields }: AggregateRequest, buckets: 
 
 /** All columns share one buffer, because making a buffer takes longer than filling a short one. */
 function takeResults(group: number, { calls, fields }: AggregateRequest, buckets: Buckets, numbersAt: number) {
-  const { count, baseNs, intervalNs } = buckets
+  const { count } = buckets
   const startsAt = placeAfter(numbersAt, count * 4)
   const presenceAt = placeAfter(startsAt, (calls.length + 1) * count * 8)
   placeAfter(presenceAt, validityWordCount(count) * 4)
-  const rowCount = kernel.listBuckets(KERNEL_START, calls.length, count, baseNs, intervalNs, numbersAt, startsAt)
+  const rowCount = kernel.listBuckets(totalsOf(0, buckets), calls.length, count, KERNEL_START, numbersAt, startsAt)
   const columnBytes = rowCount * 8
   const memory = kernelBytes().buffer
   const validities = calls.map(({ field, function: name }, i) => {

@@ -5,7 +5,7 @@
  * Footers cost a read of each file. So the first plan is made without them. Only if that plan `needsFooters` is it made again with them.
  */
 
-import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { floorToInterval, TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
 import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
 import type { AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS } from '../blocks/bucket-totals.js'
@@ -58,8 +58,6 @@ const MANY_DECODES = 'the blocks do not fit into memory, and many series share e
 const INDEX_ROW_BYTES = 20
 /** Passing over so many series without rows takes as long as reading one place. */
 const ABSENT_SERIES_PER_PLACE = 8
-/** The kernel takes an unsigned interval. This one holds all times. */
-const ENDLESS_NS = 2n ** 64n - 1n
 
 export function needsFooters({ kind }: ReadPlan): boolean {
   return kind === 'blocks' || kind === 'peaks' || kind === 'kernel'
@@ -95,8 +93,7 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   if (window === null && wantsEnds && canReadEnds(1, 1, facts, limits)) {
     return { kind: 'ends', reason: 'only the first or last value of each series counts' }
   }
-  if (isCalendar(window)) return { kind: 'sql-aggregate', reason: 'only DuckDB has buckets of months' }
-  const buckets = bucketsOf(window, request.range, facts)
+  const buckets = bucketsOf(request, facts)
   const objection = objectToCalls(request, facts, limits) ?? objectToKernel(request, buckets, facts, limits)
   if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
   return { kind: 'kernel', buckets, reason: 'the functions are simple, and the data fits into the column cache' }
@@ -106,6 +103,8 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
 export function isWorthAggregating(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): boolean {
   if (!isPushable(request, facts.groups)) return false
   if (planAggregate(request, facts, limits).kind !== 'sql-aggregate') return true
+  // DuckDB plans a long list of buckets slowly.
+  if (request.bucketStarts !== undefined && !isCalendar(request.window)) return false
   const { rowCount } = facts.sources
   const listed = new Set(request.calls.filter((call) => call.function === 'percentile').map(({ field }) => field))
   return rowCount >= limits.fewRows && listed.size * rowCount * limits.sqlPercentileRowBytes <= facts.memory.sqlBytes
@@ -216,12 +215,14 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
 }
 
 function bucketsOf(
-  window: Omit<FixedWindow, 'zoneOffset'> | null,
-  range: TimeRange,
+  { window, range, bucketStarts }: AggregateRequest,
   { sources: { storedRange } }: ReadFacts,
 ): Buckets {
-  if (window === null) return { baseNs: range.startNs, intervalNs: ENDLESS_NS, count: 1 }
-  const { intervalNs, offsetNs } = window
+  if (window === null) return { baseNs: range.startNs, intervalNs: 0n, count: 1 }
+  if (bucketStarts !== undefined) {
+    return { baseNs: bucketStarts[0], starts: BigInt64Array.from(bucketStarts), count: bucketStarts.length }
+  }
+  const { intervalNs, offsetNs } = window as FixedWindow
   const baseNs = floorToInterval(storedRange.startNs - offsetNs, intervalNs) + offsetNs
   return { baseNs, intervalNs, count: Number((storedRange.endNs - 1n - baseNs) / intervalNs) + 1 }
 }

@@ -31,6 +31,8 @@ export const READ_LIMITS = {
   /** Buckets times calls, of one group and of all groups. An empty bucket costs as much as a full one. */
   kernelGroupTotalsMax: 65_536,
   kernelTotalsMax: 4_000_000,
+  /** Buckets in local time are listed first. The operators take more of them. */
+  listedBucketsMax: 8192,
   /** Decoding this many values takes the event loop a tenth of a second. DuckDB has several threads for more. */
   kernelValuesMax: 30_000_000,
   /** For a percentile, DuckDB lists the values of all groups and cannot spill them. A million rows need 64 to 128 MiB. */

@@ -10,8 +10,7 @@ import { floorToInterval, type TimeRange } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import type { ColumnChunk } from '../../duckdb/column-reader.js'
 import type { SqlValue } from '../../duckdb/duckdb.js'
-import { calendarStarts } from '../../query/operators/calendar-window.js'
-import { isCalendar } from '../../query/operators/window.js'
+import type { FixedWindow } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
 import { type ColumnPiece, concatColumns, endOfRun } from '../concat-columns.js'
 import type { GroupSurvey } from '../plan/read-facts.js'
@@ -106,15 +105,14 @@ function compileAggregate(
 
 /** Returns SQL for the number of a row's bucket, and the function that gives the start of that bucket. */
 function compileBucket(
-  { window, range }: AggregateRequest,
+  { window, range, bucketStarts: starts }: AggregateRequest,
   stored: TimeRange,
 ): { readonly bucket: string } & Pick<CompiledAggregate, 'startOf'> {
   if (window === null) return { bucket: '0::BIGINT', startOf: () => range.startNs }
-  if (isCalendar(window)) {
-    const starts = calendarStarts(window, stored)
+  if (starts !== undefined) {
     return { bucket: searchStarts(starts, 0, starts.length), startOf: (bucket) => starts[Number(bucket)] }
   }
-  const { intervalNs, offsetNs } = window
+  const { intervalNs, offsetNs } = window as FixedWindow
   const baseNs = floorToInterval(stored.startNs - offsetNs, intervalNs) + offsetNs
   return {
     bucket: `(epoch_ns(r."time") - (${baseNs})::BIGINT) // ${intervalNs}`,
