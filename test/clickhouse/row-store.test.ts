@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { Random } from '../conformance/harness/random.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 import { testRowStore } from '../engine/row-store-contract.js'
 import { TestDatabase } from './test-database.js'
@@ -21,4 +22,18 @@ test.each(['p', 'k', 'n', 'g', 'id'])('the database may have the name of the ali
   await db.write('m,h=a v=1.5 1')
   expect(await db.ask('SELECT sum(v) FROM m')).toEqual([expect.stringContaining('sum=1.5')])
   expect(await database.ask('SELECT series, field, float FROM $db.readable')).toBe('m,h=a\tv\t1.5')
+})
+
+test('of several values of a point in one request, the last one wins', async () => {
+  const database = TestDatabase.shared('one')
+  onTestFinished(() => database.drop())
+  const db = await openTestEngine(database.engineOptions())
+  onTestFinished(() => db.remove())
+  // ClickHouse 26.7 reorders equal keys in some series that have 256 or more values out of order.
+  const random = new Random(1)
+  const points = Array.from({ length: 12_000 }, (_, i) => ({ key: `m,h=${i % 30}`, time: random.below(260), i }))
+  await db.write(points.map(({ key, time, i }) => `${key} i=${i}i,s="${i}" ${time}`).join('\n'))
+  const last = [...new Map(points.map(({ key, time, i }) => [`${key} ${time}`, i])).values()]
+  const sum = last.reduce((total, i) => total + i, 0)
+  expect(await database.ask('SELECT sum(integer), sum(toInt64(string)) FROM $db.readable')).toBe(`${sum}\t${sum}`)
 })

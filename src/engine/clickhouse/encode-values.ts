@@ -7,6 +7,7 @@ import { allColumnSlices } from '../domain/points/column-slices.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
 import type { FieldColumn } from '../domain/points/point-columns.js'
 import type { CheckedRows } from '../row-store.js'
+import { findReplaced } from './find-replaced.js'
 import { encodeBlock, type NativeColumn, writeString } from './native-format.js'
 import { fieldIdOf, TYPE_NUMBERS } from './schema.js'
 
@@ -20,17 +21,14 @@ export function countValues({ measurements }: PointBatch): number {
   return count
 }
 
-/**
- * The block uses `memory`, which has `VALUE_BYTES` for each value. Values keep their order, so that ClickHouse keeps the last of two with
- * the same series, field and time.
- */
+/** The block uses `memory`, which has `VALUE_BYTES` for each value. Of values with the same series, field and time it has the last. */
 export function encodeValues(writes: readonly CheckedRows[], valueCount: number, memory: ArrayBuffer): Uint8Array[] {
   const [policy, field, series, time, f, i] = [0, 1, 2, 3, 4, 5].map(
     (k) => new BigInt64Array(memory, 8 * k * valueCount, valueCount),
   )
   const floats = new Float64Array(memory, f.byteOffset, valueCount).fill(0)
   const type = new Uint8Array(memory, 48 * valueCount, valueCount)
-  const strings = new StringColumn()
+  const strings: string[] = []
   const used = new Set<FieldColumn['type']>()
   let at = 0
   i.fill(0n)
@@ -49,7 +47,7 @@ export function encodeValues(writes: readonly CheckedRows[], valueCount: number,
         field.fill(fieldIdOf(measurement, column.name), at, end)
         type.fill(TYPE_NUMBERS[column.type], at, end)
         used.add(column.type)
-        if (column.type === 'string') strings.add(column, rowCount, at)
+        if (column.type === 'string') copyStrings(column.values, validity, rowCount, strings)
         else if (column.type === 'boolean') copyBooleans(column, rowCount, i, at)
         else copyValid(column.values, validity, rowCount, column.type === 'float' ? floats : i, at)
         at = end
@@ -57,18 +55,22 @@ export function encodeValues(writes: readonly CheckedRows[], valueCount: number,
     }
     policy.fill(write.policy.id!, from, at)
   }
+  const replaced = findReplaced([policy, field, series, time])
+  const kept = <T extends BigInt64Array | Uint8Array>(values: T): T =>
+    replaced === null ? values : (values.filter((_, place) => replaced[place] === 0) as T)
+  const types = kept(type)
   const columns: NativeColumn[] = [
-    ['policy', 'UInt64', policy],
-    ['field', 'UInt64', field],
-    ['series', 'UInt64', series],
-    ['time', 'Int64', time],
-    ['type', 'UInt8', type],
+    ['policy', 'UInt64', kept(policy)],
+    ['field', 'UInt64', kept(field)],
+    ['series', 'UInt64', kept(series)],
+    ['time', 'Int64', kept(time)],
+    ['type', 'UInt8', types],
   ]
   // ClickHouse fills a missing column with zeros.
-  if (used.delete('float')) columns.push(['f', 'Float64', f])
-  if (used.delete('string')) columns.push(['s', 'String', strings.finish(valueCount)])
-  if (used.size > 0) columns.push(['i', 'Int64', i])
-  return encodeBlock(valueCount, columns)
+  if (used.delete('float')) columns.push(['f', 'Float64', kept(f)])
+  if (used.delete('string')) columns.push(['s', 'String', encodeStringValues(type, strings, replaced)])
+  if (used.size > 0) columns.push(['i', 'Int64', kept(i)])
+  return encodeBlock(types.length, columns)
 }
 
 type Numbers = BigInt64Array | BigUint64Array | Float64Array
@@ -102,28 +104,23 @@ function copyBooleans({ values, validity }: FieldColumn, rowCount: number, targe
   for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) target[at++] = values[row] ? 1n : 0n
 }
 
+function copyStrings(
+  source: readonly string[],
+  validity: Uint32Array | null,
+  rowCount: number,
+  target: string[],
+): void {
+  for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) target.push(source[row])
+}
+
 /** The rows of other types get empty strings, which are a zero each. */
-class StringColumn {
-  readonly #writer = new ByteWriter(1024)
-  #count = 0
-
-  add({ values, validity }: Extract<FieldColumn, { type: 'string' }>, rowCount: number, at: number): void {
-    this.#skipTo(at)
-    for (let row = 0; row < rowCount; row++) {
-      if (!isValid(validity, row)) continue
-      writeString(this.#writer, values[row])
-      this.#count++
-    }
+function encodeStringValues(types: Uint8Array, strings: readonly string[], replaced: Uint8Array | null): Uint8Array {
+  const writer = new ByteWriter(types.length + 16 * strings.length)
+  for (let place = 0, next = 0; place < types.length; place++) {
+    const value = types[place] === TYPE_NUMBERS.string ? strings[next++] : null
+    if (replaced !== null && replaced[place] === 1) continue
+    if (value === null) writer.varint(0)
+    else writeString(writer, value)
   }
-
-  finish(count: number): Uint8Array {
-    this.#skipTo(count)
-    return this.#writer.finish()
-  }
-
-  #skipTo(count: number): void {
-    this.#writer.reserve(count - this.#count)
-    this.#writer.skip(count - this.#count)
-    this.#count = count
-  }
+  return writer.finish()
 }
