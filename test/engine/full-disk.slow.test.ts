@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { copyFile, cp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -208,7 +208,8 @@ async function makeUnreserved(databaseCount: number): Promise<string> {
   await db.write(`m v=1,text="${randomBytes(3 * 2 ** 20).toString('base64')}" 1`, 'old')
   await db.engine.flush()
   await db.write(`m v=1,text="${randomBytes(2 ** 19).toString('base64')}" 2\nm v=1 3`, 'old')
-  await cp(running, dataDir, { recursive: true })
+  // In one turn of the event loop, so that the registry does not change during the copy.
+  cpSync(running, dataDir, { recursive: true })
   await db.remove()
   await rm(path.join(dataDir, 'reserve'))
   return dataDir

@@ -5,5 +5,6 @@ const { readFileSync } = fs
 fs.readFileSync = (file, ...rest) => {
   const content = readFileSync(file, ...rest)
   if (!/\/bundle\/.*\.js$/.test(file)) return content
-  return Buffer.from(String(content).replace(/PROTOCOL_VERSION = \d+/, 'PROTOCOL_VERSION = 4'))
+  const text = String(content).replace(/PROTOCOL_VERSION = \d+/, 'PROTOCOL_VERSION = 4')
+  return typeof content === 'string' ? text : Buffer.from(text)
 }
