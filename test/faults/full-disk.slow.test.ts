@@ -45,8 +45,7 @@ needs('mount').test(
       const what = `round ${round}; ${repeatWith('full-disk', 'FULL_DISKS', FULL_DISKS)}`
       await writeBulk(server)
       await workUntil(clients, server, random.below(WORK_MS_MAX), async () => {
-        fillDisk(ballast)
-        await refusal(server)
+        await fillUntilRefused(server, ballast)
         await rowsOf(server, 'SELECT count(version) FROM a')
         await sleep(random.below(WORK_MS_MAX))
         await (round % 2 === 0 ? server.stop() : server.kill())
@@ -76,10 +75,15 @@ function probe(server: ServerProcess): Promise<number | undefined> {
   return post(server, '/write?db=db', `probe text="${'x'.repeat(10_000)}"`).then((answer) => answer?.status)
 }
 
-async function refusal(server: ServerProcess): Promise<void> {
+/** A flush or a merge that was running frees room again. */
+async function fillUntilRefused(server: ServerProcess, ballast: string): Promise<void> {
   let status: number | undefined
   await pollUntil(
-    async () => (status = await probe(server)) === 507,
+    async () => {
+      fillDisk(ballast)
+      status = await probe(server)
+      return status === 507
+    },
     () => `a write to a full disk got status ${status}`,
   )
 }

@@ -50,7 +50,7 @@ export function mountMemory(folder: string, size: string): void {
   run('mount', '-t', 'tmpfs', '-o', `size=${size}`, 'tmpfs', folder)
 }
 
-/** `file` takes all that is left, to the last byte. */
+/** `file` takes all that is left, to the last byte. Another call takes what has become free since. */
 export function fillDisk(file: string): void {
-  spawnSync('sh', ['-c', 'cat /dev/zero > "$1"', 'sh', file])
+  spawnSync('sh', ['-c', 'cat /dev/zero >> "$1"', 'sh', file])
 }
