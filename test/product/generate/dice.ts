@@ -79,7 +79,12 @@ export class Dice extends SeededRandom {
     const length = groupLengths.autogen
     if (this.chance(0.4)) {
       const lengths = length === HOUR ? [30n * MINUTE, 2n * HOUR] : [2n * HOUR, 6n * HOUR, DAY, DAY, 'month' as const]
-      return { length: this.choice(length === WEEK ? lengths.slice(2) : lengths), zone }
+      const local = this.choice(length === WEEK ? lengths.slice(2) : lengths)
+      return {
+        length: local,
+        zone,
+        offset: local === DAY ? this.maybe(0.4, () => this.choice([6n, 21n]) * HOUR) : undefined,
+      }
     }
     return { length: this.tick * this.choice([2n, 5n, 24n, 36n]), offset: this.maybe(0.3, () => this.tick) }
   }

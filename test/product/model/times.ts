@@ -14,7 +14,6 @@ export interface Range {
 export interface Interval {
   readonly length: bigint | 'month'
   readonly offset?: bigint | undefined
-  /** Only without an offset. */
   readonly zone?: string | undefined
 }
 
@@ -46,7 +45,7 @@ export function bucketStart(interval: Interval, time: bigint): bigint {
   const passed: string[] = []
   let start: bigint | undefined
   for (let moment = floorTo(time, QUARTER); start === undefined; moment -= QUARTER) {
-    passed.push(`${zone} ${length} ${moment}`)
+    passed.push(`${zone} ${length} ${offset} ${moment}`)
     const before = [1n, 2n, 3n, 4n].map((count) => localBucket(interval, moment - count * QUARTER))
     const own = localBucket(interval, moment)
     start = localStarts.get(passed.at(-1)!) ?? (before.every((each) => each < own) ? moment : undefined)
@@ -78,9 +77,9 @@ export function bucketStarts(interval: Interval, { start, end }: Range): bigint[
   return starts.reverse()
 }
 
-function localBucket({ length, zone }: Interval, moment: bigint): bigint {
+function localBucket({ length, offset, zone }: Interval, moment: bigint): bigint {
   const local = moment + zoneOffset(zone, moment)
-  if (length !== 'month') return floorTo(local, length)
+  if (length !== 'month') return floorTo(local, length, offset)
   const date = new Date(Number(local / 1_000_000n))
   return BigInt(date.getUTCFullYear() * 12 + date.getUTCMonth())
 }

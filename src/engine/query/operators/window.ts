@@ -1,13 +1,16 @@
 /**
  * GROUP BY time: computes the start and end of a point's bucket. Buckets are aligned to the epoch plus the offset. With
- * a time zone, they are aligned to local time, so a bucket with a change of clocks is shorter or longer. As in InfluxDB
- * 1.8.5, the zone's offset is looked up at the point's time without the bucket offset, but at a bucket's start with it.
+ * a time zone, they are aligned to local time, so a bucket with a change of clocks is shorter or longer. For less than
+ * a day, as in InfluxDB 1.8.5, the zone's offset is looked up at the point's time without the bucket offset, but at a
+ * bucket's start with it.
  * Buckets of months and years follow the calendar: see calendar-window.ts.
  */
 
 import { floorToInterval, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import type { ZoneOffset } from '../../domain/zone-offset.js'
 import { bucketNumber, type CalendarWindow, numberedStart } from './calendar-window.js'
+
+const DAY_NS = 86_400_000_000_000n
 
 export type Window = FixedWindow | CalendarWindow
 
@@ -39,15 +42,17 @@ export function bucketCount(window: Window, firstNs: bigint, lastNs: bigint): bi
   return (bucketStart(window, lastNs) - bucketStart(window, firstNs) + window.intervalNs) / window.intervalNs
 }
 
-export function bucketStart(window: Window, timeNs: bigint): bigint {
-  if (isCalendar(window)) return movedStart(window, timeNs, 0)
+export function bucketStart(given: Window, timeNs: bigint): bigint {
+  if (isCalendar(given)) return movedStart(given, timeNs, 0)
+  const window = withOffsetInZone(given)
   const { evenNs, startNs } = findStart(window, timeNs)
   return startNs <= timeNs ? startNs : findStart(window, evenNs - 1n).startNs
 }
 
 /** Returns the first nanosecond after the bucket of `timeNs`. */
-export function bucketEnd(window: Window, timeNs: bigint): bigint {
-  if (isCalendar(window)) return movedStart(window, timeNs, 1)
+export function bucketEnd(given: Window, timeNs: bigint): bigint {
+  if (isCalendar(given)) return movedStart(given, timeNs, 1)
+  const window = withOffsetInZone(given)
   const { intervalNs, offsetNs, zoneOffset } = window
   const shifted = timeNs - offsetNs
   const zone = zoneOffset === null ? 0n : zoneOffset(shifted)
@@ -59,6 +64,16 @@ export function bucketEnd(window: Window, timeNs: bigint): bigint {
   const endNs = offsetNs + localBoundary(window, zone, end, zoneOffset)
   const next = findStart(window, endNs)
   return next.startNs > endNs ? next.startNs : endNs
+}
+
+/**
+ * Days and weeks look the zone's offset up at the point's own time. Otherwise, with an offset of four days, the first
+ * hour of a week would count in the week before.
+ */
+function withOffsetInZone(window: FixedWindow): FixedWindow {
+  const { intervalNs, offsetNs, zoneOffset } = window
+  if (zoneOffset === null || offsetNs === 0n || intervalNs % DAY_NS !== 0n) return window
+  return { intervalNs, offsetNs: 0n, zoneOffset: (timeNs) => zoneOffset(timeNs) - offsetNs }
 }
 
 /**

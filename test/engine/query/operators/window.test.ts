@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { zoneOffsetOf } from '../../../../src/engine/domain/zone-offset.js'
-import { bucketEnd, bucketStart } from '../../../../src/engine/query/operators/window.js'
+import { bucketAt, bucketEnd, bucketStart } from '../../../../src/engine/query/operators/window.js'
 
 const HOUR_NS = 3_600_000_000_000n
 const DAY = 24n
@@ -32,12 +32,11 @@ function toNs(text: string): bigint {
   return BigInt(Date.parse(text)) * 1_000_000n
 }
 
-// InfluxDB 1.8.5 and later: the start of a window is looked up in the zone with the offset.
 test('days that begin at eight go on at eight when clocks are put forward', () => {
   const days = { zone: 'Europe/Paris', hours: DAY, offset: 8n, from: '2021-03-27T07:00Z', to: '2021-03-30T06:00Z' }
   expect(bucketsOf(days)).toEqual([
-    ['2021-03-27T07', 24],
-    ['2021-03-28T06', 23],
+    ['2021-03-27T07', 23],
+    ['2021-03-28T06', 24],
     ['2021-03-29T06', 24],
   ])
 })
@@ -59,5 +58,27 @@ test('weeks begin on Monday at midnight, also after a Sunday on which clocks cha
     from: '2021-03-21T23:00Z',
     to: '2021-04-04T22:00Z',
   }
-  expect(bucketsOf(weeks).map(([start]) => start)).toEqual(['2021-03-21T23', '2021-03-28T22'])
+  expect(bucketsOf(weeks)).toEqual([
+    ['2021-03-21T23', 167],
+    ['2021-03-28T22', 168],
+  ])
+})
+
+test.each([
+  ['Europe/Berlin', '2026-03-27', 4n * DAY, 7n * DAY],
+  ['Europe/Berlin', '2026-10-23', 6n, DAY],
+  ['America/Santiago', '2026-04-03', 22n, DAY],
+  ['America/Santiago', '2026-04-03', 3n * DAY, 7n * DAY],
+  ['Australia/Lord_Howe', '2026-10-02', 4n * DAY, 7n * DAY],
+])('in %s from %s on, each time is inside its bucket, however the offset is written', (zone, from, offset, hours) => {
+  const [window, same] = [offset, offset - hours].map((each) => ({
+    intervalNs: hours * HOUR_NS,
+    offsetNs: each * HOUR_NS,
+    zoneOffset: zoneOffsetOf(zone),
+  }))
+  for (let timeNs = toNs(from); timeNs < toNs(from) + 5n * DAY * HOUR_NS; timeNs += HOUR_NS / 4n) {
+    const { startNs, endNs } = bucketAt(window, timeNs)
+    expect([startNs <= timeNs, timeNs < endNs, bucketStart(window, endNs)]).toEqual([true, true, endNs])
+    expect(bucketAt(same, timeNs)).toEqual({ startNs, endNs })
+  }
 })
