@@ -41,6 +41,7 @@ const CHECKS = {
   minio: () => MINIO !== null,
   nginx: exists('/usr/sbin/nginx'),
   openssl: runs('openssl', 'version'),
+  postgresql: exists('/usr/lib/postgresql/15/bin/postgres'),
   'postgresql-jdbc': exists('/usr/share/java/postgresql.jar'),
   prometheus: runs('prometheus', '--version'),
   promtool: runs('promtool', '--version'),

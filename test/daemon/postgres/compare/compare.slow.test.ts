@@ -1,0 +1,127 @@
+/**
+ * Generated statements go to Debian's PostgreSQL 15 and to our listener, over the same rows.
+ * HYPERBYTE_STATEMENTS and HYPERBYTE_SEED change the statements. HYPERBYTE_REPORT names a file for all differences and refusals.
+ */
+
+import { writeFileSync } from 'node:fs'
+import pg from 'pg'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { psql, withPostgres } from '../../../bench/reference-postgres.js'
+import { openTestEngine } from '../../../engine/open-test-engine.js'
+import { needs } from '../../../support/needs.js'
+import { repetitions } from '../../../support/repetitions.js'
+import { openTestPostgres } from '../open-test-postgres.js'
+import { compareAnswers, type Outcome, runStatement } from './compare-answers.js'
+import { ENTRIES } from './entries.js'
+import { type Finding, formatReport } from './format-report.js'
+import { generateStatements, type Statement, ZONES } from './generate-statements.js'
+import { compileTable, LINES } from './rows.js'
+
+const STATEMENTS = generateStatements({
+  seed: Number(process.env['HYPERBYTE_SEED'] ?? 1),
+  count: Number(
+    process.env['HYPERBYTE_STATEMENTS'] ?? Math.max(ENTRIES.length, repetitions({ short: 600, long: 5000 })),
+  ),
+})
+const TIMEOUT_MS = 1_200_000
+
+/** One client for each time zone. */
+type Clients = Record<string, pg.Client>
+
+let referencePort: number
+
+needs('postgresql').describe('compared with PostgreSQL 15', () => {
+  let stop = () => {}
+  let stopped: Promise<void> | undefined
+
+  beforeAll(async () => {
+    const address = await new Promise<string>((resolve, reject) => {
+      stopped = withPostgres((started) => {
+        resolve(started)
+        return new Promise<void>((end) => (stop = end))
+      })
+      stopped.catch(reject)
+    })
+    referencePort = Number(/port=(\d+)/.exec(address)![1])
+    for (const order of ['forward', 'backward'] as const) {
+      await psql(address, `CREATE DATABASE ${order} TEMPLATE template0 ENCODING UTF8 LC_COLLATE 'C' LC_CTYPE 'C.UTF-8'`)
+      await psql(`${address} dbname=${order} client_encoding=UTF8`, compileTable(order))
+    }
+  })
+
+  afterAll(async () => {
+    stop()
+    await stopped
+  })
+
+  test('PostgreSQL answers most statements, whatever the order of its rows', { timeout: TIMEOUT_MS }, async () => {
+    const findings = await compare(STATEMENTS, await connectToReference('backward'))
+    expect(formatReport(findings.filter(isFault))).toBe('')
+    expect(countOf(findings, 'equal') / findings.length).toBeGreaterThanOrEqual(0.85)
+  })
+
+  test('the dialect postgresql gives the same answer or an error', { timeout: TIMEOUT_MS }, async () => {
+    const findings = await compare(STATEMENTS, await connectToOurs('SET hyperbyte.dialect = postgresql'))
+    const reportFile = process.env['HYPERBYTE_REPORT']
+    if (reportFile !== undefined) writeFileSync(reportFile, formatReport(findings.filter(isFault)))
+    const differences = findings.filter(({ kind }) => kind === 'different')
+    expect(differences.length, formatReport(differences.slice(0, 10))).toBe(0)
+    expect(countOf(findings, 'refused', 'refusedWithOtherState') / findings.length).toBeLessThanOrEqual(0.05)
+  })
+
+  test('the default dialect gives other values', async () => {
+    const statements = generateStatements({ seed: 1, count: 300 }).filter(({ zone }) => zone === 'UTC')
+    const findings = await compare(statements, await connectToOurs())
+    expect(findings.map(({ message }) => message)).toContain('other values')
+  })
+})
+
+async function compare(statements: readonly Statement[], clients: Clients): Promise<Finding[]> {
+  const reference = await connectToReference('forward')
+  const findings: Finding[] = []
+  for (const statement of statements) {
+    const [theirs, ours] = await Promise.all(
+      [reference, clients].map((each) => runStatement(each[statement.zone], statement)),
+    )
+    findings.push({ ...compareAnswers({ theirs, ours }, statement.slack), statement })
+  }
+  const kinds = ['equal', 'bothFail', 'refused', 'refusedWithOtherState', 'different'] as const
+  const counts = kinds.map((kind) => `${kind} ${countOf(findings, kind)}`)
+  console.log(`${findings.length} statements, ${ENTRIES.length} entries: ${counts.join(', ')}`)
+  return findings
+}
+
+function connectToReference(database: string): Promise<Clients> {
+  return connectInZones(async () => {
+    const client = new pg.Client({ host: '127.0.0.1', port: referencePort, user: 'bench', database })
+    onTestFinished(() => client.end())
+    await client.connect()
+    return client
+  })
+}
+
+async function connectToOurs(...settings: string[]): Promise<Clients> {
+  const engine = await openTestEngine()
+  onTestFinished(() => engine.remove())
+  await engine.write(LINES)
+  const listener = await openTestPostgres(engine)
+  onTestFinished(() => listener.close())
+  return connectInZones(listener.connect, settings)
+}
+
+async function connectInZones(connect: () => Promise<pg.Client>, settings: string[] = []): Promise<Clients> {
+  const clients: Clients = {}
+  for (const zone of ZONES) {
+    clients[zone] = await connect()
+    for (const setting of [...settings, `SET TimeZone = '${zone}'`]) await clients[zone].query(setting)
+  }
+  return clients
+}
+
+function isFault({ kind }: Finding): boolean {
+  return kind !== 'equal' && kind !== 'bothFail'
+}
+
+function countOf(findings: readonly Finding[], ...kinds: Outcome['kind'][]): number {
+  return findings.filter(({ kind }) => kinds.includes(kind)).length
+}
