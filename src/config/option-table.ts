@@ -42,6 +42,8 @@ export interface OptionRow<T> {
   readonly default: (machine: Machine) => T
   /** Text for the manual when the default depends on the machine. */
   readonly defaultText?: string
+  /** `config init` sets it. The default differs, because existing servers rely on it. */
+  readonly recommended?: T
   /** `start`: read once. `reload`: also read again on SIGHUP. */
   readonly scope: 'start' | 'reload'
   readonly flag?: string
@@ -266,6 +268,14 @@ export const OPTIONS = {
     scope: 'start',
     flag: 'postgres',
     text: 'Address at which PostgreSQL clients can run read-only SQL. Empty: the server does not speak their protocol.',
+  }),
+  'postgres.dialect': option<'postgresql' | 'duckdb'>({
+    parser: choice(['postgresql', 'duckdb']),
+    default: 'duckdb',
+    recommended: 'postgresql',
+    scope: 'start',
+    flag: 'postgres-dialect',
+    text: 'What SQL means for PostgreSQL clients. With postgresql, a statement gives the same value as in PostgreSQL, or an error. With duckdb, 7 / 2 is 3.5 and the time zone is UTC.',
   }),
   'postgres.max-connections': option<number>({
     parser: integer({ min: 1, max: COUNT_MAX }),

@@ -45,13 +45,12 @@ export function renderDefaults(machine: Machine): string {
   )
 }
 
-/** Prints a file to start from. All options are explained and commented out, so it changes nothing until somebody edits it. */
+/** Prints a file to start from. All options are explained. They are commented out, unless a new server should not keep the default. */
 export function renderTemplate(machine: Machine): string {
-  const options = renderSections(
-    allEntries(),
-    ({ key, row }) =>
-      `# ${row.text}\n# ${row.parser.describe}\n# ${nameInSection(key)} = ${printValue(row, row.default(machine))}\n`,
-  )
+  const options = renderSections(allEntries(), ({ key, row }) => {
+    const line = `${nameInSection(key)} = ${printValue(row, row.recommended ?? row.default(machine))}`
+    return `# ${row.text}\n# ${row.parser.describe}\n${row.recommended === undefined ? '# ' : ''}${line}\n`
+  })
   return `${TEMPLATE_HEAD}\n${options}\n${TEMPLATE_PROFILE}`
 }
 

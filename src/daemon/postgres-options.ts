@@ -13,6 +13,7 @@ export function toPostgresSettings(values: ConfigValues, http: HttpSettings): Po
     bindHost: address.host,
     bindPort: address.port,
     sessionCountMax: values['postgres.max-connections'],
+    dialect: values['postgres.dialect'],
     certificate: readPostgresCertificate(values, Date.now()),
     isAuthEnabled: http.isAuthEnabled,
     limits: http.limits,

@@ -128,9 +128,11 @@ export {
   type SqlAuthorizer,
   type SqlEngine,
   SqlError,
+  type SqlNames,
   type SqlRequest,
   type SqlResult,
   type SqlTable,
+  type SqlTranslation,
 } from './sql.js'
 export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
 export { refuseInfluxql } from './sql-query/sql-errors.js'

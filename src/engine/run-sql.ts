@@ -24,17 +24,21 @@ import { readStatement, type StatementFacts } from './sql-query/read-statement.j
 import { checkSpliced, spliceRelations, withoutRelations } from './sql-query/splice-relations.js'
 import { refuseInfluxql, toSqlError } from './sql-query/sql-errors.js'
 import { TIME_MACROS } from './sql-query/time-macros.js'
+import { type TranslatedRequest, translateRequest } from './sql-query/translate-request.js'
 import type { OpenRelation } from './storage/sql/open-relation.js'
 
 export interface SqlParts extends AdmissionParts, TableParts {}
 
-interface Admitted {
-  readonly request: SqlRequest
+interface Admitted extends TranslatedRequest, ReadText {
+  readonly query: AdmittedQuery
+  printText(): string
+  checkPrivileges(): void
+}
+
+interface ReadText {
   /** Null unless the statement lists names. */
   readonly listing: TableRef | null
   readonly facts: StatementFacts
-  readonly query: AdmittedQuery
-  checkPrivileges(): void
 }
 
 export class SqlRunner implements SqlEngine {
@@ -51,10 +55,10 @@ export class SqlRunner implements SqlEngine {
     return tablesOf(this.#parts.catalog, database, authorizer)
   }
 
-  async describe(request: SqlRequest): Promise<SqlDescription> {
+  async describe(asked: SqlRequest): Promise<SqlDescription> {
     const { catalog, duckdb } = this.#parts
-    const admitted = await this.#admit(request, { hasRead: false })
-    const { listing, facts, query } = admitted
+    const admitted = await this.#admit(asked, { hasRead: false })
+    const { request, listing, facts, query } = admitted
     try {
       if (listing !== null) {
         const columns = await describeColumns(duckdb, compileListing(listing, catalog, request), [], query.ending)
@@ -98,26 +102,52 @@ export class SqlRunner implements SqlEngine {
 
   async #admit(request: SqlRequest, { hasRead }: { hasRead: boolean }): Promise<Admitted> {
     const { catalog, duckdb } = this.#parts
+    let query: AdmittedQuery | undefined
     try {
       await this.#createMacros()
       refuseInfluxql(request.text)
-      const root = await parseSql(duckdb, request.text)
-      const listing = listingOf(root)
-      const facts = readStatement(listing === null ? root : (listing.query ?? { type: 'SELECT_NODE' }), request.text)
+      let read = request.translate === undefined ? await this.#read(request.text) : null
       const checkPrivileges = (): void => {
         request.authorizer?.checkLogin()
-        for (const use of facts.tables) requirePolicy(catalog, request, use)
+        for (const use of read?.facts.tables ?? []) requirePolicy(catalog, request, use)
       }
       const printText = (): string => printSql(request)
       const demands = { printText, checkPrivileges, hasRead, hasChange: false, hasCopy: false, needsRows: true }
-      return { request, listing, facts, checkPrivileges, query: await admitQuery(demands, request, this.#parts) }
+      query = await admitQuery(demands, request, this.#parts)
+      const translated = await this.#translate(request, query)
+      read ??= await this.#read(translated.request.text)
+      checkPrivileges()
+      return { ...translated, ...read, printText, checkPrivileges, query }
     } catch (error) {
+      query?.finish()
       // Too many queries run. Unlike other limits, this one passes.
-      if (error instanceof HyperbyteError && error.code === 'limit-exceeded' && error.cause === undefined) {
+      if (
+        query === undefined &&
+        error instanceof HyperbyteError &&
+        error.code === 'limit-exceeded' &&
+        error.cause === undefined
+      ) {
         throw new SqlError('unavailable', '53400', error.message)
       }
       throw toSqlError(duckdb.explain(error))
     }
+  }
+
+  async #read(text: string): Promise<ReadText> {
+    const root = await parseSql(this.#parts.duckdb, text)
+    const listing = listingOf(root)
+    return { listing, facts: readStatement(listing === null ? root : (listing.query ?? { type: 'SELECT_NODE' }), text) }
+  }
+
+  /** A table may be missing because this node lacks a new policy or privilege. */
+  async #translate(request: SqlRequest, { ending }: AdmittedQuery): Promise<TranslatedRequest> {
+    const { agreement } = this.#parts
+    return await translateRequest(this.#parts, request, ending).catch(async (error) => {
+      if (ending.aborted) throw reasonOfEnd(ending)
+      if (agreement === undefined || !(error instanceof SqlError) || error.sqlState !== '42P01') throw error
+      await agreement.catchUp('metadata', 'a check of privileges')
+      return await translateRequest(this.#parts, request, ending)
+    })
   }
 
   #createMacros(): Promise<void> {
@@ -134,7 +164,7 @@ export class SqlRunner implements SqlEngine {
 
   async #compile(admitted: Admitted, relations: OpenRelation[]): Promise<UserStatement> {
     const { request, listing, facts } = admitted
-    const { parameters, nowNs } = request
+    const { parameters, nowNs, timeZone } = request
     if (listing !== null) return compileListing(listing, this.#parts.catalog, request)
     if (highestParameter(facts) > parameters.length) {
       throw new SqlError('invalid', '42P02', `there is no value for the parameter $${highestParameter(facts)}`)
@@ -149,7 +179,8 @@ export class SqlRunner implements SqlEngine {
     const reading = await this.#readingOf(admitted)
     const text = await this.#splice(reading, parameters.length)
     const selects = await openTables(this.#parts, reading, relations)
-    return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs }
+    admitted.checkTypes()
+    return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs, timeZone }
   }
 
   async #readingOf({ request, facts: written, query }: Admitted): Promise<TableReading> {
@@ -189,7 +220,7 @@ class RunningStatement implements SqlResult {
   constructor(admitted: Admitted, onError: () => void) {
     this.#admitted = admitted
     this.warnings = admitted.query.warnings
-    const record = admitted.query.measure(() => printSql(admitted.request))
+    const record = admitted.query.measure(admitted.printText)
     this.#record = (isFailed) => {
       record(isFailed)
       if (isFailed) onError()

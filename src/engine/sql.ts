@@ -26,6 +26,20 @@ export interface SqlRequest
   readonly parameters: readonly SqlParameter[]
   /** Null when authentication is off. */
   readonly authorizer: SqlAuthorizer | null
+  /** Set when `text` is in another dialect. Returns DuckDB's SQL for it. The lists of queries show `text`. */
+  readonly translate?: (names: SqlNames) => Promise<SqlTranslation>
+  /** The IANA name of the zone in which DuckDB's functions compute. Absent: UTC. */
+  readonly timeZone?: string | undefined
+}
+
+export type SqlTranslation = Pick<SqlRequest, 'text' | 'parameters' | 'timeZone'>
+
+/** What a translator may ask. Both throw `SqlError`. */
+export interface SqlNames {
+  /** `name` has up to three parts. */
+  table(name: readonly string[]): SqlTable & { readonly database: string }
+  /** The columns of a SELECT that reads no table, with DuckDB's names of their types. */
+  describe(select: string): Promise<{ name: string; type: string }[]>
 }
 
 /**

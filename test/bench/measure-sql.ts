@@ -90,7 +90,7 @@ function withListener(kind: ServerKind, port: number): ServerKind {
     ...kind,
     command(request) {
       const { args, ...rest } = kind.command(request)
-      return { ...rest, args: [...args, '--postgres', `127.0.0.1:${port}`] }
+      return { ...rest, args: [...args, '--postgres', `127.0.0.1:${port}`, '--postgres-dialect', 'postgresql'] }
     },
   }
 }

@@ -21,6 +21,7 @@ export const configFlags = {
   'data-dir': optionFlag('data.dir', 'DIR'),
   bind: optionFlag('http.bind-address', 'HOST:PORT'),
   postgres: optionFlag('postgres.bind-address', 'HOST:PORT'),
+  'postgres-dialect': optionFlag('postgres.dialect', 'postgresql|duckdb'),
   cluster: optionFlag('cluster.bind-address', 'HOST:PORT'),
   join: optionFlag('cluster.join', 'HOST:PORT,…'),
   tier: optionFlag('tier.url', 's3://BUCKET/PREFIX'),

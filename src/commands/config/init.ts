@@ -9,7 +9,7 @@ import { OperationError } from '../../cli/failure/operation-error.js'
 export default class ConfigInit extends BaseCommand {
   static override summary = 'Write a configuration file to start from'
   static override description =
-    `The file has every option with its explanation and its default, each commented out with "#".
+    `The file has every option with its explanation and its default, commented out with "#". It sets only postgres.dialect.
 
 EXIT CODES
   0 written   7 the file exists`

@@ -3,28 +3,33 @@
  * only as fast as the client takes them. Between two calls it stays suspended, with the rest of a chunk.
  */
 
-import { Ending, type SqlChunk, type SqlColumn, type SqlResult } from '../../engine/index.js'
+import { Ending, type SqlChunk, type SqlResult } from '../../engine/index.js'
 import { PIECE_BYTES } from '../http/encode/byte-writer.js'
 import type { Wire } from './protocol/wire.js'
 import { writeReport } from './protocol/write-message.js'
 import { cancellation, SQL_STATE } from './sql-state.js'
 import type { RowWriter } from './values/row-writers.js'
+import type { ResultColumn } from './values/types.js'
+
+export interface SessionResult extends Omit<SqlResult, 'columns'> {
+  readonly columns: readonly ResultColumn[]
+}
 
 export class Cursor {
   readonly #wire: Wire
-  readonly #start: (ending: Ending) => Promise<SqlResult>
+  readonly #start: (ending: Ending) => Promise<SessionResult>
   readonly #ending = new Ending()
-  #result: Promise<SqlResult> | null = null
+  #result: Promise<SessionResult> | null = null
   #chunk: SqlChunk | null = null
   #row = 0
   #isAtEnd = false
 
-  constructor(wire: Wire, start: (ending: Ending) => Promise<SqlResult>) {
+  constructor(wire: Wire, start: (ending: Ending) => Promise<SessionResult>) {
     this.#wire = wire
     this.#start = start
   }
 
-  async columns(): Promise<readonly SqlColumn[]> {
+  async columns(): Promise<readonly ResultColumn[]> {
     return (await this.#open()).columns
   }
 
@@ -68,12 +73,12 @@ export class Cursor {
     )
   }
 
-  #open(): Promise<SqlResult> {
+  #open(): Promise<SessionResult> {
     this.#result ??= this.#run()
     return this.#result
   }
 
-  async #run(): Promise<SqlResult> {
+  async #run(): Promise<SessionResult> {
     this.#throwIfEnded()
     const result = await this.#start(this.#ending).catch(this.#fail)
     for (const { text } of result.warnings)
@@ -81,7 +86,7 @@ export class Cursor {
     return result
   }
 
-  async #next(result: SqlResult): Promise<SqlChunk | null> {
+  async #next(result: SessionResult): Promise<SqlChunk | null> {
     const chunk = await result.next().catch(this.#fail)
     // A closed result ends like a complete one.
     this.#throwIfEnded()

@@ -5,11 +5,14 @@ import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { QueryLimits } from '../../engine/index.js'
 import type { ListenerServices } from '../listener-services.js'
 import type { Session } from './session.js'
+import type { Dialect } from './session-settings.js'
 
 export interface PostgresSettings {
   readonly bindHost: string
   readonly bindPort: number
   readonly sessionCountMax: number
+  /** Of a session that chooses none. Absent: DuckDB's. */
+  readonly dialect?: Dialect
   /** Null: no TLS. */
   readonly certificate: ServerCertificate | null
   readonly isAuthEnabled: boolean

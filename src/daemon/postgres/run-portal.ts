@@ -1,6 +1,6 @@
 /** Describes and executes portals: writes the rows of a statement, or changes the state of the session. */
 
-import { Ending, type SqlColumn } from '../../engine/index.js'
+import { Ending } from '../../engine/index.js'
 import { Cursor } from './cursor.js'
 import type { Wire } from './protocol/wire.js'
 import { writeMessage, writeReport } from './protocol/write-message.js'
@@ -9,6 +9,7 @@ import type { Portal, Prepared, SessionState } from './session-state.js'
 import { cancellation, SQL_STATE, statementError } from './sql-state.js'
 import type { Select, Statement } from './statements/parse-statements.js'
 import { beginCopy, dataRows } from './values/row-writers.js'
+import type { ResultColumn } from './values/types.js'
 
 export class PortalRunner {
   readonly #wire: Wire
@@ -28,7 +29,7 @@ export class PortalRunner {
   }
 
   /** Completes the types of the parameters. Returns null for a statement without rows. */
-  async describeStatement(prepared: Prepared): Promise<readonly SqlColumn[] | null> {
+  async describeStatement(prepared: Prepared): Promise<readonly ResultColumn[] | null> {
     const { statement } = prepared
     if (statement.kind === 'fetch') return await this.describePortal(this.#state.portals.get(statement.name))
     if (!('select' in statement)) return null
@@ -43,7 +44,7 @@ export class PortalRunner {
   }
 
   /** Null for a statement without rows. */
-  async describePortal(portal: Portal): Promise<readonly SqlColumn[] | null> {
+  async describePortal(portal: Portal): Promise<readonly ResultColumn[] | null> {
     const { statement } = portal.prepared
     if (statement.kind === 'fetch') return await this.#use(this.#declared(statement.name), (cursor) => cursor.columns())
     if (statement.kind !== 'select') return null
@@ -154,8 +155,9 @@ export class PortalRunner {
 
   #sendRows(cursor: Cursor, portal: Portal, rowCountMax: number): Promise<number> {
     return this.#use(cursor, async () => {
-      checkColumns(await cursor.columns(), portal)
-      const rowCount = await cursor.send(rowCountMax, dataRows(portal.formats))
+      const columns = await cursor.columns()
+      checkColumns(columns, portal)
+      const rowCount = await cursor.send(rowCountMax, dataRows(columns, portal.formats))
       portal.sentRowCount += rowCount
       return rowCount
     })
@@ -192,14 +194,14 @@ export class PortalRunner {
 export const CHANGED_COLUMNS = 'cached plan must not change result type'
 
 /** A measurement can get new fields, and a field can get another type. The client would misread such rows. */
-function checkColumns(columns: readonly SqlColumn[], { prepared: { toldColumns }, formats }: Portal): void {
+function checkColumns(columns: readonly ResultColumn[], { prepared: { toldColumns }, formats }: Portal): void {
   if (formats.length > 1 && formats.length !== columns.length) {
     throw statementError(
       'protocolViolation',
       `bind message has ${formats.length} result formats but query has ${columns.length} columns`,
     )
   }
-  const print = (list: readonly SqlColumn[]) => JSON.stringify(list.map(({ name, type }) => [name, type]))
+  const print = (list: readonly ResultColumn[]) => JSON.stringify(list.map(({ name, type }) => [name, type]))
   if (toldColumns === null || toldColumns === columns || print(toldColumns) === print(columns)) return
   throw statementError('featureNotSupported', CHANGED_COLUMNS)
 }

@@ -1,24 +1,18 @@
-/** The engine's SQL as one session sees it: with its user, database and settings, and in PostgreSQL's dialect. */
+/** The engine's SQL as one session sees it: with its user, database and settings. */
 
-import {
-  type Ending,
-  type SqlColumn,
-  SqlError,
-  type SqlParameter,
-  type SqlRequest,
-  type SqlResult,
-} from '../../engine/index.js'
+import { type Ending, SqlError, type SqlParameter, type SqlRequest } from '../../engine/index.js'
 import type { Identity } from '../auth/authenticator.js'
 import { sqlAuthorizerOf } from '../auth/query-authorizer.js'
-import { type CatalogTable, numberTables, type SessionFacts } from './dialect/session-facts.js'
-import { type TranslatedSelect, translateSelect } from './dialect/translate-select.js'
+import { type CatalogTable, numberTables, type SessionFacts } from './catalog/session-facts.js'
+import type { SessionResult } from './cursor.js'
 import type { Startup } from './log-in.js'
+import { locateError, planSelect, type SelectPlan } from './plan-select.js'
 import type { PostgresContext } from './postgres-context.js'
 import { SessionSettings } from './session-settings.js'
 import { SQL_STATE, statementError } from './sql-state.js'
 import { quoteUnlessPlain, type Select } from './statements/parse-statements.js'
 import { parameterTypeOf } from './values/decode-parameter.js'
-import { TYPES } from './values/types.js'
+import { describeType, type ResultColumn } from './values/types.js'
 
 /** Messages count columns in a signed 16-bit number. */
 const COLUMN_COUNT_MAX = 32_767
@@ -29,6 +23,7 @@ export class SessionEngine {
   readonly #startup: Startup
   readonly #identity: Identity
   readonly #processId: number
+  readonly #knownTypes = new Map()
 
   constructor(context: PostgresContext, startup: Startup, identity: Identity, processId: number) {
     this.#context = context
@@ -37,7 +32,11 @@ export class SessionEngine {
     this.#processId = processId
     const policy = this.#access().database?.defaultRetentionPolicy || 'public'
     this.settings = new SessionSettings(
-      { session_authorization: startup.user, search_path: quoteUnlessPlain(policy) },
+      {
+        session_authorization: startup.user,
+        search_path: quoteUnlessPlain(policy),
+        'hyperbyte.dialect': context.settings.dialect ?? 'duckdb',
+      },
       startup.settings,
     )
   }
@@ -47,38 +46,37 @@ export class SessionEngine {
     select: Select,
     declaredOids: readonly number[],
     ending: Ending,
-  ): Promise<{ columns: readonly SqlColumn[]; oids: number[] }> {
+  ): Promise<{ columns: readonly ResultColumn[]; oids: number[] }> {
     const given = declaredOids.map((oid) => ({ type: parameterTypeOf(oid), text: null }))
-    const { translated, request } = this.#prepare(select, given, ending)
-    const { columns, parameterTypes } = await this.#context.engine.sql
-      .describe(request)
-      .catch(locate(select, translated))
-    const oids = Array.from({ length: Math.max(declaredOids.length, translated.places.length) }, (_, at) => {
-      const { index = -1, isArray = false } = translated.places[at] ?? {}
-      return declaredOids[at] || TYPES[parameterTypes[index] ?? 'text'][isArray ? 'arrayOid' : 'oid']
-    })
-    return { columns: nameColumns(columns, translated), oids }
+    const { plan, request } = this.#prepare(select, given, ending)
+    const { columns, parameterTypes } = await this.#context.engine.sql.describe(request).catch(locate(select, plan))
+    const inferred = plan.parameterTypesOf(parameterTypes)
+    const length = Math.max(declaredOids.length, plan.parameterCount)
+    return {
+      columns: checkWidth(plan.columnsOf(columns)),
+      oids: Array.from({ length }, (_, at) => declaredOids[at] || describeType(inferred(at)).oid),
+    }
   }
 
-  async run(select: Select, parameters: readonly SqlParameter[], ending: Ending): Promise<SqlResult> {
+  async run(select: Select, parameters: readonly SqlParameter[], ending: Ending): Promise<SessionResult> {
     const { engine, clients, rateLimits } = this.#context
     // Without authentication a client may claim any name.
     const user = this.#identity.kind === 'user' ? this.#startup.user : ''
     const refusal = rateLimits.admitQuery({ user, address: this.#startup.address })
     if (refusal !== null) throw new SqlError('limit-exceeded', SQL_STATE.configuredLimit, refusal.text)
-    const { translated, request } = this.#prepare(select, parameters, ending)
-    if (translated.places.length > parameters.length) {
+    const { plan, request } = this.#prepare(select, parameters, ending)
+    if (plan.parameterCount > parameters.length) {
       throw statementError(
         'protocolViolation',
-        `the statement has ${translated.places.length} parameters, and got ${parameters.length}`,
+        `the statement has ${plan.parameterCount} parameters, and got ${parameters.length}`,
       )
     }
-    const result = await engine.sql.run(request).catch(locate(select, translated))
+    const result = await engine.sql.run(request).catch(locate(select, plan))
     clients.countQuery(this.#startup)
     return {
-      columns: nameColumns(result.columns, translated),
-      warnings: result.warnings,
-      next: () => result.next(),
+      columns: checkWidth(plan.columnsOf(result.columns)),
+      warnings: [...plan.warnings.map((text) => ({ level: 'warning' as const, text })), ...result.warnings],
+      next: () => result.next().then((chunk) => chunk && plan.finish(chunk)),
       checkPrivileges: () => result.checkPrivileges(),
       close: () => result.close(),
     }
@@ -92,11 +90,7 @@ export class SessionEngine {
     return { authorizer, database, mayRead }
   }
 
-  #prepare(
-    select: Select,
-    given: readonly SqlParameter[],
-    signal: Ending,
-  ): { translated: TranslatedSelect; request: SqlRequest } {
+  #prepare(select: Select, given: readonly SqlParameter[], signal: Ending): { plan: SelectPlan; request: SqlRequest } {
     const { engine, settings, nowNs } = this.#context
     const { authorizer, database, mayRead } = this.#access()
     const schemas = database?.retentionPolicies.map(({ name }) => name) ?? []
@@ -118,37 +112,32 @@ export class SessionEngine {
         return tables
       },
     }
-    const translated = translateSelect(select.text, given, facts)
+    const clockNs = nowNs()
+    const plan = planSelect(select, { parameters: given, facts, nowNs: clockNs, knownTypes: this.#knownTypes })
     const timeouts = [settings.limits.timeoutMs, this.settings.timeoutMs].filter((ms) => ms > 0)
     const request = {
-      text: translated.text,
-      parameters: translated.parameters,
+      ...plan.request,
       database: this.#startup.database,
       consistency: this.settings.consistency,
       retentionPolicy: schema,
       user: this.#identity.kind === 'user' ? this.#startup.user : '',
       limits: { ...settings.limits, timeoutMs: timeouts.length === 0 ? 0 : Math.min(...timeouts) },
-      nowNs: nowNs(),
+      nowNs: clockNs,
       authorizer,
       signal,
     }
-    return { translated, request }
+    return { plan, request }
   }
 }
 
-function nameColumns(columns: readonly SqlColumn[], { names }: TranslatedSelect): readonly SqlColumn[] {
+function checkWidth(columns: readonly ResultColumn[]): readonly ResultColumn[] {
   if (columns.length > COLUMN_COUNT_MAX)
     throw statementError('programLimit', `a result may have ${COLUMN_COUNT_MAX} columns`)
-  return names.length === columns.length
-    ? columns.map(({ name, type }, index) => ({ name: names[index] ?? name, type }))
-    : columns
+  return columns
 }
 
-/** Moves the position of an error from the statement to the client's query. In a translated text it would mislead. */
-function locate({ text, before }: Select, translated: TranslatedSelect): (error: unknown) => never {
+function locate(select: Select, { request }: SelectPlan): (error: unknown) => never {
   return (error) => {
-    if (!(error instanceof SqlError) || error.position === null) throw error
-    const position = before === null || translated.text !== text ? null : [...before].length + error.position
-    throw new SqlError(error.code, error.sqlState, error.message, { cause: error, position })
+    throw locateError(error, select, request.text === select.text && request.translate === undefined)
   }
 }

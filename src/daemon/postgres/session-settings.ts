@@ -1,13 +1,17 @@
 /**
- * The settings of a session, for SET, SHOW and ParameterStatus. `search_path`, `statement_timeout` and `consistency` have an
- * effect. Those that describe the format of values are fixed. Others that clients set are kept for SHOW, and mean nothing here.
+ * The settings of a session, for SET, SHOW and ParameterStatus. `hyperbyte.dialect`, `TimeZone`, `search_path`, `statement_timeout` and
+ * `consistency` have an effect. Those that describe the format of values are fixed. Others that clients set are kept for SHOW, and mean nothing here.
  */
 
 import type { Consistency } from '../../engine/index.js'
 import { statementError } from './sql-state.js'
 import { isIdentifier, scanTokens } from './statements/scan-tokens.js'
+import { UTC, type Zone, zoneOfSetting } from './values/time-zones.js'
 
 export const SERVER_VERSION = '15.0'
+
+export const DIALECTS = ['postgresql', 'duckdb'] as const
+export type Dialect = (typeof DIALECTS)[number]
 
 /** The client learns these at the start. */
 const FIXED_AND_REPORTED = {
@@ -16,7 +20,6 @@ const FIXED_AND_REPORTED = {
   client_encoding: 'UTF8',
   DateStyle: 'ISO, MDY',
   IntervalStyle: 'postgres',
-  TimeZone: 'UTC',
   integer_datetimes: 'on',
   standard_conforming_strings: 'on',
   is_superuser: 'off',
@@ -37,13 +40,15 @@ const FIXED: ReadonlyMap<string, string> = new Map(
 
 /** Other spellings of the fixed values. */
 const SYNONYMS: Readonly<Record<string, RegExp>> = {
-  timezone: /^(etc\/)?(utc|gmt|z|zulu|[+-]?0+(:00)?)$/i,
   client_encoding: /^(utf-?8|unicode)$/i,
   datestyle: /^iso\b/i,
 }
 
+const UTC_NAME = /^(etc\/)?(utc|gmt|z|zulu|[+-]?0+(:00)?)$/i
+
 const DEFAULTS = {
   application_name: '',
+  timezone: 'UTC',
   statement_timeout: '0',
   extra_float_digits: '1',
   default_transaction_isolation: 'read committed',
@@ -84,26 +89,36 @@ export class SessionSettings {
   #afterEnd: Record<'rollback' | 'commit', Map<string, string>> | null = null
 
   /** `given`: the settings of the startup message. */
-  constructor(own: Record<'session_authorization' | 'search_path', string>, given: ReadonlyMap<string, string>) {
+  constructor(
+    own: Record<'session_authorization' | 'search_path' | 'hyperbyte.dialect', string>,
+    given: ReadonlyMap<string, string>,
+  ) {
     this.#values = new Map(Object.entries({ ...DEFAULTS, ...own }))
-    for (const [name, value] of given) {
+    const pairs = [...given].map(([name, value]) => [name.toLowerCase(), value])
+    // The dialect decides whether an unknown time zone is an error.
+    for (const [name, value] of pairs.sort(
+      ([a], [b]) => Number(b === 'hyperbyte.dialect') - Number(a === 'hyperbyte.dialect'),
+    )) {
       // A driver must be able to connect, whatever it sends.
-      if (!this.#isKnown(name.toLowerCase()) && this.#values.size < COUNT_MAX) this.#values.set(name.toLowerCase(), '')
-      this.set(name.toLowerCase(), value, false)
+      if (!this.#isKnown(name) && this.#values.size < COUNT_MAX) this.#values.set(name, '')
+      this.set(name, value, false)
     }
     this.#initial = new Map(this.#values)
   }
 
   get(name: string): string | undefined {
-    return FIXED.get(name) ?? this.#values.get(name)
+    return name === 'timezone' ? this.zone.name : (FIXED.get(name) ?? this.#values.get(name))
   }
 
   all(): (readonly [name: string, value: string])[] {
-    return [...FIXED, ...this.#values]
+    const isOwn = (name: string) => name === 'timezone' && this.dialect === 'postgresql'
+    return [...FIXED.keys(), ...this.#values.keys()].map((name) => [isOwn(name) ? 'TimeZone' : name, this.get(name)!])
   }
 
   reported(): (readonly [name: string, value: string])[] {
-    const own = ['application_name', 'session_authorization'].map((name) => [name, this.get(name) ?? ''] as const)
+    const own = ['TimeZone', 'application_name', 'session_authorization'].map(
+      (name) => [name, this.get(name.toLowerCase()) ?? ''] as const,
+    )
     return [...Object.entries(FIXED_AND_REPORTED), ...own]
   }
 
@@ -114,15 +129,24 @@ export class SessionSettings {
       const isSame = value === null || value.toLowerCase() === fixed.toLowerCase() || SYNONYMS[name]?.test(value)
       return isSame ? null : `${name} is always ${fixed} on this server`
     }
-    if (!this.#isKnown(name)) throw statementError('unknownObject', `unrecognized configuration parameter "${name}"`)
-    if (value !== null) this.#check(name, value)
+    this.#check(name, value)
     if (isLocal && this.#afterEnd === null) return 'SET LOCAL can only be used in transaction blocks'
     const next = value ?? this.#initial.get(name)
     for (const values of [this.#values, isLocal ? undefined : this.#afterEnd?.commit]) {
       if (next === undefined) values?.delete(name)
       else values?.set(copyOf(name), copyOf(next))
     }
-    return null
+    // The zone is kept, and counts when the session changes its dialect.
+    const isIgnored = name === 'timezone' && this.dialect === 'duckdb' && value !== null && !UTC_NAME.test(value)
+    return isIgnored ? 'timezone is always UTC on this server, unless hyperbyte.dialect is postgresql' : null
+  }
+
+  /** What SHOW would return after `set`. Throws as `set` does. */
+  preview(name: string, value: string | null): string {
+    if (FIXED.has(name)) return FIXED.get(name)!
+    this.#check(name, value)
+    const next = value ?? this.#initial.get(name) ?? ''
+    return name === 'timezone' ? (zoneOfSetting(next) ?? UTC).name : next
   }
 
   resetAll(): void {
@@ -136,6 +160,14 @@ export class SessionSettings {
   endTransaction(outcome: 'commit' | 'rollback'): void {
     this.#values = this.#afterEnd?.[outcome] ?? this.#values
     this.#afterEnd = null
+  }
+
+  get dialect(): Dialect {
+    return this.#values.get('hyperbyte.dialect')!.toLowerCase() as Dialect
+  }
+
+  get zone(): Zone {
+    return (this.dialect === 'postgresql' ? zoneOfSetting(this.#values.get('timezone')!) : null) ?? UTC
   }
 
   /** The names in `search_path`. */
@@ -157,7 +189,18 @@ export class SessionSettings {
     return this.get(name) !== undefined || name === 'consistency' || IGNORED.test(name)
   }
 
-  #check(name: string, value: string): void {
+  #check(name: string, value: string | null): void {
+    if (!this.#isKnown(name)) throw statementError('unknownObject', `unrecognized configuration parameter "${name}"`)
+    if (value === null) return
+    if (name === 'hyperbyte.dialect' && !DIALECTS.some((dialect) => dialect === value.toLowerCase())) {
+      throw statementError('invalidParameterValue', `hyperbyte.dialect is ${DIALECTS.join(' or ')}, not "${value}"`)
+    }
+    if (name === 'timezone' && this.dialect === 'postgresql' && zoneOfSetting(value) === null) {
+      throw statementError(
+        'invalidParameterValue',
+        `invalid value for parameter "TimeZone": "${value}"; write a name such as Europe/Berlin`,
+      )
+    }
     if (name === 'consistency' && !CONSISTENCIES.some((level) => level === value.toLowerCase())) {
       throw statementError('invalidParameterValue', `consistency is one of ${CONSISTENCIES.join(', ')}, not "${value}"`)
     }

@@ -3,11 +3,12 @@
  * statement sees the rows of its own moment. It only decides how long portals and settings live. All of it is bounded.
  */
 
-import type { SqlColumn, SqlParameter } from '../../engine/index.js'
+import type { SqlParameter } from '../../engine/index.js'
 import type { Cursor } from './cursor.js'
 import { copyOf, type SessionSettings } from './session-settings.js'
 import { statementError } from './sql-state.js'
 import type { Statement } from './statements/parse-statements.js'
+import type { ResultColumn } from './values/types.js'
 
 export interface Prepared {
   readonly statement: Statement
@@ -15,7 +16,7 @@ export interface Prepared {
   /** The types of the parameters: those that Parse declared, until Describe has completed them. */
   oids: readonly number[]
   /** The columns that the client last heard of. It decodes rows by them, unless it asks again. */
-  toldColumns: readonly SqlColumn[] | null
+  toldColumns: readonly ResultColumn[] | null
 }
 
 /** A statement with its parameters. DECLARE makes one too. */

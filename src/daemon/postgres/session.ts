@@ -4,7 +4,6 @@
  */
 
 import { randomInt } from 'node:crypto'
-import type { SqlColumn } from '../../engine/index.js'
 import type { Identity } from '../auth/authenticator.js'
 import { PIECE_BYTES } from '../http/encode/byte-writer.js'
 import type { Startup } from './log-in.js'
@@ -19,6 +18,7 @@ import { type Portal, type Prepared, SessionState } from './session-state.js'
 import { FatalError, protocolViolation, statementError } from './sql-state.js'
 import { parseStatements } from './statements/parse-statements.js'
 import { decodeParameter } from './values/decode-parameter.js'
+import type { ResultColumn } from './values/types.js'
 
 /** A megabyte can have 100,000 statements that never wait, and would block the event loop. */
 const STEPS_PER_TURN = 256
@@ -178,7 +178,7 @@ export class Session {
     this.#tellColumns(prepared, columns, [])
   }
 
-  #tellColumns(prepared: Prepared, columns: readonly SqlColumn[] | null, formats: readonly number[]): void {
+  #tellColumns(prepared: Prepared, columns: readonly ResultColumn[] | null, formats: readonly number[]): void {
     prepared.toldColumns = columns
     if (columns === null) writeMessage(this.#wire.out, 'NoData')
     else writeRowDescription(this.#wire.out, columns, formats)

@@ -122,13 +122,15 @@ export class Duckdb {
 
   /**
    * Returns DuckDB's own chunks. The caller must copy what it needs from a chunk before it asks for the next one. `setting` is a
-   * SET VARIABLE for the same connection. It runs first, because DuckDB reads variables while it prepares a statement.
+   * SET VARIABLE for the same connection. It runs first, because DuckDB reads variables while it prepares a statement. A
+   * connection that has had another `timeZone` than UTC is closed, so that no other statement gets that zone.
    */
   async *chunks(
     sql: string,
     start: StartStatement,
     signal: EndSignal | null,
     setting = '',
+    timeZone = 'UTC',
   ): AsyncGenerator<DuckDBDataChunk> {
     if (signal?.aborted) throw interrupted()
     const tellEnd = signal === null ? undefined : this.#listeners.get(signal)?.(sql)
@@ -145,6 +147,7 @@ export class Duckdb {
     let isAtEnd = false
     try {
       if (signal?.aborted) throw interrupted()
+      if (timeZone !== 'UTC') await connection.run(`SET SESSION TimeZone = ${quoteString(timeZone)}`)
       if (setting !== '') await connection.run(setting)
       prepared = await connection.prepare(sql)
       const result = await start(prepared)
@@ -173,7 +176,7 @@ export class Duckdb {
       // statement.
       if (!isAtEnd) await connection.run('SELECT 1').catch(() => {})
       // Such a result also keeps a closed connection alive until it is collected, so no transaction may begin on this one.
-      this.#give(connection, isAtEnd)
+      this.#give(connection, isAtEnd && timeZone === 'UTC')
       tellEnd?.(rowCount)
     }
   }
@@ -339,6 +342,7 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     `SET allocator_bulk_deallocation_flush_threshold = '${Math.min(512, Math.ceil(memoryMib / 8))}MiB'`,
     `SET allowed_directories = [${directories.map(quoteString).join(', ')}]`,
     'SET enable_external_access = false',
+    "SET allowed_configs = ['TimeZone']",
     'SET lock_configuration = true',
   ]
   const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', {

@@ -17,6 +17,8 @@ export interface UserStatement {
   /** The statement need not use all of them. */
   readonly parameters: readonly SqlParameter[]
   readonly nowNs?: bigint
+  /** An IANA name. Absent: UTC. */
+  readonly timeZone?: string | undefined
 }
 
 export interface StatementRows {
@@ -44,7 +46,7 @@ export async function openRows(
     return result
   }
   const clock = statement.nowNs === undefined ? '' : `SET VARIABLE ${CLOCK_VARIABLE} = ${statement.nowNs / 1000n}`
-  const chunks = duckdb.chunks(statement.text, start, signal, clock)
+  const chunks = duckdb.chunks(statement.text, start, signal, clock, statement.timeZone)
   const fetch = async (): Promise<SqlChunk | null> => {
     const { done, value } = await chunks.next()
     return done ? null : readSqlChunk(value, types)

@@ -20,6 +20,9 @@ export const NUMERIC_MACROS: readonly string[] = [
 /** A macro takes an aggregate or a window for a string. These may be integers. Matches the JSON of a tree. */
 const EXACT_AGGREGATE = /"class":"WINDOW"|"function_name":"(sum|count|count_star|(arg_)?(min|max)|first|last)"/
 
+/** Of decimals without a fraction, these would return one without a fraction. */
+const INTERPOLATING = /^(quantile_cont|median)$/
+
 const NARROW_TYPE = /^("?)(numeric|decimal|dec|float)\1$/
 /** DuckDB wants seconds before an offset, and no space. */
 const TIME_WITH_OFFSET = /^('\d{4}-\d\d-\d\d[t ]\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(z|[+-]\d\d(?::?\d\d)?)'$/
@@ -29,8 +32,9 @@ const GROWTH_MAX = 2 ** 20
 /** Throws `SqlError`. */
 export function adaptText(text: string, facts: StatementFacts): string {
   const editor = new TokenEditor(text, GROWTH_MAX)
+  const interpolated = new Set(facts.expressions.flatMap(interpolatedBy))
   for (const node of facts.expressions) {
-    if (node.class === 'CAST') adaptCast(editor, node)
+    if (node.class === 'CAST') adaptCast(editor, node, interpolated.has(node))
     if (node.class === 'FUNCTION') adaptFirstOrLast(editor, node, text)
     const operands = [node.left, node.right, node.input, node.lower, node.upper, node.child]
     if (!operands.some(isTimeColumn) && node.cast_type?.id !== 'TIMESTAMP WITH TIME ZONE') continue
@@ -44,11 +48,15 @@ export function adaptText(text: string, facts: StatementFacts): string {
   return editor.print()
 }
 
+function interpolatedBy({ function_name: name = '', children = [], order_bys: sorting }: Expression): Expression[] {
+  return INTERPOLATING.test(name) ? [...children, ...(sorting?.orders ?? []).map(({ expression }) => expression)] : []
+}
+
 function isTimeColumn(node: Expression | undefined): boolean {
   return foldCase(node?.column_names?.at(-1) ?? '') === 'time'
 }
 
-function adaptCast(editor: TokenEditor, node: Expression): void {
+function adaptCast(editor: TokenEditor, node: Expression, isInterpolated: boolean): void {
   const at = editor.indexOf(node)
   const word = editor.word(at)
   if (word === '::' && node.cast_type?.id === 'TIME' && isTimeColumn(node.child)) editor.replace(at, '::TIMESTAMP::')
@@ -58,7 +66,12 @@ function adaptCast(editor: TokenEditor, node: Expression): void {
   let typeAt = word === '::' ? at + 1 : at >= 0 ? editor.partnerOf(at + 1) - 1 : editor.indexOf(node.child) - 1
   if (editor.word(typeAt) === ']') typeAt = editor.partnerOf(typeAt) - 1
   if (!NARROW_TYPE.test(editor.word(typeAt)) || editor.word(typeAt + 1) === '(') return
-  if (node.cast_type?.id !== 'DECIMAL' || node.child?.class === 'PARAMETER' || !/^(::|cast)$/.test(word)) {
+  if (
+    isInterpolated ||
+    node.cast_type?.id !== 'DECIMAL' ||
+    node.child?.class === 'PARAMETER' ||
+    !/^(::|cast)$/.test(word)
+  ) {
     editor.replace(typeAt, ' DOUBLE ')
     return
   }

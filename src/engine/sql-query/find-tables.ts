@@ -29,6 +29,8 @@ const SQL_TYPE_OF_FIELD = {
 
 export type Policy = Omit<TableName, 'measurement'>
 
+type WrittenName = Pick<TableUse, 'name' | 'node'>
+
 export function readableDatabases(catalog: Catalog, authorizer: SqlAuthorizer | null): Database[] {
   return [...catalog.meta.databases.values()].filter(({ name }) => authorizer?.mayRead(name) ?? true)
 }
@@ -53,14 +55,14 @@ export function findPolicy(catalog: Catalog, request: SqlRequest, qualifier: rea
 }
 
 /** Needs only the metadata that all nodes of a cluster agree on. Throws `SqlError`. */
-export function requirePolicy(catalog: Catalog, request: SqlRequest, use: TableUse): Policy {
+export function requirePolicy(catalog: Catalog, request: SqlRequest, use: WrittenName): Policy {
   const policy = findPolicy(catalog, request, use.name.slice(0, -1))
   if (policy === null) throw noSuchTable(catalog, request, use)
   return policy
 }
 
 /** Throws `SqlError`. */
-export function requireTable(catalog: Catalog, request: SqlRequest, use: TableUse): TableName {
+export function requireTable(catalog: Catalog, request: SqlRequest, use: WrittenName): TableName {
   const policy = requirePolicy(catalog, request, use)
   const written = use.name[use.name.length - 1]
   if (exists(catalog, { measurement: written, ...policy })) return { measurement: written, ...policy }
@@ -125,13 +127,20 @@ export function tablesOf(catalog: Catalog, database: string, authorizer: SqlAuth
     .map(({ name }) => name)
     .sort()
     .flatMap((retentionPolicy) =>
-      measurementsIn(catalog, { database, retentionPolicy }).map((name): SqlTable => {
-        const columns = columnsOf(catalog, { database, retentionPolicy, measurement: name }).map(
-          ({ column, type, kind }) => ({ name: column, type: SQL_TYPE_OF_FIELD[type], kind }),
-        )
-        return { retentionPolicy, name, columns: [{ name: 'time', type: 'timestamptz', kind: 'time' }, ...columns] }
-      }),
+      measurementsIn(catalog, { database, retentionPolicy }).map((measurement) =>
+        describeTable(catalog, { database, retentionPolicy, measurement }),
+      ),
     )
+}
+
+export function describeTable(catalog: Catalog, table: TableName): SqlTable {
+  const columns = columnsOf(catalog, table).map(({ column, type, kind }) => ({
+    name: column,
+    type: SQL_TYPE_OF_FIELD[type],
+    kind,
+  }))
+  const { retentionPolicy, measurement: name } = table
+  return { retentionPolicy, name, columns: [{ name: 'time', type: 'timestamptz', kind: 'time' }, ...columns] }
 }
 
 function exists(catalog: Catalog, table: TableName): boolean {
@@ -143,7 +152,11 @@ function findByName<T extends { readonly name: string }>(all: Iterable<T>, wante
   return alike.length === 1 ? alike[0] : alike.find(({ name }) => name === wanted)
 }
 
-function noSuchTable(catalog: Catalog, { text, database, authorizer }: SqlRequest, { name, node }: TableUse): SqlError {
+function noSuchTable(
+  catalog: Catalog,
+  { text, database, authorizer }: SqlRequest,
+  { name, node }: WrittenName,
+): SqlError {
   const absence =
     name.length === 1 && catalog.database(database) === undefined ? `: there is no database "${database}"` : ''
   const privilege = authorizer === null ? absence : ', or you lack the READ privilege on its database'

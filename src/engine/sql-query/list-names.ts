@@ -31,7 +31,7 @@ export function compileListing(listing: TableRef, catalog: Catalog, request: Sql
 function rowsOf(listing: TableRef, catalog: Catalog, request: SqlRequest): [names: string[], rows: string[][]] {
   const node = listing.query?.from_table
   if (node !== undefined) {
-    const table = requireTable(catalog, request, { node, name: nameOf(node), where: null, isAlone: true })
+    const table = requireTable(catalog, request, { node, name: nameOf(node) })
     const columns = columnsOf(catalog, table).map(({ column, type, kind }) => [column, SQL_TYPE[type], kind])
     return [
       ['column_name', 'column_type', 'kind'],

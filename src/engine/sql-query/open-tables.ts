@@ -78,14 +78,16 @@ function neededColumns(catalog: Catalog, table: TableName, use: TableUse, facts:
 }
 
 async function evaluateRanges(duckdb: Duckdb, { request, facts, query }: TableReading): Promise<TimeRange[]> {
-  const { parameters, nowNs } = request
+  const { parameters, nowNs, timeZone } = request
   const bounds = facts.tables.map((use) => timeBoundsOf(use, parameters))
   const open = bounds.flat().filter(({ micros }) => micros === null)
   if (open.length === 0) return bounds.map(rangeOf)
   // The statement itself has the same expression, and reports its error.
-  const values = await readStrings(duckdb, { text: compileBounds(open), parameters, nowNs }, query.ending).catch(
-    () => [],
-  )
+  const values = await readStrings(
+    duckdb,
+    { text: compileBounds(open), parameters, nowNs, timeZone },
+    query.ending,
+  ).catch(() => [])
   const found = new Map(values.map(([text], i) => [open[i], text === '' ? null : BigInt(text)]))
   return bounds.map((own) =>
     rangeOf(own.map((bound) => ({ ...bound, micros: bound.micros ?? found.get(bound) ?? null }))),

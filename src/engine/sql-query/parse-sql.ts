@@ -22,7 +22,7 @@ export interface Expression extends SyntaxNode {
   readonly column_names?: readonly string[]
   readonly function_name?: string
   readonly is_operator?: boolean
-  readonly order_bys?: { readonly orders?: readonly unknown[] }
+  readonly order_bys?: { readonly orders?: readonly { readonly expression: Expression }[] }
   /** Of a star. `expr` is the argument of COLUMNS. */
   readonly relation_name?: string
   readonly exclude_list?: readonly string[]

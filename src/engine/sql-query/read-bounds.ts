@@ -31,7 +31,7 @@ const SIDES: Readonly<Record<string, readonly TimeBound['side'][]>> = {
 
 /** These give the same result each time within a statement. */
 const STABLE_FUNCTION =
-  /^(now|today|ago|trunc|timezone|date_(trunc|bin|add)|time_bucket|epoch_ms|to_[a-z]+|make_(date|timestamp\w*)|strptime)$/
+  /^(now|today|ago|trunc|timezone|date_?(trunc|part|bin|add)|time_bucket|epoch_[mu]s|to_[a-z]+|make_(date|timestamp\w*)|strptime)$/
 const CLOCK_KEYWORD = /^current_(timestamp|date)$/
 const PLAIN_TYPE = /^(TIMESTAMP\w*|TIMESTAMP WITH TIME ZONE|DATE|DATETIME|INTERVAL|VARCHAR|DOUBLE|BIGINT|INTEGER)$/
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(?:\.(\d{1,6}))?(?:Z|([+-]\d\d)(:\d\d)?)?)?$/
@@ -135,6 +135,7 @@ function stringOf(node: Expression | undefined, parameters: readonly SqlParamete
 
 /** Returns the microseconds of a literal or parameter in the usual ISO 8601 forms, or null. */
 function plainTimeOf(node: Expression | undefined, parameters: readonly SqlParameter[]): bigint | null {
+  if (node?.cast_type?.id === 'TIMESTAMP WITH TIME ZONE') return plainTimeOf(node.child, parameters)
   const parameter = node?.class === 'PARAMETER' ? parameters[Number(node.identifier) - 1] : undefined
   const text = parameter?.type === 'timestamptz' ? parameter.text : stringOf(node, parameters)
   const match = ISO_TIME.exec(text ?? '')

@@ -22,15 +22,23 @@ import { TokenEditor } from './token-editor.js'
 export function compileTable(
   relation: Pick<OpenRelation, 'sql' | 'hasTimesBefore1970'> | null,
   columns: readonly FileColumn[],
-  { hasWord }: StatementFacts,
+  { hasWord, expressions }: StatementFacts,
 ): string {
   const { sql = null, hasTimesBefore1970 = false } = relation ?? {}
   const counts = { tag: 0, field: 0 }
   // Division rounds towards zero.
   const rounding = hasTimesBefore1970 ? ' - (epoch_ns("time") % 1000 < 0)::BIGINT' : ''
+  // DuckDB negates an unsigned integer modulo 2^64, and fails on a negative difference.
+  const isSigned = expressions.some(({ function_name: name }) => name === '-' || name === 'subtract')
+  const toItem = ({ column, kind, type }: FileColumn): string[] => {
+    const stored = `${kind[0]}${counts[kind]++}`
+    return type === 'unsigned' && isSigned
+      ? [column, `${stored}::HUGEINT`, 'HUGEINT']
+      : [column, stored, SQL_TYPE[type]]
+  }
   const all = [
     ['time', `make_timestamptz(epoch_ns("time") // 1000${rounding})`, 'TIMESTAMPTZ'],
-    ...columns.map(({ column, kind, type }) => [column, `${kind[0]}${counts[kind]++}`, SQL_TYPE[type]]),
+    ...columns.map(toItem),
     ...(hasWord(TIME_NS_COLUMN) ? [[TIME_NS_COLUMN, 'epoch_ns("time")', 'BIGINT']] : []),
     ...(hasWord(SERIES_COLUMN) ? [[SERIES_COLUMN, SERIES_COLUMN, 'UBIGINT']] : []),
   ]

@@ -80,6 +80,9 @@ export function toSqlError(cause: unknown, positionOfColumn: (name: string) => n
     })
   }
   const full = (cause instanceof Error ? cause.message : '').replace(/^Failed to [\w ]+: /, '')
+  // A translated statement raises PostgreSQL's errors with `error()`.
+  const raised = /^Invalid Input Error: SQLSTATE (0A000|2\w{4}): (.*)/s.exec(full)
+  if (raised !== null) return new SqlError('invalid', raised[1], raised[2], { cause })
   const state = STATES.find(([pattern]) => pattern.test(full))?.[1]
   if (state === undefined) return new SqlError('internal', 'XX000', 'internal error', { cause })
   const message = full

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { INFORMATION_SCHEMA, PG_CATALOG } from '../../../src/daemon/postgres/dialect/catalog-tables.js'
+import { INFORMATION_SCHEMA, PG_CATALOG } from '../../../src/daemon/postgres/catalog/catalog-tables.js'
 import type { TestEngine } from '../../engine/open-test-engine.js'
 import { openFilledEngine, openTestPostgres, stateOf, type TestPostgres, textRows } from './open-test-postgres.js'
 

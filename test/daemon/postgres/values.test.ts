@@ -35,7 +35,7 @@ test.each(RECORDED)('%s gives the bytes of PostgreSQL', async (statement, output
 })
 
 function cellsOf(vector: Omit<SqlVector, 'validity'>, isBinary: boolean): Buffer[] {
-  const write = cellWriterOf({ validity: null, ...vector } as SqlVector, isBinary)
+  const write = cellWriterOf({ validity: null, ...vector } as SqlVector, { name: '', type: vector.type }, isBinary)
   return Array.from(vector.values, (_, row) => {
     const out = new ByteWriter()
     write(out, row)

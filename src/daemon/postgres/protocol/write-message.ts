@@ -1,8 +1,7 @@
 /** Writes the server's messages, except rows. Integers are big-endian, and a string ends with a zero byte. */
 
-import type { SqlColumn } from '../../../engine/index.js'
 import type { ByteWriter } from '../../http/encode/byte-writer.js'
-import { TYPES } from '../values/types.js'
+import { describeType, type ResultColumn } from '../values/types.js'
 
 /** The type bytes, by their names in PostgreSQL's manual. */
 const MESSAGE_TYPES = {
@@ -83,9 +82,13 @@ export function isBinaryAt(formats: readonly number[], index: number): boolean {
   return formats[formats.length === 1 ? 0 : index] === 1
 }
 
-export function writeRowDescription(out: ByteWriter, columns: readonly SqlColumn[], formats: readonly number[]): void {
+export function writeRowDescription(
+  out: ByteWriter,
+  columns: readonly ResultColumn[],
+  formats: readonly number[],
+): void {
   const fields = columns.flatMap(({ name, type }, index) => {
-    const { oid, byteCount } = TYPES[type]
+    const { oid, byteCount } = describeType(type)
     // No table, no column number, and no type modifier.
     return [name, 0, int16(0), oid, int16(byteCount), -1, int16(Number(isBinaryAt(formats, index)))]
   })

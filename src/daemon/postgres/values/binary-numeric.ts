@@ -10,6 +10,8 @@ const DECIMAL_COUNT_MAX = 400
 
 /** `text`: decimal digits without an exponent. */
 export function encodeNumeric(text: string): Buffer {
+  const special = Object.entries(SPECIAL_OF_SIGN).find(([, name]) => name === text)
+  if (special !== undefined) return Buffer.from(Uint16Array.of(0, 0, Number(special[0]), 0).buffer).swap16()
   const [whole, fraction = ''] = text.replace('-', '').split('.')
   const wholeCount = Math.ceil(whole.length / 4)
   const padded = whole.padStart(wholeCount * 4, '0') + fraction.padEnd(Math.ceil(fraction.length / 4) * 4, '0')

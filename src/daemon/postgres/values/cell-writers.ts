@@ -8,13 +8,15 @@ import { type ByteWriter, LOOP_LENGTH_MAX } from '../../http/encode/byte-writer.
 import { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeTwoDigits } from '../../http/encode/write-number.js'
 import { writeInt16, writeInt32 } from '../protocol/write-message.js'
 import { encodeNumeric } from './binary-numeric.js'
+import { encodePrinted } from './encode-printed.js'
 import { printDate, printFloat, printFloat4, printInterval, printTimestamp } from './print-value.js'
-import { EPOCH_DAYS, EPOCH_MICROS, INFINITE_DAYS, INFINITE_MICROS } from './types.js'
+import { offsetAt, printOffset, UTC, type Zone } from './time-zones.js'
+import { EPOCH_DAYS, EPOCH_MICROS, INFINITE_DAYS, INFINITE_MICROS, type ResultColumn } from './types.js'
 
 /** Appends the value of a row that is not NULL. */
 export type CellWriter = (out: ByteWriter, row: number) => void
 
-type Format = { readonly [T in SqlType]: (values: SqlValues[T]) => CellWriter }
+type Format = { readonly [T in SqlType]: (values: SqlValues[T], zone?: Zone) => CellWriter }
 
 const TEXT: Format = {
   bool: (values) => (out, row) => out.ascii(values[row] === 0 ? 'f' : 't'),
@@ -32,8 +34,8 @@ const TEXT: Format = {
   numeric: strings,
   text: strings,
   uuid: strings,
-  timestamptz: (values) => timestampTexts(values, '+00'),
-  timestamp: (values) => timestampTexts(values, ''),
+  timestamptz: (values, zone = UTC) => timestampTexts(values, zone),
+  timestamp: (values) => timestampTexts(values, null),
   date: (values) => (out, row) => out.ascii(printDate(values[row])),
   interval: (values) => (out, row) => out.ascii(printInterval(values[row])),
 }
@@ -62,9 +64,10 @@ const BINARY: Format = {
   },
 }
 
-export function cellWriterOf({ type, values }: SqlVector, isBinary: boolean): CellWriter {
-  const makeWriter = (isBinary ? BINARY : TEXT)[type] as (values: SqlValues[SqlType]) => CellWriter
-  return makeWriter(values)
+export function cellWriterOf({ type, values }: SqlVector, column: ResultColumn, isBinary: boolean): CellWriter {
+  if (isBinary && type !== column.type) return (out, row) => out.copy(encodePrinted(column.type, values[row] as string))
+  const makeWriter = (isBinary ? BINARY : TEXT)[type] as (values: SqlValues[SqlType], zone?: Zone) => CellWriter
+  return makeWriter(values, column.zone)
 }
 
 /** A 64-bit value is two words, the low one first. */
@@ -101,14 +104,28 @@ const MICROS_PER_DAY = 86_400e6
 /** From 1827 to 2112, microseconds are exact in a double, and so is their division into days. */
 const EXACT_MICROS_MAX = 2 ** 52
 
-/** Keeps the text of the day while rows stay within that day. */
-function timestampTexts(values: BigInt64Array, zone: '' | '+00'): CellWriter {
+/** Zones change their offset only at a full quarter of an hour. */
+const QUARTER_MICROS = 900e6
+
+/** Keeps the texts of the day and of the offset while they hold. A `zone` of null prints no offset. */
+function timestampTexts(values: BigInt64Array, zone: Zone | null): CellWriter {
   const words = wordsOf(values)
   let dayStart = Number.NaN
   let dayText = ''
+  let quarter = Number.NaN
+  let offsetMicros = zone?.kind === 'fixed' ? zone.offsetSeconds * 1e6 : 0
+  let offsetText = zone === null ? '' : printOffset(offsetMicros / 1e6)
   return (out, row) => {
-    const micros = words[2 * row + 1] * 2 ** 32 + (words[2 * row] >>> 0)
-    if (Math.abs(micros) > EXACT_MICROS_MAX) return out.ascii(printTimestamp(values[row], zone))
+    const moment = words[2 * row + 1] * 2 ** 32 + (words[2 * row] >>> 0)
+    const isExact = Math.abs(moment) <= EXACT_MICROS_MAX
+    if (Math.abs(moment) >= 2 ** 63) return out.ascii(printTimestamp(values[row], ''))
+    if (zone?.kind === 'named' && quarter !== Math.floor(moment / QUARTER_MICROS)) {
+      quarter = Math.floor(moment / QUARTER_MICROS)
+      offsetMicros = offsetAt(zone, values[row]) * 1e6
+      offsetText = printOffset(offsetMicros / 1e6)
+    }
+    if (!isExact) return out.ascii(printTimestamp(values[row] + BigInt(offsetMicros), offsetText))
+    const micros = moment + offsetMicros
     if (!(micros >= dayStart && micros < dayStart + MICROS_PER_DAY)) {
       const days = Math.floor(micros / MICROS_PER_DAY)
       dayStart = days * MICROS_PER_DAY
@@ -117,7 +134,7 @@ function timestampTexts(values: BigInt64Array, zone: '' | '+00'): CellWriter {
     out.ascii(dayText)
     out.reserve('00:00:00.000000'.length)
     out.length = writeClock(out.bytes, out.length, micros - dayStart)
-    out.ascii(zone)
+    out.ascii(offsetText)
   }
 }
 

@@ -3,8 +3,9 @@
 import type { SqlParameter, SqlType } from '../../../engine/index.js'
 import { decodeText, MessageBody } from '../protocol/message-body.js'
 import { statementError } from '../sql-state.js'
+import { printArrayText } from './array-text.js'
 import { decodeNumeric } from './binary-numeric.js'
-import { printDate, printFloat, printFloat4, printTimestamp } from './print-value.js'
+import { printClock, printDate, printFloat, printFloat4, printTimestamp } from './print-value.js'
 import { EPOCH_DAYS, EPOCH_MICROS, INFINITE_DAYS, INFINITE_MICROS, TYPES, typeOfOid } from './types.js'
 
 /** Each gets as many bytes as its type has. Null: they are no value of it. */
@@ -26,25 +27,39 @@ const BINARY = {
   },
   interval: (bytes) =>
     `${bytes.readInt32BE(12)} months ${bytes.readInt32BE(8)} days ${bytes.readBigInt64BE()} microseconds`,
-} satisfies Record<SqlType, (bytes: Buffer) => string | null>
+  time: (bytes) => printClock(bytes.readBigInt64BE()),
+  bytea: (bytes) => `\\x${bytes.toString('hex')}`,
+  regproc: decodeOid,
+  regclass: decodeOid,
+  regtype: decodeOid,
+  regnamespace: decodeOid,
+  regrole: decodeOid,
+} satisfies Record<keyof typeof TYPES, (bytes: Buffer) => string | null>
 
-/** With that of varchar[]. */
-const ARRAY_OIDS: ReadonlySet<number> = new Set([1015, ...Object.values(TYPES).map(({ arrayOid }) => arrayOid)])
+const OID_OF_OID = 26
+
+/** With those of name[], varchar[] and oid[]. */
+const ARRAY_OIDS: ReadonlySet<number> = new Set([
+  1003,
+  1015,
+  1028,
+  ...Object.values(TYPES).map(({ arrayOid }) => arrayOid),
+])
 
 export function decodeParameter(bytes: Buffer | null, oid: number, isBinary: boolean): SqlParameter {
   const text = bytes === null ? null : isBinary ? decodeBinary(bytes, oid) : decodeText(bytes)
   return { type: parameterTypeOf(oid), text }
 }
 
-/** A string takes the type of its place, so that a client can compare `time` with one. */
+/** A string takes the type of its place, so that a client can compare `time` with one. So does a type that the engine lacks. */
 export function parameterTypeOf(oid: number): SqlType | null {
   const type = typeOfOid(oid)
-  return type === 'text' ? null : type
+  return type === null || /^(text|time$|bytea|reg)/.test(type) ? null : (type as SqlType)
 }
 
 function decodeBinary(bytes: Buffer, oid: number): string {
   if (ARRAY_OIDS.has(oid)) return decodeArray(new MessageBody(bytes))
-  const type = typeOfOid(oid)
+  const type = oid === OID_OF_OID ? 'regclass' : typeOfOid(oid)
   if (type === null)
     throw statementError('featureNotSupported', `send the parameter of the type with OID ${oid} as text`)
   const { byteCount } = TYPES[type]
@@ -62,12 +77,16 @@ function decodeArray(body: MessageBody): string {
     throw statementError('featureNotSupported', 'an array parameter must have one dimension')
   }
   const [itemCount] = [body.int32(), body.int32()]
-  const items: string[] = []
+  const items: (string | null)[] = []
   while (items.length < itemCount) {
     const bytes = body.value()
-    items.push(bytes === null ? 'NULL' : `"${decodeBinary(bytes, oid).replace(/["\\]/g, '\\$&')}"`)
+    items.push(bytes && decodeBinary(bytes, oid))
   }
-  return `{${items.join(',')}}`
+  return printArrayText(items)
+}
+
+function decodeOid(bytes: Buffer): string {
+  return String(bytes.readUInt32BE())
 }
 
 function microsOf(bytes: Buffer): bigint {

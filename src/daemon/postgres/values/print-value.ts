@@ -33,7 +33,7 @@ export function printDate(days: number, time = ''): string {
 }
 
 /** `micros` since 1970. */
-export function printTimestamp(micros: bigint, zone: '' | '+00'): string {
+export function printTimestamp(micros: bigint, zone: string): string {
   if (micros >= INFINITE_MICROS || micros <= -INFINITE_MICROS) return micros > 0n ? 'infinity' : '-infinity'
   const ofDay = ((micros % DAY_MICROS) + DAY_MICROS) % DAY_MICROS
   return printDate(Number((micros - ofDay) / DAY_MICROS), ` ${printClock(ofDay)}${zone}`)
@@ -51,7 +51,7 @@ export function printInterval({ months, days, micros }: SqlInterval): string {
   return parts.join(' ')
 }
 
-function printClock(micros: bigint): string {
+export function printClock(micros: bigint): string {
   const seconds = micros / 1_000_000n
   const fraction = `.${pad(micros % 1_000_000n, 6)}`.replace(/\.?0*$/, '')
   return `${pad(seconds / 3600n, 2)}:${pad((seconds / 60n) % 60n, 2)}:${pad(seconds % 60n, 2)}${fraction}`

@@ -3,7 +3,7 @@
  * `| column count i16 | length i32 | value | length i32 | value | … |`, with the length -1 for NULL.
  */
 
-import { isValid, type SqlChunk, type SqlColumn, type SqlVector } from '../../../engine/index.js'
+import { isValid, type SqlChunk, type SqlVector } from '../../../engine/index.js'
 import type { ByteWriter } from '../../http/encode/byte-writer.js'
 import {
   beginMessage,
@@ -17,16 +17,18 @@ import {
 } from '../protocol/write-message.js'
 import type { CopyOptions } from '../statements/parse-copy.js'
 import { cellWriterOf } from './cell-writers.js'
+import type { ResultColumn } from './types.js'
 
 /** Returns the function that appends one row of the chunk. */
 export type RowWriter = (chunk: SqlChunk) => (out: ByteWriter, row: number) => void
 
 export function dataRows(
+  told: readonly ResultColumn[],
   formats: readonly number[],
   begin = (out: ByteWriter) => beginMessage(out, 'DataRow'),
 ): RowWriter {
   return ({ columns }) => {
-    const writers = columns.map((column, index) => cellWriterOf(column, isBinaryAt(formats, index)))
+    const writers = columns.map((column, index) => cellWriterOf(column, told[index], isBinaryAt(formats, index)))
     const validities = columns.map(({ validity }) => validity)
     return (out, row) => {
       const start = begin(out)
@@ -53,23 +55,23 @@ export interface CopyOut {
 }
 
 /** Writes what comes before the rows. */
-export function beginCopy(out: ByteWriter, columns: readonly SqlColumn[], options: CopyOptions): CopyOut {
+export function beginCopy(out: ByteWriter, columns: readonly ResultColumn[], options: CopyOptions): CopyOut {
   const format = Number(options.format === 'binary')
   writeMessage(out, 'CopyOutResponse', [
     Uint8Array.of(format),
     int16(columns.length),
     ...columns.map(() => int16(format)),
   ])
-  if (options.format === 'binary') return binaryCopy(out)
+  if (options.format === 'binary') return binaryCopy(out, columns)
   if (options.hasHeader) {
     const names = columns.map(({ name }): SqlVector => ({ type: 'text', values: [name], validity: null }))
-    textLines({ ...options, isAlwaysQuoted: false })({ rowCount: 1, columns: names })(out, 0)
+    textLines(columns, { ...options, isAlwaysQuoted: false })({ rowCount: 1, columns: names })(out, 0)
   }
-  return { writer: textLines(options), end: () => writeMessage(out, 'CopyDone') }
+  return { writer: textLines(columns, options), end: () => writeMessage(out, 'CopyDone') }
 }
 
 /** Drivers expect the header and the first row in one message. */
-function binaryCopy(out: ByteWriter): CopyOut {
+function binaryCopy(out: ByteWriter, columns: readonly ResultColumn[]): CopyOut {
   let isFirst = true
   const begin = (): number => {
     const start = beginMessage(out, 'CopyData')
@@ -83,14 +85,14 @@ function binaryCopy(out: ByteWriter): CopyOut {
     endMessage(out, start)
     writeMessage(out, 'CopyDone')
   }
-  return { writer: dataRows([1], begin), end }
+  return { writer: dataRows(columns, [1], begin), end }
 }
 
-function textLines(options: CopyOptions): RowWriter {
+function textLines(told: readonly ResultColumn[], options: CopyOptions): RowWriter {
   const { delimiter, nullText } = options
   const protect = options.format === 'csv' ? csvQuoter(options) : textEscaper(options)
   return ({ columns }) => {
-    const writers = columns.map((column) => cellWriterOf(column, false))
+    const writers = columns.map((column, index) => cellWriterOf(column, told[index], false))
     return (out, row) => {
       const start = beginMessage(out, 'CopyData')
       for (let index = 0; index < writers.length; index++) {

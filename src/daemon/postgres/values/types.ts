@@ -1,6 +1,7 @@
 /** PostgreSQL's types of results and parameters, as its `pg_type` has them. */
 
 import type { SqlType } from '../../../engine/index.js'
+import type { Zone } from './time-zones.js'
 
 export interface PostgresType {
   readonly oid: number
@@ -26,16 +27,38 @@ export const TYPES = {
   timestamp: { oid: 1114, arrayOid: 1115, byteCount: 8, title: 'timestamp without time zone', category: 'D' },
   date: { oid: 1082, arrayOid: 1182, byteCount: 4, title: 'date', category: 'D' },
   interval: { oid: 1186, arrayOid: 1187, byteCount: 16, title: 'interval', category: 'T' },
-} as const satisfies Record<SqlType, PostgresType>
+  time: { oid: 1083, arrayOid: 1183, byteCount: 8, title: 'time without time zone', category: 'D' },
+  bytea: { oid: 17, arrayOid: 1001, byteCount: -1, title: 'bytea', category: 'U' },
+  regproc: { oid: 24, arrayOid: 1008, byteCount: 4, title: 'regproc', category: 'N' },
+  regclass: { oid: 2205, arrayOid: 2210, byteCount: 4, title: 'regclass', category: 'N' },
+  regtype: { oid: 2206, arrayOid: 2211, byteCount: 4, title: 'regtype', category: 'N' },
+  regnamespace: { oid: 4089, arrayOid: 4090, byteCount: 4, title: 'regnamespace', category: 'N' },
+  regrole: { oid: 4096, arrayOid: 4097, byteCount: 4, title: 'regrole', category: 'N' },
+} as const satisfies Record<SqlType, PostgresType> & Record<string, PostgresType>
 
-const TYPE_OF_OID: ReadonlyMap<number, SqlType> = new Map([
-  ...Object.entries(TYPES).map(([name, { oid }]) => [oid, name as SqlType] as const),
+/** The engine returns a value as text when it lacks its type. */
+export type ResultType = keyof typeof TYPES | `${keyof typeof TYPES}[]`
+
+export interface ResultColumn {
+  readonly name: string
+  readonly type: ResultType
+  /** In which a `timestamptz` is printed. Absent: UTC. */
+  readonly zone?: Zone
+}
+
+export function describeType(type: ResultType): Pick<PostgresType, 'oid' | 'byteCount'> {
+  const item = TYPES[type.replace('[]', '') as keyof typeof TYPES]
+  return type.endsWith('[]') ? { oid: item.arrayOid, byteCount: -1 } : item
+}
+
+const TYPE_OF_OID: ReadonlyMap<number, keyof typeof TYPES> = new Map([
+  ...Object.entries(TYPES).map(([name, { oid }]) => [oid, name as keyof typeof TYPES] as const),
   // name, bpchar, varchar
   ...[19, 1042, 1043].map((oid) => [oid, 'text'] as const),
 ])
 
 /** Null for 0, with which a client leaves a parameter's type open, and for types that the server does not have. */
-export function typeOfOid(oid: number): SqlType | null {
+export function typeOfOid(oid: number): keyof typeof TYPES | null {
   return TYPE_OF_OID.get(oid) ?? null
 }
 

@@ -3,24 +3,44 @@
  * triggers and policies with functions and columns that DuckDB does not have, so such a query is replaced by its column names.
  */
 
-import { quoteIdentifier } from '../../../engine/index.js'
 import { isIdentifier, keywordOf, splitAt, type Token } from '../statements/scan-tokens.js'
-import { clauseOf, implicitName, selectItems } from './select-list.js'
+import { clauseOf, implicitName, selectItems } from '../statements/select-list.js'
+import { type CatalogDefinition, findCatalogTable } from './catalog-tables.js'
+import type { SessionFacts } from './session-facts.js'
 
 /** Whether the name of an always empty table begins at `index`. */
 type EmptyTableTest = (tokens: readonly Token[], index: number) => boolean
 
 const AGGREGATE = /^(count|sum|avg|min|max|every|first|last|list|any_value|bool_\w+|\w+_agg)$/
 
-/** A query without rows that has the same columns; null when the query may have rows. */
-export function replaceEmptyQuery(tokens: readonly Token[], isEmptyTable: EmptyTableTest): string | null {
+/** The names of its columns; null when the query may have rows. */
+export function emptyQueryNames(tokens: readonly Token[], facts: SessionFacts): string[] | null {
+  const isEmptyTable: EmptyTableTest = (from, index) => {
+    const found = catalogTableAt(from, index, facts)
+    return found !== null && found.table.rows === undefined
+  }
   if (!isEmpty(tokens, isEmptyTable)) return null
   const names = selectItems(tokens)?.map((item) => {
     const last = item.at(-1)
     return implicitName(item) ?? (isIdentifier(last) ? last.value : '?column?')
   })
-  if (names === undefined || names.length === 0) return null
-  return `SELECT ${names.map((name) => `NULL AS ${quoteIdentifier(name)}`).join(', ')} WHERE false`
+  return names === undefined || names.length === 0 ? null : names
+}
+
+/** The catalog table whose name begins at `at`. */
+export function catalogTableAt(
+  tokens: readonly Token[],
+  at: number,
+  facts: SessionFacts,
+): { name: string; table: CatalogDefinition; end: number } | null {
+  const path = keywordOf(tokens[at + 1]) === '.' ? [tokens[at], tokens[at + 2]] : [tokens[at]]
+  const table = path.every(isIdentifier)
+    ? findCatalogTable(
+        path.map(({ value }) => value),
+        facts,
+      )
+    : undefined
+  return table === undefined ? null : { name: path[path.length - 1].value, table, end: at + 2 * path.length - 1 }
 }
 
 function isEmpty(tokens: readonly Token[], isEmptyTable: EmptyTableTest): boolean {

@@ -4,7 +4,9 @@
  */
 
 import { TYPES } from '../values/types.js'
-import { CATALOG_OID, oidOf, type SessionFacts, USER_OID } from './session-facts.js'
+import { PROCEDURE_KINDS, procedureOf } from './catalog-types.js'
+import { KEYWORDS } from './keywords.js'
+import { CATALOG_OID, oidOf, type SessionFacts, tableKey, USER_OID } from './session-facts.js'
 
 export interface CatalogDefinition {
   /** `name:type` in the order of a row's values, with a space between two. A name without a type is text. */
@@ -12,6 +14,8 @@ export interface CatalogDefinition {
   readonly rows?: (facts: SessionFacts) => readonly (readonly unknown[])[]
   /** More columns, as a select list over those above. */
   readonly derived?: string
+  /** The columns of the type `regproc`. They have the name of a function. */
+  readonly procedures?: readonly string[]
 }
 
 function tablesOf(facts: SessionFacts) {
@@ -78,11 +82,13 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
         NULL::text[] attoptions, NULL::text[] attfdwoptions`,
     },
     pg_type: {
-      columns: 'oid:int typname typlen:smallint typcategory typelem:int typarray:int typinput',
+      columns:
+        'oid:int typname typlen:smallint typcategory typelem:int typarray:int typinput typoutput typreceive typsend',
+      procedures: ['typinput', 'typoutput', 'typreceive', 'typsend'],
       rows: () =>
         Object.entries(TYPES).flatMap(([name, { oid, arrayOid, byteCount, category }]) => [
-          [oid, name, byteCount, category, 0, arrayOid, `${name}in`],
-          [arrayOid, `_${name}`, -1, 'A', oid, 0, 'array_in'],
+          [oid, name, byteCount, category, 0, arrayOid, ...PROCEDURE_KINDS.map((kind) => procedureOf(name, kind))],
+          [arrayOid, `_${name}`, -1, 'A', oid, 0, ...PROCEDURE_KINDS.map((kind) => procedureOf('array', kind))],
         ]),
       derived: `${CATALOG_OID} typnamespace, ${USER_OID} typowner, 'b' typtype, true typisdefined, ',' typdelim, 0 typrelid,
         false typnotnull, 0 typbasetype, -1 typtypmod, 0 typndims, 0 typcollation, NULL::text typdefault, NULL::text[] typacl`,
@@ -168,6 +174,28 @@ export const INFORMATION_SCHEMA: ReadonlyMap<string, CatalogDefinition> = new Ma
     referential_constraints: { columns: `${CONSTRAINT_NAME} unique_constraint_name update_rule delete_rule` },
   }),
 )
+
+/** Functions whose rows are those of a table. */
+export const TABLE_FUNCTIONS: ReadonlyMap<string, CatalogDefinition> = new Map([
+  ['pg_show_all_settings', PG_CATALOG.get('pg_settings')!],
+  [
+    'pg_get_keywords',
+    {
+      columns: 'word catcode',
+      rows: () => Object.entries(KEYWORDS).flatMap(([code, words]) => words.map((word) => [word, code])),
+    },
+  ],
+])
+
+/** `path` has a name, or a schema and a name. A measurement hides the catalog table of its name, unless the path says `pg_catalog`. */
+export function findCatalogTable(path: readonly string[], facts: SessionFacts): CatalogDefinition | undefined {
+  const [name, schema] = path.toReversed()
+  if (schema !== undefined)
+    return (schema === 'pg_catalog' ? PG_CATALOG : schema === 'information_schema' ? INFORMATION_SCHEMA : null)?.get(
+      name,
+    )
+  return PG_CATALOG.has(name) && !facts.tables().has(tableKey(facts.schema, name)) ? PG_CATALOG.get(name) : undefined
+}
 
 /** The query of a table. `rows`: SQL for the JSON text of its rows. */
 export function compileTable({ columns, derived }: CatalogDefinition, rows: string): string {

@@ -1,17 +1,17 @@
 /**
- * Translates a SELECT of a PostgreSQL client for the engine. Most statements stay as they are. A catalog table becomes a common table
+ * Translates a SELECT of a PostgreSQL client in DuckDB's dialect. Most statements stay as they are. A catalog table becomes a common table
  * expression whose rows are one more parameter. The result is still a client's text to the engine, so its privileges, its limits and
  * its list of allowed functions hold for all of it.
  */
 
 import type { SqlParameter } from '../../../engine/index.js'
+import { KEYWORD_FUNCTIONS } from '../catalog/catalog-functions.js'
+import { compileTable } from '../catalog/catalog-tables.js'
+import type { SessionFacts } from '../catalog/session-facts.js'
 import { statementError } from '../sql-state.js'
 import { keywordOf, scanTokens, type Token } from '../statements/scan-tokens.js'
-import { compileTable } from './catalog-tables.js'
-import { KEYWORD_FUNCTIONS } from './postgres-functions.js'
+import { implicitName, selectItems } from '../statements/select-list.js'
 import { Rewriter } from './rewriter.js'
-import { implicitName, selectItems } from './select-list.js'
-import type { SessionFacts } from './session-facts.js'
 
 export interface TranslatedSelect {
   readonly text: string
@@ -28,8 +28,7 @@ const PARAMETER_COUNT_MAX = 65_535
 /** `given` may lack parameters, and their values, when the statement is only described. */
 export function translateSelect(source: string, given: readonly SqlParameter[], facts: SessionFacts): TranslatedSelect {
   const tokens = scanTokens(source)
-  const ownCount = parametersIn(tokens).reduce((count, { value }) => Math.max(count, Number(value)), 0)
-  if (ownCount > PARAMETER_COUNT_MAX) throw statementError('programLimit', `there is no parameter $${ownCount}`)
+  const ownCount = parameterCountOf(tokens)
   const all = Array.from({ length: ownCount }, (_, index) => given[index] ?? { type: null, text: null })
   const rewriter = new Rewriter(source, all, facts)
   const body = rewriter.print(tokens)
@@ -47,6 +46,13 @@ export function translateSelect(source: string, given: readonly SqlParameter[], 
       .map((_, at) => ({ index: indexOf.get(at + 1) ?? -1, isArray: rewriter.arrayIndexes.has(at) })),
     names: namesOf(tokens),
   }
+}
+
+/** The number of the highest parameter. */
+export function parameterCountOf(tokens: readonly Token[]): number {
+  const count = parametersIn(tokens).reduce((max, { value }) => Math.max(max, Number(value)), 0)
+  if (count > PARAMETER_COUNT_MAX) throw statementError('programLimit', `there is no parameter $${count}`)
+  return count
 }
 
 function parametersIn(tokens: readonly Token[], found: Token[] = []): Token[] {

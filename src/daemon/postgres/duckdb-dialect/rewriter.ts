@@ -4,20 +4,14 @@
  */
 
 import { quoteIdentifier, quoteString, type SqlParameter } from '../../../engine/index.js'
+import { catalogTableAt, emptyQueryNames } from '../catalog/always-empty.js'
+import { CASTS, type CallContext, FUNCTIONS, KEYWORD_FUNCTIONS, type Operand } from '../catalog/catalog-functions.js'
+import { type CatalogDefinition, PG_CATALOG } from '../catalog/catalog-tables.js'
+import type { SessionFacts } from '../catalog/session-facts.js'
+import { expandFormat } from '../postgresql-dialect/functions/expand-format.js'
 import { statementError } from '../sql-state.js'
 import { isIdentifier, keywordOf, splitAt, type Token } from '../statements/scan-tokens.js'
-import { replaceEmptyQuery } from './always-empty.js'
-import { type CatalogDefinition, INFORMATION_SCHEMA, PG_CATALOG } from './catalog-tables.js'
-import {
-  CASTS,
-  type CallContext,
-  expandFormat,
-  FUNCTIONS,
-  KEYWORD_FUNCTIONS,
-  type Operand,
-} from './postgres-functions.js'
-import { clauseAt } from './select-list.js'
-import { type SessionFacts, tableKey } from './session-facts.js'
+import { clauseAt } from '../statements/select-list.js'
 
 /** SQL that replaces the tokens from some index up to `end`. */
 interface Piece extends Operand {
@@ -26,11 +20,6 @@ interface Piece extends Operand {
 
 /** A few characters of a call can become a thousand. */
 const GROWTH_MAX = 2 ** 20
-
-const CATALOGS: ReadonlyMap<string, ReadonlyMap<string, CatalogDefinition>> = new Map([
-  ['pg_catalog', PG_CATALOG],
-  ['information_schema', INFORMATION_SCHEMA],
-])
 
 /** DuckDB's `~` matches the whole string, and PostgreSQL's any part of it. */
 const FLAGS_OF_MATCH: Readonly<Record<string, string>> = { '~': 's', '~*': 'si', '!~': 's', '!~*': 'si' }
@@ -63,11 +52,9 @@ export class Rewriter implements CallContext {
 
   /** Keeps the blanks and comments between tokens. `isJoin`: they are tables in parentheses. */
   print(tokens: readonly Token[], isJoin = false): string {
-    const empty = replaceEmptyQuery(tokens, (from, index) => {
-      const found = this.#catalogTableAt(from, index)
-      return found !== null && found.table.rows === undefined
-    })
-    if (empty !== null) return empty
+    const names = emptyQueryNames(tokens, this.facts)
+    if (names !== null)
+      return `SELECT ${names.map((name) => `NULL AS ${quoteIdentifier(name)}`).join(', ')} WHERE false`
     let sql = ''
     let clause = isJoin ? 'from' : ''
     for (let at = 0; at < tokens.length; ) {
@@ -83,7 +70,7 @@ export class Rewriter implements CallContext {
   }
 
   #relation(tokens: readonly Token[], at: number): Piece | null {
-    const found = this.#catalogTableAt(tokens, at)
+    const found = catalogTableAt(tokens, at, this.facts)
     if (found !== null) {
       const alias = aliasIndex(tokens, found.end) === null ? ` AS ${quoteIdentifier(found.name)}` : ''
       return piece(this.table(found.name, found.table) + alias, found.end)
@@ -98,21 +85,6 @@ export class Rewriter implements CallContext {
     const call = name + this.#token(tokens[nameAt + 1])
     const alias = this.#token(tokens[aliasAt])
     return piece(`${name === 'string_to_array' ? `(SELECT ${call})` : call} AS ${alias}(${alias})`, aliasAt + 1)
-  }
-
-  /** A measurement hides the catalog table of its name, unless the statement says `pg_catalog`. */
-  #catalogTableAt(
-    tokens: readonly Token[],
-    at: number,
-  ): { name: string; table: CatalogDefinition; end: number } | null {
-    const isQualified = keywordOf(tokens[at + 1]) === '.'
-    const last = tokens[isQualified ? at + 2 : at]
-    if (!isIdentifier(last)) return null
-    const name = last.value
-    const table = (isQualified ? CATALOGS.get(tokens[at].value) : PG_CATALOG)?.get(name)
-    if (table === undefined) return null
-    const isHidden = !isQualified && this.facts.tables().has(tableKey(this.facts.schema, name))
-    return isHidden ? null : { name, table, end: at + (isQualified ? 3 : 1) }
   }
 
   #operator(tokens: readonly Token[], at: number): Piece | null {
@@ -182,13 +154,15 @@ export class Rewriter implements CallContext {
     if (before === 'as') return null
     const group = tokens[at + 1]
     if (group?.kind !== 'group' || group.value !== '(') {
-      const expansion = Object.hasOwn(KEYWORD_FUNCTIONS, name) ? KEYWORD_FUNCTIONS[name] : undefined
+      // In a statement with a table, `user` may be a column.
+      const keyword = name === 'user' && !/\b(from|as)\b/i.test(this.#source) ? 'current_user' : name
+      const expansion = Object.hasOwn(KEYWORD_FUNCTIONS, keyword) ? KEYWORD_FUNCTIONS[keyword] : undefined
       return expansion === undefined ? null : this.#expanded(expansion([], this), 0, at + 1)
     }
     const { items } = group
     const cast = name === 'cast' && keywordOf(items.at(-2)) === 'as' ? castTo(items[items.length - 1]) : undefined
-    const isFormat = name === 'format' && items[0]?.kind === 'string' && /%[sIL]/.test(items[0].value)
-    const expansion = cast ?? (isFormat ? expandFormat : FUNCTIONS.get(name))
+    const isFormat = name === 'format' && items[0]?.kind === 'string' && /%[-\d$*]*[sIL]/.test(items[0].value)
+    const expansion = cast ?? (isFormat ? format : FUNCTIONS.get(name)?.expand)
     if (expansion === undefined) return null
     const lists = cast === undefined ? splitAt(items, ',') : [items.slice(0, -2)]
     const operands = (lists.length === 0 ? [[]] : lists).map((list) => {
@@ -235,6 +209,11 @@ export class Rewriter implements CallContext {
     if (this.#growth > GROWTH_MAX)
       throw statementError('programLimit', 'the statement is too long with its arrays and catalog functions')
   }
+}
+
+function format([pattern, ...values]: readonly Operand[]): string {
+  const operands = values.map(({ sql }) => ({ text: () => `(${sql})::text`, integer: () => `(${sql})::int` }))
+  return expandFormat(pattern.constant ?? '', operands, quoteString)
 }
 
 function piece(sql: string, end: number): Piece {

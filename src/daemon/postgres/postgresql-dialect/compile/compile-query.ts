@@ -1,0 +1,164 @@
+/** Compiles a query: WITH, set operations, VALUES, and the clauses that apply to their result. */
+
+import { placedError, withPlace } from '../placed-error.js'
+import type { Definition, Expression, Query, Select, SetOperation, Values } from '../syntax/syntax-tree.js'
+import { castValue } from '../types/cast-value.js'
+import { unify } from '../types/common-type.js'
+import { toShape } from '../types/numeric.js'
+import { isInteger, NUMBER_TYPES, titleOf, type Value, withSql } from '../types/value.js'
+import { asKnown, compileExpression } from './compile-expression.js'
+import { compileSelect } from './compile-select.js'
+import { type CompiledQuery, innerScope, type Output, type Scope, scopesOf } from './scope.js'
+
+export function compileQuery(
+  { definitions, body, order, limit, offset }: Query,
+  outer: Scope,
+  isResult = false,
+): CompiledQuery {
+  const defined = new Map<string, CompiledQuery>()
+  const scope = innerScope(outer, { definitions: defined })
+  const prefix = `with ${[...scopesOf(scope)].length}`
+  const list = definitions.map((definition, index) =>
+    compileDefinition(definition, `"${prefix} ${index}"`, defined, scope),
+  )
+  const isSorted = 'all' in order || order.length > 0
+  const { sql, columns } =
+    body.kind === 'select'
+      ? compileSelect(body, order, scope, isResult)
+      : isSorted
+        ? sortResult(compileBody(body, scope), order, scope)
+        : compileBody(body, scope)
+  const start =
+    list.length === 0
+      ? ''
+      : `WITH ${definitions.some(({ mayRecurse }) => mayRecurse) ? 'RECURSIVE ' : ''}${list.join(', ')} `
+  return { columns, sql: `${start}${sql}${printCount('LIMIT', limit, scope)}${printCount('OFFSET', offset, scope)}` }
+}
+
+/** The SQL is a plain SELECT or a set operation. */
+function compileBody(body: Query['body'], scope: Scope): CompiledQuery {
+  return scope.statement.step(() => {
+    if (body.kind === 'select') return compileSelect(body, [], scope, false)
+    if (body.kind !== 'query')
+      return body.kind === 'set' ? compileSetOperation(body, scope) : compileValues(body, scope)
+    const { sql, columns } = compileQuery(body, scope)
+    return { columns, sql: `SELECT * FROM (${sql})` }
+  })
+}
+
+function compileDefinition(
+  { name, columns: names, query, mayRecurse }: Definition,
+  alias: string,
+  defined: Map<string, CompiledQuery>,
+  scope: Scope,
+): string {
+  const define = ({ columns }: CompiledQuery): void => {
+    if (names.length > columns.length)
+      throw placedError('42P10', `WITH query "${name}" has fewer columns than its list names`)
+    defined.set(name, {
+      sql: alias,
+      columns: columns.map((column, index) => ({ ...column, name: names[index] ?? column.name })),
+    })
+  }
+  const { body } = query
+  if (!mayRecurse || body.kind !== 'set' || !mentions(body.right, name)) {
+    const compiled = compileQuery(query, scope)
+    define(compiled)
+    return `${alias} AS (${compiled.sql})`
+  }
+  // The scale of a numeric may grow with each round.
+  const first = convert(compileBody(body.left, scope), (value) =>
+    value.type === 'numeric' ? toShape(value, { type: 'numeric', isLoose: true }) : asKnown(value),
+  )
+  define(first)
+  const next = convert(requireWidth(compileBody(body.right, scope), first, body.name), (value, index) => {
+    const [, alike] = unify([withSql(first.columns[index], ''), value], body.name, scope.statement)
+    if (alike.type === first.columns[index].type) return alike
+    throw placedError(
+      '42804',
+      `recursive query "${name}" column ${index + 1} has type ${titleOf(first.columns[index].type)} in non-recursive term but type ${titleOf(alike.type)} overall`,
+    )
+  })
+  return `${alias} AS ((${first.sql}) ${body.name} (${next.sql}))`
+}
+
+/** Whether a tree has a table of this name. */
+function mentions(node: unknown, name: string): boolean {
+  if (typeof node !== 'object' || node === null) return false
+  if ('kind' in node && node.kind === 'table' && 'path' in node) return String(node.path) === name
+  return Object.values(node).some((child) => mentions(child, name))
+}
+
+function compileSetOperation({ name, left, right }: SetOperation, scope: Scope): CompiledQuery {
+  const first = compileBody(left, scope)
+  const second = requireWidth(compileBody(right, scope), first, name)
+  const pairs = first.columns.map((_, index) =>
+    unify([valueAt(first, index), valueAt(second, index)], name.split(' ')[0], scope.statement),
+  )
+  const [a, b] = [first, second].map((side, at) => convert(side, (_, index) => pairs[index][at]))
+  // A chain of the same operation stays flat, so that a long one is not deep.
+  const isChain = left.kind === 'set' && left.name === name && a.sql === first.sql
+  return { columns: a.columns, sql: `${isChain ? a.sql : `(${a.sql})`} ${name} (${b.sql})` }
+}
+
+function requireWidth(query: CompiledQuery, other: CompiledQuery, operation: string): CompiledQuery {
+  if (query.columns.length === other.columns.length) return query
+  throw placedError('42601', `each ${operation.split(' ')[0]} query must have the same number of columns`)
+}
+
+/** A literal without a type can still get one. */
+function valueAt({ columns }: CompiledQuery, index: number): Value {
+  const column = columns[index]
+  const value = withSql(column, `_part.c${index + 1}`)
+  return column.type === 'unknown' ? { ...value, constant: column.constant, parameter: column.parameter } : value
+}
+
+function convert(query: CompiledQuery, change: (value: Value, index: number) => Value): CompiledQuery {
+  const values = query.columns.map((_, index) => change(valueAt(query, index), index))
+  const columns = values.map((value, index): Output => ({ ...withSql(value, ''), name: query.columns[index].name }))
+  if (values.every(({ sql }, index) => sql === valueAt(query, index).sql)) return { columns, sql: query.sql }
+  return {
+    columns,
+    sql: `SELECT ${values.map(({ sql }, index) => `${sql} AS c${index + 1}`).join(', ')} FROM (${query.sql}) AS _part`,
+  }
+}
+
+function compileValues({ rows }: Values, scope: Scope): CompiledQuery {
+  if (rows.some((row) => row.length !== rows[0].length || row.length === 0))
+    throw placedError('42601', 'VALUES lists must all be the same length')
+  const columns = rows[0].map(({ at }, index) =>
+    withPlace(at, () =>
+      unify(
+        rows.map((row) => compileExpression(row[index], scope)),
+        'VALUES',
+        scope.statement,
+      ),
+    ),
+  )
+  const list = rows.map((_, row) => `(${columns.map((values) => values[row].sql).join(', ')})`)
+  return {
+    columns: columns.map(([first], index) => ({ ...first, name: `column${index + 1}` })),
+    sql: `SELECT * FROM (VALUES ${list.join(', ')}) AS _values(${columns.map((_, index) => `c${index + 1}`).join(', ')})`,
+  }
+}
+
+/** As `SELECT * FROM (query) ORDER BY …`. */
+function sortResult(query: CompiledQuery, order: Query['order'], outer: Scope): CompiledQuery {
+  const scope = innerScope(outer, { definitions: new Map([['', { ...query, sql: `(${query.sql})` }]]) })
+  const select: Select = {
+    kind: 'select',
+    items: [{ kind: 'star', at: 0, path: [], excluded: [] }],
+    from: [{ kind: 'table', at: 0, path: [''], alias: null }],
+    windows: new Map(),
+    ...{ distinct: null, where: null, groups: null, having: null, qualify: null },
+  }
+  return compileSelect(select, order, scope, false)
+}
+
+function printCount(keyword: string, expression: Expression | null, scope: Scope): string {
+  if (expression === null) return ''
+  const value = compileExpression(expression, scope)
+  if (value.type !== 'unknown' && !NUMBER_TYPES.includes(value.type))
+    throw placedError('42804', `argument of ${keyword} must be type bigint`, expression.at)
+  return ` ${keyword} ${isInteger(value.type) ? value.sql : withPlace(expression.at, () => castValue(value, 'int8', scope.statement)).sql}`
+}

@@ -1,0 +1,157 @@
+/** PostgreSQL's aggregates and window functions. */
+
+import { placedError } from '../placed-error.js'
+import { daysOf, intervalOf, microsOf, monthsOf, spanOf } from '../time/time-sql.js'
+import { castValue } from '../types/cast-value.js'
+import { unify } from '../types/common-type.js'
+import type { Context } from '../types/context.js'
+import { divide, exact, inexact, ofUnits, toDouble, WIDTH_MAX } from '../types/numeric.js'
+import { failIf, fill } from '../types/sql-template.js'
+import { arrayOf, isInteger, typed, type Value, withSql } from '../types/value.js'
+import { type Body, type Functions, type Invocation, refused, withConstants } from './overloads.js'
+import { scaleInterval } from './time-functions.js'
+
+const INTEGERS = 'int2 int4 int8'
+
+/** A literal without a type is a string here. */
+const known = (value: Value, context: Context) => (value.type === 'unknown' ? castValue(value, 'text', context) : value)
+
+function sumOfNumbers(value: Value, call: Invocation): Value {
+  const sum = call.aggregate('sum', value.sql)
+  if (isInteger(value.type)) return ofUnits(sum, WIDTH_MAX, 0)
+  return value.digits === undefined
+    ? inexact(sum)
+    : { ...exact(sum, WIDTH_MAX, value.digits.scale), isPadded: value.isPadded }
+}
+
+/** DuckDB has no sum of intervals. Each part is summed alone, so DISTINCT cannot apply. */
+function sumOfIntervals({ sql }: Value, call: Invocation): string {
+  const [months, days, micros] = [monthsOf, daysOf, microsOf].map((part) => call.aggregate('sum', part(sql)))
+  if (months.startsWith('sum(DISTINCT'))
+    throw placedError('0A000', 'DISTINCT is not supported for intervals: use a subquery with SELECT DISTINCT')
+  return intervalOf(months, days, micros)
+}
+
+const extreme =
+  (name: 'min' | 'max'): Body =>
+  ([value], call) =>
+    withSql(value, call.aggregate(name, value.sql))
+const ORDERED_TYPES = `${INTEGERS} numeric float4 float8 text date time timestamp timestamptz array`
+
+/** DuckDB gives NaN where PostgreSQL gives NULL. */
+const unlessNan = (name: string) => `nullif(${name}{$1; $2}, 'NaN'::DOUBLE)`
+
+function statistics(names: string, duckdbName: string): Functions {
+  return {
+    [`${names}(T) float8 for float4 float8`]: `${duckdbName}{$1::DOUBLE}`,
+    [`${names}(T) numeric for ${INTEGERS} numeric`]: `${duckdbName}{$1::DOUBLE}`,
+  }
+}
+
+export const AGGREGATES: Functions = {
+  'count() int8': (_, call) => typed('int8', call.aggregate('count', '*')),
+  'count(any) int8': ([{ sql }], call) => typed('int8', call.aggregate('count', sql)),
+  'sum(T) int8 for int2 int4': 'sum{$1}',
+  'sum(T) numeric for int8 numeric': ([value], call) => sumOfNumbers(value, call),
+  'sum(T) T for float4 float8': 'sum{$1}',
+  'sum(interval) interval': ([value], call) => sumOfIntervals(value, call),
+  [`avg(T) numeric for ${INTEGERS} numeric`]: ([value], call) => {
+    if (!isInteger(value.type) && value.digits === undefined) return call.aggregate('avg', toDouble(value))
+    return divide(sumOfNumbers(value, call), ofUnits(call.aggregate('count', value.sql), 19, 0))
+  },
+  'avg(T) float8 for float4 float8': 'avg{$1}',
+  'avg(interval) interval': ([value], call) =>
+    scaleInterval(sumOfIntervals(value, call), '/', `nullif(${call.aggregate('count', value.sql)}, 0)::DOUBLE`),
+  [`min(T) same for ${ORDERED_TYPES}`]: extreme('min'),
+  [`max(T) same for ${ORDERED_TYPES}`]: extreme('max'),
+  'min(interval) same': `arg_min{$1; ${spanOf('$1')}}`,
+  'max(interval) same': `arg_max{$1; ${spanOf('$1')}}`,
+  'array_agg(any) any': ([given], call) => {
+    const value = known(given, call)
+    return arrayOf(value, call.aggregate('array_agg', value.sql))
+  },
+  'string_agg(text, text) text': ([value, separator], call) => {
+    if (separator.constant === undefined) throw placedError('0A000', 'the separator must be a literal or a parameter')
+    return call.aggregate('string_agg', value.sql, separator.constant === null ? "''" : separator.sql)
+  },
+  [`bit_and(T) T for ${INTEGERS}`]: 'bit_and{$1}',
+  [`bit_or(T) T for ${INTEGERS}`]: 'bit_or{$1}',
+  [`bit_xor(T) T for ${INTEGERS}`]: 'bit_xor{$1}',
+  'bool_and every(bool) bool': 'bool_and{$1}',
+  'bool_or(bool) bool': 'bool_or{$1}',
+  ...statistics('stddev stddev_samp', 'stddev_samp'),
+  ...statistics('stddev_pop', 'stddev_pop'),
+  ...statistics('variance var_samp', 'var_samp'),
+  ...statistics('var_pop', 'var_pop'),
+  ...Object.fromEntries(
+    'corr covar_pop covar_samp regr_avgx regr_avgy regr_intercept regr_r2 regr_slope regr_sxx regr_sxy regr_syy'
+      .split(' ')
+      .map((name) => [`${name}(float8, float8) float8`, unlessNan(name)]),
+  ),
+  'regr_count(float8, float8) int8': 'regr_count{$1; $2}',
+}
+
+/** `isList`: the operand is an array of fractions. */
+const percentile = (name: string, isList: boolean): Body =>
+  withConstants('the fraction', [0], isList ? 'float8[]' : 'float8', ([text], [fractions, given], call) => {
+    const value = known(given, call)
+    const isValid = text
+      .replace(/[{}"]/g, '')
+      .split(',')
+      .every((each) => Number(each) >= 0 && Number(each) <= 1 && each.trim() !== '')
+    if (!isValid) throw placedError('22003', `percentile value ${text} is not between 0 and 1`)
+    const sql = call.aggregate(name, fractions.sql)
+    return isList ? arrayOf(value, sql) : withSql(value, sql)
+  })
+
+/** The last operand is the expression of WITHIN GROUP. */
+export const ORDERED_SET_AGGREGATES: Functions = {
+  'mode(any) any': ([value], call) => withSql(known(value, call), call.aggregate('mode', known(value, call).sql)),
+  'percentile_cont(T, interval) interval for float8 float8[]': refused(
+    'write make_interval(secs => percentile_cont(…) WITHIN GROUP (ORDER BY extract(epoch FROM …)))',
+  ),
+  'percentile_cont(float8, float8) float8': percentile('percentile_cont', false),
+  'percentile_cont(float8[], float8) float8[]': percentile('percentile_cont', true),
+  'percentile_disc(float8, any) any': percentile('percentile_disc', false),
+  'percentile_disc(float8[], any) any': percentile('percentile_disc', true),
+}
+
+const positive = (name: string, sql: string) =>
+  fill(failIf('$1 <= 0', '22014', `argument of ${name} must be greater than zero`, '$1'), sql)
+
+const shifted =
+  (name: string): Body =>
+  ([given, offset, fallback], call) => {
+    const [value, other] = fallback === undefined ? [known(given, call)] : unify([given, fallback], name, call)
+    const sql = call.aggregate(name, ...[value, offset, other].flatMap((each) => each?.sql ?? []))
+    return withSql(
+      value,
+      offset === undefined || typeof offset.constant === 'string'
+        ? sql
+        : `(CASE WHEN ${offset.sql} IS NOT NULL THEN ${sql} END)`,
+    )
+  }
+
+const picking =
+  (name: string): Body =>
+  ([given, nth], call) => {
+    const value = known(given, call)
+    return withSql(value, call.aggregate(name, value.sql, ...(nth === undefined ? [] : [positive(name, nth.sql)])))
+  }
+
+export const WINDOW_FUNCTIONS: Functions = {
+  'row_number() int8': 'row_number{}',
+  'rank() int8': 'rank{}',
+  'dense_rank() int8': 'dense_rank{}',
+  'percent_rank() float8': 'percent_rank{}',
+  'cume_dist() float8': 'cume_dist{}',
+  'ntile(int4) int4': ([count], call) => call.aggregate('ntile', positive('ntile', count.sql)),
+  ...Object.fromEntries(
+    ['lag', 'lead'].flatMap((name) =>
+      ['any', 'any, int4', 'any, int4, any'].map((list) => [`${name}(${list}) any`, shifted(name)]),
+    ),
+  ),
+  'first_value(any) any': picking('first_value'),
+  'last_value(any) any': picking('last_value'),
+  'nth_value(any, int4) any': picking('nth_value'),
+}

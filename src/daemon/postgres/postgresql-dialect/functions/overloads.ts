@@ -1,0 +1,182 @@
+/**
+ * Functions and operators are tables from a signature to its SQL:
+ *
+ *   'ceil ceiling(T) T for float4 float8': 'ceil($1)'
+ *
+ * A signature has names, parameters and a result. `T` stands for each type after `for`. A parameter `any` takes every type, `array` every
+ * array, and `…` repeats the parameter before it. The result `same` has the shape of the first operand, and `setof` makes rows of a list.
+ * In a template, a numeric is a DOUBLE, and `sum{$1}` is an aggregate with the call's DISTINCT, ORDER BY, FILTER and OVER.
+ */
+
+import { placedError, refusal } from '../placed-error.js'
+import { castValue, isImplicit } from '../types/cast-value.js'
+import type { Context } from '../types/context.js'
+import { inexact, toDouble } from '../types/numeric.js'
+import { fill } from '../types/sql-template.js'
+import {
+  duckdbTypeOf,
+  isArray,
+  isFloat,
+  isInteger,
+  MOMENT_TYPES,
+  NUMBER_TYPES,
+  nullOf,
+  type Shape,
+  type Type,
+  titleOf,
+  typed,
+  type Value,
+  withSql,
+} from '../types/value.js'
+
+export interface Invocation extends Context {
+  /** SQL for a call of DuckDB's aggregate or window function, with the clauses of this call. */
+  aggregate(name: string, ...operands: readonly string[]): string
+}
+
+/** A string that a function returns is SQL of the signature's result type. */
+export type Body = string | ((operands: Value[], call: Invocation) => Value | string)
+export type Functions = Readonly<Record<string, Body>>
+
+export interface Overload {
+  readonly parameters: readonly string[]
+  readonly isVariadic: boolean
+  readonly result: string
+  readonly isSet: boolean
+  readonly body: Body
+}
+
+export type Overloads = ReadonlyMap<string, readonly Overload[]>
+
+const SIGNATURE = /^(.+?)\((.*?)(…)?\) (setof )?(\S+)(?: for (.*))?$/
+/** PostgreSQL prefers these types among those of their kind. */
+const PREFERRED: readonly string[] = ['float8', 'text', 'timestamptz', 'interval', 'bool']
+
+export function indexFunctions(...tables: readonly Functions[]): Overloads {
+  const index = new Map<string, Overload[]>()
+  for (const [signature, body] of tables.flatMap((table) => Object.entries(table))) {
+    const [, names, list, dots, setof, result, types = 'T'] = SIGNATURE.exec(signature)!
+    for (const type of types.split(' ')) {
+      const parameters = list === '' ? [] : list.replace(/\bT\b/g, type).split(', ')
+      const overload = {
+        parameters,
+        isVariadic: dots !== undefined,
+        result: result.replace(/\bT\b/, type),
+        isSet: setof !== undefined,
+        body,
+      }
+      for (const name of names.split(' ')) index.set(name, [...(index.get(name) ?? []), overload])
+    }
+  }
+  return index
+}
+
+/** Follows "Type Conversion" of PostgreSQL's manual. Null when none fits. `written` is for the error about several that fit. */
+export function chooseOverload(all: readonly Overload[], operands: readonly Shape[], written: string): Overload | null {
+  const types = operands.map(({ type }) => type)
+  let left = all.filter(
+    (each) =>
+      (each.isVariadic ? types.length >= each.parameters.length : types.length === each.parameters.length) &&
+      types.every((type, i) => accepts(parameterAt(each, i), type)),
+  )
+  const keepBest = (counts: (parameter: string, type: Type) => boolean): void => {
+    const scores = left.map((each) => types.filter((type, i) => counts(parameterAt(each, i), type)).length)
+    left = left.filter((_, i) => scores[i] === Math.max(...scores))
+  }
+  keepBest((parameter, type) => parameter === type)
+  keepBest(
+    (parameter, type) =>
+      type !== 'unknown' &&
+      (parameter === type || (PREFERRED.includes(parameter) && kindOf(parameter) === kindOf(type))),
+  )
+  keepBest((parameter, type) => type === 'unknown' && parameter === 'text')
+  const isOneKind = (i: number) => new Set(left.map((each) => kindOf(parameterAt(each, i)))).size === 1
+  if (types.every((type, i) => type !== 'unknown' || isOneKind(i)))
+    keepBest((parameter, type) => type === 'unknown' && PREFERRED.includes(parameter))
+  const [known, other] = new Set(types.filter((type) => type !== 'unknown'))
+  if (known !== undefined && other === undefined)
+    keepBest((parameter, type) => type === 'unknown' && accepts(parameter, known))
+  if (left.length > 1) throw placedError('42725', `${written} is not unique: add a cast`)
+  return left[0] ?? null
+}
+
+/** For a set, the result has the shape of a row's value, and the SQL of the list. */
+export function applyOverload(overload: Overload, given: readonly Value[], call: Invocation): Value {
+  const { body, result } = overload
+  const operands = given.map((value, i) => {
+    const parameter = parameterAt(overload, i)
+    return parameter === 'any' || parameter === 'array' ? value : castValue(value, parameter as Type, call)
+  })
+  const keepsInfinity = result === 'same' || result === 'bool' || overload.parameters.every((each) => each === 'any')
+  if (!keepsInfinity && operands.some(({ mayBeInfinite }) => mayBeInfinite))
+    throw refusal('a time that may be infinity can only be compared')
+  const made = typeof body === 'string' ? fillTemplate(body, operands, result, call) : body(operands, call)
+  // A NULL in place of the list is a set without rows.
+  if (typeof made !== 'string' && overload.isSet && operands.some(({ constant }) => constant === null))
+    return withSql(made, `(CASE WHEN ${made.sql} IS NULL THEN []::${duckdbTypeOf(made)}[] END)`)
+  if (typeof made !== 'string') return made
+  if (result === 'same') return withSql(operands[0], made)
+  if (result === 'numeric') return inexact(made)
+  const type = result as Type
+  // DuckDB's functions of numbers often have another width than PostgreSQL's.
+  return typed(
+    type,
+    (isInteger(type) || isFloat(type)) && !overload.isSet ? `${made}::${duckdbTypeOf({ type })}` : made,
+  )
+}
+
+/**
+ * For a function whose operands at `indexes` decide its SQL. `make` gets their texts. A parameter without a value is NULL, and so is
+ * then the result.
+ */
+export function withConstants(
+  what: string,
+  indexes: readonly number[],
+  type: Type,
+  make: (texts: string[], operands: Value[], call: Invocation) => Value | string,
+): Body {
+  return (operands, call) => {
+    const constants = indexes.filter((index) => index < operands.length).map((index) => operands[index].constant)
+    if (constants.includes(null)) return nullOf(type, operands)
+    if (constants.includes(undefined)) throw refusal(`${what} must be a literal or a parameter`)
+    return make(constants as string[], operands, call)
+  }
+}
+
+/** For a function of PostgreSQL that has no translation. */
+export function refused(message: string): Body {
+  return () => {
+    throw refusal(message)
+  }
+}
+
+export function printCall(name: string, operands: readonly Shape[]): string {
+  return `${name}(${operands.map(({ type }) => titleOf(type)).join(', ')})`
+}
+
+function fillTemplate(template: string, operands: readonly Value[], result: string, call: Invocation): string {
+  const texts = operands.map((value) => (value.type === 'numeric' && result !== 'same' ? toDouble(value) : value.sql))
+  if (!/\w\{(\$|\})/.test(template)) return fill(template, ...texts)
+  const substitute = (text: string) => text.replace(/\$(\d)/g, (_, number) => texts[number - 1])
+  const replaced = template.replace(/(\w+)\{([^}]*)\}|\$\d/g, (found, name, list) =>
+    name === undefined
+      ? substitute(found)
+      : call.aggregate(name, ...(list === '' ? [] : list.split('; ').map(substitute))),
+  )
+  return `(${replaced})`
+}
+
+function parameterAt({ parameters }: Overload, index: number): string {
+  return parameters[Math.min(index, parameters.length - 1)]
+}
+
+/** A value of a type that only DuckDB has must be cast first. */
+function accepts(parameter: string, type: Type): boolean {
+  if (parameter === 'array') return isArray(type) || type === 'other'
+  return parameter === 'any' || isImplicit(type, parameter as Type)
+}
+
+function kindOf(type: string): string {
+  if (NUMBER_TYPES.includes(type as Type)) return 'number'
+  return MOMENT_TYPES.includes(type as Type) || type === 'time' ? 'time' : type
+}

@@ -1,0 +1,31 @@
+/** Makes the nodes to which the parser reduces PostgreSQL's special syntax. */
+
+import type { Call, Expression } from './syntax-tree.js'
+
+export function stringAt(at: number, text: string): Expression {
+  return { kind: 'literal', at, form: 'string', text }
+}
+
+export function numberAt(at: number, text: string): Expression {
+  return { kind: 'literal', at, form: 'number', text }
+}
+
+export function callAt(at: number, name: string, ...operands: readonly Expression[]): Call {
+  return { kind: 'call', at, name, operands }
+}
+
+export function operatorAt(at: number, name: string, ...operands: readonly Expression[]): Expression {
+  return { kind: 'operator', at, name, operands }
+}
+
+export function logicAt(at: number, name: 'AND' | 'OR', ...operands: readonly Expression[]): Expression {
+  return { kind: 'logic', at, name, operands }
+}
+
+export function castTo(name: string, operand: Expression): Expression {
+  return { kind: 'cast', at: operand.at, operand, type: { name, modifiers: [], isArray: false }, isTry: false }
+}
+
+export function negatedIf(isNegated: boolean, operand: Expression): Expression {
+  return isNegated ? { kind: 'logic', at: operand.at, name: 'NOT', operands: [operand] } : operand
+}

@@ -1,0 +1,173 @@
+/** PostgreSQL's casts. A cast of a constant is a constant where that is simple, so that the engine can narrow a read with it. */
+
+import { TYPES } from '../../values/types.js'
+import { placedError, refusal } from '../placed-error.js'
+import type { TypeName } from '../syntax/syntax-tree.js'
+import { DAY, daysOf, floorRemainder, fromLocal, intervalOf, microsOf, monthsOf, toLocal } from '../time/time-sql.js'
+import type { Context } from './context.js'
+import { exact, ofUnits, round, toDouble, WIDTH_MAX } from './numeric.js'
+import { parseLiteral } from './parse-literal.js'
+import { printText } from './print-text.js'
+import { readDecimal, readText } from './read-text.js'
+import { failIf, fill, forEachItem, once } from './sql-template.js'
+import {
+  arrayOf,
+  DUCKDB_TYPES,
+  duckdbTypeOf,
+  isArray,
+  isFloat,
+  isInteger,
+  isOidAlias,
+  itemOf,
+  itemTypeOf,
+  MOMENT_TYPES,
+  NUMBER_TYPES,
+  type ScalarType,
+  type Type,
+  titleOf,
+  typed,
+  type Value,
+} from './value.js'
+
+const WIDTH_OF_INTEGER: Partial<Record<Type, number>> = { int2: 5, int4: 10, int8: 19 }
+
+/** Types that are another type here. */
+const STAND_INS: Readonly<Record<string, ScalarType>> = {
+  varchar: 'text',
+  bpchar: 'text',
+  char: 'text',
+  name: 'text',
+  oid: 'int8',
+  xid: 'int8',
+  regprocedure: 'regproc',
+}
+
+/** Whether PostgreSQL converts without a cast in the statement. */
+export function isImplicit(from: Type, to: Type): boolean {
+  if (from === to || from === 'unknown') return true
+  if (isArray(from) && isArray(to)) return isImplicit(itemTypeOf(from), itemTypeOf(to))
+  if (isOidAlias(to)) return isInteger(from) || (from === 'text' && to === 'regclass')
+  if (isOidAlias(from)) return to === 'int8'
+  const isWider = (order: readonly Type[]) => order.includes(from) && order.indexOf(from) < order.indexOf(to)
+  return isWider(NUMBER_TYPES) || isWider(MOMENT_TYPES) || (from === 'time' && to === 'interval')
+}
+
+export function typeOfName({ name, isArray }: TypeName): Type {
+  const type = Object.hasOwn(STAND_INS, name) ? STAND_INS[name] : name
+  if (Object.hasOwn(DUCKDB_TYPES, type) && type !== 'other') return (isArray ? `${type}[]` : type) as Type
+  if (/^jsonb?$/.test(name)) throw refusal("JSON has no type here: write json_extract_string(text, '$.key')")
+  throw refusal(`the type ${name} is not supported: the types are ${Object.keys(TYPES).join(', ')}`)
+}
+
+/** A cast that the statement has. It also applies a length, a precision or a scale. */
+export function castToName(value: Value, name: TypeName, context: Context): Value {
+  const type = typeOfName(name)
+  const [first = name.name === 'char' ? 1 : undefined, scale = 0] = name.modifiers
+  if (first === undefined) return castValue(value, type, context)
+  if (name.isArray)
+    return mapItems(castValue(value, type, context), (item) => castToName(item, { ...name, isArray: false }, context))
+  if (type === 'numeric') return fitNumeric(value, first, scale, context)
+  const cast = castValue(value, type, context)
+  if (type === 'text') {
+    if (name.name === 'bpchar' && first > 1)
+      throw refusal(`char(${first}) is not supported: write varchar(${first}), or rpad(…, ${first})`)
+    return typeof cast.constant === 'string'
+      ? parseLiteral(type, [...cast.constant].slice(0, first).join(''), context)
+      : typed(type, `left(${cast.sql}, ${first})`)
+  }
+  if (!/^(time|interval)/.test(type))
+    throw placedError('42601', `type modifier is not allowed for type ${titleOf(type)}`)
+  return first >= 6 ? cast : roundTime(cast, first)
+}
+
+export function castValue(value: Value, to: Type, context: Context): Value {
+  const { type: from, constant } = value
+  if (from === to) return value
+  if (value.parameter !== undefined) context.inferParameter(value.parameter, to)
+  if (from === 'unknown' && constant !== undefined) return parseLiteral(to, constant, context)
+  if (to === 'text') return from === 'bool' ? typed(to, `${value.sql}::VARCHAR`) : typed(to, printText(value, context))
+  if (from === 'text' || from === 'unknown')
+    return constant === undefined ? readText(value.sql, to, context) : parseLiteral(to, constant, context)
+  const keepsText = isImplicit(from, to) && !/^(float4|time)(\[\])?$/.test(from)
+  if (isArray(from) && isArray(to) && constant !== undefined && keepsText) return parseLiteral(to, constant, context)
+  if (isArray(from) && isArray(to)) return mapItems(value, (item) => castValue(item, itemTypeOf(to), context))
+  const cast =
+    from === 'other' ? typed(to, `${value.sql}::${duckdbTypeOf({ type: to })}`) : castScalar(value, to, context)
+  if (cast === null) throw placedError('42846', `cannot cast type ${titleOf(from)} to ${titleOf(to)}`)
+  return constant === null || (constant !== undefined && keepsText) ? parseLiteral(to, constant, context) : cast
+}
+
+export function mapItems(array: Value, convert: (item: Value) => Value): Value {
+  let converted: Value | undefined
+  const sql = forEachItem(array.sql, (item) => (converted = convert(itemOf(array, item))).sql)
+  return arrayOf(converted!, sql)
+}
+
+/** Null when PostgreSQL has no such cast. */
+function castScalar(value: Value, to: Type, context: Context): Value | null {
+  const { type: from, sql } = value
+  const plain = (operand = sql) => typed(to, `${operand}::${duckdbTypeOf({ type: to })}`)
+  const isWhole = (type: Type) => isInteger(type) || isOidAlias(type)
+  if ((isWhole(from) && isWhole(to)) || (from === 'bool' && to === 'int4') || (from === 'int4' && to === 'bool'))
+    return plain()
+  if (!NUMBER_TYPES.includes(from) || !NUMBER_TYPES.includes(to)) return castTime(value, to, context)
+  if (from === 'numeric') {
+    if (isFloat(to)) return plain(toDouble(value))
+    const whole = value.digits?.scale === 0 ? value : round(value, 0, 'round')
+    return plain(whole.units ?? whole.sql)
+  }
+  if (to !== 'numeric') return plain()
+  if (isInteger(from)) return ofUnits(sql, WIDTH_OF_INTEGER[from]!, 0)
+  const finite = fill(failIf('NOT isfinite($1)', '0A000', 'a numeric cannot be NaN or infinite here', '$1'), sql)
+  return typed(to, `printf('%.${from === 'float4' ? 6 : 15}g', ${finite}::DOUBLE)::DOUBLE`)
+}
+
+function castTime(value: Value, to: Type, { zone }: Context): Value | null {
+  const { type: from, sql, mayBeInfinite } = value
+  if (from === 'time' && to === 'interval') return typed(to, `to_microseconds(epoch_us(${sql}))`)
+  if (from === 'interval' && to === 'time')
+    return typed(to, `(TIME '00:00:00' + to_microseconds(${floorRemainder(microsOf(sql), DAY)}))`)
+  if (!MOMENT_TYPES.includes(from) || !(MOMENT_TYPES.includes(to) || (to === 'time' && from !== 'date'))) return null
+  const type = duckdbTypeOf({ type: to })
+  const convert = (time: string): string => {
+    const local = from === 'timestamptz' ? toLocal(time, zone) : `${time}::TIMESTAMP`
+    return to === 'timestamptz' ? fromLocal(local, zone) : `CAST(${local} AS ${type})`
+  }
+  if (!mayBeInfinite) return typed(to, convert(sql))
+  return {
+    type: to,
+    mayBeInfinite,
+    sql: fill(`CASE WHEN isinf($1) THEN $1::VARCHAR::${type} ELSE ${convert('$1')} END`, sql),
+  }
+}
+
+/** `numeric(width, scale)` */
+function fitNumeric(value: Value, width: number, scale: number, context: Context): Value {
+  if (width < 1 || scale < 0 || scale > width)
+    throw refusal('the scale of a numeric must be between 0 and its precision')
+  const isText = value.type === 'text' && value.constant === undefined
+  const number = isText ? exact(readDecimal(value.sql, scale), WIDTH_MAX, scale) : castValue(value, 'numeric', context)
+  const rounded = round(number, scale, 'round')
+  // A DECIMAL has a digit before the point here.
+  const checked =
+    width > scale ? rounded.sql : fill(failIf('abs($1) >= 1', '22003', 'numeric field overflow', '$1'), rounded.sql)
+  return exact(checked, width, scale)
+}
+
+/** As PostgreSQL, it rounds a half away from 2000-01-01. */
+function roundTime(value: Value, decimalCount: number): Value {
+  if (value.mayBeInfinite) throw refusal('infinity cannot have a precision')
+  const unit = 10 ** (6 - decimalCount)
+  const rounded = (micros: string) => fill(`($1 + sign($1) * ${unit / 2}::BIGINT) // ${unit} * ${unit}`, micros)
+  if (value.type === 'interval')
+    return typed(
+      'interval',
+      once([value.sql], (span) => intervalOf(monthsOf(span), daysOf(span), rounded(microsOf(span)))),
+    )
+  const origin = value.type === 'time' ? 0 : 946_684_800_000_000
+  const micros = `${origin} + ${rounded(`(epoch_us(${value.sql}) - ${origin})`)}`
+  return typed(
+    value.type,
+    value.type === 'time' ? `(TIME '00:00:00' + to_microseconds(${micros}))` : `make_${value.type}(${micros})`,
+  )
+}
