@@ -51,6 +51,9 @@ const DEFAULTS = {
   timezone: 'UTC',
   statement_timeout: '0',
   extra_float_digits: '1',
+  bytea_output: 'hex',
+  client_min_messages: 'notice',
+  jit: 'off',
   default_transaction_isolation: 'read committed',
   default_transaction_read_only: 'on',
 }

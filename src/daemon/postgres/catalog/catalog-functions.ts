@@ -8,10 +8,11 @@ import { PROGRAM_VERSION } from '../../http/versions.js'
 import { type Dialect, SERVER_VERSION } from '../session-settings.js'
 import { statementError } from '../sql-state.js'
 import { isIdentifier, scanTokens } from '../statements/scan-tokens.js'
-import { type ResultType, TYPES } from '../values/types.js'
+import type { ResultType } from '../values/types.js'
 import { PG_CATALOG } from './catalog-tables.js'
+import { LISTED_TYPES, PSEUDO_OIDS } from './catalog-types.js'
 import { KEYWORDS } from './keywords.js'
-import { oidOf, type SessionFacts, tableKey } from './session-facts.js'
+import { oidOf, type SessionFacts, TRANSACTION_ID, tableKey, USER_OID } from './session-facts.js'
 
 export interface Operand {
   readonly sql: string
@@ -29,7 +30,7 @@ type Expansion = (operands: readonly Operand[], context: CallContext) => string
 
 /** A function, with the type of its result. */
 export interface CatalogFunction {
-  readonly type: ResultType
+  readonly type: Exclude<ResultType, 'oid' | 'oid[]'>
   readonly expand: Expansion
 }
 
@@ -44,21 +45,33 @@ export function splitIdent(sql: string): string {
   return `[CASE WHEN part LIKE '"%' THEN replace(part[2:-2], '""', '"') ELSE lower(part) END FOR part IN ${parts}]`
 }
 
-const TITLE_OF_OID = Object.values(TYPES)
+const TITLE_OF_OID = Object.values(LISTED_TYPES)
   .map(({ oid, arrayOid, title }) => `WHEN ${oid} THEN '${title}' WHEN ${arrayOid} THEN '${title}[]'`)
+  .concat(Object.entries(PSEUDO_OIDS).map(([name, oid]) => `WHEN ${oid} THEN '${name}'`))
   .join(' ')
 
-const UNKNOWN_OID = 705
+/** PostgreSQL's numbers of the other types that tools name. No value has them here. */
+const OTHER_OIDS: ReadonlyMap<string, number> = new Map(
+  Object.entries({
+    ...PSEUDO_OIDS,
+    record: 2249,
+    void: 2278,
+    trigger: 2279,
+    event_trigger: 3838,
+    json: 114,
+    jsonb: 3802,
+  }),
+)
 
 export function formatType(oid: string): string {
-  return `CASE ${oid} ${TITLE_OF_OID} WHEN ${UNKNOWN_OID} THEN 'unknown' END`
+  return `CASE ${oid} ${TITLE_OF_OID} END`
 }
 
 /** The OID of a type, by its name or its title. */
 export function findType(written: string): number | undefined {
   const name = written.replace(/\[\]$/, '')
-  const type = Object.entries(TYPES).find(([own, { title }]) => name === own || name === title)?.[1]
-  return name === 'unknown' ? UNKNOWN_OID : name === written ? type?.oid : type?.arrayOid
+  const type = Object.entries(LISTED_TYPES).find(([own, { title }]) => name === own || name === title)?.[1]
+  return name === written ? (type?.oid ?? OTHER_OIDS.get(name)) : type?.arrayOid
 }
 
 const user: Expansion = (_, { facts }) => quoteString(facts.user)
@@ -79,7 +92,12 @@ function each(names: string, expansion: Expansion): Record<string, Expansion> {
   return Object.fromEntries(names.split(/\s+/).map((name) => [name, expansion]))
 }
 
-const BY_RESULT: Partial<Record<ResultType, Readonly<Record<string, Expansion>>>> = {
+/** `sql` is over the columns of `pg_proc`. */
+function describeProcedure(sql: string): Expansion {
+  return ([oid], { table }) => `(SELECT map(list(oid), list(${sql})) FROM ${table('pg_proc')})[${oid.sql}]`
+}
+
+const BY_RESULT: Partial<Record<CatalogFunction['type'], Readonly<Record<string, Expansion>>>> = {
   text: {
     ...KEYWORD_FUNCTIONS,
     version: () => quoteString(`PostgreSQL ${SERVER_VERSION} (HyperbyteDB ${PROGRAM_VERSION})`),
@@ -97,13 +115,19 @@ const BY_RESULT: Partial<Record<ResultType, Readonly<Record<string, Expansion>>>
         ? 'NULL::text'
         : `SELECT _text FROM (SELECT objoid, objsubid, description FROM ${table('pg_description')}) AS _comments(_oid, _number, _text)
       WHERE _oid = ${oid.sql} AND _number = ${number?.sql}`,
+    pg_get_function_result: describeProcedure(formatType('prorettype')),
+    ...each(
+      'pg_get_function_arguments pg_get_function_identity_arguments',
+      describeProcedure(formatType('proargtypes[1]')),
+    ),
     format_type: ([oid]) => formatType(oid.sql),
     quote_ident: ([name]) => quoteIdent(name.sql, 'duckdb'),
     pg_size_pretty: ([byteCount]) => `format_bytes((${byteCount.sql})::bigint)`,
     ...each('pg_encoding_to_char pg_client_encoding getdatabaseencoding', () => "'UTF8'"),
     ...each(
       `obj_description shobj_description pg_get_expr pg_get_indexdef pg_get_constraintdef pg_get_viewdef pg_get_partkeydef
-      pg_get_serial_sequence pg_tablespace_location pg_advisory_unlock_all`,
+      pg_get_serial_sequence pg_tablespace_location pg_advisory_unlock_all pg_get_triggerdef pg_get_ruledef pg_get_functiondef
+      pg_get_function_sqlbody pg_get_statisticsobjdef pg_relation_filepath`,
       () => 'NULL::text',
     ),
   },
@@ -118,11 +142,17 @@ const BY_RESULT: Partial<Record<ResultType, Readonly<Record<string, Expansion>>>
     pg_table_is_visible: ([oid], { facts, table }) =>
       `${oid.sql} IN (SELECT oid FROM ${table('pg_class')} WHERE relnamespace = ${oidOf(facts.schema)})`,
     ...each('pg_type_is_visible pg_function_is_visible pg_collation_is_visible', () => 'true'),
-    ...each('pg_is_in_recovery pg_is_other_temp_schema pg_relation_is_publishable', () => 'false'),
+    ...each(
+      'pg_is_in_recovery pg_is_wal_replay_paused pg_is_other_temp_schema pg_relation_is_publishable',
+      () => 'false',
+    ),
     ...each(
       'has_table_privilege has_schema_privilege has_database_privilege has_column_privilege has_any_column_privilege',
       hasPrivilege,
     ),
+    ...each('has_function_privilege has_sequence_privilege has_tablespace_privilege has_type_privilege', hasPrivilege),
+    // The catalog has one role, which is the user.
+    pg_has_role: (operands, context) => `(${operands.at(-2)?.sql})::text IN (${user([], context)}, '${USER_OID}')`,
   },
   int4: {
     pg_backend_pid: (_, { facts }) => String(facts.processId),
@@ -130,10 +160,20 @@ const BY_RESULT: Partial<Record<ResultType, Readonly<Record<string, Expansion>>>
     array_upper: ([list]) => `nullif(len(${list.sql}), 0)`,
     pg_my_temp_schema: () => '0',
   },
-  int8: each(
-    'pg_table_size pg_relation_size pg_total_relation_size pg_indexes_size pg_database_size',
-    () => 'NULL::bigint',
-  ),
+  int8: {
+    ...each(
+      `pg_table_size pg_relation_size pg_total_relation_size pg_indexes_size pg_database_size pg_tablespace_size
+      pg_stat_get_numscans pg_stat_get_live_tuples`,
+      () => 'NULL::bigint',
+    ),
+    ...each('txid_current pg_current_xact_id', () => `${TRANSACTION_ID}::bigint`),
+  },
+  timestamptz: {
+    pg_postmaster_start_time: () => `'${new Date(performance.timeOrigin).toISOString()}'::timestamptz`,
+  },
+  regtype: {
+    to_regtype: ([name]) => `${findType(requireConstant(name)) ?? 'NULL'}::int`,
+  },
   regclass: {
     to_regclass: ([name], { facts }) => `${findTable(requireConstant(name), facts) ?? 'NULL'}::int`,
   },
@@ -141,7 +181,9 @@ const BY_RESULT: Partial<Record<ResultType, Readonly<Record<string, Expansion>>>
 
 export const FUNCTIONS: ReadonlyMap<string, CatalogFunction> = new Map(
   Object.entries(BY_RESULT).flatMap(([type, functions]) =>
-    Object.entries(functions).map(([name, expand]) => [name, { type: type as ResultType, expand }] as const),
+    Object.entries(functions).map(
+      ([name, expand]) => [name, { type: type as CatalogFunction['type'], expand }] as const,
+    ),
   ),
 )
 

@@ -1,15 +1,16 @@
 /**
  * The tables of `pg_catalog` and `information_schema`. Each has the columns that clients ask for, which are most of PostgreSQL's.
- * A table without `rows` is always empty: the server has no indexes, constraints, views or functions to list.
+ * A table without `rows` is always empty; empty-tables.ts has those.
  */
 
 import { TYPES } from '../values/types.js'
-import { PROCEDURE_KINDS, procedureOf } from './catalog-types.js'
+import { PG_PROC, PG_TYPE } from './catalog-types.js'
+import { EMPTY_IN_INFORMATION_SCHEMA, EMPTY_IN_PG_CATALOG } from './empty-tables.js'
 import { KEYWORDS } from './keywords.js'
 import { CATALOG_OID, oidOf, type SessionFacts, tableKey, USER_OID } from './session-facts.js'
 
 export interface CatalogDefinition {
-  /** `name:type` in the order of a row's values, with a space between two. A name without a type is text. */
+  /** `name:type` in the order of a row's values, with white space between two. A name without a type is text. */
   readonly columns: string
   readonly rows?: (facts: SessionFacts) => readonly (readonly unknown[])[]
   /** More columns, as a select list over those above. */
@@ -17,6 +18,9 @@ export interface CatalogDefinition {
   /** The columns of the type `regproc`. They have the name of a function. */
   readonly procedures?: readonly string[]
 }
+
+/** Of `pg_default` in PostgreSQL. */
+const TABLESPACE_OID = 1663
 
 function tablesOf(facts: SessionFacts) {
   return [...facts.tables().values()]
@@ -32,20 +36,13 @@ const ROLES: CatalogDefinition = {
   columns: 'rolname',
   rows: ({ user }) => [[user]],
   derived: `${USER_OID} AS oid, false rolsuper, true rolinherit, false rolcreaterole, false rolcreatedb, true rolcanlogin,
-    false rolreplication, false rolbypassrls, -1 rolconnlimit, NULL::timestamptz rolvaliduntil, NULL::text[] rolconfig`,
+    false rolreplication, false rolbypassrls, -1 rolconnlimit, NULL::timestamptz rolvaliduntil, NULL::text[] rolconfig,
+    '********' rolpassword`,
 }
 
-const TABLE_STATISTICS: CatalogDefinition = {
-  columns: 'relid:int schemaname relname n_live_tup:bigint n_dead_tup:bigint',
+function withoutRows(tables: Readonly<Record<string, string>>): Record<string, CatalogDefinition> {
+  return Object.fromEntries(Object.entries(tables).map(([name, columns]) => [name, { columns }]))
 }
-
-const DESCRIPTIONS: CatalogDefinition = { columns: 'objoid:int classoid:int objsubid:int description' }
-
-/** Clients read these alone, or in inner joins; see always-empty.ts. */
-const UNDESCRIBED = `aggregate amop amproc auth_members cast conversion cursors db_role_setting default_acl event_trigger
-  foreign_data_wrapper foreign_server foreign_table largeobject_metadata locks opclass operator opfamily partitioned_table policies
-  policy prepared_statements publication publication_namespace publication_rel rewrite seclabel sequence sequences shdepend
-  statistic statistic_ext stats subscription trigger ts_config ts_dict user_mapping`
 
 export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
   Object.entries<CatalogDefinition>({
@@ -53,8 +50,8 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
       columns: 'oid:int datname',
       rows: ({ databases }) => databases.map((name) => [oidOf(name), name]),
       derived: `${USER_OID} datdba, 6 AS encoding, 'c' datlocprovider, false datistemplate, true datallowconn, -1 datconnlimit,
-        0 dattablespace, 'C' datcollate, 'C' datctype, NULL::text daticulocale, NULL::text daticurules, NULL::text datlocale,
-        NULL::text[] datacl`,
+        ${TABLESPACE_OID} dattablespace, 'C' datcollate, 'C' datctype, NULL::text daticulocale, NULL::text daticurules, NULL::text datlocale,
+        0 datfrozenxid, 0 datminmxid, NULL::text datcollversion, NULL::text[] datacl`,
     },
     pg_namespace: {
       columns: 'oid:int nspname',
@@ -69,7 +66,7 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
         0 reltoastrelid, false relhasindex, false relisshared, 'p' relpersistence, 'r' relkind, 0::smallint relchecks, false relhasrules,
         false relhastriggers, false relhassubclass, false relrowsecurity, false relforcerowsecurity, true relispopulated,
         'd' relreplident, false relispartition, NULL::text[] relacl, NULL::text[] reloptions, NULL::text relpartbound,
-        ${oidOf('pg_catalog', 'pg_class')} tableoid`,
+        0 relallvisible, 0 relrewrite, 0 relfrozenxid, 0 relminmxid, ${oidOf('pg_catalog', 'pg_class')} tableoid`,
     },
     pg_attribute: {
       columns: 'attrelid:int attname atttypid:int attlen:smallint attnum:smallint attnotnull:bool',
@@ -79,20 +76,11 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
         }),
       derived: `-1 attstattarget, 0 attndims, -1 atttypmod, 'p' attstorage, '' attcompression, false atthasdef, '' attidentity,
         '' attgenerated, false attisdropped, true attislocal, 0 attinhcount, 0 attcollation, NULL::text[] attacl,
-        NULL::text[] attoptions, NULL::text[] attfdwoptions`,
+        NULL::text[] attoptions, NULL::text[] attfdwoptions, -1 attcacheoff, attlen > 0 attbyval,
+        CASE attlen WHEN 8 THEN 'd' WHEN 1 THEN 'c' ELSE 'i' END attalign, false atthasmissing, NULL::text attmissingval`,
     },
-    pg_type: {
-      columns:
-        'oid:int typname typlen:smallint typcategory typelem:int typarray:int typinput typoutput typreceive typsend',
-      procedures: ['typinput', 'typoutput', 'typreceive', 'typsend'],
-      rows: () =>
-        Object.entries(TYPES).flatMap(([name, { oid, arrayOid, byteCount, category }]) => [
-          [oid, name, byteCount, category, 0, arrayOid, ...PROCEDURE_KINDS.map((kind) => procedureOf(name, kind))],
-          [arrayOid, `_${name}`, -1, 'A', oid, 0, ...PROCEDURE_KINDS.map((kind) => procedureOf('array', kind))],
-        ]),
-      derived: `${CATALOG_OID} typnamespace, ${USER_OID} typowner, 'b' typtype, true typisdefined, ',' typdelim, 0 typrelid,
-        false typnotnull, 0 typbasetype, -1 typtypmod, 0 typndims, 0 typcollation, NULL::text typdefault, NULL::text[] typacl`,
-    },
+    pg_type: PG_TYPE,
+    pg_proc: PG_PROC,
     pg_tables: {
       columns: 'schemaname tablename tableowner',
       rows: (facts) => tablesOf(facts).map((table) => [table.retentionPolicy, table.name, facts.user]),
@@ -101,45 +89,64 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     pg_settings: {
       columns: 'name setting',
       rows: ({ settings }) => settings.all(),
-      derived: `NULL::text unit, '' short_desc, 'user' context, 'string' vartype, 'session' AS source, NULL::text boot_val`,
+      derived: `NULL::text unit, '' short_desc, 'user' context, 'string' vartype, 'session' AS source, NULL::text boot_val,
+        NULL::text category, NULL::text extra_desc, NULL::text min_val, NULL::text max_val, NULL::text[] enumvals, NULL::text reset_val,
+        NULL::text sourcefile, NULL::int sourceline, false pending_restart`,
     },
     pg_roles: ROLES,
-    pg_user: { ...ROLES, columns: 'usename', derived: `${USER_OID} usesysid, false usecreatedb, false usesuper` },
-    pg_am: { columns: 'oid:int amname amtype' },
-    pg_attrdef: { columns: 'oid:int adrelid:int adnum:smallint adbin' },
-    pg_collation: { columns: 'oid:int collname collnamespace:int' },
-    pg_constraint: {
-      columns:
-        'oid:int conname connamespace:int contype conrelid:int contypid:int conindid:int confrelid:int conkey:int[] confkey:int[]',
+    pg_user: {
+      ...ROLES,
+      columns: 'usename',
+      derived: `${USER_OID} usesysid, false usecreatedb, false usesuper, false userepl, false usebypassrls, '********' passwd,
+        NULL::timestamptz valuntil, NULL::text[] useconfig`,
     },
-    pg_depend: { columns: 'classid:int objid:int objsubid:int refclassid:int refobjid:int refobjsubid:int deptype' },
     pg_description: {
-      ...DESCRIPTIONS,
+      columns: 'objoid:int classoid:int objsubid:int description',
       rows: (facts) =>
         columnsOf(facts).map(({ table, number, kind }) => [table.oid, oidOf('pg_catalog', 'pg_class'), number, kind]),
     },
-    pg_enum: { columns: 'oid:int enumtypid:int enumsortorder:real enumlabel' },
-    pg_extension: { columns: 'oid:int extname extnamespace:int extversion' },
-    pg_index: {
-      columns: 'indexrelid:int indrelid:int indisunique:bool indisprimary:bool indisvalid:bool indkey:int[]',
+    pg_tablespace: {
+      columns: 'oid:int spcname',
+      rows: () => [[TABLESPACE_OID, 'pg_default']],
+      derived: `${USER_OID} spcowner, NULL::text[] spcacl, NULL::text[] spcoptions`,
     },
-    pg_indexes: { columns: 'schemaname tablename indexname tablespace indexdef' },
-    pg_inherits: { columns: 'inhrelid:int inhparent:int inhseqno:int' },
-    pg_language: { columns: 'oid:int lanname' },
-    pg_matviews: { columns: 'schemaname matviewname matviewowner definition' },
-    pg_proc: { columns: 'oid:int proname pronamespace:int prokind prorettype:int proargnames:text[]' },
-    pg_range: { columns: 'rngtypid:int rngsubtype:int rngmultitypid:int' },
-    pg_shdescription: DESCRIPTIONS,
-    pg_stat_all_tables: TABLE_STATISTICS,
-    pg_stat_user_tables: TABLE_STATISTICS,
-    pg_tablespace: { columns: 'oid:int spcname', rows: () => [[0, 'pg_default']] },
-    pg_views: { columns: 'schemaname viewname viewowner definition' },
-    ...Object.fromEntries(UNDESCRIBED.split(/\s+/).map((name) => [`pg_${name}`, { columns: 'oid:int' }])),
+    // A session sees only itself in these two.
+    pg_stat_activity: {
+      columns: 'datid:int datname pid:int usename application_name',
+      rows: ({ database, processId, user, settings }) => [
+        [oidOf(database), database, processId, user, settings.get('application_name')],
+      ],
+      derived: `${USER_OID} usesysid, NULL::int leader_pid, NULL::text client_addr, NULL::text client_hostname, NULL::int client_port,
+        NULL::timestamptz backend_start, NULL::timestamptz xact_start, NULL::timestamptz query_start, NULL::timestamptz state_change,
+        NULL::text wait_event_type, NULL::text wait_event, 'active' AS state, NULL::int backend_xid, NULL::int backend_xmin,
+        NULL::bigint query_id, NULL::text AS query, 'client backend' backend_type`,
+    },
+    pg_stat_gssapi: {
+      columns: 'pid:int gss_authenticated:bool principal encrypted:bool',
+      rows: ({ processId }) => [[processId, false, null, false]],
+    },
+    // Tools take only the names. The present offsets would need the rules of 400 zones in memory.
+    pg_timezone_names: {
+      columns: 'name abbrev utc_offset:interval is_dst:bool',
+      rows: () => [...new Set(['UTC', ...Intl.supportedValuesOf('timeZone')])].map((name) => [name]),
+    },
+    pg_timezone_abbrevs: {
+      columns: 'abbrev utc_offset:interval is_dst:bool',
+      rows: () => ['GMT', 'UTC'].map((name) => [name, '0 s', false]),
+    },
+    ...withoutRows(EMPTY_IN_PG_CATALOG),
   }),
 )
 
 const TABLE_NAME = 'table_catalog table_schema table_name'
-const CONSTRAINT_NAME = 'constraint_catalog constraint_schema constraint_name'
+
+const NULL_IN_COLUMNS =
+  `interval_type character_set_catalog character_set_schema character_set_name collation_catalog collation_schema
+  domain_catalog domain_schema identity_generation identity_start identity_increment identity_maximum identity_minimum
+  generation_expression`
+    .split(/\s+/)
+    .map((name) => `NULL::text ${name}`)
+    .join(', ')
 
 export const INFORMATION_SCHEMA: ReadonlyMap<string, CatalogDefinition> = new Map(
   Object.entries<CatalogDefinition>({
@@ -150,7 +157,9 @@ export const INFORMATION_SCHEMA: ReadonlyMap<string, CatalogDefinition> = new Ma
     tables: {
       columns: TABLE_NAME,
       rows: (facts) => tablesOf(facts).map((table) => [facts.database, table.retentionPolicy, table.name]),
-      derived: `'BASE TABLE' table_type, 'NO' is_insertable_into, 'NO' is_typed`,
+      derived: `'BASE TABLE' table_type, 'NO' is_insertable_into, 'NO' is_typed, NULL::text self_referencing_column_name,
+        NULL::text reference_generation, NULL::text user_defined_type_catalog, NULL::text user_defined_type_schema,
+        NULL::text user_defined_type_name, NULL::text commit_action`,
     },
     columns: {
       columns: `${TABLE_NAME} column_name ordinal_position:int is_nullable data_type udt_name`,
@@ -162,18 +171,19 @@ export const INFORMATION_SCHEMA: ReadonlyMap<string, CatalogDefinition> = new Ma
       derived: `NULL::text column_default, NULL::int character_maximum_length, NULL::int character_octet_length,
         CASE udt_name WHEN 'float8' THEN 53 WHEN 'int8' THEN 64 END numeric_precision, CASE udt_name WHEN 'int8' THEN 0 END numeric_scale,
         CASE udt_name WHEN 'timestamptz' THEN 6 END datetime_precision, NULL::text collation_name, NULL::text domain_name,
-        table_catalog udt_catalog, 'pg_catalog' udt_schema, 'NO' is_identity, 'NEVER' is_generated, 'NO' is_updatable`,
+        table_catalog udt_catalog, 'pg_catalog' udt_schema, 'NO' is_identity, 'NEVER' is_generated, 'NO' is_updatable,
+        CASE WHEN udt_name IN ('float8', 'int8') THEN 2 WHEN udt_name = 'numeric' THEN 10 END numeric_precision_radix,
+        ordinal_position::text dtd_identifier, 'NO' is_self_referencing, 'NO' identity_cycle, ${NULL_IN_COLUMNS}`,
     },
-    views: { columns: `${TABLE_NAME} view_definition` },
-    routines: { columns: 'routine_catalog routine_schema routine_name routine_type' },
-    sequences: { columns: 'sequence_catalog sequence_schema sequence_name' },
-    triggers: { columns: 'trigger_catalog trigger_schema trigger_name' },
-    table_constraints: { columns: `${CONSTRAINT_NAME} ${TABLE_NAME} constraint_type` },
-    key_column_usage: { columns: `${CONSTRAINT_NAME} ${TABLE_NAME} column_name ordinal_position:int` },
-    constraint_column_usage: { columns: `${TABLE_NAME} column_name ${CONSTRAINT_NAME}` },
-    referential_constraints: { columns: `${CONSTRAINT_NAME} unique_constraint_name update_rule delete_rule` },
+    character_sets: {
+      columns: 'character_set_name character_repertoire form_of_use default_collate_catalog',
+      rows: ({ database }) => [['UTF8', 'UCS', 'UTF8', database]],
+    },
+    ...withoutRows(EMPTY_IN_INFORMATION_SCHEMA),
   }),
 )
+
+const PG_PROC_WITHOUT_ROWS: CatalogDefinition = { columns: PG_PROC.columns, derived: PG_PROC.derived }
 
 /** Functions whose rows are those of a table. */
 export const TABLE_FUNCTIONS: ReadonlyMap<string, CatalogDefinition> = new Map([
@@ -190,16 +200,17 @@ export const TABLE_FUNCTIONS: ReadonlyMap<string, CatalogDefinition> = new Map([
 /** `path` has a name, or a schema and a name. A measurement hides the catalog table of its name, unless the path says `pg_catalog`. */
 export function findCatalogTable(path: readonly string[], facts: SessionFacts): CatalogDefinition | undefined {
   const [name, schema] = path.toReversed()
-  if (schema !== undefined)
-    return (schema === 'pg_catalog' ? PG_CATALOG : schema === 'information_schema' ? INFORMATION_SCHEMA : null)?.get(
-      name,
-    )
-  return PG_CATALOG.has(name) && !facts.tables().has(tableKey(facts.schema, name)) ? PG_CATALOG.get(name) : undefined
+  if (schema === 'information_schema') return INFORMATION_SCHEMA.get(name)
+  const table = schema === undefined || schema === 'pg_catalog' ? PG_CATALOG.get(name) : undefined
+  if (table === undefined || (schema === undefined && facts.tables().has(tableKey(facts.schema, name))))
+    return undefined
+  // In DuckDB's dialect a `regproc` is a name, which cannot be compared with the OID of a function.
+  return table === PG_PROC && facts.settings.dialect === 'duckdb' ? PG_PROC_WITHOUT_ROWS : table
 }
 
 /** The query of a table. `rows`: SQL for the JSON text of its rows. */
 export function compileTable({ columns, derived }: CatalogDefinition, rows: string): string {
-  const items = columns.split(' ').map((column, index) => {
+  const items = columns.split(/\s+/).map((column, index) => {
     const [name, type = 'text'] = column.split(':')
     return `_row[${index + 1}]::${type} AS "${name}"`
   })

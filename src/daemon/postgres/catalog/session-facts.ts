@@ -29,6 +29,12 @@ export const USER_OID = 10
 export const CATALOG_OID = 11
 const FIRST_FREE_OID = 16_384
 
+/**
+ * The ID of every transaction, and the `xmin` of every row of the catalog. Each statement makes the catalog anew, so a tool that asks for
+ * the rows that have changed since its last visit gets all rows.
+ */
+export const TRANSACTION_ID = 3
+
 /** A hash of the name, so that all sessions and nodes have the same number. It fits an `int4`. */
 export function oidOf(...path: readonly string[]): number {
   return FIRST_FREE_OID + (crc32(JSON.stringify(path)) >>> 2)

@@ -169,7 +169,8 @@ function printResult({ sql, columns }: CompiledQuery, statement: Statement): str
   return `SELECT * REPLACE (${replaced.join(', ')}) FROM (${sql})`
 }
 
-function resultTypeOf(type: Type): ResultType {
+function resultTypeOf(type: Type | 'oid' | 'oid[]'): ResultType {
+  if (type === 'oid' || type === 'oid[]') return type
   const item = itemTypeOf(type)
   const known = item === 'unknown' || item === 'other' ? 'text' : item
   return (isArray(type) ? `${known}[]` : known) as ResultType

@@ -5,6 +5,7 @@
 
 import { refuseInfluxql } from '../../../engine/index.js'
 import { statementError } from '../sql-state.js'
+import { ASYNCPG_TYPES, isAsyncpgTypes } from './asyncpg-types.js'
 import { type CopyOptions, parseCopy } from './parse-copy.js'
 import { keywordOf, scanTokens, splitAt, type Token, textOf } from './scan-tokens.js'
 import { TokenReader } from './token-reader.js'
@@ -81,6 +82,7 @@ export function parseStatements(source: string): Statement[] {
 }
 
 function selectOf(source: string, tokens: readonly Token[]): Select {
+  if (isAsyncpgTypes(tokens)) return { text: ASYNCPG_TYPES, before: null }
   return { text: textOf(source, tokens), before: source.slice(0, tokens[0]?.start) }
 }
 

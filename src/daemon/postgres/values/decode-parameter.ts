@@ -29,6 +29,7 @@ const BINARY = {
     `${bytes.readInt32BE(12)} months ${bytes.readInt32BE(8)} days ${bytes.readBigInt64BE()} microseconds`,
   time: (bytes) => printClock(bytes.readBigInt64BE()),
   bytea: (bytes) => `\\x${bytes.toString('hex')}`,
+  oid: decodeOid,
   regproc: decodeOid,
   regclass: decodeOid,
   regtype: decodeOid,
@@ -36,15 +37,8 @@ const BINARY = {
   regrole: decodeOid,
 } satisfies Record<keyof typeof TYPES, (bytes: Buffer) => string | null>
 
-const OID_OF_OID = 26
-
-/** With those of name[], varchar[] and oid[]. */
-const ARRAY_OIDS: ReadonlySet<number> = new Set([
-  1003,
-  1015,
-  1028,
-  ...Object.values(TYPES).map(({ arrayOid }) => arrayOid),
-])
+/** With those of name[] and varchar[]. */
+const ARRAY_OIDS: ReadonlySet<number> = new Set([1003, 1015, ...Object.values(TYPES).map(({ arrayOid }) => arrayOid)])
 
 export function decodeParameter(bytes: Buffer | null, oid: number, isBinary: boolean): SqlParameter {
   const text = bytes === null ? null : isBinary ? decodeBinary(bytes, oid) : decodeText(bytes)
@@ -54,12 +48,12 @@ export function decodeParameter(bytes: Buffer | null, oid: number, isBinary: boo
 /** A string takes the type of its place, so that a client can compare `time` with one. So does a type that the engine lacks. */
 export function parameterTypeOf(oid: number): SqlType | null {
   const type = typeOfOid(oid)
-  return type === null || /^(text|time$|bytea|reg)/.test(type) ? null : (type as SqlType)
+  return type === null || /^(text|time$|bytea|oid|reg)/.test(type) ? null : (type as SqlType)
 }
 
 function decodeBinary(bytes: Buffer, oid: number): string {
   if (ARRAY_OIDS.has(oid)) return decodeArray(new MessageBody(bytes))
-  const type = oid === OID_OF_OID ? 'regclass' : typeOfOid(oid)
+  const type = typeOfOid(oid)
   if (type === null)
     throw statementError('featureNotSupported', `send the parameter of the type with OID ${oid} as text`)
   const { byteCount } = TYPES[type]

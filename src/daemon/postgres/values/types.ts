@@ -29,6 +29,7 @@ export const TYPES = {
   interval: { oid: 1186, arrayOid: 1187, byteCount: 16, title: 'interval', category: 'T' },
   time: { oid: 1083, arrayOid: 1183, byteCount: 8, title: 'time without time zone', category: 'D' },
   bytea: { oid: 17, arrayOid: 1001, byteCount: -1, title: 'bytea', category: 'U' },
+  oid: { oid: 26, arrayOid: 1028, byteCount: 4, title: 'oid', category: 'N' },
   regproc: { oid: 24, arrayOid: 1008, byteCount: 4, title: 'regproc', category: 'N' },
   regclass: { oid: 2205, arrayOid: 2210, byteCount: 4, title: 'regclass', category: 'N' },
   regtype: { oid: 2206, arrayOid: 2211, byteCount: 4, title: 'regtype', category: 'N' },

@@ -45,6 +45,9 @@ export function compileCallOrSet(call: Call, scope: Scope): CallResult {
   const { statement } = scope
   const { name } = call
   const operands = compileOperands(call, scope)
+  // The age of a transaction. All have the same ID.
+  if (name === 'age' && operands.length === 1 && isInteger(operands[0].type))
+    return { value: typed('int4', `(${operands[0].sql} * 0)::INTEGER`), isSet: false }
   const kind = call.isWithinGroup
     ? 'orderedSet'
     : (['scalar', 'aggregate', 'window'] as const).find((each) => FUNCTIONS[each].has(name))
@@ -128,7 +131,13 @@ function compileSetConfig(call: Call, operands: readonly Value[], { statement }:
 }
 
 /** PostgreSQL sorts the values to make them distinct, and lists show that order. */
-function printAggregate(name: string, operands: readonly string[], call: Call, scope: Scope): string {
+function printAggregate(name: string, given: readonly string[], call: Call, scope: Scope): string {
+  // DuckDB computes an operand also for the rows that FILTER leaves out, and that may raise an error.
+  const operands = given.map((sql) =>
+    call.filter !== undefined && sql.includes('error(')
+      ? `CASE WHEN ${compileCondition(call.filter, 'FILTER', scope)} THEN ${sql} END`
+      : sql,
+  )
   const { isDistinct, order = [], ignoresNulls, over } = call
   const implied = isDistinct && name.endsWith('_agg') && over === undefined ? ` ORDER BY ${operands[0]}` : ''
   const inside = `${isDistinct ? 'DISTINCT ' : ''}${operands.join(', ')}${printOrder(order, scope) || implied}${ignoresNulls ? ' IGNORE NULLS' : ''}`

@@ -23,7 +23,7 @@ import {
 import { compileCall } from './compile-call.js'
 import { compileExtra } from './compile-extra.js'
 import { applyIn, applyOperator, applyToItems, COMPARISONS, compareRows } from './compile-operator.js'
-import { findColumn, type Scope } from './scope.js'
+import { type CompiledQuery, findColumn, type Output, type Scope } from './scope.js'
 
 type Compilers = { readonly [Kind in Expression['kind']]: (expression: ExpressionOf<Kind>, scope: Scope) => Value }
 
@@ -41,6 +41,12 @@ export function compileCondition(expression: Expression, construct: string, scop
 /** A string literal that has got no type from its place is a `text`. */
 export function asKnown<T extends Shape>(shape: T): T {
   return shape.type === 'unknown' ? { ...shape, type: 'text' } : shape
+}
+
+/** The value of a column of a query, as `sql` reads it. That of an always empty query is NULL, and gets its type from its place. */
+export function columnOf({ columns }: CompiledQuery, index: number, sql: string): Value & Pick<Output, 'isTypeless'> {
+  const { isTypeless, type } = columns[index]
+  return isTypeless && type === 'unknown' ? { ...NULL, isTypeless } : withSql(asKnown(columns[index]), sql)
 }
 
 const compileAll = (expressions: readonly Expression[], scope: Scope) =>
@@ -92,10 +98,12 @@ const COMPILERS: Compilers = {
   cast: compileCast,
   case: compileCase,
   subquery: ({ form, query }, scope) => {
-    const { sql, columns } = scope.statement.compileQuery(query, scope)
+    const compiled = scope.statement.compileQuery(query, scope)
+    const { sql, columns } = compiled
     if (form === 'exists') return typed('bool', `(EXISTS (${sql}))`)
     if (columns.length !== 1) throw placedError('42601', 'subquery must return only one column')
-    return form === 'array' ? arrayOf(asKnown(columns[0]), `(ARRAY(${sql}))`) : withSql(asKnown(columns[0]), `(${sql})`)
+    if (form === 'value') return columnOf(compiled, 0, `(${sql})`)
+    return arrayOf(asKnown(columns[0]), `(ARRAY(${sql}))`)
   },
   array: ({ items }, scope) => {
     if (items.length === 0) throw placedError('42P18', 'cannot determine type of empty array: write ARRAY[]::integer[]')
@@ -111,7 +119,7 @@ const COMPILERS: Compilers = {
     // DuckDB counts a negative index from the end.
     return itemOf(
       requireArray(array),
-      fill('$1[CASE WHEN $2 > 0 THEN $2 END]', array.sql, castValue(position, 'int4', scope.statement).sql),
+      fill('($1)[CASE WHEN $2 > 0 THEN $2 END]', array.sql, castValue(position, 'int4', scope.statement).sql),
     )
   },
   slice: ({ operand, bounds }, scope) => {
@@ -163,6 +171,8 @@ function compileCast({ operand, type, isTry }: ExpressionOf<'cast'>, scope: Scop
     return items.length === 0 ? parseLiteral(typeOfName(type), '{}', statement) : compileArray(items, scope)
   }
   const value = compileExpression(operand, scope)
+  if (type.name === 'oid' && value.parameter !== undefined)
+    statement.inferParameter(value.parameter, type.isArray ? 'oid[]' : 'oid')
   if (!isTry) return castToName(value, type, statement)
   const shape = castToName({ type: 'text', sql: 'NULL' }, type, statement)
   return withSql(shape, `TRY_CAST(${value.sql} AS ${duckdbTypeOf(shape)})`)
@@ -235,10 +245,11 @@ function compareWithQuery(
   query: Query,
   scope: Scope,
 ): Value {
-  const { sql, columns } = scope.statement.compileQuery(query, scope)
+  const compiled = scope.statement.compileQuery(query, scope)
+  const { sql, columns } = compiled
   if (columns.length !== operands.length) throw placedError('42601', `subquery must return ${operands.length} columns`)
   const pairs = operands.map((operand, i) =>
-    toComparable([operand, withSql(asKnown(columns[i]), `_rows.c${i + 1}`)], operator, scope.statement),
+    toComparable([operand, columnOf(compiled, i, `_rows.c${i + 1}`)], operator, scope.statement),
   )
   const [left, right] = [0, 1].map((side) => pairs.map((pair) => pair[side]).join(', '))
   return typed('bool', `((${left}) ${operator} ${quantifier} (SELECT ${right} FROM (${sql}) AS _rows))`)

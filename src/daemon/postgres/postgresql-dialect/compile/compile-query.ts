@@ -11,7 +11,7 @@ import { compileSelect } from './compile-select.js'
 import { type CompiledQuery, innerScope, type Output, type Scope, scopesOf } from './scope.js'
 
 export function compileQuery(
-  { definitions, body, order, limit, offset }: Query,
+  { definitions, body, order, limit, offset, isAlwaysEmpty = false }: Query,
   outer: Scope,
   isResult = false,
 ): CompiledQuery {
@@ -32,7 +32,10 @@ export function compileQuery(
     list.length === 0
       ? ''
       : `WITH ${definitions.some(({ mayRecurse }) => mayRecurse) ? 'RECURSIVE ' : ''}${list.join(', ')} `
-  return { columns, sql: `${start}${sql}${printCount('LIMIT', limit, scope)}${printCount('OFFSET', offset, scope)}` }
+  return {
+    columns: isAlwaysEmpty ? columns.map((column) => ({ ...column, isTypeless: true })) : columns,
+    sql: `${start}${sql}${printCount('LIMIT', limit, scope)}${printCount('OFFSET', offset, scope)}`,
+  }
 }
 
 /** The SQL is a plain SELECT or a set operation. */

@@ -7,14 +7,15 @@ import {
   findCatalogTable,
   TABLE_FUNCTIONS,
 } from '../../catalog/catalog-tables.js'
+import { oidOf, TRANSACTION_ID } from '../../catalog/session-facts.js'
 import { placedError, refusal, withPlace } from '../placed-error.js'
 import type { Alias, Join, Source } from '../syntax/syntax-tree.js'
 import { castValue } from '../types/cast-value.js'
 import { toComparable, unify } from '../types/common-type.js'
 import { ofUnits } from '../types/numeric.js'
-import { typed, type Value, withSql } from '../types/value.js'
+import { nullOf, typed, type Value, withSql } from '../types/value.js'
 import { compileCallOrSet, rowOfSet } from './compile-call.js'
-import { asKnown, compileCondition, compileExpression } from './compile-expression.js'
+import { asKnown, columnOf, compileCondition, compileExpression } from './compile-expression.js'
 import { describeWith, operandOf } from './compile-extra.js'
 import { fromDuckdb } from './duckdb-types.js'
 import {
@@ -44,6 +45,8 @@ const HIDDEN_COLUMNS = [
   { name: '_time_ns', type: 'int8' },
   { name: '_series', type: 'numeric' },
 ] as const
+/** DataGrip selects it from each table without a primary key. A row has no address here. */
+const CTID = { name: 'ctid', stored: 'ctid', isHidden: true, value: () => nullOf('text') }
 
 /** `before` has the items to the left of this one, which only LATERAL and functions may use. */
 export function compileSource(source: Source, before: Scope): CompiledSource {
@@ -120,33 +123,42 @@ function findTable(path: readonly string[], scope: Scope): Table {
       value: (sql: string) => (type === 'numeric' ? ofUnits(sql, 20, 0) : typed(type, sql)),
     }
   }
+  const hasCtid = columns.some((each) => each.name.toLowerCase() === CTID.name)
   return {
     sql: [database, retentionPolicy, name].map(quoteIdentifier).join('.'),
-    columns: [...columns.map((each) => toColumn(each, false)), ...HIDDEN_COLUMNS.map((each) => toColumn(each, true))],
+    columns: [
+      ...columns.map((each) => toColumn(each, false)),
+      ...HIDDEN_COLUMNS.map((each) => toColumn(each, true)),
+      ...(hasCtid ? [] : [CTID]),
+    ],
     isMeasurement: true,
   }
 }
 
-function tableOfQuery({ sql, columns }: CompiledQuery): Table {
+function tableOfQuery(query: CompiledQuery): Table {
   return {
-    sql,
-    columns: columns.map((output, index) => ({
-      name: output.name,
+    sql: query.sql,
+    columns: query.columns.map(({ name }, index) => ({
+      name,
       stored: `c${index + 1}`,
-      value: (column) => withSql(asKnown(output), column),
+      value: (sql) => columnOf(query, index, sql),
     })),
   }
 }
 
 function tableOfCatalog(name: string, definition: CatalogDefinition, { statement }: Scope): Table {
-  const columns = statement.describe(compileTable(definition, "'[]'")).map(({ name, type }) => {
+  const own = statement.describe(compileTable(definition, "'[]'"))
+  const system = { xmin: TRANSACTION_ID, tableoid: oidOf('pg_catalog', name) }
+  const added = Object.entries(system).filter(([column]) => !own.some((each) => each.name === column))
+  const columns = [...own, ...added.map(([name]) => ({ name, type: 'INTEGER' }))].map(({ name, type }) => {
     const value = (sql: string) =>
       definition.procedures?.includes(name)
         ? castValue(typed('text', sql), 'regproc', statement)
         : fromDuckdb(sql, type)
-    return { name, stored: name, value, isHidden: name === 'xmin' || name === 'tableoid' }
+    return { name, stored: name, value, isHidden: Object.hasOwn(system, name) }
   })
-  return { sql: statement.table(name, definition), columns }
+  const items = ['*', ...added.map(([column, number]) => `${number} AS ${column}`)]
+  return { sql: `(SELECT ${items.join(', ')} FROM ${statement.table(name, definition)})`, columns }
 }
 
 function tableOfCall({ call, hasOrdinality, alias }: Extract<Source, { kind: 'function' }>, scope: Scope): Table {

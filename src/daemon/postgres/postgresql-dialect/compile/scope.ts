@@ -5,12 +5,14 @@ import type { CatalogDefinition } from '../../catalog/catalog-tables.js'
 import { placedError } from '../placed-error.js'
 import type { Expression, Query, Window } from '../syntax/syntax-tree.js'
 import type { Context } from '../types/context.js'
-import type { Shape, Value } from '../types/value.js'
+import type { Shape, Type, Value } from '../types/value.js'
 
 /** What all parts of one statement share. */
 export interface Statement extends Context {
   readonly parameters: readonly SqlParameter[]
   readonly measurement: SqlNames['table']
+  /** `oid` is an `int8` here, but a driver must learn that its parameter is an `oid`. */
+  inferParameter(number: number, type: Type | 'oid' | 'oid[]'): void
   table(name: string, definition?: CatalogDefinition): string
   /** The names and DuckDB's types of the columns of a SELECT without tables. */
   describe(select: string): readonly { name: string; type: string }[]
@@ -31,6 +33,8 @@ export interface Output extends Shape, Pick<Value, 'constant' | 'parameter'> {
   readonly name: string
   /** The result has two more columns from this index on, with the exact operands of this quotient. */
   readonly operandsAt?: number
+  /** It comes from a query of a catalog table that is always empty, whose columns have only names. */
+  readonly isTypeless?: boolean
 }
 
 export interface Column extends Value {

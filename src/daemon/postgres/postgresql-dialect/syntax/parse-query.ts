@@ -65,7 +65,15 @@ function skipEmptyQuery(reader: SyntaxReader, names: readonly string[]): Query {
     (alias): SelectItem => ({ kind: 'item', alias, expression: { kind: 'literal', at, form: 'null', text: '' } }),
   )
   const body: Select = { kind: 'select', ...NO_CLAUSES, items }
-  return { kind: 'query', definitions: [], body, order: [], limit: numberAt(at, '0'), offset: null }
+  return {
+    kind: 'query',
+    definitions: [],
+    body,
+    order: [],
+    limit: numberAt(at, '0'),
+    offset: null,
+    isAlwaysEmpty: true,
+  }
 }
 
 function parseDefinition(reader: SyntaxReader, mayRecurse: boolean): Definition {

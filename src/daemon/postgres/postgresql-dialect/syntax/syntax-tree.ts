@@ -78,6 +78,8 @@ export interface Window {
 
 export interface Query {
   readonly kind: 'query'
+  /** It stands for a query of a catalog table that is always empty, and has only the names of its columns. */
+  readonly isAlwaysEmpty?: boolean
   readonly definitions: readonly Definition[]
   readonly body: Select | SetOperation | Values | Query
   /** 'ALL' is DuckDB's: by every column. */

@@ -28,7 +28,7 @@ export function oidOfName(type: Type, written: string, context: Context): number
 export function compileOidOfName(type: Type, sql: string, context: Context): string {
   if (type !== 'regclass')
     return lookUp(
-      [...oidsOf(type, context)].map(([name, oid]) => [quoteString(name), String(oid)]),
+      [...oidsOf(type, context), ['-', 0] as const].map(([name, oid]) => [quoteString(name), String(oid)]),
       sql,
     )
   // The name may have a schema, and each part may have quotes.
