@@ -46,6 +46,7 @@ const CHECKS = {
   prometheus: runs('prometheus', '--version'),
   promtool: runs('promtool', '--version'),
   psql: runs('psql', '--version'),
+  'python3-asyncpg': imports('asyncpg'),
   'python3-influxdb': imports('influxdb'),
   'python3-pandas': imports('pandas'),
   'python3-psycopg': imports('psycopg'),

@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { DIALECTS, type Dialect } from '../../../src/daemon/postgres/session-settings.js'
 import { requireBuild } from '../../support/built-bin.js'
 import { makeCertificate } from '../../support/make-certificate.js'
 import { needs } from '../../support/needs.js'
@@ -56,13 +57,14 @@ async function connect(server: ServedBin): Promise<pg.Client> {
   return client
 }
 
-async function run(program: string, ...args: string[]): Promise<string> {
+async function run(dialect: Dialect, program: string, ...args: string[]): Promise<string> {
   const login = { PGHOST: '127.0.0.1', PGPORT: portOf(served), PGDATABASE: 'db', PGUSER: 'ann', PGPASSWORD: 'secret' }
   const env = {
     ...process.env,
     ...login,
     PGSSLMODE: 'verify-full',
     PGSSLROOTCERT: 'ca.pem',
+    PGOPTIONS: `-c hyperbyte.dialect=${dialect}`,
     PSQLRC: '/dev/null',
     LC_ALL: 'C.UTF-8',
   }
@@ -90,83 +92,95 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-needs('psql').test('psql lists databases, policies, measurements and columns', async () => {
-  const commands = [
-    '\\l',
-    '\\dn',
-    '\\dt',
-    '\\dt+ *.o*',
-    '\\d cpu',
-    '\\d+ "Disk IO"',
-    '\\di',
-    '\\df',
-    'SELECT * FROM cpu ORDER BY time',
-  ]
-  const output = await run(
-    'psql',
-    '--echo-all',
-    '--set=ON_ERROR_STOP=1',
-    ...commands.flatMap((command) => ['-c', command]),
-  )
-  await expect(output.replace(/ +$/gm, '')).toMatchFileSnapshot('../../golden/postgres/psql.txt')
-})
-
-needs('psql').test("the manual's psql recipe exports CSV", async () => {
-  await run('sh', '-c', recipeIn('sh'))
-  expect(readFileSync(path.join(folder, 'cpu.csv'), 'utf8')).toBe(
-    'time,host,usage\n2023-11-14 22:13:20+00,a,1.5\n2023-11-14 22:14:20.123456+00,b,2.5\n',
-  )
-})
-
-needs('python3-psycopg2', 'python3-sqlalchemy', 'python3-pandas').test(
-  "psycopg2, SQLAlchemy and pandas read rows and reflect tables, and the manual's recipe runs",
-  async () => {
-    // In one process, because loading pandas takes most of the time.
-    const output = await run(PYTHON, '-c', readFileSync(clientFile('with_psycopg2.py'), 'utf8') + recipeIn('python'))
-    const [seen, means] = output.split('\n')
-    expect(JSON.parse(seen)).toEqual({
-      rows: [['2023-11-14 22:14:20.123456+00:00', 'b', 2.5, null, null]],
-      streamed: 12_502_500,
-      copied: 'a,"say ""hi"", twice"\nb,\n',
-      delete: 'refused',
-      schemas: ['Year', 'autogen'],
-      tables: ['Disk IO', 'cpu', 'old'],
-      has: [true, false],
-      columns: ['time TIMESTAMP', 'host TEXT', 'n BIGINT', 'note TEXT', 'ok BOOLEAN', 'usage DOUBLE_PRECISION'],
-      mean: 2,
-      frame: [2, 'datetime64[ns, UTC]', 'float64'],
-    })
-    expect(means).toBe("{'a': 1.5, 'b': 2.5}")
-  },
-)
-
-needs('python3-psycopg').test('psycopg 3 gets back the values that it sends, as text and as binary', async () => {
-  expect(JSON.parse(await run(PYTHON, clientFile('with_psycopg3.py')))).toEqual({
-    text: [],
-    binary: [],
-    prepared: Array(7).fill(1.5),
-    cursor: [[5], [6], [10]],
-    copied: [
-      ['a', 1.5],
-      ['b', 2.5],
-    ],
-    pipeline: [1, 2, 3],
+describe.each(DIALECTS)('in the dialect %s', (dialect) => {
+  needs('psql').test('psql lists databases, policies, measurements and columns', async () => {
+    const commands = [
+      '\\l',
+      '\\dn',
+      '\\dt',
+      '\\dt+ *.o*',
+      '\\d cpu',
+      '\\d+ "Disk IO"',
+      '\\di',
+      '\\df',
+      'SELECT * FROM cpu ORDER BY time',
+    ]
+    const output = await run(
+      dialect,
+      'psql',
+      '--echo-all',
+      '--set=ON_ERROR_STOP=1',
+      ...commands.flatMap((command) => ['-c', command]),
+    )
+    await expect(output.replace(/ +$/gm, '')).toMatchFileSnapshot('../../golden/postgres/psql.txt')
   })
-})
 
-needs('javac', 'postgresql-jdbc').test('JDBC reads metadata, prepares statements and streams rows', async () => {
-  const url = `jdbc:postgresql://127.0.0.1:${portOf(served)}/db?sslmode=verify-ca&sslrootcert=ca.pem`
-  const options = ['-XX:TieredStopAtLevel=1', '-Duser.timezone=Asia/Tokyo', '-cp', JDBC_JAR]
-  await expect(await run('java', ...options, clientFile('WithJdbc.java'), url, 'ann', 'secret')).toMatchFileSnapshot(
-    '../../golden/postgres/jdbc.txt',
+  needs('psql').test("the manual's psql recipe exports CSV", async () => {
+    await run(dialect, 'sh', '-c', recipeIn('sh'))
+    expect(readFileSync(path.join(folder, 'cpu.csv'), 'utf8')).toBe(
+      'time,host,usage\n2023-11-14 22:13:20+00,a,1.5\n2023-11-14 22:14:20.123456+00,b,2.5\n',
+    )
+  })
+
+  needs('python3-psycopg2', 'python3-sqlalchemy', 'python3-pandas').test(
+    "psycopg2, SQLAlchemy and pandas read rows and reflect tables, and the manual's recipe runs",
+    async () => {
+      // In one process, because loading pandas takes most of the time.
+      const output = await run(
+        dialect,
+        PYTHON,
+        '-c',
+        readFileSync(clientFile('with_psycopg2.py'), 'utf8') + recipeIn('python'),
+      )
+      const [seen, means] = output.split('\n')
+      expect(JSON.parse(seen)).toEqual({
+        rows: [['2023-11-14 22:14:20.123456+00:00', 'b', 2.5, null, null]],
+        streamed: 12_502_500,
+        copied: 'a,"say ""hi"", twice"\nb,\n',
+        delete: 'refused',
+        schemas: ['Year', 'autogen'],
+        tables: ['Disk IO', 'cpu', 'old'],
+        has: [true, false],
+        columns: ['time TIMESTAMP', 'host TEXT', 'n BIGINT', 'note TEXT', 'ok BOOLEAN', 'usage DOUBLE_PRECISION'],
+        mean: 2,
+        frame: [2, 'datetime64[ns, UTC]', 'float64'],
+      })
+      expect(means).toBe("{'a': 1.5, 'b': 2.5}")
+    },
   )
-})
 
-test("the manual's Grafana recipe runs once its macros are expanded", async () => {
-  const text = recipeIn('sql')
-    .replace('$__timeGroupAlias(time, $__interval)', 'floor(extract(epoch from time)/60)*60 AS "time"')
-    .replace('$__timeFilter(time)', "time BETWEEN '2023-11-14T22:14:00Z' AND '2023-11-14T23:00:00Z'")
-  expect((await (await connect(served)).query(text)).rows).toEqual([{ time: 1_700_000_040, metric: 'b', avg: 2.5 }])
+  needs('python3-psycopg').test('psycopg 3 gets back the values that it sends, as text and as binary', async () => {
+    expect(JSON.parse(await run(dialect, PYTHON, clientFile('with_psycopg3.py')))).toEqual({
+      text: [],
+      binary: [],
+      prepared: Array(7).fill(1.5),
+      cursor: [[5], [6], [10]],
+      copied: [
+        ['a', 1.5],
+        ['b', 2.5],
+      ],
+      pipeline: [1, 2, 3],
+    })
+  })
+
+  needs('javac', 'postgresql-jdbc').test('JDBC reads metadata, prepares statements and streams rows', async () => {
+    const url = `jdbc:postgresql://127.0.0.1:${portOf(served)}/db?sslmode=verify-ca&sslrootcert=ca.pem&options=-c%20hyperbyte.dialect=${dialect}`
+    const options = ['-XX:TieredStopAtLevel=1', '-Duser.timezone=Asia/Tokyo', '-cp', JDBC_JAR]
+    await expect(
+      await run(dialect, 'java', ...options, clientFile('WithJdbc.java'), url, 'ann', 'secret'),
+    ).toMatchFileSnapshot('../../golden/postgres/jdbc.txt')
+  })
+
+  test("the manual's Grafana recipe runs once its macros are expanded", async () => {
+    const text = recipeIn('sql')
+      .replace('$__timeGroupAlias(time, $__interval)', 'floor(extract(epoch from time)/60)*60 AS "time"')
+      .replace('$__timeFilter(time)', "time BETWEEN '2023-11-14T22:14:00Z' AND '2023-11-14T23:00:00Z'")
+    const client = await connect(served)
+    await client.query(`SET hyperbyte.dialect = ${dialect}`)
+    // node-postgres leaves a numeric as a string.
+    const time = dialect === 'postgresql' ? '1700000040' : 1_700_000_040
+    expect((await client.query(text)).rows).toEqual([{ time, metric: 'b', avg: 2.5 }])
+  })
 })
 
 test('SIGHUP reads the certificate again', async () => {
