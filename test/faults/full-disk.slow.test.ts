@@ -23,6 +23,7 @@ const FULL_DISKS = countOf('FULL_DISKS', { short: 2, long: 50 })
 const DISK_SIZE = '96m'
 const WORK_MS_MAX = 1000
 const BULK_MIB = 16
+const PROBES_PER_FILL = 100
 
 const place = openPlace('full-disk')
 afterAll(() => place.close())
@@ -75,12 +76,13 @@ function probe(server: ServerProcess): Promise<number | undefined> {
   return post(server, '/write?db=db', `probe text="${'x'.repeat(10_000)}"`).then((answer) => answer?.status)
 }
 
-/** A flush or a merge that was running frees room again. */
+/** A flush or a merge that was running can free room again. The room that the server frees from its reserve stays its own. */
 async function fillUntilRefused(server: ServerProcess, ballast: string): Promise<void> {
   let status: number | undefined
+  let probeCount = 0
   await pollUntil(
     async () => {
-      fillDisk(ballast)
+      if (probeCount++ % PROBES_PER_FILL === 0) fillDisk(ballast)
       status = await probe(server)
       return status === 507
     },
