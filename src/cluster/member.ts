@@ -77,7 +77,7 @@ export interface MemberParts extends MemberSettings {
   readonly dataDir: string
   /** Returns the free disk space in bytes. */
   readonly readRoom: () => Promise<number>
-  /** The size at which the Raft log is compacted. It defaults to 4 MiB. */
+  /** The size at which the Raft log is compacted. It defaults to 128 KiB. */
   readonly raftLogBytesMax?: number
   /** The minimum time between garbage collections of removals. */
   readonly forgettingMs: number

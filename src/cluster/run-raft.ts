@@ -18,8 +18,8 @@ import type { RaftStore, StoredNode } from './raft/raft-store.js'
 
 const TICK_MS = 100
 const MESSAGE_BYTES_MAX = 2 ** 20
-/** The log is compacted at this size, which is tens of thousands of statements. A snapshot takes tens of KiB. */
-const LOG_BYTES_MAX = 4 * 2 ** 20
+/** The log is compacted at this size, some hundred statements. A new node applies each of them, which takes up to 10 ms. */
+const LOG_BYTES_MAX = 128 * 1024
 /** A committed entry that fails on this node's disk is retried until it succeeds. */
 const RETRY_MS = 1000
 
