@@ -1,6 +1,7 @@
 /** Talks to a server as any client does. Answers come as MessagePack, because it tells the integer 2 from the float 2. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import pg from 'pg'
 import { type Row, titleOf, type Value } from './model/values.js'
 
 const OUTAGE_STATUSES = [503, 504]
@@ -29,6 +30,26 @@ export async function ask(url: string, db: string, statements: readonly string[]
 
 export async function askSql(url: string, db: string, statement: string): Promise<Answer> {
   return answersOf(await post(`${url}/sql?db=${db}&epoch=ns`, statement), [statement])[0]
+}
+
+/** By PostgreSQL's OIDs: bool, int8, float8, and the numeric of an unsigned field. */
+const READERS: Record<number, (text: string) => Value> = {
+  16: (text) => text === 't',
+  20: BigInt,
+  701: Number,
+  1700: BigInt,
+}
+
+/** The session has a time zone with changes of clocks, which must not move a bound that has an offset. */
+export async function askPostgres(port: number, database: string, statement: string): Promise<Answer> {
+  const client = new pg.Client({ host: '127.0.0.1', port, database, user: 'ann', options: '-c TimeZone=Europe/Berlin' })
+  await client.connect()
+  const text = statement.replace(/avg\(\w+\)/g, '$&::float8')
+  const { rows } = await client
+    .query({ text, types: { getTypeParser: (oid: number) => READERS[oid] ?? String } })
+    .finally(() => client.end())
+  const known = rows.map((row) => Object.fromEntries(Object.entries<Value>(row).filter(([, cell]) => cell !== null)))
+  return new Map(known.length === 0 ? [] : [[titleOf('', {}), known]])
 }
 
 /** Repeats the request while nodes of a cluster miss each other, as they do on a busy machine. */

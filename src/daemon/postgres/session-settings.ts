@@ -54,6 +54,7 @@ const DEFAULTS = {
   bytea_output: 'hex',
   client_min_messages: 'notice',
   jit: 'off',
+  default_table_access_method: 'heap',
   default_transaction_isolation: 'read committed',
   default_transaction_read_only: 'on',
 }

@@ -32,7 +32,7 @@ export async function openFilledEngine(): Promise<TestEngine> {
 export type TestPostgres = Awaited<ReturnType<typeof openTestPostgres>>
 
 export async function openTestPostgres(
-  { engine }: TestEngine,
+  { engine }: Pick<TestEngine, 'engine'>,
   wishes: Partial<PostgresSettings> = {},
   httpWishes: Partial<HttpSettings> = {},
 ) {

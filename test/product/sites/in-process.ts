@@ -11,7 +11,9 @@ import { createSystemClock } from '../../../src/daemon/system-clock.js'
 import { type Engine, type EngineOptions, openEngine } from '../../../src/engine/index.js'
 import { convertToOld, hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
+import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
 import { BY_SQL, testEngineOptions } from '../../engine/open-test-engine.js'
+import { type Answer, askPostgres } from '../client.js'
 import type { Place, Site, World } from './site.js'
 
 /** Their lengths have no common divisor, so a tuning picks from each list independently. */
@@ -111,6 +113,11 @@ class InProcessSite implements Site {
 
   runViews(): Promise<boolean> {
     return this.#served!.engine.views.runTurn(new AbortController().signal)
+  }
+
+  async askPostgres(statement: string): Promise<Answer> {
+    const listener = await openTestPostgres(this.#served!, { dialect: 'postgresql' })
+    return await askPostgres(listener.port, 'db', statement).finally(() => listener.close())
   }
 
   errors(): readonly string[] {

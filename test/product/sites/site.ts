@@ -1,5 +1,6 @@
 /** A site is the product with its storage: one node or several. A world says how to make sites, and what they lack. */
 
+import type { Answer } from '../client.js'
 import type { Step } from '../history.js'
 
 export type Feature = Step['kind'] | 'views' | 'sql' | 'feed'
@@ -36,6 +37,8 @@ export interface Site {
   merge(): Promise<unknown>
   /** Gives the views one turn. */
   runViews(): Promise<unknown>
+  /** Runs a SELECT on the PostgreSQL listener, in PostgreSQL's dialect. */
+  askPostgres?(statement: string): Promise<Answer>
   /** The errors that the server has logged since its start. */
   errors?(): readonly string[]
   close(): Promise<void>

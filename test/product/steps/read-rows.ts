@@ -32,6 +32,8 @@ export async function askQuestions(run: Run, questions: readonly Question[]): Pr
     await checkAll(url, 'db', selects)
     for (const check of statements) compare(check, await askSql(url, 'db', check.text))
   }
+  if (run.site.askPostgres !== undefined)
+    for (const check of statements.slice(0, 2)) compare(check, await run.site.askPostgres(check.text))
 }
 
 /** Reads every point and name. */

@@ -58,6 +58,12 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map(
       kind: 'deallocate',
       name: reader.accept('all', 'prepare all') ? null : nameAfter(reader, 'prepare'),
     }),
+    prepare: () => {
+      throw statementError(
+        'featureNotSupported',
+        'PREPARE is not supported: let the driver prepare the statement, or send it as it is',
+      )
+    },
     declare: parseDeclare,
     fetch: (reader) => parseFetch(reader, 'fetch'),
     move: (reader) => parseFetch(reader, 'move'),

@@ -47,7 +47,8 @@ const ZONE_OF_ABBREVIATION: ReadonlyMap<string, Zone> = new Map([
   ...Object.entries(ABBREVIATIONS).flatMap(([names, hours]) =>
     names.split(' ').map((name) => [name, fixed(name, hours * 3600)] as const),
   ),
-  ['SGT', fixed('SGT', 8 * 3600)],
+  ['MSK', { kind: 'named', name: 'MSK', iana: 'Europe/Moscow' }],
+  ['SGT', { kind: 'named', name: 'SGT', iana: 'Asia/Singapore' }],
 ])
 
 /** The platform also knows Java's names of three letters, where BST is Bangladesh. */

@@ -3,16 +3,18 @@
  * HYPERBYTE_STATEMENTS and HYPERBYTE_SEED change the statements. HYPERBYTE_REPORT names a file for all differences and refusals.
  */
 
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { FUNCTIONS as CATALOG_FUNCTIONS } from '../../../../src/daemon/postgres/catalog/catalog-functions.js'
+import { adviceAbout, FUNCTIONS } from '../../../../src/daemon/postgres/postgresql-dialect/functions/function-tables.js'
 import { psql, withPostgres } from '../../../bench/reference-postgres.js'
 import { openTestEngine } from '../../../engine/open-test-engine.js'
 import { needs } from '../../../support/needs.js'
 import { repetitions } from '../../../support/repetitions.js'
 import { openTestPostgres } from '../open-test-postgres.js'
 import { compareAnswers, type Outcome, runStatement } from './compare-answers.js'
-import { ENTRIES } from './entries.js'
+import { COVERED_FUNCTIONS, ENTRIES } from './entries.js'
 import { type Finding, formatReport } from './format-report.js'
 import { generateStatements, type Statement, ZONES } from './generate-statements.js'
 import { compileTable, LINES } from './rows.js'
@@ -24,6 +26,8 @@ const STATEMENTS = generateStatements({
   ),
 })
 const TIMEOUT_MS = 1_200_000
+/** The comparison calls these through ESCAPE, SIMILAR TO, IS NORMALIZED and OVERLAPS. */
+const OF_SYNTAX = ['like_escape', 'similar_to_escape', 'is_normalized', 'overlaps']
 
 /** One client for each time zone. */
 type Clients = Record<string, pg.Client>
@@ -67,6 +71,20 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
     const differences = findings.filter(({ kind }) => kind === 'different')
     expect(differences.length, formatReport(differences.slice(0, 10))).toBe(0)
     expect(countOf(findings, 'refused', 'refusedWithOtherState') / findings.length).toBeLessThanOrEqual(0.05)
+  })
+
+  test('a function that PostgreSQL has is accepted only if the comparison covers it', async () => {
+    const { rows } = await (await connectToReference('forward'))['UTC'].query('SELECT DISTINCT proname FROM pg_proc')
+    const golden = readFileSync(new URL('../../../golden/sql/functions.txt', import.meta.url), 'utf8')
+    const ofDuckdb = new Set(golden.match(/(?<=^yes value )\S+/gm))
+    const isTranslated = (name: string) => Object.values(FUNCTIONS).some((overloads) => overloads.has(name))
+    // The catalog describes this server, so its functions have other values by nature.
+    const isAccepted = (name: string) =>
+      isTranslated(name) || (ofDuckdb.has(name) && !CATALOG_FUNCTIONS.has(name) && adviceAbout(name) === undefined)
+    const names: string[] = rows.map(({ proname }) => proname)
+    expect(
+      names.filter((name) => isAccepted(name) && !COVERED_FUNCTIONS.has(name) && !OF_SYNTAX.includes(name)),
+    ).toEqual([])
   })
 
   test('the default dialect gives other values', async () => {

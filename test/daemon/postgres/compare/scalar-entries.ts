@@ -122,6 +122,10 @@ const MATHEMATICS = [
   float8 pi()
   int4 width_bucket({int4}, ARRAY[0, 3, 10])
   bool random() < 1
+  int4 length(gen_random_uuid()::text)
+  text pg_size_pretty({int8})
+  text pg_size_pretty({.int8} * 1234567)
+  text pg_size_pretty({@numeric})
   bool! setseed(0.5) IS NULL`,
 ]
 

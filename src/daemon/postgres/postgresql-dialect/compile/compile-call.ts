@@ -21,7 +21,7 @@ import {
 } from '../types/value.js'
 import { compileCondition, compileExpression } from './compile-expression.js'
 import { compileExtra, printName } from './compile-extra.js'
-import type { Scope } from './scope.js'
+import { findRow, type Scope } from './scope.js'
 
 /** The SQL is that of the list when `isSet`. */
 export interface CallResult {
@@ -66,8 +66,11 @@ export function compileCallOrSet(call: Call, scope: Scope): CallResult {
   return { value: applyOverload(overload, all, { ...statement, aggregate }), isSet: overload.isSet }
 }
 
-function compileOperands({ name, operands, operandNames = [] }: Call, scope: Scope): Value[] {
+function compileOperands({ name, operands, operandNames = [], isDistinct }: Call, scope: Scope): Value[] {
   const values = operands.map((operand) => {
+    // A row of a measurement has a time, unless an outer join has made it up.
+    const row = name === 'count' && !isDistinct ? findRow(scope, operand) : undefined
+    if (row?.isMeasurement) return row.columns[0]
     if (operand.kind !== 'row' || name !== 'count') return compileExpression(operand, scope)
     return typed('other', `row(${operand.items.map((item) => compileExpression(item, scope).sql).join(', ')})`)
   })

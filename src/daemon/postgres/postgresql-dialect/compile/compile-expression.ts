@@ -23,7 +23,7 @@ import {
 import { compileCall } from './compile-call.js'
 import { compileExtra } from './compile-extra.js'
 import { applyIn, applyOperator, applyToItems, COMPARISONS, compareRows } from './compile-operator.js'
-import { type CompiledQuery, findColumn, type Output, type Scope } from './scope.js'
+import { type CompiledQuery, findColumn, findRow, type Output, type Scope } from './scope.js'
 
 type Compilers = { readonly [Kind in Expression['kind']]: (expression: ExpressionOf<Kind>, scope: Scope) => Value }
 
@@ -145,15 +145,18 @@ const COMPILERS: Compilers = {
     ),
 }
 
-function compileColumn({ path }: ExpressionOf<'column'>, scope: Scope): Value {
+function compileColumn(column: ExpressionOf<'column'>, scope: Scope): Value {
+  const { path } = column
   const name = path.join('.')
   const found = findColumn(scope, path)
   if (found !== undefined) return found
   const aliased = scope.aliases?.get(name)
+  if (aliased === undefined && findRow(scope, column) !== undefined)
+    throw refusal(`a whole row is no value here: name a column of ${name}`)
   if (aliased === undefined)
     throw placedError(
       '42703',
-      `column "${name}" does not exist: DESCRIBE lists the columns of a table, and strings take single quotes`,
+      `column "${name}" does not exist: \\d in psql and DESCRIBE list the columns of a table, and strings take single quotes`,
     )
   // An expression must not mean itself by its alias.
   scope.aliases!.delete(name)

@@ -18,7 +18,8 @@ const ARITHMETIC = /^([-+*/%&|#]|\/\/)$/
 
 export function applyOperator(name: string, given: readonly Value[], statement: Statement): Value {
   if (COMPARISONS.includes(name)) return typed('bool', `(${toComparable(given, name, statement).join(` ${name} `)})`)
-  const isOwn = name === '->>' || (given.some(({ type }) => type === 'other') && name !== '||' && name !== '/')
+  const isOwn =
+    name === '->>' || name === '->' || (given.some(({ type }) => type === 'other') && name !== '||' && name !== '/')
   if (isOwn)
     return compileExtra(given, statement, (operands) =>
       operands.length === 1 ? `${name} ${operands[0]}` : operands.join(` ${name} `),

@@ -117,3 +117,10 @@ export function requireRelation(scope: Scope, path: readonly string[]): Relation
   }
   throw placedError('42P01', `missing FROM-clause entry for table "${name}"`)
 }
+
+/** The table that an expression names as a whole row. */
+export function findRow(scope: Scope, expression: Expression): Relation | undefined {
+  if (expression.kind !== 'column' || expression.path.length > 1 || findColumn(scope, expression.path) !== undefined)
+    return undefined
+  return [...scopesOf(scope)].flatMap(({ relations }) => relations).find(({ name }) => name === expression.path[0])
+}

@@ -1,5 +1,6 @@
 /** PostgreSQL's aggregates and window functions. */
 
+import { parseArrayText } from '../../values/array-text.js'
 import { placedError } from '../placed-error.js'
 import { daysOf, intervalOf, microsOf, monthsOf, spanOf } from '../time/time-sql.js'
 import { castValue } from '../types/cast-value.js'
@@ -93,15 +94,22 @@ export const AGGREGATES: Functions = {
 
 /** `isList`: the operand is an array of fractions. */
 const percentile = (name: string, isList: boolean): Body =>
-  withConstants('the fraction', [0], isList ? 'float8[]' : 'float8', ([text], [fractions, given], call) => {
+  withConstants('the fraction', [0], isList ? 'float8[]' : 'float8', ([text], [, given], call) => {
     const value = known(given, call)
-    const isValid = text
-      .replace(/[{}"]/g, '')
-      .split(',')
-      .every((each) => Number(each) >= 0 && Number(each) <= 1 && each.trim() !== '')
-    if (!isValid) throw placedError('22003', `percentile value ${text} is not between 0 and 1`)
-    const sql = call.aggregate(name, fractions.sql)
-    return isList ? arrayOf(value, sql) : withSql(value, sql)
+    const results = (isList ? parseArrayText(text)! : [text]).map((fraction) => {
+      if (fraction === null) return 'NULL'
+      if (!(Number(fraction) >= 0 && Number(fraction) <= 1))
+        throw placedError('22003', `percentile value ${fraction} is not between 0 and 1`)
+      // DuckDB ignores DESC for the fraction 0.
+      return Number(fraction) === 0
+        ? call.aggregate('percentile_disc', '1e-300')
+        : call.aggregate(name, `'${Number(fraction)}'::DOUBLE`)
+    })
+    if (!isList) return withSql(value, results[0])
+    return arrayOf(
+      value,
+      `(CASE WHEN ${call.aggregate('percentile_disc', '1')} IS NOT NULL THEN [${results.join(', ')}] END)`,
+    )
   })
 
 /** The last operand is the expression of WITHIN GROUP. */
@@ -145,7 +153,9 @@ export const WINDOW_FUNCTIONS: Functions = {
   'dense_rank() int8': 'dense_rank{}',
   'percent_rank() float8': 'percent_rank{}',
   'cume_dist() float8': 'cume_dist{}',
-  'ntile(int4) int4': ([count], call) => call.aggregate('ntile', positive('ntile', count.sql)),
+  'ntile(int4) int4': withConstants('the number of buckets', [0], 'int4', (_, [count], call) =>
+    call.aggregate('ntile', positive('ntile', count.sql)),
+  ),
   ...Object.fromEntries(
     ['lag', 'lead'].flatMap((name) =>
       ['any', 'any, int4', 'any, int4, any'].map((list) => [`${name}(${list}) any`, shifted(name)]),

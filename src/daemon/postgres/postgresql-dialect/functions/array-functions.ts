@@ -58,7 +58,7 @@ const withItem =
   (make: (array: Value, item: string) => Value | string): Body =>
   ([array, item], call) => {
     const [list, single] = unify([array, wrap(item, array, call)], 'array', call)
-    return make(list, `${single.sql}[1]`)
+    return make(list, `(${single.sql})[1]`)
   }
 
 const arrayToString: Body = ([array, separator, nullText], call) => {

@@ -6,7 +6,7 @@ import { exact, round, WIDTH_MAX } from '../types/numeric.js'
 import { inLambda } from '../types/sql-template.js'
 import { isFloat, type Value } from '../types/value.js'
 
-const PATTERN = /^(FM)?(S|MI|SG)?((?:[90][90,G]*)?)(?:([.D])([90]*))?(S|MI|PR)?((?:[ %]|"[^"\\]*")*)$/i
+const PATTERN = /^(FM)?(S|MI|SG)?([90][90,G]*)(?:([.D])([90]+))?(S|MI|PR)?((?:[ %]|"[^"\\]*")*)$/i
 
 /** Of a float, PostgreSQL prints no more digits. */
 const DIGITS_OF_FLOAT = { float4: 6, float8: 15 }
@@ -14,12 +14,7 @@ const DIGITS_OF_FLOAT = { float4: 6, float8: 15 }
 export function formatNumber(value: Value, pattern: string, context: Context): string {
   const [found, fm, before = '', whole, point, decimals = '', after = '', suffix] = PATTERN.exec(pattern) ?? []
   const placeCount = whole?.replace(/[,G]/gi, '').length
-  if (
-    found === undefined ||
-    placeCount + decimals.length === 0 ||
-    (before !== '' && after !== '') ||
-    placeCount + decimals.length > 24
-  )
+  if (found === undefined || (before !== '' && after !== '') || placeCount + decimals.length > 24)
     throw refusal(
       "this pattern is not supported: write one with 9, 0, a point, commas, S, MI, PR and FM, or printf('%.2f', …)",
     )
@@ -45,7 +40,7 @@ export function formatNumber(value: Value, pattern: string, context: Context): s
       `CASE WHEN ${isTooLong} THEN repeat('#', ${scale}) ELSE ${trimmed} END`,
     ]
     const body = inLambda(parts, (left, right) => {
-      const isBare = `${left} = '' AND ${right} = '' AND ${placeCount > 0}`
+      const isBare = `${left} = '' AND ${right} = ''`
       return `CASE WHEN ${isBare} THEN '0' ELSE ${withCommas(left, whole)} END || ${point === undefined ? "''" : `'.' || ${right}`}`
     })
     const blank = isShort ? '' : ' '

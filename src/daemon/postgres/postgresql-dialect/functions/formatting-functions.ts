@@ -1,11 +1,20 @@
-/** `to_char`, `to_timestamp` and `to_date`. */
+/** `to_char`, `to_timestamp`, `to_date` and `pg_size_pretty`. */
 
 import { castValue } from '../types/cast-value.js'
+import { round } from '../types/numeric.js'
+import { printNumber } from '../types/print-text.js'
+import { fill } from '../types/sql-template.js'
 import { isInteger } from '../types/value.js'
 import { formatNumber } from './format-number.js'
 import { formatTime } from './format-time.js'
 import { type Functions, refused, withConstants } from './overloads.js'
 import { scanTime } from './scan-time.js'
+
+/** The first unit in which the rounded size is below 10,240. */
+const SIZES = ['kB', 'MB', 'GB', 'TB', 'PB'].map((unit, index) => {
+  const halves = `($1 // ${512n * 1024n ** BigInt(index)})`
+  return `${unit === 'PB' ? 'ELSE' : `WHEN abs(${halves}) < 20479 THEN`} (${halves} + sign($1)) // 2 || ' ${unit}'`
+})
 
 export const FORMATTING_FUNCTIONS: Functions = {
   'to_char(T, text) text for timestamp timestamptz interval': withConstants(
@@ -27,5 +36,14 @@ export const FORMATTING_FUNCTIONS: Functions = {
   'to_date(text, text) date': withConstants('the pattern', [1], 'date', ([pattern], [text], call) =>
     scanTime(text, pattern, 'date', call),
   ),
+  'pg_size_pretty(T) text for int8 numeric': ([size], call) => {
+    const number = castValue(size, 'numeric', call)
+    const whole = `${round(number, 0, 'trunc').sql}::HUGEINT`
+    return fill(
+      `CASE WHEN abs($1) < 10240 THEN $2 || ' bytes' ${SIZES.join(' ')} END`,
+      whole,
+      printNumber(number, call),
+    )
+  },
   'to_number(text, text) numeric': refused("to_number is not supported: write replace(…, ',', '')::numeric"),
 }

@@ -36,6 +36,8 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
     /^(encode|decode|convert\w*|sha\d\d\d|[gs]et_(bit|byte)|bit_count)$/,
     "write DuckDB's hex, unhex, to_base64 or from_base64",
   ],
+  [/^(int[48]|num|ts|tstz|date)(multi)?range$/, 'compare with both bounds'],
+  [/^(time_bucket_gapfill|locf|interpolate)$/, 'join generate_series(…), as the recipe for gap filling does'],
   [/^array_(dims|fill|ndims|positions|remove|replace)$|^trim_array$/, "write DuckDB's list functions"],
   [
     /^(currval|nextval|current_query|enum_\w+|inet_\w+|pg_\w+|has_\w+_privilege|xml\w+|(plain|phrase|websearch_)?to_ts\w+|ts_\w+)$/,

@@ -4,7 +4,7 @@ import { placedError, refusal } from '../placed-error.js'
 import type { Context } from '../types/context.js'
 import { parseLiteral } from '../types/parse-literal.js'
 import { failIf, fill, forEachItem, inLambda, once } from '../types/sql-template.js'
-import { nullOf, type Type, type Value } from '../types/value.js'
+import { nullOf, type Type, typed, type Value } from '../types/value.js'
 import { type Body, type Functions, refused, withConstants } from './overloads.js'
 import { type Pattern, translatePattern } from './translate-pattern.js'
 
@@ -61,8 +61,10 @@ function similarToPattern(pattern: string, character: string): string {
 
 /** A pattern from a column cannot be translated, so it may have only escapes that RE2 reads alike. */
 function matches(text: Value, pattern: Value, flags: string, context: Context): string {
-  if (typeof pattern.constant === 'string')
-    return `regexp_matches(${text.sql}, ${context.quote(translatePattern(pattern.constant, flags).source)})`
+  if (typeof pattern.constant === 'string') {
+    const translated = translatePattern(pattern.constant, flags)
+    return `regexp_matches(${searchable(text, translated).sql}, ${context.quote(translated.source)})`
+  }
   const checked = failIf(
     "regexp_matches($1, '\\\\[^\\Wdnt]|\\[:|\\(\\?')",
     '0A000',
@@ -70,6 +72,13 @@ function matches(text: Value, pattern: Value, flags: string, context: Context): 
     '$1',
   )
   return `regexp_matches(${text.sql}, '${translatePattern('', flags).source}' || ${fill(checked, pattern.sql)})`
+}
+
+function searchable(text: Value, { hasWordBoundary }: Pattern): Value {
+  const advice = 'a word boundary needs a string with only ASCII letters: write (^|\\W) and (\\W|$)'
+  return hasWordBoundary
+    ? typed('text', fill(failIf("regexp_matches($1, '[^\\PL[:ascii:]]')", '0A000', advice, '$1'), text.sql))
+    : text
 }
 
 interface Search extends Pattern {
@@ -103,7 +112,12 @@ function searching(
       const numbers = numberIndexes.flatMap((index) =>
         index < operands.length ? Number(operands[index].constant) : [],
       )
-      return make({ ...pattern, sql, all, isGlobal: flags.includes('g') }, operands, numbers, call)
+      return make(
+        { ...pattern, sql, all, isGlobal: flags.includes('g') },
+        [searchable(operands[0], pattern), ...operands.slice(1)],
+        numbers,
+        call,
+      )
     },
   )
 }

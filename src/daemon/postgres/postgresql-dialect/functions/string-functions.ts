@@ -30,7 +30,8 @@ const overlay = (count: string) =>
 const padded = (name: string) =>
   `CASE WHEN $3 = '' THEN left($1, CASE WHEN $2 < 0 THEN 0 ELSE $2 END) ELSE ${name}($1, $2, $3) END`
 /** DuckDB has a capital sharp s, and PostgreSQL has none. */
-const upper = (sql: string) => `replace(upper(${sql}), 'ẞ', 'ß')`
+const upper = (sql: string) =>
+  fill("CASE WHEN contains($1, 'ß') THEN replace(upper($1), 'ẞ', 'ß') ELSE upper($1) END", sql)
 const characters = (sql: string) => `regexp_extract_all(${sql}, '(?s).')`
 
 const SPLIT = `CASE WHEN $1 = '' THEN []::VARCHAR[] WHEN $2 IS NULL THEN ${characters('$1')} WHEN $2 = '' AND $1 IS NOT NULL THEN [$1] ELSE string_split($1, $2) END`

@@ -5,6 +5,7 @@ import { placedError } from '../placed-error.js'
 import { parseInterval } from '../time/parse-interval.js'
 import { roundHalfEven } from '../time/parse-time.js'
 import {
+  clockOf,
   DAY,
   daysOf,
   floorRemainder,
@@ -13,6 +14,7 @@ import {
   microsOf,
   monthsOf,
   spanOf,
+  timeOf,
   toLocal,
 } from '../time/time-sql.js'
 import { castToName, castValue } from '../types/cast-value.js'
@@ -30,7 +32,6 @@ const swapped =
   (make: Make): Body =>
   ([left, right], call) =>
     make([right, left], call)
-const clockOf = (micros: string) => `(TIME '00:00:00' + to_microseconds(${floorRemainder(micros, DAY)}))`
 const difference = (a: string, b: string) =>
   fill(`to_days(($1 // ${DAY})::INTEGER) + to_microseconds($1 % ${DAY})`, `(epoch_us(${a}) - epoch_us(${b}))`)
 /** C's `rint`, as an integer. */
@@ -289,11 +290,7 @@ export const TIME_FUNCTIONS: Functions = {
     '$3 * 7 + $4',
     `($5 * 3600::BIGINT + $6 * 60::BIGINT) * 1000000 + ${rint('$7 * 1e6')}`,
   ),
-  'make_time(int4, int4, float8) time': (operands) =>
-    once(
-      [fill(CLOCK_MICROS, ...operands.map(({ sql }) => sql))],
-      (micros) => `CASE WHEN ${micros} = ${DAY} THEN TIME '24:00:00' ELSE ${clockOf(micros)} END`,
-    ),
+  'make_time(int4, int4, float8) time': (operands) => timeOf(fill(CLOCK_MICROS, ...operands.map(({ sql }) => sql))),
   'make_timestamp(int4, int4, int4, int4, int4, float8) timestamp': makeTimestamp,
   'make_timestamptz(int4, int4, int4, int4, int4, float8) timestamptz': (operands, { zone }) =>
     fromLocal(makeTimestamp(operands), zone),

@@ -10,6 +10,8 @@ export interface Pattern {
   readonly source: string
   readonly groupCount: number
   readonly matchesEmpty: boolean
+  /** For RE2, only ASCII letters make words. */
+  readonly hasWordBoundary: boolean
   /** RE2 might choose another match than PostgreSQL. */
   readonly isAmbiguous: boolean
 }
@@ -20,6 +22,9 @@ interface Part {
   readonly lengthMin: number
   readonly lengthMax: number
   readonly prefix: string
+  /** The samples with which a match can begin, and those that could make a match longer at its end. */
+  readonly first: string
+  readonly open: string
 }
 
 const CLASSES: Readonly<Record<string, string>> = {
@@ -49,7 +54,9 @@ const ANCHORS: Readonly<Record<string, string>> = {
 const TOKEN =
   /\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\u[\da-fA-F]{4}|\\x[\da-fA-F]+|\\.|\(\?<?.|(?:[*+?]|\{\d+(?:,\d*)?\})\??|./gsu
 const QUANTIFIER = /^(?:([*+?])|\{(\d+)(,(\d*))?\})(\?)?$/
-const LENGTH_MAX = 10_000
+/** All of ASCII, and other characters of each class. */
+const SAMPLES = `${String.fromCharCode(...Array.from({ length: 127 }, (_, code) => code + 1))}éÉ€`
+const LENGTH_MAX = 2000
 const DEPTH_MAX = 100
 
 export function translatePattern(written: string, givenFlags: string): Pattern {
@@ -77,6 +84,7 @@ export function translatePattern(written: string, givenFlags: string): Pattern {
     source: (modes === '' ? '' : `(?${modes})`) + whole.source,
     groupCount: reader.groupCount,
     matchesEmpty: whole.lengthMin === 0,
+    hasWordBoundary: tokens.some((token) => /^\\y$/i.test(token)),
     isAmbiguous,
   }
 }
@@ -115,14 +123,21 @@ class PatternReader {
       Math.min(...branches.map((each) => each.lengthMin)),
       Math.max(...branches.map((each) => each.lengthMax)),
     ]
-    return { source: branches.map(({ source }) => source).join('|'), lengthMin, lengthMax, prefix: '' }
+    const [first, open] = [union(...branches.map((each) => each.first)), union(...branches.map((each) => each.open))]
+    return { source: branches.map(({ source }) => source).join('|'), lengthMin, lengthMax, prefix: '', first, open }
   }
 
   #readSequence(depth: number): Part {
-    const sequence = { source: '', lengthMin: 0, lengthMax: 0, prefix: '' }
+    const sequence = { source: '', lengthMin: 0, lengthMax: 0, prefix: '', first: '', open: '' }
     while (![undefined, '|', ')'].includes(this.#tokens[this.#at])) {
-      const part = this.#quantify(this.#readAtom(depth))
+      const atom = this.#readAtom(depth)
+      const part = this.#quantify(atom)
+      // In `a*(ab)?`, RE2 lets the first part take what the second one needs for the longest match.
+      const isOptionalGroup = part.lengthMin === 0 && atom.lengthMax > 1
+      this.hasOpenChoice ||= isOptionalGroup && overlap(sequence.open, part.first) && this.#tokens.at(-1) !== '$'
       if (sequence.prefix.length === sequence.lengthMax) sequence.prefix += part.prefix
+      if (sequence.lengthMin === 0) sequence.first = union(sequence.first, part.first)
+      sequence.open = union(part.lengthMin === 0 ? sequence.open : '', part.open)
       sequence.source += part.source
       sequence.lengthMin += part.lengthMin
       sequence.lengthMax += part.lengthMax
@@ -144,16 +159,26 @@ class PatternReader {
       lengthMin: atom.lengthMin * countMin,
       lengthMax,
       prefix: countMin > 0 ? atom.prefix : '',
+      first: atom.first,
+      open: union(atom.open, countMin < countMax ? atom.first : ''),
     }
   }
 
   #readAtom(depth: number): Part {
     const token = this.#tokens[this.#at++]
-    const one = (source: string, prefix = ''): Part => ({ source, lengthMin: 1, lengthMax: 1, prefix })
+    const one = (source: string, prefix = ''): Part => ({
+      source,
+      lengthMin: 1,
+      lengthMax: 1,
+      prefix,
+      first: samplesOf(source, prefix),
+      open: '',
+    })
     if (QUANTIFIER.test(token)) throw invalid('quantifier operand invalid')
     if (token === '[' || token === '\\')
       throw invalid(token === '[' ? 'brackets [] not balanced' : 'invalid escape \\ sequence')
-    if (Object.hasOwn(ANCHORS, token)) return { source: ANCHORS[token], lengthMin: 0, lengthMax: 0, prefix: '' }
+    if (Object.hasOwn(ANCHORS, token))
+      return { source: ANCHORS[token], lengthMin: 0, lengthMax: 0, prefix: '', first: '', open: '' }
     if (token === '(' || token === '(?:') {
       if (token === '(') this.groupCount++
       const inner = this.#readChoice(depth + 1)
@@ -199,8 +224,29 @@ function translateEscape(token: string): string {
 function mayBeLonger(second: Part, first: Part): boolean {
   const withoutAnchors = ({ source }: Part) => source.replace(/^\^|(?<!\\)\$$/g, '')
   const isAnchoredTwin = withoutAnchors(first) === withoutAnchors(second)
-  const mayOverlap = first.prefix.startsWith(second.prefix) || second.prefix.startsWith(first.prefix)
+  const isPrefixShared = first.prefix.startsWith(second.prefix) || second.prefix.startsWith(first.prefix)
+  const mayOverlap = isPrefixShared && (first.lengthMin === 0 || overlap(first.first, second.first))
   return mayOverlap && !isAnchoredTwin && second.lengthMax > first.lengthMin
+}
+
+/** The samples that one character or a set matches, in either case. A set that JavaScript reads otherwise counts as all. */
+function samplesOf(source: string, character: string): string {
+  if (character !== '') return character > '\x7f' ? 'éÉ€' : character + character.toUpperCase()
+  if (/\[:|[^\0-\x7f]|\\x\{/.test(source)) return SAMPLES
+  try {
+    const set = source.replace(/\\pL|\\p\{L[ul]\}/g, 'a-zé')
+    return (SAMPLES.match(new RegExp(set, 'gis')) ?? []).join('')
+  } catch {
+    return SAMPLES
+  }
+}
+
+function union(...sets: readonly string[]): string {
+  return [...new Set(sets.join(''))].join('')
+}
+
+function overlap(a: string, b: string): boolean {
+  return [...a].some((each) => b.includes(each))
 }
 
 function invalid(reason: string): Error {

@@ -1,5 +1,6 @@
 /** Parses the parentheses of a call, and what may follow them. The special forms of standard SQL become plain calls. */
 
+import { keywordOf } from '../../statements/scan-tokens.js'
 import { callAt, castTo, numberAt, stringAt } from './build-expression.js'
 import { parseArithmetic, parseExpression, parseExpressions } from './parse-expression.js'
 import { parseQuery } from './parse-query.js'
@@ -8,6 +9,8 @@ import { DuckdbSyntax, type SyntaxReader } from './syntax-reader.js'
 import type { Call, Expression, SortKey, Window } from './syntax-tree.js'
 
 type SpecialForm = (reader: SyntaxReader, at: number) => Expression
+
+const TAKES_LAMBDA = /^((list|array)_)?(transform|apply|filter|reduce)$/
 
 const SPECIAL_FORMS: ReadonlyMap<string, SpecialForm> = new Map(
   Object.entries<SpecialForm>({
@@ -58,6 +61,14 @@ export function parseCall(reader: SyntaxReader, name: string, at: number, isKeyw
 
 function parseOperands(reader: SyntaxReader, name: string, at: number): Call {
   if (reader.isAtEnd || (reader.tokens.length === 1 && reader.accept('*'))) return callAt(at, name)
+  if (TAKES_LAMBDA.test(name) && reader.tokens.some((token) => keywordOf(token) === '->'))
+    throw new DuckdbSyntax('a lambda')
+  // `count(cpu.*)` is `count(cpu)`.
+  if (reader.tokens.length === 3 && reader.word(1) === '.' && reader.word(2) === '*') {
+    const table: Expression = { kind: 'column', at, path: [reader.name()] }
+    reader.expect('. *')
+    return callAt(at, name, table)
+  }
   const isDistinct = reader.accept('distinct', 'all') === 'distinct'
   const operandNames: (string | null)[] = []
   const operands = reader.list(() => {

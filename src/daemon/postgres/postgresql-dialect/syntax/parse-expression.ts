@@ -91,7 +91,6 @@ function parseInfix(reader: SyntaxReader, left: Expression, level: number): Expr
   if (reader.accept('at time zone')) return callAt(at, 'timezone', parseExpression(reader, level), left)
   if (reader.accept('collate')) return skipCollation(reader, left)
   const written = reader.accept('operator') ? reader.inside(parseSpelledOperator) : reader.next().value
-  if (written === '->' && left.kind !== 'literal' && left.kind !== 'cast') throw new DuckdbSyntax('->')
   const name = SYNONYMS[written] ?? written
   const result = parseQuantified(reader, left, name) ?? operatorAt(at, name, left, parseExpression(reader, level))
   if (level === LEVEL.comparison && result.kind === 'operator' && levelOf(reader) === level) throw reader.unexpected()

@@ -65,7 +65,11 @@ function parseAtom(reader: SyntaxReader): Expression {
 function parseNumber(reader: SyntaxReader): Expression {
   const { start, end, value } = reader.next()
   if (reader.peek()?.kind === 'word' && reader.at === end)
-    throw placedError('42601', `trailing junk after numeric literal at or near "${value}"`, start)
+    throw placedError(
+      '42601',
+      `trailing junk after numeric literal at or near "${value}"; a duration is written as interval '5 minutes'`,
+      start,
+    )
   return numberAt(start, value)
 }
 

@@ -145,7 +145,7 @@ function joinOperators(tokens: readonly Token[]): Token[] {
     const isPart = (at: number) => tokens[at]?.kind === 'symbol' && isOperator(tokens[at].value)
     while (isPart(from) && isPart(to) && tokens[to].start === tokens[to - 1].end) to++
     const run = tokens.slice(from, to)
-    const keepsSigns = run.some(({ value }) => /[~!@#%^&|`?]/.test(value.replace('!=', '')))
+    const keepsSigns = run.some(({ value }) => /[~!@#%^&|`?]/.test(value))
     const count = keepsSigns ? run.length : Math.max(1, run.findLastIndex(({ value }) => !/^[-+]$/.test(value)) + 1)
     const parts = run.slice(0, count)
     const value = parts.map((token) => token.value).join('')

@@ -53,6 +53,16 @@ export function intervalOf(months: string, days: string, micros: string): string
   return `(to_months((${months})::INTEGER) + to_days((${days})::INTEGER) + to_microseconds((${micros})::BIGINT))`
 }
 
+/** The `time` of microseconds since midnight, up to 24:00. */
+export function timeOf(micros: string): string {
+  return fill(`CASE WHEN $1 = ${DAY} THEN TIME '24:00:00' ELSE TIME '00:00:00' + to_microseconds($1) END`, micros)
+}
+
+/** The same, but around the clock. */
+export function clockOf(micros: string): string {
+  return `(TIME '00:00:00' + to_microseconds(${floorRemainder(micros, DAY)}))`
+}
+
 /** The remainder that is never negative. */
 export function floorRemainder(sql: string, divisor: string): string {
   return fill('($1 % $2 + $2) % $2', sql, divisor)

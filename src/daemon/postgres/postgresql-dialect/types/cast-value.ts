@@ -3,7 +3,7 @@
 import { TYPES } from '../../values/types.js'
 import { placedError, refusal } from '../placed-error.js'
 import type { TypeName } from '../syntax/syntax-tree.js'
-import { DAY, daysOf, floorRemainder, fromLocal, intervalOf, microsOf, monthsOf, toLocal } from '../time/time-sql.js'
+import { clockOf, daysOf, fromLocal, intervalOf, microsOf, monthsOf, timeOf, toLocal } from '../time/time-sql.js'
 import type { Context } from './context.js'
 import { exact, ofUnits, round, toDouble, WIDTH_MAX } from './numeric.js'
 import { parseLiteral } from './parse-literal.js'
@@ -125,8 +125,7 @@ function castScalar(value: Value, to: Type, context: Context): Value | null {
 function castTime(value: Value, to: Type, { zone }: Context): Value | null {
   const { type: from, sql, mayBeInfinite } = value
   if (from === 'time' && to === 'interval') return typed(to, `to_microseconds(epoch_us(${sql}))`)
-  if (from === 'interval' && to === 'time')
-    return typed(to, `(TIME '00:00:00' + to_microseconds(${floorRemainder(microsOf(sql), DAY)}))`)
+  if (from === 'interval' && to === 'time') return typed(to, clockOf(microsOf(sql)))
   if (!MOMENT_TYPES.includes(from) || !(MOMENT_TYPES.includes(to) || (to === 'time' && from !== 'date'))) return null
   const type = duckdbTypeOf({ type: to })
   const convert = (time: string): string => {
@@ -166,8 +165,5 @@ function roundTime(value: Value, decimalCount: number): Value {
     )
   const origin = value.type === 'time' ? 0 : 946_684_800_000_000
   const micros = `${origin} + ${rounded(`(epoch_us(${value.sql}) - ${origin})`)}`
-  return typed(
-    value.type,
-    value.type === 'time' ? `(TIME '00:00:00' + to_microseconds(${micros}))` : `make_${value.type}(${micros})`,
-  )
+  return typed(value.type, value.type === 'time' ? timeOf(`(${micros})`) : `make_${value.type}(${micros})`)
 }

@@ -10,6 +10,7 @@ import {
   isArray,
   isOidAlias,
   itemOf,
+  MOMENT_TYPES,
   NUMBER_TYPES,
   type Shape,
   type Type,
@@ -86,7 +87,9 @@ export function sortKeyOf({ type, sql }: Value): string {
 export function noSuchOperator(operator: string, operands: readonly Shape[]): Error {
   const titles = operands.slice(0, 2).map(({ type }) => titleOf(type))
   const written = titles.length === 1 ? `${operator} ${titles[0]}` : titles.join(` ${operator} `)
-  return placedError('42883', `operator does not exist: ${written}; add a cast`)
+  const isEpoch = [MOMENT_TYPES, NUMBER_TYPES].every((kind) => operands.some(({ type }) => kind.includes(type)))
+  const advice = isEpoch ? "write to_timestamp(seconds) for a time, or interval '1 hour' for a duration" : 'add a cast'
+  return placedError('42883', `operator does not exist: ${written}; ${advice}`)
 }
 
 /** For WHERE and its like. */

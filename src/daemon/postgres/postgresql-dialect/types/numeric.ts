@@ -65,7 +65,9 @@ export function toShape(value: Value, shape: Shape): Value {
 
 export function addOrSubtract(operator: string, left: Value, right: Value): Value {
   const { digits } = commonNumeric([left, right])
-  if (digits === undefined) return inexact(`(${toDouble(left)} ${operator} ${toDouble(right)})`)
+  // The digits behind the 15th of the larger operand are noise, and a difference would bring them to the front.
+  const tidy = `round($1 ${operator} $2, 14 - floor(log10(greatest(abs($1), abs($2), 1e-280)))::INTEGER)`
+  if (digits === undefined) return inexact(fill(tidy, toDouble(left), toDouble(right)))
   const [a, b] = [left, right].map(({ sql }) => exact(sql, digits.width + 1, digits.scale))
   return { ...a, sql: `(${a.sql} ${operator} ${b.sql})::${duckdbTypeOf(a)}`, isPadded: left.isPadded || right.isPadded }
 }
