@@ -2,12 +2,13 @@
 
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
-import { copyFile, cp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { copyFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest'
 import { convertToOld, isOldWal } from '../../src/engine/wal/wal-folder.js'
+import { copyRunning } from '../support/copy-running.js'
 import { needs } from '../support/needs.js'
 import { openAt, type TestEngine } from './open-test-engine.js'
 
@@ -144,7 +145,7 @@ needs('mount').describe('on a full disk', () => {
       await running.write('m v=1 1', 'new')
       for (const time of [1, 2, 3])
         await running.write(`m v=1,text="${randomBytes(2 ** 19).toString('hex')}" ${time}`, 'old')
-      await cp(running.dataDir, dataDir, { recursive: true, filter: (name) => !name.includes('reserve') })
+      copyRunning(running.dataDir, dataDir, (name) => !name.includes('reserve'))
       await running.remove()
       await convertToOld(path.join(dataDir, 'wal'))
       fillUp()
@@ -208,8 +209,7 @@ async function makeUnreserved(databaseCount: number): Promise<string> {
   await db.write(`m v=1,text="${randomBytes(3 * 2 ** 20).toString('base64')}" 1`, 'old')
   await db.engine.flush()
   await db.write(`m v=1,text="${randomBytes(2 ** 19).toString('base64')}" 2\nm v=1 3`, 'old')
-  // In one turn of the event loop, so that the registry does not change during the copy.
-  cpSync(running, dataDir, { recursive: true })
+  copyRunning(running, dataDir)
   await db.remove()
   await rm(path.join(dataDir, 'reserve'))
   return dataDir

@@ -4,6 +4,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { inspectWal, repairStores } from '../../../src/engine/index.js'
 import { convertToOld } from '../../../src/engine/wal/wal-folder.js'
+import { copyRunning } from '../../support/copy-running.js'
 import { openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 const POINT_COUNT = 40
@@ -18,7 +19,7 @@ beforeAll(async () => {
   for (let i = 0; i < POINT_COUNT; i++) await db.write(`m v=1 ${i}`)
   await db.engine.flush()
   for (let i = 0; i < POINT_COUNT; i++) await db.write(`m v=1 ${1000 + i}`)
-  await cp(db.dataDir, path.join(folder, 'whole'), { recursive: true })
+  copyRunning(db.dataDir, path.join(folder, 'whole'))
 })
 
 afterAll(async () => {
@@ -91,7 +92,7 @@ test.each([
   await cp(path.join(folder, 'whole'), opened, { recursive: true })
   // LevelDB makes tables of its logs when it opens.
   const running = await openAt(opened, {})
-  await cp(opened, dataDir, { recursive: true })
+  copyRunning(opened, dataDir)
   await running.engine.close()
   await rm(await largestTable(path.join(dataDir, store)))
   const repair = await repairStores(dataDir, new Date(0))
