@@ -2,9 +2,9 @@
 
 import { isValid, type SqlChunk, type SqlVector } from '../../../engine/index.js'
 import type { TranslatedStatement } from './translate-statement.js'
+import { QUOTIENT_DIGITS_MIN } from './types/numeric.js'
 
-/** PostgreSQL's least number of digits of a quotient, and the digits of one place of its numerics. */
-const QUOTIENT_DIGITS_MIN = 16
+/** Of one place of PostgreSQL's numerics. */
 const PLACE_DIGITS = 4
 
 /** Leaves out the columns that only carry operands. */

@@ -6,7 +6,7 @@ import { daysOf, intervalOf, microsOf, monthsOf, spanOf } from '../time/time-sql
 import { castValue } from '../types/cast-value.js'
 import { unify } from '../types/common-type.js'
 import type { Context } from '../types/context.js'
-import { divide, exact, inexact, ofUnits, toDouble, WIDTH_MAX } from '../types/numeric.js'
+import { divide, exact, inexact, ofUnits, QUOTIENT_DIGITS_MIN, toDouble, WIDTH_MAX } from '../types/numeric.js'
 import { failIf, fill } from '../types/sql-template.js'
 import { arrayOf, isInteger, typed, type Value, withSql } from '../types/value.js'
 import { type Body, type Functions, type Invocation, refused, withConstants } from './overloads.js'
@@ -42,10 +42,29 @@ const ORDERED_TYPES = `${INTEGERS} numeric float4 float8 text date time timestam
 /** DuckDB gives NaN where PostgreSQL gives NULL. */
 const unlessNan = (name: string) => `nullif(${name}{$1; $2}, 'NaN'::DOUBLE)`
 
+/** PostgreSQL gives the root only the decimals of the variance, which is a quotient. See finish-numerics.ts. */
+const deviation =
+  (variance: string): Body =>
+  ([value], call) => {
+    const [square, count] = [call.aggregate(variance, `${value.sql}::DOUBLE`), call.aggregate('count', value.sql)]
+    if (value.type === 'numeric' && value.digits === undefined) return `sqrt(${square})`
+    const weight = (sql: string) => `floor(log10(${sql}) / 4)`
+    const first = (sql: string) => `floor(${sql} / pow(10000, ${weight(sql)}) + 1e-9)`
+    const places = `${weight('$1 * $2')} - ${weight('$2')} - (${first('$1 * $2')} <= ${first('$2')})::INTEGER`
+    const scale = `greatest(${QUOTIENT_DIGITS_MIN} - 4 * (${places}), ${2 * (value.digits?.scale ?? 0)})::INTEGER`
+    return fill(
+      `CASE WHEN $1 > 0 THEN round(sqrt($1), ${scale}) ELSE $1 END`,
+      square,
+      `(${count}::DOUBLE * (${count} - ${Number(variance === 'var_samp')}))`,
+    )
+  }
+
 function statistics(names: string, duckdbName: string): Functions {
   return {
     [`${names}(T) float8 for float4 float8`]: `${duckdbName}{$1::DOUBLE}`,
-    [`${names}(T) numeric for ${INTEGERS} numeric`]: `${duckdbName}{$1::DOUBLE}`,
+    [`${names}(T) numeric for ${INTEGERS} numeric`]: duckdbName.startsWith('stddev')
+      ? deviation(duckdbName.replace('stddev', 'var'))
+      : `${duckdbName}{$1::DOUBLE}`,
   }
 }
 

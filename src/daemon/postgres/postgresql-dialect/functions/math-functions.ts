@@ -5,6 +5,7 @@ import { unify } from '../types/common-type.js'
 import {
   addOrSubtract,
   divide,
+  divideExactly,
   exact,
   multiply,
   nonZero,
@@ -139,7 +140,8 @@ export const MATH_FUNCTIONS: Functions = {
   'ceil ceiling(float8) float8': 'ceil($1)',
   'ceil ceiling(numeric) numeric': rounding('ceil'),
   'degrees(float8) float8': 'degrees($1)',
-  'div(numeric, numeric) numeric': ([left, right]) => round(divide(left, right), 0, 'trunc'),
+  'div(numeric, numeric) numeric': ([left, right]) =>
+    left.digits && right.digits ? divideExactly(left, right, 0, 'trunc') : round(divide(left, right), 0, 'trunc'),
   'exp(T) T for float8 numeric': failIf(
     'exp($1) = 0 AND isfinite($1)',
     '22003',

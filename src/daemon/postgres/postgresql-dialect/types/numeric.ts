@@ -9,6 +9,8 @@ export type Rounding = 'round' | 'trunc' | 'floor' | 'ceil'
 export const WIDTH_MAX = 38
 /** Leaves 14 digits before the point. A result with a larger scale is inexact. */
 export const SCALE_MAX = 24
+/** PostgreSQL gives a quotient at least so many digits. */
+export const QUOTIENT_DIGITS_MIN = 16
 /** Up to this width, a DECIMAL has 64 bits. */
 const NARROW_WIDTH_MAX = 18
 
@@ -114,9 +116,15 @@ export function round(value: Value, scale: number, mode: Rounding): Value {
   if (Math.abs(scale) > SCALE_MAX) throw refusal(`a numeric has at most ${SCALE_MAX} decimals here`)
   const kept = Math.max(0, scale)
   if (value.quotient !== undefined && scale >= 0) {
-    const [left, right] = value.quotient
-    const width = left.digits!.width - left.digits!.scale + right.digits!.scale + scale + (mode === 'trunc' ? 0 : 1)
-    return ofUnits(fill(INTEGER_DIVISION[mode], ...ratioOf(left, right, scale)), width, scale)
+    const { units, digits } = divideExactly(...value.quotient, scale, mode)
+    const advice =
+      'PostgreSQL rounds a quotient of this size to 16 or more digits first: write div(…, …), or fewer decimals'
+    const isLarge = digits!.width > QUOTIENT_DIGITS_MIN
+    return ofUnits(
+      isLarge ? fill(failIf(`abs($1) >= ${powerOfTen(QUOTIENT_DIGITS_MIN)}`, '0A000', advice, '$1'), units!) : units!,
+      digits!.width,
+      scale,
+    )
   }
   const { digits } = value
   if (digits !== undefined) {
@@ -131,6 +139,12 @@ export function round(value: Value, scale: number, mode: Rounding): Value {
   return scale >= 0
     ? ofUnits(`${units}::HUGEINT`, WIDTH_MAX, scale)
     : exact(`(${units} * ${powerOfTen(-scale)})`, WIDTH_MAX, 0)
+}
+
+/** Of two exact numerics. */
+export function divideExactly(left: Value, right: Value, scale: number, mode: Rounding): Value {
+  const width = left.digits!.width - left.digits!.scale + right.digits!.scale + scale + (mode === 'trunc' ? 0 : 1)
+  return ofUnits(fill(INTEGER_DIVISION[mode], ...ratioOf(left, right, scale)), width, scale)
 }
 
 /** Through its 15 decimal digits. DuckDB would round 5e-9 up to 0.01. */
