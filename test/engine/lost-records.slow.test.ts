@@ -6,7 +6,6 @@ import { Witness } from '../../src/engine/leveldb/witness.js'
 import { NO_SERIES } from '../../src/engine/wal/series-keys.js'
 import { Wal } from '../../src/engine/wal/wal.js'
 import { encodeRecord } from '../../src/engine/wal/wal-record.js'
-import { copyRunning } from '../support/copy-running.js'
 import { openAt, openTestEngine, type TestEngine } from './open-test-engine.js'
 import { segmentsIn } from './wal/stored-frames.js'
 
@@ -30,7 +29,7 @@ test('after a crash and one flipped bit the database starts with the good rows, 
   db = await openTestEngine({ bootId: 'boot' })
   for (let i = 1; i <= POINT_COUNT; i++) await db.write(`m v=${i} ${i}`)
   const dataDir = path.join(copies, 'data')
-  copyRunning(db.dataDir, dataDir)
+  await cp(db.dataDir, dataDir, { recursive: true })
   const [file] = segmentsIn(path.join(dataDir, 'wal'))
   const bytes = await readFile(file)
   bytes[bytes.length >> 1] ^= 1

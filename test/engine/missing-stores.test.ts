@@ -5,7 +5,6 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { inspectWal, repairStores } from '../../src/engine/index.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { DiskFiles } from '../../src/engine/storage/files/disk-files.js'
-import { copyRunning } from '../support/copy-running.js'
 import { openAt, openTestEngine } from './open-test-engine.js'
 
 let folder: string
@@ -17,7 +16,7 @@ beforeAll(async () => {
   for (let i = 0; i < 3; i++) await db.write(`m,host=a v=1 ${i}`)
   await db.engine.flush()
   for (let i = 3; i < 5; i++) await db.write(`m,host=a v=1 ${i}`)
-  copyRunning(db.dataDir, path.join(folder, 'crashed'))
+  await cp(db.dataDir, path.join(folder, 'crashed'), { recursive: true })
   await db.engine.close()
   await cp(db.dataDir, path.join(folder, 'closed'), { recursive: true })
   await rm(db.dataDir, { recursive: true })
@@ -113,7 +112,7 @@ test('an older copy of the WAL is a damage: it lacks the last rows', async () =>
   expect(db.engine.damages.list()).toEqual([])
   await db.write('m,host=a v=1 9')
   const killed = await mkdtemp(path.join(folder, 'killed-'))
-  copyRunning(dataDir, killed)
+  await cp(dataDir, killed, { recursive: true })
   await db.engine.close()
   await removeStore(killed, 'wal', false)
   await cp(older, path.join(killed, 'wal'), { recursive: true })

@@ -1,6 +1,6 @@
 /** A real engine in a temporary folder with a clock that only moves when told, and shorthands for writing and asking. */
 
-import { mkdtemp, rename, rm } from 'node:fs/promises'
+import { cp, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import {
@@ -84,7 +84,7 @@ export async function openAt(dataDir: string, options: Partial<EngineOptions>): 
     },
     crash: async () => {
       const copy = `${dataDir}.killed`
-      copyRunning(dataDir, copy)
+      await cp(dataDir, copy, { recursive: true })
       await engine.close()
       await rm(dataDir, { recursive: true })
       await rename(copy, dataDir)

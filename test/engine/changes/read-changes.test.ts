@@ -1,12 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import { rename, rm } from 'node:fs/promises'
+import { cp, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { rewriteRegistry } from '../../../src/engine/index.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 import { Wal } from '../../../src/engine/wal/wal.js'
 import { FEED, openSource, readFeed, readPage } from '../../operations/changes/open-feed.js'
-import { copyRunning } from '../../support/copy-running.js'
 import { openAt, TEST_NOW_NS } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 import { removeFrame } from '../wal/stored-frames.js'
@@ -162,7 +161,7 @@ test('a position is gone when the directory is set back and gives its sequence a
   const source = await openSource()
   const { dataDir } = source.now
   const early = await readFeed(source.now.engine, 'now')
-  copyRunning(dataDir, `${dataDir}.snapshot`)
+  await cp(dataDir, `${dataDir}.snapshot`, { recursive: true })
   await source.now.write('cpu v=1 1')
   const late = await readFeed(source.now.engine, early.next)
   await source.now.remove()

@@ -8,7 +8,6 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type EngineOptions, inspectWal } from '../../../src/engine/index.js'
 import { OWN_HOME, readPlace, writeOwner, writePlace } from '../../../src/engine/recovery/wal-place.js'
 import { openTestRepository } from '../../operations/backup/open-test-repository.js'
-import { copyRunning } from '../../support/copy-running.js'
 import { needs } from '../../support/needs.js'
 import { openAt, type TestEngine } from '../open-test-engine.js'
 
@@ -37,7 +36,7 @@ async function writeAndKill(walPath: string, value = 1): Promise<void> {
   const { engine, ask, write } = await open(walPath)
   await ask('CREATE DATABASE db', '')
   await write(`m v=${value} ${value}`)
-  copyRunning(root, `${root}.killed`)
+  await cp(root, `${root}.killed`, { recursive: true })
   await engine.close()
   await rm(root, { recursive: true })
   await rename(`${root}.killed`, root)
@@ -206,7 +205,7 @@ test.each([
   await expect(write('m v=2 2')).rejects.toThrow(text)
   await expect(ask('DELETE FROM m')).rejects.toThrow(text)
   // A copy is what a kill would leave.
-  copyRunning(at('data'), at('killed'))
+  await cp(at('data'), at('killed'), { recursive: true })
   await rm(at('killed', 'wal-path.json'), { force: true })
   await rm(at('killed', 'wal'), { recursive: true, force: true })
   await engine.close()

@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { rename, rm } from 'node:fs/promises'
+import { cp, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { openTierStore } from '../../../src/client/store/tier-store.js'
 import { createSystemClock } from '../../../src/daemon/system-clock.js'
@@ -13,7 +13,6 @@ import { convertToOld, hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
 import { BY_SQL, testEngineOptions } from '../../engine/open-test-engine.js'
-import { copyRunning } from '../../support/copy-running.js'
 import { type Answer, askPostgres } from '../client.js'
 import type { Place, Site, World } from './site.js'
 
@@ -96,7 +95,7 @@ class InProcessSite implements Site {
   /** A kill leaves the files as they are now. No flush or merge may be running. */
   async stop(how: 'restart' | 'kill'): Promise<void> {
     const killed = `${this.dataDir}.killed`
-    if (how === 'kill') copyRunning(this.dataDir, killed)
+    if (how === 'kill') await cp(this.dataDir, killed, { recursive: true })
     await this.close()
     if (how !== 'kill') return
     await rm(this.dataDir, { recursive: true })

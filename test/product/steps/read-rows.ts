@@ -163,5 +163,7 @@ function compareLists(text: string, found: readonly string[], wanted: readonly s
 function isInInfluxd(question: Question): boolean {
   const { interval, seriesLimit } = question
   const isOdd = interval !== undefined && hasOddStart(interval, question)
-  return interval?.length !== 'month' && seriesLimit === undefined && !isOdd
+  // 1.6.7 is an hour off near a change of clocks.
+  const isShifted = interval?.zone !== undefined && interval.offset !== undefined
+  return interval?.length !== 'month' && seriesLimit === undefined && !isOdd && !isShifted
 }
