@@ -135,6 +135,7 @@ export {
   type SqlTranslation,
 } from './sql.js'
 export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
+export { foldCase } from './sql-query/parse-sql.js'
 export { refuseInfluxql } from './sql-query/sql-errors.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export { catalogKeyOf } from './tier/bucket-keys.js'

@@ -3,6 +3,11 @@
  * join them and count their rows, so they have the columns of PostgreSQL 15, in the form of `CatalogDefinition.columns`.
  */
 
+const TABLE_STATISTICS = `relid:int schemaname relname seq_scan:bigint seq_tup_read:bigint idx_scan:bigint idx_tup_fetch:bigint
+    n_tup_ins:bigint n_tup_upd:bigint n_tup_del:bigint n_tup_hot_upd:bigint n_live_tup:bigint n_dead_tup:bigint
+    n_mod_since_analyze:bigint n_ins_since_vacuum:bigint last_vacuum:timestamptz last_autovacuum:timestamptz last_analyze:timestamptz
+    last_autoanalyze:timestamptz vacuum_count:bigint autovacuum_count:bigint analyze_count:bigint autoanalyze_count:bigint`
+
 export const EMPTY_IN_PG_CATALOG: Readonly<Record<string, string>> = {
   pg_aggregate: `aggfnoid:int aggkind aggnumdirectargs:smallint aggtransfn:int aggfinalfn:int aggcombinefn:int aggserialfn:int
     aggdeserialfn:int aggmtransfn:int aggminvtransfn:int aggmfinalfn:int aggfinalextra:bool aggmfinalextra:bool aggfinalmodify
@@ -76,16 +81,10 @@ export const EMPTY_IN_PG_CATALOG: Readonly<Record<string, string>> = {
   pg_shdepend: 'dbid:int classid:int objid:int objsubid:int refclassid:int refobjid:int deptype',
   pg_shdescription: 'objoid:int classoid:int description',
   pg_shseclabel: 'objoid:int classoid:int provider label',
-  pg_stat_all_tables: `relid:int schemaname relname seq_scan:bigint seq_tup_read:bigint idx_scan:bigint idx_tup_fetch:bigint
-    n_tup_ins:bigint n_tup_upd:bigint n_tup_del:bigint n_tup_hot_upd:bigint n_live_tup:bigint n_dead_tup:bigint
-    n_mod_since_analyze:bigint n_ins_since_vacuum:bigint last_vacuum:timestamptz last_autovacuum:timestamptz last_analyze:timestamptz
-    last_autoanalyze:timestamptz vacuum_count:bigint autovacuum_count:bigint analyze_count:bigint autoanalyze_count:bigint`,
+  pg_stat_all_tables: TABLE_STATISTICS,
   pg_stat_user_indexes: `relid:int indexrelid:int schemaname relname indexrelname idx_scan:bigint idx_tup_read:bigint
     idx_tup_fetch:bigint`,
-  pg_stat_user_tables: `relid:int schemaname relname seq_scan:bigint seq_tup_read:bigint idx_scan:bigint idx_tup_fetch:bigint
-    n_tup_ins:bigint n_tup_upd:bigint n_tup_del:bigint n_tup_hot_upd:bigint n_live_tup:bigint n_dead_tup:bigint
-    n_mod_since_analyze:bigint n_ins_since_vacuum:bigint last_vacuum:timestamptz last_autovacuum:timestamptz last_analyze:timestamptz
-    last_autoanalyze:timestamptz vacuum_count:bigint autovacuum_count:bigint analyze_count:bigint autoanalyze_count:bigint`,
+  pg_stat_user_tables: TABLE_STATISTICS,
   pg_statistic_ext: `oid:int stxrelid:int stxname stxnamespace:int stxowner:int stxstattarget:int stxkeys:int[] stxkind:text[]
     stxexprs`,
   pg_stats: `schemaname tablename attname inherited:bool null_frac:real avg_width:int n_distinct:real most_common_vals

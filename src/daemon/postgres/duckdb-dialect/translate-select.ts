@@ -11,6 +11,7 @@ import type { SessionFacts } from '../catalog/session-facts.js'
 import { statementError } from '../sql-state.js'
 import { keywordOf, scanTokens, type Token } from '../statements/scan-tokens.js'
 import { implicitName, selectItems } from '../statements/select-list.js'
+import { withDefinitions } from '../statements/with-definitions.js'
 import { Rewriter } from './rewriter.js'
 
 export interface TranslatedSelect {
@@ -72,13 +73,6 @@ function renumber(text: string, used: readonly Token[]): { text: string; indexOf
     ({ start, value }, at) => `${text.slice(used[at - 1]?.end, start)}$${indexOf.get(Number(value))! + 1}`,
   )
   return { text: pieces.join('') + text.slice(used.at(-1)?.end), indexOf }
-}
-
-function withDefinitions(body: string, definitions: readonly string[]): string {
-  if (definitions.length === 0) return body
-  const [start] = /^with\b(\s+recursive\b)?/i.exec(body) ?? []
-  const list = definitions.join(', ')
-  return start === undefined ? `WITH ${list} ${body}` : `${start} ${list},${body.slice(start.length)}`
 }
 
 function namesOf(tokens: readonly Token[]): (string | null)[] {

@@ -2,7 +2,7 @@
 
 import { isValid, type SqlChunk, type SqlVector } from '../../../engine/index.js'
 import type { TranslatedStatement } from './translate-statement.js'
-import { QUOTIENT_DIGITS_MIN } from './types/numeric.js'
+import { printUnits, QUOTIENT_DIGITS_MIN } from './types/numeric.js'
 
 /** Of one place of PostgreSQL's numerics. */
 const PLACE_DIGITS = 4
@@ -58,9 +58,4 @@ function readDecimal(text: string) {
   const firstPlace =
     units === 0n ? 0 : Number(digits.padEnd(PLACE_DIGITS, '0').slice(0, exponent - weight * PLACE_DIGITS + 1))
   return { units, scale: fraction.length, weight, firstPlace, isNegative: text.startsWith('-') }
-}
-
-function printUnits(units: bigint, scale: number): string {
-  const digits = String(units < 0n ? -units : units).padStart(scale + 1, '0')
-  return (units < 0n ? '-' : '') + (scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`)
 }

@@ -16,6 +16,7 @@ import { type CatalogDefinition, compileTable, PG_CATALOG } from '../catalog/cat
 import type { SessionFacts } from '../catalog/session-facts.js'
 import { statementError } from '../sql-state.js'
 import type { Token } from '../statements/scan-tokens.js'
+import { withDefinitions } from '../statements/with-definitions.js'
 import type { ResultColumn, ResultType } from '../values/types.js'
 import { asKnown } from './compile/compile-expression.js'
 import { duckdbZoneOf } from './compile/compile-extra.js'
@@ -128,11 +129,7 @@ function attempt(query: Query, { parameters, facts, nowNs, names, knownTypes }: 
   const definitions = [...tables].map(
     ([name, table]) => `${name} AS (${compileTable(table, bind(JSON.stringify(table.rows?.(facts) ?? [])))})`,
   )
-  const [start = 'WITH'] = /^WITH( RECURSIVE)?/.exec(body) ?? []
-  const text =
-    definitions.length === 0
-      ? body
-      : `${start} ${definitions.join(', ')}${body.startsWith(start) ? `,${body.slice(start.length)}` : ` ${body}`}`
+  const text = withDefinitions(body, definitions)
   const { zone } = statement
   const columns = compiled.columns.map(({ name, type, operandsAt }) => ({
     name,
@@ -149,12 +146,7 @@ function withUsedStrings(text: string, strings: readonly string[]): Pick<SqlTran
   const parameters = strings.map((each): SqlParameter => ({ type: 'text', text: each }))
   if (strings.every((each) => each.length <= QUOTED_LENGTH_MAX)) return { text, parameters }
   const all = `"all strings" AS (SELECT ${strings.map((_, index) => `$${index + 1}::VARCHAR`).join(', ')})`
-  return {
-    parameters,
-    text: text.startsWith('WITH')
-      ? text.replace(/^WITH( RECURSIVE)?/, (start) => `${start} ${all},`)
-      : `WITH ${all} ${text}`,
-  }
+  return { parameters, text: withDefinitions(text, [all]) }
 }
 
 /** Some types travel as their text. */

@@ -5,13 +5,14 @@
 
 const NEGATIVE = 0x4000
 const SPECIAL_OF_SIGN: Readonly<Record<number, string>> = { 49152: 'NaN', 53248: 'Infinity', 61440: '-Infinity' }
+const SIGN_OF_SPECIAL = new Map(Object.entries(SPECIAL_OF_SIGN).map(([sign, name]) => [name, Number(sign)]))
 /** More than any type of DuckDB holds. A few bytes could otherwise ask for 130,000 zeros. */
 const DECIMAL_COUNT_MAX = 400
 
 /** `text`: decimal digits without an exponent. */
 export function encodeNumeric(text: string): Buffer {
-  const special = Object.entries(SPECIAL_OF_SIGN).find(([, name]) => name === text)
-  if (special !== undefined) return Buffer.from(Uint16Array.of(0, 0, Number(special[0]), 0).buffer).swap16()
+  const special = SIGN_OF_SPECIAL.get(text)
+  if (special !== undefined) return Buffer.from(Uint16Array.of(0, 0, special, 0).buffer).swap16()
   const [whole, fraction = ''] = text.replace('-', '').split('.')
   const wholeCount = Math.ceil(whole.length / 4)
   const padded = whole.padStart(wholeCount * 4, '0') + fraction.padEnd(Math.ceil(fraction.length / 4) * 4, '0')

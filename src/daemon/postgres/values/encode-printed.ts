@@ -3,7 +3,7 @@
 import { statementError } from '../sql-state.js'
 import { parseArrayText } from './array-text.js'
 import { encodeNumeric } from './binary-numeric.js'
-import { EPOCH_DAYS, EPOCH_MICROS, type ResultType, TYPES } from './types.js'
+import { DAY_MICROS, EPOCH_DAYS, EPOCH_MICROS, type ResultType, TYPES } from './types.js'
 
 const sized = (byteCount: number, write: (bytes: Buffer, text: string) => unknown) => (text: string) => {
   const bytes = Buffer.alloc(byteCount)
@@ -23,9 +23,7 @@ const ENCODERS: Partial<Record<ResultType, (text: string) => Buffer>> = {
   bytea: (text) => Buffer.from(text.slice(2), 'hex'),
   uuid: (text) => Buffer.from(text.replaceAll('-', ''), 'hex'),
   time: sized(8, (bytes, text) => bytes.writeBigInt64BE(microsOf(`1970-01-01 ${text}`))),
-  date: sized(4, (bytes, text) =>
-    bytes.writeInt32BE(Number(microsOf(`${text} 00:00:00`) / 86_400_000_000n) - EPOCH_DAYS),
-  ),
+  date: sized(4, (bytes, text) => bytes.writeInt32BE(Number(microsOf(`${text} 00:00:00`) / DAY_MICROS) - EPOCH_DAYS)),
   timestamp: sized(8, (bytes, text) => bytes.writeBigInt64BE(microsOf(text) - EPOCH_MICROS)),
   timestamptz: sized(8, (bytes, text) => bytes.writeBigInt64BE(microsOf(text) - EPOCH_MICROS)),
 }

@@ -13,7 +13,7 @@ import {
   findColumn,
   innerScope,
   type Output,
-  pickColumn,
+  pickInAnyCase,
   requireRelation,
   type Scope,
 } from './scope.js'
@@ -98,7 +98,7 @@ function expandStar({ at, path, excluded }: Star, scope: Scope): Item[] {
     const columns = (path.length === 0 ? scope : requireRelation(scope, path)).columns.filter(
       ({ isHidden }) => !isHidden,
     )
-    const left = excluded.map((name) => pickColumn(columns, name, false) ?? pickColumn(columns, name, true))
+    const left = excluded.map((name) => pickInAnyCase(columns, name))
     if (left.includes(undefined))
       throw placedError('42703', `column "${excluded[left.indexOf(undefined)]}" of EXCLUDE does not exist`)
     return columns

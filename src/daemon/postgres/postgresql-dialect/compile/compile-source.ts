@@ -22,7 +22,7 @@ import {
   type Column,
   type CompiledQuery,
   innerScope,
-  pickColumn,
+  pickInAnyCase,
   type Relation,
   type Scope,
   scopesOf,
@@ -214,7 +214,7 @@ function joinColumns({ form, using }: Join, left: readonly Column[], right: read
   const names = using === 'natural' ? left.filter(isShared).map(({ name }) => name) : using
   const pairs = names.map((name) =>
     [left, right].map((columns) => {
-      const found = pickColumn(columns, name, false) ?? pickColumn(columns, name, true)
+      const found = pickInAnyCase(columns, name)
       if (found === undefined) throw placedError('42703', `column "${name}" of USING is not in both tables`)
       return found
     }),

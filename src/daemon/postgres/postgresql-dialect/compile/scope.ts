@@ -83,7 +83,7 @@ export function findColumn(scope: Scope, path: readonly string[]): Column | unde
   const name = path[path.length - 1]
   if (path.length > 1) {
     const { columns, isMeasurement } = requireRelation(scope, path.slice(0, -1))
-    return pickColumn(columns, name, false) ?? pickColumn(isMeasurement ? columns : [], name, true)
+    return isMeasurement ? pickInAnyCase(columns, name) : pickColumn(columns, name, false)
   }
   for (const ignoresCase of [false, true]) {
     for (const { columns, relations } of scopesOf(scope)) {
@@ -95,7 +95,12 @@ export function findColumn(scope: Scope, path: readonly string[]): Column | unde
   return undefined
 }
 
-export function pickColumn(columns: readonly Column[], name: string, ignoresCase: boolean): Column | undefined {
+/** The exact name wins over one in another case. */
+export function pickInAnyCase(columns: readonly Column[], name: string): Column | undefined {
+  return pickColumn(columns, name, false) ?? pickColumn(columns, name, true)
+}
+
+function pickColumn(columns: readonly Column[], name: string, ignoresCase: boolean): Column | undefined {
   const numbered = ignoresCase ? columns.find((each) => each.name.replace(/~\d+$/, '') === name) : undefined
   if (numbered !== undefined)
     throw placedError('42702', `column "${name}" differs from another only in case: write "${numbered.name}"`)

@@ -1,11 +1,10 @@
 /** PostgreSQL's aggregates and window functions. */
 
 import { parseArrayText } from '../../values/array-text.js'
-import { placedError } from '../placed-error.js'
+import { placedError, refusal } from '../placed-error.js'
 import { daysOf, intervalOf, microsOf, monthsOf, spanOf } from '../time/time-sql.js'
-import { castValue } from '../types/cast-value.js'
+import { withKnownType } from '../types/cast-value.js'
 import { unify } from '../types/common-type.js'
-import type { Context } from '../types/context.js'
 import { divide, exact, inexact, ofUnits, QUOTIENT_DIGITS_MIN, toDouble, WIDTH_MAX } from '../types/numeric.js'
 import { failIf, fill } from '../types/sql-template.js'
 import { arrayOf, isInteger, typed, type Value, withSql } from '../types/value.js'
@@ -13,9 +12,6 @@ import { type Body, type Functions, type Invocation, refused, withConstants } fr
 import { scaleInterval } from './time-functions.js'
 
 const INTEGERS = 'int2 int4 int8'
-
-/** A literal without a type is a string here. */
-const known = (value: Value, context: Context) => (value.type === 'unknown' ? castValue(value, 'text', context) : value)
 
 function sumOfNumbers(value: Value, call: Invocation): Value {
   const sum = call.aggregate('sum', value.sql)
@@ -29,7 +25,7 @@ function sumOfNumbers(value: Value, call: Invocation): Value {
 function sumOfIntervals({ sql }: Value, call: Invocation): string {
   const [months, days, micros] = [monthsOf, daysOf, microsOf].map((part) => call.aggregate('sum', part(sql)))
   if (months.startsWith('sum(DISTINCT'))
-    throw placedError('0A000', 'DISTINCT is not supported for intervals: use a subquery with SELECT DISTINCT')
+    throw refusal('DISTINCT is not supported for intervals: use a subquery with SELECT DISTINCT')
   return intervalOf(months, days, micros)
 }
 
@@ -87,11 +83,11 @@ export const AGGREGATES: Functions = {
   'min(interval) same': `arg_min{$1; ${spanOf('$1')}}`,
   'max(interval) same': `arg_max{$1; ${spanOf('$1')}}`,
   'array_agg(any) any': ([given], call) => {
-    const value = known(given, call)
+    const value = withKnownType(given, call)
     return arrayOf(value, call.aggregate('array_agg', value.sql))
   },
   'string_agg(text, text) text': ([value, separator], call) => {
-    if (separator.constant === undefined) throw placedError('0A000', 'the separator must be a literal or a parameter')
+    if (separator.constant === undefined) throw refusal('the separator must be a literal or a parameter')
     return call.aggregate('string_agg', value.sql, separator.constant === null ? "''" : separator.sql)
   },
   [`bit_and(T) T for ${INTEGERS}`]: 'bit_and{$1}',
@@ -114,7 +110,7 @@ export const AGGREGATES: Functions = {
 /** `isList`: the operand is an array of fractions. */
 const percentile = (name: string, isList: boolean): Body =>
   withConstants('the fraction', [0], isList ? 'float8[]' : 'float8', ([text], [, given], call) => {
-    const value = known(given, call)
+    const value = withKnownType(given, call)
     const results = (isList ? parseArrayText(text)! : [text]).map((fraction) => {
       if (fraction === null) return 'NULL'
       if (!(Number(fraction) >= 0 && Number(fraction) <= 1))
@@ -133,7 +129,8 @@ const percentile = (name: string, isList: boolean): Body =>
 
 /** The last operand is the expression of WITHIN GROUP. */
 export const ORDERED_SET_AGGREGATES: Functions = {
-  'mode(any) any': ([value], call) => withSql(known(value, call), call.aggregate('mode', known(value, call).sql)),
+  'mode(any) any': ([value], call) =>
+    withSql(withKnownType(value, call), call.aggregate('mode', withKnownType(value, call).sql)),
   'percentile_cont(T, interval) interval for float8 float8[]': refused(
     'write make_interval(secs => percentile_cont(…) WITHIN GROUP (ORDER BY extract(epoch FROM …)))',
   ),
@@ -149,7 +146,7 @@ const positive = (name: string, sql: string) =>
 const shifted =
   (name: string): Body =>
   ([given, offset, fallback], call) => {
-    const [value, other] = fallback === undefined ? [known(given, call)] : unify([given, fallback], name, call)
+    const [value, other] = fallback === undefined ? [withKnownType(given, call)] : unify([given, fallback], name, call)
     const sql = call.aggregate(name, ...[value, offset, other].flatMap((each) => each?.sql ?? []))
     return withSql(
       value,
@@ -162,7 +159,7 @@ const shifted =
 const picking =
   (name: string): Body =>
   ([given, nth], call) => {
-    const value = known(given, call)
+    const value = withKnownType(given, call)
     return withSql(value, call.aggregate(name, value.sql, ...(nth === undefined ? [] : [positive(name, nth.sql)])))
   }
 

@@ -1,6 +1,6 @@
 /** Arrays with one dimension that begin at 1, sets, and the conditional functions. */
 
-import { placedError } from '../placed-error.js'
+import { refusal } from '../placed-error.js'
 import { fromLocal, spanOf, toLocal } from '../time/time-sql.js'
 import { castValue } from '../types/cast-value.js'
 import { commonTypeOf, noSuchOperator, toComparable, unify, widenFloat } from '../types/common-type.js'
@@ -74,7 +74,7 @@ const nonZeroStep = (step: string) => fill(failIf('$1 = 0', '22023', 'step size 
 
 const numericSeries: Body = (operands, call) => {
   const [start, stop, step] = unify([...operands, ofUnits('1', 1, 0)].slice(0, 3), 'generate_series', call)
-  if (start.digits === undefined) throw placedError('0A000', 'a series needs exact numbers: round them first')
+  if (start.digits === undefined) throw refusal('a series needs exact numbers: round them first')
   const series = `generate_series(${unitsOf(start)}::BIGINT, ${unitsOf(stop)}::BIGINT, ${nonZeroStep(`${unitsOf(step)}::BIGINT`)})`
   return withSql(
     start,

@@ -1,7 +1,7 @@
 /** `to_char` of a time or an interval. */
 
 import { refusal } from '../placed-error.js'
-import { DAY, offsetOf, toLocal } from '../time/time-sql.js'
+import { DAY, JULIAN_DAY, offsetOf, part, toLocal } from '../time/time-sql.js'
 import type { Context } from '../types/context.js'
 import { printOffset } from '../types/print-text.js'
 import { fill, inLambda } from '../types/sql-template.js'
@@ -11,7 +11,6 @@ import { type PatternPart, parseTimePattern } from './time-patterns.js'
 /** A template for the number, and how many digits it is padded to. */
 type Numbers = Readonly<Record<string, readonly [template: string, digitCount: number]>>
 
-const part = (name: string) => `datepart('${name}', $1)`
 const FRACTION = `${part('microseconds')} % 1000000`
 const HOUR_OF_12 = `CASE WHEN ${part('hour')} % 12 = 0 THEN 12 ELSE ${part('hour')} % 12 END`
 const SECOND_OF_DAY = `${part('hour')} * 3600 + ${part('minute')} * 60 + ${part('second')}`
@@ -51,7 +50,7 @@ const CALENDAR_NUMBERS: Numbers = {
   IW: [part('week'), 2],
   Q: [part('quarter'), 1],
   CC: [`(${part('year')} + 99) // 100`, 2],
-  J: [`epoch_us($1::DATE) // ${DAY} + 2440588`, 1],
+  J: [`epoch_us($1::DATE) // ${DAY} + ${JULIAN_DAY}`, 1],
   IYYY: [part('isoyear'), 4],
   IYY: [`${part('isoyear')} % 1000`, 3],
   IY: [`${part('isoyear')} % 100`, 2],

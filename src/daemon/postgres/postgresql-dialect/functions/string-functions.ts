@@ -2,7 +2,7 @@
 
 import { quoteIdent, splitIdent } from '../../catalog/catalog-functions.js'
 import { placedError, refusal } from '../placed-error.js'
-import { castValue } from '../types/cast-value.js'
+import { castValue, withKnownType } from '../types/cast-value.js'
 import type { Context } from '../types/context.js'
 import { parseLiteral } from '../types/parse-literal.js'
 import { joinList, printText } from '../types/print-text.js'
@@ -41,9 +41,7 @@ const splitWithNull: Body = ([text, separator, nullText]) => {
 }
 
 const asText = (value: Value, context: Context) => castValue(value, 'text', context).sql
-/** A parameter without a type is a string here. */
-const printed = (value: Value, context: Context) =>
-  printText(value.type === 'unknown' ? castValue(value, 'text', context) : value, context)
+const printed = (value: Value, context: Context) => printText(withKnownType(value, context), context)
 
 function format(pattern: string, values: readonly Value[], context: Context): string {
   const operands = values.map((value) => ({

@@ -9,9 +9,11 @@ import {
   floorRemainder,
   fromLocal,
   intervalOf,
+  JULIAN_DAY,
   microsOf,
   monthsOf,
   offsetOf,
+  part,
   toLocal,
 } from '../time/time-sql.js'
 import { inexact, ofUnits } from '../types/numeric.js'
@@ -20,8 +22,6 @@ import { type Type, titleOf, type Value } from '../types/value.js'
 
 /** A template for an integer, which is the field times 10^scale. */
 type Fields = Readonly<Record<string, readonly [template: string, scale?: number]>>
-
-const part = (name: string) => `datepart('${name}', $1)`
 
 const CLOCK_FIELDS: Fields = {
   hour: [part('hour')],
@@ -39,9 +39,6 @@ const CALENDAR_FIELDS: Fields = {
   century: [`(${part('year')} + 99) // 100`],
   millennium: [`(${part('year')} + 999) // 1000`],
 }
-
-/** Of 1970-01-01. */
-const JULIAN_DAY = 2_440_588
 
 const FIELDS: Partial<Record<Type, Fields>> = {
   date: { ...CALENDAR_FIELDS, epoch: ['epoch_us($1) // 1000000'], julian: [`epoch_us($1) // ${DAY} + ${JULIAN_DAY}`] },

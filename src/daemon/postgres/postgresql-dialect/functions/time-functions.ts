@@ -1,6 +1,7 @@
 /** PostgreSQL's functions and operators of dates, times and intervals. */
 
 import { toLocalMicros, type Zone, zoneOfLiteral, zoneOfText } from '../../values/time-zones.js'
+import { DAY_MICROS, EPOCH_MICROS } from '../../values/types.js'
 import { placedError } from '../placed-error.js'
 import { parseInterval } from '../time/parse-interval.js'
 import { roundHalfEven } from '../time/parse-time.js'
@@ -131,7 +132,7 @@ const now =
   }
 
 function startOf(type: Type, local: bigint): bigint {
-  return type === 'date' ? local - (local % BigInt(DAY)) : local
+  return type === 'date' ? local - (local % DAY_MICROS) : local
 }
 
 function requireZone(zone: Zone | null, text: string): Zone {
@@ -215,6 +216,7 @@ const overlapping: Body = (operands, call) => {
   return overlaps(operands[0].sql, endOf(operands[0], operands[1]), operands[2].sql, endOf(operands[2], operands[3]))
 }
 
+const EPOCH_SECONDS = Number(EPOCH_MICROS) / 1e6
 const MOMENTS = 'timestamp timestamptz'
 
 export const TIME_FUNCTIONS: Functions = {
@@ -312,8 +314,8 @@ export const TIME_FUNCTIONS: Functions = {
   'to_timestamp(float8) timestamptz': ([{ sql, constant }]) => {
     const seconds = Number(constant ?? Number.NaN)
     if (Math.abs(seconds) < 6e10)
-      return momentValue('timestamptz', BigInt(roundHalfEven((seconds - 946_684_800) * 1e6)) + 946_684_800_000_000n)
-    return typed('timestamptz', `make_timestamptz(${rint(`(${sql} - 946684800) * 1e6`)} + 946684800000000)`)
+      return momentValue('timestamptz', BigInt(roundHalfEven((seconds - EPOCH_SECONDS) * 1e6)) + EPOCH_MICROS)
+    return typed('timestamptz', `make_timestamptz(${rint(`(${sql} - ${EPOCH_SECONDS}) * 1e6`)} + ${EPOCH_MICROS})`)
   },
 }
 

@@ -1,5 +1,6 @@
 /** Reads the tokens of one level of a SELECT from left to right, with PostgreSQL's rules for names and operators. */
 
+import { foldCase } from '../../../../engine/index.js'
 import { RESERVED_WORDS } from '../../catalog/keywords.js'
 import { keywordOf, type Token } from '../../statements/scan-tokens.js'
 import { placedError } from '../placed-error.js'
@@ -86,7 +87,7 @@ export class SyntaxReader {
     const token = this.peek()
     if (token?.kind !== 'word' && (token?.kind !== 'name' || token.value === '')) throw this.unexpected()
     this.index++
-    return token.kind === 'name' ? token.value : this.textOf(token).replace(/[A-Z]+/g, (part) => part.toLowerCase())
+    return token.kind === 'name' ? token.value : foldCase(this.textOf(token))
   }
 
   /** Reads the whole content of the group that comes next. */

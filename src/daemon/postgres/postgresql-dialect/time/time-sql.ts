@@ -5,9 +5,17 @@
 
 import { quoteString } from '../../../../engine/index.js'
 import type { Zone } from '../../values/time-zones.js'
+import { DAY_MICROS } from '../../values/types.js'
 import { fill } from '../types/sql-template.js'
 
-export const DAY = '86400000000'
+export const DAY = String(DAY_MICROS)
+/** Of 1970-01-01. */
+export const JULIAN_DAY = 2_440_588
+
+/** A template for a field of `$1`. */
+export function part(name: string): string {
+  return `datepart('${name}', $1)`
+}
 
 /** From `timestamptz` to `timestamp`. */
 export function toLocal(sql: string, zone: Zone): string {

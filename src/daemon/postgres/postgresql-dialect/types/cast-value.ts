@@ -1,6 +1,6 @@
 /** PostgreSQL's casts. A cast of a constant is a constant where that is simple, so that the engine can narrow a read with it. */
 
-import { TYPES } from '../../values/types.js'
+import { EPOCH_MICROS, TYPES } from '../../values/types.js'
 import { placedError, refusal } from '../placed-error.js'
 import type { TypeName } from '../syntax/syntax-tree.js'
 import { clockOf, daysOf, fromLocal, intervalOf, microsOf, monthsOf, timeOf, toLocal } from '../time/time-sql.js'
@@ -97,7 +97,12 @@ export function castValue(value: Value, to: Type, context: Context): Value {
   return constant === null || (constant !== undefined && keepsText) ? parseLiteral(to, constant, context) : cast
 }
 
-export function mapItems(array: Value, convert: (item: Value) => Value): Value {
+/** A literal or parameter without a type becomes a string. */
+export function withKnownType(value: Value, context: Context): Value {
+  return value.type === 'unknown' ? castValue(value, 'text', context) : value
+}
+
+function mapItems(array: Value, convert: (item: Value) => Value): Value {
   let converted: Value | undefined
   const sql = forEachItem(array.sql, (item) => (converted = convert(itemOf(array, item))).sql)
   return arrayOf(converted!, sql)
@@ -163,7 +168,7 @@ function roundTime(value: Value, decimalCount: number): Value {
       'interval',
       once([value.sql], (span) => intervalOf(monthsOf(span), daysOf(span), rounded(microsOf(span)))),
     )
-  const origin = value.type === 'time' ? 0 : 946_684_800_000_000
+  const origin = value.type === 'time' ? 0n : EPOCH_MICROS
   const micros = `${origin} + ${rounded(`(epoch_us(${value.sql}) - ${origin})`)}`
   return typed(value.type, value.type === 'time' ? timeOf(`(${micros})`) : `make_${value.type}(${micros})`)
 }

@@ -180,6 +180,12 @@ export function unitsOf({ sql, units, digits, constant }: Value, zeroCount = 0):
   return zeroCount === 0 ? `${own}::${type}` : `(${own}::${type} * ${powerOfTen(zeroCount)})`
 }
 
+/** The text of `units` / 10^scale. */
+export function printUnits(units: bigint, scale: number): string {
+  const digits = String(units < 0n ? -units : units).padStart(scale + 1, '0')
+  return (units < 0n ? '-' : '') + (scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`)
+}
+
 function powerOfTen(exponent: number): string {
   return `1${'0'.repeat(exponent)}`
 }

@@ -14,7 +14,7 @@ import { placedError, refusal } from '../placed-error.js'
 import { parseInterval } from '../time/parse-interval.js'
 import { isInfinite, parseDate, parseTime, parseTimestamp, parseTimestamptz } from '../time/parse-time.js'
 import type { Context } from './context.js'
-import { commonNumeric, exact, SCALE_MAX, toShape, WIDTH_MAX } from './numeric.js'
+import { commonNumeric, exact, printUnits, SCALE_MAX, toShape, WIDTH_MAX } from './numeric.js'
 import { oidOfName } from './oid-aliases.js'
 import {
   arrayOf,
@@ -164,11 +164,8 @@ function parseNumeric(text: string): Value {
     return { type: 'numeric', sql: `'${Number(text)}'::DOUBLE` }
   }
   const units = BigInt(whole + fraction) * 10n ** BigInt(Math.max(0, shift))
-  const digits = String(units).padStart(scale + 1, '0')
-  const constant =
-    (sign === '-' && units !== 0n ? '-' : '') +
-    (scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`)
-  return { ...exact(`'${constant}'`, digits.length, scale), constant }
+  const constant = printUnits(sign === '-' ? -units : units, scale)
+  return { ...exact(`'${constant}'`, String(units).length, scale), constant }
 }
 
 function invalid(type: Type, text: string): Error {
