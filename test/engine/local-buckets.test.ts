@@ -36,3 +36,13 @@ test.each(['1d', '1mo'])('the kernel computes buckets of %s in local time', asyn
   const select = `SELECT ${CALLS} FROM m WHERE time < '2019-02-01' GROUP BY time(${interval}) tz('Europe/Berlin')`
   expect((await db.ask(`EXPLAIN ANALYZE ${select}`)).join('\n')).toContain('way: kernel')
 })
+
+test.each([
+  ['2021-03-26T12:00:00Z', "time(1d) fill(linear) tz('Europe/London')"],
+  ['1969-12-29T12:00:00Z', 'time(1d, 1h) fill(linear)'],
+])('fill(linear) makes equal steps from %s by %s', async (first, buckets) => {
+  const [startNs, endNs] = [0, 5].map((days) => BigInt(Date.parse(first) + days * 86_400_000) * 1_000_000n)
+  await db.write(`gap v=0 ${startNs}\ngap v=50 ${endNs}`)
+  const rows = await db.ask(`SELECT max(v) FROM gap WHERE time >= ${startNs} AND time <= ${endNs} GROUP BY ${buckets}`)
+  expect(rows.map((row) => row.replace(/.*max=/, ''))).toEqual(['0', '10', '20', '30', '40', '50'])
+})

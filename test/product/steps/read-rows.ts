@@ -165,5 +165,7 @@ function isInInfluxd(question: Question): boolean {
   const isOdd = interval !== undefined && hasOddStart(interval, question)
   // 1.6.7 is an hour off near a change of clocks.
   const isShifted = interval?.zone !== undefined && interval.offset !== undefined
-  return interval?.length !== 'month' && seriesLimit === undefined && !isOdd && !isShifted
+  // It counts the two buckets around 1970 as one step.
+  const isUneven = question.fill === 'linear' && interval?.offset !== undefined
+  return interval?.length !== 'month' && seriesLimit === undefined && !isOdd && !isShifted && !isUneven
 }

@@ -22,8 +22,6 @@ const STRIDES_PER_STEP = 1024
 export interface BucketGrid {
   readonly count: number
   readonly firstNs: bigint
-  /** Counts the whole intervals from the epoch to a bucket's start. */
-  stepOf(startNs: bigint): bigint
   timeAt(index: number): bigint
   /** Returns the index of the bucket that has the series' point number `point`. */
   indexOf(point: number): number
@@ -67,7 +65,6 @@ function calendarGrid(
   return {
     count: high - low + 1,
     firstNs: numberedStart(window, first),
-    stepOf: (startNs) => BigInt(numberAt(startNs)),
     timeAt: (index) => numberedStart(window, first + index * step),
     indexOf: (point) => Math.abs(numberAt(times[point]) - first),
   }
@@ -78,7 +75,6 @@ function regularGrid(times: BigInt64Array, firstNs: bigint, lastNs: bigint, step
   return {
     count: Math.max(count, 0),
     firstNs,
-    stepOf: (startNs) => startNs / (stepNs < 0n ? -stepNs : stepNs),
     timeAt: (index) => firstNs + BigInt(index) * stepNs,
     indexOf: (point) => Number((times[point] - firstNs) / stepNs),
   }
@@ -148,7 +144,6 @@ function* zonedGrid(times: BigInt64Array, starts: ZonedStarts): Steps<BucketGrid
   return {
     count: Math.max(count, end),
     firstNs: starts.firstNs,
-    stepOf: (startNs) => startNs / (starts.stepNs < 0n ? -starts.stepNs : starts.stepNs),
     timeAt: (index) => {
       const point = firstNotBelow((each) => positions[each], 0, positions.length, index)
       return positions[point] === index ? times[point] : startAt(starts, index)
