@@ -210,6 +210,7 @@ test.each([
   ['SELECT host = 1 FROM net_io', '42883'],
   ['SELECT "N" FROM temp', '42702'],
   ['SELECT (errs / 3.0)::text FROM net_io', '0A000'],
+  ['SELECT 9007199254740993 * errs::text::numeric FROM net_io', '0A000'],
   ["SELECT '{}'::jsonb", '0A000'],
   ['SELECT row_to_json(n) FROM net_io n', '0A000'],
   ["SELECT regexp_replace(host, 'w+|we', '') FROM net_io", '0A000'],

@@ -69,18 +69,24 @@ export function addOrSubtract(operator: string, left: Value, right: Value): Valu
   const { digits } = commonNumeric([left, right])
   // The digits behind the 15th of the larger operand are noise, and a difference would bring them to the front.
   const tidy = `round($1 ${operator} $2, 14 - floor(log10(greatest(abs($1), abs($2), 1e-280)))::INTEGER)`
-  if (digits === undefined) return inexact(fill(tidy, toDouble(left), toDouble(right)))
+  if (digits === undefined) return inexactResult(fill(tidy, toDouble(left), toDouble(right)))
   const [a, b] = [left, right].map(({ sql }) => exact(sql, digits.width + 1, digits.scale))
   return { ...a, sql: `(${a.sql} ${operator} ${b.sql})::${duckdbTypeOf(a)}`, isPadded: left.isPadded || right.isPadded }
 }
 
 export function multiply(left: Value, right: Value): Value {
   const scale = (left.digits?.scale ?? Number.NaN) + (right.digits?.scale ?? Number.NaN)
-  if (!(scale <= SCALE_MAX)) return inexact(`(${toDouble(left)} * ${toDouble(right)})`)
+  if (!(scale <= SCALE_MAX)) return inexactResult(`(${toDouble(left)} * ${toDouble(right)})`)
   const width = left.digits!.width + right.digits!.width
   // DuckDB would stay within 64 bits, and fail.
   const wide = width > NARROW_WIDTH_MAX ? exact(left.sql, WIDTH_MAX, left.digits!.scale) : left
   return { ...exact(`(${wide.sql} * ${right.sql})`, width, scale), isPadded: left.isPadded || right.isPadded }
+}
+
+/** PostgreSQL's sums and products are exact. With 15 digits, a larger one would be wrong before the decimal point. */
+function inexactResult(sql: string): Value {
+  const advice = 'this numeric has more than 15 digits: cast its operands to numeric(precision, scale), or to float8'
+  return inexact(fill(failIf('abs($1) >= 1e15 AND isfinite($1)', '0A000', advice, '$1'), sql))
 }
 
 export function divide(left: Value, right: Value): Value {
