@@ -14,7 +14,7 @@ const OTHER_RESTORES = RESTORES.filter((how) => how !== 'into').map((how) => `re
 const CLICKHOUSE: World = {
   lacks: ['views', 'sql', 'feed', 'tier', 'lose', ...OTHER_RESTORES],
   open: (place, fill) => {
-    const database = TestDatabase.shared(place.tuning % 2 === 0 ? 'one' : 'all')
+    const database = TestDatabase.shared(place.seed % 2 === 0 ? 'one' : 'all')
     onTestFinished(() => database.drop())
     const world = inProcess([], () => database.engineOptions())
     return world.open(place, fill && ((dataDir) => fill(dataDir, database.environment)))

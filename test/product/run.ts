@@ -96,7 +96,8 @@ export class Run {
   async newPlace(): Promise<Place> {
     const folder = await mkdtemp(path.join(this.folder, 'site-'))
     const tierUrl = `s3://bucket/${path.basename(this.folder)}-${path.basename(folder)}`
-    return { folder, tuning: this.place?.tuning ?? this.setting.tuning, tierUrl, environment: this.#environment }
+    const seed = this.setting.tuning
+    return { folder, seed, tuning: this.place?.tuning ?? seed, tierUrl, environment: this.#environment }
   }
 
   async open(world: World, place: Place, fill?: Fill): Promise<Site> {

@@ -18,6 +18,8 @@ export type Fill = (dataDir: string, environment?: Record<string, string>) => Pr
 export interface Place {
   /** An empty folder. */
   readonly folder: string
+  /** Is the same for all places of a history. */
+  readonly seed: number
   readonly tuning: number
   /** `s3://…`, and the variables with which to reach it. */
   readonly tierUrl: string
