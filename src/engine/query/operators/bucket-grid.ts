@@ -22,6 +22,8 @@ const STRIDES_PER_STEP = 1024
 export interface BucketGrid {
   readonly count: number
   readonly firstNs: bigint
+  /** Counts the intervals between the starts of two buckets. A local day counts as one, whatever its length. */
+  stepsBetween(aNs: bigint, bNs: bigint): number
   timeAt(index: number): bigint
   /** Returns the index of the bucket that has the series' point number `point`. */
   indexOf(point: number): number
@@ -65,6 +67,7 @@ function calendarGrid(
   return {
     count: high - low + 1,
     firstNs: numberedStart(window, first),
+    stepsBetween: (aNs, bNs) => Math.abs(numberAt(bNs) - numberAt(aNs)),
     timeAt: (index) => numberedStart(window, first + index * step),
     indexOf: (point) => Math.abs(numberAt(times[point]) - first),
   }
@@ -75,9 +78,14 @@ function regularGrid(times: BigInt64Array, firstNs: bigint, lastNs: bigint, step
   return {
     count: Math.max(count, 0),
     firstNs,
+    stepsBetween: stepCounter(stepNs),
     timeAt: (index) => firstNs + BigInt(index) * stepNs,
     indexOf: (point) => Number((times[point] - firstNs) / stepNs),
   }
+}
+
+function stepCounter(stepNs: bigint): BucketGrid['stepsBetween'] {
+  return (aNs, bNs) => Math.round(Math.abs(Number(bNs - aNs) / Number(stepNs)))
 }
 
 /** The buckets `[index, index + count)`. Each starts one interval after the one before. */
@@ -144,6 +152,7 @@ function* zonedGrid(times: BigInt64Array, starts: ZonedStarts): Steps<BucketGrid
   return {
     count: Math.max(count, end),
     firstNs: starts.firstNs,
+    stepsBetween: stepCounter(starts.stepNs),
     timeAt: (index) => {
       const point = firstNotBelow((each) => positions[each], 0, positions.length, index)
       return positions[point] === index ? times[point] : startAt(starts, index)

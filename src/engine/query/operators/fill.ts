@@ -143,14 +143,14 @@ function lastPointBefore(times: BigInt64Array, grid: BucketGrid, from: number): 
 }
 
 /** Only numbers are interpolated. Next to a null point, the gap stays null. */
-function fillLinear(series: Series, { grid, from, points }: GridStretch): Column {
+function fillLinear(series: Series, { grid, from, points, times }: GridStretch): Column {
   const { column } = series
   const out = emptyColumn(column.type, points.length)
   const validity = new Uint32Array(validityWordCount(points.length))
   let previous = points[0] >= 0 ? points[0] : lastPointBefore(series.times, grid, from)
   for (let i = 0; i < points.length; i++) {
     if (points[i] >= 0) previous = points[i]
-    const value = points[i] >= 0 ? valueAt(column, previous) : interpolate(series, previous, from + i, grid)
+    const value = points[i] >= 0 ? valueAt(column, previous) : interpolate(series, previous, times[i], grid)
     if (value === null) continue
     out.values[i] = value
     setValid(validity, i)
@@ -162,15 +162,14 @@ function valueAt(column: Column, point: number): number | bigint | string | null
   return isValid(column.validity, point) ? column.values[point] : null
 }
 
-/** Returns the value in bucket `index`, between the point `previous` and the next one. Each bucket counts as one step. */
-function interpolate(series: Series, previous: number, index: number, grid: BucketGrid) {
-  const { column } = series
+/** Returns the value in the bucket at `timeNs`, between the point `previous` and the next one. */
+function interpolate(series: Series, previous: number, timeNs: bigint, grid: BucketGrid) {
+  const { column, times } = series
   const next = previous + 1
   if (previous < 0 || next >= series.count || column.type === 'string' || column.type === 'boolean') return null
   if (!isValid(column.validity, previous) || !isValid(column.validity, next)) return null
-  const start = grid.indexOf(previous)
-  const width = grid.indexOf(next) - start
-  const distance = index - start
+  const width = grid.stepsBetween(times[previous], times[next])
+  const distance = grid.stepsBetween(times[previous], timeNs)
   if (column.type === 'float') {
     const slope = (column.values[next] - column.values[previous]) / width
     return slope * distance + column.values[previous]
