@@ -11,6 +11,7 @@ import type { Expr, FillMode, SelectField } from '../../influxql/ast.js'
 import { printExpr } from '../../influxql/print-expr.js'
 import { type Call, rewriteExpr, type VarRef, walkExpr } from '../../influxql/walk-expr.js'
 import type { ArithmeticOperator, PlanExpr } from '../operators/evaluate.js'
+import { castNumber } from '../operators/fill.js'
 import { isMathFunction, type MathFunction, mathType } from '../operators/math-functions.js'
 import { acceptsType, reducedType } from '../operators/reduce.js'
 import type { ReduceFunction } from '../operators/reducers/bucket-reducer.js'
@@ -113,7 +114,6 @@ const SELECTORS: ReadonlySet<ReduceFunction> = new Set([
 class FieldCompiler {
   readonly #kinds: ColumnKinds
   readonly #options: CompileOptions
-  readonly #unknown: PlanExpr
   readonly #refs: PlanRef[] = []
   readonly #refIndexes = new Map<string, number>()
   /** Maps a ref to its position among the refs that are selected beside calls. */
@@ -129,7 +129,6 @@ class FieldCompiler {
   constructor(kinds: ColumnKinds, options: CompileOptions) {
     this.#kinds = kinds
     this.#options = options
-    this.#unknown = unknownValue(options.fill)
   }
 
   /** A column with incompatible types has no values, but influxd 1.6.7 still computes its calls, and so does this. */
@@ -144,7 +143,7 @@ class FieldCompiler {
 
   compileColumn(expr: Expr): PlanExpr {
     if (expr.kind !== 'varref' || !this.#options.isSubquery) return this.compile(expr)
-    return this.#compileRef(expr.name, this.#kinds.resolvePassedOn(expr.name, expr.type))
+    return this.#compileRef(expr, this.#kinds.resolvePassedOn(expr.name, expr.type))
   }
 
   compile(expr: Expr): PlanExpr {
@@ -152,7 +151,7 @@ class FieldCompiler {
       case 'paren':
         return this.compile(expr.expr)
       case 'varref':
-        return this.#compileRef(expr.name, this.#kinds.resolveValue(expr.name, expr.type))
+        return this.#compileRef(expr, this.#kinds.resolveValue(expr.name, expr.type))
       case 'distinct':
         return this.compile(withBrackets(expr))
       case 'call':
@@ -203,8 +202,8 @@ class FieldCompiler {
     })
   }
 
-  #compileRef(name: string, ref: PlanRef | null): PlanExpr {
-    if (ref === null) return this.#unknown
+  #compileRef({ name, type: cast }: VarRef, ref: PlanRef | null): PlanExpr {
+    if (ref === null) return unknownValue(this.#options.fill, typeOfCast(cast))
     const index = this.#addRef(name, ref)
     if (!this.#auxiliary.has(index)) this.#auxiliary.set(index, this.#auxiliary.size)
     return { kind: 'ref', index, type: ref.kind === 'field' ? ref.type : 'string' }
@@ -323,23 +322,27 @@ class FieldCompiler {
 
 const MISSING: PlanExpr = { kind: 'missing', type: 'float' }
 
+/** The type of a name that has no values. `string` stands for every type that is no number, and for none. */
+function typeOfCast(cast: VarRef['type']): ColumnType {
+  return cast === 'float' || cast === 'integer' || cast === 'unsigned' ? cast : 'string'
+}
+
 /**
  * The type of a function's result when the argument is no field. `string` means that the result has the type of the
  * argument. When the argument is no tag either, such a column has no type, and fill() puts no number into it.
  */
-function typeOfUnknown({ reduce, transforms }: ReadCall): ColumnType {
-  const inputType: ColumnType = reduce === null ? 'string' : reducedType(reduce.function, 'string')
+function typeOfUnknown({ reduce, transforms, field }: ReadCall): ColumnType {
+  const argumentType = typeOfCast(field.type)
+  const inputType = reduce === null ? argumentType : reducedType(reduce.function, argumentType)
   return transforms.reduce((type, { function: name }) => transformedType(name, type), inputType)
 }
 
-/** A column without any value gets the number of fill(). In an integer column, the number loses its fraction. */
-function unknownValue(fill: FillMode, type: ColumnType = 'float'): PlanExpr {
+/** A column without any value gets the number of fill(). A column of numbers converts it to its own type. */
+function unknownValue(fill: FillMode, columnType: ColumnType): PlanExpr {
   if (fill.kind !== 'number') return MISSING
-  const { value } = fill
-  if (typeof value === 'bigint') return { kind: 'literal', value, type: 'integer' }
-  return type === 'integer'
-    ? { kind: 'literal', value: BigInt(Math.trunc(value)), type }
-    : { kind: 'literal', value, type: 'float' }
+  const ownType = typeof fill.value === 'bigint' ? 'integer' : 'float'
+  const type = isNumeric(columnType) ? columnType : ownType
+  return { kind: 'literal', value: castNumber(fill.value, type), type }
 }
 
 const LEAVES_NOTHING_TO_FILL: ReadonlySet<ReduceFunction> = new Set(['distinct', 'top', 'bottom', 'sample'])
