@@ -34,6 +34,7 @@ const ENGINE_ROOMS = [
   'sql-query',
   'clickhouse',
   'views',
+  'repairs',
   'changes',
 ]
 

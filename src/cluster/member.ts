@@ -9,6 +9,7 @@ import {
   type Consistency,
   type EngineLog,
   HyperbyteError,
+  isOfRepair,
   type MetaCommand,
   parseJson,
   printJson,
@@ -377,12 +378,17 @@ export class Member implements Agreement {
     return this.#raft.core.role === 'leader'
   }
 
+  get voters(): readonly NodeId[] {
+    return this.#members.voters
+  }
+
   get readConsistency(): Consistency {
     return this.#parts.readConsistency
   }
 
   async change(command: MetaCommand, purpose = 'this change'): Promise<void> {
-    const isBounded = rowsRemovedBy(command) !== null && this.#parts.replica.level >= AGREED_TYPES_LEVEL
+    const isBounded =
+      rowsRemovedBy(command) !== null && !isOfRepair(command) && this.#parts.replica.level >= AGREED_TYPES_LEVEL
     if (isBounded) this.#gate.checkClock()
     const complete = isBounded ? { ...command, bounds: await this.#proofs.readBounds() } : command
     await this.#changes.make(printJson(complete), purpose, command.kind === 'claim-types')

@@ -151,6 +151,10 @@ export class ClusterNode implements Agreement {
     return this.#member?.node ?? 0
   }
 
+  get voters(): readonly number[] {
+    return this.#member?.voters ?? []
+  }
+
   get isLeader(): boolean {
     return this.#member?.isLeader ?? false
   }

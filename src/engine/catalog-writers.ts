@@ -6,7 +6,7 @@
 import { ALL_TIME } from './domain/time-range.js'
 import type { Metadata } from './engine-metadata.js'
 import { FREED_TYPES_LEVEL, type MetaCommand } from './metadata/meta-state.js'
-import type { RemovedRows } from './metadata/row-removals.js'
+import type { RemovedRows } from './metadata/removed-rows.js'
 import { allRowsOf, freesTypes } from './metadata/row-removals.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
 import { planShardNumbers } from './metadata/shard-numbers.js'

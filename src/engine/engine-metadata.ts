@@ -14,6 +14,7 @@ import { MemorySeriesTable } from './metadata/series/memory-series-table.js'
 import { SeriesHolds } from './metadata/series/series-holds.js'
 import { type ShardGroup, ShardGroups } from './metadata/shard-groups.js'
 import type { MetaChange, Registry } from './registry/registry.js'
+import { SliceLocks } from './repairs/slice-locks.js'
 
 /** What all parts get. Only load-state.ts and metadata-changes.ts replace `meta` and add databases. */
 export type Metadata = Readonly<Omit<EngineMetadata, 'addRuntime' | 'beginStamps'>>
@@ -27,6 +28,7 @@ export class EngineMetadata {
   readonly latestRuntimes = new Map<string, DatabaseRuntime>()
   readonly holds = new SeriesHolds()
   readonly shardGroups = new ShardGroups()
+  readonly locks = new SliceLocks()
   /** Made at the first start. */
   ownInstanceId = ''
   /** Index of the last change that the cluster agreed on and `meta` has; 0 on a single node. */

@@ -45,6 +45,8 @@ export interface EngineOptions {
   readonly readLimits?: Partial<ReadLimits>
   /** Replaces the number of values up to which a file is written without DuckDB. */
   readonly fewValuesMax?: number
+  /** Replaces the number of values that a repair reads at once. */
+  readonly repairPieceSize?: number
   readonly duckdbMemoryBytesMax: number
   /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
   readonly queryMemoryBytesMax?: number

@@ -17,6 +17,7 @@ import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import type { QueryInfo } from './query/running-queries.js'
 import type { ViewStatus } from './query/show/show-views.js'
+import type { RepairStatus } from './repairs/repair-status.js'
 import type { Replica } from './replica/replica.js'
 import type { StoreRefusals } from './row-store.js'
 import type { SqlEngine } from './sql.js'
@@ -50,14 +51,15 @@ export interface ContinuousQueryRunner {
   list(): readonly ContinuousQueryInfo[]
 }
 
-export interface ViewRunner {
+/** Jobs that are in the metadata, and that the leader runs in turns: materialized views and repairs. */
+export interface JobRunner<Status> {
   /**
-   * Computes waiting buckets for about a second. Returns true when more are left and no client has written meanwhile: then
-   * call it again at once. Otherwise call it after a rest, also on the followers of a cluster. Calls must not overlap.
+   * Works for about a second. Returns true when more is left and clients need no rest: then call it again at once. Otherwise call
+   * it after a rest, also on the followers of a cluster. Calls must not overlap.
    */
   runTurn(signal: AbortSignal): Promise<boolean>
   /** In order of creation. */
-  list(): readonly ViewStatus[]
+  list(): readonly Status[]
 }
 
 export interface Damages {
@@ -102,7 +104,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   /** Calls `listener` for all points written from now on, by requests and by queries. The returned function ends this. */
   onStored(listener: StoredListener): () => void
   readonly continuousQueries: ContinuousQueryRunner
-  readonly views: ViewRunner
+  readonly views: JobRunner<ViewStatus>
+  readonly repairs: JobRunner<RepairStatus>
   /** In order of their start. */
   runningQueries(): readonly QueryInfo[]
   /** Clears the statistics of statements. */

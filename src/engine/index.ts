@@ -66,6 +66,7 @@ export type {
   ContinuousQueryRunner,
   Damages,
   Engine,
+  JobRunner,
   StoredPoints,
 } from './engine.js'
 export type { EngineFaults, EngineLog, EngineOptions } from './engine-options.js'
@@ -84,7 +85,8 @@ export type { BackupNote } from './metadata/backup-note.js'
 export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
 export { AGREED_TYPES_LEVEL, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
 export { DECOY_HASH, decoyOf, hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
-export { type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
+export { hasCopies } from './metadata/repair-changes.js'
+export { isOfRepair, type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
 export {
   makeScramVerifier,
   parseScramVerifier,
@@ -122,6 +124,7 @@ export { pastRestoresOf, withPastRestores } from './registry/past-restores.js'
 export { databaseNamesOf, fileEntryOf } from './registry/registry.js'
 export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
 export { type RegistrySelection, selectEntries } from './registry/select-entries.js'
+export type { RepairStatus } from './repairs/repair-status.js'
 export { type Agreement, type CatchUpScope, type QueryNeeds, raftDirectoryOf } from './replica/agreement.js'
 export type { BucketFiles, BucketSource, HeldBuckets, LogPiece, Replica } from './replica/replica.js'
 export {

@@ -34,6 +34,11 @@ import { allowDowngrade } from './recovery/allow-downgrade.js'
 import { checkDataFolder } from './recovery/check-data-folder.js'
 import { DiskRecovery } from './recovery/disk-recovery.js'
 import { giveToOwner } from './recovery/owners.js'
+import { guardWriter } from './repairs/guard-writer.js'
+import { RepairJobs } from './repairs/repair-jobs.js'
+import type { RepairParts } from './repairs/repair-parts.js'
+import { RepairStatements } from './repairs/repair-statements.js'
+import type { SliceLocks } from './repairs/slice-locks.js'
 import { replayLog } from './replay-wal.js'
 import { raftDirectoryOf } from './replica/agreement.js'
 import { LateWrites } from './replica/late-writes.js'
@@ -83,6 +88,8 @@ export class LocalEngine implements Engine, WritePath {
   readonly replica: Replica
   readonly continuousQueries: ContinuousQueries
   readonly views: MaterializedViews
+  readonly repairs: RepairJobs
+  readonly #repairStatements: RepairStatements
   readonly backups: BackupNotes
   readonly damages: Damages
   readonly #counts = { writtenCount: 0, rejectedCount: 0, parseMs: 0 }
@@ -109,8 +116,27 @@ export class LocalEngine implements Engine, WritePath {
     this.#housekeeping = housekeeping
     this.#queries = queries
     this.files = this.rows.refusals === null ? new LocalFiles({ state, flusher, housekeeping, queries }) : null
+    const makeDurable = async (): Promise<void> => {
+      await state.wal.syncAcknowledged()
+      await agreement?.confirm(state.wal.sharedSequence, 'quorum')
+    }
+    const repairParts: RepairParts = {
+      state,
+      catalog: this.catalog,
+      resources: queries,
+      rows: this.rows,
+      writeRows: (target, rows, rules) =>
+        writeSeriesRows(this, target, rows, state.options.nowNs(), rules).finally(() => flusher.flushIfDue()),
+      // Without a WAL, only files are durable.
+      makeDurable: () => (state.wal.isKept ? makeDurable() : flusher.flushLog()),
+      writtenCount: () => this.#counts.writtenCount,
+      views: () => this.views.list(),
+    }
+    this.repairs = new RepairJobs(repairParts)
+    this.#repairStatements = new RepairStatements(repairParts, this.repairs)
+    changes.onChange = () => this.repairs.look()
     this.#writer = {
-      ...this.rows.writer,
+      ...guardWriter(repairParts, this.repairs),
       writeRows: (target, rows, nowNs) =>
         this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs))),
     }
@@ -132,6 +158,7 @@ export class LocalEngine implements Engine, WritePath {
       queries,
       statistics: this.#statistics,
       catalog: this.catalog,
+      locks: state.locks,
       duckdb: state.duckdbs.duckdb,
       openRelation: (request, signal) => this.rows.reader.openRelation(request, signal),
     })
@@ -157,10 +184,7 @@ export class LocalEngine implements Engine, WritePath {
       // The statistics of statements are for those of clients.
       query: (request) => runQuery(request, this.#stage()),
       writeRows: this.#writer.writeRows,
-      makeDurable: async () => {
-        await state.wal.syncAcknowledged()
-        await agreement?.confirm(state.wal.sharedSequence, 'quorum')
-      },
+      makeDurable,
       writtenCount: () => this.#counts.writtenCount,
     })
     this.continuousQueries = new ContinuousQueries({
@@ -198,6 +222,7 @@ export class LocalEngine implements Engine, WritePath {
     await this.continuousQueries.load()
     await this.backups.load()
     await this.files?.load()
+    await this.repairs.start()
     if (options.hasHousekeeping === false) return
     this.#housekeeping.start()
     this.files?.start()
@@ -255,6 +280,8 @@ export class LocalEngine implements Engine, WritePath {
       writer: this.#writer,
       queries: this.#queries,
       views: this.views,
+      repairs: this.#repairStatements,
+      locks: this.#state.locks,
       shapes: this.#shapes,
       watchSql: (signal, onSql) => duckdbs.duckdb.onStatement(signal, onSql),
       randomBytes: options.randomBytes,
@@ -318,6 +345,7 @@ export class LocalEngine implements Engine, WritePath {
   }
 
   async #close(): Promise<void> {
+    await this.repairs.stop()
     await this.rows.close()
     await this.files?.stop()
     const release = this.#flusher.limitStop()
@@ -327,6 +355,7 @@ export class LocalEngine implements Engine, WritePath {
     const { storage, duckdbs, wal, registry } = this.#state
     await this.views
       .dropFeature(wal.acknowledgedSequence)
+      .then(() => this.repairs.dropFeature())
       .catch((error) => this.#state.logFault('update the format of the directory', error))
     await storage.close()
     for (const store of [duckdbs.spare, duckdbs.writer, duckdbs.duckdb, wal]) await store.close()
@@ -339,6 +368,10 @@ export class LocalEngine implements Engine, WritePath {
 
   get shardGroups(): ShardGroups {
     return this.#state.shardGroups
+  }
+
+  get locks(): SliceLocks {
+    return this.#state.locks
   }
 
   saveShardGroups(): Promise<void> {

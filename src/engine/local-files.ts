@@ -7,6 +7,7 @@ import { FileWatch } from './damage/file-watch.js'
 import type { FileStore } from './engine.js'
 import type { EngineState } from './engine-state.js'
 import type { RunningQueries } from './query/running-queries.js'
+import { touchesAll } from './repairs/slice-locks.js'
 import type { Flusher } from './upkeep/flusher.js'
 import type { Housekeeping } from './upkeep/housekeeping.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
@@ -14,6 +15,9 @@ import { RowDigests } from './upkeep/row-digests.js'
 import { dropColdFeature } from './upkeep/tiering/bucket-upkeep.js'
 import { Tiering } from './upkeep/tiering/tiering.js'
 import { WarmUp } from './upkeep/warm-up.js'
+
+/** A checkpoint has whole slices of repairs, so it waits for the one that is locked. */
+const SLICE_WAIT_MS_MAX = 120_000
 
 interface FileParts {
   readonly state: EngineState
@@ -77,9 +81,14 @@ export class LocalFiles implements FileStore {
 
   async checkpoint(silentNodes: readonly number[] = []): Promise<Checkpoint> {
     const { state, flusher } = this.#parts
-    // Without a WAL a checkpoint contains only the rows in Parquet files.
-    if (state.options.durability === 'none') await flusher.flushLog()
-    return await openCheckpoint(state, state.wal, silentNodes)
+    const leave = await state.locks.enterWithin(touchesAll, SLICE_WAIT_MS_MAX)
+    try {
+      // Without a WAL a checkpoint contains only the rows in Parquet files.
+      if (state.options.durability === 'none') await flusher.flushLog()
+      return await openCheckpoint(state, state.wal, silentNodes)
+    } finally {
+      leave()
+    }
   }
 
   readChanges(request: ChangesRequest): Promise<ChangesPage> {

@@ -10,9 +10,13 @@ import type { TableName } from './domain/table-name.js'
 import { ALL_TIME } from './domain/time-range.js'
 import { SerialQueue } from './domain/work/serial-queue.js'
 import type { EngineState } from './engine-state.js'
+import { applyMetaCommand } from './metadata/apply-meta-command.js'
 import { hasViews } from './metadata/materialized-view.js'
-import { applyMetaCommand, type MetaCommand, type MetaState } from './metadata/meta-state.js'
-import { type RemovedRows, rememberRemoval } from './metadata/row-removals.js'
+import type { MetaCommand, MetaState } from './metadata/meta-state.js'
+import type { RemovedRows } from './metadata/removed-rows.js'
+import { COPIES_DATABASE, isRunning } from './metadata/repair.js'
+import { repairsOf } from './metadata/repair-changes.js'
+import { rememberRemoval } from './metadata/row-removals.js'
 import { keepShardDurations } from './metadata/shard-durations.js'
 import { rememberClaims } from './metadata/type-claims.js'
 import type { Feature } from './registry/directory-format.js'
@@ -32,6 +36,8 @@ export class MetadataChanges {
   readonly #queue = new SerialQueue()
   /** Drops that the WAL does not have yet. */
   #unlogged: readonly DropRecord[] = []
+  /** Called without a pause after each change. */
+  onChange = (): void => {}
 
   /** `isIndexMirrored`: the row store fills the series index, and says itself which series remain after a drop. */
   constructor(state: EngineState, deletions: RowDeletions, { isIndexMirrored = false } = {}) {
@@ -99,7 +105,8 @@ export class MetadataChanges {
       this.#state.meta = { ...this.#state.meta, removals }
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
       await this.#state.commits.recordOwed()
-      if (hasViews(meta)) await this.#addViewsFeature()
+      if (hasViews(meta)) await this.#addFeature('views')
+      if (repairsOf(meta).some(isRunning)) await this.#addFeature('repairs')
       await this.#state.registry.apply([
         { kind: 'set-meta', state: meta },
         { kind: 'set-applied', index },
@@ -107,6 +114,7 @@ export class MetadataChanges {
       this.#state.meta = meta
       this.#state.appliedIndex = index
       for (const name of meta.databases.keys()) if (!databases.has(name)) this.#state.addRuntime(name)
+      this.onChange()
       for (const { name, retentionPolicies } of databases.values()) {
         if (!meta.databases.has(name)) await this.#dropDatabase(name)
         else
@@ -130,7 +138,8 @@ export class MetadataChanges {
 
   /** Changes the registry first, then memory and files. */
   async #carryOut(command: MetaCommand, state: MetaState, notes: readonly MetaChange[] = []): Promise<void> {
-    if (command.kind === 'create-view') await this.#addViewsFeature()
+    if (command.kind === 'create-view') await this.#addFeature('views')
+    if (command.kind === 'create-repair') await this.#addFeature('repairs')
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
     const lists =
@@ -139,14 +148,17 @@ export class MetadataChanges {
     this.#state.meta = state
     if (command.kind === 'drop-view') this.#state.changedBuckets.forgetDropped()
     if (command.kind === 'create-database') this.#state.addRuntime(command.name)
+    if (command.kind === 'create-repair' && !this.#state.runtimes.has(COPIES_DATABASE))
+      this.#state.addRuntime(COPIES_DATABASE)
+    this.onChange()
     if (command.kind === 'drop-database') await this.#dropDatabase(command.name)
     if (command.kind === 'drop-retention-policy') await this.#dropPolicy(command.database, command.name)
   }
 
   /** In a turn, because tiering changes the features too. */
-  #addViewsFeature(): Promise<void> {
+  #addFeature(feature: Feature): Promise<void> {
     const { commits, registry } = this.#state
-    return commits.takeTurn(async () => commits.record([await registry.withFeature('views')]))
+    return commits.takeTurn(async () => commits.record([await registry.withFeature(feature)]))
   }
 
   /** Removes the rows that are here. Their database and policy may have been made anew. */

@@ -27,6 +27,7 @@ export interface StoreRefusals {
   readonly files: string
   readonly views: string
   readonly feed: string
+  readonly repairs: string
 }
 
 export interface RowStore {

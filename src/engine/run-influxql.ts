@@ -14,7 +14,7 @@ import type { QueryShapes } from './influxql/query-shapes.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import { explainAnalyze, explainSelect } from './query/explain/explain-select.js'
 import type { QueryProgress } from './query/pace.js'
-import { Pace, reasonOfEnd, throwIfEnded } from './query/pace.js'
+import { explainEnd, Pace, reasonOfEnd, throwIfEnded } from './query/pace.js'
 import { qualifyStatement } from './query/plan/qualify-select.js'
 import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from './query/result.js'
 import { type IntoContext, runInto, withWrittenCount } from './query/run-into.js'
@@ -25,6 +25,10 @@ import type { SelectContext } from './query/select-context.js'
 import { missingSourceWarnings } from './query/views/missing-sources.js'
 import { sparedViewWarnings } from './query/views/spare-views.js'
 import { withoutTypes } from './query/without-types.js'
+import type { RepairStatements } from './repairs/repair-statements.js'
+import type { Leave, SliceLocks } from './repairs/slice-locks.js'
+import { touchesOfStatement } from './repairs/touches.js'
+import { undoSelects } from './repairs/undo.js'
 
 const STATEMENTS_PER_TURN = 16
 
@@ -37,6 +41,8 @@ export interface QueryStage extends AdmissionParts {
   /** The server's answers to SHOW STATS and SHOW DIAGNOSTICS; absent: they are empty. */
   readonly self?: MetaStatementContext['self']
   readonly views?: MetaStatementContext['views']
+  readonly repairs?: RepairStatements
+  readonly locks?: SliceLocks
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
   readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
   /** Called after a SELECT … INTO has succeeded. */
@@ -64,17 +70,20 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
     for (let statementId = 0; statementId < statements.length; statementId++) {
       const statement = statements[statementId]
       const record = query.measure(() => printStatement(statement))
-      const isExempt = limits.isIntoExempt === true && isInto(statement)
+      const isExempt = limits.isIntoExempt === true && isCopy(statement)
       if (isExempt) query.limit(0)
+      const ownWarnings: string[] = []
       const error =
         doubt !== null && isChange(statement)
           ? doubt
-          : yield* runStatement(statement, statementId, { ...request, signal }, stage, query)
+          : yield* runStatement(statement, statementId, { ...request, signal }, stage, query, ownWarnings)
       if (isExempt) query.limit(limits.timeoutMs)
       record(error !== null)
       if (error === null) {
         const own = messagesFor(statement, request, stage.catalog)
-        const messages = own.concat(statement.kind === 'select' ? warnings : viewWarnings(statement, request, stage))
+        const messages = own.concat(
+          statement.kind === 'select' ? warnings : warningsFor(statement, request, stage, ownWarnings),
+        )
         yield { kind: 'statement-end', statementId, messages, error }
         // A text of a megabyte can have 90,000 statements that never wait, and would block the event loop.
         if (statementId % STATEMENTS_PER_TURN === STATEMENTS_PER_TURN - 1) await setImmediate()
@@ -101,14 +110,19 @@ function demandsOf(statements: readonly Statement[], { authorizer, database }: Q
     hasRead: !statements.every(isChange),
     readsRows: statements.some(({ kind }) => kind === 'select'),
     hasChange: statements.some(isChange),
-    hasCopy: statements.some(isInto),
+    hasCopy: statements.some(isCopy),
     needsRows: !statements.every(({ kind }) => DROPS.has(kind)),
   }
 }
 
 function isChange(statement: Statement): boolean {
-  if (statement.kind === 'select') return isInto(statement)
+  if (statement.kind === 'select' || statement.kind === 'repair') return isCopy(statement)
   return statement.kind !== 'explain' && statement.kind !== 'kill-query' && isWritingStatement(statement)
+}
+
+/** The statement stores what it reads. */
+function isCopy(statement: Statement): boolean {
+  return isInto(statement) || (statement.kind === 'repair' && !statement.isPreview)
 }
 
 function isInto(statement: Statement): boolean {
@@ -131,16 +145,26 @@ async function* runStatement(
   request: QueryRequest,
   stage: QueryStage,
   { progress, finish }: RunningQuery,
+  warnings: string[],
 ): AsyncGenerator<QueryEvent, HyperbyteError | null> {
   const copy = { writtenCount: 0 }
+  let leave: Leave | null = null
   try {
     throwIfEnded(request.signal)
+    const { locks } = stage
+    const touches = locks && touchesOfStatement(statement, request, stage.catalog)
+    // A DROP ends the repair, so it never waits.
+    if (touches)
+      leave = isDrop(statement)
+        ? locks.force(touches)
+        : (locks.tryEnter(touches) ?? (await locks.enter(touches, request.signal)))
     const delivery = deliveryOf(statement)
-    const frames = framesOf(statement, request, stage, { progress, copy, statementId })
+    const frames = framesOf(statement, request, stage, { progress, copy, statementId, warnings })
     let isClosed = false
     // A client that has stopped reading may never ask for the next frame. It must not keep memory and files of an ended query.
     const close = (): void => {
       isClosed = true
+      leave?.()
       void frames.return(undefined).then(finish, finish)
     }
     for await (const frame of frames) {
@@ -159,7 +183,7 @@ async function* runStatement(
   } catch (error) {
     if (!(error instanceof HyperbyteError) || error.code === 'internal') throw error
     // Storage knows only that it was interrupted; the signal knows why.
-    const cause = error.code === 'query-interrupted' ? reasonOfEnd(request.signal) : error
+    const cause = error.code === 'query-interrupted' ? explainEnd(error, request.signal) : error
     if (!isInto(statement)) return cause
     const failure = withWrittenCount(cause, copy.writtenCount)
     // The client may be gone.
@@ -167,25 +191,43 @@ async function* runStatement(
       stage.log?.warn('SELECT INTO was interrupted', { query: printStatement(statement), error: failure.message })
     }
     return failure
+  } finally {
+    leave?.()
   }
+}
+
+function isDrop({ kind }: Statement): boolean {
+  return DROPS.has(kind) || kind === 'drop-shard'
 }
 
 interface StatementRun {
   readonly statementId: number
   readonly progress: QueryProgress
   readonly copy: IntoContext['copy']
+  readonly warnings: string[]
 }
 
 function framesOf(
   statement: Statement,
   request: QueryRequest,
   stage: QueryStage,
-  { progress, copy, statementId }: StatementRun,
+  { progress, copy, statementId, warnings }: StatementRun,
 ): AsyncGenerator<SeriesFrame> {
   switch (statement.kind) {
     case 'select': {
-      const frames = runSelect(statement, selectContext(request, stage, progress))
-      return statement.target === null ? frames : runInto(statement.target, frames, { request, copy, ...stage })
+      const context = selectContext(request, stage, progress)
+      if (statement.target === null) return runSelect(statement, context)
+      const undo = undoSelects(statement, stage.catalog, request)
+      const frames = runSelects(undo ?? [statement], context)
+      return runInto(statement.target, frames, { request, copy, isUndo: undo !== null, ...stage })
+    }
+    case 'repair':
+    case 'show-repairs':
+    case 'drop-repair': {
+      if (stage.repairs === undefined) throw new HyperbyteError('unsupported', 'this engine has no repairs')
+      // As its job does, a repair reads any number of points.
+      const pace = new Pace({ signal: request.signal, pointCountMax: 0, progress, resources: stage.queries })
+      return stage.repairs.run(statement, { request, pace, warnings })
     }
     case 'explain': {
       const context = selectContext(request, stage, progress)
@@ -200,6 +242,13 @@ function framesOf(
       return runMetaStatement(statement, context)
     }
   }
+}
+
+async function* runSelects(
+  statements: readonly SelectStatement[],
+  context: SelectContext,
+): AsyncGenerator<SeriesFrame> {
+  for (const statement of statements) yield* runSelect(statement, context)
 }
 
 function selectContext(
@@ -240,8 +289,14 @@ function messagesFor(statement: Statement, request: QueryRequest, { meta }: Cata
   ]
 }
 
-function viewWarnings(statement: Statement, { database }: QueryRequest, { catalog }: QueryStage): ResultMessage[] {
+function warningsFor(
+  statement: Statement,
+  { database }: QueryRequest,
+  { catalog }: QueryStage,
+  own: readonly string[],
+): ResultMessage[] {
   const texts = [
+    ...own,
     ...sparedViewWarnings(statement, catalog.database(database)),
     ...missingSourceWarnings(statement, catalog),
   ]
@@ -251,7 +306,8 @@ function viewWarnings(statement: Statement, { database }: QueryRequest, { catalo
 function isWriting(statement: Statement): boolean {
   switch (statement.kind) {
     case 'select':
-      return statement.target !== null
+    case 'repair':
+      return isCopy(statement)
     case 'explain':
     case 'delete':
       return false

@@ -13,7 +13,8 @@ import {
   type StatementRows,
   type UserStatement,
 } from './duckdb/user-statement.js'
-import { reasonOfEnd } from './query/pace.js'
+import { explainEnd, reasonOfEnd } from './query/pace.js'
+import type { SliceLocks } from './repairs/slice-locks.js'
 import { type SqlAuthorizer, type SqlEngine, SqlError, type SqlRequest, type SqlResult, type SqlTable } from './sql.js'
 import { adaptText, NUMERIC_MACROS } from './sql-query/adapt-text.js'
 import { requirePolicy, requireTable, tablesOf } from './sql-query/find-tables.js'
@@ -27,7 +28,9 @@ import { TIME_MACROS } from './sql-query/time-macros.js'
 import { type TranslatedRequest, translateRequest } from './sql-query/translate-request.js'
 import type { OpenRelation } from './storage/sql/open-relation.js'
 
-export interface SqlParts extends AdmissionParts, TableParts {}
+export interface SqlParts extends AdmissionParts, TableParts {
+  readonly locks: SliceLocks
+}
 
 interface Admitted extends TranslatedRequest, ReadText {
   readonly query: AdmittedQuery
@@ -64,8 +67,10 @@ export class SqlRunner implements SqlEngine {
         const columns = await describeColumns(duckdb, compileListing(listing, catalog, request), [], query.ending)
         return { columns, parameterTypes: request.parameters.map(({ type }) => type ?? 'text') }
       }
-      const reading = await this.#readingOf(admitted)
-      const selects = emptyTables(catalog, reading)
+      const { reading, selects } = await this.#betweenSlices(admitted, async () => {
+        const reading = await this.#readingOf(admitted)
+        return { reading, selects: emptyTables(catalog, reading) }
+      })
       const text = await this.#splice(reading, Math.max(request.parameters.length, highestParameter(facts)))
       // DuckDB infers no types behind a table that is a parameter.
       const inlined = spliceRelations(
@@ -94,7 +99,8 @@ export class SqlRunner implements SqlEngine {
     })
     const running = new RunningStatement(admitted, countError)
     await running.start(async (relations) => {
-      const statement = await this.#compile(admitted, relations)
+      // An open relation no longer changes.
+      const statement = await this.#betweenSlices(admitted, () => this.#compile(admitted, relations))
       return await openRows(this.#parts.duckdb, statement, admitted.query.ending)
     })
     return running
@@ -131,6 +137,20 @@ export class SqlRunner implements SqlEngine {
       }
       throw toSqlError(duckdb.explain(error))
     }
+  }
+
+  /** Waits while a repair has locked a slice of one of the tables, whatever its times: the columns are those of all times. */
+  async #betweenSlices<T>({ request, facts, query }: Admitted, work: () => Promise<T>): Promise<T> {
+    const leave = await this.#parts.locks.enter(
+      ({ database, measurement }) =>
+        facts.tables.some(
+          ({ name }) =>
+            foldCase(name[name.length - 1]) === foldCase(measurement) &&
+            (name.length > 1 || request.database === database),
+        ),
+      query.ending,
+    )
+    return await work().finally(leave)
   }
 
   async #read(text: string): Promise<ReadText> {
@@ -294,7 +314,7 @@ async function explain(
   relations: readonly OpenRelation[],
 ): Promise<SqlError> {
   // DuckDB knows only that it was interrupted; the signal knows why.
-  if (query.ending.aborted) return toSqlError(reasonOfEnd(query.ending))
+  if (query.ending.aborted) return toSqlError(explainEnd(cause, query.ending))
   let error = cause
   for (const relation of relations) error = await relation.explain(error)
   return toSqlError(error, (name) => {

@@ -2,13 +2,13 @@
 
 import { HyperbyteError, type MetaState } from '../../engine/index.js'
 import { currentUser, type Identity } from './authenticator.js'
+import { mayUse } from './may-use.js'
 
 /** `database` '' = all. Throws `forbidden`. */
 export function checkChanges(identity: Identity, database: string, meta: MetaState): void {
   if (identity.kind === 'unrestricted') return
   const user = identity.kind === 'user' ? currentUser(identity.user, meta) : undefined
-  const grant = database === '' ? undefined : user?.grants.get(database)
-  if (user?.isAdmin || grant === 'READ' || grant === 'ALL PRIVILEGES') return
+  if (user?.isAdmin || (user !== undefined && database !== '' && mayUse(user, 'READ', database, meta))) return
   const text =
     database === ''
       ? 'the changes of all databases require admin privilege; name one database with db'

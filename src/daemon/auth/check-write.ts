@@ -2,6 +2,7 @@
 
 import type { MetaState } from '../../engine/index.js'
 import { currentUser, type Identity } from './authenticator.js'
+import { mayUse } from './may-use.js'
 
 export function checkWrite(identity: Identity, database: string, meta: MetaState): string | null {
   switch (identity.kind) {
@@ -11,8 +12,7 @@ export function checkWrite(identity: Identity, database: string, meta: MetaState
       return `user is required to write to database ${quoted(database)}`
     case 'user': {
       const user = currentUser(identity.user, meta)
-      const grant = user?.grants.get(database)
-      if (user?.isAdmin || grant === 'WRITE' || grant === 'ALL PRIVILEGES') return null
+      if (user !== undefined && mayUse(user, 'WRITE', database, meta)) return null
       return `${quoted(identity.user.name)} user is not authorized to write to database ${quoted(database)}`
     }
   }

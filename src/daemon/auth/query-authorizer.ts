@@ -6,6 +6,7 @@
 import {
   HyperbyteError,
   hasAdmin,
+  hasCopies,
   type MetaState,
   printStatement,
   type QueryAuthorizer,
@@ -16,6 +17,7 @@ import {
   type User,
 } from '../../engine/index.js'
 import { currentUser, type Identity } from './authenticator.js'
+import { mayUse } from './may-use.js'
 
 /** null when everything is allowed. */
 export function authorizerOf(identity: Identity, users: { readonly meta: MetaState }): QueryAuthorizer | null {
@@ -45,10 +47,7 @@ export function sqlAuthorizerOf(identity: Identity, users: { readonly meta: Meta
   }
   return {
     checkLogin: current,
-    mayRead: (database) => {
-      const user = current()
-      return user.isAdmin || mayUse(user, 'READ', database)
-    },
+    mayRead: (database) => mayUse(current(), 'READ', database, users.meta),
   }
 }
 
@@ -78,15 +77,16 @@ function userAuthorizer(loggedIn: User, users: { readonly meta: MetaState }): Qu
   return {
     checkStatements: (statements, database) => {
       user = requireUser(loggedIn, users.meta)
-      if (!user.isAdmin) for (const statement of statements) checkStatement(user, statement, database)
+      if (!user.isAdmin) for (const statement of statements) checkStatement(user, statement, database, users.meta)
     },
-    isDatabaseVisible: (database) => user.isAdmin || mayUse(user, 'READ', database) || mayUse(user, 'WRITE', database),
+    isDatabaseVisible: (database) =>
+      mayUse(user, 'READ', database, users.meta) || mayUse(user, 'WRITE', database, users.meta),
   }
 }
 
-function checkStatement(user: User, statement: Statement, defaultDatabase: string): void {
+function checkStatement(user: User, statement: Statement, defaultDatabase: string, meta: MetaState): void {
   for (const needed of requiredPrivileges(statement)) {
-    const missing = missingPrivilege(user, needed, defaultDatabase)
+    const missing = missingPrivilege(user, needed, defaultDatabase, meta)
     if (missing === null) continue
     throw forbidden(
       `${user.name} not authorized to execute statement '${printStatement(statement)}', requires ${missing}`,
@@ -94,15 +94,16 @@ function checkStatement(user: User, statement: Statement, defaultDatabase: strin
   }
 }
 
-function missingPrivilege(user: User, needed: RequiredPrivilege, defaultDatabase: string): string | null {
+function missingPrivilege(
+  user: User,
+  needed: RequiredPrivilege,
+  defaultDatabase: string,
+  meta: MetaState,
+): string | null {
   if (needed.kind === 'admin') return 'admin privilege'
   const database = needed.database || defaultDatabase || (needed.fallback ?? '')
-  return mayUse(user, needed.privilege, database) ? null : `${needed.privilege} on ${database}`
-}
-
-function mayUse(user: User, privilege: 'READ' | 'WRITE', database: string): boolean {
-  const grant = user.grants.get(database)
-  return grant === privilege || grant === 'ALL PRIVILEGES'
+  if (mayUse(user, needed.privilege, database, meta)) return null
+  return hasCopies(meta, database) ? 'admin privilege' : `${needed.privilege} on ${database}`
 }
 
 function forbidden(reason: string): HyperbyteError {

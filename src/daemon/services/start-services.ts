@@ -6,8 +6,8 @@ import { serverDiagnostics } from '../metrics/server-diagnostics.js'
 import { toSubscriptionSettings } from '../subscription-options.js'
 import { createSystemClock } from '../system-clock.js'
 import { type RunningService, startContinuousQueryService } from './continuous-query-service.js'
+import { startJobService } from './job-service.js'
 import { SubscriptionService } from './subscriptions/subscription-service.js'
-import { startViewService } from './view-service.js'
 
 export function startServices(engine: Engine, values: ConfigValues, log: EngineLog): RunningService {
   const services: RunningService[] = []
@@ -20,7 +20,9 @@ export function startServices(engine: Engine, values: ConfigValues, log: EngineL
     services.push(subscriptions)
   }
   const intervalMs = values['continuous_queries.run-interval']
-  services.push(startViewService(engine.views, intervalMs, log))
+  services.push(startJobService('materialized views', engine.views, intervalMs, log))
+  // Apart from the views, which may wait for a locked slice.
+  services.push(startJobService('repairs', engine.repairs, intervalMs, log))
   if (values['continuous_queries.enabled']) {
     const runner = engine.continuousQueries
     services.push(startContinuousQueryService({ runner, intervalMs, nowNs: createSystemClock(), log }))

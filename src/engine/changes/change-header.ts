@@ -11,7 +11,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import type { RemovedRows } from '../metadata/row-removals.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
 
 interface Place {
   readonly database: string

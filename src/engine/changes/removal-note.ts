@@ -4,7 +4,7 @@
  */
 
 import { ALL_TIME } from '../domain/time-range.js'
-import type { RemovedRows } from '../metadata/row-removals.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
 import { NO_SERIES } from '../wal/series-keys.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'

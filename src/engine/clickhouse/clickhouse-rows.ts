@@ -37,6 +37,7 @@ const STALE_MS = 2000
 const REFUSALS: StoreRefusals = {
   files: ROWS_IN_CLICKHOUSE,
   views: 'materialized views need storage = parquet; with ClickHouse, use a continuous query',
+  repairs: 'REPAIR needs storage = parquet; with ClickHouse, use SELECT INTO and DELETE',
   feed: 'the change feed reads the WAL, and storage = clickhouse has no rows in it',
 }
 

@@ -19,6 +19,9 @@ export function withRowsInClickHouse(cluster: Agreement, names: () => SharedName
     get isLeader() {
       return cluster.isLeader
     },
+    get voters() {
+      return cluster.voters
+    },
     get readConsistency() {
       return names().hasStaleNames ? 'quorum' : cluster.readConsistency
     },

@@ -3,6 +3,8 @@
  * canonical text, and `src/engine/query` runs it. 64-bit integers of InfluxQL are bigint. Durations and times are in ns.
  */
 
+import type { FieldType } from '../domain/field-type.js'
+
 /** A type after `::`. `field` and `tag` only name the kind of column. */
 export type CastType = 'float' | 'integer' | 'unsigned' | 'string' | 'boolean' | 'field' | 'tag' | 'time' | 'duration'
 
@@ -154,8 +156,43 @@ export interface ViewHistory {
   readonly keptRanges: readonly { readonly startNs: bigint; readonly endNs: bigint }[]
 }
 
+/** A field or tag that a repair changes. Without a type, the schema decides which. */
+export interface ColumnName {
+  readonly kind: 'varref'
+  readonly name: string
+  readonly type: 'field' | 'tag' | null
+}
+
+export interface Assignment {
+  readonly target: ColumnName
+  readonly value: Expr
+}
+
+export type RepairAction =
+  | { readonly kind: 'delete' }
+  | { readonly kind: 'drop'; readonly names: readonly ColumnName[] }
+  | { readonly kind: 'set'; readonly assignments: readonly Assignment[] }
+  | { readonly kind: 'rename'; readonly from: ColumnName; readonly to: ColumnName }
+  | { readonly kind: 'cast'; readonly name: ColumnName; readonly type: FieldType }
+  | { readonly kind: 'move'; readonly target: MeasurementRef }
+
+export type ConflictRule = 'KEEP' | 'REPLACE'
+
+export interface RepairStatement {
+  readonly kind: 'repair'
+  /** EXPLAIN REPAIR. */
+  readonly isPreview: boolean
+  readonly source: MeasurementRef
+  readonly action: RepairAction
+  readonly condition: Expr | null
+  readonly onConflict: ConflictRule | null
+}
+
 export type Statement =
   | SelectStatement
+  | RepairStatement
+  | { readonly kind: 'show-repairs' }
+  | { readonly kind: 'drop-repair'; readonly id: bigint }
   | { readonly kind: 'explain'; readonly statement: SelectStatement; readonly isAnalyze: boolean }
   | { readonly kind: 'delete'; readonly sources: readonly Source[]; readonly condition: Expr | null }
   | { readonly kind: 'show-databases' }

@@ -10,6 +10,7 @@ import { integerOf } from './integer-literal.js'
 import { canBeShorter, formatInterval, longestNs, parseInterval } from './months.js'
 import { parseError } from './parse-error.js'
 import { parseIdent } from './parse-expr.js'
+import { parseDropRepair } from './parse-repair.js'
 import { parseCondition, parseSelect, parseSources } from './parse-select.js'
 import { acceptWords, isWord, parseCreateView } from './parse-view.js'
 import type { Token, TokenKind } from './token.js'
@@ -243,6 +244,7 @@ export function parseDrop(cursor: TokenCursor): Statement {
       return { kind: 'drop-user', name: parseIdent(cursor) }
     default:
       if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEW')) return { kind: 'drop-view', ...parseNameOn(cursor) }
+      if (isWord(token, 'REPAIR')) return parseDropRepair(cursor)
       throw cursor.unexpected(token, DROP_KEYWORDS)
   }
 }

@@ -15,8 +15,10 @@ import {
   parseSetPassword,
 } from './parse-admin.js'
 import { parseExpr as parseExprAt } from './parse-expr.js'
+import { parseRepair } from './parse-repair.js'
 import { parseSelect } from './parse-select.js'
 import { parseShow } from './parse-show.js'
+import { isWord } from './parse-view.js'
 import type { TokenKind } from './token.js'
 import { TokenCursor } from './token-cursor.js'
 
@@ -80,11 +82,14 @@ function parseStatementAt(cursor: TokenCursor): Statement {
     case 'KILL':
       return parseKillQuery(cursor)
     default:
+      if (isWord(token, 'REPAIR')) return parseRepair(cursor, false)
       throw cursor.unexpected(token, STATEMENT_KEYWORDS)
   }
 }
 
 function parseExplain(cursor: TokenCursor): Statement {
+  if (isWord(cursor.next(), 'REPAIR')) return parseRepair(cursor, true)
+  cursor.takeBack()
   const isAnalyze = cursor.accept('ANALYZE')
   cursor.expect('SELECT')
   return { kind: 'explain', statement: parseSelect(cursor, 'optional'), isAnalyze }

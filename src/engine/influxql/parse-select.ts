@@ -93,6 +93,11 @@ function parseTarget(cursor: TokenCursor, rule: TargetRule): MeasurementRef | nu
     cursor.takeBack()
     return null
   }
+  return parseTargetName(cursor)
+}
+
+/** A measurement, or `:MEASUREMENT` behind a policy. */
+export function parseTargetName(cursor: TokenCursor): MeasurementRef {
   const segments = parseSegments(cursor)
   if (segments.length < 3 && cursor.peekChar() === COLON) {
     cursor.expectAll(':', 'MEASUREMENT')

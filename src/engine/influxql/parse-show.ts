@@ -13,7 +13,7 @@ import {
   parseOrderBy,
   parseSources,
 } from './parse-select.js'
-import { acceptWords } from './parse-view.js'
+import { acceptWords, isWord } from './parse-view.js'
 import type { TokenKind } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
 
@@ -59,6 +59,7 @@ export function parseShow(cursor: TokenCursor): Statement {
       return { kind: 'show-users' }
     default:
       if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEWS')) return { kind: 'show-views' }
+      if (isWord(token, 'REPAIRS')) return { kind: 'show-repairs' }
       throw cursor.unexpected(token, SHOW_KEYWORDS)
   }
 }

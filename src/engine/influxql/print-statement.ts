@@ -8,6 +8,7 @@ import type {
   Expr,
   FillMode,
   MeasurementRef,
+  RepairAction,
   RetentionPolicyOptions,
   SelectField,
   SelectStatement,
@@ -29,6 +30,15 @@ export function printStatement(statement: Statement): string {
       return `EXPLAIN ${statement.isAnalyze ? 'ANALYZE ' : ''}${printSelect(statement.statement)}`
     case 'delete':
       return `DELETE${printFrom(statement.sources)}${printWhere(statement.condition)}`
+    case 'repair':
+      return (
+        `${statement.isPreview ? 'EXPLAIN ' : ''}REPAIR ${printMeasurement(statement.source)} ${printAction(statement.action)}` +
+        `${printWhere(statement.condition)}${statement.onConflict === null ? '' : ` ON CONFLICT ${statement.onConflict}`}`
+      )
+    case 'show-repairs':
+      return 'SHOW REPAIRS'
+    case 'drop-repair':
+      return `DROP REPAIR ${statement.id}`
     case 'show-databases':
       return 'SHOW DATABASES'
     case 'show-measurements':
@@ -169,6 +179,23 @@ export function printMeasurement(measurement: MeasurementRef): string {
   const { database, retentionPolicy } = measurement
   const path = database === '' && retentionPolicy === '' ? '' : `${quoteOrNothing(retentionPolicy)}.`
   return (database === '' ? '' : `${quoteIdent(database)}.`) + path + printMeasurementName(measurement)
+}
+
+function printAction(action: RepairAction): string {
+  switch (action.kind) {
+    case 'delete':
+      return 'DELETE'
+    case 'drop':
+      return `DROP ${action.names.map(printExpr).join(', ')}`
+    case 'set':
+      return `SET ${action.assignments.map(({ target, value }) => `${printExpr(target)} = ${printExpr(value)}`).join(', ')}`
+    case 'rename':
+      return `RENAME ${printExpr(action.from)} TO ${printExpr(action.to)}`
+    case 'cast':
+      return `CAST ${printExpr(action.name)} AS ${action.type}`
+    case 'move':
+      return `MOVE TO ${printMeasurement(action.target)}`
+  }
 }
 
 function quoteOrNothing(name: string): string {

@@ -24,6 +24,11 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
       return ofSelect(statement)
     case 'explain':
       return ofSelect(statement.statement)
+    case 'repair':
+      return [on('READ', statement.source.database), on('WRITE', statement.source.database)]
+    // These ask for the privileges of each repair when they run.
+    case 'show-repairs':
+    case 'drop-repair':
     case 'show-databases':
       return []
     case 'show-measurements':

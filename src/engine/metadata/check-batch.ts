@@ -85,8 +85,8 @@ interface TimeBounds {
   readonly window: { readonly firstNs: bigint; readonly lastNs: bigint } | null
 }
 
-function boundsOf(
-  { durationNs, futureLimitNs, pastLimitNs, clockAheadNs = 0n }: WritePolicy,
+export function boundsOf(
+  { durationNs, futureLimitNs, pastLimitNs, clockAheadNs = 0n }: Omit<WritePolicy, 'shardGroupAt'>,
   nowNs: bigint,
 ): TimeBounds {
   const isLimited = futureLimitNs !== undefined || pastLimitNs !== undefined

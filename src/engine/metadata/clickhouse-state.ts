@@ -2,7 +2,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { MetaCommand, MetaState, RetentionPolicy } from './meta-state.js'
-import type { RemovedRows } from './row-removals.js'
+import type { RemovedRows } from './removed-rows.js'
 
 export interface ClickHouseState {
   /** Random. ClickHouse has the same value, so that no other server or cluster uses its tables. */

@@ -6,22 +6,9 @@
  * over. It writes them again, see late-writes.ts.
  */
 
-import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME } from '../domain/time-range.js'
 import type { MetaCommand, MetaState } from './meta-state.js'
-
-/** Rows, in words that mean the same on every node. */
-export interface RemovedRows {
-  readonly database: string
-  /** '' = all policies. */
-  readonly retentionPolicy: string
-  /** '' = all measurements. */
-  readonly measurement: string
-  readonly range: TimeRange
-  /** InfluxQL about tags; null = all series. */
-  readonly condition: string | null
-  /** The types of the fields go too, in the shard groups that lie wholly in the range. */
-  readonly isDrop: boolean
-}
+import type { RemovedRows } from './removed-rows.js'
 
 /** Tells the records that were written before a removal from those that came later. */
 export interface RemovalBounds {
@@ -36,6 +23,8 @@ export interface RowRemoval extends RemovedRows {
   readonly index: number
   /** Absent below `AGREED_TYPES_LEVEL`: all records whose writers did not know of the removal came before. */
   readonly bounds?: RemovalBounds
+  /** A repair has copied these rows under its lock. It has no bounds, and no writer has to write again. */
+  readonly isOfRepair?: true
 }
 
 /** What a DROP of the whole database removes. Name a policy or a measurement in it for less. */
@@ -74,9 +63,18 @@ export function rememberRemoval(state: MetaState, command: MetaCommand, index: n
   const rows = rowsRemovedBy(command)
   if (rows === null) return state
   const { removals = [] } = state
-  const others = removals.filter((earlier) => !covers(rows, earlier))
-  const bounds = command.bounds && laterOf(command.bounds, removals.at(-1)?.bounds)
+  if (isOfRepair(command)) return { ...state, removals: [...removals, { ...rows, index, isOfRepair: true }] }
+  const others = removals.filter((earlier) => earlier.isOfRepair || !covers(rows, earlier))
+  const bounds = command.bounds && laterOf(command.bounds, lastOfClients(removals)?.bounds)
   return { ...state, removals: [...others, { ...rows, index, ...(bounds && { bounds }) }] }
+}
+
+export function isOfRepair(command: MetaCommand): boolean {
+  return command.kind === 'remove-rows' && command.repair !== undefined
+}
+
+function lastOfClients(removals: readonly RowRemoval[]): RowRemoval | undefined {
+  return removals.findLast(({ isOfRepair }) => !isOfRepair)
 }
 
 /** Two removals may begin in one order and be agreed on in the other. The second may replace the first, so it must take as much. */
@@ -102,9 +100,9 @@ export function forgetRemovals({ removals = [], forgottenIndex = 0 }: MetaState,
   }
 }
 
-/** Whether something was removed after the change `index`. */
+/** Whether a client has removed something after the change `index`. */
 export function isRemovalBehind({ removals = [], forgottenIndex = 0 }: MetaState, index: number): boolean {
-  return forgottenIndex > index || (removals.length > 0 && removals[removals.length - 1].index > index)
+  return forgottenIndex > index || (lastOfClients(removals)?.index ?? 0) > index
 }
 
 /** The removals that the writer of a record did not know. */

@@ -5,7 +5,7 @@
 
 import { ALL_TIME } from '../domain/time-range.js'
 import type { MetaState } from './meta-state.js'
-import type { RemovedRows } from './row-removals.js'
+import type { RemovedRows } from './removed-rows.js'
 import type { ShardGroup } from './shard-groups.js'
 
 export interface ShardNumbers {

@@ -9,7 +9,8 @@ import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { type FieldTypeEntry, isWithin } from './field-types.js'
 import type { MetaCommand, MetaState } from './meta-state.js'
-import { type RemovedRows, rowsForgottenBy } from './row-removals.js'
+import type { RemovedRows } from './removed-rows.js'
+import { rowsForgottenBy } from './row-removals.js'
 
 /** New fields of one measurement in the shard group with these bounds. */
 export interface NewFields extends TimeRange {

@@ -10,7 +10,7 @@ import type { EndSignal } from '../domain/work/ending.js'
 import type { Statement } from '../influxql/ast.js'
 import type { BindValues } from '../influxql/bind-value.js'
 import type { Database, MetaCommand, MetaState } from '../metadata/meta-state.js'
-import type { RemovedRows } from '../metadata/row-removals.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
 import type { SeriesTable, Tag } from '../metadata/series/series-table.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { SeriesIndex } from '../metadata/tag-index/series-index.js'
@@ -76,6 +76,8 @@ export interface WriteTarget {
   readonly retentionPolicy: string
   /** A materialized view writes its own rows. */
   readonly isView?: boolean
+  /** The rows are the copy of a repair. They were accepted once, so no limit applies. */
+  readonly isUndo?: boolean
 }
 
 export interface WrittenRows {

@@ -103,6 +103,12 @@ export function throwIfEnded(signal: EndSignal): void {
   if (signal.aborted) throw reasonOfEnd(signal)
 }
 
+/** Returns `reasonOfEnd`, unless the error has that reason and says more. */
+export function explainEnd(error: unknown, signal: EndSignal): HyperbyteError {
+  const reason = reasonOfEnd(signal)
+  return error instanceof HyperbyteError && error.message.startsWith(reason.message) ? error : reason
+}
+
 /** The signal's reason if it is a HyperbyteError, else `query-interrupted`. */
 export function reasonOfEnd({ reason }: EndSignal): HyperbyteError {
   return reason instanceof HyperbyteError ? reason : new HyperbyteError('query-interrupted', 'query interrupted')

@@ -41,7 +41,10 @@ import { showGrants, showUsers } from './show/show-users.js'
 import { showViews, type ViewStatus } from './show/show-views.js'
 import { deletionsIn, reachOf, removalIn } from './views/spare-views.js'
 
-export type MetaStatement = Exclude<Statement, { kind: 'select' | 'explain' }>
+export type MetaStatement = Exclude<
+  Statement,
+  { kind: 'select' | 'explain' | 'repair' | 'show-repairs' | 'drop-repair' }
+>
 
 export interface MetaStatementContext extends ShowContext {
   readonly writer: CatalogWriter
@@ -56,7 +59,7 @@ export interface MetaStatementContext extends ShowContext {
 }
 
 /** Whether the statement changes something. With GET, such a statement gets InfluxDB's deprecation warning. */
-export function isWritingStatement(statement: MetaStatement): boolean {
+export function isWritingStatement(statement: Exclude<Statement, { kind: 'select' | 'explain' | 'repair' }>): boolean {
   return !statement.kind.startsWith('show-')
 }
 

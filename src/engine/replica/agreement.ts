@@ -19,6 +19,8 @@ export interface Agreement {
   readonly node: number
   /** One node at most is the leader, and does what must be done once. */
   readonly isLeader: boolean
+  /** The nodes that take writes. */
+  readonly voters: readonly number[]
   /** Resolves when the cluster has agreed on the change and this node has applied it. Throws what applying it throws. `purpose`: as below. */
   change(command: MetaCommand, purpose?: string): Promise<void>
   /** Of queries that name none. */

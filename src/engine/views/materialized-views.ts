@@ -60,7 +60,7 @@ export class MaterializedViews {
     return this.#parts.state.changedBuckets.views().map((view) => this.#statusOf(view))
   }
 
-  /** See `ViewRunner`. */
+  /** See `JobRunner`. */
   async runTurn(signal: AbortSignal): Promise<boolean> {
     const { changedBuckets, options } = this.#parts.state
     if (!this.#parts.state.hasLevel(VIEWS_LEVEL)) return false

@@ -19,19 +19,24 @@ import {
   type WritePolicy,
 } from '../metadata/check-batch.js'
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
+import { COPIES_REFUSAL } from '../metadata/repair-changes.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
+import type { SliceLocks } from '../repairs/slice-locks.js'
+import { touchesOfWrite } from '../repairs/touches.js'
 import type { RowStore } from '../row-store.js'
 import type { WriteProofs } from './write-proofs.js'
 import type { PointOrder, WriteOutcome } from './write-request.js'
 
 /** A new field needs two proofs, and more only when its claim is released or dropped meanwhile. */
 const PROOF_COUNT_MAX = 6
+const LOCK_WAIT_MS_MAX = 10_000
 
 export interface WritePath {
   database(name: string): Database | undefined
   runtime(database: string): DatabaseRuntime
   readonly turns: EventLoopTurns
   readonly shardGroups: ShardGroups
+  readonly locks: SliceLocks
   /** Null on a single node. */
   readonly proofs: WriteProofs | null
   /** Resolves when the registry has all shard groups; throws `no-space`. */
@@ -58,7 +63,15 @@ export async function storePoints(
   const runtime = path.runtime(database.name)
   return await runtime.holds.changes.during(async () => {
     const points = await makePoints(runtime)
-    return await checkAndStore(path, runtime, name, points, order)
+    if (order.isRepair) return await checkAndStore(path, runtime, name, points, order)
+    if (database.hasCopies) throw new HyperbyteError('invalid', COPIES_REFUSAL)
+    const touches = touchesOfWrite(runtime.name, name, points.batch)
+    const leave = path.locks.tryEnter(touches) ?? (await path.locks.enterWithin(touches, LOCK_WAIT_MS_MAX))
+    try {
+      return await checkAndStore(path, runtime, name, points, order)
+    } finally {
+      leave()
+    }
   })
 }
 
@@ -74,7 +87,7 @@ async function checkAndStore(
   for (let proofCount = 0; ; proofCount++) {
     const policy = currentPolicy(path, runtime, policyName)
     const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
-    const rules = rulesOf(path, runtime, order.isRestore ? withoutWriteLimits(policy) : policy)
+    const rules = rulesOf(path, runtime, order.isRestore ? withoutWriteLimits(policy, order) : policy)
     const checked = checkBatch(runtime.fieldTypes, { claimedType, ...rules }, limited.batch, order.nowNs)
     const storedCount = checked.batch.rowCount
     const hasNewTypes = checked.newTypes.length > 0
@@ -98,8 +111,11 @@ function typesChanging(): HyperbyteError {
   return new HyperbyteError('unavailable', 'other clients are changing these measurements; try again')
 }
 
-function withoutWriteLimits({ futureLimitNs, pastLimitNs, ...policy }: RetentionPolicy): RetentionPolicy {
-  return policy
+function withoutWriteLimits(
+  { futureLimitNs, pastLimitNs, ...policy }: RetentionPolicy,
+  order: PointOrder,
+): RetentionPolicy {
+  return order.isAnyAge ? { ...policy, durationNs: 0n } : policy
 }
 
 /** `name` '' = the default. */
@@ -138,7 +154,11 @@ export async function storeIfPlain(
   if (runtime.limits.check(batch).batch !== batch) return false
   const checked = checkWholeBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), batch, order.nowNs)
   if (checked === null || (path.proofs !== null && checked.newTypes.length > 0)) return false
-  await runtime.holds.changes.during(() => storeChecked(path, runtime, policy, checked, order))
+  const leave = path.database(runtime.name)?.hasCopies
+    ? null
+    : path.locks.tryEnter(touchesOfWrite(runtime.name, policy.name, batch))
+  if (leave === null) return false
+  await runtime.holds.changes.during(() => storeChecked(path, runtime, policy, checked, order)).finally(leave)
   return true
 }
 
@@ -177,5 +197,5 @@ async function storeChecked(
   } finally {
     endReservation()
   }
-  path.tellStored(runtime, policy.name, batch)
+  if (!order.isRepair) path.tellStored(runtime, policy.name, batch)
 }

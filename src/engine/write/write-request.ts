@@ -52,6 +52,10 @@ export interface PointOrder {
   readonly client?: string
   /** Neither the limits of series nor the write limits of the policy apply. */
   readonly isRestore?: boolean
+  /** The duration of the policy does not apply. */
+  readonly isAnyAge?: boolean
+  /** A repair writes its copy or its result. It passes its own lock, and feeds no subscription. */
+  readonly isRepair?: boolean
   /** See `WriteTarget`. */
   readonly isView?: boolean
   readonly consistency?: AskedConsistency | undefined

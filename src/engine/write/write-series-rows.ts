@@ -15,7 +15,7 @@ import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series
 import type { SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
 import { storePoints, type WritePath } from './store-points.js'
-import type { WriteOutcome } from './write-request.js'
+import type { PointOrder, WriteOutcome } from './write-request.js'
 
 /**
  * Throws `database-not-found`, `retention-policy-not-found`, `unavailable`, `no-space`, and `invalid` for names that
@@ -26,13 +26,14 @@ export async function writeSeriesRows(
   target: WriteTarget,
   rows: readonly SeriesRows[],
   nowNs: bigint,
+  rules: Partial<PointOrder> = target.isUndo ? { isRestore: true, isAnyAge: true } : {},
 ): Promise<WriteOutcome> {
   const database = path.database(target.database)
   // InfluxDB does not quote the name here.
   if (database === undefined) {
     throw new HyperbyteError('database-not-found', `database not found: ${target.database}`)
   }
-  const order = { retentionPolicy: target.retentionPolicy, nowNs, isView: target.isView ?? false }
+  const order = { retentionPolicy: target.retentionPolicy, nowNs, isView: target.isView ?? false, ...rules }
   return await storePoints(path, database, order, ({ seriesTable }) => toPoints(seriesTable, rows))
 }
 

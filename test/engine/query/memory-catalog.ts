@@ -5,8 +5,8 @@ import { allColumnSlices } from '../../../src/engine/domain/points/column-slices
 import { floorToInterval, isInside, type TimeRange } from '../../../src/engine/domain/time-range.js'
 import { finish } from '../../../src/engine/domain/work/steps.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
+import { applyMetaCommand } from '../../../src/engine/metadata/apply-meta-command.js'
 import {
-  applyMetaCommand,
   type Database,
   EMPTY_META_STATE,
   type MetaCommand,

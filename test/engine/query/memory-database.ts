@@ -11,12 +11,8 @@ import type { Precision } from '../../../src/engine/domain/points/precision.js'
 import { floorToInterval, intersects, isInside, type TimeRange } from '../../../src/engine/domain/time-range.js'
 import { finish } from '../../../src/engine/domain/work/steps.js'
 import { LineProtocolParser } from '../../../src/engine/line-protocol/line-protocol-parser.js'
-import {
-  applyMetaCommand,
-  EMPTY_META_STATE,
-  type MetaCommand,
-  type MetaState,
-} from '../../../src/engine/metadata/meta-state.js'
+import { applyMetaCommand } from '../../../src/engine/metadata/apply-meta-command.js'
+import { EMPTY_META_STATE, type MetaCommand, type MetaState } from '../../../src/engine/metadata/meta-state.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import type { ShardGroup } from '../../../src/engine/metadata/shard-groups.js'
 import { TagSeriesIndex } from '../../../src/engine/metadata/tag-index/tag-series-index.js'

@@ -70,6 +70,16 @@ export class SeriesLimits {
     return { batch: kept, refusals: [{ kind: 'series', rowCount: batch.rowCount - kept.rowCount, reason }] }
   }
 
+  /** Returns why these new series would be refused together; null when they all fit. */
+  excessOf(series: ReadonlySet<number>): string | null {
+    const added: Added = { seriesCount: 0, measurements: new Set(), values: new Map() }
+    for (const ordinal of series) {
+      const excess = this.#admit(this.#table.measurementOf(ordinal), ordinal, this.#limits.valuesPerTagMax > 0, added)
+      if (excess !== null) return excess
+    }
+    return null
+  }
+
   /**
    * Counts the batch's new series and measurements from now on. Call the returned function when the write has failed, or without
    * a pause after the index has got them.

@@ -6,8 +6,8 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
+import { requireDatabase } from '../../metadata/apply-meta-command.js'
 import type { MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
-import { requireDatabase } from '../../metadata/meta-state.js'
 import { checkName } from './check-name.js'
 import { checkCompatible, checkDuration, shardGroupDurationNs, writeLimits } from './policy-durations.js'
 

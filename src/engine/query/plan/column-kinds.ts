@@ -41,6 +41,15 @@ export function tableColumns(catalog: Catalog, table: TableName, range: TimeRang
   // A measurement without series has no columns, although its field types stay known until its files are deleted.
   const isEmpty = catalog.seriesIndex(table.database).seriesCount(table.measurement) === 0
   const fieldTypes = isEmpty ? NO_FIELDS : catalog.fieldTypes(table, range)
+  return storedColumns(fieldTypes, () =>
+    fieldTypes.size === 0 ? [] : catalog.seriesIndex(table.database).tagKeys(table.measurement),
+  )
+}
+
+export function storedColumns(
+  fieldTypes: SourceColumns['fieldTypes'],
+  tagKeys: SourceColumns['tagKeys'],
+): SourceColumns {
   return {
     isAnswer: false,
     fieldTypes,
@@ -50,7 +59,7 @@ export function tableColumns(catalog: Catalog, table: TableName, range: TimeRang
     unlisted: NO_NAMES,
     untyped: [],
     groupedBy: [],
-    tagKeys: () => (fieldTypes.size === 0 ? [] : catalog.seriesIndex(table.database).tagKeys(table.measurement)),
+    tagKeys,
   }
 }
 

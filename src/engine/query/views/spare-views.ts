@@ -8,7 +8,7 @@ import { compileRegex } from '../../domain/compile-regex.js'
 import type { Statement } from '../../influxql/ast.js'
 import { printRegex, quoteIdent, quoteString } from '../../influxql/print-expr.js'
 import type { Database } from '../../metadata/meta-state.js'
-import type { RemovedRows } from '../../metadata/row-removals.js'
+import type { RemovedRows } from '../../metadata/removed-rows.js'
 import { measurementRef, type ViewQuery, viewQueryOf } from './view-query.js'
 
 export interface PolicyReach {

@@ -1,6 +1,6 @@
-/** Gives the materialized views a turn each second, and the next one at once while they have work and no client writes. */
+/** Gives materialized views or repairs a turn each second, and the next one at once while they have work and no client writes. */
 
-import type { Engine, EngineLog } from '../../engine/index.js'
+import type { EngineLog, JobRunner } from '../../engine/index.js'
 import type { RunningService } from './continuous-query-service.js'
 
 const INTERVAL_MS_MAX = 1000
@@ -9,7 +9,12 @@ const REST_FACTOR = 2
 const REST_MS_MAX = 5000
 
 /** `intervalMs` can shorten the rest between two turns. */
-export function startViewService(views: Engine['views'], intervalMs: number, log: EngineLog): RunningService {
+export function startJobService(
+  name: string,
+  jobs: JobRunner<unknown>,
+  intervalMs: number,
+  log: EngineLog,
+): RunningService {
   const restMsMin = Math.min(intervalMs, INTERVAL_MS_MAX)
   const controller = new AbortController()
   let running: Promise<void> = Promise.resolve()
@@ -17,9 +22,9 @@ export function startViewService(views: Engine['views'], intervalMs: number, log
 
   function turn(): void {
     const startMs = performance.now()
-    running = views
+    running = jobs
       .runTurn(controller.signal)
-      .catch((error) => log.error('materialized views could not run', { error }))
+      .catch((error) => log.error(`${name} could not run`, { error }))
       .then((isHurried) => {
         const restMs = Math.max(restMsMin, Math.min(REST_FACTOR * (performance.now() - startMs), REST_MS_MAX))
         if (!controller.signal.aborted) timer = setTimeout(turn, isHurried ? 0 : restMs)

@@ -1,0 +1,249 @@
+/** The one pure function that makes the next metadata from a command. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { Privilege } from '../influxql/ast.js'
+import { withNote } from './backup-note.js'
+import { nextClickHouseState } from './clickhouse-state.js'
+import { withPolicyChange, withViewChange } from './materialized-view.js'
+import {
+  AGREED_TYPES_LEVEL,
+  type ContinuousQuery,
+  type Database,
+  FIRST_LEVEL,
+  type GrantedPrivilege,
+  hasAdmin,
+  type MetaCommand,
+  type MetaState,
+  type Subscription,
+  type UserCommand,
+} from './meta-state.js'
+import type { RepairCommand } from './repair.js'
+import { repairsAfter, withRepairCommand } from './repair-changes.js'
+import { forgetRemovals, rowsForgottenBy } from './row-removals.js'
+import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
+
+/**
+ * Returns the state after `command`. The caller has checked the statement by InfluxDB's rules (durations, existing names)
+ * and with its error texts. When the command does not fit the state, this throws `database-not-found` or `conflict`.
+ */
+export function applyMetaCommand(before: MetaState, command: MetaCommand): MetaState {
+  if (command.kind === 'create-repair' || command.kind === 'advance-repair') return withRepairCommand(before, command)
+  const { repairs } = before
+  const checked =
+    repairs === undefined ? before : { ...before, repairs: { ...repairs, list: repairsAfter(before, command) } }
+  const after = withCommand(checked, command)
+  const { clickhouse } = before
+  return clickhouse === undefined
+    ? after
+    : { ...after, clickhouse: nextClickHouseState(clickhouse, command, { before, after }) }
+}
+
+function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairCommand>): MetaState {
+  // All nodes must get the same state, so older ones among them rule out the check.
+  if ((state.level ?? AGREED_TYPES_LEVEL) >= AGREED_TYPES_LEVEL) checkNotOvertaken(state, command)
+  const databases = new Map(state.databases)
+  let users = state.users
+  let shardNumbers = state.shardNumbers
+  const removed = rowsForgottenBy(command)
+  if (shardNumbers !== undefined && removed !== null) shardNumbers = forgetShardNumbers(shardNumbers, removed)
+  switch (command.kind) {
+    case 'create-database':
+      if (databases.has(command.name)) throw new HyperbyteError('conflict', `database already exists: ${command.name}`)
+      databases.set(command.name, {
+        name: command.name,
+        retentionPolicies: [command.policy],
+        defaultRetentionPolicy: command.policy.name,
+      })
+      break
+    case 'drop-database':
+      databases.delete(command.name)
+      users = withoutGrantsOn(users, command.name)
+      break
+    case 'remove-rows':
+      requireDatabase(databases, command.rows.database)
+      break
+    case 'renew-names':
+    case 'forget-policies':
+      break
+    case 'forget-removals':
+      return { ...state, ...forgetRemovals(state, command.index) }
+    case 'claim-types':
+    case 'release-types':
+      // They need their index, see `rememberClaims`.
+      return state
+    case 'note-backup':
+      return { ...state, backups: withNote(state.backups ?? [], command.note) }
+    case 'raise-level': {
+      const { level = FIRST_LEVEL, instance = command.instance } = state
+      return { ...state, level: Math.max(level, command.level), instance }
+    }
+    case 'number-shard-groups':
+      shardNumbers = numberShardGroups(shardNumbers, command)
+      break
+    case 'create-view':
+    case 'drop-view':
+    case 'advance-view':
+      databases.set(command.database, withViewChange(requireDatabase(databases, command.database), command))
+      break
+    case 'create-retention-policy':
+    case 'alter-retention-policy':
+    case 'drop-retention-policy': {
+      const before = requireDatabase(databases, command.database)
+      databases.set(command.database, withPolicyChange(before, withChange(before, command)))
+      break
+    }
+    case 'create-continuous-query':
+    case 'drop-continuous-query':
+    case 'run-continuous-query':
+    case 'create-subscription':
+    case 'drop-subscription': {
+      databases.set(command.database, withChange(requireDatabase(databases, command.database), command))
+      break
+    }
+    default:
+      users = withUserChange(users, command)
+  }
+  return { ...state, databases, users, ...(shardNumbers && { shardNumbers }) }
+}
+
+/** Two clients may plan the same change at the same time. The second one gets `conflict`, and plans again. */
+function checkNotOvertaken(state: MetaState, command: MetaCommand): void {
+  if (command.kind === 'create-user' && command.isFirstAdmin && hasAdmin(state)) {
+    throw new HyperbyteError('conflict', 'another client has created the first admin: log in to create users')
+  }
+  const database = 'database' in command ? state.databases.get(command.database) : undefined
+  if (database === undefined) return
+  const { retentionPolicies, continuousQueries = [], subscriptions = [] } = database
+  const refuseTwin = (what: string, hasTwin: boolean): void => {
+    if (hasTwin) throw new HyperbyteError('conflict', `${what} already exists`)
+  }
+  if (command.kind === 'create-retention-policy') {
+    refuseTwin(
+      'retention policy',
+      retentionPolicies.some(({ name }) => name === command.policy.name),
+    )
+  } else if (command.kind === 'create-continuous-query') {
+    refuseTwin(
+      'continuous query',
+      continuousQueries.some(({ name }) => name === command.query.name),
+    )
+  } else if (command.kind === 'create-subscription') {
+    const { name, retentionPolicy } = command.subscription
+    refuseTwin(
+      'subscription',
+      subscriptions.some((each) => each.name === name && each.retentionPolicy === retentionPolicy),
+    )
+  }
+}
+
+export function requireDatabase(databases: ReadonlyMap<string, Database>, name: string): Database {
+  const database = databases.get(name)
+  if (database === undefined) throw new HyperbyteError('database-not-found', `database not found: ${name}`)
+  return database
+}
+
+type DatabaseCommand = Extract<
+  MetaCommand,
+  { kind: `${string}-retention-policy` | `${string}-continuous-query` | `${string}-subscription` }
+>
+
+function withChange(database: Database, command: DatabaseCommand): Database {
+  const policies = database.retentionPolicies
+  const queries = database.continuousQueries ?? []
+  const subscriptions = database.subscriptions ?? []
+  switch (command.kind) {
+    case 'create-retention-policy':
+      return {
+        ...database,
+        retentionPolicies: [...policies, command.policy],
+        defaultRetentionPolicy: command.isDefault ? command.policy.name : database.defaultRetentionPolicy,
+      }
+    case 'alter-retention-policy':
+      return {
+        ...database,
+        retentionPolicies: policies.map((policy) =>
+          policy.name === command.policy.name
+            ? { ...command.policy, ...(policy.id !== undefined && { id: policy.id }) }
+            : policy,
+        ),
+        defaultRetentionPolicy: command.isDefault ? command.policy.name : database.defaultRetentionPolicy,
+      }
+    case 'drop-retention-policy':
+      return {
+        ...database,
+        retentionPolicies: policies.filter((policy) => policy.name !== command.name),
+        subscriptions: subscriptions.filter(({ retentionPolicy }) => retentionPolicy !== command.name),
+      }
+    case 'create-continuous-query':
+      return { ...database, continuousQueries: [...queries, command.query] }
+    case 'drop-continuous-query':
+      return { ...database, continuousQueries: queries.filter(({ name }) => name !== command.name) }
+    case 'run-continuous-query': {
+      const { run } = command
+      const isMeant = ({ name, text }: ContinuousQuery): boolean => name === run.name && text === run.text
+      return { ...database, continuousQueries: queries.map((query) => (isMeant(query) ? { ...query, run } : query)) }
+    }
+    case 'create-subscription':
+      return { ...database, subscriptions: [...subscriptions, command.subscription] }
+    case 'drop-subscription': {
+      const { retentionPolicy, name } = command
+      const isKept = (one: Subscription): boolean => one.retentionPolicy !== retentionPolicy || one.name !== name
+      return { ...database, subscriptions: subscriptions.filter(isKept) }
+    }
+  }
+}
+
+type Users = MetaState['users']
+
+function withoutGrantsOn(users: Users, database: string): Users {
+  const changed = new Map(users)
+  for (const user of users.values()) {
+    if (!user.grants.has(database)) continue
+    const grants = new Map(user.grants)
+    grants.delete(database)
+    changed.set(user.name, { ...user, grants })
+  }
+  return changed
+}
+
+function withUserChange(users: Users, command: UserCommand): Users {
+  const changed = new Map(users)
+  if (command.kind === 'create-user') {
+    if (users.has(command.name)) throw new HyperbyteError('conflict', 'user already exists')
+    const { name, passwordHash, scram, isAdmin } = command
+    return changed.set(name, { name, passwordHash, ...(scram && { scram }), isAdmin, grants: new Map() })
+  }
+  const name = command.kind === 'grant' || command.kind === 'revoke' ? command.user : command.name
+  const user = users.get(name)
+  if (user === undefined) throw new HyperbyteError('invalid', 'user not found')
+  switch (command.kind) {
+    case 'drop-user':
+      changed.delete(name)
+      break
+    case 'set-password': {
+      const { scram: _outdated, ...rest } = user
+      changed.set(name, { ...rest, passwordHash: command.passwordHash, ...(command.scram && { scram: command.scram }) })
+      break
+    }
+    case 'set-scram':
+      if (user.passwordHash === command.passwordHash) changed.set(name, { ...user, scram: command.scram })
+      break
+    case 'set-admin':
+      changed.set(name, { ...user, isAdmin: command.isAdmin })
+      break
+    case 'grant':
+      changed.set(name, { ...user, grants: new Map(user.grants).set(command.database, command.privilege) })
+      break
+    case 'revoke': {
+      const privilege = withoutPrivilege(user.grants.get(command.database) ?? 'NO PRIVILEGES', command.privilege)
+      changed.set(name, { ...user, grants: new Map(user.grants).set(command.database, privilege) })
+    }
+  }
+  return changed
+}
+
+function withoutPrivilege(held: GrantedPrivilege, revoked: Privilege): GrantedPrivilege {
+  if (revoked === 'ALL PRIVILEGES' || held === revoked) return 'NO PRIVILEGES'
+  if (held === 'ALL PRIVILEGES') return revoked === 'READ' ? 'WRITE' : 'READ'
+  return held
+}

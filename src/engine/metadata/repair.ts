@@ -1,0 +1,186 @@
+/**
+ * Repairs in the metadata: what each one does, how far it has come, and the slice that it has locked. The old points of a repair are in
+ * the database `_repairs`, in a policy that is named by its id. docs/decisions/repair-in-place.md describes the steps.
+ */
+
+import { compileRegex } from '../domain/compile-regex.js'
+import { HyperbyteError } from '../domain/errors.js'
+import type { FieldType } from '../domain/field-type.js'
+import type { TableName } from '../domain/table-name.js'
+import type { TimeRange } from '../domain/time-range.js'
+import type { MeasurementRef } from '../influxql/ast.js'
+import type { RemovedRows } from './removed-rows.js'
+import type { ShardDurations } from './shard-durations.js'
+
+export const COPIES_DATABASE = '_repairs'
+
+/** What a repair does. It never changes. */
+export interface RepairDefinition {
+  /** The statement in canonical form, with its database and policies. */
+  readonly text: string
+  /** The value of `now()`. */
+  readonly nowNs: bigint
+  /** What the statement's names meant when it began. The repair itself may change that. Unknown names are absent. */
+  readonly names: readonly (readonly [string, FieldType | 'tag'])[]
+}
+
+export interface Repair extends RepairDefinition {
+  readonly id: number
+  readonly database: string
+  /** The source, and the target of a MOVE. */
+  readonly tables: readonly Pick<MeasurementRef, 'retentionPolicy' | 'name' | 'regex'>[]
+  /** The points that the preview has counted. */
+  readonly expectedCount: number
+  readonly pointCount: number
+  readonly conflictCount: number
+  /** Null before the first slice is done. */
+  readonly cursor: RepairCursor | null
+  readonly slice: Slice | null
+  readonly failure: RepairFailure | null
+  /** Why no further slice begins. */
+  readonly stop: string | null
+  /** The copy and this entry go when the slice is done. */
+  readonly isDropped: boolean
+  /** Null while it runs. */
+  readonly endedNs: bigint | null
+}
+
+export interface RepairFailure {
+  readonly error: string
+  /** The points are at fault, and not the server. A retry fails again until somebody changes them. */
+  readonly isRefusal: boolean
+}
+
+/** Done are the shard groups after this one, in it the measurements before this one, and of that the times from `endNs` on. */
+export interface RepairCursor {
+  readonly groupStartNs: bigint
+  readonly measurement: string
+  readonly endNs: bigint
+}
+
+/** Whole shard groups of one measurement. */
+export interface Region extends TableName, TimeRange {}
+
+export interface Slice {
+  /** Unique among all slices. */
+  readonly id: string
+  /** Of the leader's attempt. The steps of other attempts are refused. */
+  readonly runId: string
+  readonly regions: readonly Region[]
+  /** The nodes on which no write or query touches the regions any more. */
+  readonly ready: readonly number[]
+  /** From here on, the slice can only be finished. */
+  readonly copy: SliceCopy | null
+  /** What a DROP has removed since the copy. It is not written again. */
+  readonly dropped: readonly RemovedRows[]
+}
+
+/** All that is needed to make the result from the copy. */
+export interface SliceCopy {
+  /** Contains all copied rows. */
+  readonly range: TimeRange
+  /** The measurements, each with the types that the statement's fields had in the shard group. */
+  readonly sources: readonly {
+    readonly measurement: string
+    readonly types: readonly (readonly [string, FieldType])[]
+  }[]
+  readonly removals: readonly RemovedRows[]
+  /** The stamp of the result in a cluster. So a former leader that writes the result late cannot overwrite newer points. */
+  readonly stampNs: bigint
+  readonly pointCount: number
+  readonly conflictCount: number
+  /** After this slice. */
+  readonly cursor: RepairCursor
+}
+
+export interface RepairList {
+  readonly lastId: number
+  /** In order of creation. */
+  readonly list: readonly Repair[]
+}
+
+export type RepairStep =
+  /** Replaces a lock without a copy. A slice with a copy only gets the new `runId`. */
+  | { readonly kind: 'lock'; readonly runId: string; readonly regions: readonly Region[] }
+  | { readonly kind: 'ready'; readonly sliceId: string; readonly node: number }
+  | { readonly kind: 'copy'; readonly runId: string; readonly copy: SliceCopy }
+  /** The slice is done. Without a copy it had nothing to change, and `cursor` is behind it. */
+  | { readonly kind: 'unlock'; readonly runId: string; readonly cursor: RepairCursor }
+  /** Also gives up a lock without a copy. */
+  | { readonly kind: 'fail'; readonly failure: RepairFailure | null }
+  | { readonly kind: 'note-drop'; readonly rows: RemovedRows }
+  | { readonly kind: 'drop' }
+  | { readonly kind: 'end'; readonly timeNs: bigint }
+
+export type RepairCommand =
+  /** `durations` are those of the source, so that a field keeps its type in each shard group of the copy. */
+  | { readonly kind: 'create-repair'; readonly repair: Repair; readonly durations: ShardDurations }
+  | { readonly kind: 'advance-repair'; readonly id: number; readonly step: RepairStep }
+
+export function isRunning({ endedNs }: Repair): boolean {
+  return endedNs === null
+}
+
+export function copyPolicyOf({ id }: Pick<Repair, 'id'>): string {
+  return String(id)
+}
+
+/** Throws `conflict` unless this attempt holds the repair's slice. */
+export function requireSlice(repair: Repair | undefined, runId: string): Slice {
+  if (repair?.slice?.runId === runId) return repair.slice
+  throw new HyperbyteError('conflict', 'the slice has gone to another leader, or the repair has ended')
+}
+
+export function withStep(repair: Repair, step: RepairStep): Repair {
+  const { slice } = repair
+  switch (step.kind) {
+    case 'lock': {
+      const { runId, regions } = step
+      if (slice?.copy) return { ...repair, slice: { ...slice, runId } }
+      if (repair.stop !== null || !isRunning(repair)) throw new HyperbyteError('conflict', 'the repair has ended')
+      return { ...repair, slice: { id: runId, runId, regions, ready: [], copy: null, dropped: [] } }
+    }
+    case 'ready':
+      if (slice?.id !== step.sliceId || slice.ready.includes(step.node)) return repair
+      return { ...repair, slice: { ...slice, ready: [...slice.ready, step.node] } }
+    case 'copy':
+      return { ...repair, slice: { ...requireSlice(repair, step.runId), copy: step.copy } }
+    case 'unlock': {
+      const { copy } = requireSlice(repair, step.runId)
+      const pointCount = repair.pointCount + (copy?.pointCount ?? 0)
+      const conflictCount = repair.conflictCount + (copy?.conflictCount ?? 0)
+      return { ...repair, slice: null, cursor: step.cursor, failure: null, pointCount, conflictCount }
+    }
+    case 'fail':
+      return isRunning(repair) ? { ...withoutIdleLock(repair), failure: step.failure } : repair
+    case 'note-drop':
+      return afterDrop(repair, step.rows)
+    case 'drop':
+      return { ...withoutIdleLock(repair), stop: repair.stop ?? 'DROP REPAIR has ended it', isDropped: true }
+    case 'end':
+      if (slice?.copy) throw new HyperbyteError('conflict', 'the repair has a slice to finish')
+      return { ...repair, slice: null, failure: null, endedNs: repair.endedNs ?? step.timeNs }
+  }
+}
+
+/** Whether a DROP of these rows ends the repair. */
+export function isEndedBy(repair: Repair, { database, retentionPolicy, measurement }: RemovedRows): boolean {
+  const isHit = (table: Repair['tables'][number]): boolean =>
+    (retentionPolicy === '' || retentionPolicy === table.retentionPolicy) &&
+    (measurement === '' ||
+      (table.regex === null ? table.name === measurement : compileRegex(table.regex).test(measurement)))
+  return isRunning(repair) && repair.database === database && repair.tables.some(isHit)
+}
+
+export function afterDrop(repair: Repair, rows: RemovedRows): Repair {
+  if (repair.database === rows.database && rows.retentionPolicy === '' && rows.measurement === '') {
+    return { ...repair, slice: null, stop: 'DROP DATABASE has ended it', isDropped: true }
+  }
+  if (!isEndedBy(repair, rows)) return repair
+  const slice = repair.slice?.copy ? { ...repair.slice, dropped: [...repair.slice.dropped, rows] } : null
+  return { ...repair, slice, stop: repair.stop ?? 'a DROP of its points has ended it' }
+}
+
+function withoutIdleLock(repair: Repair): Repair {
+  return repair.slice?.copy ? repair : { ...repair, slice: null }
+}

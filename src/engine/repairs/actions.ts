@@ -1,0 +1,235 @@
+/** The actions of REPAIR, as pure functions on the rows of one series. */
+
+import { compareBytewise } from '../domain/collections/compare-bytewise.js'
+import type { Column } from '../domain/columns/column.js'
+import { takeTimes, takeValues } from '../domain/columns/take-values.js'
+import { spellKey } from '../domain/points/spell-line.js'
+import type { Assignment, ColumnName, RepairAction } from '../influxql/ast.js'
+import { quoteIdent } from '../influxql/print-expr.js'
+import type { Tag } from '../metadata/series/series-table.js'
+import type { SeriesRows } from '../query/catalog.js'
+import { constantStrings } from '../query/operators/column-slice.js'
+import { compileAssignment, overlay } from './assignments.js'
+import { convertValues, textOf } from './convert-values.js'
+import { refusalAt, shorten } from './refusal.js'
+import type { GroupTypes, RepairPlan } from './repair-plan.js'
+import {
+  allRows,
+  columnOf,
+  except,
+  fieldIn,
+  forEachRow,
+  hasValue,
+  isEmpty,
+  type Mask,
+  noRows,
+  only,
+  rowsWhere,
+  union,
+  without,
+  withValue,
+} from './row-masks.js'
+
+export interface Outcome {
+  /** The points that change. */
+  readonly changed: Mask
+  /** What stays in the series, including the points that do not change. */
+  readonly kept: SeriesRows
+  /** Values that go to another series or field, where they can meet others. Among them, an earlier one wins. */
+  readonly moved: readonly SeriesRows[]
+}
+
+/** Throws `invalid` for a point that it cannot change. */
+export type Action = (rows: SeriesRows, matches: Mask) => Outcome
+
+/** `types` needs only the fields that the statement names. Throws `invalid` when the action does not fit them. */
+export function compileAction(plan: RepairPlan, types: GroupTypes): Action {
+  const { action } = plan
+  switch (action.kind) {
+    case 'delete':
+      return (rows, matches) => ({ changed: matches, kept: except(rows, matches), moved: [] })
+    case 'move':
+      return (rows, matches) => moveRows(rows, matches, { measurement: plan.targetOf(rows.measurement) })
+    case 'drop':
+      return drop(plan, action.names)
+    case 'set':
+      return set(plan, action.assignments, types)
+    case 'cast':
+      return cast(action)
+    case 'rename': {
+      const isTag = plan.isTag(action.from)
+      const becomesTag = action.to.type === null ? isTag : action.to.type === 'tag'
+      const [from, to] = [action.from.name, action.to.name]
+      if (isTag) return becomesTag ? renameTag(from, to) : tagToField(from, to, plan.onConflict === 'REPLACE')
+      return becomesTag ? fieldToTag(from, to) : renameField(from, to)
+    }
+  }
+}
+
+function drop(plan: RepairPlan, names: readonly ColumnName[]): Action {
+  const keys = names.filter((name) => plan.isTag(name)).map(({ name }) => name)
+  const fields = names.filter((name) => !plan.isTag(name)).map(({ name }) => name)
+  return (rows, matches) => {
+    const left = withoutValues(rows, fields, matches)
+    const tags = rows.tags.filter(([key]) => !keys.includes(key))
+    if (tags.length < rows.tags.length) return moveRows(left, matches, { tags })
+    const changed = fields.map((name) => withValue(matches, columnOf(rows, name))).reduce(union, noRows(rows.rowCount))
+    return { changed, kept: left, moved: [] }
+  }
+}
+
+function cast({ name: { name }, type }: Extract<RepairAction, { kind: 'cast' }>): Action {
+  return (rows, matches) => {
+    const column = columnOf(rows, name)
+    if (column === undefined) return unchanged(rows)
+    const changed = withValue(matches, column)
+    return { changed, kept: withField(rows, name, convertValues(rows, column, type, changed)), moved: [] }
+  }
+}
+
+function set(plan: RepairPlan, assignments: readonly Assignment[], types: GroupTypes): Action {
+  const compiled = assignments.map((each) => ({
+    name: each.target.name,
+    isTag: plan.isTag(each.target),
+    compute: compileAssignment(plan, each, types),
+  }))
+  return (rows, matches) => {
+    let patched = rows
+    let changed = noRows(rows.rowCount)
+    let retagged = changed
+    const newTags: (readonly [string, Column])[] = []
+    for (const { name, isTag, compute } of compiled) {
+      const column = compute(rows, matches)
+      if (column === null) continue
+      const old = isTag ? constantStrings(tagOf(rows, name) ?? null, rows.rowCount) : columnOf(rows, name)
+      const isNew = (row: number): boolean => !hasValue(old, row) || !Object.is(old.values[row], column.values[row])
+      const differing = rowsWhere(withValue(matches, column), isNew)
+      changed = union(changed, differing)
+      if (isTag) {
+        retagged = union(retagged, differing)
+        newTags.push([name, column])
+      } else patched = withField(patched, name, overlay(old, column, differing, rows.rowCount))
+    }
+    return { changed, kept: except(patched, retagged), moved: splitByTags(patched, retagged, newTags) }
+  }
+}
+
+function renameField(from: string, to: string): Action {
+  return (rows, matches) => {
+    const column = columnOf(rows, from)
+    if (column === undefined) return unchanged(rows)
+    const moved = { ...rows, fields: fieldIn(matches, { name: to, column }) }
+    return { changed: withValue(matches, column), kept: withoutValues(rows, [from], matches), moved: [moved] }
+  }
+}
+
+function renameTag(from: string, to: string): Action {
+  return (rows, matches) => {
+    const value = tagOf(rows, from)
+    if (value === undefined) return unchanged(rows)
+    forEachRow(matches, (row) => checkTagIsFree(rows, row, to, value))
+    return moveRows(rows, matches, { tags: withTag(withoutTag(rows.tags, from), to, value) })
+  }
+}
+
+/** A point may have a field of that name already. `isTagFirst`: then the value of the tag wins. */
+function tagToField(from: string, to: string, isTagFirst: boolean): Action {
+  return (rows, matches) => {
+    const value = tagOf(rows, from)
+    if (value === undefined) return unchanged(rows)
+    const outcome = moveRows(rows, matches, { tags: withoutTag(rows.tags, from) })
+    const [points] = outcome.moved
+    const texts = { ...points, fields: fieldIn(matches, { name: to, column: constantStrings(value, rows.rowCount) }) }
+    if (columnOf(points, to) === undefined) {
+      return { ...outcome, moved: [{ ...points, fields: [...points.fields, ...texts.fields] }] }
+    }
+    return { ...outcome, moved: isTagFirst ? [texts, points] : [points, texts] }
+  }
+}
+
+function fieldToTag(from: string, to: string): Action {
+  return (rows, matches) => {
+    const column = columnOf(rows, from)
+    if (column === undefined) return unchanged(rows)
+    const changed = withValue(matches, column)
+    const left = withoutValues(rows, [from], changed)
+    forEachRow(changed, (row) => {
+      checkTagIsFree(rows, row, to, textOf(column, row))
+      if (left.fields.some((field) => hasValue(field.column, row))) return
+      throw refusalAt(rows, row, `${quoteIdent(from)} is the only field of a point`, 'SET another field first')
+    })
+    return { changed, kept: except(rows, changed), moved: splitByTags(left, changed, [[to, column]]) }
+  }
+}
+
+function unchanged(rows: SeriesRows): Outcome {
+  return { changed: noRows(rows.rowCount), kept: rows, moved: [] }
+}
+
+function moveRows(rows: SeriesRows, mask: Mask, target: Partial<Pick<SeriesRows, 'measurement' | 'tags'>>): Outcome {
+  return { changed: mask, kept: except(rows, mask), moved: [{ ...only(rows, mask), ...target }] }
+}
+
+/** Makes one series for each combination of the columns' values. A missing value leaves its tag as it is. */
+function splitByTags(rows: SeriesRows, mask: Mask, columns: readonly (readonly [string, Column])[]): SeriesRows[] {
+  const groups = new Map<string, { tags: readonly Tag[]; rows: number[] }>()
+  let last: { row: number; rows: number[] } | null = null
+  const isAsBefore = (row: number, before: number): boolean =>
+    columns.every(
+      ([, each]) => hasValue(each, row) && hasValue(each, before) && Object.is(each.values[row], each.values[before]),
+    )
+  forEachRow(mask, (row) => {
+    if (last !== null && isAsBefore(row, last.row)) return void last.rows.push(row)
+    let { tags } = rows
+    for (const [key, column] of columns)
+      if (hasValue(column, row)) tags = withTag(tags, key, tagValueOf(rows, column, row))
+    const id = JSON.stringify(tags)
+    const group = groups.get(id) ?? groups.set(id, { tags, rows: [] }).get(id)!
+    group.rows.push(row)
+    last = { row, rows: group.rows }
+  })
+  return Array.from(groups.values(), ({ tags, rows: taken }) => {
+    if (groups.size === 1) return { ...only(rows, mask), tags }
+    const fields = rows.fields.map(({ name, column }) => ({ name, column: takeValues(column, taken) }))
+    const part = { ...rows, tags, fields, rowCount: taken.length, timestamps: takeTimes(rows.timestamps, taken) }
+    return only(part, allRows(taken.length))
+  })
+}
+
+function tagValueOf(rows: SeriesRows, column: Column, row: number): string {
+  const text = textOf(column, row)
+  if (spellKey(text) !== null) return text
+  const rule = 'a tag is not empty, has no line feed, and does not end with a backslash'
+  throw refusalAt(rows, row, `${shorten(JSON.stringify(text))} cannot be the value of a tag`, rule)
+}
+
+function checkTagIsFree(rows: SeriesRows, row: number, key: string, value: string): void {
+  if ((tagOf(rows, key) ?? value) === value) return
+  throw refusalAt(rows, row, `the tag ${quoteIdent(key)} has another value already`, 'DROP or RENAME that tag first')
+}
+
+function withoutValues(rows: SeriesRows, names: readonly string[], mask: Mask): SeriesRows {
+  if (isEmpty(mask)) return rows
+  const others = without(allRows(rows.rowCount), mask)
+  return {
+    ...rows,
+    fields: rows.fields.flatMap((field) => (names.includes(field.name) ? fieldIn(others, field) : field)),
+  }
+}
+
+function withField(rows: SeriesRows, name: string, column: Column): SeriesRows {
+  const others = rows.fields.filter((field) => field.name !== name)
+  return { ...rows, fields: [...others, ...fieldIn(allRows(rows.rowCount), { name, column })] }
+}
+
+function tagOf({ tags }: SeriesRows, key: string): string | undefined {
+  return tags.find(([each]) => each === key)?.[1]
+}
+
+function withoutTag(tags: readonly Tag[], key: string): Tag[] {
+  return tags.filter(([each]) => each !== key)
+}
+
+function withTag(tags: readonly Tag[], key: string, value: string): Tag[] {
+  return [...withoutTag(tags, key), [key, value] as const].sort(([a], [b]) => compareBytewise(a, b))
+}

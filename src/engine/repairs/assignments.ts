@@ -1,0 +1,83 @@
+/** The expressions of SET. They are those of a SELECT, and their values get the type of the field that they are assigned to. */
+
+import { castColumn } from '../domain/columns/cast-column.js'
+import type { Column } from '../domain/columns/column.js'
+import { emptyColumn } from '../domain/columns/empty-column.js'
+import { HyperbyteError } from '../domain/errors.js'
+import { type FieldType, isNumeric } from '../domain/field-type.js'
+import { finish } from '../domain/work/steps.js'
+import type { Assignment } from '../influxql/ast.js'
+import { foldLiterals } from '../influxql/fold-literals.js'
+import { printExpr, quoteIdent } from '../influxql/print-expr.js'
+import { varRefsOf } from '../influxql/walk-expr.js'
+import type { SeriesRows } from '../query/catalog.js'
+import { constantStrings } from '../query/operators/column-slice.js'
+import { evaluate } from '../query/operators/evaluate.js'
+import { ColumnKinds, storedColumns } from '../query/plan/column-kinds.js'
+import { compileFields } from '../query/plan/compile-fields.js'
+import { convertValues } from './convert-values.js'
+import { refusalAt } from './refusal.js'
+import type { GroupTypes, RepairPlan } from './repair-plan.js'
+import { allRows, columnOf, forEachRow, type Mask, union, withValue } from './row-masks.js'
+
+/** Returns a column with values in the matching rows that have all operands. Null when the series lacks an operand. */
+export type NewValues = (rows: SeriesRows, matches: Mask) => Column | null
+
+const AS_RAW_SELECT = { fill: { kind: 'null' }, bucketLength: null, isSubquery: false } as const
+
+/** Throws `invalid` when the types do not fit. */
+export function compileAssignment(plan: RepairPlan, assignment: Assignment, types: GroupTypes): NewValues {
+  const expr = foldLiterals(assignment.value, null)
+  const operands = varRefsOf(expr)
+  const tagKeys = operands.filter((operand) => plan.isTag(operand)).map(({ name }) => name)
+  const fields = new Map([...types].flatMap(([name, type]) => (plan.fields.has(name) ? [[name, new Set([type])]] : [])))
+  const kinds = new ColumnKinds([storedColumns(fields, () => tagKeys)])
+  if (operands.some(({ name, type }) => kinds.resolve(name, type) === null)) return () => null
+  const { refs, columns } = finish(compileFields([{ expr, alias: '' }], kinds, AS_RAW_SELECT))
+  const compiled = columns[0].expr
+  const type = typeOfTarget(plan, assignment, types, compiled.type as FieldType)
+  return (rows, matches) => {
+    const inputs: Column[] = []
+    for (const ref of refs) {
+      const column = ref.kind === 'tag' ? tagColumn(rows, ref.name) : columnOf(rows, ref.name)
+      if (column === undefined) return null
+      inputs.push(ref.kind === 'tag' ? column : castColumn(column, ref.type, rows.rowCount))
+    }
+    const result = evaluate(compiled, inputs, rows.rowCount)
+    const mask = [...inputs, result].reduce(withValue, matches)
+    if (result.type === 'float') {
+      forEachRow(mask, (row) => {
+        if (Number.isFinite(result.values[row])) return
+        throw refusalAt(rows, row, `${printExpr(expr)} is ${result.values[row]}`, 'leave such points out with WHERE')
+      })
+    }
+    return convertValues(rows, result, type, mask)
+  }
+}
+
+/** The old column with the new values in these rows. */
+export function overlay(old: Column | undefined, fresh: Column, mask: Mask, rowCount: number): Column {
+  if (old === undefined) return { ...fresh, validity: mask }
+  const column = emptyColumn(old.type, rowCount)
+  for (let row = 0; row < rowCount; row++) column.values[row] = old.values[row]
+  forEachRow(mask, (row) => {
+    column.values[row] = fresh.values[row]
+  })
+  return { ...column, validity: union(withValue(allRows(rowCount), old), mask) }
+}
+
+function typeOfTarget(plan: RepairPlan, { target, value }: Assignment, types: GroupTypes, given: FieldType): FieldType {
+  const name = quoteIdent(target.name)
+  const isTag = plan.isTag(target)
+  const type = isTag ? 'string' : (types.get(target.name) ?? plan.fields.get(target.name) ?? given)
+  if (type === given || (isNumeric(type) && isNumeric(given) && given !== 'float')) return type
+  const problem = isTag
+    ? `${name} is a tag, and ${printExpr(value)} is no string; put it in single quotes`
+    : `${name} is of type ${type}, and ${printExpr(value)} is of type ${given}; first CAST ${name} AS ${given}`
+  throw new HyperbyteError('invalid', problem)
+}
+
+function tagColumn({ tags, rowCount }: SeriesRows, key: string): Column | undefined {
+  const tag = tags.find(([each]) => each === key)
+  return tag && constantStrings(tag[1], rowCount)
+}

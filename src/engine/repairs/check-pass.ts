@@ -1,0 +1,91 @@
+/** One pass over pieces that changes nothing. It counts, and refuses whatever could not be written afterwards. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { FieldType } from '../domain/field-type.js'
+import { isInside, type TimeRange } from '../domain/time-range.js'
+import { quoteIdent } from '../influxql/print-expr.js'
+import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
+import type { SeriesRows } from '../query/catalog.js'
+import { type Action, compileAction } from './actions.js'
+import type { Piece, Source } from './read-pieces.js'
+import { printSeries, refusalAt, shorten } from './refusal.js'
+import { applyActions, landRows, type RepairContext, type RepairedRows } from './repair-piece.js'
+import { allRows, countOf, forEachRow, withValue } from './row-masks.js'
+import { Conflicts } from './settle-conflicts.js'
+
+export class CheckPass {
+  pointCount = 0
+  readonly conflicts = new Conflicts()
+  readonly #context: RepairContext
+  /** What the pass has brought to the shard groups of the target. */
+  readonly #newTypes = new Map<string, FieldType>()
+
+  constructor(context: RepairContext) {
+    this.#context = context
+  }
+
+  /** Throws `invalid`. Conflicts are only counted. */
+  async add(piece: Piece, actions: ReadonlyMap<string, Action>): Promise<readonly RepairedRows[]> {
+    const { pace } = this.#context
+    const repaired = await applyActions(this.#context, piece, actions)
+    for (const { old, changed, moved } of repaired) {
+      this.pointCount += countOf(changed)
+      this.#checkKey(old, old.ordinal)
+      for (const rows of moved) this.#checkMoved(rows)
+      if (pace.isPauseDue) await pace.pause()
+    }
+    await landRows(this.#context, piece, repaired, this.conflicts)
+    return repaired
+  }
+
+  /** Some keys with backslashes have tags that spell another key. */
+  #checkKey(rows: SeriesRows, ordinal: number): void {
+    const { catalog, plan } = this.#context
+    const stored = catalog.seriesTable(plan.database).keyOf(ordinal)
+    if (!stored.includes(BACKSLASH) || Buffer.compare(stored, encodeSeriesKey(rows.measurement, rows.tags)) === 0)
+      return
+    throw refusalAt(rows, 0, 'a backslash makes the key of this series ambiguous', 'leave it out with WHERE')
+  }
+
+  #checkMoved(rows: SeriesRows): void {
+    const { length } = encodeSeriesKey(rows.measurement, rows.tags)
+    if (length > SERIES_KEY_BYTES_MAX) {
+      const text = `max key length exceeded: ${length} > ${SERIES_KEY_BYTES_MAX}: ${shorten(printSeries(rows))}`
+      throw new HyperbyteError('invalid', text)
+    }
+    const { state, plan } = this.#context
+    const policy = state.policy(plan.database, plan.targetPolicy)
+    if (policy === undefined)
+      throw new HyperbyteError('retention-policy-not-found', `retention policy not found: ${plan.targetPolicy}`)
+    const groupAt = (row: number): TimeRange => state.shardGroups.spanAt(plan.database, policy, rows.timestamps[row])
+    const first = groupAt(0)
+    const isInOneGroup = isInside(first, rows.timestamps[rows.rowCount - 1])
+    for (const { name, column } of rows.fields) {
+      let group: TimeRange | null = null
+      forEachRow(withValue(allRows(rows.rowCount), column), (row) => {
+        if (group !== null && (isInOneGroup || isInside(group, rows.timestamps[row]))) return
+        group = isInOneGroup ? first : groupAt(row)
+        const known = this.#claim(group, rows.measurement, name, column.type as FieldType)
+        if (known === column.type) return
+        const problem = `field type conflict: ${quoteIdent(name)} is of type ${column.type}, and of type ${known} at the target`
+        throw refusalAt(rows, row, problem, 'CAST one of the two first')
+      })
+    }
+  }
+
+  /** Returns the type that the field has in this shard group of the target. */
+  #claim({ startNs }: TimeRange, measurement: string, field: string, type: FieldType): FieldType {
+    const { state, plan } = this.#context
+    const group = state.runtime(plan.database).fieldTypes.shardGroup(plan.targetPolicy, startNs)
+    const stored = group?.measurements.get(measurement)?.get(field)
+    if (stored !== undefined) return stored
+    const key = JSON.stringify([String(startNs), measurement, field])
+    return this.#newTypes.get(key) ?? this.#newTypes.set(key, type).get(key)!
+  }
+}
+
+const BACKSLASH = 92
+
+export function actionsOf({ plan }: RepairContext, sources: readonly Source[]): ReadonlyMap<string, Action> {
+  return new Map(sources.map(({ table, types }) => [table.measurement, compileAction(plan, types)]))
+}

@@ -1,0 +1,160 @@
+/** Checks a REPAIR against the schema, and fixes what its names mean. */
+
+import { compileRegex } from '../domain/compile-regex.js'
+import { HyperbyteError } from '../domain/errors.js'
+import type { FieldType } from '../domain/field-type.js'
+import { spellKey, spellSeries } from '../domain/points/spell-line.js'
+import type { ColumnName, Expr, MeasurementRef, RepairAction, RepairStatement } from '../influxql/ast.js'
+import { checkCondition } from '../influxql/check-condition.js'
+import { checkSelect } from '../influxql/check-select.js'
+import { foldLiterals } from '../influxql/fold-literals.js'
+import { operandsOf } from '../influxql/logic-chain.js'
+import { parseStatement } from '../influxql/parse-query.js'
+import { printExpr, quoteIdent } from '../influxql/print-expr.js'
+import { printMeasurement, printStatement } from '../influxql/print-statement.js'
+import { hasTimeComparison } from '../influxql/split-time.js'
+import { isArithmetic } from '../influxql/token.js'
+import { hasCall, hasNode, type VarRef, varRefsOf } from '../influxql/walk-expr.js'
+import { COPIES_DATABASE, type RepairDefinition } from '../metadata/repair.js'
+import type { Catalog, QueryRequest } from '../query/catalog.js'
+import { isMathFunction } from '../query/operators/math-functions.js'
+import { ColumnKinds, tableColumns } from '../query/plan/column-kinds.js'
+import { resolveSources } from '../query/plan/resolve-sources.js'
+import { namesOf, splitRange, targetsOf } from './repair-plan.js'
+
+/** The metadata stores the text, and each node of a cluster gets it. */
+const TEXT_CHARACTERS_MAX = 2 ** 16
+
+export interface DefinedRepair {
+  readonly definition: RepairDefinition
+  /** About names that the source does not have. */
+  readonly warnings: readonly string[]
+}
+
+/** Throws `invalid` and the not-found errors. */
+export function defineRepair(written: RepairStatement, catalog: Catalog, request: QueryRequest): DefinedRepair {
+  const tables = resolveSources([written.source], catalog, request).flat()
+  const statement = qualify(written, catalog, request)
+  const { source, action } = statement
+  if (source.database === COPIES_DATABASE)
+    throw invalid(`${COPIES_DATABASE} has the copies of repairs, and cannot be repaired`)
+  const text = printStatement(statement)
+  if (text.length > TEXT_CHARACTERS_MAX) throw invalid(`a REPAIR has at most ${TEXT_CHARACTERS_MAX} characters`)
+  const { condition, range } = splitRange(statement.condition, request.nowNs)
+  if (condition !== null) checkCondition(condition)
+  if (statement.condition !== null) checkTimes(statement.condition)
+  const sources = tables.map((table) => tableColumns(catalog, table, range))
+  const kinds = new ColumnKinds(sources)
+  const tagKeys = new Set(sources.flatMap((each) => each.tagKeys()))
+  const names = new Map<string, FieldType | 'tag'>()
+  for (const { name } of namesOf(statement)) {
+    const type = kinds.fieldType(name) ?? (tagKeys.has(name) ? 'tag' : undefined)
+    if (type !== undefined) names.set(name, type)
+  }
+  const isTag = ({ name, type }: ColumnName): boolean => (type === null ? names.get(name) === 'tag' : type === 'tag')
+  for (const { name, type } of targetsOf(action)) {
+    if (type !== null || names.get(name) === 'tag' || !names.has(name) || !tagKeys.has(name)) continue
+    throw invalid(
+      `${quoteIdent(name)} is a field and a tag; write ${quoteIdent(name)}::field or ${quoteIdent(name)}::tag`,
+    )
+  }
+  checkAction(action, source, isTag)
+  const created = action.kind === 'set' ? targetsOf(action) : action.kind === 'rename' ? [action.to] : []
+  const isKnown = ({ name, type }: VarRef): boolean =>
+    type === 'tag' ? tagKeys.has(name) : names.has(name) && (type === null || names.get(name) !== 'tag')
+  const unknown = namesOf({ action, condition }).filter(
+    (each) => !created.includes(each as ColumnName) && !isKnown(each),
+  )
+  const where = printMeasurement(source)
+  const warnings = sources.some(({ fieldTypes }) => fieldTypes.size > 0)
+    ? [...new Set(unknown.map(printExpr))].map((name) => `${where} has no field or tag ${name}`)
+    : [`${where} has no points${statement.condition === null ? '' : ' at these times'}`]
+  return { definition: { text, nowNs: request.nowNs, names: [...names] }, warnings }
+}
+
+function qualify(statement: RepairStatement, catalog: Catalog, request: QueryRequest): RepairStatement {
+  const { action } = statement
+  const database = statement.source.database || request.database
+  const { defaultRetentionPolicy, retentionPolicies } = catalog.database(database)!
+  const retentionPolicy = statement.source.retentionPolicy || request.retentionPolicy || defaultRetentionPolicy
+  const source = { ...statement.source, database, retentionPolicy }
+  if (action.kind !== 'move') return { ...statement, isPreview: false, source }
+  if ((action.target.database || database) !== database) {
+    throw invalid('MOVE stays within the database; copy points to another one with SELECT INTO')
+  }
+  const target = { ...action.target, database: '', retentionPolicy: action.target.retentionPolicy || retentionPolicy }
+  if (!retentionPolicies.some(({ name }) => name === target.retentionPolicy)) {
+    throw new HyperbyteError('retention-policy-not-found', `retention policy not found: ${target.retentionPolicy}`)
+  }
+  return { ...statement, isPreview: false, source, action: { kind: 'move', target } }
+}
+
+/** A SELECT intersects all times, also those under OR. A repair would then change other points than the condition says. */
+function checkTimes(expr: Expr): void {
+  if (expr.kind === 'paren') checkTimes(expr.expr)
+  else if (expr.kind === 'binary' && expr.op === 'AND') operandsOf(expr, 'AND').forEach(checkTimes)
+  else if (expr.kind === 'binary' && expr.op === 'OR' && hasTimeComparison(expr)) {
+    throw invalid('REPAIR takes no time under OR; use one statement for each range of time')
+  }
+}
+
+function checkAction(action: RepairAction, source: MeasurementRef, isTag: (name: ColumnName) => boolean): void {
+  const targets = [...targetsOf(action), ...(action.kind === 'rename' ? [action.to] : [])]
+  for (const { name } of targets) {
+    if (name === 'time') throw invalid('REPAIR cannot change time')
+    if (spellKey(name) === null) throw invalid(`${quoteIdent(name)} cannot be the name of a field or tag`)
+  }
+  if (action.kind === 'move') checkTarget(action.target, source)
+  else if (action.kind === 'cast' && isTag(action.name)) {
+    const name = quoteIdent(action.name.name)
+    throw invalid(`${name} is a tag; first RENAME ${name}::tag TO ${name}::field`)
+  } else if (action.kind === 'rename') {
+    const { from, to } = action
+    const isSame = from.name === to.name && (to.type === null || isTag(from) === (to.type === 'tag'))
+    if (isSame && (from.type !== null || to.type === null))
+      throw invalid('RENAME needs another name, or ::tag or ::field')
+    if (isSame) throw invalid(`${quoteIdent(from.name)} is a ${to.type} already`)
+  } else if (action.kind === 'set') {
+    const assigned = new Set(targets.map((target) => `${isTag(target)} ${target.name}`))
+    if (assigned.size < targets.length) throw invalid('SET assigns to the same name twice')
+    for (const { value } of action.assignments) checkValue(foldLiterals(value, null))
+  }
+}
+
+function checkTarget({ name, retentionPolicy }: MeasurementRef, source: MeasurementRef): void {
+  if (name !== '' && spellSeries(name, []) === null)
+    throw invalid(`${quoteIdent(name)} cannot be the name of a measurement`)
+  const isSource = name === '' || (source.regex === null ? name === source.name : compileRegex(source.regex).test(name))
+  if (isSource && retentionPolicy === source.retentionPolicy) {
+    throw invalid('the target of MOVE is among its sources; choose another name or policy, or narrow the source')
+  }
+}
+
+const OPERANDS: ReadonlySet<Expr['kind']> = new Set([
+  'varref',
+  'paren',
+  'number',
+  'integer',
+  'unsigned',
+  'string',
+  'boolean',
+])
+
+function checkValue(expr: Expr): void {
+  const isForeign = (node: Expr): boolean =>
+    node.kind === 'call'
+      ? !isMathFunction(node.name)
+      : node.kind === 'binary'
+        ? !isArithmetic(node.op)
+        : !OPERANDS.has(node.kind)
+  if (hasNode(expr, isForeign) || varRefsOf(expr).some(({ name }) => name === 'time')) {
+    throw invalid(`SET takes fields, tags, literals, arithmetic and math functions, and not ${printExpr(expr)}`)
+  }
+  if (!hasCall(expr)) return
+  const select = parseStatement('SELECT v FROM m')
+  if (select.kind === 'select') checkSelect({ ...select, fields: [...select.fields, { expr, alias: '' }] })
+}
+
+function invalid(text: string): HyperbyteError {
+  return new HyperbyteError('invalid', text)
+}

@@ -1,0 +1,67 @@
+/**
+ * Makes this node's locks follow the metadata. The node closes a new slice, waits for the work that touches it, and reports that it is
+ * ready. It opens the slice when that is done and this node has the result.
+ */
+
+import type { Slice } from '../metadata/repair.js'
+import { repairsOf } from '../metadata/repair-changes.js'
+import type { RepairParts } from './repair-parts.js'
+
+export class SliceFollower {
+  readonly #parts: RepairParts
+  /** The slices for which a task runs. After a failure, the next `look` begins it again. */
+  readonly #preparing = new Set<string>()
+  readonly #opening = new Set<string>()
+
+  constructor(parts: RepairParts) {
+    this.#parts = parts
+  }
+
+  /** Call it without a pause after each change of the metadata, and from time to time. */
+  look(): void {
+    const { meta, locks, options } = this.#parts.state
+    const repairs = repairsOf(meta).filter(({ slice }) => slice !== null)
+    for (const id of locks.closed.keys()) {
+      if (repairs.some(({ slice }) => slice!.id === id)) continue
+      if (options.agreement === undefined) locks.open(id)
+      else void this.#once(this.#opening, id, () => this.#open(id))
+    }
+    for (const { id: repairId, slice } of repairs) {
+      const { id, regions, copy, ready } = slice!
+      // Those who wait for the slice before go first.
+      const isQueued = [...locks.closed].some(([other, closed]) => other !== id && closed.repairId === repairId)
+      if (isQueued && copy === null) continue
+      locks.closed.set(id, { repairId, regions })
+      if (copy !== null || ready.includes(options.agreement?.node ?? 0)) continue
+      void this.#once(this.#preparing, id, () => this.#prepare(repairId, slice!))
+    }
+  }
+
+  async #prepare(id: number, { id: sliceId, regions }: Slice): Promise<void> {
+    const { state, rows, makeDurable } = this.#parts
+    const { agreement } = state.options
+    await state.locks.drain(regions)
+    if (agreement !== undefined) await makeDurable()
+    if (!repairsOf(state.meta).some(({ slice }) => slice?.id === sliceId)) return
+    await rows.writer.applyMeta({
+      kind: 'advance-repair',
+      id,
+      step: { kind: 'ready', sliceId, node: agreement?.node ?? 0 },
+    })
+  }
+
+  async #open(id: string): Promise<void> {
+    const { locks, options } = this.#parts.state
+    await options.agreement!.catchUp('confirmed-rows', 'a repair')
+    locks.open(id)
+    this.look()
+  }
+
+  async #once(running: Set<string>, id: string, task: () => Promise<void>): Promise<void> {
+    if (running.has(id)) return
+    running.add(id)
+    // The leader reports a node that does not get ready.
+    await task().catch(() => {})
+    running.delete(id)
+  }
+}

@@ -1,0 +1,50 @@
+/** What other statements owe to repairs: a DROP ends the repair of its points, and only repairs change their copies. */
+
+import { numberedGroupOf } from '../catalog-writers.js'
+import { HyperbyteError } from '../domain/errors.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
+import { isEndedBy } from '../metadata/repair.js'
+import { COPIES_REFUSAL, hasCopies, repairsOf } from '../metadata/repair-changes.js'
+import { allRowsOf } from '../metadata/row-removals.js'
+import { rowsOfGroup } from '../row-deletions.js'
+import type { RowStore } from '../row-store.js'
+import type { RepairJobs } from './repair-jobs.js'
+import type { RepairParts } from './repair-parts.js'
+
+export function guardWriter({ state, rows: { writer } }: RepairParts, jobs: RepairJobs): RowStore['writer'] {
+  const refuseCopies = (database: string): void => {
+    if (hasCopies(state.meta, database)) throw new HyperbyteError('conflict', COPIES_REFUSAL)
+  }
+  /** First, so that a slice does not write the dropped rows again. */
+  const noteDrop = async (rows: RemovedRows): Promise<void> => {
+    refuseCopies(rows.database)
+    for (const repair of repairsOf(state.meta)) {
+      if (isEndedBy(repair, rows))
+        await writer.applyMeta({ kind: 'advance-repair', id: repair.id, step: { kind: 'note-drop', rows } })
+    }
+  }
+  return {
+    numberShardGroups: () => writer.numberShardGroups(),
+    applyMeta: async (command) => {
+      await writer.applyMeta(command)
+      if (command.kind !== 'drop-database') return
+      // After a failure, the leader drops them in its next turn.
+      for (const repair of repairsOf(state.meta))
+        if (repair.database === command.name) await jobs.dropCopy(repair).catch(() => {})
+    },
+    dropMeasurement: async (database, measurement, retentionPolicy = '') => {
+      await noteDrop({ ...allRowsOf(database), retentionPolicy, measurement })
+      await writer.dropMeasurement(database, measurement, retentionPolicy)
+    },
+    deleteRows: async (deletions, everywhere) => {
+      if (state.meta.repairs?.list.length)
+        refuseCopies(deletions[0]?.database ?? (state.options.agreement ? everywhere().database : ''))
+      await writer.deleteRows(deletions, everywhere)
+    },
+    dropShard: async (id) => {
+      const group = numberedGroupOf(state, Number(id))
+      if (group !== undefined) await noteDrop(rowsOfGroup(group))
+      await writer.dropShard(id)
+    },
+  }
+}

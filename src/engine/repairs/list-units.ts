@@ -1,0 +1,58 @@
+/** Divides the work of a repair into units: one measurement in one shard group. Measurements that merge into one are a single unit. */
+
+import { compareBytewise } from '../domain/collections/compare-bytewise.js'
+import { ALL_TIME, earlier, intersection, type TimeRange } from '../domain/time-range.js'
+import type { Metadata } from '../engine-metadata.js'
+import type { RepairCursor } from '../metadata/repair.js'
+import { openSource, type Reader, type Source } from './read-pieces.js'
+import type { GroupTypes, RepairPlan } from './repair-plan.js'
+
+export interface Unit {
+  readonly group: TimeRange
+  /** Its place among the units of the group. */
+  readonly name: string
+  /** What remains to do. */
+  readonly range: TimeRange
+  readonly measurements: readonly string[]
+  /** See `RepairPlan.isWhole`. */
+  readonly isWhole: boolean
+}
+
+const NO_TYPES: GroupTypes = new Map()
+
+/** Returns the units behind the cursor, in its order. */
+export function* listUnits(state: Metadata, plan: RepairPlan, cursor: RepairCursor | null): Generator<Unit> {
+  const { database, sourcePolicy, action } = plan
+  const isMerge = action.kind === 'move' && action.target.name !== ''
+  for (const group of state.shardGroups.ofPolicy(database, sourcePolicy).toReversed()) {
+    const storable = intersection(group, ALL_TIME)
+    const all = intersection(storable, plan.range)
+    if (all.startNs >= all.endNs || (cursor !== null && group.startNs > cursor.groupStartNs)) continue
+    const types = state.runtime(database).fieldTypes.shardGroup(sourcePolicy, group.startNs)?.measurements ?? new Map()
+    const names = [...types.keys()].filter((name) => plan.isSource(name) && !plan.isIdle(types.get(name)))
+    names.sort(compareBytewise)
+    for (const measurements of isMerge && names.length > 0 ? [names] : names.map((name) => [name])) {
+      const name = isMerge ? '' : measurements[0]
+      const order = cursor?.groupStartNs === group.startNs ? compareBytewise(name, cursor.measurement) : 1
+      const range = order === 0 ? { ...all, endNs: earlier(all.endNs, cursor!.endNs) } : all
+      if (order < 0 || range.startNs >= range.endNs) continue
+      const isWhole = range.endNs === all.endNs && plan.isWhole(storable, types.get(measurements[0]))
+      yield { group, name, range, measurements, isWhole }
+    }
+  }
+}
+
+/** Call it under a hold of queries. `place`: the source, or the copy. */
+export async function openSources(
+  { state, plan, catalog, pace }: Reader & { readonly state: Metadata; readonly plan: RepairPlan },
+  place: { readonly database: string; readonly retentionPolicy: string },
+  { measurements, range }: Pick<Unit, 'measurements' | 'range'>,
+): Promise<Source[]> {
+  const sources: Source[] = []
+  for (const measurement of measurements) {
+    const [group] = state.runtime(place.database).fieldTypes.groupsIn(place.retentionPolicy, measurement, range)
+    const types = new Map(group?.measurements.get(measurement) ?? NO_TYPES)
+    sources.push(await pace.run(openSource(catalog, plan, { ...place, measurement }, types)))
+  }
+  return sources
+}

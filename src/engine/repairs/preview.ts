@@ -1,0 +1,165 @@
+/** The pass before a repair, and all of EXPLAIN REPAIR: it counts, takes a sample, and checks the limits that the job itself passes. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { FieldColumn } from '../domain/points/point-columns.js'
+import { fieldsSpeller } from '../domain/points/spell-line.js'
+import { intersects, rangeAround, type TimeRange } from '../domain/time-range.js'
+import { formatTime, quoteIdent } from '../influxql/print-expr.js'
+import { boundsOf } from '../metadata/check-batch.js'
+import type { SeriesRows } from '../query/catalog.js'
+import { sliceColumn } from '../query/operators/column-slice.js'
+import { viewQueryOf } from '../query/views/view-query.js'
+import type { Action } from './actions.js'
+import { actionsOf, CheckPass } from './check-pass.js'
+import { changedRange, checkRoom, rowsToCopy } from './copy-slice.js'
+import { listUnits, openSources, type Unit } from './list-units.js'
+import { findMatches, readPieces, type Source, sizeOf } from './read-pieces.js'
+import { printSeries, refusalAt } from './refusal.js'
+import type { RepairParts } from './repair-parts.js'
+import { findSeries, type RepairContext, type RepairedRows } from './repair-piece.js'
+import { allRows, countOf, forEachRow, isEmpty, only, union, withValue } from './row-masks.js'
+import type { Conflicts } from './settle-conflicts.js'
+
+const SAMPLE_COUNT = 10
+
+export interface Preview {
+  readonly pointCount: number
+  readonly conflicts: Conflicts
+  /** As line protocol. `after` is '' for a point that goes. */
+  readonly sample: readonly { readonly before: string; readonly after: string }[]
+}
+
+/** Throws `invalid` and `no-space`. Conflicts are only counted. */
+export async function previewRepair(parts: RepairParts, context: RepairContext, nowNs: bigint): Promise<Preview> {
+  const { state, plan } = context
+  const pass = new CheckPass(context)
+  const growth = new SeriesGrowth(context)
+  const sample: Preview['sample'][number][] = []
+  let size = 0
+  let byteCount = 0
+  for (const unit of listUnits(state, plan, null)) {
+    const sources = await openSources(context, { database: plan.database, retentionPolicy: plan.sourcePolicy }, unit)
+    const actions = actionsOf(context, sources)
+    const range = await findMatches(context, sources, unit.range)
+    if (range === null) continue
+    for await (const piece of readPieces(context, sources, range)) {
+      const repaired = await pass.add(piece, actions)
+      const changed = changedRange(repaired)
+      if (!plan.isInPlace && (changed !== null || unit.isWhole)) checkViews(parts, context, unit, changed)
+      for (const each of repaired) {
+        if (plan.targetPolicy !== plan.sourcePolicy) checkAge(context, each.moved, nowNs)
+        growth.add(each, sources)
+        if (sample.length < SAMPLE_COUNT) addToSample(sample, each, actions.get(each.old.measurement)!)
+      }
+      for (const rows of (await rowsToCopy(context, unit, sources, repaired)).rows) {
+        const rowCount = countOf(presentRows(rows))
+        size += (sizeOf(rows) * rowCount) / rows.rowCount
+        byteCount += rowCount * rowBytesOf(context, sources[0], unit)
+      }
+    }
+  }
+  growth.check()
+  // The copy and the result each go through the WAL, and then into files.
+  if (size > 0) await checkRoom(parts.state, 2 * byteCount + Math.min(2 * 8 * size, state.options.walBytesMax))
+  return { pointCount: pass.pointCount, conflicts: pass.conflicts, sample }
+}
+
+function rowBytesOf({ catalog }: RepairContext, { table, types }: Source, { group }: Unit): number {
+  const { fileByteCount, fileRowCount } = catalog.tableFacts(table, group)
+  return Math.min(8 * (types.size + 1), fileRowCount > 0 ? fileByteCount / fileRowCount : Number.POSITIVE_INFINITY)
+}
+
+function presentRows({ rowCount, fields }: SeriesRows) {
+  const all = allRows(rowCount)
+  return fields.reduce(
+    (mask, { column }) => union(mask, withValue(all, column)),
+    new Uint32Array(all.length) as Uint32Array,
+  )
+}
+
+/** A view takes the delete of a slice as the wish to compute its buckets again, also those whose raw points are lost. */
+function checkViews(parts: RepairParts, { state, plan }: RepairContext, unit: Unit, changed: TimeRange | null): void {
+  const range = unit.isWhole ? rangeAround(unit.group, changed ?? unit.group) : changed!
+  for (const { definition } of state.database(plan.database)?.views ?? []) {
+    const view = viewQueryOf(definition)
+    if (view.sourcePolicy !== plan.sourcePolicy || !unit.measurements.some(view.reads)) continue
+    const status = parts.views().find(({ database, name }) => database === plan.database && name === view.name)
+    const kept = status?.keptRanges.find((each) => intersects(each, range))
+    if (kept === undefined) continue
+    const times = `from ${formatTime(kept.startNs)} to ${formatTime(kept.endNs)}`
+    const problem = `the view ${quoteIdent(view.name)} keeps rows without raw points ${times}, and this repair would remove them`
+    throw new HyperbyteError(
+      'invalid',
+      `${problem}; leave these times out, or create the view again with FROZEN BEFORE`,
+    )
+  }
+}
+
+function checkAge({ state, plan }: RepairContext, moved: readonly SeriesRows[], nowNs: bigint): void {
+  const { oldestNs, window } = boundsOf(state.policy(plan.database, plan.targetPolicy)!, nowNs)
+  if (oldestNs === null && window === null) return
+  for (const rows of moved) {
+    forEachRow(presentRows(rows), (row) => {
+      const timeNs = rows.timestamps[row]
+      if (
+        timeNs >= (oldestNs ?? timeNs) &&
+        timeNs >= (window?.firstNs ?? timeNs) &&
+        timeNs <= (window?.lastNs ?? timeNs)
+      )
+        return
+      const problem = `the retention policy ${quoteIdent(plan.targetPolicy)} takes no point of this age`
+      throw refusalAt(rows, row, problem, 'alter the policy, or leave such points out with WHERE')
+    })
+  }
+}
+
+function addToSample(sample: Preview['sample'][number][], { old, changed }: RepairedRows, action: Action): void {
+  const rows: number[] = []
+  forEachRow(changed, (row) => rows.push(row))
+  for (const row of rows.slice(sample.length - SAMPLE_COUNT).reverse()) {
+    const fields = old.fields.map(({ name, column }) => ({ name, column: sliceColumn(column, row, row + 1) }))
+    const point = only({ ...old, fields, rowCount: 1, timestamps: old.timestamps.subarray(row, row + 1) }, allRows(1))
+    const { kept, moved } = action(point, allRows(1))
+    sample.push({ before: printPoint([point]), after: printPoint([...moved, kept]) })
+  }
+}
+
+/** The parts that have values are of one series. Of two fields with one name, the first counts. */
+function printPoint(parts: readonly SeriesRows[]): string {
+  const present = parts.filter(({ fields }) => fields.length > 0)
+  if (present.length === 0) return ''
+  const columns = present.flatMap(({ fields }) => fields).reverse()
+  const fields = new Map(columns.map(({ name, column }) => [name, { ...column, name } as FieldColumn]))
+  const sorted = [...fields.keys()].sort().map((name) => fields.get(name)!)
+  return `${printSeries(present[0])} ${fieldsSpeller(sorted)(0)} ${present[0].timestamps[0]}`
+}
+
+/** A repair may pass the limits of series on its way. It is refused when it would end with more series than it began, and too many. */
+class SeriesGrowth {
+  readonly #context: RepairContext
+  readonly #added = new Set<number>()
+  readonly #emptied = new Set<number>()
+
+  constructor(context: RepairContext) {
+    this.#context = context
+  }
+
+  add({ old, moved, kept }: RepairedRows, sources: readonly Source[]): void {
+    const { catalog, plan } = this.#context
+    for (const rows of moved) {
+      if (findSeries(this.#context, rows) < 0)
+        this.#added.add(catalog.seriesTable(plan.database).intern(rows.measurement, rows.tags))
+    }
+    const isAlways =
+      plan.isForAllTime && sources.every(({ matching }) => matching.every(({ filter }) => filter === null))
+    if (isAlways && moved.length > 0 && isEmpty(presentRows(kept))) this.#emptied.add(old.ordinal)
+  }
+
+  check(): void {
+    if (this.#added.size <= this.#emptied.size) return
+    const { state, plan } = this.#context
+    const excess = state.runtime(plan.database).limits.excessOf(this.#added)
+    if (excess !== null)
+      throw new HyperbyteError('invalid', `${excess}; this repair would add ${this.#added.size} series`)
+  }
+}

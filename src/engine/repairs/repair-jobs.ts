@@ -1,0 +1,269 @@
+/**
+ * Gives the repairs their turns. In a turn the leader runs slices of all repairs in rotation, and drops the copies that are due. The
+ * program that opened the engine starts a turn each second, and a statement that waits for its repair starts more.
+ */
+
+import { existsSync } from 'node:fs'
+import { HyperbyteError } from '../domain/errors.js'
+import { Ending, type EndSignal } from '../domain/work/ending.js'
+import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair } from '../metadata/repair.js'
+import { findRepair, repairsOf } from '../metadata/repair-changes.js'
+import { Pace, throwIfEnded } from '../query/pace.js'
+import { raftDirectoryOf } from '../replica/agreement.js'
+import { errorText } from '../views/run-step.js'
+import { SliceFollower } from './follow-slices.js'
+import { PieceLength } from './read-pieces.js'
+import type { RepairParts } from './repair-parts.js'
+import { type RepairStatus, statusOf } from './repair-status.js'
+import { type SliceAttempt, SliceRun } from './run-slice.js'
+
+const TURN_MS = 1000
+const POLL_MS = 100
+const COPY_KEPT_NS = 7n * 86_400n * 1_000_000_000n
+const RETRY_MS_MIN = 1000
+const RETRY_MS_MAX = 30_000
+/** A lock waits for running queries, and longer after each failure. Meanwhile writes wait too, and they give up after ten seconds. */
+const PATIENCE_MS_MIN = 2000
+const PATIENCE_MS_MAX = 8000
+/** When clients write this share of the rows that a slice reads, the slice is followed by a rest of twice its length. */
+const BUSY_SHARE = 0.05
+const REST_FACTOR = 2
+const REST_MS_MAX = 10_000
+
+/** What the leader remembers of a repair between slices. */
+class Attempts {
+  failureCount = 0
+  /** The repair as its last attempt has left it. A change by somebody else ends the rest. */
+  seenStop: string | null = null
+  dueMs = 0
+  unitKey = ''
+  length = new PieceLength()
+}
+
+export class RepairJobs {
+  readonly #parts: RepairParts
+  readonly #follower: SliceFollower
+  readonly #attempts = new Map<number, Attempts>()
+  readonly #watchers = new Set<() => void>()
+  #turn: { readonly ending: Ending; readonly done: Promise<boolean> } | null = null
+  #runCount = 0
+  #isStopped = false
+
+  constructor(parts: RepairParts) {
+    this.#parts = parts
+    this.#follower = new SliceFollower(parts)
+  }
+
+  /** In order of creation. */
+  list(): RepairStatus[] {
+    return repairsOf(this.#parts.state.meta).map(statusOf)
+  }
+
+  /** Call it without a pause after each change of the metadata. */
+  look(): void {
+    this.#follower.look()
+    for (const tell of this.#watchers) tell()
+  }
+
+  /** A single node finishes the slice that a crash has left, so that commands without a server see whole slices too. */
+  async start(): Promise<void> {
+    const { state } = this.#parts
+    const open = repairsOf(state.meta).filter(({ slice }) => slice !== null)
+    if (state.options.agreement !== undefined) return this.look()
+    if (open.some(({ slice }) => slice!.copy !== null) && existsSync(raftDirectoryOf(state.options.dataDir))) {
+      const text = `repair ${open[0].id} is in the middle of a slice; start this node in its cluster, which finishes it`
+      throw new HyperbyteError('conflict', text)
+    }
+    if (existsSync(raftDirectoryOf(state.options.dataDir))) return
+    this.look()
+    for (const repair of open) {
+      if (repair.slice!.copy !== null) await this.#attempt(repair, new Ending())
+      else await this.#fail(repair.id, repair.failure)
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#turn?.ending.abort(shuttingDown())
+    await this.#turn?.done
+  }
+
+  /** Lets programs without repairs open the directory again, once none is running. */
+  async dropFeature(): Promise<void> {
+    const { meta, registry, isReadOnly } = this.#parts.state
+    if (!isReadOnly && !repairsOf(meta).some(isRunning)) await registry.setFeature('repairs', false)
+  }
+
+  /** See `JobRunner`. A call during a turn joins it. */
+  async runTurn(signal?: AbortSignal): Promise<boolean> {
+    if (this.#isStopped) return false
+    if (this.#turn === null) {
+      const ending = new Ending()
+      const done = this.#runSlices(ending).finally(() => {
+        this.#turn = null
+      })
+      this.#turn = { ending, done }
+    }
+    const { ending, done } = this.#turn
+    const abort = (): void => ending.abort(shuttingDown())
+    signal?.addEventListener('abort', abort)
+    return await done.finally(() => signal?.removeEventListener('abort', abort))
+  }
+
+  /** Starts turns until the repair passes the test. Returns it then; undefined when it is no longer listed. */
+  async waitFor(id: number, isOver: (repair: Repair) => boolean, signal: EndSignal): Promise<Repair | undefined> {
+    const current = (): Repair | undefined => findRepair(this.#parts.state.meta, id)
+    let last = current()
+    const isDone = (): boolean => {
+      last = current() ?? last
+      return current() === undefined || isOver(current()!)
+    }
+    while (!isDone()) {
+      throwIfEnded(signal)
+      if (this.#isStopped) throw shuttingDown()
+      if (this.#turn === null) void this.runTurn()
+      await this.#until(isDone, POLL_MS)
+    }
+    return last
+  }
+
+  /** Any node may do this. */
+  async dropCopy(repair: Repair): Promise<void> {
+    const { state, rows } = this.#parts
+    const all = repairsOf(state.meta)
+    if (!all.some(({ id }) => id === repair.id)) return
+    await rows.writer.applyMeta(
+      all.length === 1
+        ? { kind: 'drop-database', name: COPIES_DATABASE }
+        : { kind: 'drop-retention-policy', database: COPIES_DATABASE, name: copyPolicyOf(repair) },
+    )
+  }
+
+  /** Never rejects. */
+  async #runSlices(signal: Ending): Promise<boolean> {
+    const { state } = this.#parts
+    const { agreement, monotonicMs } = state.options
+    const startMs = monotonicMs()
+    this.#follower.look()
+    for (const id of this.#attempts.keys()) if (findRepair(state.meta, id) === undefined) this.#attempts.delete(id)
+    while (!signal.aborted && repairsOf(state.meta).length > 0 && agreement?.isLeader !== false) {
+      const due = repairsOf(state.meta).filter((repair) => this.#isDue(repair))
+      if (due.length === 0) break
+      if (monotonicMs() >= startMs + TURN_MS) return true
+      await this.#attempt(due.sort((a, b) => this.#attemptsOf(a).dueMs - this.#attemptsOf(b).dueMs)[0], signal)
+    }
+    return false
+  }
+
+  #isDue(repair: Repair): boolean {
+    const { nowNs, monotonicMs } = this.#parts.state.options
+    const { dueMs, seenStop } = this.#attemptsOf(repair)
+    const hasWork = repair.endedNs === null || repair.isDropped || nowNs() >= repair.endedNs + COPY_KEPT_NS
+    return hasWork && (monotonicMs() >= dueMs || repair.stop !== seenStop)
+  }
+
+  async #attempt(repair: Repair, signal: Ending): Promise<void> {
+    const { state, writtenCount } = this.#parts
+    const { monotonicMs, log } = state.options
+    const attempts = this.#attemptsOf(repair)
+    const [startMs, countBefore] = [monotonicMs(), writtenCount()]
+    attempts.seenStop = repair.stop
+    try {
+      const run =
+        isRunning(repair) && !(repair.isDropped && repair.slice === null)
+          ? new SliceRun(this.#parts, repair, this.#begin(attempts, signal))
+          : null
+      await (run === null ? this.#dropDueCopy(repair) : run.run())
+      const isBusy = writtenCount() - countBefore > BUSY_SHARE * (run?.rowCount || Number.POSITIVE_INFINITY)
+      attempts.failureCount = 0
+      attempts.dueMs = monotonicMs() + (isBusy ? Math.min(REST_FACTOR * (monotonicMs() - startMs), REST_MS_MAX) : 0)
+      const after = findRepair(state.meta, repair.id)
+      if (isRunning(repair) && after !== undefined && !isRunning(after)) {
+        log.info('repair is done', { id: repair.id, database: repair.database, points: after.pointCount })
+      }
+    } catch (error) {
+      const now = findRepair(state.meta, repair.id)
+      const retryMs = now?.slice?.copy
+        ? RETRY_MS_MIN
+        : Math.min(RETRY_MS_MIN * 2 ** attempts.failureCount, RETRY_MS_MAX)
+      attempts.failureCount++
+      attempts.dueMs = monotonicMs() + retryMs
+      if (now === undefined || (now.stop !== repair.stop && now.slice === null)) return
+      const failure = signal.aborted
+        ? now.failure
+        : { error: errorText(error), isRefusal: error instanceof HyperbyteError && error.code === 'invalid' }
+      if (failure?.error !== now.failure?.error)
+        log.warn('repair waits', { id: repair.id, database: repair.database, error: failure?.error })
+      await this.#fail(repair.id, failure)
+    }
+  }
+
+  /** A wrong clock must not take a copy early. */
+  async #dropDueCopy(repair: Repair): Promise<void> {
+    const { options, shardGroups } = this.#parts.state
+    if (!repair.isDropped) {
+      const agreedNs = options.agreement?.readTimeNs ? await options.agreement.readTimeNs() : options.nowNs()
+      if (agreedNs === null || agreedNs - shardGroups.clockAheadNs(COPY_KEPT_NS) < repair.endedNs! + COPY_KEPT_NS) {
+        throw new HyperbyteError('unavailable', 'the clock is in doubt')
+      }
+    }
+    await this.dropCopy(repair)
+  }
+
+  async #fail(id: number, failure: Repair['failure']): Promise<void> {
+    const { state, rows } = this.#parts
+    const repair = findRepair(state.meta, id)
+    if (repair === undefined || !isRunning(repair) || state.options.agreement?.isLeader === false) return
+    if (repair.failure?.error === failure?.error && (repair.slice === null || repair.slice.copy !== null)) return
+    await rows.writer
+      .applyMeta({ kind: 'advance-repair', id, step: { kind: 'fail', failure } })
+      .catch((error) => state.logFault('record why a repair waits', error))
+  }
+
+  #begin(attempts: Attempts, signal: Ending): SliceAttempt {
+    const { state, resources } = this.#parts
+    const progress = { readRowCount: 0, answeredRowCount: 0, heldBytes: 0 }
+    const patienceMs = Math.min(PATIENCE_MS_MIN * 2 ** attempts.failureCount, PATIENCE_MS_MAX)
+    return {
+      runId: `${state.options.agreement?.node ?? 0}.${state.options.nowNs()}.${++this.#runCount}`,
+      pace: new Pace({ signal, pointCountMax: 0, progress, resources }),
+      lengthOf: ({ group, name }) => {
+        const key = `${group.startNs} ${name}`
+        if (attempts.unitKey !== key) Object.assign(attempts, { unitKey: key, length: new PieceLength() })
+        return attempts.length
+      },
+      waitFor: (isDone) => this.#until(isDone, patienceMs, signal),
+    }
+  }
+
+  /** Resolves when `isDone` is true or throws after a change of the metadata, or when the time is over. */
+  #until(isDone: () => boolean, timeoutMs: number, signal?: EndSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        clearTimeout(timer)
+        this.#watchers.delete(watch)
+        signal?.removeEventListener('abort', end)
+        resolve()
+      }
+      const watch = (): void => {
+        try {
+          if (isDone()) end()
+        } catch {
+          end()
+        }
+      }
+      const timer = setTimeout(end, timeoutMs)
+      this.#watchers.add(watch)
+      signal?.addEventListener('abort', end)
+      watch()
+    })
+  }
+
+  #attemptsOf({ id }: Repair): Attempts {
+    return this.#attempts.get(id) ?? this.#attempts.set(id, new Attempts()).get(id)!
+  }
+}
+
+function shuttingDown(): HyperbyteError {
+  return new HyperbyteError('unavailable', 'server is shutting down')
+}

@@ -1,0 +1,35 @@
+/** What repairs need from the engine. */
+
+import type { RecordMark } from '../domain/record-mark.js'
+import type { Metadata } from '../engine-metadata.js'
+import type { Reserve } from '../leveldb/reserve.js'
+import type { Catalog, SeriesRows, WriteTarget } from '../query/catalog.js'
+import type { QueryResources } from '../query/pace.js'
+import type { ViewStatus } from '../query/show/show-views.js'
+import type { RowStore } from '../row-store.js'
+import type { PointOrder, WriteOutcome } from '../write/write-request.js'
+
+export interface RepairState extends Metadata {
+  readonly reserve: Pick<Reserve, 'look' | 'freeByteCount'>
+  readonly isReadOnly: boolean
+  readonly refusalText: string
+  mark(): RecordMark
+}
+
+export interface RepairParts {
+  readonly state: RepairState
+  readonly catalog: Catalog
+  readonly resources: QueryResources
+  readonly rows: Pick<RowStore, 'writer' | 'refusals'>
+  /** Does not wait for other nodes. */
+  readonly writeRows: (
+    target: WriteTarget,
+    rows: readonly SeriesRows[],
+    rules: Partial<PointOrder>,
+  ) => Promise<WriteOutcome>
+  /** Resolves when the written rows are synced, and a majority of the cluster has them. */
+  readonly makeDurable: () => Promise<void>
+  /** Of clients and views, since the start. */
+  readonly writtenCount: () => number
+  readonly views: () => readonly ViewStatus[]
+}

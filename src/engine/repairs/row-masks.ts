@@ -1,0 +1,77 @@
+/** Sets of rows as bitmaps, like the validity of a column. A repair takes values out of rows by their validity, and copies nothing. */
+
+import { type Column, isValid, setValid, validityWordCount } from '../domain/columns/column.js'
+import type { SeriesRows } from '../query/catalog.js'
+import type { ResultColumn } from '../query/result.js'
+
+/** The bits behind the last row are zero. */
+export type Mask = Uint32Array
+
+export function noRows(rowCount: number): Mask {
+  return new Uint32Array(validityWordCount(rowCount))
+}
+
+export function allRows(rowCount: number): Mask {
+  const mask = noRows(rowCount).fill(0xffffffff)
+  if (rowCount % 32 !== 0) mask[mask.length - 1] = 2 ** (rowCount % 32) - 1
+  return mask
+}
+
+export function forEachRow(mask: Mask, visit: (row: number) => void): void {
+  for (let word = 0; word < mask.length; word++) {
+    for (let bits = mask[word]; bits !== 0; bits &= bits - 1) visit(32 * word + 31 - Math.clz32(bits & -bits))
+  }
+}
+
+export function rowsWhere(mask: Mask, isMeant: (row: number) => boolean): Mask {
+  const chosen = new Uint32Array(mask.length)
+  forEachRow(mask, (row) => isMeant(row) && setValid(chosen, row))
+  return chosen
+}
+
+export function countOf(mask: Mask): number {
+  let count = 0
+  forEachRow(mask, () => count++)
+  return count
+}
+
+export function isEmpty(mask: Mask): boolean {
+  return mask.every((bits) => bits === 0)
+}
+
+export function union(a: Mask, b: Mask): Mask {
+  return a.map((bits, word) => bits | b[word])
+}
+
+export function without(a: Mask, b: Mask): Mask {
+  return a.map((bits, word) => bits & ~b[word])
+}
+
+/** The rows of the mask in which the column has a value. */
+export function withValue(mask: Mask, column: Column | undefined): Mask {
+  if (column === undefined) return new Uint32Array(mask.length)
+  const { validity } = column
+  return validity === null ? mask : mask.map((bits, word) => bits & validity[word])
+}
+
+export function hasValue(column: Column | undefined, row: number): column is Column {
+  return column !== undefined && isValid(column.validity, row)
+}
+
+export function columnOf({ fields }: SeriesRows, name: string): Column | undefined {
+  return fields.find((field) => field.name === name)?.column
+}
+
+/** The field with its values in these rows; nothing when it has none there. */
+export function fieldIn(mask: Mask, { name, column }: ResultColumn): ResultColumn[] {
+  const validity = withValue(mask, column)
+  return isEmpty(validity) ? [] : [{ name, column: { ...column, validity } }]
+}
+
+export function only<Rows extends SeriesRows>(rows: Rows, mask: Mask): Rows {
+  return { ...rows, fields: rows.fields.flatMap((field) => fieldIn(mask, field)) }
+}
+
+export function except<Rows extends SeriesRows>(rows: Rows, mask: Mask): Rows {
+  return only(rows, without(allRows(rows.rowCount), mask))
+}
