@@ -72,8 +72,12 @@ export class TestMembers {
 
   agreement(node: number): Agreement {
     const isLeader = (): boolean => node === this.leader
+    const voters = (): number[] => this.#engines.map((_, i) => i + 1)
     return {
       node,
+      get voters() {
+        return voters()
+      },
       get isLeader() {
         return isLeader()
       },

@@ -1,8 +1,9 @@
 /** An engine for one test, and its points as sorted line protocol. */
 
-import { onTestFinished } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
 import { fieldsSpeller } from '../../../src/engine/domain/points/spell-line.js'
 import type { EngineOptions } from '../../../src/engine/index.js'
+import type { LocalEngine } from '../../../src/engine/local-engine.js'
 import { openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
 
 export const WEEK_NS = 604_800_000_000_000n
@@ -44,4 +45,51 @@ export async function warningsOf({ engine }: TestEngine, text: string): Promise<
     texts.push(...event.messages.map((message) => message.text))
   }
   return texts
+}
+
+/** Calls `after` when the engine has changed its metadata, deleted rows, or stored rows. The engine waits for it. */
+export function afterEachStep({ engine }: TestEngine, after: (step: string) => Promise<void> | undefined): void {
+  const { rows } = engine as LocalEngine
+  const { put } = rows
+  const { applyMeta, deleteRows } = rows.writer
+  rows.put = (checked) =>
+    put(checked).then(() => after(checked.order.isRepair ? `write ${checked.runtime.name}` : 'client'))
+  rows.writer.deleteRows = (...args) => deleteRows(...args).then(() => after('delete'))
+  rows.writer.applyMeta = (command) =>
+    applyMeta(command).then(() => after(command.kind === 'advance-repair' ? command.step.kind : command.kind))
+}
+
+/** Runs the statement until its job has done this step for the first time. `finish` lets it go on, and returns its answer. */
+export async function pauseAt(db: TestEngine, text: string, step: string) {
+  let reach = (): void => {}
+  let resume = (): void => {}
+  const reached = new Promise<void>((resolve) => (reach = resolve))
+  const resumed = new Promise<void>((resolve) => (resume = resolve))
+  let isFirst = true
+  afterEachStep(db, (name) => {
+    if (name !== step || !isFirst) return undefined
+    isFirst = false
+    reach()
+    return resumed
+  })
+  onTestFinished(resume)
+  const answer = db.ask(text).catch((error: Error) => [error.message])
+  await reached
+  return {
+    finish: () => {
+      resume()
+      return answer
+    },
+  }
+}
+
+/** Runs turns until no repair is running. */
+export async function finishRepairs({ engine }: TestEngine): Promise<void> {
+  await vi.waitFor(
+    async () => {
+      while (await engine.repairs.runTurn(new AbortController().signal));
+      expect(engine.repairs.list().filter(({ state }) => state === 'running')).toEqual([])
+    },
+    { timeout: 20_000 },
+  )
 }

@@ -1,0 +1,58 @@
+/** The directory is copied after each step of a repair, as a kill would leave it. Each copy must come to the same end. */
+
+import { cpSync, mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { expect, test } from 'vitest'
+import { openAt } from '../open-test-engine.js'
+import { afterEachStep, finishRepairs, linesOf, openRepairs, WEEK_NS } from './open-repairs.js'
+
+const TIMES = [1n, 2n, 2n * WEEK_NS]
+const linesWith = (print: (host: string, v: number, time: bigint) => string | null): string[] =>
+  TIMES.flatMap((time, i) => ['a', 'b'].flatMap((host, k) => print(host, 2 * i + k, time) ?? [])).sort()
+const BEFORE = linesWith((host, v, time) => `m,h=${host} v=${v}i,w=1 ${time}`)
+
+test.each([
+  ['SET v = v * 2 + 1', 6, linesWith((host, v, time) => `m,h=${host} v=${2 * v + 1}i,w=1 ${time}`)],
+  [
+    'DELETE WHERE v = 1 OR v = 2 OR v = 4',
+    3,
+    linesWith((host, v, time) => ([1, 2, 4].includes(v) ? null : `m,h=${host} v=${v}i,w=1 ${time}`)),
+  ],
+  ['CAST v AS float', 6, linesWith((host, v, time) => `m,h=${host} v=${v},w=1 ${time}`)],
+  [
+    "SET h = 'b', v = v + 10 WHERE h = 'a' ON CONFLICT REPLACE",
+    3,
+    linesWith((host, v, time) => (host === 'a' ? `m,h=b v=${v + 10}i,w=1 ${time}` : null)),
+  ],
+])('a kill after any step of REPAIR m %s', { timeout: 120_000 }, async (action, pointCount, after) => {
+  const options = { repairPieceSize: 100, hasHousekeeping: false }
+  const { db } = await openRepairs(BEFORE.join('\n'), options)
+  await db.engine.flush()
+  const kills: { step: string; dataDir: string }[] = []
+  afterEachStep(db, (step) => {
+    const dataDir = mkdtempSync(path.join(tmpdir(), 'hyperbyte-killed-'))
+    cpSync(db.dataDir, dataDir, { recursive: true, filter: (file) => path.basename(file) !== 'reserve' })
+    kills.push({ step, dataDir })
+    return undefined
+  })
+  await db.ask(`REPAIR m ${action}`)
+  expect(kills.filter(({ step }) => step === 'copy').length).toBeGreaterThan(1)
+  for (const { step, dataDir } of kills) {
+    const killed = await openAt(dataDir, options)
+    try {
+      // Without any turn, each time is wholly old or wholly new.
+      const opened = await linesOf(killed)
+      for (const time of TIMES) {
+        const at = (lines: readonly string[]) => lines.filter((line) => line.endsWith(` ${time}`))
+        expect([at(BEFORE), at(after)], step).toContainEqual(at(opened))
+      }
+      await finishRepairs(killed)
+      expect(await linesOf(killed), step).toEqual(after)
+      expect(killed.engine.repairs.list()[0].pointCount, step).toBe(pointCount)
+      expect(BEFORE, step).toEqual(expect.arrayContaining(await linesOf(killed, '1', '_repairs')))
+    } finally {
+      await killed.remove()
+    }
+  }
+})
