@@ -31,6 +31,15 @@ export function listDatabases(target: Target): Promise<string[]> {
   return listColumn(target, 'SHOW DATABASES', 'name')
 }
 
+/** Without the databases that a server keeps for itself: InfluxDB's statistics, and the copies of repairs. */
+export async function listOwnDatabases(target: Target): Promise<string[]> {
+  const names = (await listDatabases(target)).filter((name) => name !== '_internal')
+  if (!names.includes('_repairs')) return names
+  // A server that does not know the statement has no copies.
+  const repairs = await listColumn(target, 'SHOW REPAIRS', 'id').catch(() => [])
+  return repairs.length === 0 ? names : names.filter((name) => name !== '_repairs')
+}
+
 export function listUsers(target: Target): Promise<string[]> {
   return listColumn(target, 'SHOW USERS', 'user')
 }

@@ -10,6 +10,7 @@ export {
   unfinishedRestore,
 } from './backup/inspect-data-directory.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
+export { withEndedRepairs } from './backup/restored-repairs.js'
 export { UploadDirectory } from './backup/upload-directory.js'
 export { type Change, type PointChange, parseHeader, printHeader, type RemovalChange } from './changes/change-header.js'
 export { parsePosition } from './changes/position.js'
@@ -85,6 +86,7 @@ export type { BackupNote } from './metadata/backup-note.js'
 export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
 export { AGREED_TYPES_LEVEL, EMPTY_META_STATE, hasAdmin } from './metadata/meta-state.js'
 export { DECOY_HASH, decoyOf, hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
+export { COPIES_DATABASE } from './metadata/repair.js'
 export { hasCopies } from './metadata/repair-changes.js'
 export { isOfRepair, type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
 export {

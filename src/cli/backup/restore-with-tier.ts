@@ -7,6 +7,7 @@ import { restoreFromTier } from '../../operations/restore/restore-from-tier.js'
 import { confirmDestruction } from '../confirm-destruction.js'
 import { readConfigFromFlags } from '../flags/config-flags.js'
 import { withDirectory } from '../open-target.js'
+import { ProgressReporter } from '../progress/progress-reporter.js'
 import { runInterruptible } from '../run-interruptible.js'
 import type { Restored, RestoreFlags } from './run-restore-command.js'
 
@@ -29,9 +30,11 @@ export async function runFromTier(url: string, flags: RestoreFlags): Promise<Res
       { isCreated: false, engine: { hasHousekeeping: false, tier } },
     )
   const confirm = (what: string) => confirmDestruction(what, yes)
+  const progress = ProgressReporter.fromFlags({ ...flags, quiet: flags.progress !== 'json' })
+  const warn = (text: string): void => progress.warn(text)
   const outcome = await runInterruptible(
     () => 'run the same command again',
-    (signal) => restoreFromTier({ bucket, owner, into, isDryRun, signal, confirm, claim }),
+    (signal) => restoreFromTier({ bucket, owner, into, isDryRun, signal, confirm, claim, warn }),
   )
   return { ...outcome, place: into, rowOutcome: null, tierUrl: url, isFromTier: true }
 }

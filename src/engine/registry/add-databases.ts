@@ -12,6 +12,7 @@ export interface StoredDatabase {
   readonly name: string
   readonly retentionPolicies: readonly { readonly name: string }[]
   readonly defaultRetentionPolicy: string
+  readonly hasCopies?: true
 }
 
 interface StoredMeta {

@@ -122,6 +122,7 @@ interface MetaShape {
   readonly removals?: readonly NamedTable[]
   readonly shardNumbers?: ShardNumbersShape
   readonly backups?: unknown
+  readonly repairs?: { readonly list: readonly { readonly database: string }[] }
 }
 
 interface ShardNumbersShape {
@@ -148,12 +149,22 @@ function selectMeta({ backups: _, ...meta }: MetaShape, selection: RegistrySelec
     })
     const renamedDefault = policyName(oldName, database.defaultRetentionPolicy)
     const defaultRetentionPolicy = renamedDefault ?? retentionPolicies[0]?.name ?? database.defaultRetentionPolicy
-    const own = name === oldName ? {} : { continuousQueries: [], subscriptions: [] }
+    const own = name === oldName ? {} : { continuousQueries: [], subscriptions: [], hasCopies: undefined }
     const views = database.views && { views: selectViews(database, selection) }
     databases.set(name, { ...database, ...own, ...views, name, retentionPolicies, defaultRetentionPolicy })
   }
   const users = hasUsers ? meta.users : new Map<string, unknown>()
-  const selected = { ...meta, databases, users, ...(meta.shardNumbers && selectNumbers(meta.shardNumbers, selection)) }
+  // The text of a repair has the name of its database.
+  const repairs = meta.repairs && {
+    repairs: { ...meta.repairs, list: meta.repairs.list.filter(({ database }) => databaseName(database) === database) },
+  }
+  const selected = {
+    ...meta,
+    databases,
+    users,
+    ...repairs,
+    ...(meta.shardNumbers && selectNumbers(meta.shardNumbers, selection)),
+  }
   if (meta.removals === undefined) return selected
   const removals = meta.removals.flatMap((removal) => {
     const database = databaseName(removal.database)

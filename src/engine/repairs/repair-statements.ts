@@ -140,8 +140,9 @@ export class RepairStatements {
   async #drop(id: number, request: QueryRequest): Promise<void> {
     const { state, rows } = this.#parts
     const repair = findRepair(state.meta, id)
-    if (repair === undefined) throw new HyperbyteError('invalid', `repair not found: ${id}`)
-    request.authorizer?.checkStatements([parseStatement(repair.text)], repair.database)
+    // A refusal would quote the statement.
+    if (repair === undefined || !isAllowed(repair, request))
+      throw new HyperbyteError('invalid', `repair not found: ${id}`)
     if (isRunning(repair)) {
       await rows.writer.applyMeta({ kind: 'advance-repair', id, step: { kind: 'drop' } })
       await this.#jobs.waitFor(id, ({ slice }) => slice === null, request.signal)

@@ -4,7 +4,7 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import { listDatabases, listPolicies } from '../../client/list-schema.js'
+import { listOwnDatabases, listPolicies } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../engine/client.js'
@@ -36,11 +36,6 @@ export interface DiscoverOptions {
 /** Names shown in a message. */
 const SHOWN_MAX = 10
 
-/** All databases except for `_internal`, in which InfluxDB keeps its own statistics. */
-export async function listSourceDatabases(source: Target): Promise<string[]> {
-  return (await listDatabases(source)).filter((name) => name !== '_internal')
-}
-
 function someOf(names: readonly string[]): string {
   const more = names.length > SHOWN_MAX ? ` and ${names.length - SHOWN_MAX} more` : ''
   return names.slice(0, SHOWN_MAX).join(', ') + more
@@ -49,7 +44,7 @@ function someOf(names: readonly string[]): string {
 /** Throws `missing` when the source has no such database. */
 export async function discoverSource(source: Target, options: DiscoverOptions): Promise<BackfillPlan> {
   const { database } = options
-  refuseUnknownDatabase(source.name, database, await listSourceDatabases(source))
+  refuseUnknownDatabase(source.name, database, await listOwnDatabases(source))
   const policies = await discoverPolicies(source, options)
   const measurements: PlannedMeasurement[] = []
   for (const { name } of policies) measurements.push(...(await discoverMeasurements(source, database, name)))

@@ -1,11 +1,12 @@
 /** A running InfluxDB 1.x as the source of a backfill. It is asked with InfluxQL. */
 
 import type { HttpClient } from '../../client/http-client.js'
+import { listOwnDatabases } from '../../client/list-schema.js'
 import { digestOf, type FieldDigest } from '../rows/digest.js'
 import { countValues, type Reading, readRows } from '../rows/read-rows.js'
 import type { BackfillPlan } from './backfill-plan.js'
 import type { BackfillSource, SliceCall } from './backfill-source.js'
-import { type DiscoverOptions, discoverSource, listSourceDatabases } from './discover-source.js'
+import { type DiscoverOptions, discoverSource } from './discover-source.js'
 import { type PlanOptions, planBackfill } from './plan-backfill.js'
 import { settleTypes, tableOf } from './settle-types.js'
 
@@ -18,7 +19,7 @@ export class ServerSource implements BackfillSource {
   }
 
   listDatabases(): Promise<string[]> {
-    return listSourceDatabases(this.client)
+    return listOwnDatabases(this.client)
   }
 
   plan(options: PlanOptions): Promise<BackfillPlan> {

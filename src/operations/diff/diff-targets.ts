@@ -6,7 +6,14 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { DebugFile } from '../../client/documents/debug-documents.js'
-import { type FieldTypes, listDatabases, listFields, listMeasurements, listPolicies } from '../../client/list-schema.js'
+import {
+  type FieldTypes,
+  listDatabases,
+  listFields,
+  listMeasurements,
+  listOwnDatabases,
+  listPolicies,
+} from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { formatDay } from '../../client/text/format-number.js'
 import { intersection, type PointColumns, type TimeRange } from '../../engine/client.js'
@@ -24,7 +31,7 @@ type Both<T> = readonly [T, T]
 
 export interface DiffOptions {
   readonly level: DiffLevel
-  /** Null = all except for `_internal`. */
+  /** Null = all except for those that a server keeps for itself. */
   readonly databases: readonly string[] | null
   /** Name of the only compared database on side `b`; null = the same as on side `a`. */
   readonly databaseAtB: string | null
@@ -166,13 +173,11 @@ class Diff {
 
   async #diffNames(): Promise<string[]> {
     const { databases } = this.#options
-    const isWanted = (name: string) => name !== '_internal'
     const [namesA, namesB] = await this.#both(async (reader) => {
       // The first request is not repeated: when a server does not answer it, the address is wrong.
+      if (databases === null) return await listOwnDatabases(reader.target)
       const names = await listDatabases(reader.target)
-      return databases === null
-        ? names.filter(isWanted)
-        : databases.filter((name) => names.includes(reader.nameOf(name)))
+      return databases.filter((name) => names.includes(reader.nameOf(name)))
     })
     const known = new Set([...namesA, ...namesB])
     const [unknown] = (databases ?? []).filter((name) => !known.has(name))

@@ -5,6 +5,7 @@
  */
 
 import {
+  COPIES_DATABASE,
   decodeRegistry,
   placeholderRecord,
   readRecordHead,
@@ -35,6 +36,8 @@ export interface LogPlan {
    * same node and history was made at that moment or later.
    */
   readonly hasGap: boolean
+  /** The ids of the repairs that wrote records behind those of the set. The log may end in the middle of a slice. */
+  readonly repairIds: readonly string[]
 }
 
 /** Which records follow those of the set. */
@@ -91,15 +94,17 @@ export class RestoredLog {
     if (this.#later.length === 0) {
       const timeNs = whole.lastTime === null ? null : BigInt(whole.lastTime)
       const end = { sequence: BigInt(whole.lastSequence), timeNs, history: restores }
-      return { laterDatabases: [], end, hasGap: this.#hasGap }
+      return { laterDatabases: [], end, hasGap: this.#hasGap, repairIds: [] }
     }
     const own = await this.#databasesOf(this.#manifest)
     /** Database → policy that is needed → the set that knows it. */
     const needed = new Map<string, Map<string, Manifest>>()
+    const repairIds = new Set<string>()
     const log = new RestoredLog(this.#repository, this.#manifest, this.#later, this.#goal)
     for await (const { manifest, record } of log.#read(null)) {
       const { kind, database, retentionPolicy } = readRecordHead(record)
       if (kind !== 'points' || database === '') continue
+      if (database === COPIES_DATABASE && manifest !== this.#manifest) repairIds.add(retentionPolicy)
       const isKnown = own.get(database)?.retentionPolicies.some(({ name }) => name === retentionPolicy) === true
       if (!isKnown) needed.set(database, (needed.get(database) ?? new Map()).set(retentionPolicy, manifest))
     }
@@ -109,10 +114,12 @@ export class RestoredLog {
         const database = (await this.#databasesOf(manifest)).get(name)
         const retentionPolicies = database?.retentionPolicies.filter((each) => each.name === policy) ?? []
         const { defaultRetentionPolicy } = database ?? { defaultRetentionPolicy: policy }
-        if (retentionPolicies.length > 0) laterDatabases.push({ name, retentionPolicies, defaultRetentionPolicy })
+        const kind = database?.hasCopies && { hasCopies: database.hasCopies }
+        if (retentionPolicies.length > 0)
+          laterDatabases.push({ name, retentionPolicies, defaultRetentionPolicy, ...kind })
       }
     }
-    return { laterDatabases, end: log.#end, hasGap: log.#hasGap }
+    return { laterDatabases, end: log.#end, hasGap: log.#hasGap, repairIds: [...repairIds] }
   }
 
   /**

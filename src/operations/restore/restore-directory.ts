@@ -14,6 +14,7 @@ import type { BlobStore } from '../../client/store/blob-store.js'
 import {
   abandonWal,
   addDatabases,
+  COPIES_DATABASE,
   type DirectoryContent,
   decodeRegistry,
   type Engine,
@@ -36,6 +37,7 @@ import {
   syncPath,
   type TierOptions,
   UploadDirectory,
+  withEndedRepairs,
   withPastRestores,
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
@@ -77,6 +79,8 @@ export interface RestoreDirectoryOptions {
    * queries that need them fail. `forgotten`: it answers without their rows.
    */
   readonly missingFiles?: 'listed' | 'forgotten'
+  /** Nothing will run in the restored directory, so no repair goes on. */
+  readonly isStage?: boolean
   /** Present: old files go into this bucket, under a new owner. */
   readonly tier?: RestoreTier
   /** Opens the restored directory, which replays its WAL, and closes it. */
@@ -184,7 +188,7 @@ class DirectoryRestore {
     const wholeStage = resumed?.isWhole === true ? resumed : null
     const goal = atNs === null ? null : { atNs: BigInt(atNs), history, selection }
     const log = await RestoredLog.open(this.#repository, manifest, goal)
-    const { laterDatabases, end, hasGap } = await log.plan()
+    const { laterDatabases, end, hasGap, repairIds } = await log.plan()
     const files = await this.#presentFiles(manifest, this.#checkParts(manifest, laterDatabases))
     await this.#checkPolicies(manifest, laterDatabases)
     const replacedAs = wholeStage === null ? await this.#checkTarget(manifest, laterDatabases) : wholeStage.replacedAs
@@ -198,6 +202,12 @@ class DirectoryRestore {
     if (stage !== null) await this.#moveIn(stage)
     const outcome = { ...this.#outcome(manifest, files, end, isReplacing), ...rowCount }
     if (goal !== null && hasGap) this.#tellGap(goal.atNs, outcome.time, log.narrowSet)
+    for (const id of repairIds) {
+      const risk = 'the restored data may end in the middle of one of its slices, and lack those points'
+      this.#options.pace.warn(
+        `repair ${id} ran between the set and that moment: ${risk}; ${COPIES_DATABASE}."${id}" has them as they were before`,
+      )
+    }
     return outcome
   }
 
@@ -317,7 +327,14 @@ class DirectoryRestore {
     const isForgetting = this.#options.missingFiles === 'forgotten' && this.#missingFiles.length > 0
     const selected =
       selection === null && !isForgetting ? decoded : selectEntries(decoded, this.#registrySelection(isForgetting))
-    const local = withPastRestores(selected, [...end.history, this.#toPastRestore(manifest, end)])
+    const isAsItWas =
+      manifest.selection === null &&
+      selection === null &&
+      end.sequence === BigInt(manifest.log.lastSequence) &&
+      this.#missingFiles.length === 0
+    const settled =
+      isAsItWas && !this.#options.isStage ? selected : withEndedRepairs(selected, (text) => pace.warn(text))
+    const local = withPastRestores(settled, [...end.history, this.#toPastRestore(manifest, end)])
     const entries = existsSync(this.#uploads.dataDir) ? this.#uploads.withPlaces(local) : local
     await restoreDataDirectory(this.#stage, { entries, records: pace.pass(log.records(selection)) })
   }

@@ -20,6 +20,7 @@ import {
   RESTORE_STAGE,
   restoreDataDirectory,
   syncPath,
+  withEndedRepairs,
   withPastRestores,
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
@@ -33,6 +34,7 @@ export interface FromTierOptions {
   readonly into: string
   readonly isDryRun: boolean
   readonly signal: AbortSignal
+  readonly warn: (text: string) => void
   /** Throws unless the user agrees. */
   readonly confirm: (what: string) => Promise<void>
   /** Opens the directory with the bucket, claims the token, and fetches the indexes. */
@@ -69,7 +71,11 @@ export async function restoreFromTier(options: FromTierOptions): Promise<Restore
       setTime: null,
       lastSequence: null,
     })
-    await fillDirectory(into, withPastRestores(decodeRegistry(piecesOf(catalog)), restores), options)
+    await fillDirectory(
+      into,
+      withPastRestores(withEndedRepairs(decodeRegistry(piecesOf(catalog)), options.warn), restores),
+      options,
+    )
   }
   const cold = files.filter((file) => file.cold !== undefined)
   return {

@@ -16,6 +16,7 @@ import type { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import {
   ALL_TIME,
+  COPIES_DATABASE,
   type Database,
   type Engine,
   HyperbyteError,
@@ -79,7 +80,13 @@ export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreR
     })
   }
   const stage = path.join(options.stageIn, `hyperbyte-restore-${digestOf(options)}`)
-  const staged = { ...options, into: path.join(stage, 'data'), ifExists: 'replace', missingFiles: 'forgotten' } as const
+  const staged = {
+    ...options,
+    into: path.join(stage, 'data'),
+    ifExists: 'replace',
+    missingFiles: 'forgotten',
+    isStage: true,
+  } as const
   const whole = await readOutcome(stage)
   // Copying may take hours, so look for a conflict before it.
   const plan = whole === null || options.isDryRun ? await checkTarget(options) : null
@@ -118,7 +125,9 @@ async function checkTarget(options: RestoreRowsOptions): Promise<TargetPlan> {
   const { store, choice, selection, renames, target, ifExists } = options
   store.stopOn?.(options.pace.signal)
   const { manifest } = await chooseSet(await Repository.open(store), choice)
-  const selected = manifest.databases.filter((name) => isDatabaseIn(selection, name))
+  const selected = manifest.databases.filter(
+    (name) => isDatabaseIn(selection, name) && (renames.database ?? name) !== COPIES_DATABASE,
+  )
   const databases = selected.map((name) => renames.database ?? name)
   const existing = await new TargetDatabases(target).existing(databases)
   if (ifExists === 'fail') await refuseExisting(target, existing)
@@ -226,8 +235,11 @@ class RowRestore {
     const isWhole = ((await readOutcome(this.#stage))?.missingFiles ?? []).length === 0
     if (isWhole) await this.#catchUpViews()
     await this.#engine.flush()
-    const slices = await this.#staged.slices()
-    const databases = [...this.#engine.catalog.meta.databases.values()]
+    // The target's own repairs need that name.
+    const databases = [...this.#engine.catalog.meta.databases.values()].filter(({ hasCopies }) => !hasCopies)
+    const slices = (await this.#staged.slices()).filter((slice) =>
+      databases.some(({ name }) => name === slice.database),
+    )
     const done = await this.#readJournal()
     const { copy, replaced, grants = [] } = await this.#makeRoom(databases, done.size > 0)
     for (const database of databases) await this.#target.create(database)
@@ -238,6 +250,11 @@ class RowRestore {
     if (isVerified || readShare > 0) await this.#checkSlices(slices, done)
     const written = [...done.values()]
     const leftOut = await this.#defineTheRest(databases, isWhole)
+    if (databases.length < this.#engine.catalog.meta.databases.size) {
+      this.#options.pace.warn(
+        `the copies of repairs are not restored; to get them, use --database ${COPIES_DATABASE} --to-database NAME`,
+      )
+    }
     if (copy !== null) await this.#options.forgetSafeguard(copy)
     return {
       databases: databases.map(({ name }) => name),

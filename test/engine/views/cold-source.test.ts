@@ -57,6 +57,7 @@ test('after a restore from the tier, a view computes the rows that were only in 
     },
   } as unknown as S3Store
   await restoreFromTier({
+    warn: () => {},
     ...{ bucket, owner: tiered.tier.status().owner, into: folder, isDryRun: false },
     signal: new AbortController().signal,
     confirm: async () => {},

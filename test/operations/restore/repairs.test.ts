@@ -1,0 +1,107 @@
+import path from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { BytePace } from '../../../src/operations/backup/byte-pace.js'
+import { NO_RENAMES, toSelection } from '../../../src/operations/backup/selection.js'
+import { NO_PROGRESS } from '../../../src/operations/progress.js'
+import type { RestoreDirectoryOptions } from '../../../src/operations/restore/restore-directory.js'
+import { restoreRows } from '../../../src/operations/restore/restore-rows.js'
+import { openTestClient } from '../../client/open-test-client.js'
+import { openServerFor } from '../../daemon/http/open-test-server.js'
+import { openAt } from '../../engine/open-test-engine.js'
+import { finishRepairs, linesOf, openRepairs, pauseAt, WEEK_NS } from '../../engine/repairs/open-repairs.js'
+import { openTestRepository, withEngine } from '../backup/open-test-repository.js'
+
+const LATER = 2n * WEEK_NS
+const HALF = ['m v=1 1', `m v=5 ${LATER}`]
+const ENDED =
+  'repair 1 was running, and does not go on: REPAIR db.autogen.m SET v = v * 2 + 1 has changed only some of its points'
+
+function only(database: string) {
+  return toSelection({ databases: [database], excluded: [], retentionPolicies: [], startNs: null, endNs: null })
+}
+
+/** The set is made between the two slices of a repair. */
+async function backUpInMidJob() {
+  const repo = await openTestRepository()
+  onTestFinished(() => repo.remove())
+  await repo.source.write(`m v=1 1\nm v=2 ${LATER}`)
+  const { finish } = await pauseAt(repo.source, 'REPAIR m SET v = v * 2 + 1', 'unlock')
+  await repo.create()
+  const warnings: string[] = []
+  const progress = { ...NO_PROGRESS, warn: (text: string) => void warnings.push(text) }
+  const pace = new BytePace({ bytesPerSecond: null, progress, signal: new AbortController().signal })
+  const restore = async (options: Partial<RestoreDirectoryOptions>) => {
+    await repo.restore('restored', { pace, ...options })
+    const restored = await openAt(path.join(repo.folder, 'restored'), {})
+    onTestFinished(() => restored.engine.close())
+    await finishRepairs(restored)
+    return restored
+  }
+  return { repo, finish, warnings, pace, restore }
+}
+
+test('a restored directory resumes the repair', async () => {
+  const { finish, warnings, restore } = await backUpInMidJob()
+  await finish()
+  const restored = await restore({ isVerified: true })
+  expect([await linesOf(restored), warnings]).toEqual([['m v=3 1', `m v=5 ${LATER}`], []])
+  expect(await linesOf(restored, '1', '_repairs')).toEqual(['m v=1 1', `m v=2 ${LATER}`])
+})
+
+test('a restore of one database warns, and leaves the repair half done', async () => {
+  const { finish, warnings, restore } = await backUpInMidJob()
+  await finish()
+  const restored = await restore({ selection: only('db'), renames: { database: 'copy', retentionPolicy: null } })
+  expect([await linesOf(restored, 'autogen', 'copy'), warnings]).toEqual([HALF, [ENDED]])
+  expect(await restored.ask('REPAIR m DELETE', 'copy')).toEqual(['repair | id=2 points=2 conflicts=0'])
+})
+
+test('the copies become an ordinary database under another name', async () => {
+  const { finish, restore } = await backUpInMidJob()
+  await finish()
+  const restored = await restore({ selection: only('_repairs'), renames: { database: 'old', retentionPolicy: null } })
+  await restored.write('m v=7 7', 'old', '1')
+  expect(await linesOf(restored, '1', 'old')).toEqual([`m v=2 ${LATER}`, 'm v=7 7'])
+})
+
+test('a restore to a moment does not repeat what the later log has done', async () => {
+  const { repo, finish, warnings, restore } = await backUpInMidJob()
+  await finish()
+  await repo.source.ask('REPAIR m DELETE WHERE v = 5')
+  const timeNs = repo.nowNs() + 1n
+  await repo.create()
+  const restored = await restore({ choice: { kind: 'at', timeNs } })
+  expect(await linesOf(restored)).toEqual(['m v=3 1'])
+  expect(warnings).toEqual([
+    ENDED,
+    ...[1, 2].map((id) => expect.stringContaining(`repair ${id} ran between the set and that moment`)),
+  ])
+  expect(await restored.ask('REPAIR m DELETE')).toEqual(['repair | id=3 points=1 conflicts=0'])
+})
+
+test("a restore into a server leaves that server's own copies alone", async () => {
+  const { repo, finish, warnings, pace } = await backUpInMidJob()
+  await finish()
+  const { db } = await openRepairs('')
+  await db.ask('DROP DATABASE db; CREATE DATABASE own')
+  await db.write('m v=9 9', 'own')
+  await db.ask('REPAIR m DELETE', 'own')
+  const { server } = await openServerFor(db.engine)
+  const target = await openTestClient(server.url)
+  await restoreRows({
+    ...{
+      store: repo.store,
+      choice: { kind: 'latest' },
+      selection: null,
+      renames: NO_RENAMES,
+      target,
+      pace,
+      withEngine,
+    },
+    ...{ isResumed: false, isSkippingDamaged: false, isVerified: true, isDryRun: false, jobCount: 2, waitLockMs: 0 },
+    ...{ ifExists: 'fail', stageIn: repo.folder, readShare: 0, now: repo.nowNs },
+    ...{ safeguard: async () => 'nowhere', forgetSafeguard: async () => {}, undoCommand: String },
+  }).finally(() => target.close().then(() => server.close()))
+  expect([await linesOf(db), await linesOf(db, '1', '_repairs')]).toEqual([HALF, ['m v=9 9']])
+  expect(warnings).toEqual([ENDED, expect.stringContaining('the copies of repairs are not restored')])
+})
