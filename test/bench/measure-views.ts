@@ -14,7 +14,7 @@ import { median } from './statistics.js'
 /** Each pair has the figure without a view first. */
 export type ViewsResult = { historySeconds: number[]; besideRowsPerSecond: number[]; ingestRowsPerSecond: number[] }
 
-type ViewsOptions = { workDir: string; scale: number; seed: number; announce(step: string): void }
+export type ViewsOptions = { workDir: string; scale: number; seed: number; announce(step: string): void }
 
 const HOST_COUNT = 1000
 const BESIDE_ROUND_COUNT = 3
@@ -35,17 +35,7 @@ export async function measureViews(kind: ServerKind, options: ViewsOptions): Pro
   await rateOf(filled, writeRequests(`${year}.txt`, home(scaleOf('home', options)).requests()))
   await kind.compact?.(filled.port)
   await filled.stop()
-  const onCopy = async (folder: string, measure: (server: BenchServer) => Promise<number>): Promise<number> => {
-    const copy = join(workDir, 'views-copy')
-    cpSync(folder, copy, { recursive: true })
-    const server = await BenchServer.start(kind, copy)
-    try {
-      return await measure(server)
-    } finally {
-      await server.kill()
-      rmSync(copy, { recursive: true })
-    }
-  }
+  const onCopy = (folder: string, measure: (server: BenchServer) => Promise<number>) => onCopyOf(kind, folder, measure)
 
   announce('views: the history')
   const historySeconds = [
@@ -77,8 +67,25 @@ export async function measureViews(kind: ServerKind, options: ViewsOptions): Pro
   return { historySeconds, besideRowsPerSecond: beside.map(median), ingestRowsPerSecond: rates.map(median) }
 }
 
+/** Starts a server on a copy of the folder. */
+export async function onCopyOf<T>(
+  kind: ServerKind,
+  folder: string,
+  measure: (server: BenchServer) => Promise<T>,
+): Promise<T> {
+  const copy = `${folder}-copy`
+  cpSync(folder, copy, { recursive: true })
+  const server = await BenchServer.start(kind, copy)
+  try {
+    return await measure(server)
+  } finally {
+    await server.kill()
+    rmSync(copy, { recursive: true })
+  }
+}
+
 /** A millisecond apart, from now on, so that they are not late. */
-function* currentLines(scale: number): Generator<string> {
+export function* currentLines(scale: number): Generator<string> {
   const startS = Math.floor(Date.now() / 1000)
   for (let tick = 0; tick < Math.ceil(2000 * scale); tick++) {
     const time = timestampOf(startS + Math.floor(tick / 1000), (tick % 1000) * 1e6)
@@ -100,13 +107,13 @@ async function statusOf(server: BenchServer): Promise<{ completeUpTo: string; wa
   return { completeUpTo, waitingCount }
 }
 
-async function rateOf(server: BenchServer, load: LoadFile): Promise<number> {
-  const outcome = await sendLoad(server, load, 4, { isRetried: true })
+export async function rateOf(server: BenchServer, load: LoadFile, { isRetried = true } = {}): Promise<number> {
+  const outcome = await sendLoad(server, load, 4, { isRetried })
   if ('error' in outcome) throw new Error(String(outcome.error))
   return outcome.rowCount / outcome.seconds
 }
 
-async function secondsOf(work: () => Promise<void>): Promise<number> {
+export async function secondsOf(work: () => Promise<void>): Promise<number> {
   const startMs = performance.now()
   await work()
   return (performance.now() - startMs) / 1000

@@ -28,6 +28,7 @@ import { measureInputs } from './measure-inputs.js'
 import { measureLoad } from './measure-load.js'
 import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
+import { measureRepairs } from './measure-repairs.js'
 import { measureRestart } from './measure-restart.js'
 import { measureShapes } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
@@ -196,6 +197,9 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   }
   if (has('views') && !run.isSelfComparison) {
     measured.views = await measureViews(withoutStallProbe(kinds.at(-1)!), { announce, ...run })
+  }
+  if (has('repairs') && !run.isSelfComparison) {
+    measured.repairs = await measureRepairs(withoutStallProbe(kinds.at(-1)!), { announce, ...run })
   }
   if (has('backup')) {
     announce(`backup of ${run.backupGibibytes} GiB`)

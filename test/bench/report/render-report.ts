@@ -17,6 +17,7 @@ import type { InputResult } from '../measure-inputs.js'
 import type { LoadResult } from '../measure-load.js'
 import type { PointResult, VisibleResult } from '../measure-points.js'
 import type { QueryResult } from '../measure-queries.js'
+import type { RepairsResult } from '../measure-repairs.js'
 import type { RestartResult } from '../measure-restart.js'
 import type { ShapeResult } from '../measure-shapes.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
@@ -29,6 +30,7 @@ import { clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
 import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-rows.js'
+import { repairRows } from './repair-rows.js'
 import {
   churnRows,
   diskRows,
@@ -66,6 +68,7 @@ export type Measurements = {
   clickhouse?: ClickHouseResult
   tier?: TierResult
   views?: ViewsResult
+  repairs?: RepairsResult
   restart?: RestartResult[]
   points?: PointResult[]
   visible?: VisibleResult[]
@@ -100,6 +103,7 @@ export function renderReport(measured: Measurements): string {
     ...clickhouseRows(measured.clickhouse),
     ...tierRows(measured.tier),
     ...viewRows(measured.views),
+    ...repairRows(measured.repairs),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
     ...versionRows(measured.version),
