@@ -18,6 +18,7 @@ import {
   columnOf,
   except,
   fieldIn,
+  firstRow,
   forEachRow,
   hasValue,
   isEmpty,
@@ -39,7 +40,7 @@ export interface Outcome {
   readonly moved: readonly SeriesRows[]
 }
 
-/** Throws `invalid` for a point that it cannot change. */
+/** At least one row matches. Throws `invalid` for a point that it cannot change. */
 export type Action = (rows: SeriesRows, matches: Mask) => Outcome
 
 /** `types` needs only the fields that the statement names. Throws `invalid` when the action does not fit them. */
@@ -88,14 +89,26 @@ function cast({ name: { name }, type }: Extract<RepairAction, { kind: 'cast' }>)
 }
 
 function set(plan: RepairPlan, assignments: readonly Assignment[], types: GroupTypes): Action {
-  const compiled = assignments.map((each) => ({
-    name: each.target.name,
-    isTag: plan.isTag(each.target),
-    compute: compileAssignment(plan, each, types),
-  }))
+  // A literal for a tag is the same for all rows of a series.
+  const literals = new Map(
+    assignments.flatMap(({ target, value }) =>
+      plan.isTag(target) && value.kind === 'string' ? [[target, value.value]] : [],
+    ),
+  )
+  const compiled = assignments
+    .filter(({ target }) => !literals.has(target))
+    .map((each) => ({
+      name: each.target.name,
+      isTag: plan.isTag(each.target),
+      compute: compileAssignment(plan, each, types),
+    }))
   return (rows, matches) => {
+    let { tags } = rows
+    for (const [{ name }, value] of literals) {
+      if (tagOf(rows, name) !== value) tags = withTag(tags, name, checkTagValue(rows, firstRow(matches), value))
+    }
     let patched = rows
-    let changed = noRows(rows.rowCount)
+    let changed = tags === rows.tags ? noRows(rows.rowCount) : matches
     let retagged = changed
     const newTags: (readonly [string, Column])[] = []
     for (const { name, isTag, compute } of compiled) {
@@ -110,7 +123,7 @@ function set(plan: RepairPlan, assignments: readonly Assignment[], types: GroupT
         newTags.push([name, column])
       } else patched = withField(patched, name, overlay(old, column, differing, rows.rowCount))
     }
-    return { changed, kept: except(patched, retagged), moved: splitByTags(patched, retagged, newTags) }
+    return { changed, kept: except(patched, retagged), moved: splitByTags({ ...patched, tags }, retagged, newTags) }
   }
 }
 
@@ -127,7 +140,7 @@ function renameTag(from: string, to: string): Action {
   return (rows, matches) => {
     const value = tagOf(rows, from)
     if (value === undefined) return unchanged(rows)
-    forEachRow(matches, (row) => checkTagIsFree(rows, row, to, value))
+    checkTagIsFree(rows, firstRow(matches), to, value)
     return moveRows(rows, matches, { tags: withTag(withoutTag(rows.tags, from), to, value) })
   }
 }
@@ -172,6 +185,7 @@ function moveRows(rows: SeriesRows, mask: Mask, target: Partial<Pick<SeriesRows,
 
 /** Makes one series for each combination of the columns' values. A missing value leaves its tag as it is. */
 function splitByTags(rows: SeriesRows, mask: Mask, columns: readonly (readonly [string, Column])[]): SeriesRows[] {
+  if (columns.length === 0) return [only(rows, mask)]
   const groups = new Map<string, { tags: readonly Tag[]; rows: number[] }>()
   let last: { row: number; rows: number[] } | null = null
   const isAsBefore = (row: number, before: number): boolean =>
@@ -182,7 +196,7 @@ function splitByTags(rows: SeriesRows, mask: Mask, columns: readonly (readonly [
     if (last !== null && isAsBefore(row, last.row)) return void last.rows.push(row)
     let { tags } = rows
     for (const [key, column] of columns)
-      if (hasValue(column, row)) tags = withTag(tags, key, tagValueOf(rows, column, row))
+      if (hasValue(column, row)) tags = withTag(tags, key, checkTagValue(rows, row, textOf(column, row)))
     const id = JSON.stringify(tags)
     const group = groups.get(id) ?? groups.set(id, { tags, rows: [] }).get(id)!
     group.rows.push(row)
@@ -196,8 +210,7 @@ function splitByTags(rows: SeriesRows, mask: Mask, columns: readonly (readonly [
   })
 }
 
-function tagValueOf(rows: SeriesRows, column: Column, row: number): string {
-  const text = textOf(column, row)
+function checkTagValue(rows: SeriesRows, row: number, text: string): string {
   if (spellKey(text) !== null) return text
   const rule = 'a tag is not empty, has no line feed, and does not end with a backslash'
   throw refusalAt(rows, row, `${shorten(JSON.stringify(text))} cannot be the value of a tag`, rule)

@@ -1,16 +1,18 @@
 /** One pass over pieces that changes nothing. It counts, and refuses whatever could not be written afterwards. */
 
+import { firstNotBelow } from '../domain/collections/first-not-below.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { FieldType } from '../domain/field-type.js'
-import { isInside, type TimeRange } from '../domain/time-range.js'
+import type { TimeRange } from '../domain/time-range.js'
 import { quoteIdent } from '../influxql/print-expr.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import type { SeriesRows } from '../query/catalog.js'
+import { sliceColumn } from '../query/operators/column-slice.js'
 import { type Action, compileAction } from './actions.js'
 import type { Piece, Source } from './read-pieces.js'
 import { printSeries, refusalAt, shorten } from './refusal.js'
 import { applyActions, landRows, type RepairContext, type RepairedRows } from './repair-piece.js'
-import { allRows, countOf, forEachRow, withValue } from './row-masks.js'
+import { allRows, countOf, firstRow, withValue } from './row-masks.js'
 import { Conflicts } from './settle-conflicts.js'
 
 export class CheckPass {
@@ -57,19 +59,18 @@ export class CheckPass {
     const policy = state.policy(plan.database, plan.targetPolicy)
     if (policy === undefined)
       throw new HyperbyteError('retention-policy-not-found', `retention policy not found: ${plan.targetPolicy}`)
-    const groupAt = (row: number): TimeRange => state.shardGroups.spanAt(plan.database, policy, rows.timestamps[row])
-    const first = groupAt(0)
-    const isInOneGroup = isInside(first, rows.timestamps[rows.rowCount - 1])
-    for (const { name, column } of rows.fields) {
-      let group: TimeRange | null = null
-      forEachRow(withValue(allRows(rows.rowCount), column), (row) => {
-        if (group !== null && (isInOneGroup || isInside(group, rows.timestamps[row]))) return
-        group = isInOneGroup ? first : groupAt(row)
-        const known = this.#claim(group, rows.measurement, name, column.type as FieldType)
-        if (known === column.type) return
+    const { timestamps, rowCount } = rows
+    for (let start = 0; start < rowCount; ) {
+      const group = state.shardGroups.spanAt(plan.database, policy, timestamps[start])
+      const end = firstNotBelow((row) => timestamps[row], start, rowCount, group.endNs)
+      for (const { name, column } of rows.fields) {
+        const found = firstRow(withValue(allRows(end - start), sliceColumn(column, start, end)))
+        const known = found < 0 ? column.type : this.#claim(group, rows.measurement, name, column.type as FieldType)
+        if (known === column.type) continue
         const problem = `field type conflict: ${quoteIdent(name)} is of type ${column.type}, and of type ${known} at the target`
-        throw refusalAt(rows, row, problem, 'CAST one of the two first')
-      })
+        throw refusalAt(rows, start + found, problem, 'CAST one of the two first')
+      }
+      start = end
     }
   }
 

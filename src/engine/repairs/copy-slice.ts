@@ -12,7 +12,7 @@ import type { Unit } from './list-units.js'
 import { type PieceLength, readPieces, type Source, sizeOf } from './read-pieces.js'
 import type { RepairState } from './repair-parts.js'
 import type { RepairContext, RepairedRows } from './repair-piece.js'
-import { allRows, forEachRow, isEmpty, only, rowsWhere } from './row-masks.js'
+import { allRows, firstRow, isEmpty, lastRow, only, rowsWhere } from './row-masks.js'
 
 /** Each node of a cluster keeps the condition of a removal in its metadata for a while. */
 const CONDITION_CHARACTERS_MAX = 4096
@@ -131,13 +131,8 @@ export async function rowsToCopy(
 export function changedRange(repaired: readonly Pick<RepairedRows, 'old' | 'changed'>[]): TimeRange | null {
   let range: TimeRange | null = null
   for (const { old, changed } of repaired) {
-    let [first, last] = [-1, -1]
-    forEachRow(changed, (row) => {
-      if (first < 0) first = row
-      last = row
-    })
-    if (first < 0) continue
-    const own = { startNs: old.timestamps[first], endNs: old.timestamps[last] + 1n }
+    if (isEmpty(changed)) continue
+    const own = { startNs: old.timestamps[firstRow(changed)], endNs: old.timestamps[lastRow(changed)] + 1n }
     range = rangeAround(range ?? own, own)
   }
   return range

@@ -31,8 +31,23 @@ export function rowsWhere(mask: Mask, isMeant: (row: number) => boolean): Mask {
 
 export function countOf(mask: Mask): number {
   let count = 0
-  forEachRow(mask, () => count++)
+  for (const word of mask) {
+    if (word === 0xffffffff) count += 32
+    else for (let bits = word; bits !== 0; bits &= bits - 1) count++
+  }
   return count
+}
+
+/** -1 for an empty mask. */
+export function firstRow(mask: Mask): number {
+  const word = mask.findIndex((bits) => bits !== 0)
+  return word < 0 ? -1 : 32 * word + 31 - Math.clz32(mask[word] & -mask[word])
+}
+
+/** -1 for an empty mask. */
+export function lastRow(mask: Mask): number {
+  const word = mask.findLastIndex((bits) => bits !== 0)
+  return word < 0 ? -1 : 32 * word + 31 - Math.clz32(mask[word])
 }
 
 export function isEmpty(mask: Mask): boolean {
@@ -74,4 +89,14 @@ export function only<Rows extends SeriesRows>(rows: Rows, mask: Mask): Rows {
 
 export function except<Rows extends SeriesRows>(rows: Rows, mask: Mask): Rows {
   return only(rows, without(allRows(rows.rowCount), mask))
+}
+
+/** A column without a bitmap is faster to write. */
+export function withoutFullMasks(rows: SeriesRows): SeriesRows {
+  const all = allRows(rows.rowCount)
+  const fields = rows.fields.map(({ name, column }) => ({
+    name,
+    column: countOf(withValue(all, column)) === rows.rowCount ? { ...column, validity: null } : column,
+  }))
+  return { ...rows, fields }
 }

@@ -29,7 +29,7 @@ import { findMatches, findRows, type PieceLength, readPieces, sizeOf } from './r
 import type { RepairParts, RepairState } from './repair-parts.js'
 import { applyActions, landRows, type RepairContext } from './repair-piece.js'
 import { RepairPlan } from './repair-plan.js'
-import { allRows, except, rowsWhere } from './row-masks.js'
+import { allRows, except, rowsWhere, withoutFullMasks } from './row-masks.js'
 import { Conflicts } from './settle-conflicts.js'
 
 /** In values. */
@@ -215,7 +215,7 @@ export class SliceRun {
       for (let size = 0; next < all.length && size < BATCH_SIZE; next++) {
         const rows = dropped.reduce((left, drop) => withoutDropped(left, target, drop), all[next])
         if (rows.fields.length === 0) continue
-        batch.push(rows)
+        batch.push(withoutFullMasks(rows))
         size += sizeOf(rows)
       }
       const { message } = batch.length === 0 ? { message: null } : await this.#parts.writeRows(target, batch, rules)
