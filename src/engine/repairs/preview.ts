@@ -39,9 +39,9 @@ export async function previewRepair(parts: RepairParts, context: RepairContext, 
   let byteCount = 0
   for (const unit of listUnits(state, plan, null)) {
     const sources = await openSources(context, { database: plan.database, retentionPolicy: plan.sourcePolicy }, unit)
-    const actions = actionsOf(context, sources)
     const range = await findMatches(context, sources, unit.range)
     if (range === null) continue
+    const actions = actionsOf(context, sources)
     for await (const piece of readPieces(context, sources, range)) {
       const repaired = await pass.add(piece, actions)
       const changed = changedRange(repaired)

@@ -5,10 +5,11 @@ import type { Expr, SelectStatement } from '../influxql/ast.js'
 import { hasCall } from '../influxql/walk-expr.js'
 import { hasCopies } from '../metadata/repair-changes.js'
 import type { Catalog, QueryRequest } from '../query/catalog.js'
+import { resolveSources } from '../query/plan/resolve-sources.js'
 
 /**
- * Returns the statement once for each shard group, so that each field keeps the type that it had there. Null for a statement that is no
- * plain copy from one repair.
+ * Returns the statement once for each measurement and shard group, so that each field keeps the type that it had there. Null for a
+ * statement that is no plain copy from one repair.
  */
 export function undoSelects(
   statement: SelectStatement,
@@ -24,11 +25,15 @@ export function undoSelects(
   const policy = source.retentionPolicy || request.retentionPolicy || catalog.database(database)!.defaultRetentionPolicy
   const groups = catalog.shardGroups(database, policy)
   if (groups.length === 0) return null
+  const tables = resolveSources([source], catalog, request).flat()
   const { shape: _, ...plain } = statement
-  return groups.map((group) => {
+  return groups.flatMap((group) => {
     const { startNs, endNs } = intersection(group, ALL_TIME)
     const bounds = and(timeTest('>=', startNs), timeTest('<=', endNs - 1n))
-    return { ...plain, condition: condition === null ? bounds : and({ kind: 'paren', expr: condition }, bounds) }
+    const inGroup = { ...plain, condition: condition === null ? bounds : and({ kind: 'paren', expr: condition }, bounds) }
+    return tables
+      .filter((table) => catalog.fieldTypes(table, group).size > 0)
+      .map(({ measurement }) => ({ ...inGroup, sources: [{ ...source, name: measurement, regex: null }] }))
   })
 }
 
