@@ -4,6 +4,7 @@ import type { Engine } from '../../engine/index.js'
 import { optional, type Reader, type Shape, snakeName } from '../documents/read-shape.js'
 import { clickhouseSection } from './clickhouse-section.js'
 import { continuousQuerySection } from './continuous-query-section.js'
+import { repairSection } from './repair-section.js'
 import type { Section } from './section.js'
 import { tierSection } from './tier-section.js'
 import { viewSection } from './view-section.js'
@@ -14,6 +15,7 @@ const BY_KEY = {
   tier: tierSection,
   failedContinuousQueries: continuousQuerySection,
   materializedViews: viewSection,
+  repairs: repairSection,
 }
 
 type ByKey = typeof BY_KEY
