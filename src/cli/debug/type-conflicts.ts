@@ -1,11 +1,14 @@
 /** Finds the fields that have different types in different shard groups, and the times of each type. Pure. */
 
 import type { DebugFieldType, DebugTable } from '../../client/documents/debug-documents.js'
+import { quoteIdent } from '../../engine/client.js'
 
 export interface TypeConflict extends DebugTable {
   readonly field: string
   /** Sorted by their first shard group. */
   readonly types: readonly { readonly type: string; readonly first: string; readonly last: string }[]
+  /** The statement that gives the field one type. */
+  readonly repair: string
 }
 
 export function findTypeConflicts(facts: readonly DebugFieldType[]): TypeConflict[] {
@@ -27,5 +30,15 @@ function toConflict(facts: readonly DebugFieldType[]): TypeConflict {
     if (span === undefined) spans.set(type, { type, first: start, last: end })
     else if (end > span.last) span.last = end
   }
-  return { database, retention_policy, measurement, field, types: [...spans.values()] }
+  const types = [...spans.values()]
+  const source = [database, retention_policy, measurement].map(quoteIdent).join('.')
+  const repair = `REPAIR ${source} CAST ${quoteIdent(field)} AS ${commonType(types)}`
+  return { database, retention_policy, measurement, field, types, repair }
+}
+
+/** A fraction converts to no integer. Otherwise the newest type is best, because the writers send it. */
+function commonType(types: TypeConflict['types']): string {
+  const newest = types.reduce((a, b) => (a.last > b.last ? a : b)).type
+  const isWhole = newest === 'integer' || newest === 'unsigned'
+  return isWhole && types.some(({ type }) => type === 'float') ? 'float' : newest
 }

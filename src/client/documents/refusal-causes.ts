@@ -8,7 +8,7 @@ export const REFUSAL_CAUSES = {
   privilege: 'grant the privilege: hyperbyte user grant NAME',
   database: 'correct the name in the client, or run hyperbyte db create NAME',
   policy: 'correct the name in the client, or run CREATE RETENTION POLICY',
-  type: 'send the type that the field has, or use another field name',
+  type: 'send the type that the field has, or change that type with REPAIR … CAST',
   retention: "check the client's clock and its precision parameter, or lengthen the retention policy",
   limit: 'raise the limit, or let the client ask for less',
   syntax: 'correct what the client sends',

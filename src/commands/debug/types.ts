@@ -12,7 +12,7 @@ import { listFlags } from '../../cli/output/list-table.js'
 export default class DebugTypes extends BaseCommand {
   static override summary = 'Find fields that have more than one type'
   static override description =
-    `A field has one type within a shard group, but may have another in the next. A query over both then sees only one of the types.
+    `A field has one type within a shard group, but may have another in the next. A query over both then sees only one of the types. The command prints the REPAIR that gives each such field one type.
 
 EXIT CODES
   0 every field has one type   4 server unreachable   5 not an admin   6 no such database   8 some have more
@@ -41,7 +41,11 @@ EXIT CODES
         ? '✓ every field has one type'
         : textColumns(['TABLE', 'FIELD', 'TYPE', 'FROM', 'TO'], rows, flags),
     )
-    if (conflicts.length > 0) process.exitCode = exitCode('mismatch')
+    if (conflicts.length > 0) {
+      const statements = conflicts.map(({ repair }) => `\n  ${repair}`).join('')
+      this.note(`\nto give each field one type, which its writers must then send:${statements}`)
+      process.exitCode = exitCode('mismatch')
+    }
     return { schema: 'hyperbyte.debug.types/1', conflicts }
   }
 }

@@ -73,10 +73,15 @@ export function refusingGroups(rows: readonly SeriesRows[], run: BucketRun, plac
 export function printRemedy(group: TimeRange, run: BucketRun, place: ViewPlace): string {
   const boundsOf = ({ startNs, endNs }: TimeRange): string[] => [startNs, endNs - 1n].map(formatTime)
   const range = bucketsStartingIn(group, place.view)
-  const raw = [...sourceTypes({ ...run, range }, place).values()]
-  if (raw.some(hasOutrankedType)) {
+  const mixed = [...sourceTypes({ ...run, range }, place)].find(([, types]) => hasOutrankedType(types))
+  if (mixed !== undefined) {
+    const [field, types] = [quoteIdent(mixed[0]), [...mixed[1]].join(' or ')]
+    const source = [place.database, place.view.sourcePolicy, run.measurement].map(quoteIdent).join('.')
     const between = boundsOf(range).join(' and ')
-    return `delete the raw points of one type between ${between}, or create the view again without this field`
+    return (
+      `give the raw field one type with REPAIR ${source} CAST ${field} AS ${types}, ` +
+      `or delete the raw points of one type between ${between}, or create the view again without this field`
+    )
   }
   const [from, to] = boundsOf(group)
   const statement = `DELETE FROM ${printTarget(run, place)} WHERE time >= '${from}' AND time <= '${to}'`

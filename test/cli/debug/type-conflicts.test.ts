@@ -18,6 +18,12 @@ test('fields with one type are fine; of others each type is named with its first
         { type: 'float', first: '2026-11-01T00:00:00Z', last: '2026-11-03T00:00:00Z' },
         { type: 'integer', first: '2026-11-03T00:00:00Z', last: '2026-11-04T00:00:00Z' },
       ],
+      repair: 'REPAIR d.autogen.m CAST v AS float',
     },
   ])
+})
+
+test('the repair takes the newest type, and quotes names', () => {
+  const [{ repair }] = findTypeConflicts([fact('a "b"', 'boolean', 3), fact('a "b"', 'string', 1)])
+  expect(repair).toBe('REPAIR d.autogen.m CAST "a \\"b\\"" AS boolean')
 })
