@@ -13,14 +13,22 @@ export const yesFlag = {
 export async function confirmDestruction(what: string, isAgreed: boolean): Promise<void> {
   if (isAgreed) return
   if (!isTerminal()) throw new OperationError(`would ${what}`, { exit: 'usage', hint: 'add --yes to do it' })
+  await askOnTerminal(what)
+}
+
+/** Asks on stdin and stderr. Returns when the user agrees, else throws. */
+export async function askOnTerminal(what: string): Promise<void> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
-    const answer = await askLine(terminal, `${what}? [y/N] `)
-    if (/^y(es)?$/i.test(answer.trim())) return
+    await requireYes(what, (question) => askLine(terminal, question))
   } finally {
     terminal.close()
   }
-  throw new OperationError('nothing was done', { exit: 'failed' })
+}
+
+export async function requireYes(what: string, ask: (question: string) => Promise<string>): Promise<void> {
+  const answer = await ask(`${what}? [y/N] `)
+  if (!/^y(es)?$/i.test(answer.trim())) throw new OperationError('nothing was done', { exit: 'failed' })
 }
 
 /** As `confirmDestruction`, but a script needs no `--yes`. */
@@ -28,6 +36,6 @@ export function confirmOnTerminal(what: string, isAgreed: boolean): Promise<void
   return confirmDestruction(what, isAgreed || !isTerminal())
 }
 
-function isTerminal(): boolean {
+export function isTerminal(): boolean {
   return process.stdin.isTTY === true && process.stderr.isTTY === true
 }

@@ -59,7 +59,9 @@ const TLS_FAILURES: ReadonlyMap<string, TlsFailure> = new Map([
 
 /** True when no byte of the request was sent, so that another host can be tried. */
 export function isNotConnected(error: unknown): boolean {
-  return NOT_CONNECTED.has(codeOf(error))
+  // An open connection also fails with EHOSTUNREACH, when its route goes.
+  const { syscall } = (error ?? {}) as NodeJS.ErrnoException
+  return NOT_CONNECTED.has(codeOf(error)) && syscall !== 'read' && syscall !== 'write'
 }
 
 /** True when the server has the request, and has not answered in time. */

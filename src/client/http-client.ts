@@ -63,6 +63,8 @@ export interface QueryCall {
   readonly isPretty: boolean
   /** Rows in one piece of the answer; absent or 0: the server's default. */
   readonly chunkRowCount?: number
+  /** The client waits for the answer without a time limit. */
+  readonly isUntimed?: boolean
   /** An abort ends the query, and reading the answer then fails. */
   readonly signal?: AbortSignal
 }
@@ -94,6 +96,7 @@ interface Call {
   readonly readAheadBytes?: number
   /** The server may need this long before it answers, so a shorter timeout is raised to this. */
   readonly timeoutMsMin?: number
+  readonly isUntimed?: boolean
 }
 
 export interface DocumentOptions {
@@ -384,10 +387,8 @@ export class HttpClient implements Target {
     return readConsistency === undefined ? {} : { consistency: readConsistency }
   }
 
-  async #query(
-    { text, isSql, database, retentionPolicy, epoch, paramsJson, isPretty, chunkRowCount = 0, signal }: QueryCall,
-    isChunked: boolean,
-  ): Promise<Answer> {
+  async #query(call: QueryCall, isChunked: boolean): Promise<Answer> {
+    const { text, isSql, database, retentionPolicy, epoch, paramsJson, isPretty, chunkRowCount = 0, signal } = call
     const search = new URLSearchParams(this.#consistency)
     if (database !== '') search.set('db', database)
     if (retentionPolicy !== '') search.set('rp', retentionPolicy)
@@ -404,6 +405,7 @@ export class HttpClient implements Target {
       search,
       headers: { 'content-type': 'application/x-www-form-urlencoded', accept: 'application/json' },
       body: form.toString(),
+      isUntimed: call.isUntimed === true,
       ...(signal && { signal }),
     })
     if (answer.statusCode === 200) return answer
@@ -492,6 +494,7 @@ export class HttpClient implements Target {
       ...(readAheadBytes !== undefined && { highWaterMark: readAheadBytes }),
       // 0 = no limit.
       ...(timeoutMsMin > this.#options.timeoutMs && this.#options.timeoutMs > 0 && { headersTimeout: timeoutMsMin }),
+      ...(call.isUntimed === true && { headersTimeout: 0, bodyTimeout: 0 }),
     })
   }
 }

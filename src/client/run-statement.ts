@@ -3,7 +3,7 @@
 import { ClientError } from './client-error.js'
 import { mergeAnswers } from './codec/merge-answers.js'
 import type { AnswerSeries, AnswerValue } from './query-answer.js'
-import type { Target } from './target.js'
+import type { QueryTarget } from './target.js'
 import { kindOfStatementError } from './translate-answer.js'
 
 export interface StatementOptions {
@@ -17,7 +17,7 @@ export interface StatementOptions {
 export type AnswerRow = Readonly<Record<string, AnswerValue>>
 
 export async function runStatement(
-  target: Target,
+  target: QueryTarget,
   text: string,
   { database = '', paramsJson = '', signal }: StatementOptions = {},
 ): Promise<readonly AnswerSeries[]> {

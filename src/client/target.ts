@@ -34,6 +34,9 @@ export interface Target {
   close(): Promise<void>
 }
 
+/** For code that only sends statements. */
+export type QueryTarget = Pick<Target, 'kind' | 'name' | 'query'>
+
 export interface ReadCall {
   /** A `SELECT` of fields only, with `GROUP BY *` or without tags, without aggregates and without an alias for `time`. */
   readonly text: string

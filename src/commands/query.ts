@@ -9,13 +9,15 @@ import { databaseFlags, queryConsistencyFlag, TIMEOUT_MS_DEFAULT } from '../cli/
 import { parseParams, parseSqlParams } from '../cli/flags/parse-param.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { type AnswerSink, FileSink, StdoutSink } from '../cli/query/answer-sink.js'
-import { printAnswer } from '../cli/query/print-answer.js'
+import { type PrintFormat, printAnswer } from '../cli/query/print-answer.js'
 import { RowLimit } from '../cli/query/row-limit.js'
 import { readWholeFile } from '../cli/read-input.js'
+import { consoleOfProcess, type RepairConsole, repairFlags } from '../cli/repair/repair-console.js'
+import { withRepairs } from '../cli/repair/with-repairs.js'
 import { ClientError } from '../client/client-error.js'
 import { isUnanswered } from '../client/connection-failure.js'
 import type { QueryCall } from '../client/http-client.js'
-import type { Target } from '../client/target.js'
+import type { QueryTarget, Target } from '../client/target.js'
 
 const FORMATS = ['table', 'vertical', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
 type Format = (typeof FORMATS)[number]
@@ -34,6 +36,7 @@ export default class Query extends BaseCommand {
   static override summary = 'Run InfluxQL statements, or SQL'
   static override description = `Prints one table for each series. Several statements are separated by semicolons.
 With --sql, runs one SELECT, SHOW TABLES or DESCRIBE in SQL, and prints one table.
+On a terminal, a REPAIR first shows its preview and asks. --timeout does not end a REPAIR.
 
 Other formats, for programs and files:
   csv      name, tags and columns; a new header when the columns change
@@ -57,6 +60,7 @@ EXIT CODES
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT max(*) FROM cpu GROUP BY time(1h), host' --format parquet --out cpu.parquet`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu WHERE time > now() - 1h' --format xlsx --out cpu.xlsx`,
     `<%= config.bin %> <%= command.id %> -d telegraf --sql -e 'SELECT host, max(usage_user) FROM cpu GROUP BY host ORDER BY 2 DESC LIMIT 5'`,
+    `<%= config.bin %> <%= command.id %> -d home -e 'REPAIR temp DELETE WHERE value > 95'`,
     `echo 'SHOW DATABASES' | <%= config.bin %> <%= command.id %> -`,
   ]
   static override args = {
@@ -66,10 +70,13 @@ EXIT CODES
     ...targetFlags,
     ...databaseFlags,
     ...queryConsistencyFlag,
+    ...repairFlags,
     execute: Flags.string({ char: 'e', helpValue: 'TEXT', summary: 'The statements; the same as the argument.' }),
     file: Flags.string({ char: 'f', helpValue: 'FILE', summary: 'Read the statements from a file.' }),
     sql: Flags.boolean({ summary: 'The statement is SQL, not InfluxQL. All formats but line and parquet work.' }),
-    explain: Flags.boolean({ summary: 'Show how the server would run a SELECT, and do not run it.' }),
+    explain: Flags.boolean({
+      summary: 'Show how the server would run a SELECT, or what a REPAIR would change, and do not run it.',
+    }),
     format: Flags.option({ options: FORMATS })({ default: 'table' as const, summary: 'Output format.' }),
     out: Flags.string({
       char: 'o',
@@ -119,8 +126,9 @@ EXIT CODES
     const isDefaultTimeout = metadata.flags['timeout']?.setFromDefault === true && flags.timeout === TIMEOUT_MS_DEFAULT
     const isCopy = !flags.sql && /\binto\b/i.test(call.text)
     const timeout = isDefaultTimeout && isCopy ? 0 : flags.timeout
+    const format = this.jsonEnabled() ? 'document' : flags.format
     const document = await withTarget({ ...flags, timeout }, (target) =>
-      this.#answer(target, call, { format: this.jsonEnabled() ? 'document' : flags.format, path, limit }),
+      this.#answer(target, call, { format, path, limit, console: consoleOfProcess(flags) }),
     ).catch((error) => {
       throw isCopy && isUnanswered(error) ? copyCutOff(error) : error
     })
@@ -133,14 +141,17 @@ EXIT CODES
     return document
   }
 
-  async #answer(target: Target, call: QueryCall, { format, path, limit }: AnswerPlace) {
+  async #answer(target: Target, call: QueryCall, { format, path, limit, console }: AnswerPlace) {
     if (format === 'parquet') {
       const { writeParquet } = await import('../cli/query/write-parquet.js')
       return await writeParquet(target, call, { path, limit })
     }
     const sink = path === null ? new StdoutSink() : await FileSink.open(path)
     try {
-      const document = await this.#print(target, call, format, { sink, limit })
+      const output = { sink, limit }
+      const document = await (format === 'line'
+        ? this.#lines(target, call, output)
+        : this.#print(withRepairs(target, console), call, format, output))
       await sink.finish()
       return document
     } finally {
@@ -148,8 +159,7 @@ EXIT CODES
     }
   }
 
-  async #print(target: Target, call: QueryCall, format: Exclude<AnswerPlace['format'], 'parquet'>, output: Output) {
-    if (format === 'line') return await this.#lines(target, call, output)
+  async #print(target: QueryTarget, call: QueryCall, format: PrintFormat | 'xlsx', output: Output) {
     if (format !== 'xlsx') return await printAnswer(target, call, { format, ...output })
     const { writeWorkbook } = await import('../cli/query/write-workbook.js')
     return await writeWorkbook(target, call, output)
@@ -174,6 +184,7 @@ interface AnswerPlace {
   /** Null for stdout. */
   readonly path: string | null
   readonly limit: RowLimit
+  readonly console: RepairConsole
 }
 
 interface OutputFlags {

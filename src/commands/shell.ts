@@ -7,6 +7,7 @@ import { parseDurationFlag } from '../cli/flags/parse-duration-flag.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { readWholeFile } from '../cli/read-input.js'
 import { askHidden } from '../cli/read-new-password.js'
+import { repairFlags } from '../cli/repair/repair-console.js'
 import { importForShell } from '../cli/shell/import-for-shell.js'
 import { CONSISTENCIES, FORMATS, PRECISIONS } from '../cli/shell/meta-command.js'
 import { type OpenShell, runShellOnTerminal, runShellScript, shellVersion } from '../cli/shell/open-shell.js'
@@ -21,7 +22,7 @@ export default class Shell extends BaseCommand {
   static override enableJsonFlag = false
   static override summary = 'Open a shell for InfluxQL and SQL'
   static override description =
-    `Takes the commands of the \`influx\` shell (use, insert, format, precision, …) and its flags with one dash. Type help in it to see them. Reads statements from stdin when stdin is not a terminal.
+    `Takes the commands of the \`influx\` shell (use, insert, format, precision, …) and its flags with one dash. Type help in it to see them. Reads statements from stdin when stdin is not a terminal. On a terminal, a REPAIR first shows its preview and asks.
 
 EXIT CODES
   0 done   1 a statement failed   2 a command of the shell is wrong   4 server unreachable   5 not allowed
@@ -36,6 +37,7 @@ EXIT CODES
   static override flags = {
     ...targetFlags,
     ...databaseFlags,
+    ...repairFlags,
     timeout: Flags.custom<number>({ parse: parseDurationFlag })({
       default: 0,
       defaultHelp: async () => 'none',
@@ -98,6 +100,7 @@ EXIT CODES
     const shell: OpenShell = {
       connection,
       version: this.config.version,
+      repairFlags: flags,
       settings: {
         ...SHELL_DEFAULTS,
         language: flags.sql ? 'sql' : 'influxql',

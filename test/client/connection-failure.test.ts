@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest'
 import { ClientError } from '../../src/client/client-error.js'
-import { isUnanswered, translateFailure } from '../../src/client/connection-failure.js'
+import { isNotConnected, isUnanswered, translateFailure } from '../../src/client/connection-failure.js'
+
+test('a request on a connection that has lost its route is not sent to another host', () => {
+  expect(isNotConnected({ code: 'EHOSTUNREACH', syscall: 'connect' })).toBe(true)
+  expect(isNotConnected({ code: 'EHOSTUNREACH', syscall: 'read' })).toBe(false)
+})
 
 test('only a timeout before the headers counts as unanswered', () => {
   expect(isUnanswered(translateFailure({ code: 'UND_ERR_HEADERS_TIMEOUT' }, 'db1'))).toBe(true)

@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { consoleOfProcess } from '../../src/cli/repair/repair-console.js'
 import { ShellSession } from '../../src/cli/shell/shell-session.js'
 import { SHELL_DEFAULTS } from '../../src/cli/shell/shell-settings.js'
 import { isComplete, splitScript } from '../../src/cli/shell/split-input.js'
@@ -80,7 +81,11 @@ test('a script of the shell switches between the languages', async () => {
     credentials: { kind: 'password', username: 'ada', password: 'pw' },
   })
   let printed = ''
-  const ports = { write: async (text: string) => Boolean((printed += text)), monotonicMs: () => 0 }
+  const ports = {
+    write: async (text: string) => Boolean((printed += text)),
+    monotonicMs: () => 0,
+    repairConsole: () => consoleOfProcess({ yes: true, quiet: true }),
+  }
   const session = new ShellSession(client, { ...SHELL_DEFAULTS, database: 'db', format: 'csv' }, 'ada', ports as never)
   const script =
     "language sql\nSELECT 'a\\' AS s,\nformat('{}', 1) AS f /* it's; */\n;\nlanguage influxql\nSELECT count(usage) FROM cpu"

@@ -7,7 +7,7 @@ import { ClientError } from '../../client/client-error.js'
 import { mergeAnswers } from '../../client/codec/merge-answers.js'
 import type { QueryCall } from '../../client/http-client.js'
 import type { AnswerResult } from '../../client/query-answer.js'
-import type { Target } from '../../client/target.js'
+import type { QueryTarget } from '../../client/target.js'
 import { maskFor } from '../../client/text/mask-controls.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { formulaWarning } from '../../operations/transfer/spreadsheet-cells.js'
@@ -35,7 +35,7 @@ const IS_SPACED = { table: true, vertical: true, csv: false, jsonl: false } as c
 /** By default a server sends pieces of this size. */
 const CHUNK_ROW_COUNT_MAX = 10_000
 
-export async function printAnswer(target: Target, call: QueryCall, { format, sink, limit }: AnswerOutput) {
+export async function printAnswer(target: QueryTarget, call: QueryCall, { format, sink, limit }: AnswerOutput) {
   if (format !== 'json' && format !== 'document') return await printSeries(target, call, { format, sink, limit })
   const document = await mergeAnswers(limit.cut(target.query(inPieces({ ...call, isPretty: false }, limit))))
   if (format === 'json') await sink.write(`${printGoJson(document, call.isPretty ? '    ' : '')}\n`)
@@ -55,7 +55,11 @@ interface SeriesOutput extends AnswerOutput {
   readonly format: AnswerFormat
 }
 
-async function printSeries(target: Target, call: QueryCall, { format, sink, limit }: SeriesOutput): Promise<undefined> {
+async function printSeries(
+  target: QueryTarget,
+  call: QueryCall,
+  { format, sink, limit }: SeriesOutput,
+): Promise<undefined> {
   let isFirst = true
   let formulaCount = 0
   try {
@@ -72,7 +76,7 @@ async function printSeries(target: Target, call: QueryCall, { format, sink, limi
 }
 
 /** Yields the series as they arrive, and prints the messages of the server. Throws at the end when a statement failed. */
-export async function* readSeries(target: Target, call: QueryCall, limit: RowLimit): AsyncGenerator<SeriesPiece> {
+export async function* readSeries(target: QueryTarget, call: QueryCall, limit: RowLimit): AsyncGenerator<SeriesPiece> {
   let failure: ClientError | null = null
   let isContinued = false
   let previousColumns: string | null = null

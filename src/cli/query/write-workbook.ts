@@ -5,7 +5,7 @@
 
 import type { QueryCall } from '../../client/http-client.js'
 import type { AnswerValue } from '../../client/query-answer.js'
-import type { Target } from '../../client/target.js'
+import type { QueryTarget } from '../../client/target.js'
 import { type Cell, cellWarnings } from '../../operations/transfer/spreadsheet-cells.js'
 import { Workbook } from '../../operations/transfer/workbook.js'
 import { talk } from '../talk/talk.js'
@@ -14,7 +14,11 @@ import { type AnswerOutput, readSeries } from './print-answer.js'
 /** Leaves out the zone, because a date in a spreadsheet has none: with `tz(…)` it shows the local time. */
 const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:Z|[+-]\d\d:\d\d)$/
 
-export async function writeWorkbook(target: Target, call: QueryCall, { sink, limit }: Omit<AnswerOutput, 'format'>) {
+export async function writeWorkbook(
+  target: QueryTarget,
+  call: QueryCall,
+  { sink, limit }: Omit<AnswerOutput, 'format'>,
+) {
   const counts = { textNumberCount: 0, cutTimeCount: 0 }
   const workbook = new Workbook(counts, 'query a shorter time range, or add GROUP BY time(…) or --max-rows')
   let sheetKey: string | null = null

@@ -52,6 +52,7 @@ const STATEMENT_WORDS = [
   'EXPLAIN',
   'GRANT',
   'KILL',
+  'REPAIR',
   'REVOKE',
   'SELECT',
   'SET',
@@ -69,6 +70,7 @@ const SHOW_WORDS = [
   'MEASUREMENT CARDINALITY',
   'MEASUREMENTS',
   'QUERIES',
+  'REPAIRS',
   'RETENTION POLICIES',
   'SERIES',
   'SERIES CARDINALITY',
@@ -159,7 +161,7 @@ function candidatesAfter(context: string, quote: string, measurement: string | n
   // The line may have several statements.
   const statement = context.slice(context.lastIndexOf(';') + 1).trim()
   if (statement === '') return { words: context === '' ? [...META_WORDS, ...STATEMENT_WORDS] : STATEMENT_WORDS }
-  return afterMetaWord(statement) ?? afterKeyword(statement, measurement)
+  return afterMetaWord(statement) ?? inRepair(statement, measurement) ?? afterKeyword(statement, measurement)
 }
 
 function afterMetaWord(statement: string): Candidates | null {
@@ -187,6 +189,30 @@ function afterMetaWord(statement: string): Candidates | null {
   }
 }
 
+const REPAIR_ACTIONS = ['CAST', 'DELETE', 'DROP', 'MOVE TO', 'RENAME', 'SET']
+const FIELD_TYPES = ['boolean', 'float', 'integer', 'string', 'unsigned']
+/** The source is names, quoted names and regular expressions, joined by dots. */
+const REPAIR = /^(?:EXPLAIN\s+)?REPAIR\b\s*((?:"(?:[^"\\]|\\.)*"|\/(?:[^/\\]|\\.)*\/|[\w.-])*)\s*(.*)$/is
+
+/** Null for other statements. */
+function inRepair(statement: string, measurement: string | null): Candidates | null {
+  const [, source, rest] = REPAIR.exec(statement) ?? []
+  if (source === undefined) return null
+  if (rest === '') return /(^|\.)$/.test(source) ? { sources: [{ kind: 'measurements' }] } : { words: REPAIR_ACTIONS }
+  const fields: NameSource = { kind: 'fields', measurement }
+  const names: NameSource[] = [{ kind: 'tags', measurement }, fields]
+  if (/\bON$/i.test(rest)) return { words: ['CONFLICT'] }
+  if (/\bON\s+CONFLICT$/i.test(rest)) return { words: ['KEEP', 'REPLACE'] }
+  if (/\b(WHERE|AND|OR)$/i.test(rest)) return { sources: names, words: ['time'] }
+  if (/\bWHERE\b/i.test(rest)) return { words: ['AND', 'ON CONFLICT', 'OR'] }
+  if (/^CAST$/i.test(rest)) return { sources: [fields] }
+  if (/^CAST\b/i.test(rest)) return { words: /\bAS$/i.test(rest) ? FIELD_TYPES : /\bAS\b/i.test(rest) ? [] : ['AS'] }
+  if (/^MOVE\s+TO$/i.test(rest)) return { sources: [{ kind: 'measurements' }] }
+  if (/^(DROP|SET|RENAME)$|(\bTO|[,=(+*/-])$/i.test(rest)) return { sources: names }
+  if (/^(MOVE|RENAME)\b/i.test(rest) && !/\bTO\b/i.test(rest)) return { words: ['TO'] }
+  return { words: ['ON CONFLICT', 'WHERE'] }
+}
+
 function afterKeyword(statement: string, measurement: string | null): Candidates {
   const fields: NameSource = { kind: 'fields', measurement }
   const tags: NameSource = { kind: 'tags', measurement }
@@ -196,8 +222,9 @@ function afterKeyword(statement: string, measurement: string | null): Candidates
   if (/\bGROUP\s+BY$/i.test(statement)) return { sources: [tags], words: ['time('] }
   if (/\bWITH\s+KEY\s*(=|IN\s*\()?$/i.test(statement)) return { sources: [tags] }
   if (/^SHOW$/i.test(statement)) return { words: SHOW_WORDS }
-  if (/^(CREATE|DROP|ALTER)$/i.test(statement)) return { words: OBJECT_WORDS }
-  if (/^EXPLAIN$/i.test(statement)) return { words: ['ANALYZE', 'SELECT'] }
+  if (/^DROP$/i.test(statement)) return { words: [...OBJECT_WORDS, 'REPAIR'] }
+  if (/^(CREATE|ALTER)$/i.test(statement)) return { words: OBJECT_WORDS }
+  if (/^EXPLAIN$/i.test(statement)) return { words: ['ANALYZE', 'REPAIR', 'SELECT'] }
   if (['WHERE', 'AND', 'OR'].includes(last)) return { sources: [tags, fields], words: ['time'] }
   const clause = /.*\b(SELECT|FROM|WHERE|GROUP\s+BY|ORDER\s+BY)\b/is
     .exec(statement)?.[1]
@@ -209,9 +236,9 @@ function afterKeyword(statement: string, measurement: string | null): Candidates
   return { words: CLAUSE_WORDS }
 }
 
-/** The first measurement after FROM. Null when there is none yet, or a regular expression. */
+/** The first measurement after FROM or REPAIR. Null when there is none yet, or a regular expression. */
 function measurementOf(text: string): string | null {
-  const from = /\bFROM\s+((?:"(?:[^"\\]|\\.)*"|[\w.-]+)(?:\.+(?:"(?:[^"\\]|\\.)*"|[\w-]+))*)/i.exec(text)
+  const from = /\b(?:FROM|REPAIR)\s+((?:"(?:[^"\\]|\\.)*"|[\w.-]+)(?:\.+(?:"(?:[^"\\]|\\.)*"|[\w-]+))*)/i.exec(text)
   if (from === null) return null
   const last = /(?:"((?:[^"\\]|\\.)*)"|([\w-]+))$/.exec(from[1])
   if (last === null) return null

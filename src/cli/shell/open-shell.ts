@@ -6,6 +6,7 @@ import { maskFor } from '../../client/text/mask-controls.js'
 import { OperationError } from '../failure/operation-error.js'
 import { toBaseUrl, toClientOptions } from '../flags/connection-flags.js'
 import type { TargetFlagValues } from '../open-target.js'
+import { consoleOfProcess, type RepairFlagValues } from '../repair/repair-console.js'
 import { HistoryFile, historyPath } from './history-file.js'
 import { writeAll } from './paged-output.js'
 import { InteractiveShell } from './run-interactive.js'
@@ -17,6 +18,7 @@ export interface OpenShell {
   readonly connection: TargetFlagValues
   readonly version: string
   readonly settings: ShellSettings
+  readonly repairFlags: RepairFlagValues
 }
 
 /** Resolves with the exit code when the user ends the session. */
@@ -38,6 +40,7 @@ export async function runShellOnTerminal(target: Target, shell: OpenShell): Prom
       username: await interactive.ask('username: ', false),
       password: await interactive.ask('password: ', true),
     }),
+    repairConsole: (signal) => interactive.repairConsole(signal, shell.repairFlags.yes),
     history: () => history.lines,
     monotonicMs,
   })
@@ -55,6 +58,7 @@ export async function runShellScript(target: Target, shell: OpenShell, inputs: r
         hint: 'give --username and --password-file',
       })
     },
+    repairConsole: () => consoleOfProcess(shell.repairFlags),
     history: () => [],
     monotonicMs: () => performance.now(),
   }

@@ -6,7 +6,9 @@
 import { createInterface, type Interface } from 'node:readline'
 import type { ReadStream, WriteStream } from 'node:tty'
 import { maskControls } from '../../client/text/mask-controls.js'
+import { requireYes } from '../confirm-destruction.js'
 import { describeFailure } from '../failure/describe-failure.js'
+import type { RepairConsole } from '../repair/repair-console.js'
 import { type AskNames, completeLine } from './complete-line.js'
 import { type HistoryFile, isSecret } from './history-file.js'
 import type { Language } from './meta-command.js'
@@ -41,6 +43,7 @@ export class InteractiveShell implements TerminalPorts {
   #pending: string[] = []
   #running: AbortController | null = null
   #isEndAsked = false
+  #isAsking = false
   #exitCode = 0
   #language: Language = 'influxql'
   #output: PagedOutput | null = null
@@ -94,6 +97,31 @@ export class InteractiveShell implements TerminalPorts {
     }
   }
 
+  /** Writes past the pager, which holds its text until the input has ended. */
+  repairConsole(signal: AbortSignal, isAgreed: boolean): RepairConsole {
+    return {
+      screen: this.#screen,
+      confirm: isAgreed ? null : (what) => requireYes(what, (question) => this.#askOnce(question, signal)),
+      warn: (line) => void this.#screen.write(maskControls(`${line}\n`)),
+      interruptible: (run) => run(signal),
+    }
+  }
+
+  /** Ctrl-C and Ctrl-D give an empty answer. The history does not keep the answer. */
+  async #askOnce(question: string, signal: AbortSignal): Promise<string> {
+    if (this.#isClosed || signal.aborted) return ''
+    this.#isAsking = true
+    try {
+      return await new Promise<string>((resolve) => {
+        this.#wake = () => resolve('')
+        signal.addEventListener('abort', this.#wake)
+        this.#readline.question(question, { signal }, resolve)
+      })
+    } finally {
+      this.#isAsking = false
+    }
+  }
+
   #listen(): void {
     this.#readline.on('line', (line) => {
       this.#lines.push(line)
@@ -104,7 +132,7 @@ export class InteractiveShell implements TerminalPorts {
       this.#wake()
     })
     this.#readline.on('history', (lines: string[]) => {
-      if (this.#screen.isMuted || isSecret(lines[0] ?? '')) lines.shift()
+      if (this.#screen.isMuted || this.#isAsking || isSecret(lines[0] ?? '')) lines.shift()
     })
     this.#readline.on('SIGINT', () => this.#interrupt())
   }

@@ -12,6 +12,8 @@ import type { Target } from '../../client/target.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { quoteName } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
+import type { RepairConsole } from '../repair/repair-console.js'
+import { withRepairs } from '../repair/with-repairs.js'
 import { openPrinter } from './format-results.js'
 import { CLEAR_HELP, type InsertPlace, type MetaCommand, parseMetaCommand } from './meta-command.js'
 import { renderSettings, SHELL_HELP, type ShellSettings } from './shell-settings.js'
@@ -22,6 +24,8 @@ export interface ShellPorts {
   /** Connects to another server, or to the same one as another user. */
   open(change: ConnectionChange): Promise<Target>
   askCredentials(): Promise<{ readonly username: string; readonly password: string }>
+  /** `signal`: that of the running input. */
+  repairConsole(signal: AbortSignal): RepairConsole
   history(): readonly string[]
   monotonicMs(): number
 }
@@ -156,7 +160,9 @@ export class ShellSession {
       chunkRowCount,
       signal,
     }
-    const answers = isChunked ? this.#target.query(call) : this.#wholeAnswer(call)
+    const { kind, name } = this.#target
+    const query = (each: QueryCall) => (isChunked ? this.#target.query(each) : this.#wholeAnswer(each))
+    const answers = withRepairs({ kind, name, query }, this.#ports.repairConsole(signal)).query(call)
     for await (const { results = [], error } of answers) {
       if (error !== undefined) throw toError(error)
       yield* results

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
+import { consoleOfProcess } from '../../../src/cli/repair/repair-console.js'
 import { ShellSession } from '../../../src/cli/shell/shell-session.js'
 import { SHELL_DEFAULTS } from '../../../src/cli/shell/shell-settings.js'
 import type { QueryCall, WriteCall } from '../../../src/client/http-client.js'
@@ -71,6 +72,7 @@ beforeEach(() => {
     },
     open: async () => second,
     askCredentials: async () => ({ username: 'ada', password: 'secret' }),
+    repairConsole: () => consoleOfProcess({ yes: true, quiet: true }),
     history: () => ['show databases', 'help'],
     monotonicMs: () => 0,
   })

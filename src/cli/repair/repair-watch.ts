@@ -1,0 +1,77 @@
+/**
+ * Follows the job of a REPAIR that has not answered yet, by SHOW REPAIRS. Only the answer has the job's id. But a database has at most
+ * one running repair, and a second one is refused at once.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { rowsOf, runStatement } from '../../client/run-statement.js'
+import type { QueryTarget } from '../../client/target.js'
+import { ProgressReporter, type ProgressStream } from '../progress/progress-reporter.js'
+
+const POLL_MS = 500
+/** After Ctrl-C the user waits for this question. */
+const LAST_POLL_MS_MAX = 2000
+
+interface RunningRepair {
+  readonly id: number
+  readonly pointCount: number
+  /** Why it waits; '' while it works. */
+  readonly error: string
+}
+
+export class RepairWatch {
+  readonly #target: QueryTarget
+  readonly #databases: readonly string[]
+
+  constructor(target: QueryTarget, databases: readonly string[]) {
+    this.#target = target
+    this.#databases = databases
+  }
+
+  /** Shows a bar until `answer` settles, and each new reason why the job waits. */
+  async showUntil<T>(answer: Promise<T>, stream: ProgressStream, total: number | null): Promise<T> {
+    const reporter = new ProgressReporter({ mode: 'bar', stream, nowMs: () => performance.now() })
+    const ending = new AbortController()
+    const polling = this.#poll(reporter, total, ending.signal)
+    try {
+      return await answer
+    } finally {
+      ending.abort()
+      await polling
+      reporter.finish()
+    }
+  }
+
+  /** Says what remains of the statement after the client has left it. */
+  async describeRest(): Promise<string> {
+    const running = await this.#find(AbortSignal.timeout(LAST_POLL_MS_MAX))
+    if (running === null) return 'a repair that has begun goes on; SHOW REPAIRS lists it, and DROP REPAIR ID stops it'
+    const fate = this.#target.kind === 'server' ? 'goes on' : 'goes on when a server opens this directory'
+    const stop = `DROP REPAIR ${running.id} stops it, and drops the copy for undoing it`
+    return `repair ${running.id} ${fate}; SHOW REPAIRS shows its progress\n${stop}`
+  }
+
+  async #poll(reporter: ProgressReporter, total: number | null, signal: AbortSignal): Promise<void> {
+    let lastError = ''
+    // The server checks all points before the job begins.
+    reporter.update({ phase: 'check', done: 0, total, unit: 'points', details: [] })
+    while (await sleep(POLL_MS, true, { signal }).catch(() => false)) {
+      const running = await this.#find(signal)
+      if (running === null) continue
+      const { id, pointCount, error } = running
+      if (error !== '' && error !== lastError) reporter.warn(`repair ${id} waits: ${error}`)
+      lastError = error
+      reporter.update({ phase: `repair ${id}`, done: pointCount, total, unit: 'points', details: [] })
+    }
+  }
+
+  /** Null also when the server does not tell. The statement's own request reports the server's troubles. */
+  async #find(signal: AbortSignal): Promise<RunningRepair | null> {
+    const series = await runStatement(this.#target, 'SHOW REPAIRS', { signal }).catch(() => [])
+    const row = rowsOf(series).find(
+      ({ state, database }) => state === 'running' && this.#databases.includes(String(database)),
+    )
+    if (row === undefined) return null
+    return { id: Number(row['id']), pointCount: Number(row['points']), error: String(row['last_error'] ?? '') }
+  }
+}

@@ -1,0 +1,62 @@
+/** Runs a text that may have repairs: preview, question, statement with progress. When the client leaves early, it says what goes on. */
+
+import { ClientError } from '../../client/client-error.js'
+import { mergeAnswers } from '../../client/codec/merge-answers.js'
+import { isNotConnected } from '../../client/connection-failure.js'
+import type { QueryCall } from '../../client/http-client.js'
+import type { QueryAnswer } from '../../client/query-answer.js'
+import type { QueryTarget } from '../../client/target.js'
+import { parseBindParams } from '../../daemon/http/parse-bind-params.js'
+import { HyperbyteError, parseQuery, type Statement } from '../../engine/index.js'
+import type { RepairConsole } from './repair-console.js'
+import { RepairWatch } from './repair-watch.js'
+import { showPreviews } from './show-previews.js'
+
+export async function* runRepairs(
+  target: QueryTarget,
+  given: QueryCall,
+  console: RepairConsole,
+): AsyncGenerator<QueryAnswer> {
+  const statements = statementsOf(given)
+  const call = { ...given, isUntimed: statements.some(({ kind }) => kind === 'repair' || kind === 'drop-repair') }
+  const repairs = statements.filter((each) => each.kind === 'repair').filter(({ isPreview }) => !isPreview)
+  if (repairs.length === 0) return yield* target.query(call)
+  const expectedCount = await showPreviews(target, call, statements, console)
+  await console.confirm?.(statements.length === 1 ? 'run this repair' : `run these ${statements.length} statements`)
+  const databases = repairs.map(({ source }) => source.database || call.database)
+  const watch = new RepairWatch(target, databases)
+  yield await console.interruptible(async (signal) => {
+    try {
+      const pending = mergeAnswers(target.query({ ...call, signal }))
+      const answer = await (console.screen === null ? pending : watch.showUntil(pending, console.screen, expectedCount))
+      // A directory reports an abort as the error of the statement.
+      signal.throwIfAborted()
+      return answer
+    } catch (error) {
+      if (signal.aborted) console.warn(await watch.describeRest())
+      throw isCutOff(error) ? withWarning(error) : error
+    }
+  })
+}
+
+/** None for a text with a syntax error, which the server reports. */
+function statementsOf({ text, paramsJson }: QueryCall): readonly Statement[] {
+  try {
+    return parseQuery(text, parseBindParams(paramsJson))
+  } catch (error) {
+    if (error instanceof HyperbyteError && error.code === 'invalid') return []
+    throw error
+  }
+}
+
+/** The server may have the statement, and the client has no result. 502 and 504 come from a load balancer. */
+function isCutOff(error: unknown): error is ClientError {
+  if (!(error instanceof ClientError)) return false
+  if (error.status !== null) return error.status === 502 || error.status === 504
+  return error.kind === 'unreachable' && !isNotConnected(error.cause)
+}
+
+function withWarning({ kind, message, host, cause }: ClientError): ClientError {
+  const hint = 'the repair may go on, also after a restart; look at SHOW REPAIRS before you send it again'
+  return new ClientError(kind, message, { hint, cause, ...(host !== null && { host }) })
+}

@@ -1,0 +1,67 @@
+/** Runs EXPLAIN REPAIR for each repair of a text, and shows the results. All of them see the points as they are before the text runs. */
+
+import { ClientError } from '../../client/client-error.js'
+import { mergeAnswers } from '../../client/codec/merge-answers.js'
+import type { QueryCall } from '../../client/http-client.js'
+import { rowsOf } from '../../client/run-statement.js'
+import type { QueryTarget } from '../../client/target.js'
+import { maskControls } from '../../client/text/mask-controls.js'
+import { kindOfStatementError } from '../../client/translate-answer.js'
+import { printStatement, type Statement } from '../../engine/index.js'
+import { OperationError } from '../failure/operation-error.js'
+import { type Preview, renderPreview } from './render-preview.js'
+import type { RepairConsole } from './repair-console.js'
+
+type Repair = Extract<Statement, { kind: 'repair' }>
+
+/**
+ * Returns the number of points that will change; null when it is unknown, or the text has several statements. Throws when the server
+ * would refuse the first statement. A later one may need the earlier ones, so its refusal is only shown.
+ */
+export async function showPreviews(
+  target: QueryTarget,
+  call: QueryCall,
+  statements: readonly Statement[],
+  { screen }: RepairConsole,
+): Promise<number | null> {
+  if (screen === null) return null
+  const show = (text: string) => screen.write(maskControls(`${text}\n`))
+  let pointCount: number | null = null
+  for (const [index, repair] of statements.entries()) {
+    if (repair.kind !== 'repair' || repair.isPreview) continue
+    show(`Preview of ${printStatement(repair)}${index === 0 ? '' : ', before the earlier statements have run'}`)
+    const preview = await askPreview(target, call, repair)
+    if ('error' in preview) {
+      // Unlike its preview, the repair has no time limit by default.
+      const isTimeout = preview.error.includes('query-timeout limit exceeded')
+      if (index === 0 && !isTimeout) throw new ClientError(kindOfStatementError(preview.error), preview.error)
+      show(`warning: there is no preview: ${preview.error}`)
+      continue
+    }
+    show(renderPreview(preview))
+    if (index === 0 && preview.conflictCount > 0 && repair.onConflict === null) throw conflictsRefusal()
+    pointCount = preview.pointCount
+  }
+  return statements.length === 1 ? pointCount : null
+}
+
+async function askPreview(target: QueryTarget, call: QueryCall, repair: Repair): Promise<Preview | { error: string }> {
+  const text = printStatement({ ...repair, isPreview: true })
+  const answer = await mergeAnswers(target.query({ ...call, text, paramsJson: '' }))
+  const [{ series = [], messages = [], error = answer.error } = {}] = answer.results ?? []
+  if (error !== undefined) return { error }
+  const [counts] = rowsOf(series, 'repair')
+  return {
+    pointCount: Number(counts['points']),
+    conflictCount: Number(counts['conflicts']),
+    sample: rowsOf(series, 'sample').map(({ before, after }) => ({ before: `${before}`, after: `${after ?? ''}` })),
+    warnings: messages.map((message) => message.text),
+  }
+}
+
+function conflictsRefusal(): OperationError {
+  return new OperationError('different values would land on the same series, time and field; nothing was done', {
+    exit: 'failed',
+    hint: 'add ON CONFLICT KEEP to keep the values that are there, or ON CONFLICT REPLACE to take the moved ones',
+  })
+}

@@ -1,0 +1,21 @@
+/**
+ * Wraps the queries of `query` and `shell`. A text with a REPAIR gets a preview, a question and progress, if the console has them.
+ * The text then goes to the server once and unchanged, and no timeout of the client ends it. Other texts pass through.
+ */
+
+import type { QueryCall } from '../../client/http-client.js'
+import type { QueryTarget } from '../../client/target.js'
+import type { RepairConsole } from './repair-console.js'
+
+export function withRepairs(target: QueryTarget, console: RepairConsole): QueryTarget {
+  return {
+    kind: target.kind,
+    name: target.name,
+    async *query(call: QueryCall) {
+      // Only such a text is worth loading the parser.
+      if (call.isSql === true || !/\brepair\b/i.test(call.text)) return yield* target.query(call)
+      const { runRepairs } = await import('./run-repairs.js')
+      yield* runRepairs(target, call, console)
+    },
+  }
+}
