@@ -70,7 +70,7 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
     for (let statementId = 0; statementId < statements.length; statementId++) {
       const statement = statements[statementId]
       const record = query.measure(() => printStatement(statement))
-      const isExempt = limits.isIntoExempt === true && isCopy(statement)
+      const isExempt = limits.isIntoExempt === true && (isInto(statement) || statement.kind === 'repair')
       if (isExempt) query.limit(0)
       const ownWarnings: string[] = []
       const error =

@@ -9,10 +9,10 @@ import type { RepairCursor, SliceCopy } from '../metadata/repair.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { actionsOf, CheckPass } from './check-pass.js'
 import type { Unit } from './list-units.js'
-import { type PieceLength, readPieces, type Source, sizeOf } from './read-pieces.js'
+import { type Piece, type PieceLength, readPieces, type Source, type SourceRows, sizeOf } from './read-pieces.js'
 import type { RepairState } from './repair-parts.js'
 import type { RepairContext, RepairedRows } from './repair-piece.js'
-import { allRows, firstRow, isEmpty, lastRow, only, rowsWhere } from './row-masks.js'
+import { allRows, firstRow, isEmpty, lastRow, type Mask, only, rowsWhere } from './row-masks.js'
 
 /** Each node of a cluster keeps the condition of a removal in its metadata for a while. */
 const CONDITION_CHARACTERS_MAX = 4096
@@ -33,6 +33,8 @@ export interface CopiedSlice {
   readonly cursor: RepairCursor
   /** Null when no point changes. */
   readonly copy: Omit<SliceCopy, 'stampNs'> | null
+  /** The copied rows, if they are one piece. */
+  readonly piece: Piece | null
   readonly rowCount: number
 }
 
@@ -48,6 +50,7 @@ export async function copySlice(
   let box: Pick<Box, 'range' | 'removals'> = { range: null, removals: [] }
   let doneNs = unit.range.startNs
   let rowCount = 0
+  let copied: Piece | null = null
   if (unit.isWhole) await order.clear(unit.range)
   for await (const piece of readPieces(context, sources, range, order.length)) {
     const repaired = await pass.add(piece, actions)
@@ -57,6 +60,7 @@ export async function copySlice(
       await checkRoom(state, 2 * 8 * rows.reduce((sum, each) => sum + sizeOf(each), 0))
       if (!unit.isWhole) await order.clear(own.range)
       await order.write(rows)
+      copied = box.range === null ? { range: own.range, rows } : null
       box = { removals: own.removals, range: rangeAround(box.range ?? own.range, own.range) }
     }
     rowCount += piece.rows.reduce((sum, each) => sum + each.rowCount, 0)
@@ -65,7 +69,7 @@ export async function copySlice(
     break
   }
   const cursor = { groupStartNs: unit.group.startNs, measurement: unit.name, endNs: doneNs }
-  if (box.range === null && !unit.isWhole) return { cursor, copy: null, rowCount }
+  if (box.range === null && !unit.isWhole) return { cursor, copy: null, piece: null, rowCount }
   const copy = {
     range: box.range ?? { startNs: range.startNs, endNs: range.startNs },
     sources: sources.map(({ table, types }) => ({
@@ -77,14 +81,14 @@ export async function copySlice(
     conflictCount: pass.conflicts.count,
     cursor,
   }
-  return { cursor, copy, rowCount }
+  return { cursor, copy, piece: copied, rowCount }
 }
 
 /** What a piece adds to the copy, and what has to be deleted before its result is written. */
 interface Box {
   /** Null when there are no rows. */
   readonly range: TimeRange | null
-  readonly rows: readonly SeriesRows[]
+  readonly rows: readonly SourceRows[]
   readonly removals: readonly RemovedRows[]
 }
 
@@ -102,9 +106,9 @@ export async function rowsToCopy(
   const range = changedRange(repaired)
   const changing = repaired.filter(({ changed }) => !isEmpty(changed))
   if (range === null || context.plan.isInPlace) {
-    return { range, rows: changing.map(({ old, changed }) => only(old, changed)), removals: [] }
+    return { range, rows: changing.map(({ old, changed }) => narrow(old, changed)), removals: [] }
   }
-  const rows: SeriesRows[] = []
+  const rows: SourceRows[] = []
   const removals: RemovedRows[] = []
   for (const source of sources) {
     const isOwn = ({ old }: RepairedRows): boolean => old.measurement === source.table.measurement
@@ -115,17 +119,15 @@ export async function rowsToCopy(
     for (const { old } of repaired.filter(isOwn)) {
       if (listed !== null && !series.has(old.ordinal)) continue
       const isAllIn = isInside(range, old.timestamps[0]) && isInside(range, old.timestamps[old.rowCount - 1])
-      rows.push(
-        isAllIn
-          ? old
-          : only(
-              old,
-              rowsWhere(allRows(old.rowCount), (row) => isInside(range, old.timestamps[row])),
-            ),
-      )
+      const isIn = (row: number): boolean => isInside(range, old.timestamps[row])
+      rows.push(isAllIn ? old : narrow(old, rowsWhere(allRows(old.rowCount), isIn)))
     }
   }
   return { range, rows, removals }
+}
+
+function narrow(rows: SourceRows, mask: Mask): SourceRows {
+  return { ...only(rows, mask), matches: rows.matches.map((bits, word) => bits & mask[word]) }
 }
 
 export function changedRange(repaired: readonly Pick<RepairedRows, 'old' | 'changed'>[]): TimeRange | null {

@@ -25,7 +25,7 @@ import type { PointOrder } from '../write/write-request.js'
 import { compileAction } from './actions.js'
 import { checkRoom, copySlice } from './copy-slice.js'
 import { listUnits, openSources, type Unit } from './list-units.js'
-import { findMatches, findRows, type PieceLength, readPieces, sizeOf } from './read-pieces.js'
+import { findMatches, findRows, type Piece, type PieceLength, readPieces, sizeOf } from './read-pieces.js'
 import type { RepairParts, RepairState } from './repair-parts.js'
 import { applyActions, landRows, type RepairContext } from './repair-piece.js'
 import { RepairPlan } from './repair-plan.js'
@@ -76,8 +76,8 @@ export class SliceRun {
       const next = stop === null ? await this.#findSlice() : null
       if (next === null) return await this.#advance({ kind: 'end', timeNs: this.#parts.state.options.nowNs() })
       await this.#lock(next.unit)
-      const copy = await this.#copy(next.unit, next.range)
-      if (copy !== null) await this.#finish(copy)
+      const copied = await this.#copy(next.unit, next.range)
+      if (copied !== null) await this.#finish(copied.copy, copied.piece)
     })
   }
 
@@ -85,7 +85,7 @@ export class SliceRun {
     await checkRoom(this.#parts.state, 0)
     await this.#advance({ kind: 'lock', runId: this.#attempt.runId, regions: [] })
     await this.#parts.state.options.agreement?.catchUp('confirmed-rows', PURPOSE)
-    await this.#finish(copy)
+    await this.#finish(copy, null)
   }
 
   async #findSlice(): Promise<{ unit: Unit; range: TimeRange } | null> {
@@ -135,7 +135,7 @@ export class SliceRun {
   }
 
   /** Returns null when no point changes. Then the slice is done. */
-  async #copy(unit: Unit, found: TimeRange): Promise<SliceCopy | null> {
+  async #copy(unit: Unit, found: TimeRange): Promise<{ copy: SliceCopy; piece: Piece | null } | null> {
     const { state, makeDurable } = this.#parts
     const { runId, lengthOf } = this.#attempt
     const { regions } = this.#slice
@@ -144,7 +144,7 @@ export class SliceRun {
     try {
       const sources = await openSources(this.#context, this.#source, unit)
       const range = unit.isWhole ? await findRows(this.#context, sources, found) : found
-      const { cursor, copy, rowCount } = await copySlice(this.#context, {
+      const { cursor, copy, piece, rowCount } = await copySlice(this.#context, {
         unit,
         sources,
         range: range ?? { startNs: found.startNs, endNs: found.startNs },
@@ -160,7 +160,7 @@ export class SliceRun {
       await makeDurable()
       const recorded = { ...copy, stampNs: state.mark().timeNs }
       await this.#advance({ kind: 'copy', runId, copy: recorded })
-      return recorded
+      return { copy: recorded, piece }
     } finally {
       leave()
     }
@@ -173,21 +173,18 @@ export class SliceRun {
     }
   }
 
-  async #finish({ range, sources, removals, stampNs, cursor }: SliceCopy): Promise<void> {
+  /** `inMemory`: the rows of the copy, which then need not be read again. */
+  async #finish({ range, sources, removals, stampNs, cursor }: SliceCopy, inMemory: Piece | null): Promise<void> {
     const context = this.#context
     const { state, plan } = context
     for (const rows of removals) await this.#remove(rows)
     const actions = new Map(sources.map(({ measurement, types }) => [measurement, compileAction(plan, new Map(types))]))
-    const copied = await openSources(context, this.#copies, { measurements: [...actions.keys()], range })
+    const openCopy = () => openSources(context, this.#copies, { measurements: [...actions.keys()], range })
     const mark = () => ({ timeNs: stampNs, agreedIndex: BigInt(state.appliedIndex) })
     const rules = state.options.agreement === undefined ? AS_REPAIR : { ...AS_REPAIR, mark }
-    for await (const piece of readPieces(context, copied, range)) {
-      const { kept, moved } = await landRows(
-        context,
-        piece,
-        await applyActions(context, piece, actions),
-        new Conflicts(),
-      )
+    for await (const piece of inMemory ? [inMemory] : readPieces(context, await openCopy(), range)) {
+      const repaired = await applyActions(context, piece, actions)
+      const { kept, moved } = await landRows(context, piece, repaired, new Conflicts())
       await this.#write(this.#source, kept, rules)
       await this.#write({ database: plan.database, retentionPolicy: plan.targetPolicy }, moved, rules)
     }

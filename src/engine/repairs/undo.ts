@@ -30,7 +30,10 @@ export function undoSelects(
   return groups.flatMap((group) => {
     const { startNs, endNs } = intersection(group, ALL_TIME)
     const bounds = and(timeTest('>=', startNs), timeTest('<=', endNs - 1n))
-    const inGroup = { ...plain, condition: condition === null ? bounds : and({ kind: 'paren', expr: condition }, bounds) }
+    const inGroup = {
+      ...plain,
+      condition: condition === null ? bounds : and({ kind: 'paren', expr: condition }, bounds),
+    }
     return tables
       .filter((table) => catalog.fieldTypes(table, group).size > 0)
       .map(({ measurement }) => ({ ...inGroup, sources: [{ ...source, name: measurement, regex: null }] }))
