@@ -61,6 +61,8 @@ test('only a DELETE that names a policy frees field types, and only in whole sha
   await db.write(`cpu v=1.5 ${day(10)}`)
   await expect(db.write(`cpu v=1.5 ${day(3)}`)).rejects.toThrow('field type conflict')
   await expect(db.write(`mem v=1.5 ${day(10)}`)).rejects.toThrow('field type conflict')
+  await db.ask('DELETE FROM autogen.mem')
+  await db.write(`mem v=1.5 ${day(10)}`)
   await db.engine.flush()
   expect(await db.ask('SELECT v FROM cpu')).toEqual([`cpu | time=${day(10)} v=1.5`])
 })

@@ -81,8 +81,15 @@ function requestOf(statement: DeletionStatement, context: DeletionContext): Dele
     throw new HyperbyteError('invalid', "DROP SERIES doesn't support time in WHERE clause")
   }
   const { condition, bounds } = splitTime(statement.condition, { nowNs, localToUtc: null })
-  const names = measurementsMeant(catalog.seriesIndex(database.name).measurements(), statement.sources)
   const retentionPolicy = policyMeant(database, statement.sources)
+  // A measurement without series may still have field types, and a DELETE that names its policy frees them.
+  const isFreeing = retentionPolicy !== '' && condition === null
+  const named = statement.sources.flatMap((each) =>
+    isFreeing && each.kind === 'measurement' && each.regex === null ? each.name : [],
+  )
+  const names = [
+    ...new Set([...measurementsMeant(catalog.seriesIndex(database.name).measurements(), statement.sources), ...named]),
+  ]
   return { catalog, database, retentionPolicy, names, condition, range: rangeOf(bounds) }
 }
 
