@@ -25,6 +25,11 @@ export interface ChangeFilter {
   readonly measurement: string
 }
 
+interface Filter extends ChangeFilter {
+  /** A database that does not count among all; '' = none. */
+  readonly skipped: string
+}
+
 export interface Piece {
   /** The items of the record that come before this piece. */
   readonly itemCount: number
@@ -34,7 +39,7 @@ export interface Piece {
 }
 
 export interface PrintRequest {
-  readonly filter: ChangeFilter
+  readonly filter: Filter
   /** So many items are left out. */
   readonly itemCount: number
   /** May replace the logged values of some rows. */
@@ -120,7 +125,8 @@ function removedBy(record: RemovalRecord): RemovedRows | null {
 }
 
 /** The part of the rows that passes the filter; null = none. */
-function narrow(rows: RemovedRows, filter: ChangeFilter): RemovedRows | null {
+function narrow(rows: RemovedRows, filter: Filter): RemovedRows | null {
+  if (filter.database === '' && rows.database === filter.skipped) return null
   const names = ['database', 'retentionPolicy', 'measurement'] as const
   if (names.some((name) => rows[name] !== '' && filter[name] !== '' && rows[name] !== filter[name])) return null
   const retentionPolicy = rows.retentionPolicy || filter.retentionPolicy

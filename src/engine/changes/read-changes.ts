@@ -6,6 +6,8 @@
 import { setImmediate } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
+import { COPIES_DATABASE } from '../metadata/repair.js'
+import { hasCopies } from '../metadata/repair-changes.js'
 import type { WalSnapshot } from '../wal/wal.js'
 import { readRecordHead } from '../wal/wal-record.js'
 import { printHeader } from './change-header.js'
@@ -103,13 +105,16 @@ async function readPage(state: FeedState, from: Position, request: ChangesReques
   }
   const snapshot = wal.snapshot()
   try {
+    // The repairs of a server that follows this feed need that name.
+    const isOfUser = state.database(COPIES_DATABASE) !== undefined && !hasCopies(state.meta, COPIES_DATABASE)
+    const filter = { ...request, skipped: isOfUser ? '' : COPIES_DATABASE }
     for await (const { sequence, bytes } of goodRecords(snapshot, from.sequence, end)) {
       if (bytes === null || sequence !== next.sequence + 1n) {
         // The consumer gets the changes before the gap first.
         if (next.sequence === from.sequence) feed.noteGap(sequence - 1n)
         break
       }
-      for await (const piece of printRecord(bytes, { filter: request, itemCount: next.itemCount, correct })) {
+      for await (const piece of printRecord(bytes, { filter, itemCount: next.itemCount, correct })) {
         next = { ...next, itemCount: piece.itemCount }
         if (byteCount >= request.byteCountMax) return page()
         pieces.push(Buffer.from(printHeader(printPosition(next), piece.change) + piece.lines))

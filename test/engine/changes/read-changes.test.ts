@@ -49,6 +49,17 @@ test('filters narrow points and drops, and the position advances when they leave
   await expect(read({ database: 'typo' })).rejects.toThrow('database not found: typo')
 })
 
+test('a repair is a delete and a write, and only a feed of that database has its copy', async () => {
+  const { now: source } = await openSource()
+  await source.write('m v=900,w=1 1')
+  const { next } = await readFeed(source.engine, 'now')
+  await source.ask('REPAIR m DROP v WHERE v > 95')
+  expect((await readFeed(source.engine, next, { database: '_repairs' })).lines).toContain('m v=900,w=1 1')
+  await source.ask('DROP REPAIR 1')
+  const { lines } = await readFeed(source.engine, next, { database: '' })
+  expect(lines).toEqual([expect.stringMatching(/^# db=db rp=autogen delete /), '# db=db rp=autogen', 'm w=1 1'])
+})
+
 test('a large record and a delete of many series come in bounded pages, each item once', async () => {
   const { now: source } = await openSource()
   const lines = Array.from({ length: 12_000 }, (_, i) => `m${i % 2},host=${i % 900} v=${i} ${i}`)
