@@ -54,6 +54,25 @@ export class DataCluster {
     this.#options.tell?.(`${(this.time.nowMs / 1000).toFixed(3)} s  ${line}${fields ? ` ${printJson(fields)}` : ''}`)
   }
 
+  /** Begins `act` in the node's process, if that is there. Calls `onEnd` when it has succeeded. */
+  use(node: DataNode, what: string, act: (node: DataNode) => Promise<unknown>, onEnd = (): void => {}): void {
+    const { running } = node
+    if (running === null) return
+    this.tell(`${node.address} begins ${what}`)
+    running.process.run(() => {
+      act(node).then(
+        () => {
+          this.tell(`${node.address} has done ${what}`)
+          onEnd()
+        },
+        (error) => {
+          this.tell(`${node.address} answers: ${error.message}`)
+          if (error instanceof TypeError) this.judge.sawFault(`${what} has a bug: ${error.stack}`)
+        },
+      )
+    })
+  }
+
   /** Starts a node with an empty disk and the new version. */
   join(address = `node${this.nodes.length + 1}`): DataNode {
     return this.#add(address, NO_CLUSTER)

@@ -59,8 +59,9 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
     }
   }
 
-  cause(dice: Dice): void {
-    this[dice.pick(this.#kinds)](dice.pick(this.#cluster.alive), dice)
+  /** Without `node`, it hits any. */
+  cause(dice: Dice, node?: DataNode): void {
+    this[dice.pick(this.#kinds)](node ?? dice.pick(this.#cluster.alive), dice)
   }
 
   crash(node: DataNode, dice: Dice): void {

@@ -76,9 +76,17 @@ export class DataJudge implements History {
     const isRepeated = (): boolean =>
       values.every((value) => this.values.some((each) => each.value === value.value && each.stamp === timeNs))
     if (timeNs! > (this.#stamps.get(origin) ?? 0n)) this.#stamps.set(origin, timeNs!)
-    else if (!isRepeated()) this.sawFault(`record ${sequence} of node ${origin} is not above the stamps before it`)
+    else if (!isRepeated() && !this.#isOfSlice(timeNs!))
+      this.sawFault(`record ${sequence} of node ${origin} is not above the stamps before it`)
     this.#records.push({ origin, sequence, storedMs, values })
     this.values.push(...values.map((value) => ({ storedMs, ...value })))
+  }
+
+  /** The result of a repair's slice has the stamp of its copy, whichever leader writes it. */
+  #isOfSlice(stampNs: bigint): boolean {
+    return [...this.changes.values()].some(
+      (each) => each.kind === 'advance-repair' && each.step.kind === 'copy' && each.step.copy.stampNs === stampNs,
+    )
   }
 
   sawChange(command: MetaCommand, index: number): void {

@@ -21,6 +21,7 @@ import type {
   EngineLog,
   EngineOptions,
   MetaCommand,
+  QueryNeeds,
   Replica,
 } from '../../src/engine/index.js'
 import { loadState } from '../../src/engine/load-state.js'
@@ -31,6 +32,8 @@ import type { Catalog } from '../../src/engine/query/catalog.js'
 import { DiskRecovery } from '../../src/engine/recovery/disk-recovery.js'
 import type { PendingRemovals } from '../../src/engine/recovery/pending-removal.js'
 import type { FileEntry } from '../../src/engine/registry/file-entry.js'
+import type { RepairStatements } from '../../src/engine/repairs/repair-statements.js'
+import { SliceLocks } from '../../src/engine/repairs/slice-locks.js'
 import { replayLog } from '../../src/engine/replay-wal.js'
 import { LateWrites } from '../../src/engine/replica/late-writes.js'
 import { RowDeletions } from '../../src/engine/row-deletions.js'
@@ -52,9 +55,10 @@ import { type ModelFile, ModelStorage } from './model-storage.js'
 import { type LogDisk, ModelWal } from './model-wal.js'
 import type { StampedValue } from './newest-values.js'
 import { type Listener, type NodeNetwork, SimulatedClient } from './node-network.js'
+import { startRepairs } from './node-repairs.js'
 import { SimulatedProcess } from './processes.js'
 import { RaftDisk } from './raft-disk.js'
-import { runStatement } from './run-statement.js'
+import { runStatement, type ShownValue } from './run-statement.js'
 import type { VirtualTime } from './virtual-time.js'
 import { WatchedReplica } from './watched-replica.js'
 
@@ -86,6 +90,8 @@ export interface NodeSettings {
   /** Of the wall clock; absent: 1. */
   readonly clockSpeed?: number
   readonly staleMsMax?: number
+  /** Absent: the node runs no repairs. */
+  readonly repairPieceSize?: number
 }
 
 interface DiskImage {
@@ -118,6 +124,9 @@ interface Running extends Listener {
   readonly changes: MetadataChanges
   readonly path: WritePath
   readonly lateWrites: LateWrites
+  /** Of queries. */
+  readonly locks: SliceLocks
+  readonly repairs: RepairStatements | null
 }
 
 export class DataNode {
@@ -226,7 +235,7 @@ export class DataNode {
   }
 
   async #start(process: SimulatedProcess): Promise<void> {
-    const { address, time, dice, network, writeMs, plants, judge, log, clockSpeed = 1 } = this.#options
+    const { address, time, dice, network, writeMs, plants, judge, log, clockSpeed = 1, repairPieceSize } = this.#options
     const nowMs = (): number => time.nowMs
     const nowNs = (): bigint => START_NS + BigInt(Math.floor((time.nowMs * clockSpeed + this.clockAheadMs) * 1e6))
     const wal = new ModelWal(this.#logDisk, await this.#registry.flushedSequence(), nowNs)
@@ -238,6 +247,7 @@ export class DataNode {
       monotonicMs: nowMs,
       flushAgeMsMax: this.#options.flushAgeMs,
       keptLogBytesMax: 1,
+      ...(repairPieceSize !== undefined && { repairPieceSize }),
       agreement,
       log,
     }
@@ -268,6 +278,7 @@ export class DataNode {
     const digests = new RowDigests(state, DIGEST_MS)
     const rows = parquetRows({ state, changes, deletions, disk }, flusher)
     const path = pathOf(state, rows, turns, (mark) => this.#planted(mark), proofsOf(state, agreement, plants))
+    if (plants.has('writes-pass-the-lock')) Object.assign(path, { locks: new SliceLocks() })
     const lateWrites = new LateWrites(state, path)
     await lateWrites.load()
     if (plants.has('late-writes-given-up')) Object.defineProperties(lateWrites, NO_LATE_WRITES)
@@ -307,7 +318,16 @@ export class DataNode {
       node: identity.node,
       change: (command: MetaCommand, purpose?: string) => member.change(command, purpose),
       catchUp: (scope: CatchUpScope, purpose: string) => member.catchUp(scope, purpose),
+      checkWrite: () => member.checkWrite(),
+      checkQuery: (needs?: QueryNeeds) => member.checkQuery(needs),
+      confirm: (sequence: bigint, consistency: Consistency) => member.confirm(sequence, consistency),
     })
+    Object.defineProperties(agreement, {
+      isLeader: { get: () => member.isLeader },
+      voters: { get: () => member.voters },
+    })
+    const catalog = makeCatalog(state, rows)
+    const repairs = repairPieceSize === undefined ? null : startRepairs({ state, catalog, changes, rows, path })
     setInterval(() => {
       flusher.flushIfDue()
       if (state.isReadOnly) void disk.recover()
@@ -324,7 +344,9 @@ export class DataNode {
       replica,
       answers: member.answers,
       state,
-      catalog: makeCatalog(state, rows),
+      catalog,
+      repairs,
+      locks: plants.has('reads-pass-the-lock') ? new SliceLocks() : state.locks,
       storage,
       flusher,
       changes,
@@ -389,7 +411,7 @@ export class DataNode {
   }
 
   /** Throws the error of the statement. */
-  ask(text: string, consistency?: Consistency): Promise<void> {
+  ask(text: string, consistency?: Consistency): Promise<ShownValue[]> {
     return runStatement(this.#running!, text, consistency)
   }
 
@@ -437,6 +459,7 @@ function pathOf(
     runtime: (name) => state.runtime(name),
     turns,
     shardGroups: state.shardGroups,
+    locks: state.locks,
     saveShardGroups: () => state.saveShardGroups(),
     timeParsing: (parse) => parse(),
     rows: {

@@ -55,7 +55,10 @@ export const DATA_PLANTS = [
   'late-writes-given-up',
 ] as const
 
-export type DataPlant = (typeof DATA_PLANTS)[number]
+/** Writes or queries do not wait for the lock of a slice, and the slice does not wait for them. */
+export const REPAIR_PLANTS = ['writes-pass-the-lock', 'reads-pass-the-lock'] as const
+
+export type DataPlant = (typeof DATA_PLANTS | typeof REPAIR_PLANTS)[number]
 
 /** What a merge makes of the values of its files. */
 export function mergeOf(plants: ReadonlySet<DataPlant>): (values: readonly StampedValue[]) => readonly StampedValue[] {

@@ -128,23 +128,8 @@ class DataWorld {
 
   /** On a node that is there. */
   #use(what: string, act: (node: DataNode) => Promise<void>, onEnd: (beganMs: number) => void = () => {}): void {
-    const node = this.#dice.pick(this.#cluster.nodes)
     const beganMs = this.#time.nowMs
-    const { running } = node
-    if (running === null) return
-    this.#cluster.tell(`${node.address} begins ${what}`)
-    running.process.run(() => {
-      act(node).then(
-        () => {
-          this.#cluster.tell(`${node.address} has done ${what}`)
-          onEnd(beganMs)
-        },
-        (error) => {
-          this.#cluster.tell(`${node.address} answers: ${error.message}`)
-          if (error instanceof TypeError) this.#cluster.judge.sawFault(`${what} has a bug: ${error.stack}`)
-        },
-      )
-    })
+    this.#cluster.use(this.#dice.pick(this.#cluster.nodes), what, act, () => onEnd(beganMs))
   }
 
   #change(command: MetaCommand): void {

@@ -27,9 +27,13 @@ import {
   shardGroupsOf,
 } from '../../src/engine/storage/write/merge-shard-group.js'
 import type { ModelDisk } from './model-disk.js'
+import { modelScanner } from './model-scanner.js'
 import { newestValues, placeOf, type StampedValue } from './newest-values.js'
 
 export const FILE_DAMAGED = 'does not match its checksum'
+
+/** A repair then finds the length of its pieces by trying. */
+const NO_COUNTS = { memoryRowCount: 0, fileCount: 0, rowGroupCount: 0, fileRowCount: 0, fileByteCount: 0 }
 
 export interface ModelFile extends FileEntry {
   readonly values: readonly StampedValue[]
@@ -380,7 +384,7 @@ export class ModelStorage implements StoragePart {
     return [...this.#frozen, this.#current].flatMap(({ tables }) => tables.get(tableKey(table)) ?? [])
   }
 
-  /** What deletes ask, to forget series and types without rows, and what nodes compare. */
+  /** Scans. Also what deletes ask, to forget series and types without rows, and what nodes compare. */
   get reader(): Storage['reader'] {
     const inFiles = (name: TableName): StampedValue[] => {
       const table = this.#tables.get(tableKey(name))
@@ -388,8 +392,17 @@ export class ModelStorage implements StoragePart {
     }
     const reader: Pick<
       Storage['reader'],
-      'seriesInMemory' | 'seriesInFiles' | 'hasRowsInMemory' | 'hasRowsInFiles' | 'digest'
+      | 'scan'
+      | 'aggregate'
+      | 'sourceCounts'
+      | 'seriesInMemory'
+      | 'seriesInFiles'
+      | 'hasRowsInMemory'
+      | 'hasRowsInFiles'
+      | 'digest'
     > = {
+      ...modelScanner(this.#options.state, (table) => newestValues([...inFiles(table), ...this.#inMemory(table)])),
+      sourceCounts: () => NO_COUNTS,
       seriesInMemory: (tables) => {
         const ids = new Set(tables.flatMap((table) => this.#inMemory(table)).map(({ seriesId }) => seriesId))
         return (_, id) => ids.has(id)

@@ -1,28 +1,36 @@
-/** InfluxQL on a simulated node. The model of the files has no scans, so a SELECT must name a measurement without rows. */
+/** InfluxQL on a simulated node. model-scanner.ts says what a SELECT can read. */
 
 import type { EngineState } from '../../src/engine/engine-state.js'
-import { type Agreement, type Consistency, Ending, HyperbyteError } from '../../src/engine/index.js'
+import { type Agreement, type Consistency, Ending, HyperbyteError, isValid } from '../../src/engine/index.js'
 import { QueryShapes } from '../../src/engine/influxql/query-shapes.js'
 import type { MetadataChanges } from '../../src/engine/metadata-changes.js'
 import type { Catalog, CatalogWriter } from '../../src/engine/query/catalog.js'
+import type { SeriesFrame } from '../../src/engine/query/result.js'
 import { RunningQueries } from '../../src/engine/query/running-queries.js'
+import type { RepairStatements } from '../../src/engine/repairs/repair-statements.js'
+import type { SliceLocks } from '../../src/engine/repairs/slice-locks.js'
 import { runQuery } from '../../src/engine/run-influxql.js'
+import type { StampedValue } from './newest-values.js'
 
 interface NodeParts {
   readonly member: Agreement
   readonly state: EngineState
   readonly catalog: Catalog
   readonly changes: MetadataChanges
+  readonly locks: SliceLocks
+  readonly repairs: RepairStatements | null
 }
+
+export type ShownValue = Pick<StampedValue, 'series' | 'timeNs' | 'field' | 'value'>
 
 const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }
 
-/** Throws the error of the statement. */
+/** Returns the values of a SELECT with GROUP BY. Throws the error of the statement. */
 export async function runStatement(
-  { member, state, catalog, changes }: NodeParts,
+  { member, state, catalog, changes, repairs, locks }: NodeParts,
   text: string,
   consistency?: Consistency,
-): Promise<void> {
+): Promise<ShownValue[]> {
   const request = {
     text,
     database: 'db',
@@ -40,12 +48,26 @@ export async function runStatement(
     catalog,
     writer: { applyMeta: (command) => changes.propose(command) } as CatalogWriter,
     queries: new RunningQueries(state.options.monotonicMs, state.queryMemory),
+    ...(repairs && { repairs }),
+    locks,
     shapes: new QueryShapes(),
     randomBytes: state.options.randomBytes,
   })
+  const shown: ShownValue[] = []
   for await (const event of events) {
+    if (event.kind === 'frame' && event.frame.tags !== null) shown.push(...valuesOf(event.frame))
     if (event.kind === 'statement-end' && event.error !== null) {
       throw new HyperbyteError(event.errorCode ?? 'invalid', event.error)
     }
+  }
+  return shown
+}
+
+function* valuesOf({ name, tags, rowCount, columns: [times, ...fields] }: SeriesFrame): Generator<ShownValue> {
+  const series = [name, ...tags!.map((tag) => tag.join('='))].join()
+  for (let row = 0; row < rowCount; row++) {
+    const timeNs = times.column.values[row] as bigint
+    for (const { name: field, column } of fields)
+      if (isValid(column.validity, row)) yield { series, timeNs, field, value: String(column.values[row]) }
   }
 }

@@ -98,8 +98,8 @@ export class ScriptedCluster extends DataCluster {
     for (const other of this.nodes) this.network.delaysMs.set(`${other.address} ${address}`, delayMs)
   }
 
-  ask(node: DataNode, text: string, consistency?: Consistency): Promise<void> {
-    return this.on(node, () => node.ask(text, consistency))
+  async ask(node: DataNode, text: string, consistency?: Consistency): Promise<void> {
+    await this.on(node, () => node.ask(text, consistency))
   }
 
   /** Ends all faults. Returns the values that all nodes show then, sorted. */

@@ -22,8 +22,8 @@ const START_MS = 50
 
 /** Returns the values that all nodes show, by their place. Throws `BrokenRule`. */
 export async function settleCluster(cluster: DataCluster): Promise<ReadonlyMap<string, string>> {
-  const { time, judge } = cluster
-  calm(cluster)
+  const { judge } = cluster
+  calmCluster(cluster)
   await waitUntilWhole(cluster)
   for (const node of cluster.alive) judge.answers.checkTypes(node.address, (value) => typeOn(node, value))
   const ends = new Map(cluster.nodes.map(({ id }) => [id, endOf(cluster, id)]))
@@ -33,17 +33,23 @@ export async function settleCluster(cluster: DataCluster): Promise<ReadonlyMap<s
     (each) => shown.get(placeOf(each)) === each.value,
   )
   for (const node of cluster.alive) checkShown(node, expected, 'after the quiet')
+  await crashAll(cluster)
+  for (const node of cluster.alive) checkShown(node, expected, 'after the last start')
+  return expected
+}
+
+/** Resolves when they run again. */
+export async function crashAll(cluster: DataCluster): Promise<void> {
+  const { time } = cluster
   cluster.tell('all nodes crash')
   for (const node of cluster.alive) {
     node.crash()
     time.after(0, () => node.start())
   }
   while (cluster.alive.some(({ running }) => running === null)) await play(time, time.nowMs + START_MS)
-  for (const node of cluster.alive) checkShown(node, expected, 'after the last start')
-  return expected
 }
 
-function calm(cluster: DataCluster): void {
+export function calmCluster(cluster: DataCluster): void {
   cluster.tell('quiet')
   cluster.network.isCalm = true
   cluster.network.heal()
@@ -61,7 +67,7 @@ function calm(cluster: DataCluster): void {
   }
 }
 
-async function waitUntilWhole(cluster: DataCluster): Promise<void> {
+export async function waitUntilWhole(cluster: DataCluster): Promise<void> {
   const { time, judge } = cluster
   const calmMs = time.nowMs
   for (;;) {

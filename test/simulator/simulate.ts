@@ -1,18 +1,19 @@
 /**
  * `npm run simulate`: runs the cluster through storms of faults until it breaks a rule. In the world `raft`, members agree on a log; in
- * `data`, clients write and delete points.
+ * `data`, clients write and delete points; in `repair`, they write and read points that a repair changes.
  *
- *   npm run simulate -- --minutes 10                     new seeds of both worlds for ten minutes
+ *   npm run simulate -- --minutes 10                     new seeds of all worlds for ten minutes
  *   npm run simulate -- --world data --seed 4711         one seed, with what happens in it
  *
  * docs/simulator.md has all flags.
  */
 
 import { parseArgs } from 'node:util'
-import { DATA_PLANTS, type DataPlant } from './data-plants.js'
+import { DATA_PLANTS, type DataPlant, REPAIR_PLANTS } from './data-plants.js'
 import { runDataWorld } from './data-world.js'
 import { RAFT_PLANTS, type RaftPlant } from './raft-plants.js'
 import { runRaftWorld } from './raft-world.js'
+import { runRepairWorld } from './repair-world.js'
 import { type Faults, failureOf, shrinkFaults } from './shrink.js'
 
 interface World {
@@ -31,6 +32,10 @@ const WORLDS: Readonly<Record<string, World>> = {
   data: {
     plants: DATA_PLANTS,
     run: (faults, plants, tell) => runDataWorld({ ...faults, plants: new Set(plants as readonly DataPlant[]), tell }),
+  },
+  repair: {
+    plants: REPAIR_PLANTS,
+    run: (faults, plants, tell) => runRepairWorld({ ...faults, plants: new Set(plants as readonly DataPlant[]), tell }),
   },
 }
 

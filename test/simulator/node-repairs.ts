@@ -1,0 +1,44 @@
+/** The engine's repairs on a simulated node, joined to its other parts as local-engine.ts does it. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { EngineState } from '../../src/engine/engine-state.js'
+import type { MetadataChanges } from '../../src/engine/metadata-changes.js'
+import type { Catalog } from '../../src/engine/query/catalog.js'
+import { RunningQueries } from '../../src/engine/query/running-queries.js'
+import { RepairJobs } from '../../src/engine/repairs/repair-jobs.js'
+import type { RepairParts } from '../../src/engine/repairs/repair-parts.js'
+import { RepairStatements } from '../../src/engine/repairs/repair-statements.js'
+import type { RowStore } from '../../src/engine/row-store.js'
+import type { WritePath } from '../../src/engine/write/store-points.js'
+import { writeSeriesRows } from '../../src/engine/write/write-series-rows.js'
+
+const REST_MS = 1000
+
+interface NodeParts {
+  readonly state: EngineState
+  readonly catalog: Catalog
+  readonly changes: MetadataChanges
+  readonly rows: RowStore
+  readonly path: WritePath
+}
+
+/** Call it in the node's process, before it takes requests. The repairs get turns until that process ends. */
+export function startRepairs({ state, catalog, changes, rows, path }: NodeParts): RepairStatements {
+  const { agreement, monotonicMs, nowNs } = state.options
+  const parts: RepairParts = {
+    state,
+    catalog,
+    rows,
+    resources: new RunningQueries(monotonicMs, state.queryMemory),
+    writeRows: (target, series, rules) => writeSeriesRows(path, target, series, nowNs(), rules),
+    makeDurable: () => agreement!.confirm(state.wal.sharedSequence, 'quorum'),
+    writtenCount: () => 0,
+    views: () => [],
+  }
+  const jobs = new RepairJobs(parts)
+  changes.onChange = () => jobs.look()
+  void jobs.start().then(async () => {
+    for (;;) await sleep((await jobs.runTurn()) ? 0 : REST_MS)
+  })
+  return new RepairStatements(parts, jobs)
+}
