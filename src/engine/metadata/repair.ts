@@ -36,6 +36,8 @@ export interface Repair extends RepairDefinition {
   /** Null before the first slice is done. */
   readonly cursor: RepairCursor | null
   readonly slice: Slice | null
+  /** In a cluster: of the last slice that has changed points. */
+  readonly lastResult?: SliceResult & Pick<Slice, 'id' | 'regions'>
   readonly failure: RepairFailure | null
   /** Why no further slice begins. */
   readonly stop: string | null
@@ -93,6 +95,12 @@ export interface SliceCopy {
   readonly cursor: RepairCursor
 }
 
+/** The result of a slice ends at this record in the log of this node. */
+export interface SliceResult {
+  readonly node: number
+  readonly sequence: bigint
+}
+
 export interface RepairList {
   readonly lastId: number
   /** In order of creation. */
@@ -105,7 +113,7 @@ export type RepairStep =
   | { readonly kind: 'ready'; readonly sliceId: string; readonly node: number }
   | { readonly kind: 'copy'; readonly runId: string; readonly copy: SliceCopy }
   /** The slice is done. Without a copy it had nothing to change, and `cursor` is behind it. */
-  | { readonly kind: 'unlock'; readonly runId: string; readonly cursor: RepairCursor }
+  | { readonly kind: 'unlock'; readonly runId: string; readonly cursor: RepairCursor; readonly result?: SliceResult }
   /** Also gives up a lock without a copy. */
   | { readonly kind: 'fail'; readonly failure: RepairFailure | null }
   | { readonly kind: 'note-drop'; readonly rows: RemovedRows }
@@ -146,10 +154,11 @@ export function withStep(repair: Repair, step: RepairStep): Repair {
     case 'copy':
       return { ...repair, slice: { ...requireSlice(repair, step.runId), copy: step.copy } }
     case 'unlock': {
-      const { copy } = requireSlice(repair, step.runId)
+      const { id, regions, copy } = requireSlice(repair, step.runId)
       const pointCount = repair.pointCount + (copy?.pointCount ?? 0)
       const conflictCount = repair.conflictCount + (copy?.conflictCount ?? 0)
-      return { ...repair, slice: null, cursor: step.cursor, failure: null, pointCount, conflictCount }
+      const result = step.result && { lastResult: { id, regions, ...step.result } }
+      return { ...repair, ...result, slice: null, cursor: step.cursor, failure: null, pointCount, conflictCount }
     }
     case 'fail':
       return isRunning(repair) ? { ...withoutIdleLock(repair), failure: step.failure } : repair

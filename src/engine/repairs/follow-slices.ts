@@ -37,6 +37,16 @@ export class SliceFollower {
     }
   }
 
+  /** At a start in a cluster. The node may have stopped after the delete of a slice and its unlock, and before it had the result. */
+  closeUnreceived(): void {
+    const { meta, locks, received } = this.#parts.state
+    for (const { id: repairId, lastResult } of repairsOf(meta)) {
+      if (lastResult === undefined) continue
+      const { id, regions, node, sequence } = lastResult
+      if (received.of(BigInt(node)) < sequence) locks.closed.set(id, { repairId, regions })
+    }
+  }
+
   async #prepare(id: number, { id: sliceId, regions }: Slice): Promise<void> {
     const { state, rows, makeDurable } = this.#parts
     const { agreement } = state.options
@@ -51,8 +61,10 @@ export class SliceFollower {
   }
 
   async #open(id: string): Promise<void> {
-    const { locks, options } = this.#parts.state
-    await options.agreement!.catchUp('confirmed-rows', 'a repair')
+    const { meta, locks, options } = this.#parts.state
+    const agreement = options.agreement!
+    const isOwn = repairsOf(meta).some(({ lastResult }) => lastResult?.id === id && lastResult.node === agreement.node)
+    await (isOwn ? null : agreement.catchUp('confirmed-rows', 'a repair'))
     locks.open(id)
     this.look()
   }

@@ -69,7 +69,10 @@ export class RepairJobs {
   async start(): Promise<void> {
     const { state } = this.#parts
     const open = repairsOf(state.meta).filter(({ slice }) => slice !== null)
-    if (state.options.agreement !== undefined) return this.look()
+    if (state.options.agreement !== undefined) {
+      this.#follower.closeUnreceived()
+      return this.look()
+    }
     if (open.some(({ slice }) => slice!.copy !== null) && existsSync(raftDirectoryOf(state.options.dataDir))) {
       const text = `repair ${open[0].id} is in the middle of a slice; start this node in its cluster, which finishes it`
       throw new HyperbyteError('conflict', text)

@@ -11,6 +11,9 @@ import type { PointOrder, WriteOutcome } from '../write/write-request.js'
 
 export interface RepairState extends Metadata {
   readonly reserve: Pick<Reserve, 'look' | 'freeByteCount'>
+  readonly wal: { readonly sharedSequence: bigint }
+  /** How far this node has the log of another one. */
+  readonly received: { of(origin: bigint): bigint }
   readonly isReadOnly: boolean
   readonly refusalText: string
   mark(): RecordMark

@@ -188,8 +188,10 @@ export class SliceRun {
       await this.#write(this.#source, kept, rules)
       await this.#write({ database: plan.database, retentionPolicy: plan.targetPolicy }, moved, rules)
     }
+    const { agreement } = state.options
+    const result = agreement && { result: { node: agreement.node, sequence: state.wal.sharedSequence } }
     await this.#parts.makeDurable()
-    await this.#advance({ kind: 'unlock', runId: this.#attempt.runId, cursor })
+    await this.#advance({ kind: 'unlock', runId: this.#attempt.runId, cursor, ...result })
   }
 
   async #remove(rows: RemovedRows): Promise<void> {
