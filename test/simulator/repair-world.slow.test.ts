@@ -22,6 +22,11 @@ test('a repair changes each value once and loses no write, whatever is cut off o
   expect(Math.min(acknowledgedCount, readCount)).toBeGreaterThan(10 * SEED_COUNT)
 })
 
+/** Each of them has found a fault of the program. */
+test.each([34])('seed %i stays clean', async (seed) => {
+  expect(await failureOf(() => runRepairWorld({ seed }))).toBeNull()
+})
+
 test('a seed gives the same run each time', async () => {
   expect(await runRepairWorld({ seed: 1 })).toEqual(await runRepairWorld({ seed: 1 }))
 })

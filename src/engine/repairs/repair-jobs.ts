@@ -218,9 +218,10 @@ export class RepairJobs {
     const repair = findRepair(state.meta, id)
     if (repair === undefined || !isRunning(repair) || state.options.agreement?.isLeader === false) return
     if (repair.failure?.error === failure?.error && (repair.slice === null || repair.slice.copy !== null)) return
-    await rows.writer
-      .applyMeta({ kind: 'advance-repair', id, step: { kind: 'fail', failure } })
-      .catch((error) => state.logFault('record why a repair waits', error))
+    await rows.writer.applyMeta({ kind: 'advance-repair', id, step: { kind: 'fail', failure } }).catch((error) => {
+      // A leader that is cut off cannot record anything. Its successor tries the slice again.
+      if (error?.code !== 'unavailable') state.logFault('record why a repair waits', error)
+    })
   }
 
   #begin(attempts: Attempts, signal: Ending): SliceAttempt {
