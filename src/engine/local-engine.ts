@@ -130,7 +130,6 @@ export class LocalEngine implements Engine, WritePath {
       // Without a WAL, only files are durable.
       makeDurable: () => (state.wal.isKept ? makeDurable() : flusher.flushLog()),
       writtenCount: () => this.#counts.writtenCount,
-      views: () => this.views.list(),
     }
     this.repairs = new RepairJobs(repairParts)
     this.#repairStatements = new RepairStatements(repairParts, this.repairs)

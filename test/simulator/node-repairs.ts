@@ -33,7 +33,6 @@ export function startRepairs({ state, catalog, changes, rows, path }: NodeParts)
     writeRows: (target, series, rules) => writeSeriesRows(path, target, series, nowNs(), rules),
     makeDurable: () => agreement!.confirm(state.wal.sharedSequence, 'quorum'),
     writtenCount: () => 0,
-    views: () => [],
   }
   const jobs = new RepairJobs(parts)
   changes.onChange = () => jobs.look()

@@ -5,8 +5,8 @@ import type { Metadata } from '../engine-metadata.js'
 import type { Reserve } from '../leveldb/reserve.js'
 import type { Catalog, SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { QueryResources } from '../query/pace.js'
-import type { ViewStatus } from '../query/show/show-views.js'
 import type { RowStore } from '../row-store.js'
+import type { ChangedBuckets } from '../views/changed-buckets.js'
 import type { PointOrder, WriteOutcome } from '../write/write-request.js'
 
 export interface RepairState extends Metadata {
@@ -14,6 +14,7 @@ export interface RepairState extends Metadata {
   readonly wal: { readonly sharedSequence: bigint }
   /** How far this node has the log of another one. */
   readonly received: { of(origin: bigint): bigint }
+  readonly changedBuckets: Pick<ChangedBuckets, 'of'>
   readonly isReadOnly: boolean
   readonly refusalText: string
   mark(): RecordMark
@@ -34,5 +35,4 @@ export interface RepairParts {
   readonly makeDurable: () => Promise<void>
   /** Of clients and views, since the start. */
   readonly writtenCount: () => number
-  readonly views: () => readonly ViewStatus[]
 }
