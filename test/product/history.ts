@@ -5,6 +5,7 @@
 
 import type { Deletion } from './model/database.js'
 import type { Question } from './model/question.js'
+import type { Action, Repair } from './model/repair.js'
 import type { Range } from './model/times.js'
 import type { FieldType } from './model/values.js'
 import type { View } from './model/view.js'
@@ -73,11 +74,15 @@ export const RESTORES = [
   'renamed',
 ] as const
 
+export const REPAIRS: readonly Action['kind'][] = ['delete', 'drop', 'set', 'rename', 'cast', 'move']
+
 export const STEP_KINDS: readonly Step['kind'][] = [
   ...(['write', 'select-into', 'delete', 'drop-series', 'drop-measurement', 'drop-shard', 'drop-policy'] as const),
   ...(['drop-database', 'expire', 'flush', 'merge', 'restart', 'kill', 'tier', 'lose'] as const),
   ...(['create-view', 'drop-view', 'run-views', 'read-views', 'backup', 'export', 'backfill', 'read', 'ask'] as const),
   ...RESTORES.map((how) => `restore-${how}` as const),
+  ...REPAIRS.map((action) => `repair-${action}` as const),
+  ...(['undo-repair', 'drop-repair'] as const),
 ]
 
 /** `tuning` chooses the sizes and thresholds with which an engine in this process starts. `node` chooses a node of a cluster. */
@@ -98,6 +103,8 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'create-view'; readonly view: View; readonly isTargetShort?: boolean }
   | { readonly kind: 'drop-view'; readonly name: string }
   | { readonly kind: 'run-views' | 'read-views' }
+  | RepairStep
+  | { readonly kind: 'undo-repair' | 'drop-repair' }
   | { readonly kind: 'backup' }
   | Restore
   | { readonly kind: 'export'; readonly format: string; readonly isByDay: boolean }
@@ -110,6 +117,13 @@ export type Step = { readonly node?: number } & (
 export interface Restore extends Range {
   readonly kind: `restore-${(typeof RESTORES)[number]}`
   readonly writes: readonly Write[]
+}
+
+export interface RepairStep {
+  readonly kind: `repair-${Action['kind']}`
+  readonly repair: Repair
+  /** The node stops as soon as the repair has begun. */
+  readonly isInterrupted: boolean
 }
 
 export function printHistory(history: History): string {

@@ -1,23 +1,17 @@
 /** The model's points, conditions and questions as the text that a client sends. */
 
 import type { Call, Condition, Question, RawColumn, Reference } from './model/question.js'
+import type { Action, Assignment, Name, Repair } from './model/repair.js'
 import type { TypedPoint } from './model/table.js'
 import { type Interval, type Range, SECOND } from './model/times.js'
-import type { Tags, Value } from './model/values.js'
+import { seriesKeyOf, type Value } from './model/values.js'
 
 export function printLine(measurement: string, { tags, time, fields, types }: TypedPoint): string {
   const values = Object.entries(fields).map(([name, value]) => {
     if (typeof value === 'string') return `${name}="${value.replace(/["\\]/g, '\\$&')}"`
     return `${name}=${value}${{ integer: 'i', unsigned: 'u' }[types[name] as string] ?? ''}`
   })
-  return `${printSeriesKey(measurement, tags)} ${values.join(',')} ${time}`
-}
-
-export function printSeriesKey(measurement: string, tags: Tags): string {
-  const pairs = Object.keys(tags)
-    .sort()
-    .map((key) => `,${key}=${tags[key].replace(/[ ,=]/g, '\\$&')}`)
-  return measurement.replace(/[ ,]/g, '\\$&') + pairs.join('')
+  return `${seriesKeyOf(measurement, tags)} ${values.join(',')} ${time}`
 }
 
 export function printSelect(question: Question, into = ''): string {
@@ -43,6 +37,51 @@ export function printSelect(question: Question, into = ''): string {
     .filter(Boolean)
     .join(' ')
   return question.isSubquery ? `SELECT count(c0), min(c0), max(c0) FROM (${text})` : text
+}
+
+export function printRepair(repair: Repair): string {
+  const { policy, measurements, action, where, onConflict } = repair
+  const source = measurements?.length === 1 ? `"${measurements[0]}"` : `/^(${measurements?.join('|') ?? '.*'})$/`
+  return [
+    `REPAIR ${policy}.${source}`,
+    printAction(action),
+    printWhere(where, repair),
+    onConflict && `ON CONFLICT ${onConflict}`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
+function printAction(action: Action): string {
+  switch (action.kind) {
+    case 'delete':
+      return 'DELETE'
+    case 'drop':
+      return `DROP ${action.names.map(printName).join(', ')}`
+    case 'set':
+      return `SET ${action.assignments.map(printAssignment).join(', ')}`
+    case 'rename': {
+      const { from, to } = action
+      const kind = 'tag' in from === 'tag' in to ? '' : 'tag' in to ? '::tag' : '::field'
+      return `RENAME ${printName(from)} TO ${printName(to)}${kind}`
+    }
+    case 'cast':
+      return `CAST ${action.field} AS ${action.type}`
+    case 'move':
+      return `MOVE TO ${action.policy}.${action.measurement ?? ':MEASUREMENT'}`
+  }
+}
+
+/** Each series has a host. Another tag may be new. */
+function printAssignment({ target, value }: Assignment): string {
+  const kind = 'tag' in target && target.tag !== 'host' ? '::tag' : ''
+  const expression =
+    'literal' in value ? printLiteral(value.literal) : [value.field, ...value.operations.flat()].join(' ')
+  return `${printName(target)}${kind} = ${expression}`
+}
+
+function printName(name: Name): string {
+  return 'tag' in name ? name.tag : name.field
 }
 
 /** A bound one nanosecond after a full second is printed as `>` or `<=` that second. */

@@ -12,6 +12,7 @@ import { FeedCopy } from './steps/feed-copy.js'
 import { expire, lose } from './steps/lose-rows.js'
 import { backfill, backUp, exportAndImport, restore, tier } from './steps/move-rows.js'
 import { askQuestions, readAll, settleViews } from './steps/read-rows.js'
+import { dropRepair, repair, undoRepair } from './steps/repair-rows.js'
 
 export interface Failure {
   /** The index of the step that failed. */
@@ -52,6 +53,7 @@ export async function runHistory(world: World, history: History, done = new Set<
 }
 
 async function runStep(run: Run, copy: FeedCopy, step: Step): Promise<boolean> {
+  if ('repair' in step) return await repair(run, step)
   switch (step.kind) {
     case 'write':
       return await change.write(run, step.write)
@@ -72,6 +74,10 @@ async function runStep(run: Run, copy: FeedCopy, step: Step): Promise<boolean> {
       return await change.createView(run, step.view, step.isTargetShort)
     case 'drop-view':
       return await change.dropView(run, step.name)
+    case 'undo-repair':
+      return await undoRepair(run)
+    case 'drop-repair':
+      return await dropRepair(run)
     case 'expire':
       return await expire(run, copy, step.policy, step.time, step.isKilled)
     case 'lose':

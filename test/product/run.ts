@@ -142,6 +142,7 @@ export class Run {
   async eventually(check: () => Promise<unknown>): Promise<void> {
     const endMs = performance.now() + WAIT_MS_MAX
     for (let attempt = 1; ; attempt++) {
+      while (await this.site.runRepairs?.());
       for (let turn = 0; turn < VIEW_TURNS; turn++) while (await this.site.runViews());
       try {
         return void (await check())

@@ -1,10 +1,12 @@
 /** A seed gives a history: rounds of changes and events, each of which ends with a read. */
 
-import { type History, RESTORES, type Step, type Write } from '../history.js'
+import { type History, REPAIRS, RESTORES, type Step, type Write } from '../history.js'
+import type { Action } from '../model/repair.js'
 import { SECOND } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import { Dice } from './dice.js'
 import { generateCloseQuestions, generateCopy, generateQuestions, generateViews } from './generate-question.js'
+import { generateRepairs } from './generate-repair.js'
 import { FIELDS, MEASUREMENTS } from './names.js'
 
 const QUESTIONS_PER_ROUND = 24
@@ -35,6 +37,7 @@ const EVENTS: readonly Event[] = RESTORES.flatMap((how, i): Event[] => [
 export function generateHistory(seed: number, roundCount: number): History {
   const dice = new Dice(seed)
   const views = generateViews(dice)
+  const repairDice = new Dice(seed)
   const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
   if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
   for (const view of dice.shuffled(views)) steps.push({ kind: 'create-view', view, isTargetShort: dice.chance(0.5) })
@@ -46,9 +49,11 @@ export function generateHistory(seed: number, roundCount: number): History {
       steps.push(ask, { kind: 'flush', isAwaited: true }, ask, { kind: 'merge', isAwaited: true }, ask)
       steps.push({ kind: 'tier' }, { kind: 'restart', tuning: dice.below(1000) }, ask, ...changes(dice))
     }
+    steps.push(...repairs(repairDice, REPAIRS[(seed * roundCount + round) % REPAIRS.length]))
     if (round === 0 && dice.chance(0.4)) steps.push(...expire(dice))
     steps.push(...EVENTS[(seed * roundCount + round) % EVENTS.length](dice, views))
     if (dice.chance(0.4)) steps.push(...changes(dice))
+    if (repairDice.chance(0.5)) steps.push(...repairs(repairDice, repairDice.choice(REPAIRS)))
     steps.push({ kind: 'read' }, ask)
   }
   steps.push(...closeUp(dice))
@@ -60,6 +65,14 @@ function changes(dice: Dice): Step[] {
     dice.choice([write1, write1, write1, write1, write1, remove, remove, rare])(dice),
     ...(dice.chance(0.6) ? [upkeep(dice)] : []),
   ]).flat()
+}
+
+function repairs(dice: Dice, action: Action['kind']): Step[] {
+  const some = generateRepairs(dice, action).map(
+    (repair): Step => ({ kind: `repair-${action}`, repair, isInterrupted: dice.chance(0.15) }),
+  )
+  const endings: Step[][] = [[], [{ kind: 'undo-repair' }], [{ kind: 'drop-repair' }]]
+  return [...some, ...(dice.chance(0.4) ? [upkeep(dice)] : []), ...dice.choice(endings)]
 }
 
 /** Small changes to the points of one write, each of which a view must follow by itself. A delete meets the merge of their files. */

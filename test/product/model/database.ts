@@ -1,4 +1,4 @@
-/** One database of the model: its tables and its views. */
+/** One database of the model: its tables, views and repairs. */
 
 import { type Condition, holds } from './question.js'
 import { type Point, Table, type TypedPoint } from './table.js'
@@ -13,9 +13,21 @@ export interface Deletion extends Range {
   readonly where?: Condition | undefined
 }
 
+/** A repair that is done, and not dropped yet. */
+export interface ListedRepair {
+  readonly id: bigint
+  readonly text: string
+  /** Of its source. */
+  readonly policy: string
+  readonly pointCount: number
+  /** Its tables in `_repairs`. They never change. */
+  readonly copy: readonly Table[]
+}
+
 export class Database {
   tables: Table[] = []
   views: ViewState[] = []
+  repairs: readonly ListedRepair[] = []
   /** Views that this server has dropped, each with the cells whose raw data has been missing or removed since. */
   #dropped = new Map<string, { readonly view: ViewState; readonly missing: readonly string[] }>()
   /** No raw point has ever gone without a view that followed it. So a new view must equal its SELECT. */
@@ -48,13 +60,13 @@ export class Database {
 
   delete(deletion: Deletion): void {
     for (const table of this.#tablesMeant(deletion))
-      this.#remove(table, ({ tags, time }) => isInside(deletion, time) && holds(deletion.where, tags))
+      this.remove(table, ({ tags, time }) => isInside(deletion, time) && holds(deletion.where, tags))
   }
 
   /** Removes the shard groups that begin in the range, with their types. */
   drop(deletion: Deletion): void {
     for (const table of this.#tablesMeant(deletion)) {
-      this.#remove(table, ({ time }) => isInside(deletion, table.groupOf(time)))
+      this.remove(table, ({ time }) => isInside(deletion, table.groupOf(time)))
       table.forgetTypes(deletion)
     }
   }
@@ -70,7 +82,7 @@ export class Database {
 
   /** The views must be computed. They keep the rows of the lost points. */
   lose(table: Table, range: Range): void {
-    const lost = this.#remove(table, ({ time }) => isInside(range, time))
+    const lost = this.remove(table, ({ time }) => isInside(range, time))
     this.isWhole = false
     for (const view of this.views)
       for (const cell of view.cellsOf(table, lost)) if (!view.keeping.has(cell)) view.keeping.set(cell, 'kept')
@@ -112,6 +124,7 @@ export class Database {
   clone(): Database {
     const copy = this.#withTables(this.tables.map((table) => table.clone()))
     copy.#dropped = new Map(this.#dropped)
+    copy.repairs = this.repairs
     return copy
   }
 
@@ -128,7 +141,8 @@ export class Database {
     return Object.assign(new Database(this.groupLengths), { tables, views, isWhole: this.isWhole })
   }
 
-  #remove(table: Table, isMeant: (point: Point) => boolean): Point[] {
+  /** Returns the removed points. */
+  remove(table: Table, isMeant: (point: Point) => boolean): Point[] {
     const removed = table.delete(isMeant)
     for (const [name, { view, missing }] of this.#dropped) {
       this.#dropped.set(name, { view, missing: [...missing, ...view.cellsOf(table, removed)] })

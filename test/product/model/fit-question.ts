@@ -65,7 +65,10 @@ export function fitQuestion(wish: Question, database: readonly Table[]): Questio
 }
 
 /** Keeps the comparisons of a field with a value of its kind. */
-function fitCondition(where: Condition | undefined, types: Readonly<Record<string, FieldType>>): Condition | undefined {
+export function fitCondition(
+  where: Condition | undefined,
+  types: Readonly<Record<string, FieldType>>,
+): Condition | undefined {
   if (where === undefined || 'tag' in where) return where
   if ('parts' in where) {
     const [a, b] = where.parts.map((part) => fitCondition(part, types))

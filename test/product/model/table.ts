@@ -50,6 +50,11 @@ export class Table {
     return this.#lists().groups
   }
 
+  /** Also those without points that have types. */
+  get typedGroups(): bigint[] {
+    return [...this.#types.keys()]
+  }
+
   #lists(): Lists {
     if (this.#listed !== null) return this.#listed
     const points = [...this.#points.values()].sort((a, b) => ascending(a.time, b.time))
@@ -111,6 +116,14 @@ export class Table {
   /** Of the shard groups that begin in the range. */
   forgetTypes(range: Range): void {
     for (const group of this.#types.keys()) if (isInside(range, group)) this.#types.delete(group)
+  }
+
+  /** Keeps only the types of the fields that have values in this shard group. */
+  forgetUnusedTypes(group: bigint): void {
+    const points = this.points.filter(({ time }) => this.groupOf(time) === group)
+    const used = Object.entries(this.typesAt(group)).filter(([name]) => points.some(({ fields }) => name in fields))
+    if (used.length === 0) this.#types.delete(group)
+    else this.#types.set(group, Object.fromEntries(used))
   }
 
   /** As another server gets them. */

@@ -45,6 +45,14 @@ export function titleOf(measurement: string, tags: Tags): string {
   return [measurement, ...pairs.map(([key, value]) => `${key}=${value}`).sort()].join(' ')
 }
 
+/** As in line protocol. */
+export function seriesKeyOf(measurement: string, tags: Tags): string {
+  const pairs = Object.keys(tags)
+    .sort()
+    .map((key) => `,${key}=${tags[key].replace(/[ ,=]/g, '\\$&')}`)
+  return measurement.replace(/[ ,]/g, '\\$&') + pairs.join('')
+}
+
 const PRECEDENCE: readonly FieldType[] = ['float', 'integer', 'unsigned', 'string', 'boolean']
 
 /** The type in which a query reads a field that has several. */

@@ -29,6 +29,9 @@ const READ_LIMITS = [
 const WRITERS: Partial<EngineOptions>[] = [{}, { fewValuesMax: 50 }, { compression: { codec: 'snappy', level: 0 } }]
 const CACHE_BYTES = [2 ** 24, 200_000]
 
+/** From a few rows of each series to some thousand. */
+const pieceSizeOf = (tuning: number): number => 1000 + 200 * (tuning % 11) ** 2
+
 /** The ways of reading that the queries of all sites have taken. */
 export const takenWays = new Set<string>()
 
@@ -84,6 +87,7 @@ class InProcessSite implements Site {
       readLimits: READ_LIMITS[tuning % READ_LIMITS.length],
       ...WRITERS[tuning % WRITERS.length],
       columnCacheBytesMax: CACHE_BYTES[tuning % CACHE_BYTES.length],
+      repairPieceSize: pieceSizeOf(tuning),
       ...this.#options,
     })
     if (tuning % 5 === 0) await engine.files?.warmUp(1000)
@@ -113,6 +117,10 @@ class InProcessSite implements Site {
 
   runViews(): Promise<boolean> {
     return this.#served!.engine.views.runTurn(new AbortController().signal)
+  }
+
+  runRepairs(): Promise<boolean> {
+    return this.#served!.engine.repairs.runTurn(new AbortController().signal)
   }
 
   async askPostgres(statement: string): Promise<Answer> {

@@ -9,7 +9,7 @@ export const INFLUXD: World = {
   lacks: [
     // After these, version 1.6.7 can show deleted points again, or miss others.
     ...(['delete', 'drop-series', 'drop-measurement', 'kill'] as const),
-    ...(['views', 'sql', 'feed', 'tier', 'lose', 'backup', 'export'] as const),
+    ...(['views', 'sql', 'feed', 'repairs', 'tier', 'lose', 'backup', 'export'] as const),
     ...RESTORES.map((how) => `restore-${how}` as const),
   ],
   successor: ONE_NODE,

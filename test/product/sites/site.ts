@@ -3,7 +3,7 @@
 import type { Answer } from '../client.js'
 import type { Step } from '../history.js'
 
-export type Feature = Step['kind'] | 'views' | 'sql' | 'feed'
+export type Feature = Step['kind'] | 'views' | 'sql' | 'feed' | 'repairs'
 
 export interface World {
   readonly lacks: readonly Feature[]
@@ -39,6 +39,8 @@ export interface Site {
   merge(): Promise<unknown>
   /** Gives the views one turn. */
   runViews(): Promise<unknown>
+  /** Gives the repairs one turn. Returns whether they have more to do. */
+  runRepairs?(): Promise<boolean>
   /** Runs a SELECT on the PostgreSQL listener, in PostgreSQL's dialect. */
   askPostgres?(statement: string): Promise<Answer>
   /** The errors that the server has logged since its start. */

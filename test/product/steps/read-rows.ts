@@ -11,9 +11,9 @@ import { fitQuestion } from '../model/fit-question.js'
 import type { Question } from '../model/question.js'
 import type { Table } from '../model/table.js'
 import { hasOddStart, isInside } from '../model/times.js'
-import { type Expected, groupBy, titleOf } from '../model/values.js'
+import { type Expected, groupBy, seriesKeyOf, titleOf } from '../model/values.js'
 import { type IsStillThere, VIEW_POLICY } from '../model/view.js'
-import { printSelect, printSeriesKey } from '../print-statement.js'
+import { printSelect } from '../print-statement.js'
 import type { Run } from '../run.js'
 
 /** Asks the questions in InfluxQL, and some of them in SQL. */
@@ -44,7 +44,19 @@ export async function readAll(run: Run): Promise<void> {
     for (const name of DATABASES) await checkAll(url, name, storedPoints(run.model[name], isRaw))
     // InfluxDB goes on to list some names whose points are deleted.
     if (!run.isInfluxd) await checkNames(url, run.model.db)
+    if (run.has('repairs')) await checkRepairs(url, run.model.db)
   }
+}
+
+/** Reads the list of repairs, and their copies. */
+export async function checkRepairs(url: string, { repairs }: Database): Promise<void> {
+  const [listed] = await ask(url, 'db', ['SHOW REPAIRS'])
+  compareLists(
+    'SHOW REPAIRS',
+    (listed.get('repairs') ?? []).map((row) => `${row['id']} ${row['state']} ${row['points']} ${row['last_error']}`),
+    repairs.map(({ id, pointCount }) => `${id} done ${pointCount} `),
+  )
+  await checkAll(url, '_repairs', storedPoints({ tables: repairs.flatMap(({ copy }) => copy) }))
 }
 
 /** Waits until the views have nothing to do, and have the model's rows. */
@@ -81,7 +93,10 @@ function isRaw({ policy }: Table): boolean {
 }
 
 /** Every point with its exact types. A statement ends where a field changes its type. */
-export function storedPoints({ tables }: Database, isWanted: (table: Table) => boolean = () => true): Check[] {
+export function storedPoints(
+  { tables }: Pick<Database, 'tables'>,
+  isWanted: (table: Table) => boolean = () => true,
+): Check[] {
   return tables.filter(isWanted).flatMap((table) => {
     const cuts: bigint[] = []
     let types: Record<string, string> = {}
@@ -133,7 +148,7 @@ async function checkNames(url: string, { tables, groupLengths }: Database): Prom
     'SHOW MEASUREMENTS': series.map(({ name }) => `measurements ${name}`),
     // As in InfluxDB, the list is empty when the default policy is.
     'SHOW SERIES': (MEASUREMENTS.flatMap(typesOf).length > 0 ? series : []).map(
-      ({ name, tags }) => ` ${printSeriesKey(name, tags)}`,
+      ({ name, tags }) => ` ${seriesKeyOf(name, tags)}`,
     ),
     'SHOW TAG KEYS': series.flatMap(({ name, tags }) => Object.keys(tags).map((key) => `${name} ${key}`)),
     'SHOW TAG VALUES WITH KEY = dc': series.flatMap(({ name, tags }) =>

@@ -1,0 +1,84 @@
+/**
+ * Random repairs. They keep what questions and views rely on: each series has the tag `host`, no name is both a tag and a field, and
+ * only `v`, `u` and `x` have several types.
+ */
+
+import type { Action, Assignment, Name, Repair } from '../model/repair.js'
+import type { Dice } from './dice.js'
+import { FIELDS, hostName, MEASUREMENTS } from './names.js'
+
+const DOUBLE = [
+  ['*', 2n],
+  ['+', 1n],
+] as const
+
+/** For each kind, one repair or a few that belong together. */
+const ACTIONS = {
+  delete: () => [{ kind: 'delete' }],
+  drop: (dice) => [{ kind: 'drop', names: dice.shuffled(droppable()).slice(0, 1 + dice.below(2)) }],
+  set: (dice) => {
+    const some = dice.shuffled([...assignments(dice), ...assignments(dice)]).slice(0, 1 + dice.below(2))
+    const byTarget = new Map(some.map((each) => [JSON.stringify(each.target), each]))
+    const action = { kind: 'set', assignments: [...byTarget.values()] } as const
+    return dice.chance(0.2) ? [action, action] : [action]
+  },
+  rename: (dice) => {
+    const [from, to] = dice.choice<[Name, Name]>([
+      [{ field: dice.choice(['i', 'f']) }, { field: 'v' }],
+      [{ field: dice.choice(['v', 's', 'b']) }, { field: 'x' }],
+      [{ field: dice.choice(['b', 's']) }, { tag: dice.choice(['rack', 'zone']) }],
+      [{ tag: 'dc' }, { tag: dice.choice(['rack', 'zone']) }],
+      [{ tag: dice.choice(['dc', 'rack']) }, { field: dice.choice(['s', 'x']) }],
+    ])
+    // Otherwise most of them meet another type.
+    const makeRoom: Action[] = 'field' in to && dice.chance(0.5) ? [{ kind: 'drop', names: [to] }] : []
+    return [...makeRoom, { kind: 'rename', from, to }]
+  },
+  cast: (dice) => {
+    const field = dice.choice(['v', 'v', 'u', 'x', 'x'])
+    const first: Action[] = field === 'x' && dice.chance(0.5) ? [{ kind: 'cast', field, type: 'string' }] : []
+    return [...first, { kind: 'cast', field, type: dice.choice(FIELDS[field]) }]
+  },
+  move: (dice) => [
+    {
+      kind: 'move',
+      ...dice.choice([{ policy: 'side' }, { policy: dice.choice(['autogen', 'autogen', 'side']), measurement: 'mem' }]),
+    },
+  ],
+} satisfies Record<Action['kind'], (dice: Dice) => Action[]>
+
+export function generateRepairs(dice: Dice, kind: Action['kind']): Repair[] {
+  const [tag, field] = [() => dice.tagCondition(), () => dice.fieldCondition()]
+  const source = {
+    policy: dice.chance(0.9) ? 'autogen' : 'side',
+    measurements: dice.choice([null, ['cpu'], ['cpu'], ['cpu', 'disk io'], [dice.choice(MEASUREMENTS)]]),
+    onConflict: dice.choice([undefined, 'KEEP', 'REPLACE'] as const),
+  }
+  const filter = {
+    where: dice.maybe(kind === 'delete' ? 0.9 : 0.5, () =>
+      dice.joined(dice.choice([tag, field]), dice.choice([tag, field])),
+    ),
+    ...(dice.chance(0.5) && dice.openRange()),
+  }
+  return ACTIONS[kind](dice).map((action) => ({ ...source, ...(kind !== 'cast' && filter), action }))
+}
+
+function droppable(): Name[] {
+  return [...Object.keys(FIELDS).map((field) => ({ field })), { tag: 'dc' }, { tag: 'rack' }]
+}
+
+function assignments(dice: Dice): Assignment[] {
+  const own = dice.choice(['v', 'v', 'i', 'f'])
+  return [
+    { target: { field: own }, value: { field: own, operations: DOUBLE } },
+    { target: { field: 'v' }, value: { field: dice.choice(['v', 'i']), operations: dice.choice([[], [['/', 4n]]]) } },
+    { target: { field: dice.choice(['v', 'x']) }, value: { literal: dice.choice([7n, 7n, 2.5]) } },
+    { target: { field: 'x' }, value: { field: dice.choice(['v', 's', 'b']), operations: [] } },
+    { target: { field: 's' }, value: { literal: 'off' } },
+    { target: { tag: 'host' }, value: { literal: hostName(dice.below(4)) } },
+    {
+      target: { tag: dice.choice(['dc', 'rack']) },
+      value: dice.choice([{ literal: 'd1' }, { field: 's', operations: [] }]),
+    },
+  ]
+}
