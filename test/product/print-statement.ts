@@ -45,7 +45,7 @@ export function printRepair(repair: Repair): string {
   return [
     `REPAIR ${policy}.${source}`,
     printAction(action),
-    printWhere(where, repair),
+    printWhere(where, repair, { isStrict: true }),
     onConflict && `ON CONFLICT ${onConflict}`,
   ]
     .filter(Boolean)
@@ -84,22 +84,28 @@ function printName(name: Name): string {
   return 'tag' in name ? name.tag : name.field
 }
 
-/** A bound one nanosecond after a full second is printed as `>` or `<=` that second. */
-export function printWhere(condition: Condition | undefined, { start, end }: Range = {}): string {
+/** A bound one nanosecond after a full second is printed as `>` or `<=` that second. `isStrict`: with the units and casts that REPAIR asks for. */
+export function printWhere(
+  condition: Condition | undefined,
+  { start, end }: Range = {},
+  { isStrict = false } = {},
+): string {
   const isAfter = (time: bigint): boolean => (time - 1n) % SECOND === 0n
+  const print = (time: bigint): string => (isStrict && time > 0n ? `${time}ns` : String(time))
   const parts = [
-    condition && printCondition(condition),
-    start !== undefined && (isAfter(start) ? `time > ${start - 1n}` : `time >= ${start}`),
-    end !== undefined && (isAfter(end) ? `time <= ${end - 1n}` : `time < ${end}`),
+    condition && printCondition(condition, isStrict ? '::tag' : ''),
+    start !== undefined && (isAfter(start) ? `time > ${print(start - 1n)}` : `time >= ${print(start)}`),
+    end !== undefined && (isAfter(end) ? `time <= ${print(end - 1n)}` : `time < ${print(end)}`),
   ].filter(Boolean)
   return parts.length === 0 ? '' : `WHERE ${parts.join(' AND ')}`
 }
 
-function printCondition(condition: Condition): string {
-  if ('parts' in condition) return `(${condition.parts.map(printCondition).join(` ${condition.op} `)})`
+function printCondition(condition: Condition, tagCast: string): string {
+  if ('parts' in condition)
+    return `(${condition.parts.map((part) => printCondition(part, tagCast)).join(` ${condition.op} `)})`
   if ('field' in condition) return `${condition.field} ${condition.op} ${printLiteral(condition.value)}`
   const { tag, op, text } = condition
-  return `${tag} ${op} ${op.endsWith('~') ? `/${text}/` : printLiteral(text)}`
+  return `${tag}${tagCast} ${op} ${op.endsWith('~') ? `/${text}/` : printLiteral(text)}`
 }
 
 export function printLiteral(value: Value): string {

@@ -26,7 +26,10 @@ EXIT CODES
   async run() {
     const { flags } = await this.parse(DebugTypes)
     const { types } = await withDebugSource(flags, (source) => source.ask('types'))
-    const conflicts = findTypeConflicts(types.filter((each) => isWantedTable(flags, each)))
+    // The copies of repairs keep the old types on purpose.
+    const isCopy = ({ database }: { database: string }): boolean =>
+      database === '_repairs' && flags.database !== database
+    const conflicts = findTypeConflicts(types.filter((each) => isWantedTable(flags, each) && !isCopy(each)))
     const rows = conflicts.flatMap(({ database, retention_policy, measurement, field, types: spans }) =>
       spans.map(({ type, first, last }) => [
         `${database}.${retention_policy}.${measurement}`,

@@ -6,6 +6,7 @@ import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair } from '../metada
 import { hasCopies, repairsOf } from '../metadata/repair-changes.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
 import type { RegistryEntry } from '../registry/registry.js'
+import { printReach } from '../repairs/repair-status.js'
 
 /** Warns of each running repair. A repair stays listed only when its database and its copy are restored. */
 export async function* withEndedRepairs(
@@ -30,7 +31,9 @@ function endRepairs(meta: MetaState, warn: (text: string) => void): MetaState {
   const list = repairsOf(meta).flatMap((repair): Repair[] => {
     const isRestored = meta.databases.has(repair.database)
     if (isRestored && isRunning(repair))
-      warn(`repair ${repair.id} was running, and does not go on: ${repair.text} has changed only some of its points`)
+      warn(
+        `repair ${repair.id} was running, and does not go on: ${repair.text} has changed only some of its points${printReach(repair)}`,
+      )
     if (!isRestored || !copies.includes(copyPolicyOf(repair))) return []
     return [isRunning(repair) ? { ...repair, slice: null, failure: null, stop: 'a restore has ended it' } : repair]
   })

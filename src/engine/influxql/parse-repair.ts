@@ -36,6 +36,8 @@ function parseAction(cursor: TokenCursor): RepairAction {
   if (token.kind === 'DROP') return { kind: 'drop', names: parseList(cursor, parseName) }
   if (token.kind === 'SET') return { kind: 'set', assignments: parseList(cursor, parseAssignment) }
   if (isWord(token, 'RENAME')) {
+    const next = cursor.look()
+    if (next.kind === 'TO') throw cursor.errorAt(next, 'RENAME is for a field or tag; MOVE TO renames a measurement')
     const from = parseName(cursor)
     cursor.expect('TO')
     return { kind: 'rename', from, to: parseName(cursor) }

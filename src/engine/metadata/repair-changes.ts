@@ -41,7 +41,7 @@ export function checkNewRepair(state: MetaState, database: string): void {
     (each) => each.database === database && isRunning(each) && !(each.isDropped && each.slice === null),
   )
   if (other === undefined) return
-  const text = `repair ${other.id} is running in ${database}; wait for it, or stop it with DROP REPAIR ${other.id}`
+  const text = `repair ${other.id} is running in ${database}; wait for it. DROP REPAIR ${other.id} stops it, and drops the copy for undoing it`
   throw new HyperbyteError('conflict', text)
 }
 

@@ -212,7 +212,7 @@ function splitByTags(rows: SeriesRows, mask: Mask, columns: readonly (readonly [
 
 function checkTagValue(rows: SeriesRows, row: number, text: string): string {
   if (spellKey(text) !== null) return text
-  const rule = 'a tag is not empty, has no line feed, and does not end with a backslash'
+  const rule = text === '' ? 'DROP removes a tag' : 'a tag has no line feed, and does not end with a backslash'
   throw refusalAt(rows, row, `${shorten(JSON.stringify(text))} cannot be the value of a tag`, rule)
 }
 

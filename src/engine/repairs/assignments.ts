@@ -12,13 +12,13 @@ import { printExpr, quoteIdent } from '../influxql/print-expr.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { constantStrings } from '../query/operators/column-slice.js'
-import { evaluate } from '../query/operators/evaluate.js'
+import { type ArithmeticOperator, evaluate, type PlanExpr } from '../query/operators/evaluate.js'
 import { ColumnKinds, storedColumns } from '../query/plan/column-kinds.js'
 import { compileFields } from '../query/plan/compile-fields.js'
 import { convertValues } from './convert-values.js'
 import { refusalAt } from './refusal.js'
 import type { GroupTypes, RepairPlan } from './repair-plan.js'
-import { allRows, columnOf, forEachRow, type Mask, union, withValue } from './row-masks.js'
+import { allRows, columnOf, firstRow, forEachRow, type Mask, rowsWhere, union, withValue } from './row-masks.js'
 
 /** Returns a column with values in the matching rows that have all operands. Null when the series lacks an operand. */
 export type NewValues = (rows: SeriesRows, matches: Mask) => Column | null
@@ -45,6 +45,7 @@ export function compileAssignment(plan: RepairPlan, assignment: Assignment, type
     }
     const result = evaluate(compiled, inputs, rows.rowCount)
     const mask = [...inputs, result].reduce(withValue, matches)
+    checkArithmetic(compiled, inputs, rows, mask)
     if (result.type === 'float') {
       forEachRow(mask, (row) => {
         if (Number.isFinite(result.values[row])) return
@@ -52,6 +53,35 @@ export function compileAssignment(plan: RepairPlan, assignment: Assignment, type
       })
     }
     return convertValues(rows, result, type, mask)
+  }
+}
+
+const EXACT: Partial<Record<ArithmeticOperator, (a: bigint, b: bigint) => bigint>> = {
+  '+': (a, b) => a + b,
+  '-': (a, b) => a - b,
+  '*': (a, b) => a * b,
+}
+
+/** In a SELECT a division by zero gives 0, and integers wrap. Such a value must not replace a stored one. */
+function checkArithmetic(expr: PlanExpr, inputs: readonly Column[], rows: SeriesRows, mask: Mask): void {
+  const operands = expr.kind === 'math' ? expr.args : expr.kind === 'binary' ? [expr.lhs, expr.rhs] : []
+  for (const operand of operands) checkArithmetic(operand, inputs, rows, mask)
+  if (expr.kind !== 'binary') return
+  const valuesOf = (each: PlanExpr) => evaluate(each, inputs, rows.rowCount).values
+  const refuseIf = (problem: string, isWrong: (row: number) => boolean): void => {
+    const row = firstRow(rowsWhere(mask, isWrong))
+    if (row >= 0) throw refusalAt(rows, row, problem, 'leave such points out with WHERE')
+  }
+  const exact = EXACT[expr.op]
+  if (expr.op === '/' || expr.op === '%') {
+    const divisors = valuesOf(expr.rhs)
+    refuseIf('division by zero', (row) => Number(divisors[row]) === 0)
+  } else if (exact !== undefined && (expr.type === 'integer' || expr.type === 'unsigned')) {
+    const [a, b, result] = [expr.lhs, expr.rhs, expr].map(valuesOf)
+    refuseIf(
+      `the result does not fit into the type ${expr.type}`,
+      (row) => exact(BigInt(a[row]), BigInt(b[row])) !== result[row],
+    )
   }
 }
 
@@ -73,7 +103,7 @@ function typeOfTarget(plan: RepairPlan, { target, value }: Assignment, types: Gr
   if (type === given || (isNumeric(type) && isNumeric(given) && given !== 'float')) return type
   const problem = isTag
     ? `${name} is a tag, and ${printExpr(value)} is no string; put it in single quotes`
-    : `${name} is of type ${type}, and ${printExpr(value)} is of type ${given}; first CAST ${name} AS ${given}`
+    : `${name} is of type ${type}, and ${printExpr(value)} is of type ${given}; ${value.kind === 'string' ? 'remove the quotes, or ' : ''}first CAST ${name} AS ${given}`
   throw new HyperbyteError('invalid', problem)
 }
 

@@ -8,7 +8,6 @@ import type { ColumnName, Expr, MeasurementRef, RepairAction, RepairStatement } 
 import { checkCondition } from '../influxql/check-condition.js'
 import { checkSelect } from '../influxql/check-select.js'
 import { foldLiterals } from '../influxql/fold-literals.js'
-import { operandsOf } from '../influxql/logic-chain.js'
 import { parseStatement } from '../influxql/parse-query.js'
 import { printExpr, quoteIdent } from '../influxql/print-expr.js'
 import { printMeasurement, printStatement } from '../influxql/print-statement.js'
@@ -20,6 +19,7 @@ import type { Catalog, QueryRequest } from '../query/catalog.js'
 import { isMathFunction } from '../query/operators/math-functions.js'
 import { ColumnKinds, tableColumns } from '../query/plan/column-kinds.js'
 import { resolveSources } from '../query/plan/resolve-sources.js'
+import { checkWhere } from './check-where.js'
 import { namesOf, splitRange, targetsOf } from './repair-plan.js'
 
 /** The metadata stores the text, and each node of a cluster gets it. */
@@ -29,6 +29,8 @@ export interface DefinedRepair {
   readonly definition: RepairDefinition
   /** About names that the source does not have. */
   readonly warnings: readonly string[]
+  /** Why no point may change: the condition has an unknown name, which equals '' in every point. Null without one. */
+  readonly doubt: string | null
 }
 
 /** Throws `invalid` and the not-found errors. */
@@ -42,7 +44,7 @@ export function defineRepair(written: RepairStatement, catalog: Catalog, request
   if (text.length > TEXT_CHARACTERS_MAX) throw invalid(`a REPAIR has at most ${TEXT_CHARACTERS_MAX} characters`)
   const { condition, range } = splitRange(statement.condition, request.nowNs)
   if (condition !== null) checkCondition(condition)
-  if (statement.condition !== null) checkTimes(statement.condition)
+  if (statement.condition !== null) checkWhere(statement.condition)
   const sources = tables.map((table) => tableColumns(catalog, table, range))
   const kinds = new ColumnKinds(sources)
   const tagKeys = new Set(sources.flatMap((each) => each.tagKeys()))
@@ -54,9 +56,9 @@ export function defineRepair(written: RepairStatement, catalog: Catalog, request
   const isTag = ({ name, type }: ColumnName): boolean => (type === null ? names.get(name) === 'tag' : type === 'tag')
   for (const { name, type } of targetsOf(action)) {
     if (type !== null || names.get(name) === 'tag' || !names.has(name) || !tagKeys.has(name)) continue
-    throw invalid(
-      `${quoteIdent(name)} is a field and a tag; write ${quoteIdent(name)}::field or ${quoteIdent(name)}::tag`,
-    )
+    const tagged = tables.find((_, i) => sources[i].tagKeys().includes(name))!.measurement
+    const text = quoteIdent(name)
+    throw invalid(`${text} is a field, and a tag of ${quoteIdent(tagged)}; write ${text}::field or ${text}::tag`)
   }
   checkAction(action, source, isTag)
   const created = action.kind === 'set' ? targetsOf(action) : action.kind === 'rename' ? [action.to] : []
@@ -66,10 +68,23 @@ export function defineRepair(written: RepairStatement, catalog: Catalog, request
     (each) => !created.includes(each as ColumnName) && !isKnown(each),
   )
   const where = printMeasurement(source)
+  const lack = ({ name, type }: VarRef): string =>
+    `${where} has no ${type === null ? 'field or tag' : type === 'tag' ? 'tag' : 'field'} ${quoteIdent(name)}`
+  const newFields = action.kind === 'set' ? created.filter((each) => each.type === null && !names.has(each.name)) : []
   const warnings = sources.some(({ fieldTypes }) => fieldTypes.size > 0)
-    ? [...new Set(unknown.map(printExpr))].map((name) => `${where} has no field or tag ${name}`)
-    : [`${where} has no points${statement.condition === null ? '' : ' at these times'}`]
-  return { definition: { text, nowNs: request.nowNs, names: [...names] }, warnings }
+    ? [
+        ...new Set(unknown.map(lack)),
+        ...newFields.map(({ name }) => `SET creates the field ${quoteIdent(name)}, with the type of its expression`),
+      ]
+    : [`${where} has no points${hasTimeComparison(statement.condition) ? ' at these times' : ''}`]
+  const isCreated = (name: string): boolean => created.some((each) => each.name === name && each.type === 'tag')
+  const doubted = (condition === null ? [] : varRefsOf(condition)).find(
+    ({ name, type }) => type === null && !names.has(name) && !isCreated(name),
+  )
+  const doubt =
+    doubted &&
+    `${lack(doubted)}; correct the name, or put a string in single quotes. To mean a tag that is missing, write ${quoteIdent(doubted.name)}::tag`
+  return { definition: { text, nowNs: request.nowNs, names: [...names] }, warnings, doubt: doubt ?? null }
 }
 
 function qualify(statement: RepairStatement, catalog: Catalog, request: QueryRequest): RepairStatement {
@@ -87,15 +102,6 @@ function qualify(statement: RepairStatement, catalog: Catalog, request: QueryReq
     throw new HyperbyteError('retention-policy-not-found', `retention policy not found: ${target.retentionPolicy}`)
   }
   return { ...statement, isPreview: false, source, action: { kind: 'move', target } }
-}
-
-/** A SELECT intersects all times, also those under OR. A repair would then change other points than the condition says. */
-function checkTimes(expr: Expr): void {
-  if (expr.kind === 'paren') checkTimes(expr.expr)
-  else if (expr.kind === 'binary' && expr.op === 'AND') operandsOf(expr, 'AND').forEach(checkTimes)
-  else if (expr.kind === 'binary' && expr.op === 'OR' && hasTimeComparison(expr)) {
-    throw invalid('REPAIR takes no time under OR; use one statement for each range of time')
-  }
 }
 
 function checkAction(action: RepairAction, source: MeasurementRef, isTag: (name: ColumnName) => boolean): void {

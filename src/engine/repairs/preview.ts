@@ -3,23 +3,19 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { FieldColumn } from '../domain/points/point-columns.js'
 import { fieldsSpeller } from '../domain/points/spell-line.js'
-import { intersects, rangeAround, type TimeRange } from '../domain/time-range.js'
-import { formatTime, quoteIdent } from '../influxql/print-expr.js'
-import { NO_BUCKETS } from '../metadata/bucket-list.js'
+import { quoteIdent } from '../influxql/print-expr.js'
 import { boundsOf } from '../metadata/check-batch.js'
-import { keptByMeasurement } from '../metadata/kept-list.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { sliceColumn } from '../query/operators/column-slice.js'
-import { viewQueryOf } from '../query/views/view-query.js'
 import type { Action } from './actions.js'
 import { actionsOf, CheckPass } from './check-pass.js'
+import { checkViews } from './check-views.js'
 import { changedRange, checkRoom, rowsToCopy } from './copy-slice.js'
 import { listUnits, openSources, type Unit } from './list-units.js'
 import { findMatches, readPieces, type Source, sizeOf } from './read-pieces.js'
 import { printSeries, refusalAt } from './refusal.js'
-import type { RepairParts, RepairState } from './repair-parts.js'
+import type { RepairParts } from './repair-parts.js'
 import { findSeries, type RepairContext, type RepairedRows } from './repair-piece.js'
-import type { RepairPlan } from './repair-plan.js'
 import { allRows, countOf, forEachRow, isEmpty, only, union, withValue } from './row-masks.js'
 import type { Conflicts } from './settle-conflicts.js'
 
@@ -47,8 +43,8 @@ export async function previewRepair(parts: RepairParts, context: RepairContext, 
     const actions = actionsOf(context, sources)
     for await (const piece of readPieces(context, sources, range)) {
       const repaired = await pass.add(piece, actions)
-      const changed = changedRange(repaired)
-      if (!plan.isInPlace && (changed !== null || unit.isWhole)) checkViews(parts.state, plan, unit, changed)
+      const changed = unit.isWhole ? unit.group : changedRange(repaired)
+      if (changed !== null) for (const name of unit.measurements) checkViews(parts.state, plan, name, changed)
       for (const each of repaired) {
         if (plan.targetPolicy !== plan.sourcePolicy) checkAge(context, each.moved, nowNs)
         growth.add(each, sources)
@@ -78,28 +74,6 @@ function presentRows({ rowCount, fields }: SeriesRows) {
     (mask, { column }) => union(mask, withValue(all, column)),
     new Uint32Array(all.length) as Uint32Array,
   )
-}
-
-/** A view takes the delete of a slice as the wish to compute its buckets again, also those whose raw points are lost. */
-function checkViews(state: RepairState, plan: RepairPlan, unit: Unit, changed: TimeRange | null): void {
-  const range = unit.isWhole ? rangeAround(unit.group, changed ?? unit.group) : changed!
-  for (const { definition, progress } of state.database(plan.database)?.views ?? []) {
-    const view = viewQueryOf(definition)
-    if (view.sourcePolicy !== plan.sourcePolicy) continue
-    const listed = keptByMeasurement(progress.kept ?? NO_BUCKETS)
-    const { lost } = state.changedBuckets.of(plan.database, definition)
-    const kept = unit.measurements
-      .filter(view.reads)
-      .flatMap((name) => [...(listed.get(name) ?? []), ...lost.rangesOf(name)])
-      .find((each) => intersects(each, range))
-    if (kept === undefined) continue
-    const times = `from ${formatTime(kept.startNs)} to ${formatTime(kept.endNs)}`
-    const problem = `the view ${quoteIdent(view.name)} keeps rows without raw points ${times}, and this repair would remove them`
-    throw new HyperbyteError(
-      'invalid',
-      `${problem}; leave these times out, or create the view again with FROZEN BEFORE`,
-    )
-  }
 }
 
 function checkAge({ state, plan }: RepairContext, moved: readonly SeriesRows[], nowNs: bigint): void {

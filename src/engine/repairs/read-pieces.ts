@@ -16,6 +16,8 @@ import { allRows, columnOf, fieldIn, type Mask, noRows, rowsWhere } from './row-
 
 /** In values. A piece may have twice as many. */
 const PIECE_SIZE = 1_000_000
+const PIECE_SIZE_MAX = 8_000_000
+const PIECES_FOR_ALL_SERIES = 4
 /** The objects for one field of one series take as much memory as this many values. */
 const COLUMN_SIZE = 32
 
@@ -116,7 +118,9 @@ export async function* readPieces(
   range: TimeRange,
   length = new PieceLength(),
 ): AsyncGenerator<Piece> {
-  const { pieceSize = PIECE_SIZE } = reader
+  // Each piece takes time for every series, even for those without rows. So pieces grow with the series, as the index does.
+  const sizeOfAll = sources.reduce((sum, { series, types }) => sum + series.length * COLUMN_SIZE * (types.size + 1), 0)
+  const { pieceSize = Math.max(PIECE_SIZE, Math.min(sizeOfAll / PIECES_FOR_ALL_SERIES, PIECE_SIZE_MAX)) } = reader
   const scaled = (lengthNs: bigint, factor: number): bigint => later(1n, BigInt(Math.floor(Number(lengthNs) * factor)))
   let { endNs } = range
   while (endNs > range.startNs) {

@@ -1,22 +1,18 @@
 /** What repairs need from the engine. */
 
 import type { RecordMark } from '../domain/record-mark.js'
-import type { Metadata } from '../engine-metadata.js'
 import type { Reserve } from '../leveldb/reserve.js'
 import type { Catalog, SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { QueryResources } from '../query/pace.js'
 import type { RowStore } from '../row-store.js'
-import type { ChangedBuckets } from '../views/changed-buckets.js'
+import type { ViewState } from '../views/view-state.js'
 import type { PointOrder, WriteOutcome } from '../write/write-request.js'
 
-export interface RepairState extends Metadata {
+export interface RepairState extends ViewState {
   readonly reserve: Pick<Reserve, 'look' | 'freeByteCount'>
   readonly wal: { readonly sharedSequence: bigint }
   /** How far this node has the log of another one. */
   readonly received: { of(origin: bigint): bigint }
-  readonly changedBuckets: Pick<ChangedBuckets, 'of'>
-  readonly isReadOnly: boolean
-  readonly refusalText: string
   mark(): RecordMark
 }
 

@@ -16,7 +16,7 @@ import { type Preview, previewRepair } from './preview.js'
 import type { RepairJobs } from './repair-jobs.js'
 import type { RepairParts } from './repair-parts.js'
 import { RepairPlan } from './repair-plan.js'
-import { statusOf } from './repair-status.js'
+import { printReach, statusOf } from './repair-status.js'
 import { repairWarnings } from './repair-warnings.js'
 
 export type StatementOfRepairs = Extract<Statement, { kind: 'repair' | 'show-repairs' | 'drop-repair' }>
@@ -52,7 +52,7 @@ export class RepairStatements {
         'REPAIR needs a newer version on all nodes of the cluster; finish the upgrade first',
       )
     }
-    const { definition, warnings: ofNames } = defineRepair(statement, catalog, request)
+    const { definition, warnings: ofNames, doubt } = defineRepair(statement, catalog, request)
     const plan = new RepairPlan(definition)
     const { lastId = 0 } = state.meta.repairs ?? {}
     if (!statement.isPreview) checkNewRepair(state.meta, plan.database)
@@ -60,6 +60,7 @@ export class RepairStatements {
     warnings.push(...ofNames, ...repairWarnings(plan, catalog))
     const context = { state, catalog, plan, pace, pieceSize: state.options.repairPieceSize }
     const preview = await previewRepair(this.#parts, context, request.nowNs)
+    if (doubt !== null && preview.pointCount > 0) throw new HyperbyteError('invalid', doubt)
     if (statement.isPreview) return previewFrames(preview)
     if (plan.onConflict === null) preview.conflicts.refuse()
     this.#checkNotTwice(plan, definition, lastId)
@@ -78,7 +79,7 @@ export class RepairStatements {
     )
     if (twin === undefined) return
     const problem = `repair ${twin.id} ${isRunning(twin) ? 'is doing' : 'has done'} this`
-    throw new HyperbyteError('conflict', `${problem}; DROP REPAIR ${twin.id} to repeat it`)
+    throw new HyperbyteError('conflict', `${problem}; DROP REPAIR ${twin.id} to repeat it, which also drops its copy`)
   }
 
   async #create(plan: RepairPlan, definition: RepairDefinition, expectedCount: number): Promise<number> {
@@ -129,12 +130,15 @@ export class RepairStatements {
       const cause = repair?.stop ?? 'a DROP has ended it'
       throw new HyperbyteError(
         'conflict',
-        `repair ${id} is incomplete: ${cause} after ${repair?.pointCount ?? 0} points`,
+        `repair ${id} is incomplete: ${cause} after ${repair?.pointCount ?? 0} points${printReach(repair)}`,
       )
     }
     if (!isRunning(repair)) return repair
     const text = `repair ${id} has met newer points that it cannot change, and waits after ${repair.pointCount} points`
-    throw new HyperbyteError('conflict', `${text}: ${repair.failure?.error}. DROP REPAIR ${id} ends it`)
+    throw new HyperbyteError(
+      'conflict',
+      `${text}: ${repair.failure?.error}. DROP REPAIR ${id} ends it, and drops the copy for undoing it`,
+    )
   }
 
   async #drop(id: number, request: QueryRequest): Promise<void> {

@@ -16,11 +16,15 @@ export function repairWarnings(plan: RepairPlan, catalog: Catalog): string[] {
   for (const { name } of retentionPolicies) {
     if (name === plan.sourcePolicy || name === plan.targetPolicy) continue
     const others = new Set(catalog.measurementsOf(plan.database, name))
-    const twin = measurements.find((each) => others.has(each))
-    if (twin !== undefined)
-      warnings.push(
-        `the retention policy ${quoteIdent(name)} has ${quoteIdent(twin)} too; this repair does not cover it`,
-      )
+    const followers = views
+      .map(({ definition }) => viewQueryOf(definition))
+      .filter((view) => view.sourcePolicy === plan.sourcePolicy && view.targetPolicy === name)
+    const twins = measurements.filter(
+      (each) => others.has(each) && !followers.some((view) => view.sourceOf(each) === each),
+    )
+    if (twins.length === 0) continue
+    const names = quoteIdent(twins[0]) + (twins.length > 1 ? ` and ${twins.length - 1} more` : '')
+    warnings.push(`the retention policy ${quoteIdent(name)} has ${names} too; this repair does not cover it`)
   }
   for (const { definition } of views) {
     const view = viewQueryOf(definition)

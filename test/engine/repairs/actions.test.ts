@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { TEST_NOW_NS } from '../open-test-engine.js'
+import { runTurns } from '../views/run-turns.js'
 import { linesOf, openRepairs, WEEK_NS, warningsOf } from './open-repairs.js'
 
 const LATER = 2n * WEEK_NS
@@ -19,6 +20,7 @@ const CHANGES: readonly (readonly [string, readonly string[], readonly string[],
     2,
   ],
   ["m DELETE WHERE s != 'x'", ['m s="x" 1', 'm s="y" 2', `m v=1 ${LATER}`], ['m s="x" 1', `m v=1 ${LATER}`], 1],
+  ["m SET room::tag = 'x' WHERE room = '' AND rack::tag = ''", ['m v=1 1'], ['m,room=x v=1 1'], 1],
   ['m DROP w WHERE w < 0', ['m v=1,w=-1 1', 'm w=-2 2', 'm w=3 3'], ['m v=1 1', 'm w=3 3'], 2],
   ['m DROP h', ['m,h=a,k=x v=1 1', 'm,h=b,k=x v=1,w=2 1', 'm,k=x v=3 2'], ['m,k=x v=1,w=2 1', 'm,k=x v=3 2'], 2],
   ['m DROP h, w', ['m,h=a v=1,w=1 1', 'm,h=a w=1 2', 'm w=5,v=6 3'], ['m v=1 1', 'm v=6 3'], 3],
@@ -128,13 +130,26 @@ const REFUSALS: readonly (readonly [string, string, string | RegExp])[] = [
   ['m RENAME a TO b', 'm,a=1,b=2 v=1 1', 'the tag b has another value already'],
   ['m RENAME v TO v::tag', 'm v=1 1', 'v is the only field of a point'],
   ['m RENAME v TO v', 'm v=1 1', 'RENAME needs another name'],
-  ['m DROP x', 'm,x=a x=1 1', 'x is a field and a tag; write x::field or x::tag'],
+  ['m DROP x', 'm,x=a x=1 1', 'x is a field, and a tag of m; write x::field or x::tag'],
   ['m DELETE WHERE time < 5 OR v > 1', 'm v=1 1', 'REPAIR takes no time under OR'],
   ['/m/ MOVE TO m2', 'm v=1 1', 'the target of MOVE is among its sources'],
   ['m MOVE TO other.autogen.m', 'm v=1 1', 'MOVE stays within the database'],
   ['m MOVE TO nope.m', 'm v=1 1', 'retention policy not found: nope'],
   ['m MOVE TO short.m', 'm v=1 1', 'the retention policy short takes no point of this age'],
   ['m MOVE TO long.m', `m v=1 ${LATER}\nm v=1i ${LATER + WEEK_NS}`, 'field type conflict'],
+  ['m SET v = v / d', 'm v=1,d=1 1\nm v=1,d=0 2', 'division by zero, at 1970-01-01T00:00:00.000000002Z'],
+  ['m SET v = v * 1000 + 1', 'm v=9223372036854775807i 1', 'the result does not fit into the type integer'],
+  ['m SET v = v - 2', 'm v=1u 1', 'the result does not fit into the type unsigned'],
+  ["m SET v = '5'", 'm v=1 1', 'remove the quotes, or first CAST v AS string'],
+  ["m DELETE WHERE hots != 'a'", 'm,host=a v=1 1', 'db.autogen.m has no field or tag hots; correct the name'],
+  [
+    'm DELETE WHERE host != "a"',
+    'm,host=a v=1 1',
+    'has no field or tag a; correct the name, or put a string in single quotes',
+  ],
+  ["m DELETE WHERE 'host' != 'a'", 'm,host=a v=1 1', 'compares no field or tag'],
+  ['m DELETE WHERE time > 1709251150', 'm v=1 1709251140000000000', 'add its unit: s, ms or ns'],
+  ['m RENAME TO n', 'm v=1 1', 'MOVE TO renames a measurement'],
   ['m FIX', 'm v=1 1', 'found FIX, expected DELETE, DROP, SET, RENAME, CAST, MOVE'],
 ]
 
@@ -270,6 +285,25 @@ test('warnings name unknown names, other policies, views and continuous queries'
     expect.stringContaining('the view hourly reads these points'),
     expect.stringContaining('the continuous query cq reads these points'),
   ])
+})
+
+test('a repair of the rows that a view computes is refused, and one of its frozen buckets runs', async () => {
+  const { db } = await openRepairs(`m v=1 ${LATER}\nn v=1 ${LATER}`)
+  await db.ask('CREATE RETENTION POLICY years ON db DURATION INF REPLICATION 1')
+  await db.write('m v=7 0', 'db', 'years')
+  await db.ask(
+    "CREATE MATERIALIZED VIEW daily ON db INTO years AS SELECT max(v) AS v FROM m GROUP BY time(1d) KEEP NAMES FROZEN BEFORE '1970-01-08'",
+  )
+  await runTurns(db)
+  for (const text of ['years.m DELETE', 'years.m SET v = 0', 'n MOVE TO years.m ON CONFLICT REPLACE']) {
+    await expect(db.ask(`REPAIR ${text}`)).rejects.toThrow(
+      /^the view daily computes years.m, and would undo this repair; .* WHERE time < '1970-01-/,
+    )
+  }
+  expect(await warningsOf(db, 'EXPLAIN REPAIR m SET v = 2')).toEqual([expect.stringContaining('the view daily reads')])
+  await db.ask("REPAIR years.m SET v = 0 WHERE time < '1970-01-08'")
+  await runTurns(db)
+  expect(await linesOf(db, 'years')).toEqual(['m v=0 0', `m v=1 ${LATER}`])
 })
 
 test('no word is reserved', async () => {

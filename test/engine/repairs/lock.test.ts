@@ -131,7 +131,9 @@ test('DROP REPAIR lets the slice end, and leaves older slices as they are', asyn
   const { finish } = await pauseAt(db, SPIKES, 'delete')
   const dropping = db.ask('DROP REPAIR 1')
   await vi.waitFor(() => expect(db.engine.repairs.list()[0].error).toBe('DROP REPAIR has ended it'))
-  expect(await finish()).toEqual(['repair 1 is incomplete: DROP REPAIR has ended it after 2 points'])
+  expect(await finish()).toEqual([
+    'repair 1 is incomplete: DROP REPAIR has ended it after 2 points; it went from the newest points back to 1969-12-29T00:00:00Z in m',
+  ])
   await dropping
   expect(await linesOf(db)).toEqual([
     'm,h=a v=1,w=1 1',

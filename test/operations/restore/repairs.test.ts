@@ -14,7 +14,7 @@ import { openTestRepository, withEngine } from '../backup/open-test-repository.j
 const LATER = 2n * WEEK_NS
 const HALF = ['m v=1 1', `m v=5 ${LATER}`]
 const ENDED =
-  'repair 1 was running, and does not go on: REPAIR db.autogen.m SET v = v * 2 + 1 has changed only some of its points'
+  'repair 1 was running, and does not go on: REPAIR db.autogen.m SET v = v * 2 + 1 has changed only some of its points; it went from the newest points back to 1970-01-12T00:00:00Z in m'
 
 function only(database: string) {
   return toSelection({ databases: [database], excluded: [], retentionPolicies: [], startNs: null, endNs: null })

@@ -102,10 +102,17 @@ function evaluate(expression: Assignment['value'], point: TypedPoint): { value?:
   }
   let [value, type] = [valueIn(point, expression), point.types[expression.field]]
   for (const [op, operand] of expression.operations) {
-    if (value !== undefined) value = calculate(op, value as number | bigint, operand)
+    if (value !== undefined) value = calculateExactly(op, value as number | bigint, operand, type === 'unsigned')
     if (type !== undefined && op === '/') type = 'float'
   }
   return { value, type }
+}
+
+function calculateExactly(op: string, value: number | bigint, operand: bigint, isUnsigned: boolean): number | bigint {
+  if (typeof value === 'number' || op === '/') return calculate(op, value, operand)
+  const result = op === '+' ? value + operand : op === '-' ? value - operand : value * operand
+  if ((isUnsigned ? BigInt.asUintN(64, result) : BigInt.asIntN(64, result)) === result) return result
+  throw new Refusal('does not fit into the type')
 }
 
 function rename(point: TypedPoint, { from, to }: { from: Name; to: Name }, isReplacing: boolean): Change | null {

@@ -1,0 +1,63 @@
+/** Refuses a repair whose result a materialized view would undo, or that would cost a view its rows. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
+import { formatTime, quoteIdent } from '../influxql/print-expr.js'
+import { NO_BUCKETS } from '../metadata/bucket-list.js'
+import { keptByMeasurement } from '../metadata/kept-list.js'
+import type { MaterializedView } from '../metadata/materialized-view.js'
+import { checkViewPolicies } from '../query/views/check-view.js'
+import { viewQueryOf } from '../query/views/view-query.js'
+import { boundsOf } from '../views/view-bounds.js'
+import type { ViewState } from '../views/view-state.js'
+import type { RepairPlan } from './repair-plan.js'
+
+/** The repair rewrites this range of the measurement. Throws `invalid`. */
+export function checkViews(state: ViewState, plan: RepairPlan, measurement: string, range: TimeRange): void {
+  for (const view of state.database(plan.database)?.views ?? []) {
+    if (!plan.isInPlace) checkKeptRows(state, plan, view, measurement, range)
+    // A CAST is the remedy for a view that fails on the type of its own rows.
+    if (plan.action.kind === 'cast') continue
+    checkComputedRows(state, plan.database, view, [plan.sourcePolicy, measurement], range)
+    checkComputedRows(state, plan.database, view, [plan.targetPolicy, plan.targetOf(measurement)], range)
+  }
+}
+
+/** A view takes the delete of a slice as the wish to compute its buckets again, also those whose raw points are lost. */
+function checkKeptRows(
+  state: ViewState,
+  plan: RepairPlan,
+  { definition, progress }: MaterializedView,
+  measurement: string,
+  range: TimeRange,
+): void {
+  const view = viewQueryOf(definition)
+  if (view.sourcePolicy !== plan.sourcePolicy || !view.reads(measurement)) return
+  const listed = keptByMeasurement(progress.kept ?? NO_BUCKETS).get(measurement) ?? []
+  const lost = state.changedBuckets.of(plan.database, definition).lost.rangesOf(measurement)
+  const kept = [...listed, ...lost].find((each) => intersects(each, range))
+  if (kept === undefined) return
+  const times = `from ${formatTime(kept.startNs)} to ${formatTime(kept.endNs)}`
+  const problem = `the view ${quoteIdent(view.name)} keeps rows without raw points ${times}, and this repair would remove them`
+  throw new HyperbyteError('invalid', `${problem}; leave these times out, or create the view again with FROZEN BEFORE`)
+}
+
+function checkComputedRows(
+  state: ViewState,
+  database: string,
+  stored: MaterializedView,
+  [policy, measurement]: readonly [string, string],
+  range: TimeRange,
+): void {
+  const view = viewQueryOf(stored.definition)
+  const source = view.targetPolicy === policy ? view.sourceOf(measurement) : null
+  if (source === null || checkViewPolicies(view, state.database(database)!) !== null) return
+  // A view that keeps names leaves a measurement alone that has no source.
+  if (view.keepsNames && !state.measurementsOf(database, view.sourcePolicy).includes(source)) return
+  const { frozenNs } = boundsOf(state, { database, ...stored }, state.options.nowNs())
+  if (range.endNs <= frozenNs) return
+  const problem = `the view ${quoteIdent(view.name)} computes ${quoteIdent(policy)}.${quoteIdent(measurement)}, and would undo this repair`
+  const frozen =
+    frozenNs > ALL_TIME.startNs ? `, or only its frozen buckets with WHERE time < '${formatTime(frozenNs)}'` : ''
+  throw new HyperbyteError('invalid', `${problem}; repair its raw points${frozen}`)
+}
