@@ -17,7 +17,7 @@ import { allRows, columnOf, fieldIn, type Mask, noRows, rowsWhere } from './row-
 /** In values. A piece may have twice as many. */
 const PIECE_SIZE = 1_000_000
 const PIECE_SIZE_MAX = 8_000_000
-const PIECES_FOR_ALL_SERIES = 4
+const PIECES_FOR_ALL_SERIES = 16
 /** The objects for one field of one series take as much memory as this many values. */
 const COLUMN_SIZE = 32
 

@@ -4,14 +4,21 @@ import { type Column, isValid, setValid, validityWordCount } from '../domain/col
 import type { SeriesRows } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
 
-/** The bits behind the last row are zero. */
+/** The bits behind the last row are zero. Masks are shared, so nothing changes one. */
 export type Mask = Uint32Array
 
 export function noRows(rowCount: number): Mask {
   return new Uint32Array(validityWordCount(rowCount))
 }
 
+/** With many series, most have a few rows in a piece. */
+const FEW_ROWS = Array.from({ length: 33 }, (_, rowCount) => fullMask(rowCount))
+
 export function allRows(rowCount: number): Mask {
+  return FEW_ROWS[rowCount] ?? fullMask(rowCount)
+}
+
+function fullMask(rowCount: number): Mask {
   const mask = noRows(rowCount).fill(0xffffffff)
   if (rowCount % 32 !== 0) mask[mask.length - 1] = 2 ** (rowCount % 32) - 1
   return mask
@@ -66,7 +73,8 @@ export function without(a: Mask, b: Mask): Mask {
 export function withValue(mask: Mask, column: Column | undefined): Mask {
   if (column === undefined) return new Uint32Array(mask.length)
   const { validity } = column
-  return validity === null ? mask : mask.map((bits, word) => bits & validity[word])
+  if (validity === null || mask.every((bits, word) => (bits & ~validity[word]) === 0)) return mask
+  return mask.map((bits, word) => bits & validity[word])
 }
 
 export function hasValue(column: Column | undefined, row: number): column is Column {
@@ -88,7 +96,7 @@ export function only<Rows extends SeriesRows>(rows: Rows, mask: Mask): Rows {
 }
 
 export function except<Rows extends SeriesRows>(rows: Rows, mask: Mask): Rows {
-  return only(rows, without(allRows(rows.rowCount), mask))
+  return countOf(mask) === rows.rowCount ? { ...rows, fields: [] } : only(rows, without(allRows(rows.rowCount), mask))
 }
 
 /** A column without a bitmap is faster to write. */
