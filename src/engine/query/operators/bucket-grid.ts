@@ -7,7 +7,7 @@
  */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
-import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { ZoneOffset } from '../../domain/zone-offset.js'
 import { bucketNumber, type CalendarWindow, numberedStart } from './calendar-window.js'
@@ -16,6 +16,7 @@ import { bucketStart, type FixedWindow, isCalendar, type Window, zoneShift } fro
 
 /** A time zone keeps the same offset for longer than this. */
 const ZONE_STRIDE_NS = 12n * 3_600_000_000_000n
+const DAY_NS = 86_400_000_000_000n
 const STRIDES_PER_STEP = 1024
 
 /** The starts of consecutive buckets in the order of the query, and the positions of a series' points among them. */
@@ -84,8 +85,11 @@ function regularGrid(times: BigInt64Array, firstNs: bigint, lastNs: bigint, step
   }
 }
 
+/** As influxd does, counts intervals from the epoch. But local days would share a step when their start moves across midnight in UTC. */
 function stepCounter(stepNs: bigint): BucketGrid['stepsBetween'] {
-  return (aNs, bNs) => Math.round(Math.abs(Number(bNs - aNs) / Number(stepNs)))
+  const lengthNs = stepNs < 0n ? -stepNs : stepNs
+  const alignedOf = (timeNs: bigint): bigint => (lengthNs % DAY_NS === 0n ? timeNs : floorToInterval(timeNs, lengthNs))
+  return (aNs, bNs) => Math.round(Math.abs(Number(alignedOf(bNs) - alignedOf(aNs))) / Number(lengthNs))
 }
 
 /** The buckets `[index, index + count)`. Each starts one interval after the one before. */
