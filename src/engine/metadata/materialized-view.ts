@@ -32,7 +32,7 @@ export interface ViewDefinition {
 }
 
 export interface ViewProgress {
-  /** Each bucket before this time is computed, waiting or frozen. `ALL_TIME.startNs`: the view has not run yet. */
+  /** Each bucket before this time is computed, waiting or frozen. `ALL_TIME.startNs`: the view has not run yet, and has no FROZEN BEFORE. */
   readonly completeNs: bigint
   /** The end of the source's expired data. Buckets that begin before it are frozen: they are never computed or deleted. */
   readonly floorNs: bigint
@@ -97,7 +97,12 @@ export interface CreateView {
   /** FROZEN BEFORE and KEEP ROWS of the statement. The engine replaces it by `start`. */
   readonly asked?: { readonly frozenNs: bigint | null; readonly keptRanges: readonly TimeRange[] }
   /** `lost`: buckets that may lack raw data. Absent below `KEPT_ROWS_LEVEL`. */
-  readonly start?: { readonly floorNs: bigint; readonly lost: BucketList }
+  readonly start?: {
+    readonly floorNs: bigint
+    readonly lost: BucketList
+    /** The statement has named the floor, so the view does not guess a later one from its rows. */
+    readonly isFloorKnown?: boolean
+  }
 }
 
 export type ViewCommand =
@@ -163,7 +168,9 @@ function mapProgress(database: Database, next: (view: MaterializedView) => ViewP
 
 function firstProgress({ start }: CreateView): ViewProgress {
   if (start === undefined) return NO_PROGRESS
-  return { ...NO_PROGRESS, floorNs: start.floorNs, deleted: NO_BUCKETS, kept: keptInEachGroup(start.lost) }
+  const { floorNs, isFloorKnown } = start
+  const completeNs = isFloorKnown ? floorNs : NO_PROGRESS.completeNs
+  return { ...NO_PROGRESS, completeNs, floorNs, deleted: NO_BUCKETS, kept: keptInEachGroup(start.lost) }
 }
 
 function afterStep(before: ViewProgress, step: ViewStep): ViewProgress {

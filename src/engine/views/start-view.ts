@@ -35,5 +35,5 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
   })
   const expiredNs = expiredBefore(state, database, definition, state.options.nowNs())
   const floorNs = later(asked?.frozenNs ?? ALL_TIME.startNs, expiredNs)
-  return { ...command, start: { floorNs, lost: bucketListOf(lost) } }
+  return { ...command, start: { floorNs, lost: bucketListOf(lost), isFloorKnown: (asked?.frozenNs ?? null) !== null } }
 }

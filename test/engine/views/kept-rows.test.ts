@@ -94,6 +94,13 @@ describe('a new view that finds rows of others', () => {
     expect(await view.after(`${create} '${frozen}'`)).toBe('3 2 3 2')
     expect(view.status.frozenNs).toBe(day(4))
   })
+
+  test('with FROZEN BEFORE, follows points that arrive between that time and the oldest raw data', async () => {
+    const view = await ViewUnderTest.open(pointsOn([2]), '')
+    await view.db.write(`cpu,host=a v=7 ${day(50)}\ncpu,host=a v=8 ${day(30)}`, 'db', 'years')
+    expect(await view.after(`${SUMS} FROZEN BEFORE '${formatTime(day(40))}'`)).toBe('7 8 3')
+    expect(await view.afterWrite(`cpu,host=a v=9 ${day(20)}`)).toBe('7 8 9 3')
+  })
 })
 
 describe('points that others write into a view', () => {
