@@ -106,6 +106,7 @@ export class FakeEngine implements Engine {
     return () => {}
   }
   readonly views = { runTurn: async () => false, list: () => [] }
+  readonly repairs = this.views
   readonly continuousQueries = { runDue: async () => {}, list: (): ContinuousQueryInfo[] => [] }
   runningQueries(): readonly QueryInfo[] {
     return []
