@@ -25,6 +25,7 @@ const HEAVY = [
   'operations/backfill/{from-files,operate-backfill}',
   'operations/rows/awkward-source',
   'operator/real-nodes',
+  'simulator/repair-world',
 ].map((name) => `${name}.slow.test.ts`)
 /** Load balancers give up on a node after seconds, so `npm run test:heavy` runs these before its other tests. */
 const URGENT = ['deploy/load-balancers.slow.test.ts']

@@ -43,13 +43,13 @@ async function open(lines = POINTS, timeoutMs = 60_000) {
 
 test('the preview and the question come first, and then the text goes unchanged', async () => {
   const { run, seen } = await open()
-  const text = '-- a spike\nrepair m set v = v / 10 where v > $limit or w = 1'
+  const text = '-- a spike\nrepair m set v = v / 10 where v > $limit or w::field = 1'
   const { results } = await run(text, {}, '{"limit":95}')
   expect(seen.screen.split('\n').slice(0, 6)).toEqual([
-    'Preview of REPAIR m SET v = v / 10 WHERE v > 95 OR w = 1',
+    'Preview of REPAIR m SET v = v / 10 WHERE v > 95 OR w::field = 1',
     '  - m,h=a v=850 2',
     '  + m,h=a v=85 2',
-    'warning: db.autogen.m has no field or tag w',
+    'warning: db.autogen.m has no field w',
     '1 point would change, with 0 conflicts',
     expect.stringContaining('run this repair?'),
   ])
