@@ -63,6 +63,8 @@ export interface QueryCall {
   readonly isPretty: boolean
   /** Rows in one piece of the answer; absent or 0: the server's default. */
   readonly chunkRowCount?: number
+  /** `rollups=off`: the query reads stored points, and no rollup in their place. */
+  readonly isStoredOnly?: boolean
   /** The client waits for the answer without a time limit. */
   readonly isUntimed?: boolean
   /** An abort ends the query, and reading the answer then fails. */
@@ -298,6 +300,7 @@ export class HttpClient implements Target {
   async *readColumns(call: ReadCall): AsyncGenerator<PointColumns> {
     const { text, database, types, signal } = call
     const search = new URLSearchParams({ db: database, epoch: 'ns', chunked: 'true', ...this.#consistency })
+    if (!call.readsRollups) search.set('rollups', 'off')
     const answer = await this.#call({
       method: 'POST',
       path: '/query',
@@ -395,6 +398,7 @@ export class HttpClient implements Target {
     if (epoch !== '') search.set('epoch', epoch)
     if (isChunked) search.set('chunked', 'true')
     if (isChunked && chunkRowCount > 0) search.set('chunk_size', String(chunkRowCount))
+    if (call.isStoredOnly) search.set('rollups', 'off')
     if (isPretty) search.set('pretty', 'true')
     const form = new URLSearchParams({ q: text })
     if (paramsJson !== '') form.set('params', paramsJson)

@@ -10,6 +10,8 @@ export interface StatementOptions {
   readonly database?: string
   /** As in `QueryCall`. */
   readonly paramsJson?: string
+  /** As in `ReadCall`. */
+  readonly readsRollups?: boolean
   readonly signal?: AbortSignal
 }
 
@@ -19,9 +21,18 @@ export type AnswerRow = Readonly<Record<string, AnswerValue>>
 export async function runStatement(
   target: QueryTarget,
   text: string,
-  { database = '', paramsJson = '', signal }: StatementOptions = {},
+  { database = '', paramsJson = '', readsRollups, signal }: StatementOptions = {},
 ): Promise<readonly AnswerSeries[]> {
-  const call = { text, database, retentionPolicy: '', epoch: 'ns', paramsJson, isPretty: false, signal }
+  const call = {
+    text,
+    database,
+    retentionPolicy: '',
+    epoch: 'ns',
+    paramsJson,
+    isPretty: false,
+    isStoredOnly: !readsRollups,
+    signal,
+  }
   const { results = [], error } = await mergeAnswers(target.query(call))
   const failure = error ?? results.find((result) => result.error !== undefined)?.error
   if (failure === undefined) return results.flatMap((result) => result.series ?? [])

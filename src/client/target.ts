@@ -43,6 +43,8 @@ export interface ReadCall {
   readonly database: string
   /** Possible types of each field, by name. A field that is not listed gets the type of its first value. */
   readonly types: ReadonlyMap<string, readonly FieldType[]>
+  /** For a user's own query. Otherwise the result has only stored points. */
+  readonly readsRollups?: boolean
   readonly signal: AbortSignal
 }
 

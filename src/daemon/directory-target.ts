@@ -90,9 +90,9 @@ export class DirectoryTarget implements Target {
     throw translateAnswer({ status: 400, body: JSON.stringify({ error: message }), place: this.name })
   }
 
-  async *readColumns({ text, database, signal }: ReadCall): AsyncGenerator<PointColumns> {
+  async *readColumns({ text, database, readsRollups, signal }: ReadCall): AsyncGenerator<PointColumns> {
     const call = { text, database, retentionPolicy: '', epoch: 'ns', paramsJson: '', isPretty: false, signal }
-    for await (const event of this.#run(call)) {
+    for await (const event of this.#run({ isStoredOnly: !readsRollups, ...call })) {
       signal.throwIfAborted()
       if (event.kind === 'frame') yield columnsOfFrame(event.frame)
       else if (event.error !== null) throw new ClientError(kindOfStatementError(event.error), event.error)
@@ -124,7 +124,15 @@ export class DirectoryTarget implements Target {
     yield decoder.decode()
   }
 
-  async *#run({ text, isSql, database, retentionPolicy, paramsJson, signal }: QueryCall): AsyncIterable<QueryEvent> {
+  async *#run({
+    text,
+    isSql,
+    database,
+    retentionPolicy,
+    paramsJson,
+    isStoredOnly = false,
+    signal,
+  }: QueryCall): AsyncIterable<QueryEvent> {
     const request = {
       text,
       database,
@@ -135,7 +143,12 @@ export class DirectoryTarget implements Target {
       signal: signal === undefined ? this.#controller.signal : AbortSignal.any([signal, this.#controller.signal]),
     }
     if (isSql !== true) {
-      return yield* this.engine.query({ params: parseBindParams(paramsJson), isReadOnlyContext: false, ...request })
+      return yield* this.engine.query({
+        params: parseBindParams(paramsJson),
+        isReadOnlyContext: false,
+        isStoredOnly,
+        ...request,
+      })
     }
     try {
       yield* sqlEventsOf(this.engine.sql, { parameters: parseSqlParameters(paramsJson), ...request }, true)

@@ -52,7 +52,9 @@ import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
 import { Housekeeping } from './upkeep/housekeeping.js'
 import type { RetentionControl } from './upkeep/retention.js'
+import { explainRollup } from './views/explain-rollup.js'
 import { MaterializedViews } from './views/materialized-views.js'
+import { closedBefore } from './views/rollup-seams.js'
 import { SmallWrites } from './write/small-writes.js'
 import type { WritePath } from './write/store-points.js'
 import { writeColumns } from './write/write-columns.js'
@@ -280,6 +282,11 @@ export class LocalEngine implements Engine, WritePath {
       queries: this.#queries,
       views: this.views,
       repairs: this.#repairStatements,
+      explainRollup: async (statement, context) => {
+        // A full disk is a common reason to ask.
+        if (!this.#state.isReadOnly) await this.flush()
+        return await explainRollup(this.#state, statement, context)
+      },
       locks: this.#state.locks,
       shapes: this.#shapes,
       watchSql: (signal, onSql) => duckdbs.duckdb.onStatement(signal, onSql),
@@ -371,6 +378,10 @@ export class LocalEngine implements Engine, WritePath {
 
   get locks(): SliceLocks {
     return this.#state.locks
+  }
+
+  closedBefore(database: string, retentionPolicy: string): bigint {
+    return closedBefore(this.#state, database, retentionPolicy)
   }
 
   saveShardGroups(): Promise<void> {

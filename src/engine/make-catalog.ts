@@ -1,12 +1,13 @@
 /** What queries may read of the engine's state. */
 
-import type { Metadata } from './engine-metadata.js'
-import { BCRYPT_LEVEL, CALENDAR_LEVEL, SCRAM_LEVEL, VIEWS_LEVEL } from './metadata/meta-state.js'
+import { BCRYPT_LEVEL, CALENDAR_LEVEL, ROLLUPS_LEVEL, SCRAM_LEVEL, VIEWS_LEVEL } from './metadata/meta-state.js'
 import { withNumbers } from './metadata/shard-numbers.js'
 import type { Catalog } from './query/catalog.js'
 import type { RowStore } from './row-store.js'
+import { rollupsOf } from './views/rollup-seams.js'
+import type { ViewState } from './views/view-state.js'
 
-export function makeCatalog(state: Metadata, rows: RowStore): Catalog {
+export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
   return {
     get meta() {
       return state.meta
@@ -25,6 +26,15 @@ export function makeCatalog(state: Metadata, rows: RowStore): Catalog {
       if (state.hasLevel(VIEWS_LEVEL)) return null
       return 'materialized views need a newer version on all nodes of the cluster; finish the upgrade first'
     },
+    get rollupRefusal() {
+      if (rows.refusals !== null) return rows.refusals.rollups
+      if (state.hasLevel(ROLLUPS_LEVEL)) return null
+      return 'rollups need a newer version on all nodes of the cluster; finish the upgrade first'
+    },
+    get isPriorStored() {
+      return state.hasLevel(ROLLUPS_LEVEL)
+    },
+    rollupsOf: (database, retentionPolicy) => rollupsOf(state, database, retentionPolicy),
     database: (name) => state.database(name),
     seriesTable: (database) => state.runtime(database).seriesTable,
     seriesIndex: (database) => state.runtime(database).seriesIndex,

@@ -11,7 +11,7 @@ import { ALL_TIME } from './domain/time-range.js'
 import { SerialQueue } from './domain/work/serial-queue.js'
 import type { EngineState } from './engine-state.js'
 import { applyMetaCommand } from './metadata/apply-meta-command.js'
-import { hasViews } from './metadata/materialized-view.js'
+import { hasRollups, hasViews } from './metadata/materialized-view.js'
 import type { MetaCommand, MetaState } from './metadata/meta-state.js'
 import type { RemovedRows } from './metadata/removed-rows.js'
 import { COPIES_DATABASE, isRunning } from './metadata/repair.js'
@@ -106,6 +106,7 @@ export class MetadataChanges {
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
       await this.#state.commits.recordOwed()
       if (hasViews(meta)) await this.#addFeature('views')
+      if (hasRollups(meta)) await this.#addFeature('rollups')
       if (repairsOf(meta).some(isRunning)) await this.#addFeature('repairs')
       await this.#state.registry.apply([
         { kind: 'set-meta', state: meta },
@@ -139,6 +140,7 @@ export class MetadataChanges {
   /** Changes the registry first, then memory and files. */
   async #carryOut(command: MetaCommand, state: MetaState, notes: readonly MetaChange[] = []): Promise<void> {
     if (command.kind === 'create-view') await this.#addFeature('views')
+    if (command.kind === 'create-view' && command.definition.rollup) await this.#addFeature('rollups')
     if (command.kind === 'create-repair') await this.#addFeature('repairs')
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []

@@ -30,7 +30,7 @@ export function parquetRows(
     isExpiring: true,
     async *expire(groups) {
       for (const group of groups) {
-        await state.changedBuckets.noteExpiry(group)
+        await state.changedBuckets.noteExpiry([group])
         await deletions.dropShardGroup(group.id, 'expiry')
         yield group
       }

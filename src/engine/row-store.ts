@@ -26,6 +26,7 @@ export interface CheckedRows {
 export interface StoreRefusals {
   readonly files: string
   readonly views: string
+  readonly rollups: string
   readonly feed: string
   readonly repairs: string
 }

@@ -8,15 +8,18 @@ import { type AdmissionParts, type AdmittedQuery, admitQuery, type QueryDemands 
 import { HyperbyteError } from './domain/errors.js'
 import type { EndSignal } from './domain/work/ending.js'
 import type { EngineLog } from './engine-options.js'
-import type { SelectStatement, Statement } from './influxql/ast.js'
+import type { CreateRollup, SelectStatement, Statement } from './influxql/ast.js'
 import { printStatement } from './influxql/print-statement.js'
 import type { QueryShapes } from './influxql/query-shapes.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
+import { NO_LIMITS } from './query/catalog.js'
 import { explainAnalyze, explainSelect } from './query/explain/explain-select.js'
 import type { QueryProgress } from './query/pace.js'
 import { explainEnd, Pace, reasonOfEnd, throwIfEnded } from './query/pace.js'
 import { qualifyStatement } from './query/plan/qualify-select.js'
 import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from './query/result.js'
+import { planCreateRollup } from './query/rollups/plan-rollup.js'
+import { withRollups } from './query/rollups/rollup-catalog.js'
 import { type IntoContext, runInto, withWrittenCount } from './query/run-into.js'
 import { isWritingStatement, type MetaStatementContext, runMetaStatement } from './query/run-meta-statement.js'
 import { runSelect } from './query/run-select.js'
@@ -42,6 +45,7 @@ export interface QueryStage extends AdmissionParts {
   readonly self?: MetaStatementContext['self']
   readonly views?: MetaStatementContext['views']
   readonly repairs?: RepairStatements
+  readonly explainRollup?: (statement: CreateRollup, context: SelectContext) => Promise<readonly SeriesFrame[]>
   readonly locks?: SliceLocks
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
   readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
@@ -70,7 +74,9 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
     for (let statementId = 0; statementId < statements.length; statementId++) {
       const statement = statements[statementId]
       const record = query.measure(() => printStatement(statement))
-      const isExempt = limits.isIntoExempt === true && (isInto(statement) || statement.kind === 'repair')
+      const isExempt =
+        limits.isIntoExempt === true &&
+        (isInto(statement) || statement.kind === 'repair' || statement.kind === 'create-rollup')
       if (isExempt) query.limit(0)
       const ownWarnings: string[] = []
       const error =
@@ -82,7 +88,8 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       if (error === null) {
         const own = messagesFor(statement, request, stage.catalog)
         const messages = own.concat(
-          statement.kind === 'select' ? warnings : warningsFor(statement, request, stage, ownWarnings),
+          ownWarnings.map(toWarning),
+          statement.kind === 'select' ? warnings : warningsFor(statement, request, stage),
         )
         yield { kind: 'statement-end', statementId, messages, error }
         // A text of a megabyte can have 90,000 statements that never wait, and would block the event loop.
@@ -122,7 +129,9 @@ function isChange(statement: Statement): boolean {
 
 /** The statement stores what it reads. */
 function isCopy(statement: Statement): boolean {
-  return isInto(statement) || (statement.kind === 'repair' && !statement.isPreview)
+  return (
+    isInto(statement) || ((statement.kind === 'repair' || statement.kind === 'create-rollup') && !statement.isPreview)
+  )
 }
 
 function isInto(statement: Statement): boolean {
@@ -215,7 +224,7 @@ function framesOf(
 ): AsyncGenerator<SeriesFrame> {
   switch (statement.kind) {
     case 'select': {
-      const context = selectContext(request, stage, progress)
+      const context = selectContext(request, stage, progress, warnings)
       if (statement.target === null) return runSelect(statement, context)
       const undo = undoSelects(statement, stage.catalog, request)
       const frames = runSelects(undo ?? [statement], context)
@@ -229,19 +238,32 @@ function framesOf(
       const pace = new Pace({ signal: request.signal, pointCountMax: 0, progress, resources: stage.queries })
       return stage.repairs.run(statement, { request, pace, warnings })
     }
+    case 'create-rollup': {
+      const unlimited = { ...request, isStoredOnly: true, limits: NO_LIMITS }
+      return createRollup(statement, stage, selectContext(unlimited, stage, progress, warnings))
+    }
     case 'explain': {
-      const context = selectContext(request, stage, progress)
+      const context = selectContext(request, stage, progress, warnings)
       if (!statement.isAnalyze) return explainSelect(statement.statement, context)
       return explainAnalyze(statement.statement, context, { nowMs: () => stage.queries.nowMs(), progress })
     }
     default: {
       const { database, retentionPolicy, nowNs, authorizer } = request
-      const { pace } = selectContext(request, stage, progress)
+      const { catalog, pace } = selectContext(request, stage, progress, warnings)
       const isFirstAdmin = statementId === 0 && authorizer?.isBootstrap === true
-      const context = { database, retentionPolicy, nowNs, authorizer, pace, isFirstAdmin, ...stage }
+      const context = { database, retentionPolicy, nowNs, authorizer, pace, isFirstAdmin, ...stage, catalog }
       return runMetaStatement(statement, context)
     }
   }
+}
+
+async function* createRollup(
+  statement: CreateRollup,
+  stage: QueryStage,
+  context: SelectContext,
+): AsyncGenerator<SeriesFrame> {
+  if (statement.isPreview) yield* (await stage.explainRollup?.(statement, context)) ?? []
+  else for (const command of await planCreateRollup(statement, context)) await stage.writer.applyMeta(command)
 }
 
 async function* runSelects(
@@ -253,13 +275,15 @@ async function* runSelects(
 
 function selectContext(
   request: QueryRequest,
-  { catalog, queries }: QueryStage,
+  { catalog: stored, queries }: QueryStage,
   progress: QueryProgress,
+  warnings: string[],
 ): SelectContext {
   const { signal, limits } = request
   const pace = new Pace({ signal, pointCountMax: limits.maxSelectPoint, progress, resources: queries })
   const { passedTypes } = request
-  return { catalog: passedTypes === undefined ? catalog : withoutTypes(catalog, passedTypes), request, pace }
+  const catalog = withRollups(stored, request)
+  return { catalog: passedTypes === undefined ? catalog : withoutTypes(catalog, passedTypes), request, pace, warnings }
 }
 
 /** How influxd cuts a chunked answer. It cuts the series of statements that it runs as a SELECT, and of no others. */
@@ -291,16 +315,18 @@ function messagesFor(statement: Statement, request: QueryRequest, { meta }: Cata
 
 function warningsFor(
   statement: Statement,
-  { database }: QueryRequest,
+  { database, isStoredOnly = false }: QueryRequest,
   { catalog }: QueryStage,
-  own: readonly string[],
 ): ResultMessage[] {
   const texts = [
-    ...own,
-    ...sparedViewWarnings(statement, catalog.database(database)),
+    ...sparedViewWarnings(statement, catalog.database(database), isStoredOnly),
     ...missingSourceWarnings(statement, catalog),
   ]
-  return texts.map((text) => ({ level: 'warning', text }))
+  return texts.map(toWarning)
+}
+
+function toWarning(text: string): ResultMessage {
+  return { level: 'warning', text }
 }
 
 function isWriting(statement: Statement): boolean {

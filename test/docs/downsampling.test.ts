@@ -1,4 +1,4 @@
-/** The recipe at the top of docs/downsampling.md works as the page says. */
+/** The recipes of docs/downsampling.md work as the page says. */
 
 import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
@@ -6,21 +6,26 @@ import { openTestEngine, TEST_NOW_NS } from '../engine/open-test-engine.js'
 import { runTurns } from '../engine/views/run-turns.js'
 
 const PAGE = readFileSync(new URL('../../docs/downsampling.md', import.meta.url), 'utf8')
-const [RECIPE] = [...PAGE.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) => text.split('\n'))
+const [RECIPE, [PRIOR], VIEW] = [...PAGE.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) => text.split('\n'))
 const DAY_NS = 86_400_000_000_000n
 
-test('the recipe keeps averages of expired raw data under the same names', async () => {
+test('the recipes answer for expired raw data under the same names', async () => {
   const db = await openTestEngine()
   onTestFinished(() => db.remove())
   const ask = (text: string) => db.ask(text, 'telegraf')
   const dayNs = (TEST_NOW_NS / DAY_NS - 100n) * DAY_NS
   await ask('CREATE DATABASE telegraf')
   await db.write(`cpu,host=a usage_idle=10,state="ok" ${dayNs}\ncpu,host=a usage_idle=20 ${dayNs + 1n}`, 'telegraf')
-  for (const statement of RECIPE) await ask(statement)
+  await db.write(`meter kwh=7 ${dayNs}`, 'telegraf')
+  for (const statement of [...VIEW, ...RECIPE]) await ask(statement)
   await db.engine.retention.acceptClock()
   await runTurns(db)
-  expect(await ask('SHOW MATERIALIZED VIEWS')).toEqual([expect.stringMatching(/buckets_waiting=0 .*last_error=$/)])
+  expect(await ask('SHOW MATERIALIZED VIEWS')).toEqual(
+    Array(3).fill(expect.stringMatching(/buckets_waiting=0 .*last_error=$/)),
+  )
   await db.engine.retention.acceptClock()
   expect(await ask('SELECT * FROM cpu')).toEqual([])
   expect(await ask(RECIPE.at(-1)!)).toEqual([`cpu host=a | time=${dayNs} mean=15`])
+  expect(await ask(VIEW.at(-1)!)).toEqual([`cpu host=a | time=${dayNs} usage_idle=20`])
+  expect(await ask(PRIOR)).toEqual(Array(7).fill(expect.stringMatching(/last=7$/)))
 })

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { EngineOptions } from '../../src/engine/index.js'
 import { parseContinuousQuery } from '../../src/engine/query/continuous/due-statement.js'
-import { checkCalendarStored } from '../../src/engine/query/ddl/plan-continuous-query-change.js'
+import { checkTextStored } from '../../src/engine/query/ddl/plan-continuous-query-change.js'
 import { expectCalendarSums, ZONES } from './calendar-sums.js'
 import { catalogAt } from './catalog-at.js'
 import { BY_SQL, openTestEngine, type TestEngine } from './open-test-engine.js'
@@ -189,7 +189,7 @@ describe('continuous queries', () => {
 
   test('a cluster stores months only when all its nodes can read them', () => {
     const check = (text: string, level?: number) => () =>
-      checkCalendarStored(parseContinuousQuery(text), catalogAt({ agreement: {} }, level))
+      checkTextStored(parseContinuousQuery(text), catalogAt({ agreement: {} }, level))
     const inner = create('', '1d').replace('db.autogen.m', '(SELECT sum(v) AS v FROM m GROUP BY time(1y))')
     expect(check(create('', '1mo'), 4)).toThrow('finish the upgrade first')
     expect(check(inner)).toThrow('finish the upgrade first')

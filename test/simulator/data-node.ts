@@ -41,6 +41,7 @@ import type { RowStore } from '../../src/engine/row-store.js'
 import type { Storage } from '../../src/engine/storage/storage.js'
 import { Flusher } from '../../src/engine/upkeep/flusher.js'
 import { RowDigests } from '../../src/engine/upkeep/row-digests.js'
+import { closedBefore } from '../../src/engine/views/rollup-seams.js'
 import type { WritePath } from '../../src/engine/write/store-points.js'
 import { writeInCluster } from '../../src/engine/write/write-in-cluster.js'
 import { writePoints } from '../../src/engine/write/write-points.js'
@@ -460,6 +461,7 @@ function pathOf(
     turns,
     shardGroups: state.shardGroups,
     locks: state.locks,
+    closedBefore: (database, policy) => closedBefore(state, database, policy),
     saveShardGroups: () => state.saveShardGroups(),
     timeParsing: (parse) => parse(),
     rows: {

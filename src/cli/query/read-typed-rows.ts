@@ -20,7 +20,13 @@ export async function* readTypedRows(
   const controller = new AbortController()
   const text = printStatement(bounded(select, limit))
   try {
-    for await (const points of target.readColumns({ text, database, types: declared, signal: controller.signal })) {
+    for await (const points of target.readColumns({
+      text,
+      database,
+      types: declared,
+      readsRollups: true,
+      signal: controller.signal,
+    })) {
       const rowCount = limit.take(points.rowCount)
       if (rowCount > 0) yield { ...points, rowCount, fields: points.fields.filter(hasValue) }
       if (limit.isPassed) return

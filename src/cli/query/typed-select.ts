@@ -135,7 +135,7 @@ async function readFieldTypes(
       limit: 0,
       offset: 0,
     })
-    for (const values of rowsOf(await runStatement(target, text, { database }))) {
+    for (const values of rowsOf(await runStatement(target, text, { database, readsRollups: true }))) {
       const name = String(values['fieldKey'])
       stored.set(name, (stored.get(name) ?? new Set()).add(values['fieldType'] as FieldType))
     }

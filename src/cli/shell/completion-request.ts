@@ -223,7 +223,8 @@ function afterKeyword(statement: string, measurement: string | null): Candidates
   if (/\bWITH\s+KEY\s*(=|IN\s*\()?$/i.test(statement)) return { sources: [tags] }
   if (/^SHOW$/i.test(statement)) return { words: SHOW_WORDS }
   if (/^DROP$/i.test(statement)) return { words: [...OBJECT_WORDS, 'REPAIR'] }
-  if (/^(CREATE|ALTER)$/i.test(statement)) return { words: OBJECT_WORDS }
+  if (/^CREATE$/i.test(statement)) return { words: [...OBJECT_WORDS, 'ROLLUP ON'] }
+  if (/^ALTER$/i.test(statement)) return { words: OBJECT_WORDS }
   if (/^EXPLAIN$/i.test(statement)) return { words: ['ANALYZE', 'REPAIR', 'SELECT'] }
   if (['WHERE', 'AND', 'OR'].includes(last)) return { sources: [tags, fields], words: ['time'] }
   const clause = /.*\b(SELECT|FROM|WHERE|GROUP\s+BY|ORDER\s+BY)\b/is

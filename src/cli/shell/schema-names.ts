@@ -58,7 +58,7 @@ export class SchemaNames {
 export async function readNames(target: Target, database: string, source: NameSource): Promise<readonly string[]> {
   if (database === '' && source.kind !== 'databases' && source.kind !== 'retention-policies') return []
   const { statement, column } = namesStatement(source)
-  const series = await runStatement(target, statement, { database })
+  const series = await runStatement(target, statement, { database, readsRollups: true })
   return columnOf(series, column).map(String)
 }
 

@@ -36,6 +36,7 @@ const STALE_MS = 2000
 
 const REFUSALS: StoreRefusals = {
   files: ROWS_IN_CLICKHOUSE,
+  rollups: 'rollups need storage = parquet; with ClickHouse, use a continuous query',
   views: 'materialized views need storage = parquet; with ClickHouse, use a continuous query',
   repairs: 'REPAIR needs storage = parquet; with ClickHouse, use SELECT INTO and DELETE',
   feed: 'the change feed reads the WAL, and storage = clickhouse has no rows in it',

@@ -88,7 +88,8 @@ export interface SortField {
 export type FillMode =
   | { readonly kind: 'null' }
   | { readonly kind: 'none' }
-  | { readonly kind: 'previous' }
+  /** `isPrior`: fill(prior), whose first buckets take the last point before the range. */
+  | { readonly kind: 'previous'; readonly isPrior?: true }
   | { readonly kind: 'linear' }
   | { readonly kind: 'number'; readonly value: number | bigint }
 
@@ -147,6 +148,18 @@ export interface TagKeyFilter {
 }
 
 export type Privilege = 'READ' | 'WRITE' | 'ALL PRIVILEGES'
+
+export interface CreateRollup extends ViewHistory {
+  readonly kind: 'create-rollup'
+  readonly database: string
+  /** Of the raw data; '' = the database's default. */
+  readonly retentionPolicy: string
+  readonly intervalNs: bigint
+  /** 0 = forever. */
+  readonly durationNs: bigint
+  /** With EXPLAIN. */
+  readonly isPreview: boolean
+}
 
 /** Where the raw data of a materialized view is missing. */
 export interface ViewHistory {
@@ -268,6 +281,7 @@ export type Statement =
       readonly source: SelectStatement
       readonly keepsNames: boolean
     } & ViewHistory)
+  | CreateRollup
   | { readonly kind: 'drop-view'; readonly name: string; readonly database: string }
   | {
       readonly kind: 'create-subscription'

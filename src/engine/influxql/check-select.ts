@@ -11,6 +11,7 @@ import { checkCondition } from './check-condition.js'
 import { checkDimensions } from './check-dimensions.js'
 import { FieldChecker } from './check-fields.js'
 import { foldSelect } from './fold-select.js'
+import { checkPriorFill, isPriorFill } from './prior-fill.js'
 import { splitTime } from './split-time.js'
 
 /** Properties of the outer query that apply to its subqueries. */
@@ -46,6 +47,8 @@ function checkFolded(statement: SelectStatement, outer: OuterQuery | null): void
   const intervalNs = isInherited ? outer.intervalNs : ownIntervalNs
   const isDescending = checkOrder(statement, outer)
   checkFields(statement, { intervalNs, isInherited, isSubquery: outer !== null })
+  const againstFill = isPriorFill(statement.fill) ? checkPriorFill(statement, { intervalNs, isDescending }) : null
+  if (againstFill !== null) throw invalid(againstFill)
   for (const source of statement.sources) {
     if (source.kind === 'subquery') checkFolded(source.statement, { intervalNs, isDescending })
   }

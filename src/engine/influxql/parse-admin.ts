@@ -12,7 +12,7 @@ import { parseError } from './parse-error.js'
 import { parseIdent } from './parse-expr.js'
 import { parseDropRepair } from './parse-repair.js'
 import { parseCondition, parseSelect, parseSources } from './parse-select.js'
-import { acceptWords, isWord, parseCreateView } from './parse-view.js'
+import { acceptWords, isWord, parseCreateView, parseViewClauses } from './parse-view.js'
 import type { Token, TokenKind } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
 import { hasCall } from './walk-expr.js'
@@ -35,8 +35,22 @@ export function parseCreate(cursor: TokenCursor): Statement {
       return parseCreateSubscription(cursor)
     default:
       if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEW')) return parseCreateView(cursor)
+      if (isWord(token, 'ROLLUP')) return parseCreateRollup(cursor, false)
       throw cursor.unexpected(token, ['CONTINUOUS', 'DATABASE', 'USER', 'RETENTION', 'SUBSCRIPTION'])
   }
+}
+
+/** After CREATE ROLLUP: `ON database[.policy] EVERY interval DURATION duration`, and the history of a view. */
+export function parseCreateRollup(cursor: TokenCursor, isPreview: boolean): Statement {
+  cursor.expect('ON')
+  const database = parseIdent(cursor)
+  const retentionPolicy = cursor.accept('.') ? parseIdent(cursor) : ''
+  cursor.expect('EVERY')
+  const intervalNs = parseSpan(cursor)
+  cursor.expect('DURATION')
+  const durationNs = parseSpan(cursor)
+  const { frozenNs, keptRanges } = parseViewClauses(cursor)
+  return { kind: 'create-rollup', database, retentionPolicy, intervalNs, durationNs, isPreview, frozenNs, keptRanges }
 }
 
 function parseCreateContinuousQuery(cursor: TokenCursor): Statement {
@@ -244,6 +258,8 @@ export function parseDrop(cursor: TokenCursor): Statement {
       return { kind: 'drop-user', name: parseIdent(cursor) }
     default:
       if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEW')) return { kind: 'drop-view', ...parseNameOn(cursor) }
+      if (isWord(token, 'ROLLUP'))
+        throw cursor.errorAt(token, 'a rollup is a view: use DROP MATERIALIZED VIEW name ON database')
       if (isWord(token, 'REPAIR')) return parseDropRepair(cursor)
       throw cursor.unexpected(token, DROP_KEYWORDS)
   }

@@ -8,6 +8,7 @@ import type { BindValues } from './bind-value.js'
 import {
   parseAlter,
   parseCreate,
+  parseCreateRollup,
   parseDelete,
   parseDrop,
   parseKillQuery,
@@ -88,7 +89,12 @@ function parseStatementAt(cursor: TokenCursor): Statement {
 }
 
 function parseExplain(cursor: TokenCursor): Statement {
-  if (isWord(cursor.next(), 'REPAIR')) return parseRepair(cursor, true)
+  const token = cursor.next()
+  if (isWord(token, 'REPAIR')) return parseRepair(cursor, true)
+  if (token.kind === 'CREATE') {
+    if (isWord(cursor.next(), 'ROLLUP')) return parseCreateRollup(cursor, true)
+    throw cursor.unexpected(token, ['SELECT'])
+  }
   cursor.takeBack()
   const isAnalyze = cursor.accept('ANALYZE')
   cursor.expect('SELECT')

@@ -197,6 +197,8 @@ function parseFill(cursor: TokenCursor): FillMode | null {
       return { kind: 'none' }
     case 'previous':
       return { kind: 'previous' }
+    case 'prior':
+      return { kind: 'previous', isPrior: true }
     case 'linear':
       return { kind: 'linear' }
   }

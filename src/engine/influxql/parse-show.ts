@@ -59,6 +59,7 @@ export function parseShow(cursor: TokenCursor): Statement {
       return { kind: 'show-users' }
     default:
       if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEWS')) return { kind: 'show-views' }
+      if (isWord(token, 'ROLLUPS')) throw cursor.errorAt(token, 'rollups are views: use SHOW MATERIALIZED VIEWS')
       if (isWord(token, 'REPAIRS')) return { kind: 'show-repairs' }
       throw cursor.unexpected(token, SHOW_KEYWORDS)
   }

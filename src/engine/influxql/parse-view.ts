@@ -5,7 +5,7 @@
  */
 
 import { ALL_TIME, isInside, type TimeRange } from '../domain/time-range.js'
-import type { Statement } from './ast.js'
+import type { Statement, ViewHistory } from './ast.js'
 import { parseIdent } from './parse-expr.js'
 import { parseSelect } from './parse-select.js'
 import { parseTimeLiteral } from './time-literal.js'
@@ -28,6 +28,11 @@ export function parseCreateView(cursor: TokenCursor): Statement {
   const retentionPolicy = cursor.accept('INTO') ? parseIdent(cursor) : ''
   cursor.expectAll('AS', 'SELECT')
   const source = parseSelect(cursor, 'optional')
+  return { kind: 'create-view', name, database, retentionPolicy, source, ...parseViewClauses(cursor) }
+}
+
+/** KEEP NAMES, KEEP ROWS and FROZEN BEFORE. */
+export function parseViewClauses(cursor: TokenCursor): ViewHistory & { readonly keepsNames: boolean } {
   let keepsNames = false
   const keptRanges: TimeRange[] = []
   let token = cursor.next()
@@ -39,7 +44,7 @@ export function parseCreateView(cursor: TokenCursor): Statement {
   }
   const frozenNs = acceptWords(cursor, token, 'FROZEN', 'BEFORE') ? parseTime(cursor) : null
   if (frozenNs === null) cursor.takeBack()
-  return { kind: 'create-view', name, database, retentionPolicy, source, keepsNames, frozenNs, keptRanges }
+  return { keepsNames, frozenNs, keptRanges }
 }
 
 function parseKeptRange(cursor: TokenCursor): TimeRange {

@@ -17,10 +17,12 @@ import type {
   Source,
   Statement,
   TagKeyFilter,
+  ViewHistory,
 } from './ast.js'
 import { formatDuration, formatGoDuration } from './duration.js'
 import { formatInterval } from './months.js'
 import { formatTime, printDecimal, printExpr, printRegex, quoteIdent, quoteString } from './print-expr.js'
+import { isPriorFill } from './prior-fill.js'
 
 export function printStatement(statement: Statement): string {
   switch (statement.kind) {
@@ -121,10 +123,15 @@ export function printStatement(statement: Statement): string {
         `CREATE MATERIALIZED VIEW ${printNameOn(statement)}` +
         (statement.retentionPolicy === '' ? '' : ` INTO ${quoteIdent(statement.retentionPolicy)}`) +
         ` AS ${printSelect(statement.source)}${statement.keepsNames ? ' KEEP NAMES' : ''}` +
-        statement.keptRanges
-          .map(({ startNs, endNs }) => ` KEEP ROWS FROM '${formatTime(startNs)}' TO '${formatTime(endNs)}'`)
-          .join('') +
-        (statement.frozenNs === null ? '' : ` FROZEN BEFORE '${formatTime(statement.frozenNs)}'`)
+        printHistory(statement)
+      )
+    case 'create-rollup':
+      return (
+        `${statement.isPreview ? 'EXPLAIN ' : ''}CREATE ROLLUP ON ${quoteIdent(statement.database)}` +
+        (statement.retentionPolicy === '' ? '' : `.${quoteIdent(statement.retentionPolicy)}`) +
+        ` EVERY ${formatDuration(statement.intervalNs)}` +
+        ` DURATION ${statement.durationNs === 0n ? 'INF' : formatDuration(statement.durationNs)}` +
+        printHistory(statement)
       )
     case 'drop-view':
       return `DROP MATERIALIZED VIEW ${printNameOn(statement)}`
@@ -223,8 +230,16 @@ function printGroupBy(dimensions: readonly Expr[]): string {
   return dimensions.length === 0 ? '' : ` GROUP BY ${dimensions.map(printExpr).join(', ')}`
 }
 
+function printHistory({ keptRanges, frozenNs }: ViewHistory): string {
+  const kept = keptRanges.map(
+    ({ startNs, endNs }) => ` KEEP ROWS FROM '${formatTime(startNs)}' TO '${formatTime(endNs)}'`,
+  )
+  return kept.join('') + (frozenNs === null ? '' : ` FROZEN BEFORE '${formatTime(frozenNs)}'`)
+}
+
 function printFill(fill: FillMode | null): string {
   if (fill === null || fill.kind === 'null') return ''
+  if (isPriorFill(fill)) return ' fill(prior)'
   if (fill.kind !== 'number') return ` fill(${fill.kind})`
   return ` fill(${typeof fill.value === 'bigint' ? fill.value : printDecimal(fill.value)})`
 }

@@ -62,6 +62,7 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
       return [on('READ', statement.database), ...withFallback(ofSelect(statement.source), statement.database)]
     case 'create-database':
     case 'drop-database':
+    case 'create-rollup':
     case 'create-retention-policy':
     case 'alter-retention-policy':
     case 'drop-measurement':

@@ -163,3 +163,12 @@ function intersection(a: TimeBounds, b: TimeBounds): TimeBounds {
     endNs: a.endNs === null || (b.endNs !== null && b.endNs < a.endNs) ? b.endNs : a.endNs,
   }
 }
+
+/** The opposite of `splitTime`. */
+export function withTime(condition: Expr | null, { startNs, endNs }: TimeBounds): Expr | null {
+  const time: Expr = { kind: 'varref', name: 'time', type: null }
+  const terms: Expr[] = condition === null ? [] : [{ kind: 'paren', expr: condition }]
+  if (startNs !== null) terms.push({ kind: 'binary', op: '>=', lhs: time, rhs: { kind: 'integer', value: startNs } })
+  if (endNs !== null) terms.push({ kind: 'binary', op: '<', lhs: time, rhs: { kind: 'integer', value: endNs } })
+  return terms.length === 0 ? null : terms.reduce((lhs, rhs) => ({ kind: 'binary', op: 'AND', lhs, rhs }))
+}

@@ -38,6 +38,8 @@ export interface WritePolicy extends Pick<RetentionPolicy, 'name' | 'durationNs'
   shardGroupAt(timeNs: bigint): TimeRange
   /** How far the clock may be ahead of the true time. Retention keeps rows for so much longer. */
   readonly clockAheadNs?: bigint
+  /** Points before this time are too old, whatever the duration is: a rollup has taken over. */
+  readonly closedNs?: bigint
   /** In a cluster, the type that the nodes have agreed on for a field without stored values. It is not among the `newTypes`. */
   readonly claimedType?: ClaimLookup | undefined
 }
@@ -81,17 +83,25 @@ function checkPlainBatch(
 interface TimeBounds {
   /** The policy keeps points from this time on; null = all. */
   readonly oldestNs: bigint | null
+  readonly closedNs: bigint
   /** First and last time at which a point may be written; null = no limits. */
   readonly window: { readonly firstNs: bigint; readonly lastNs: bigint } | null
 }
 
 export function boundsOf(
-  { durationNs, futureLimitNs, pastLimitNs, clockAheadNs = 0n }: Omit<WritePolicy, 'shardGroupAt'>,
+  {
+    durationNs,
+    futureLimitNs,
+    pastLimitNs,
+    clockAheadNs = 0n,
+    closedNs = ALL_TIME.startNs,
+  }: Omit<WritePolicy, 'shardGroupAt'>,
   nowNs: bigint,
 ): TimeBounds {
   const isLimited = futureLimitNs !== undefined || pastLimitNs !== undefined
   return {
     oldestNs: durationNs > 0n ? nowNs - clockAheadNs - durationNs : null,
+    closedNs,
     window: isLimited
       ? {
           firstNs: pastLimitNs === undefined ? ALL_TIME.startNs : nowNs - pastLimitNs,
@@ -213,10 +223,10 @@ class Groups {
 }
 
 /** Whether all rows are young enough and in one shard group, and each field has the right type. */
-function isPlain(groups: Groups, batch: MeasurementBatch, { oldestNs, window }: TimeBounds): boolean {
+function isPlain(groups: Groups, batch: MeasurementBatch, { oldestNs, closedNs, window }: TimeBounds): boolean {
   const { minNs, maxNs } = timeBoundsOf(batch.timestamps, batch.rowCount)
   if (isOutside(window, minNs) || isOutside(window, maxNs)) return false
-  if (oldestNs !== null && minNs < oldestNs) return false
+  if (minNs < closedNs || (oldestNs !== null && minNs < oldestNs)) return false
   const group = groups.at(minNs)
   if (maxNs >= group.endNs) return false
   for (const shape of batch.shapes) if (group.admit(batch.measurement, shape) !== null) return false
@@ -256,7 +266,7 @@ function markYoung(groups: Groups, batch: PointBatch, oldestNs: bigint): void {
 /** The shard group of a row, or why the row is refused. */
 type RowGroup = Group | 'too-old' | 'outside' | 'refused'
 
-function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, window }: TimeBounds): RowGroup[] {
+function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, closedNs, window }: TimeBounds): RowGroup[] {
   const decided: RowGroup[] = new Array(batch.rowCount)
   const { measurement, shapes, shapeOfRow } = batch
   /** By shape: the last group that has admitted it. */
@@ -268,7 +278,7 @@ function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, window 
       continue
     }
     const rowGroup = groups.at(timeNs)
-    if (oldestNs !== null && timeNs < oldestNs && !rowGroup.isYoung) {
+    if (timeNs < closedNs || (oldestNs !== null && timeNs < oldestNs && !rowGroup.isYoung)) {
       decided[row] = 'too-old'
       continue
     }

@@ -29,6 +29,8 @@ export interface ViewDefinition {
   /** Canonical text without INTO. Its measurements have neither database nor policy. */
   readonly select: string
   readonly keepsNames: boolean
+  /** Present in a rollup. `adoptedNs`: at CREATE, its policy had points up to this time whose raw data was gone. */
+  readonly rollup?: { readonly intervalNs: bigint; readonly adoptedNs: bigint }
 }
 
 export interface ViewProgress {
@@ -122,6 +124,18 @@ const NO_PROGRESS: ViewProgress = {
 
 export function hasViews({ databases }: MetaState): boolean {
   return [...databases.values()].some(({ views = [] }) => views.length > 0)
+}
+
+/** Each statement asks. */
+const withRollups = new WeakMap<MetaState['databases'], boolean>()
+
+export function hasRollups({ databases }: MetaState): boolean {
+  let isAny = withRollups.get(databases)
+  if (isAny === undefined) {
+    isAny = [...databases.values()].some(({ views = [] }) => views.some(({ definition }) => definition.rollup))
+    withRollups.set(databases, isAny)
+  }
+  return isAny
 }
 
 /** Throws `conflict` when another client has created a view since the checks of this one. */

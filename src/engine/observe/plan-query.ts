@@ -7,8 +7,9 @@ import type { SelectStatement, Statement } from '../influxql/ast.js'
 import { parseQuery } from '../influxql/parse-query.js'
 import { printStatement } from '../influxql/print-statement.js'
 import type { Catalog, QueryRequest } from '../query/catalog.js'
+import { NO_LIMITS } from '../query/catalog.js'
 import { planIterators } from '../query/explain/plan-iterators.js'
-import { planSelect } from '../query/run-select.js'
+import { planSelect } from '../query/plan/plan-select.js'
 import type { TableName } from '../query/scan.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { TableReader } from '../storage/table-reader.js'
@@ -84,5 +85,3 @@ function planReads(statement: SelectStatement, request: PlanRequest, catalog: Ca
   }))
   return { reads }
 }
-
-const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }

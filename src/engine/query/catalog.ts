@@ -15,6 +15,7 @@ import type { SeriesTable, Tag } from '../metadata/series/series-table.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { SeriesIndex } from '../metadata/tag-index/series-index.js'
 import type { ResultColumn } from './result.js'
+import type { Rollup } from './rollups/rollup.js'
 import type { OnPlan, Scanner, TableName } from './scan.js'
 
 export interface Catalog {
@@ -27,6 +28,12 @@ export interface Catalog {
   readonly isCalendarStored: boolean
   /** Why there can be no materialized views; null when there can. */
   readonly viewRefusal: string | null
+  /** Why there can be no rollups; null when there can. */
+  readonly rollupRefusal: string | null
+  /** Whether a continuous query may have fill(prior). A cluster waits until all its nodes can read it. */
+  readonly isPriorStored: boolean
+  /** The rollups of a policy, finest first. */
+  rollupsOf(database: string, retentionPolicy: string): readonly Rollup[]
   database(name: string): Database | undefined
   /** `database` must exist. */
   seriesTable(database: string): SeriesTable
@@ -130,6 +137,14 @@ export interface QueryLimits {
   readonly isIntoExempt?: boolean
 }
 
+export const NO_LIMITS: QueryLimits = {
+  maxSelectPoint: 0,
+  maxSelectSeries: 0,
+  maxSelectBuckets: 0,
+  maxRowLimit: 0,
+  timeoutMs: 0,
+}
+
 /** The rights of the user who sends the query. The daemon implements it with users and grants. */
 export interface QueryAuthorizer {
   /**
@@ -167,6 +182,8 @@ export interface QueryRequest {
   readonly onSql?: (sql: string) => (rowCount: number) => void
   /** A SELECT reads a field that has several types as if it lacked these, unless it has no other. */
   readonly passedTypes?: readonly FieldType[]
+  /** `rollups=off`: statements take a rollup for an ordinary view. */
+  readonly isStoredOnly?: boolean
   /** Called with the plan of each read of storage. */
   readonly onPlan?: OnPlan
   /** Called before the first event, when some nodes of a cluster that may have more rows have not answered. */

@@ -10,17 +10,17 @@ import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-h
 import { makeScramVerifier } from '../metadata/scram-verifier.js'
 import type { CatalogWriter } from './catalog.js'
 import {
-  checkCalendarStored,
+  checkTextStored,
   planCreateContinuousQuery,
   planDropContinuousQuery,
 } from './ddl/plan-continuous-query-change.js'
 import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change.js'
-import { type DeletionStatement, planDeletion, planRemoval, prepareDeletion } from './ddl/plan-deletion.js'
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
 import { planCreateSubscription, planDropSubscription } from './ddl/plan-subscription-change.js'
 import { type Passwords, planUserChange, type UserStatement } from './ddl/plan-user-change.js'
 import { planCreateView, planDropView } from './ddl/plan-view-change.js'
 import type { SeriesFrame } from './result.js'
+import { deleteRows, dropMeasurement } from './run-deletion.js'
 import type { RunningQueries } from './running-queries.js'
 import type { SelfReports } from './self-report.js'
 import { showCardinality } from './show/show-cardinality.js'
@@ -39,11 +39,10 @@ import { showTagKeys } from './show/show-tag-keys.js'
 import { showTagValues } from './show/show-tag-values.js'
 import { showGrants, showUsers } from './show/show-users.js'
 import { showViews, type ViewStatus } from './show/show-views.js'
-import { deletionsIn, reachOf, removalIn } from './views/spare-views.js'
 
 export type MetaStatement = Exclude<
   Statement,
-  { kind: 'select' | 'explain' | 'repair' | 'show-repairs' | 'drop-repair' }
+  { kind: 'select' | 'explain' | 'repair' | 'show-repairs' | 'drop-repair' | 'create-rollup' }
 >
 
 export interface MetaStatementContext extends ShowContext {
@@ -60,7 +59,7 @@ export interface MetaStatementContext extends ShowContext {
 
 /** Whether the statement changes something. With GET, such a statement gets InfluxDB's deprecation warning. */
 export function isWritingStatement(statement: Exclude<Statement, { kind: 'select' | 'explain' | 'repair' }>): boolean {
-  return !statement.kind.startsWith('show-')
+  return statement.kind === 'create-rollup' ? !statement.isPreview : !statement.kind.startsWith('show-')
 }
 
 export async function* runMetaStatement(
@@ -112,7 +111,7 @@ export async function* runMetaStatement(
     case 'kill-query':
       return context.queries.kill(statement.queryId)
     case 'create-continuous-query':
-      checkCalendarStored(statement, context.catalog)
+      checkTextStored(statement, context.catalog)
       return await applyPlan((meta) => planCreateContinuousQuery(statement, meta, context), context)
     case 'drop-continuous-query':
       return await applyPlan((meta) => planDropContinuousQuery(statement, meta), context)
@@ -202,32 +201,6 @@ async function planUser(
 
 function inDatabase<S extends { readonly database: string }>(statement: S, context: MetaStatementContext): S {
   return statement.database === '' ? { ...statement, database: context.database } : statement
-}
-
-async function deleteRows(statement: DeletionStatement, context: MetaStatementContext): Promise<void> {
-  await context.pace.run(prepareDeletion(statement, context))
-  const { deletions, fault } = planDeletion(statement, context)
-  // A single node deletes up to the error, as InfluxDB does. A cluster deletes all or nothing.
-  for (const reach of reachOf(statement, context.catalog.database(context.database))) {
-    await context.writer.deleteRows(deletionsIn(reach, deletions), () => {
-      if (fault !== null) throw fault
-      return removalIn(reach, planRemoval(statement, context))
-    })
-  }
-  if (fault !== null) throw fault
-}
-
-async function dropMeasurement(
-  statement: Extract<Statement, { kind: 'drop-measurement' }>,
-  context: MetaStatementContext,
-): Promise<void> {
-  const { catalog, database } = context
-  if (catalog.database(database) === undefined) {
-    throw new HyperbyteError('database-not-found', `database not found: ${database}`)
-  }
-  for (const { retentionPolicy } of reachOf(statement, catalog.database(database))) {
-    await context.writer.dropMeasurement(database, statement.name, retentionPolicy)
-  }
 }
 
 function passwordsOf({ randomBytes, catalog }: MetaStatementContext): Passwords {

@@ -3,79 +3,45 @@
  * one measurement after the other. Subqueries run in the same way, and their answers are the rows of the outer select.
  */
 
-import type { HyperbyteError } from '../domain/errors.js'
+import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import type { Pieces, Steps } from '../domain/work/steps.js'
+import type { Pieces } from '../domain/work/steps.js'
 import type { SelectStatement } from '../influxql/ast.js'
-import { checkSelect } from '../influxql/check-select.js'
-import type { Catalog } from './catalog.js'
+import { isPriorFill } from '../influxql/prior-fill.js'
+import { hasRollups } from '../metadata/materialized-view.js'
 import { mergeRows } from './operators/merge-rows.js'
 import type { Rows } from './operators/rows.js'
-import { normaliseSelect } from './plan/normalise-select.js'
+import { planSelect } from './plan/plan-select.js'
+import { withPriorTypes } from './plan/prior-types.js'
 import type { SelectPlan } from './plan/select-plan.js'
-import { hasSeriesWith, planTableScan, type TableScan } from './plan/table-scan.js'
+import { planTableScan, type TableScan } from './plan/table-scan.js'
 import type { SeriesFrame } from './result.js'
+import { readAcrossSeam } from './rollups/read-across-seam.js'
+import { tableIn } from './rollups/rollup.js'
+import { routeSelect } from './rollups/route-select.js'
 import type { TableName } from './scan.js'
 import { cutShards } from './select/cut-shards.js'
+import type { GroupCalls } from './select/group-calls.js'
 import { collectedPieces, type GroupPiece, tablePieces } from './select/group-pieces.js'
 import { countsRuns, limitRuns, withoutLimit } from './select/limit-runs.js'
+import { withPriorValues } from './select/prior-values.js'
 import { pushedAggregates } from './select/push-aggregates.js'
 import { aggregateFrames, reducedGroups } from './select/run-aggregate-select.js'
 import { runRawSelect } from './select/run-raw-select.js'
 import { selectedPieces } from './select/selected-pieces.js'
 import { subqueryPieces } from './select/subquery-pieces.js'
-import type { PlanContext, SelectContext } from './select-context.js'
+import type { SelectContext } from './select-context.js'
 import { seriesInTime } from './show/series-in-time.js'
 
 /** Throws HyperbyteError with the text for `results[i].error`. Frames returned before the error stay valid. */
 export async function* runSelect(statement: SelectStatement, context: SelectContext): AsyncGenerator<SeriesFrame> {
-  yield* runPlan(await context.pace.run(planSelect(statement, context)), context)
+  yield* runPlan(await planRouted(statement, context), context)
 }
 
-/** Throws the errors that `runSelect` throws before its first frame. */
-export function* planSelect(statement: SelectStatement, { catalog, request }: PlanContext): Steps<SelectPlan> {
-  const plan = yield* normaliseSelect(checkSelect(statement), catalog, request)
-  const fault = plan.fault === null && plan.subqueries.length === 0 ? null : yield* faultOf(plan, catalog)
-  if (fault !== null) throw fault
-  return plan
-}
-
-/**
- * A function that does not accept the type of its argument is an error only when a series has the field, or a subquery
- * the column. Parts that are not computed cause no error: subqueries without a column that is used, and groups that
- * SOFFSET skips, here or in an outer select.
- */
-function* faultOf(
-  plan: SelectPlan,
-  catalog: Catalog,
-  around: Pick<SelectPlan, 'seriesLimit' | 'seriesOffset'> = { seriesLimit: 0, seriesOffset: 0 },
-): Steps<HyperbyteError | null> {
-  const seriesLimit = plan.seriesLimit + around.seriesLimit
-  const seriesOffset = plan.seriesOffset + around.seriesOffset
-  for (const inner of plan.subqueries) {
-    const fault =
-      isComputed(inner, plan) || plan.fault !== null
-        ? yield* faultOf(inner, catalog, { seriesLimit, seriesOffset })
-        : null
-    if (fault !== null) return fault
-  }
-  const { fault } = plan
-  if (fault === null) return null
-  if (plan.subqueries.length > 0) return fault.error
-  if (seriesOffset > 0 && seriesLimit === 0) return null
-  for (const table of plan.tables.flat()) {
-    if (yield* hasSeriesWith({ ...plan, seriesOffset }, fault.field, table, catalog)) return fault.error
-  }
-  return null
-}
-
-/**
- * Without functions, the outer select reads every subquery. Functions read only subqueries that have their argument.
- */
-function isComputed({ columns, ownDimensions }: SelectPlan, { refs, calls }: SelectPlan): boolean {
-  if (calls.length === 0) return refs.length > 0
-  const names = new Set([...columns.map(({ plainName }) => plainName), ...ownDimensions])
-  return calls.some(({ input }) => names.has(refs[input.ref].name))
+/** Plans the statement, with the rollups that it needs. Throws the errors that `runSelect` throws before its first frame. */
+export function planRouted(statement: SelectStatement, context: SelectContext): Promise<SelectPlan> {
+  const planned = context.pace.run(planSelect(statement, context))
+  return hasRollups(context.catalog.meta) ? planned.then((plan) => routeSelect(statement, plan, context)) : planned
 }
 
 export async function* runPlan(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {
@@ -92,7 +58,8 @@ async function planScans(
   tables: readonly TableName[],
   context: SelectContext,
 ): Promise<readonly TableScan[]> {
-  const { catalog, request, pace } = context
+  const { request, pace } = context
+  const catalog = isPriorFill(plan.fill) ? withPriorTypes(context.catalog) : context.catalog
   const scans: TableScan[] = []
   for (const table of tables) {
     const counted = plan.seriesLimit + plan.seriesOffset > 0 ? await countedSeries(table, context) : null
@@ -109,13 +76,18 @@ async function planScans(
  */
 async function countedSeries(table: TableName, { catalog, pace }: SelectContext): Promise<ReadonlySet<number> | null> {
   const policies = catalog.database(table.database)?.retentionPolicies ?? []
+  const own = [
+    table,
+    ...catalog.rollupsOf(table.database, table.retentionPolicy).map((rollup) => tableIn(rollup, table)),
+  ]
   const isElsewhere = policies.some(
     ({ name }) =>
-      name !== table.retentionPolicy && catalog.measurementsOf(table.database, name).includes(table.measurement),
+      own.every(({ retentionPolicy }) => retentionPolicy !== name) &&
+      catalog.measurementsOf(table.database, name).includes(table.measurement),
   )
   if (!isElsewhere) return null
   const all = catalog.seriesIndex(table.database).ordinalsOf(table.measurement)
-  return new Set(await seriesInTime(catalog, [table], all, ALL_TIME, pace))
+  return new Set(await seriesInTime(catalog, own, all, ALL_TIME, pace))
 }
 
 /** `scans` are the tables of one measurement name. */
@@ -124,13 +96,36 @@ async function runOverTables(
   scans: readonly TableScan[],
   context: SelectContext,
 ): Promise<AsyncIterable<SeriesFrame>> {
-  const pushed = plan.calls.length === 0 ? null : await pushedAggregates(plan, scans, context)
-  if (pushed !== null) return aggregateFrames(plan, pushed, context.pace)
+  if (plan.calls.length === 0) return runRawSelect(plan, mergedPieces(plan, scans, context), context)
+  if (!isPriorFill(plan.fill) || plan.range.startNs <= ALL_TIME.startNs) {
+    return aggregateFrames(plan, await computeCalls(plan, scans, context), context.pace)
+  }
+  if (scans.length > 1) throw new HyperbyteError('invalid', 'fill(prior) needs each measurement only once in FROM')
+  const groups = withPriorValues(plan, scans[0], () => computeCalls(plan, scans, context), context)
+  return aggregateFrames(plan, groups, context.pace)
+}
+
+async function computeCalls(
+  plan: SelectPlan,
+  scans: readonly TableScan[],
+  context: SelectContext,
+): Promise<AsyncIterable<GroupCalls>> {
+  const rollup = plan.rollups?.get(scans[0].request.table)
+  if (rollup !== undefined) return readAcrossSeam(plan, scans[0], rollup, context)
+  return (
+    (await pushedAggregates(plan, scans, context)) ?? reducedGroups(plan, mergedPieces(plan, scans, context), context)
+  )
+}
+
+function mergedPieces(
+  plan: SelectPlan,
+  scans: readonly TableScan[],
+  context: SelectContext,
+): AsyncIterable<GroupPiece> {
   const pieces = scans.map((scan) => scannedPieces(plan, scan, context))
   const merge = (rows: readonly Rows[]): Pieces<Rows> =>
     mergeRows(plan.isDescending ? [...rows].reverse() : rows, plan.isDescending)
-  const all = pieces.length === 1 ? pieces[0] : collectedPieces(plan, pieces, merge, context.pace)
-  return runOverPieces(plan, all, context)
+  return pieces.length === 1 ? pieces[0] : collectedPieces(plan, pieces, merge, context.pace)
 }
 
 function scannedPieces(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece> {
@@ -149,11 +144,9 @@ async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): Asy
     ...scans.map((scan) => scannedPieces(plan, scan, context)),
     ...plan.subqueries.map((inner) => subqueryPieces(plan, inner, runSubquery(inner, context))),
   ]
-  yield* runOverPieces(
-    plan,
-    collectedPieces(plan, pieces, (rows) => mergeSubqueryRows(plan, rows), context.pace),
-    context,
-  )
+  const rows = collectedPieces(plan, pieces, (each) => mergeSubqueryRows(plan, each), context.pace)
+  if (plan.calls.length === 0) yield* runRawSelect(plan, rows, context)
+  else yield* aggregateFrames(plan, reducedGroups(plan, rows, context), context.pace)
 }
 
 function runSubquery(inner: SelectPlan, context: SelectContext): AsyncIterable<SeriesFrame> {
@@ -174,13 +167,4 @@ function* mergeSubqueryRows(plan: SelectPlan, rows: readonly Rows[]): Pieces<Row
 
 function keepsSeriesOrder({ calls }: SelectPlan): boolean {
   return calls.some(({ transforms }) => transforms.some(({ kind }) => kind === 'forecast'))
-}
-
-function runOverPieces(
-  plan: SelectPlan,
-  pieces: AsyncIterable<GroupPiece>,
-  context: SelectContext,
-): AsyncIterable<SeriesFrame> {
-  if (plan.calls.length === 0) return runRawSelect(plan, pieces, context)
-  return aggregateFrames(plan, reducedGroups(plan, pieces, context), context.pace)
 }

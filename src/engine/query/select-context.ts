@@ -10,4 +10,6 @@ export interface PlanContext {
 /** What running a SELECT needs. */
 export interface SelectContext extends PlanContext {
   readonly pace: Pace
+  /** Collects messages for the client. */
+  readonly warnings?: string[]
 }

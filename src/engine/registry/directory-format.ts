@@ -18,6 +18,8 @@ const FEATURES = [
   'cold',
   /** There are materialized views. A program that does not know them would let them go stale, and its DELETE would erase them. */
   'views',
+  /** There are rollups. A program that does not know them would compute no sums, and leave their times out of its answers. */
+  'rollups',
   /** A repair is running. A program that does not know it would show a slice that is half rewritten. */
   'repairs',
   /** The WAL is in segment files. A program that does not know them would begin an empty WAL. Backups do not have this feature. */

@@ -6,14 +6,24 @@ import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import { NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptByMeasurement } from '../metadata/kept-list.js'
 import type { MaterializedView } from '../metadata/materialized-view.js'
+import { printSeam } from '../query/rollups/rollup.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { viewQueryOf } from '../query/views/view-query.js'
+import { rollupsOf } from '../views/rollup-seams.js'
 import { boundsOf } from '../views/view-bounds.js'
 import type { ViewState } from '../views/view-state.js'
 import type { RepairPlan } from './repair-plan.js'
 
 /** The repair rewrites this range of the measurement. Throws `invalid`. */
 export function checkViews(state: ViewState, plan: RepairPlan, measurement: string, range: TimeRange): void {
+  const passed = rollupsOf(state, plan.database, plan.targetPolicy).find(({ seamNs }) => range.startNs < seamNs)
+  if (passed !== undefined && plan.action.kind !== 'cast') {
+    const problem = `${printSeam(passed)}, and it would not follow this repair`
+    throw new HyperbyteError(
+      'invalid',
+      `${problem}; leave these times out, or repair them in the rollup's retention policy`,
+    )
+  }
   for (const view of state.database(plan.database)?.views ?? []) {
     if (!plan.isInPlace) checkKeptRows(state, plan, view, measurement, range)
     // A CAST is the remedy for a view that fails on the type of its own rows.

@@ -6,6 +6,7 @@ import { parseStatement } from '../influxql/parse-query.js'
 import { quoteIdent } from '../influxql/print-expr.js'
 import type { Database } from '../metadata/meta-state.js'
 import type { Catalog } from '../query/catalog.js'
+import { printSeam } from '../query/rollups/rollup.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import type { RepairPlan } from './repair-plan.js'
 
@@ -28,10 +29,15 @@ export function repairWarnings(plan: RepairPlan, catalog: Catalog): string[] {
   }
   for (const { definition } of views) {
     const view = viewQueryOf(definition)
-    if (view.sourcePolicy !== plan.sourcePolicy || !measurements.some(view.reads)) continue
+    if (view.rollup || view.sourcePolicy !== plan.sourcePolicy || !measurements.some(view.reads)) continue
     warnings.push(
       `the view ${quoteIdent(view.name)} reads these points; it follows them, but keeps its definition and its frozen buckets`,
     )
+  }
+  for (const rollup of catalog.rollupsOf(plan.database, plan.sourcePolicy)) {
+    const [oldest] = catalog.shardGroups(plan.database, rollup.name)
+    if (oldest === undefined || oldest.startNs >= rollup.seamNs) continue
+    warnings.push(`${printSeam(rollup)}; this repair does not cover it, so repair that retention policy too`)
   }
   for (const owner of catalog.meta.databases.values()) {
     for (const { name, text } of owner.continuousQueries ?? []) {

@@ -4,6 +4,7 @@ import { compileRegex } from '../domain/compile-regex.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
 import { ALL_TIME, intersects, isInside, type TimeRange } from '../domain/time-range.js'
 import type { MeasurementRef, SelectStatement, Source, Statement } from '../influxql/ast.js'
+import { isPriorFill } from '../influxql/prior-fill.js'
 import { splitTime } from '../influxql/split-time.js'
 import type { Region } from '../metadata/repair.js'
 import type { Catalog, QueryRequest } from '../query/catalog.js'
@@ -28,7 +29,12 @@ export function touchesOfStatement(statement: Statement, defaults: Defaults, cat
     case 'explain':
       return touchesOfStatement(statement.statement, defaults, catalog)
     case 'select':
-      return (region) => reads(statement.sources, region) && intersects(rangeOf(statement, defaults.nowNs), region)
+      // Rounded bounds reach beyond the range, but only in a rollup.
+      return (region) =>
+        (reads(statement.sources, region) && intersects(rangeOf(statement, defaults.nowNs), region)) ||
+        readsRollup(statement, region)
+    case 'create-rollup':
+      return (region) => isIn(statement.database, region)
     case 'repair':
       return statement.isPreview ? (region) => isIn(statement.source.database, region) : null
     case 'drop-database':
@@ -55,6 +61,15 @@ export function touchesOfStatement(statement: Statement, defaults: Defaults, cat
     return (database || defaults.database) === region.database
   }
 
+  function readsRollup({ sources }: SelectStatement, region: Region): boolean {
+    return (catalog.database(region.database)?.views ?? []).some(
+      ({ definition: { rollup, sourcePolicy, targetPolicy } }) =>
+        rollup &&
+        targetPolicy === region.retentionPolicy &&
+        reads(sources, { ...region, retentionPolicy: sourcePolicy }),
+    )
+  }
+
   function reads(sources: readonly Source[], region: Region): boolean {
     return sources.some((source) => {
       if (source.kind === 'subquery') return reads(source.statement.sources, region)
@@ -69,10 +84,10 @@ function names({ name, regex }: MeasurementRef, { measurement }: Region): boolea
   return regex === null ? name === measurement : compileRegex(regex).test(measurement)
 }
 
-/** A subquery, a time zone and a function that looks back can read beyond the bounds of the condition. */
-function rangeOf({ sources, fields, condition, timeZone }: SelectStatement, nowNs: bigint): TimeRange {
+/** A subquery, a time zone, fill(prior) and a function that looks back can read beyond the bounds of the condition. */
+function rangeOf({ sources, fields, condition, timeZone, fill }: SelectStatement, nowNs: bigint): TimeRange {
   try {
-    const isPlain = timeZone === null && sources.every(({ kind }) => kind === 'measurement')
+    const isPlain = timeZone === null && !isPriorFill(fill) && sources.every(({ kind }) => kind === 'measurement')
     if (!isPlain || lookBackIn(fields.map(({ expr }) => expr)) > 0) return ALL_TIME
     const { bounds } = splitTime(condition, { nowNs, localToUtc: null })
     return { startNs: bounds.startNs ?? ALL_TIME.startNs, endNs: bounds.endNs ?? ALL_TIME.endNs }

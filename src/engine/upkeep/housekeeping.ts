@@ -190,7 +190,7 @@ export class Housekeeping {
 
   #isRetentionDue(): boolean {
     const { options, meta } = this.#state
-    const isUrgent = this.#state.isReadOnly || this.retention.isUnconfirmed
+    const isUrgent = this.#state.isReadOnly || this.retention.isWaiting
     const waitMs = isUrgent ? RETENTION_CHECK_URGENT_MS : RETENTION_CHECK_MS
     const isWaitOver = options.monotonicMs() - this.#retentionCheckedAtMs > waitMs
     return isWaitOver || meta !== this.#checkedMeta || this.retention.hasJumped()

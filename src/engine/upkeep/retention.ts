@@ -1,13 +1,14 @@
 /**
  * Drops shard groups that their policy no longer keeps, and logs it. After a jump of the clock these groups wait, see
  * retention-clock.ts. An operator who knows that the clock is right can end the wait. A node of a cluster also asks the others for the time.
- * A group also waits while a materialized view has to compute it.
+ * A group also waits while a materialized view has to compute it, and while a query of a rollup reads it.
  */
 
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { RowStore } from '../row-store.js'
 import { groupsHeldBy } from '../views/expiry-hold.js'
+import { RollupExpiry } from '../views/rollup-expiry.js'
 import type { ViewState } from '../views/view-state.js'
 import {
   type ClockNote,
@@ -44,15 +45,17 @@ export class Retention implements RetentionControl {
   readonly #rows: RowStore
   /** A drop may take long, and must not be begun twice. */
   readonly #rounds = new SharedRounds(() => this.#enforce())
+  readonly #rollups: RollupExpiry
   #note: ClockNote | null = null
   #held: readonly HeldShardGroup[] = []
   #isStopped = false
-  /** Shard groups have expired by this node's clock, and the other nodes have not confirmed it yet. */
-  isUnconfirmed = false
+  /** Shard groups have expired by this node's clock, and wait for the other nodes or for a query. */
+  isWaiting = false
 
   constructor(state: ViewState, rows: RowStore) {
     this.#state = state
     this.#rows = rows
+    this.#rollups = new RollupExpiry(state)
     state.shardGroups.clockAheadNs = (durationNs) => (this.#note === null ? 0n : clockAheadNs(this.#note, durationNs))
   }
 
@@ -110,19 +113,25 @@ export class Retention implements RetentionControl {
       const needed = new Set(this.#state.changedBuckets.views().flatMap((view) => groupsHeldBy(this.#state, view)))
       return this.#expiredGroups(note, ({ isHeld }) => !isHeld).filter((group) => !needed.has(group))
     }
-    this.isUnconfirmed = false
-    if (agreement?.readTimeNs === undefined || expired().length === 0) return expired()
-    const agreedNs = await agreement.readTimeNs()
-    // Policies may have changed meanwhile.
+    const due = expired()
+    this.isWaiting = due.length > 0
+    if (due.length === 0) return due
+    const agreedNs = await agreement?.readTimeNs?.()
+    const isInformed = !due.some((group) => this.#rollups.concerns(group)) || (await this.#rollups.awaitWrites())
+    const isConfirmed = ({ database, retentionPolicy, endNs }: ShardGroup): boolean => {
+      // A full disk may refuse the changes of the others until retention has made room.
+      if (agreedNs === undefined || agreedNs === null) return agreedNs === undefined || this.#state.isReadOnly
+      return endNs + this.#state.policy(database, retentionPolicy)!.durationNs <= agreedNs
+    }
+    // Policies and views may have changed meanwhile.
     const groups = expired()
-    // A full disk may refuse the changes of the others until retention has made room.
-    if (agreedNs === null && this.#state.isReadOnly) return groups
+    const ready = new Set(isInformed ? due : [])
     const confirmed = groups.filter(
-      ({ database, retentionPolicy, endNs }) =>
-        agreedNs !== null && endNs + this.#state.policy(database, retentionPolicy)!.durationNs <= agreedNs,
+      (group) => isConfirmed(group) && (ready.has(group) || !this.#rollups.concerns(group)),
     )
-    this.isUnconfirmed = confirmed.length < groups.length
-    return confirmed
+    const released = await this.#rollups.release(confirmed)
+    this.isWaiting = released.length < groups.length
+    return released
   }
 
   /** Reads the clocks, finds the shard groups that have to wait, and saves the reading for the next start. */

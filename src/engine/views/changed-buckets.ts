@@ -156,14 +156,18 @@ export class ChangedBuckets {
     for (const { database, definition } of this.views()) this.of(database, definition).add(EACH_MEASUREMENT, [ALL_TIME])
   }
 
-  /** Call it before the group is dropped. A replay of the WAL cannot tell expiry from DROP SHARD. */
-  async noteExpiry({ database, retentionPolicy, endNs }: ShardGroup): Promise<void> {
-    const views = this.#viewsOf(database).filter(({ definition }) => definition.sourcePolicy === retentionPolicy)
-    for (const { definition } of views) {
-      const changes = this.of(database, definition)
-      changes.floorNs = later(changes.floorNs, endNs)
+  /** Call it before the groups are dropped. A replay of the WAL cannot tell expiry from DROP SHARD. */
+  async noteExpiry(groups: readonly ShardGroup[]): Promise<void> {
+    let isNoted = false
+    for (const { database, retentionPolicy, endNs } of groups) {
+      for (const { definition } of this.#viewsOf(database)) {
+        if (definition.sourcePolicy !== retentionPolicy) continue
+        const changes = this.of(database, definition)
+        changes.floorNs = later(changes.floorNs, endNs)
+        isNoted = true
+      }
     }
-    if (views.length > 0) await this.save()
+    if (isNoted) await this.save()
   }
 
   /** Call it while the view exists, and record the returned changes together with its drop. */

@@ -15,6 +15,7 @@ import { type BucketList, type BucketRun, NO_BUCKETS } from '../metadata/bucket-
 import type { CatalogWriter, SeriesRows } from '../query/catalog.js'
 import { selectOver } from '../query/continuous/due-statement.js'
 import type { ResultColumn, SeriesFrame } from '../query/result.js'
+import { sumFields } from '../query/rollups/rollup.js'
 import { BATCH_ROW_COUNT, seriesOf } from '../query/run-into.js'
 import { checkDistinctNames, keptName, withKeptNames } from '../query/views/keep-names.js'
 import { measurementRef } from '../query/views/view-query.js'
@@ -82,8 +83,9 @@ async function selectOnce(
   passedTypes?: readonly FieldType[],
 ): Promise<SeriesRows[]> {
   const { view, nowNs, ask } = context
-  const { statement, keepsNames, sourcePolicy } = view
-  const fields = keepsNames ? withKeptNames(statement.fields) : statement.fields
+  const { statement, keepsNames, sourcePolicy, rollup } = view
+  const sums = rollup === undefined ? [] : sumFields(sourceTypes({ measurement, range }, context))
+  const fields = [...(keepsNames ? withKeptNames(statement.fields) : statement.fields), ...sums]
   const sources = [measurementRef(measurement, sourcePolicy)]
   const frames = await ask(
     selectOver({ ...statement, fields, sources, fill: { kind: 'none' } }, range, nowNs),
@@ -91,10 +93,21 @@ async function selectOnce(
   )
   return frames.flatMap((frame) => {
     const [time, ...rest] = frame.columns
-    const columns = rest.map((each): ResultColumn => ({ ...each, name: keptName(each.name) }))
+    const columns = rest.map(
+      (each): ResultColumn => (rollup === undefined ? { ...each, name: keptName(each.name) } : withoutInfinity(each)),
+    )
     checkDistinctNames(columns.map(({ name }) => name))
     return seriesOf({ ...frame, columns: [time, ...columns] }, view.targetOf(measurement))
   })
+}
+
+/** A write skips a row with an infinite value. One sum that overflows must not cost a rollup its other values. */
+function withoutInfinity({ name, column }: ResultColumn): ResultColumn {
+  if (column.type !== 'float' || column.values.every(Number.isFinite)) return { name, column }
+  const values = column.values.map((value) =>
+    Number.isFinite(value) ? value : (Math.sign(value) || 1) * Number.MAX_VALUE,
+  )
+  return { name, column: { ...column, values } }
 }
 
 async function storedRows(run: BucketRun, context: ComputeContext): Promise<SeriesRows[]> {

@@ -7,7 +7,7 @@ import { rangeSetOf } from '../domain/range-set.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { addBuckets, type BucketList, bucketListOf, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
-import { hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
+import { hasRollups, hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
 import { VIEWS_LEVEL } from '../metadata/meta-state.js'
 import { bucketCount } from '../query/operators/window.js'
 import type { ViewStatus } from '../query/show/show-views.js'
@@ -88,6 +88,7 @@ export class MaterializedViews {
   /** Lets programs without views open the directory again, once neither the metadata nor the WAL needs them. */
   async dropFeature(lastSequence: bigint): Promise<void> {
     const { meta, registry, isReadOnly } = this.#parts.state
+    if (!hasRollups(meta) && !isReadOnly) await registry.setFeature('rollups', false)
     if (hasViews(meta) || isReadOnly) return
     const features = await registry.features()
     if (!features.includes('views') || lastSequence > (await registry.flushedSequence())) return
@@ -166,7 +167,7 @@ export class MaterializedViews {
     return {
       database,
       name: definition.name,
-      text: printView(database, definition),
+      text: printView(state.database(database)!, definition),
       completeNs: known(progress.completeNs),
       frozenNs: known(obstacle === null ? boundsOf(state, view, state.options.nowNs()).frozenNs : progress.floorNs),
       keptRanges: rangeSetOf([progress.kept ?? NO_BUCKETS, lost.list].flatMap(keptTimes)),

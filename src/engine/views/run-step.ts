@@ -5,7 +5,7 @@
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
-import { intersection, type TimeRange, type TimeSpan } from '../domain/time-range.js'
+import { intersection, type TimeRange } from '../domain/time-range.js'
 import {
   addBuckets,
   type BucketList,
@@ -26,10 +26,12 @@ import {
 } from '../metadata/materialized-view.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import type { CatalogWriter, QueryRequest } from '../query/catalog.js'
+import { NO_LIMITS } from '../query/catalog.js'
 import type { QueryEvent, SeriesFrame } from '../query/result.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
 import { type ComputeContext, computeBuckets } from './compute-buckets.js'
+import { estimateRows } from './estimate-rows.js'
 import { planStep } from './plan-step.js'
 import { splitByTypes } from './split-by-types.js'
 import { boundsOf, type PlacedView, type ViewBounds } from './view-bounds.js'
@@ -39,7 +41,6 @@ import type { ViewState } from './view-state.js'
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
 /** An error may quote names and values of any length, and the metadata stores it. */
 const ERROR_CHARACTERS_MAX = 1000
-const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }
 
 export interface ViewParts {
   readonly state: ViewState
@@ -200,21 +201,11 @@ function checkDue(state: ViewState, placed: PlacedView, range: TimeRange, nowNs:
   if (!isDue) throw new HyperbyteError('unavailable', 'the view or its source has changed during a run')
 }
 
-/** Assumes that rows are spread evenly over the times of a file, and have all fields. */
+/** Assumes that rows have all fields. */
 function valueCounts(state: ViewState, database: string, view: ViewQuery, run: BucketRun): number[] {
-  const { storage } = state
-  const { range } = run
-  const share = ({ minNs, maxNs }: TimeSpan): number => {
-    if (maxNs < range.startNs || minNs >= range.endNs) return 0
-    const outsideNs = Math.max(0, Number(range.startNs - minNs)) + Math.max(0, Number(maxNs - range.endNs))
-    return 1 - outsideNs / Number(maxNs - minNs + 1n)
-  }
   const countIn = (retentionPolicy: string, measurement: string): number => {
-    const table = storage.table({ database, retentionPolicy, measurement })
-    if (table === undefined) return 0
-    const { rowCount, spans } = storage.inMemory(table)
-    const parts = [...table.files, ...spans.map((span) => ({ rowCount: rowCount / spans.length, ...span }))]
-    return state.fieldTypes(table.name, range).size * parts.reduce((sum, part) => sum + part.rowCount * share(part), 0)
+    const table = { database, retentionPolicy, measurement }
+    return state.fieldTypes(table, run.range).size * estimateRows(state, table, run.range)
   }
   return measurementsOf(state, database, view, run).map((measurement) =>
     Math.max(countIn(view.sourcePolicy, measurement), countIn(view.targetPolicy, view.targetOf(measurement))),
@@ -228,7 +219,7 @@ async function askFor(
   const frames: SeriesFrame[] = []
   const rest = { retentionPolicy: '', params: null, isReadOnlyContext: false, limits: NO_LIMITS, authorizer: null }
   // The step has caught up with the other nodes already.
-  for await (const event of query({ consistency: 'one', ...asked, ...rest })) {
+  for await (const event of query({ consistency: 'one', isStoredOnly: true, ...asked, ...rest })) {
     if (event.kind === 'frame') frames.push(event.frame)
     else if (event.error !== null) throw new HyperbyteError(event.errorCode ?? 'invalid', event.error)
   }

@@ -23,7 +23,8 @@ export function splitByTypes({ measurement, range }: BucketRun, view: ViewQuery,
     return groups.filter((_, i) => i > 0 && signatures[i] !== signatures[i - 1]).map(({ startNs }) => startNs)
   }
   const mixed = mixedIn(sourcePolicy, measurement)
-  const outranked = mixed.filter(([, types]) => hasOutrankedType(types))
+  // A rollup answers for the raw points, so its integers stay integers wherever they can.
+  const outranked = mixed.filter(([, types]) => view.rollup !== undefined || hasOutrankedType(types))
   const cuts = changesIn(sourcePolicy, measurement, outranked).flatMap((startNs) => [
     cutBefore(window, startNs),
     cutFrom(window, startNs),

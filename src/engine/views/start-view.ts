@@ -6,7 +6,7 @@ import { ALL_TIME, intersection, later } from '../domain/time-range.js'
 import { bucketListOf } from '../metadata/bucket-list.js'
 import type { CreateView } from '../metadata/materialized-view.js'
 import { viewQueryOf } from '../query/views/view-query.js'
-import { wholeBuckets } from './bucket-cuts.js'
+import { cutBefore, wholeBuckets } from './bucket-cuts.js'
 import { expiredBefore } from './view-bounds.js'
 import type { ViewState } from './view-state.js'
 
@@ -34,6 +34,8 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
     return subtractRanges(stored, subtractRanges(stored, buckets)).map((range) => ({ measurement, range }))
   })
   const expiredNs = expiredBefore(state, database, definition, state.options.nowNs())
-  const floorNs = later(asked?.frozenNs ?? ALL_TIME.startNs, expiredNs)
+  // A query skips the raw points of a rollup's frozen bucket, so the rollup also computes a first bucket that has partly expired.
+  const firstNs = view.rollup === undefined ? expiredNs : cutBefore(view.window, expiredNs)
+  const floorNs = later(asked?.frozenNs ?? ALL_TIME.startNs, firstNs)
   return { ...command, start: { floorNs, lost: bucketListOf(lost), isFloorKnown: (asked?.frozenNs ?? null) !== null } }
 }

@@ -33,7 +33,8 @@ export function boundsOf(state: ViewState, { database, definition, progress }: P
   const storedNs = storedSince(sourcePolicy)
   const expiredNs = expiredBefore(state, database, definition, nowNs)
   let floorNs = later(progress.floorNs, state.changedBuckets.of(database, definition).floorNs)
-  if (progress.completeNs === ALL_TIME.startNs) {
+  // CREATE ROLLUP has compared the rows, and needs no guess.
+  if (progress.completeNs === ALL_TIME.startNs && view.rollup === undefined) {
     // A new view has seen no expiry. Older rows in its target show that there was one, whatever the policy's duration is today.
     const wholeNs = earlier(storedNs, openNs)
     if (hasRowsBefore(state, database, view, cutBefore(window, wholeNs))) floorNs = later(floorNs, wholeNs)
@@ -65,7 +66,7 @@ export function expiredBefore(
   return later(ALL_TIME.startNs, earlier(expirableNs, oldestGroupNs(state, database, sourcePolicy) ?? nowNs))
 }
 
-function keptSince({ durationNs }: RetentionPolicy, nowNs: bigint): bigint {
+export function keptSince({ durationNs }: RetentionPolicy, nowNs: bigint): bigint {
   return durationNs === 0n ? ALL_TIME.startNs : later(ALL_TIME.startNs, nowNs - durationNs)
 }
 

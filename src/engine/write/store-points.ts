@@ -8,7 +8,7 @@ import type { DatabaseRuntime } from '../database-runtime.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
-import type { TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
 import {
@@ -37,6 +37,8 @@ export interface WritePath {
   readonly turns: EventLoopTurns
   readonly shardGroups: ShardGroups
   readonly locks: SliceLocks
+  /** The time before which the policy's rollups take no points. */
+  closedBefore(database: string, retentionPolicy: string): bigint
   /** Null on a single node. */
   readonly proofs: WriteProofs | null
   /** Resolves when the registry has all shard groups; throws `no-space`. */
@@ -87,7 +89,7 @@ async function checkAndStore(
   for (let proofCount = 0; ; proofCount++) {
     const policy = currentPolicy(path, runtime, policyName)
     const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
-    const rules = rulesOf(path, runtime, order.isRestore ? withoutWriteLimits(policy, order) : policy)
+    const rules = rulesOf(path, runtime, order.isRestore ? withoutWriteLimits(policy, order) : policy, order)
     const checked = checkBatch(runtime.fieldTypes, { claimedType, ...rules }, limited.batch, order.nowNs)
     const storedCount = checked.batch.rowCount
     const hasNewTypes = checked.newTypes.length > 0
@@ -152,7 +154,7 @@ export async function storeIfPlain(
 ): Promise<boolean> {
   const policy = currentPolicy(path, runtime, order.retentionPolicy)
   if (runtime.limits.check(batch).batch !== batch) return false
-  const checked = checkWholeBatch(runtime.fieldTypes, rulesOf(path, runtime, policy), batch, order.nowNs)
+  const checked = checkWholeBatch(runtime.fieldTypes, rulesOf(path, runtime, policy, order), batch, order.nowNs)
   if (checked === null || (path.proofs !== null && checked.newTypes.length > 0)) return false
   const leave = path.database(runtime.name)?.hasCopies
     ? null
@@ -162,10 +164,13 @@ export async function storeIfPlain(
   return true
 }
 
-function rulesOf({ shardGroups }: WritePath, runtime: DatabaseRuntime, policy: RetentionPolicy): WritePolicy {
+function rulesOf(path: WritePath, runtime: DatabaseRuntime, policy: RetentionPolicy, order: PointOrder): WritePolicy {
+  const { shardGroups } = path
+  // A repair writes back the points that it has just deleted.
+  const closedNs = order.isRepair ? ALL_TIME.startNs : path.closedBefore(runtime.name, policy.name)
   const shardGroupAt = (timeNs: bigint): TimeRange => shardGroups.spanAt(runtime.name, policy, timeNs)
   const clockAheadNs = policy.durationNs === 0n ? 0n : shardGroups.clockAheadNs(policy.durationNs)
-  return { shardGroupAt, clockAheadNs, ...policy }
+  return { shardGroupAt, clockAheadNs, closedNs, ...policy }
 }
 
 /** Call it without a pause after the check. Resolves when the rows are stored. */

@@ -37,7 +37,7 @@ export async function writeSeriesRows(
   return await storePoints(path, database, order, ({ seriesTable }) => toPoints(seriesTable, rows))
 }
 
-function toPoints(table: MemorySeriesTable, rows: readonly SeriesRows[]): ParsedPoints {
+export function toPoints(table: MemorySeriesTable, rows: readonly SeriesRows[]): ParsedPoints {
   const batch = new BatchWriter()
   const drops = new PointDrops()
   for (const part of rows) {

@@ -213,6 +213,7 @@ export class StagedRows {
       retentionPolicy,
       params: null,
       isReadOnlyContext: true,
+      isStoredOnly: true,
       nowNs: now(),
       limits: NO_LIMITS,
       authorizer: null,

@@ -89,7 +89,7 @@ export class TargetDatabases {
       // Creating the same view again is no error.
       ...views.map(({ definition }) => ({
         what: `materialized view ${definition.name}`,
-        text: printView(name, definition, stateOf(definition.name)),
+        text: printView(database, definition, stateOf(definition.name)),
       })),
       ...subscriptions
         .filter((place) => !knownPlaces.has(JSON.stringify([place.retentionPolicy, place.name])))

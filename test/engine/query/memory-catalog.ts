@@ -91,6 +91,10 @@ export class MemoryCatalog implements Catalog, CatalogWriter {
       .map(({ range }, id) => ({ id, database, retentionPolicy, ...range }))
   }
 
+  rollupsOf(): [] {
+    return []
+  }
+
   numberedShardGroups(database: string, retentionPolicy: string): readonly ShardGroup[] {
     return this.shardGroups(database, retentionPolicy)
   }

@@ -131,6 +131,10 @@ export class MemoryDatabase implements Catalog, CatalogWriter {
     return []
   }
 
+  rollupsOf(): [] {
+    return []
+  }
+
   numberedShardGroups(): readonly ShardGroup[] {
     return []
   }

@@ -20,6 +20,8 @@ export interface QueryParameters<P = BindValues | null> {
   readonly isChunked: boolean
   readonly chunkSize: number
   readonly isAsync: boolean
+  /** `rollups=off` */
+  readonly isStoredOnly: boolean
   readonly params: P
 }
 
@@ -63,6 +65,10 @@ export function readParameters<P>(
   const form = readForm(exchange.req.headers['content-type'] ?? '', body)
   // As in Go, a parameter in the body hides the one in the URL, even when it is empty.
   const value = (name: string) => form.fields.get(name) ?? exchange.param(name)
+  const rollups = value('rollups').toLowerCase()
+  if (rollups !== '' && rollups !== 'on' && rollups !== 'off') {
+    throw new HyperbyteError('invalid', 'invalid value for rollups (use on or off)')
+  }
   const chunkSize = Number.parseInt(value('chunk_size'), 10)
   return {
     text: value('q').trim() || form.queryFile.trim(),
@@ -74,6 +80,7 @@ export function readParameters<P>(
     isChunked: value('chunked') === 'true',
     chunkSize: chunkSize > 0 ? chunkSize : CHUNK_SIZE_DEFAULT,
     isAsync: value('async') === 'true',
+    isStoredOnly: rollups === 'off',
     params: parseParams(value('params')),
   }
 }

@@ -45,9 +45,10 @@ export type CommonRequest = Omit<QueryRequest, 'params' | 'isReadOnlyContext' | 
 
 export async function serveQuery(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { engine } = context
-  await answerQuery(context, exchange, identity, readQueryParameters, ({ params }, common) =>
+  await answerQuery(context, exchange, identity, readQueryParameters, ({ params, isStoredOnly }, common) =>
     engine.query({
       params,
+      isStoredOnly,
       isReadOnlyContext: exchange.req.method === 'GET',
       authorizer: authorizerOf(identity, engine.catalog),
       ...common,

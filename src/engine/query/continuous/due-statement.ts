@@ -2,10 +2,10 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
-import type { Expr, SelectStatement, Statement } from '../../influxql/ast.js'
+import type { SelectStatement, Statement } from '../../influxql/ast.js'
 import { parseQuery } from '../../influxql/parse-query.js'
 import { printSelect } from '../../influxql/print-statement.js'
-import { splitTime } from '../../influxql/split-time.js'
+import { splitTime, withTime } from '../../influxql/split-time.js'
 import { groupWindow } from '../plan/group-window.js'
 import type { RunSchedule } from './plan-run.js'
 
@@ -28,17 +28,7 @@ export function scheduleOf(statement: ContinuousStatement, nowNs: bigint): RunSc
 /** The range replaces every comparison with time in the query. */
 export function selectOver(source: SelectStatement, range: TimeRange, nowNs: bigint): string {
   const { condition } = splitTime(source.condition, { nowNs, localToUtc: null })
-  const bounds: Expr = {
-    kind: 'binary',
-    op: 'AND',
-    lhs: { kind: 'binary', op: '>=', lhs: TIME, rhs: { kind: 'integer', value: range.startNs } },
-    rhs: { kind: 'binary', op: '<', lhs: TIME, rhs: { kind: 'integer', value: range.endNs } },
-  }
-  const rest: Expr | null = condition === null ? null : { kind: 'paren', expr: condition }
-  return printSelect({
-    ...source,
-    condition: rest === null ? bounds : { kind: 'binary', op: 'AND', lhs: rest, rhs: bounds },
-  })
+  return printSelect({ ...source, condition: withTime(condition, range) })
 }
 
 /** Returns the range for which `selectOver` makes `select` from the continuous query; null when there is none. */
@@ -54,5 +44,3 @@ export function rangeComputedBy(select: SelectStatement, queryText: string, nowN
     throw error
   }
 }
-
-const TIME: Expr = { kind: 'varref', name: 'time', type: null }

@@ -127,6 +127,13 @@ function planEverywhere(request: DeletionRequest): DeletionPlan | null {
  */
 function planByShard(request: DeletionRequest): DeletionPlan {
   const { catalog, database, names, condition, range } = request
+  // A rollup has other shards than its source, and other names for the fields.
+  if (database.views?.some(({ definition }) => definition.rollup)) {
+    throw new HyperbyteError(
+      'invalid',
+      'fields not supported in WHERE clause during deletion; for a tag of this name, add ::tag',
+    )
+  }
   const deletions: RowDeletion[] = []
   const stopped: number[] = []
   const sorted = [...names].sort(compareBytewise)

@@ -7,7 +7,9 @@
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
 import { requireDatabase } from '../../metadata/apply-meta-command.js'
-import type { MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
+import type { Database, MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
+import { checkViewPolicies } from '../views/check-view.js'
+import { viewQueryOf } from '../views/view-query.js'
 import { checkName } from './check-name.js'
 import { checkCompatible, checkDuration, shardGroupDurationNs, writeLimits } from './policy-durations.js'
 
@@ -58,7 +60,18 @@ export function planAlterPolicy(statement: AlterPolicy, state: MetaState): MetaC
     replication: statement.replication ?? existing.replication,
     ...writeLimits(statement, existing),
   }
+  checkRollups(policy, database)
   return { kind: 'alter-retention-policy', database: database.name, policy, isDefault: statement.isDefault }
+}
+
+/** A rollup that cannot run would lose the raw points of its open bucket. */
+function checkRollups(policy: RetentionPolicy, database: Database): void {
+  const retentionPolicies = database.retentionPolicies.map((each) => (each.name === policy.name ? policy : each))
+  for (const view of (database.views ?? []).map(({ definition }) => viewQueryOf(definition))) {
+    if (view.rollup === undefined || checkViewPolicies(view, database) !== null) continue
+    const reason = checkViewPolicies(view, { ...database, retentionPolicies })
+    if (reason !== null) throw new HyperbyteError('invalid', `this change would stop rollup ${view.name}: ${reason}`)
+  }
 }
 
 export function planDropPolicy(statement: DropPolicy, state: MetaState): MetaCommand | null {

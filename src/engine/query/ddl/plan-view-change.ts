@@ -37,7 +37,7 @@ export async function planCreateView(statement: CreateView, context: ViewPlanCon
     const definition = define(statement, database, context.nowNs)
     const view = viewQueryOf(definition)
     const twin = others.find(({ name }) => name === view.name)
-    if (twin !== undefined && printView('', twin) === printView('', view)) return null
+    if (twin !== undefined && printView(database, twin) === printView(database, view)) return null
     if (twin !== undefined) refuse('a different view has this name; drop it first')
     refuse(checkViewPolicies(view, database) ?? checkViewNeighbours(view, others, sourceNames))
     for (const measurement of ['', ...sourceNames(view)]) await checkColumns(view, database.name, measurement, context)

@@ -10,7 +10,7 @@ import { printSelect } from '../../influxql/print-statement.js'
 import type { QueryProgress } from '../pace.js'
 import { qualifySelect } from '../plan/qualify-select.js'
 import type { SeriesFrame } from '../result.js'
-import { planSelect, runPlan } from '../run-select.js'
+import { planRouted, runPlan } from '../run-select.js'
 import type { PlannedRead } from '../scan.js'
 import type { SelectContext } from '../select-context.js'
 import { listFrame, textColumn } from '../text-frame.js'
@@ -18,9 +18,10 @@ import { type PlannedIterator, planIterators } from './plan-iterators.js'
 import { printTree, type TreeNode } from './print-tree.js'
 
 export async function* explainSelect(statement: SelectStatement, context: SelectContext): AsyncGenerator<SeriesFrame> {
-  const plan = await context.pace.run(planSelect(statement, context))
+  const plan = await planRouted(statement, context)
   const iterators = await context.pace.run(planIterators(plan, context))
-  const blocks = iterators.map((iterator) => iteratorLines(iterator))
+  const notes = (context.warnings ?? []).map((text) => [`ROLLUP: ${text}`])
+  const blocks = [...notes, ...iterators.map((iterator) => iteratorLines(iterator))]
   const lines = blocks.flatMap((block, i) => (i === 0 ? block : ['', ...block]))
   yield listFrame('', [textColumn('QUERY PLAN', lines.length === 0 ? [''] : lines)])
 }
@@ -55,7 +56,7 @@ export async function* explainAnalyze(
   { nowMs, progress }: Measuring,
 ): AsyncGenerator<SeriesFrame> {
   const startMs = nowMs()
-  const plan = await context.pace.run(planSelect(statement, context))
+  const plan = await planRouted(statement, context)
   const iterators = await context.pace.run(planIterators(plan, context))
   const plannedMs = nowMs()
   const readBefore = progress.readRowCount
@@ -78,6 +79,7 @@ export async function* explainAnalyze(
       leaf('rows_read', progress.readRowCount - readBefore),
       leaf('rows_returned', rowCount),
       leaf('series_returned', seriesCount),
+      ...(context.warnings ?? []).map((text) => leaf('rollup', text)),
       ...reads.map(readNode),
       {
         text: 'build_cursor',

@@ -10,7 +10,9 @@ import { printDecimal, quoteIdent } from '../../influxql/print-expr.js'
 import type { TableFacts } from '../catalog.js'
 import type { PlanCall, PlanRef, SelectPlan } from '../plan/select-plan.js'
 import { planTableScan, type TableScan } from '../plan/table-scan.js'
+import { planReads } from '../rollups/read-across-seam.js'
 import type { TableName } from '../scan.js'
+import { planOfRead } from '../select/read-calls.js'
 import type { PlanContext } from '../select-context.js'
 
 export interface PlannedIterator {
@@ -32,12 +34,18 @@ export interface PlannedIterator {
 export function* planIterators(plan: SelectPlan, context: PlanContext): Steps<PlannedIterator[]> {
   if (plan.refs.length === 0) return []
   const scans: ScanFacts[] = []
+  const others = [...plan.subqueries]
   for (const table of plan.tables.flat()) {
+    const rollup = plan.rollups?.get(table)
+    if (rollup !== undefined) {
+      others.push(...planReads(plan, table, rollup, context.catalog).map((read) => planOfRead(plan, read)))
+      continue
+    }
     const scan = yield* planTableScan(plan, table, context.catalog, context.request.limits)
     if (scan !== null) scans.push(factsOf(scan, context))
   }
   const iterators = readingsOf(plan).flatMap((reading) => scans.map((scan) => ({ ...reading, ...scan })))
-  for (const inner of plan.subqueries) for (const each of yield* planIterators(inner, context)) iterators.push(each)
+  for (const inner of others) for (const each of yield* planIterators(inner, context)) iterators.push(each)
   return iterators
 }
 

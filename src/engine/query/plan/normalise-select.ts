@@ -10,6 +10,7 @@ import { intersection, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from
 import type { Steps } from '../../domain/work/steps.js'
 import { localToUtcOf } from '../../domain/zone-offset.js'
 import type { Expr, MeasurementRef, SelectStatement, Source, SubQuery } from '../../influxql/ast.js'
+import { isPriorFill } from '../../influxql/prior-fill.js'
 import { splitTime } from '../../influxql/split-time.js'
 import { varRefsOf } from '../../influxql/walk-expr.js'
 import type { Catalog, QueryRequest } from '../catalog.js'
@@ -18,6 +19,7 @@ import { type ColumnKinds, type SourceColumns, subqueryColumns, tableColumns } f
 import { groupWindow, windowZoneOf } from './group-window.js'
 import { lookingBack } from './looking-back.js'
 import { planColumns, recallColumns } from './plan-columns.js'
+import { withPriorTypes } from './prior-types.js'
 import { lookBackIn } from './read-call.js'
 import { resolveSources } from './resolve-sources.js'
 import type { SelectPlan } from './select-plan.js'
@@ -56,7 +58,8 @@ export function* normaliseSelect(
     )
   }
   const sources: SourceColumns[] = []
-  for (const ofName of tables) for (const table of ofName) sources.push(tableColumns(catalog, table, typeRange))
+  const schema = isPriorFill(statement.fill) ? withPriorTypes(catalog) : catalog
+  for (const ofName of tables) for (const table of ofName) sources.push(tableColumns(schema, table, typeRange))
   for (const subquery of subqueries) sources.push(subqueryColumns(subquery))
   const { kinds, dimensions, fill, compiled, timeName } =
     recallColumns(statement, sources) ??

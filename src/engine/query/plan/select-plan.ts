@@ -12,6 +12,7 @@ import type { PlanExpr } from '../operators/evaluate.js'
 import type { ReduceFunction } from '../operators/reducers/bucket-reducer.js'
 import type { TransformSpec } from '../operators/transform.js'
 import type { Window } from '../operators/window.js'
+import type { Rollup } from '../rollups/rollup.js'
 import type { TableName } from '../scan.js'
 import type { StaticType } from './static-types.js'
 
@@ -75,6 +76,8 @@ export interface SelectPlan {
    * series.
    */
   readonly tables: readonly (readonly TableName[])[]
+  /** Those of `tables` that are read from a rollup before its seam. See route-select.ts. */
+  readonly rollups?: ReadonlyMap<TableName, Rollup>
   /** Subqueries in FROM. Their answers are rows of this select. */
   readonly subqueries: readonly SelectPlan[]
   readonly refs: readonly PlanRef[]

@@ -45,9 +45,8 @@ export function* planTableScan(
   counted: ReadonlySet<number> | null = null,
 ): Steps<TableScan | null> {
   const types = catalog.fieldTypes(table, plan.scanRange)
-  const { fields, scanColumns } = outputFields(plan.refs, types)
-  if (fields.length === 0 || plan.range.startNs >= plan.range.endNs) return null
-  const outputFieldCount = fields.length
+  const hasField = plan.refs.some((ref) => ref.kind === 'field' && canReadAs(types.get(ref.name), ref.type))
+  if (!hasField || plan.range.startNs >= plan.range.endNs) return null
   const seriesTable = catalog.seriesTable(table.database)
   const index = catalog.seriesIndex(table.database)
   const { conditionFields } = plan
@@ -64,7 +63,46 @@ export function* planTableScan(
   }
   const groups = yield* groupSeries(selections, tags, plan)
   if (groups.length === 0) return null
-  for (const { residual } of selections) addFilterFields(residual, types, fields)
+  return scanOf(
+    plan,
+    { table, types, seriesTable },
+    groups,
+    selections.map(({ residual }) => residual),
+  )
+}
+
+/** As `planTableScan`, for groups of another scan of the same measurement. */
+export function scanOfGroups(
+  plan: SelectPlan,
+  table: TableName,
+  groups: readonly TagSetGroup[],
+  catalog: Catalog,
+): TableScan | null {
+  if (groups.length === 0 || plan.scanRange.startNs >= plan.scanRange.endNs) return null
+  const schema = {
+    table,
+    types: catalog.fieldTypes(table, plan.scanRange),
+    seriesTable: catalog.seriesTable(table.database),
+  }
+  const filters = new Set<Expr | null>()
+  for (const { parts } of groups) for (const { filter } of parts) filters.add(filter)
+  const scan = scanOf(plan, schema, groups, filters)
+  return scan.request.outputFieldCount === 0 ? null : scan
+}
+
+function scanOf(
+  plan: SelectPlan,
+  {
+    table,
+    types,
+    seriesTable,
+  }: { readonly table: TableName; readonly types: FieldTypes; readonly seriesTable: SeriesTable },
+  groups: readonly TagSetGroup[],
+  filters: Iterable<Expr | null>,
+): TableScan {
+  const { fields, scanColumns } = outputFields(plan.refs, types)
+  const outputFieldCount = fields.length
+  for (const filter of filters) addFilterFields(filter, types, fields)
   return {
     request: {
       table,

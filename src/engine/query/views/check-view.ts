@@ -88,6 +88,7 @@ export function checkViewNeighbours(
     [...sourceNames(each), ...each.sources.map(({ name }) => name).filter((name) => name !== '')].map(each.targetOf)
   const targets = new Set(targetsOf(view))
   for (const other of others.filter(({ targetPolicy }) => targetPolicy === view.targetPolicy)) {
+    if (other.rollup !== undefined) return `that retention policy belongs to rollup ${other.name}`
     const shared = targetsOf(other).find((name) => targets.has(name))
     if (shared !== undefined) return `view ${other.name} writes measurement ${shared} of that retention policy`
   }

@@ -52,8 +52,13 @@ export function removalIn({ retentionPolicy, spared }: PolicyReach, rows: Remove
 }
 
 /** Tells the client which rows its statement has left. */
-export function sparedViewWarnings(statement: Statement, database: Database | undefined): string[] {
-  return sparedViews(statement, database).map(
+export function sparedViewWarnings(
+  statement: Statement,
+  database: Database | undefined,
+  isStoredOnly: boolean,
+): string[] {
+  const spared = sparedViews(statement, database).filter(({ rollup }) => rollup === undefined || isStoredOnly)
+  return spared.map(
     ({ name, targetPolicy }) =>
       `materialized view ${name} follows its source, and keeps the buckets whose raw data has expired; ` +
       `to delete these, name its retention policy: DELETE FROM ${quoteIdent(targetPolicy)}.<measurement>`,

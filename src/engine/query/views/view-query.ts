@@ -6,6 +6,7 @@ import type { MeasurementRef, SelectStatement, ViewHistory } from '../../influxq
 import { parseQuery } from '../../influxql/parse-query.js'
 import { printStatement } from '../../influxql/print-statement.js'
 import type { ViewDefinition } from '../../metadata/materialized-view.js'
+import type { Database } from '../../metadata/meta-state.js'
 import type { Window } from '../operators/window.js'
 import { groupWindow } from '../plan/group-window.js'
 
@@ -34,10 +35,19 @@ export function viewQueryOf(definition: ViewDefinition): ViewQuery {
 }
 
 /** The statement that creates the view. `history`: where its raw data is missing. */
-export function printView(database: string, definition: ViewDefinition, history: ViewHistory = NO_HISTORY): string {
-  const { name, sourcePolicy, targetPolicy, keepsNames, statement, sources } = viewQueryOf(definition)
+export function printView(
+  { name: database, retentionPolicies }: Database,
+  definition: ViewDefinition,
+  history: ViewHistory = NO_HISTORY,
+): string {
+  const { name, sourcePolicy, targetPolicy, keepsNames, statement, sources, rollup } = viewQueryOf(definition)
   const source = { ...statement, sources: sources.map((each) => ({ ...each, retentionPolicy: sourcePolicy })) }
   const { frozenNs, keptRanges } = history
+  if (rollup !== undefined) {
+    const durationNs = retentionPolicies.find((policy) => policy.name === targetPolicy)?.durationNs ?? 0n
+    const own = { retentionPolicy: sourcePolicy, intervalNs: rollup.intervalNs, durationNs, isPreview: false }
+    return printStatement({ kind: 'create-rollup', database, frozenNs, keptRanges, ...own })
+  }
   const clauses = { retentionPolicy: targetPolicy, keepsNames, frozenNs, keptRanges }
   return printStatement({ kind: 'create-view', name, database, source, ...clauses })
 }

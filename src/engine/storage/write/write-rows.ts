@@ -31,6 +31,10 @@ export interface TableRows {
   readonly shardGroups: readonly TimeRange[]
 }
 
+export interface RowsContext extends Pick<WriteContext, 'nextFile' | 'origin' | 'pause' | 'compression' | 'isHurried'> {
+  readonly newFiles: Pick<WriteContext['newFiles'], 'placeBytes'>
+}
+
 export interface PlacedFile {
   readonly bucketStartNs: bigint
   readonly place: NewFile
@@ -46,7 +50,7 @@ const STEP_VALUES = 65_536
 const CHUNK_VALUES = 200
 const SERIES_PER_STEP = 1024
 
-export async function writeRows(context: WriteContext, source: TableRows): Promise<PlacedFile[]> {
+export async function writeRows(context: RowsContext, source: TableRows): Promise<PlacedFile[]> {
   const { pause } = context
   const keys = await finishWith(readKeys(source.rows, source.seriesTable), pause)
   const group = new RowGroup(source.rows, keys)
@@ -72,7 +76,7 @@ interface FileNames {
   readonly wordCount: number
 }
 
-async function writeFile(context: WriteContext, source: FileRows, bucketStartNs: bigint): Promise<PlacedFile> {
+async function writeFile(context: RowsContext, source: FileRows, bucketStartNs: bigint): Promise<PlacedFile> {
   const { nextFile, newFiles, origin, pause, compression, isHurried } = context
   const { table, rows, group, plan } = source
   const names = await finishWith(findNames(source), pause)

@@ -1,0 +1,31 @@
+/** fill(prior) also reads fields that have no point in the range. */
+
+import { type FieldType, hasOutrankedType, isNumeric } from '../../domain/field-type.js'
+import { ALL_TIME, intersection } from '../../domain/time-range.js'
+import type { Catalog } from '../catalog.js'
+import { preferred } from './column-kinds.js'
+
+/** Returns a catalog in which a range also has the fields of all earlier times. A number of old does not hide the strings of today. */
+export function withPriorTypes(catalog: Catalog): Catalog {
+  const fieldTypes: Catalog['fieldTypes'] = (table, range) => {
+    const upToEnd = { ...ALL_TIME, endNs: range.endNs }
+    const all = catalog.fieldTypes(table, upToEnd)
+    const mixed = new Set([...all].flatMap(([name, types]) => (hasOutrankedType(types) ? name : [])))
+    if (mixed.size === 0) return all
+    const { database, retentionPolicy } = table
+    const policies = [retentionPolicy, ...catalog.rollupsOf(database, retentionPolicy).map(({ name }) => name)]
+    const older = policies
+      .flatMap((policy) => catalog.shardGroups(database, policy).filter(({ startNs }) => startNs < range.startNs))
+      .sort((a, b) => Number(b.startNs - a.startNs))
+    const settled = new Map(all)
+    for (const span of [range, ...older]) {
+      for (const [name, types] of mixed.size === 0 ? [] : catalog.fieldTypes(table, intersection(span, upToEnd))) {
+        if (!mixed.delete(name)) continue
+        const newest: FieldType = preferred(undefined, types)!
+        settled.set(name, new Set([...types, ...(isNumeric(newest) ? [...all.get(name)!].filter(isNumeric) : [])]))
+      }
+    }
+    return settled
+  }
+  return Object.assign(Object.create(catalog) as Catalog, { fieldTypes })
+}

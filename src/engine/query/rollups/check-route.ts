@@ -1,0 +1,111 @@
+/** Checks whether a rollup can answer a SELECT. Each function returns the reason against it, or null. */
+
+import { isNumeric } from '../../domain/field-type.js'
+import { intersection, intersects, isInside, type TimeRange } from '../../domain/time-range.js'
+import { formatDuration } from '../../influxql/duration.js'
+import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
+import { varRefsOf } from '../../influxql/walk-expr.js'
+import type { Catalog } from '../catalog.js'
+import { calendarStarts } from '../operators/calendar-window.js'
+import type { PlanExpr } from '../operators/evaluate.js'
+import { bucketStart, isCalendar, type Window } from '../operators/window.js'
+import type { PlanCall, SelectPlan } from '../plan/select-plan.js'
+import type { TableName } from '../scan.js'
+import { hasParts } from './partial-calls.js'
+import { bucketsBeforeSeam, type Rollup, rollupField, tableIn } from './rollup.js'
+
+/** A SELECT or subquery would read this table from this rollup. */
+export interface Route {
+  readonly plan: SelectPlan
+  readonly table: TableName
+  readonly rollup: Rollup
+  /** FROM has another source with the same name, or a subquery. */
+  readonly isMerged: boolean
+}
+
+const DAY_NS = 86_400_000_000_000n
+/** The values of these keep their scale in a wider bucket. */
+const WIDENED: ReadonlySet<string> = new Set(['mean', 'min', 'max', 'first', 'last'])
+
+export function isDerivative(name: string): boolean {
+  return name === 'derivative' || name === 'non_negative_derivative'
+}
+
+/** Names the part of the statement that needs raw points. */
+export function checkFunctions(route: Route, catalog: Catalog): string | null {
+  const { plan, table, rollup, isMerged } = route
+  const { calls, refs, condition, conditionFields } = plan
+  if (calls.length === 0) return `a ${plan.isSubquery ? 'subquery' : 'SELECT'} without an aggregate function`
+  const other = calls.find((call) => !hasParts(call))
+  if (other !== undefined) return printCall(other)
+  if (plan.auxiliary.length > 0) return `a column beside ${printCall(calls[0])}`
+  const filtered =
+    condition && varRefsOf(condition).find(({ name, type }) => type !== 'tag' && conditionFields.has(name))
+  if (filtered) return `a condition on the field ${quoteIdent(filtered.name)}`
+  if (isMerged) return 'a FROM that merges a measurement with another source'
+  const types = catalog.fieldTypes(tableIn(rollup, table), bucketsBeforeSeam(rollup, plan.scanRange)!)
+  for (const { input } of calls) {
+    if (input.inputType !== 'integer' && input.inputType !== 'unsigned') continue
+    const { name } = refs[input.ref]
+    const stored = [...(types.get(rollupField('last', name)) ?? [])]
+    const isCast = stored.some((type) => isNumeric(type) && type !== input.inputType)
+    if (isCast) return `reading ${quoteIdent(name)} as ${input.inputType}`
+  }
+  return null
+}
+
+function printCall({ input, transforms }: PlanCall): string {
+  if (input.kind === 'points') return `${transforms[0].function}() of a field`
+  return input.function === 'count-distinct' ? 'count(distinct())' : `${input.function}()`
+}
+
+/** Names the part of the statement whose meaning would change in wider buckets. */
+export function checkWidening({ isSubquery, calls, columns }: SelectPlan): string | null {
+  if (isSubquery) return 'a subquery'
+  for (const call of calls) {
+    if (call.input.kind !== 'reduce' || !WIDENED.has(call.input.function)) return printCall(call)
+    const other = call.transforms.find(({ function: name }) => !isDerivative(name))
+    if (other !== undefined) return `${other.function}()`
+  }
+  for (const { expr } of columns) {
+    const names = new Set(callsIn(expr).map((index) => printCall(calls[index])))
+    if (names.size > 1) return `a column with ${[...names].join(' and ')}`
+  }
+  return null
+}
+
+function callsIn(root: PlanExpr): number[] {
+  const indexes: number[] = []
+  const rest = [root]
+  for (const expr of rest) {
+    if (expr.kind === 'column') indexes.push(expr.index)
+    else if (expr.kind === 'math') rest.push(...expr.args)
+    else if (expr.kind === 'binary') rest.push(expr.lhs, expr.rhs)
+  }
+  return indexes
+}
+
+/** The interval is a multiple of the rollup's. An offset or a time zone can still move the bounds of its buckets. */
+export function checkBuckets({ plan: { window, scanRange }, table, rollup }: Route, catalog: Catalog): string | null {
+  if (window === null || (window.zoneOffset === null && window.offsetNs % rollup.intervalNs === 0n)) return null
+  const buckets = bucketsBeforeSeam(rollup, scanRange)!
+  for (const group of catalog.shardGroups(table.database, rollup.name)) {
+    if (!intersects(group, buckets)) continue
+    const cutNs = findCut(window, intersection(group, buckets), rollup.intervalNs)
+    if (cutNs === undefined) continue
+    const cause = window.zoneOffset === null ? 'the offset of GROUP BY time' : 'tz()'
+    return `with ${cause}, a bucket starts at ${formatTime(cutNs)}, inside a rollup bucket of ${formatDuration(rollup.intervalNs)}`
+  }
+  return null
+}
+
+/** A zone keeps its offset for longer than a day, so one look a day finds each offset. */
+function findCut(window: Window, range: TimeRange, intervalNs: bigint): bigint | undefined {
+  const isCut = (timeNs: bigint): boolean => timeNs % intervalNs !== 0n
+  if (isCalendar(window)) return calendarStarts(window, range).find((each) => isInside(range, each) && isCut(each))
+  for (let timeNs = range.startNs; timeNs < range.endNs + DAY_NS; timeNs += DAY_NS) {
+    const lookNs = timeNs < range.endNs ? timeNs : range.endNs - 1n
+    if (isCut((window.zoneOffset?.(lookNs) ?? 0n) - window.offsetNs)) return bucketStart(window, lookNs)
+  }
+  return undefined
+}

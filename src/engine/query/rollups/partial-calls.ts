@@ -1,0 +1,111 @@
+/**
+ * Splits the functions that a rollup answers into parts, which can be computed for several ranges and then merged. `mean(v)` has the
+ * parts sum and count. These are `sum(sum_v)` and `sum(count_v)` in a rollup, and `sum(v::float)` and `count(v)` in raw points.
+ */
+
+import type { ColumnType } from '../../domain/columns/column.js'
+import { emptyColumn } from '../../domain/columns/empty-column.js'
+import { HyperbyteError } from '../../domain/errors.js'
+import type { FieldType } from '../../domain/field-type.js'
+import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import { quoteIdent } from '../../influxql/print-expr.js'
+import { type Candidate, IS_BETTER } from '../operators/choose-row.js'
+import { difference, type ReduceFunction } from '../operators/reducers/bucket-reducer.js'
+import type { Series } from '../operators/rows.js'
+import { SeriesBuilder } from '../operators/series-builder.js'
+import type { PlanCall, SelectPlan } from '../plan/select-plan.js'
+import type { FieldCall } from '../select/read-calls.js'
+import { type RollupValue, rollupField } from './rollup.js'
+
+const PARTS: Partial<Record<ReduceFunction, readonly RollupValue[]>> = {
+  count: ['count'],
+  sum: ['sum'],
+  mean: ['sum', 'count'],
+  min: ['min'],
+  max: ['max'],
+  spread: ['max', 'min'],
+  first: ['first'],
+  last: ['last'],
+}
+
+/** A part as a call on raw points. */
+export interface PartialCall extends FieldCall {
+  readonly function: RollupValue
+}
+
+export function hasParts({ input }: PlanCall): boolean {
+  return input.kind === 'reduce' && PARTS[input.function] !== undefined
+}
+
+/** The call must have parts. */
+export function partsOf({ refs }: SelectPlan, { input, lookBack }: PlanCall): PartialCall[] {
+  if (input.kind !== 'reduce') return []
+  const type = input.function === 'mean' ? 'float' : (input.inputType as FieldType)
+  return PARTS[input.function]!.map((name) => ({ function: name, field: refs[input.ref].name, type, lookBack }))
+}
+
+export function inRollup(part: PartialCall): FieldCall {
+  const field = rollupField(part.function, part.field)
+  if (part.function === 'count') return { ...part, function: 'sum', field, type: 'integer' }
+  return { ...part, field, type: part.function === 'sum' ? 'float' : part.type }
+}
+
+/** `pieces` are the results for adjacent ranges, oldest first. Two of them can share only the bucket in which they meet. */
+export function* mergePart(
+  part: PartialCall,
+  pieces: readonly Series[],
+  { window, isDescending }: SelectPlan,
+): Steps<Series> {
+  const type: ColumnType = part.function === 'count' ? 'integer' : part.type
+  const typed = pieces
+    .filter(({ count }) => count > 0)
+    .map((piece) => (piece.column.type === type ? piece : asIntegers(piece, type)))
+  if (typed.length === 1) return typed[0]
+  const merged = new SeriesBuilder(
+    type,
+    [],
+    typed.reduce((sum, { count }) => sum + count, 0),
+  )
+  let open: Candidate | null = null
+  for (const { count, times, column } of isDescending ? typed.toReversed() : typed) {
+    for (let i = 0; i < count; i++) {
+      const point = { timeNs: times[i], value: column.values[i] }
+      const isShared: boolean = open !== null && i === 0 && (window === null || open.timeNs === point.timeNs)
+      if (open !== null && !isShared) merged.append(open.timeNs, open.value)
+      if (!isShared) open = point
+      else open = isDescending ? mergePoints(part, point, open!) : mergePoints(part, open!, point)
+      if (i % PIECE_ROWS === PIECE_ROWS - 1) yield null
+    }
+  }
+  if (open !== null) merged.append(open.timeNs, open.value)
+  return merged.finish()
+}
+
+/** A rollup keeps sums as floats. Beyond 64 bits they wrap, as those of raw points do. */
+function asIntegers(sums: Series, type: ColumnType): Series {
+  const column = emptyColumn(type, sums.count)
+  for (let i = 0; i < sums.count; i++) column.values[i] = BigInt(Math.round(sums.column.values[i] as number))
+  return { ...sums, column }
+}
+
+function mergePoints({ function: name }: PartialCall, older: Candidate, newer: Candidate): Candidate {
+  if (name === 'first' || name === 'last') return name === 'first' ? older : newer
+  if (name === 'min' || name === 'max') return IS_BETTER[name](newer, older) ? newer : older
+  return { timeNs: older.timeNs, value: (older.value as number) + (newer.value as number) }
+}
+
+/** Makes the result of a call from those of its parts. Throws `invalid` when a client has changed the rollup's fields. */
+export function* joinParts([part]: readonly PartialCall[], [first, second]: readonly Series[]): Steps<Series> {
+  if (second === undefined) return first
+  if (first.count !== second.count) {
+    const text = `some points of the rollup lack one of the six values of ${quoteIdent(part.field)}; repair or delete them`
+    throw new HyperbyteError('invalid', text)
+  }
+  const column = emptyColumn(first.column.type, first.count)
+  const [a, b] = [first.column.values, second.column.values] as ArrayLike<number | bigint>[]
+  for (let i = 0; i < first.count; i++) {
+    column.values[i] = part.function === 'sum' ? Number(a[i]) / Number(b[i]) : difference(a[i], b[i])
+    if (i % PIECE_ROWS === PIECE_ROWS - 1) yield null
+  }
+  return { ...first, column }
+}

@@ -1,0 +1,52 @@
+/**
+ * To a client, a rollup is the past of its source. So a statement that deletes raw points also deletes the rollup's buckets that lie
+ * wholly in its range. The view computes a cut bucket again, unless that is before the seam: then the statement is refused.
+ */
+
+import { HyperbyteError } from '../../domain/errors.js'
+import { ALL_TIME, floorToInterval, type TimeRange } from '../../domain/time-range.js'
+import { formatDuration } from '../../influxql/duration.js'
+import { formatTime } from '../../influxql/print-expr.js'
+import type { RemovedRows } from '../../metadata/removed-rows.js'
+import type { RowDeletion } from '../catalog.js'
+import { ceilToInterval, printSeam, type Rollup, tableIn } from './rollup.js'
+import { firstTime, type PointsContext } from './rollup-points.js'
+
+/** The same rows in the rollup; none if their range has no whole bucket. */
+export function rowsInRollup<Rows extends Pick<RemovedRows, 'retentionPolicy' | 'range'>>(
+  rollup: Rollup,
+  rows: Rows,
+): Rows[] {
+  const { startNs, endNs } = rows.range
+  const range: TimeRange = {
+    startNs: startNs <= ALL_TIME.startNs ? startNs : ceilToInterval(startNs, rollup.intervalNs),
+    endNs: endNs >= ALL_TIME.endNs ? endNs : floorToInterval(endNs, rollup.intervalNs),
+  }
+  return range.startNs < range.endNs ? [{ ...rows, retentionPolicy: rollup.name, range }] : []
+}
+
+/** Throws `invalid`. The coarsest rollup comes first, because its bounds mostly fit the others too. */
+export async function refuseCutBuckets(
+  rollups: readonly Rollup[],
+  rows: RowDeletion,
+  context: PointsContext,
+): Promise<void> {
+  const { database, retentionPolicy, measurement, range, series } = rows
+  for (const rollup of rollups.toReversed()) {
+    const { intervalNs, seamNs } = rollup
+    const table = tableIn(rollup, { database, retentionPolicy, measurement })
+    const choices: string[] = []
+    for (const [operator, timeNs] of [
+      ['>=', range.startNs],
+      ['<', range.endNs],
+    ] as const) {
+      if (timeNs >= seamNs || timeNs <= ALL_TIME.startNs) continue
+      const cut = { startNs: floorToInterval(timeNs, intervalNs), endNs: ceilToInterval(timeNs, intervalNs) }
+      if ((await firstTime(table, cut, context, series)) === null) continue
+      choices.push(`time ${operator} '${formatTime(cut.startNs)}' or '${formatTime(cut.endNs)}'`)
+    }
+    if (choices.length === 0) continue
+    const problem = `this DELETE cuts a bucket of ${formatDuration(intervalNs)}`
+    throw new HyperbyteError('invalid', `${problem}; ${printSeam(rollup)}; use ${choices.join(', and ')}`)
+  }
+}

@@ -1,0 +1,216 @@
+/**
+ * Decides which rollups a SELECT reads. Dashboards do not show warnings, so the answer is exact, visibly coarser, or an error.
+ * docs/downsampling.md has the rules. Rounded bounds and a wider interval may need other rollups, so this repeats until nothing changes.
+ */
+
+import { HyperbyteError } from '../../domain/errors.js'
+import { ALL_TIME, earlier, intersects, later, type TimeRange } from '../../domain/time-range.js'
+import type { SelectStatement } from '../../influxql/ast.js'
+import { checkSelect } from '../../influxql/check-select.js'
+import { formatDuration } from '../../influxql/duration.js'
+import { formatTime } from '../../influxql/print-expr.js'
+import { isCalendar } from '../operators/window.js'
+import { planSelect } from '../plan/plan-select.js'
+import type { SelectPlan } from '../plan/select-plan.js'
+import type { SelectContext } from '../select-context.js'
+import { checkBuckets, checkFunctions, checkWidening, type Route } from './check-route.js'
+import { chooseRollup } from './choose-rollup.js'
+import { type Grid, roundRange, withInterval, withRoundedBounds } from './fit-select.js'
+import { ceilToInterval, printSeam, type Rollup, tableIn } from './rollup.js'
+import { firstTime } from './rollup-points.js'
+
+/** The bounds of a total may move by so much of its range. */
+const MOVE_SHARE_MAX = 0.01
+/** Rollups of 10 and 15 minutes can pass a bound back and forth. */
+const FITTINGS_MAX = 8
+
+interface Fitted {
+  readonly statement: SelectStatement
+  /** For the client. */
+  readonly note: string
+}
+
+/** Returns the plan to run in place of `asked`, and adds to the context's warnings. Throws `invalid` and `unavailable`. */
+export async function routeSelect(
+  given: SelectStatement,
+  asked: SelectPlan,
+  context: SelectContext,
+): Promise<SelectPlan> {
+  let [statement, plan] = [given, asked]
+  const notes: string[] = []
+  let seams = ''
+  for (;;) {
+    const routes = await findRoutes(plan, context)
+    if (routes.length > 0) seams = [...new Set(routes.map(({ rollup }) => printSeam(rollup)))].join(', and ')
+    if (seams === '') return plan
+    const shortfall = findShortfall(statement, routes, context)
+    if (shortfall !== null) {
+      context.warnings?.push(`${shortfall}; ${seams}, and this result leaves it out`)
+      return asked
+    }
+    const fitted = widen(statement, routes) ?? (await round(statement, plan, routes, context))
+    if (fitted !== null && notes.length === FITTINGS_MAX)
+      throw refusal('this time range needs raw points', routes[0].rollup)
+    if (fitted === null) {
+      for (const route of routes) checkExact(route, context)
+      context.warnings?.push([seams, ...notes].join('; '))
+      return withRoutes(plan, routes)
+    }
+    notes.push(fitted.note)
+    statement = fitted.statement
+    plan = await context.pace.run(planSelect(statement, context))
+  }
+}
+
+async function findRoutes(root: SelectPlan, context: SelectContext): Promise<Route[]> {
+  const routes: Route[] = []
+  for (const plan of plansIn(root)) {
+    if (plan.range.startNs >= plan.range.endNs) continue
+    for (const tables of plan.tables) {
+      for (const table of tables) {
+        const rollup = await chooseRollup(table, plan.scanRange, context)
+        if (context.pace.isPauseDue) await context.pace.pause()
+        if (rollup === null) continue
+        const types = context.catalog.fieldTypes(table, plan.scanRange)
+        const isMerged = tables.length > 1 || plan.subqueries.length > 0
+        if (plan.refs.some(({ name }) => types.has(name))) routes.push({ plan, table, rollup, isMerged })
+      }
+    }
+  }
+  return routes
+}
+
+function plansIn(plan: SelectPlan): SelectPlan[] {
+  return [plan, ...plan.subqueries.flatMap(plansIn)]
+}
+
+/** Says why the statement gets only stored points. That is so where it does not ask for the times before the seam; elsewhere this throws. */
+function findShortfall(
+  { target }: SelectStatement,
+  routes: readonly Route[],
+  { catalog }: SelectContext,
+): string | null {
+  const isLookBack = routes.every(({ plan, rollup }) => plan.range.startNs >= rollup.seamNs)
+  let shortfall: string | null = null
+  for (const route of routes) {
+    const { plan, rollup } = route
+    const isCut = (): boolean =>
+      plan.scanRange.startNs % rollup.intervalNs !== 0n || !isMultiple(route) || checkBuckets(route, catalog) !== null
+    const needy = checkFunctions(route, catalog) ?? (isLookBack && isCut() ? 'the bucket before the range' : null)
+    if (needy === null) continue
+    const isRaw = plan.calls.length === 0 && !plan.isSubquery
+    const isExcused = isRaw || isLookBack || plan.range.startNs <= ALL_TIME.startNs
+    if (!isExcused) throw refusal(`${needy} needs raw points`, rollup)
+    if (target !== null) {
+      throw refusal(
+        `${needy} needs raw points`,
+        rollup,
+        'begin the range later, or copy the stored points with rollups=off',
+      )
+    }
+    shortfall ??= `${needy} needs raw points`
+  }
+  return shortfall
+}
+
+function isMultiple({ plan: { window }, rollup }: Route): boolean {
+  return window === null || isCalendar(window) || window.intervalNs % rollup.intervalNs === 0n
+}
+
+function widen(statement: SelectStatement, routes: readonly Route[]): Fitted | null {
+  const route = routes.find((each) => !isMultiple(each))
+  const window = route?.plan.window ?? null
+  if (route === undefined || window === null || isCalendar(window)) return null
+  const [fromNs, toNs] = [window.intervalNs, ceilToInterval(window.intervalNs, commonInterval(routes))]
+  const [from, to] = [fromNs, toNs].map((ns) => `GROUP BY time(${formatDuration(ns)})`)
+  const obstacle = statement.target === null ? checkWidening(route.plan) : 'INTO'
+  if (obstacle !== null) throw refusal(`${obstacle} with ${from} needs raw points`, route.rollup, `use ${to}`)
+  return {
+    statement: withInterval(checkSelect(statement), { fromNs, toNs }),
+    note: `${from} is widened to ${formatDuration(toNs)}`,
+  }
+}
+
+/** The least common multiple. It divides a day, as each interval does. */
+function commonInterval(routes: readonly Route[]): bigint {
+  const divisor = (a: bigint, b: bigint): bigint => (b === 0n ? a : divisor(b, a % b))
+  return routes.reduce((common, { rollup: { intervalNs } }) => (common * intervalNs) / divisor(common, intervalNs), 1n)
+}
+
+async function round(
+  statement: SelectStatement,
+  root: SelectPlan,
+  routes: readonly Route[],
+  context: SelectContext,
+): Promise<Fitted | null> {
+  const seamNs = routes.reduce((last, { rollup }) => later(last, rollup.seamNs), ALL_TIME.startNs)
+  const nearest: Grid = { intervalNs: commonInterval(routes), seamNs, isOutward: false }
+  const isEmpty = ({ startNs, endNs }: TimeRange): boolean => startNs >= endNs
+  // A zoom into one bucket shows that bucket.
+  const grid = { ...nearest, isOutward: routes.some(({ plan }) => isEmpty(roundRange(plan.range, nearest))) }
+  const moved = routes.filter(({ plan }) => moveOf(plan.range, grid) > 0)
+  // The range of a subquery includes what the outer select looks back, and no rounding moves that.
+  if (moved.length === 0 || plansIn(root).every(({ ownRange }) => moveOf(ownRange, grid) === 0)) return null
+  const total = plansIn(root)
+    .flatMap(({ window, calls }) => (window === null ? calls : []))
+    .map(({ input }) => (input.kind === 'reduce' ? input.function : ''))
+    .find((name) => name === 'sum' || name === 'count')
+  const printed = ({ plan }: Route): string => printBounds(roundRange(plan.range, grid), plan.range)
+  for (const route of moved) {
+    const isFar =
+      total !== undefined && moveOf(route.plan.range, grid) > MOVE_SHARE_MAX * (await lengthOf(route, context))
+    if (!isFar && statement.target === null) continue
+    throw refusal(
+      `${isFar ? `${total}()` : 'INTO'} with these time bounds needs raw points`,
+      route.rollup,
+      `use ${printed(route)}`,
+    )
+  }
+  const rounded = withRoundedBounds(checkSelect(statement), grid, context.request.nowNs)
+  return { statement: rounded, note: `the range is rounded to ${printed(moved[0])}` }
+}
+
+/** How far the bound that moves most does so, in nanoseconds. */
+function moveOf(range: TimeRange, grid: Grid): number {
+  const { startNs, endNs } = roundRange(range, grid)
+  return Math.max(Math.abs(Number(startNs - range.startNs)), Math.abs(Number(endNs - range.endNs)))
+}
+
+/** An open range counts from the first point, and up to now. */
+async function lengthOf({ plan: { range }, table, rollup }: Route, context: SelectContext): Promise<number> {
+  const startNs =
+    range.startNs > ALL_TIME.startNs ? range.startNs : await firstTime(tableIn(rollup, table), range, context)
+  return Number(earlier(range.endNs, context.request.nowNs) - (startNs ?? range.endNs))
+}
+
+/** Only the bounds that have moved. */
+function printBounds(rounded: TimeRange, asked: TimeRange): string {
+  const start = rounded.startNs === asked.startNs ? [] : [`time >= '${formatTime(rounded.startNs)}'`]
+  return [...start, ...(rounded.endNs === asked.endNs ? [] : [`time < '${formatTime(rounded.endNs)}'`])].join(' AND ')
+}
+
+function checkExact(route: Route, { catalog }: SelectContext): void {
+  const { plan, rollup } = route
+  const cut = checkBuckets(route, catalog)
+  if (cut !== null) throw refusal(cut, rollup)
+  if (moveOf(plan.scanRange, { isOutward: false, ...rollup }) > 0) {
+    throw refusal(
+      'the bucket before the range needs raw points',
+      rollup,
+      `use a time bound at a multiple of ${formatDuration(rollup.intervalNs)}`,
+    )
+  }
+  if (rollup.pending.some((range) => intersects(range, plan.scanRange))) {
+    const text = `${printSeam(rollup)}, and it is still computing some of it; SHOW MATERIALIZED VIEWS shows its progress`
+    throw new HyperbyteError('unavailable', text)
+  }
+}
+
+function withRoutes(plan: SelectPlan, routes: readonly Route[]): SelectPlan {
+  const rollups = new Map(routes.filter((route) => route.plan === plan).map(({ table, rollup }) => [table, rollup]))
+  return { rollups, ...plan, subqueries: plan.subqueries.map((inner) => withRoutes(inner, routes)) }
+}
+
+function refusal(problem: string, rollup: Rollup, ...advice: string[]): HyperbyteError {
+  return new HyperbyteError('invalid', [problem, printSeam(rollup), ...advice].join('; '))
+}

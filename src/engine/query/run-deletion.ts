@@ -1,0 +1,57 @@
+/** Runs DELETE, DROP SERIES and DROP MEASUREMENT. They spare the rows of views, and go on into the rollups of each policy that they reach. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { Statement } from '../influxql/ast.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
+import type { CatalogWriter } from './catalog.js'
+import { type DeletionStatement, planDeletion, planRemoval, prepareDeletion } from './ddl/plan-deletion.js'
+import { refuseCutBuckets, rowsInRollup } from './rollups/rollup-deletions.js'
+import type { ShowContext } from './show/show-context.js'
+import { deletionsIn, reachOf, removalIn } from './views/spare-views.js'
+
+interface DeletionContext extends ShowContext {
+  readonly writer: CatalogWriter
+}
+
+export async function deleteRows(statement: DeletionStatement, context: DeletionContext): Promise<void> {
+  const { catalog, database, writer } = context
+  await context.pace.run(prepareDeletion(statement, context))
+  const { deletions, fault } = planDeletion(statement, context)
+  const parts = reachOf(statement, catalog.database(database)).map((reach) => {
+    const removal = removalIn(reach, planRemoval(statement, context))
+    return {
+      removal,
+      own: deletionsIn(reach, deletions),
+      rollups: catalog.rollupsOf(database, removal.retentionPolicy),
+    }
+  })
+  for (const { own, rollups } of parts.filter(({ rollups }) => rollups.length > 0)) {
+    for (const rows of own) await refuseCutBuckets(rollups, rows, context)
+  }
+  // A single node deletes up to the error, as InfluxDB does. A cluster deletes all or nothing.
+  const unlessFaulty = (removal: RemovedRows) => (): RemovedRows => {
+    if (fault !== null) throw fault
+    return removal
+  }
+  for (const { removal, own, rollups } of parts) {
+    await writer.deleteRows(own, unlessFaulty(removal))
+    for (const rollup of rollups) {
+      const buckets = own.flatMap((rows) => rowsInRollup(rollup, rows))
+      for (const everywhere of rowsInRollup(rollup, removal)) await writer.deleteRows(buckets, () => everywhere)
+    }
+  }
+  if (fault !== null) throw fault
+}
+
+export async function dropMeasurement(
+  statement: Extract<Statement, { kind: 'drop-measurement' }>,
+  { catalog, database, writer }: DeletionContext,
+): Promise<void> {
+  if (catalog.database(database) === undefined) {
+    throw new HyperbyteError('database-not-found', `database not found: ${database}`)
+  }
+  for (const { retentionPolicy } of reachOf(statement, catalog.database(database))) {
+    const rollups = catalog.rollupsOf(database, retentionPolicy).map(({ name }) => name)
+    for (const policy of [retentionPolicy, ...rollups]) await writer.dropMeasurement(database, statement.name, policy)
+  }
+}

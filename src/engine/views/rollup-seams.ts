@@ -1,0 +1,66 @@
+/** Where each rollup takes over from the raw data: for queries, and for writes. */
+
+import { rangeSetOf } from '../domain/range-set.js'
+import { ALL_TIME, intersection, later } from '../domain/time-range.js'
+import { firstAfter } from '../metadata/shard-groups.js'
+import { ceilToInterval, type Rollup } from '../query/rollups/rollup.js'
+import { waitingRanges } from './expiry-hold.js'
+import { boundsOf, keptSince, type PlacedView } from './view-bounds.js'
+import type { ViewState } from './view-state.js'
+
+/** Finest first. */
+export function rollupsOf(state: ViewState, database: string, policy: string): Rollup[] {
+  const rollups = rollupViews(state, database, policy).map((view): Rollup => {
+    const nowNs = state.options.nowNs()
+    const { intervalNs, adoptedNs } = view.definition.rollup!
+    const target = state.policy(database, view.definition.targetPolicy)!
+    const { frozenNs } = boundsOf(state, view, nowNs)
+    const older = adoptedNs > frozenNs ? state.shardGroups.ofPolicy(database, policy) : []
+    const waiting = older.length === 0 ? [] : rangeSetOf(waitingRanges(state, view))
+    const pending = older.flatMap((group) => waiting.map((range) => intersection(range, group)))
+    return {
+      name: target.name,
+      intervalNs,
+      seamNs: seamAfter(view, frozenNs),
+      keptNs: later(ALL_TIME.startNs, state.shardGroups.spanAt(database, target, keptSince(target, nowNs)).startNs),
+      pending: rangeSetOf(pending.map((range) => intersection(range, { ...ALL_TIME, endNs: adoptedNs }))),
+    }
+  })
+  return rollups.sort((a, b) => Number(a.intervalNs - b.intervalNs))
+}
+
+/**
+ * A policy refuses points before this time, because a rollup would never count them. It includes the shard groups that are due to
+ * expire, so that no write reaches a bucket while it freezes.
+ */
+export function closedBefore(state: ViewState, database: string, policy: string): bigint {
+  let closedNs = ALL_TIME.startNs
+  for (const view of rollupViews(state, database, policy)) {
+    const source = state.policy(database, policy)!
+    const nowNs = state.options.nowNs() - state.shardGroups.clockAheadNs(source.durationNs)
+    const groups = state.shardGroups.ofPolicy(database, policy)
+    const keptNs = keptSince(source, nowNs)
+    const next = firstAfter(groups, keptNs)
+    const expired = [groups[next - 1], groups[next - 2]].find((group) => group !== undefined && group.endNs <= keptNs)
+    closedNs = later(
+      closedNs,
+      seamAfter(view, later(boundsOf(state, view, nowNs).frozenNs, expired?.endNs ?? ALL_TIME.startNs)),
+    )
+  }
+  return closedNs
+}
+
+/** A rollup whose policy is dropped has no effect. */
+function rollupViews(state: ViewState, database: string, policy: string): PlacedView[] {
+  const found: PlacedView[] = []
+  for (const view of state.database(database)?.views ?? []) {
+    const { rollup, sourcePolicy, targetPolicy } = view.definition
+    if (rollup && sourcePolicy === policy && state.policy(database, targetPolicy)) found.push({ database, ...view })
+  }
+  return found
+}
+
+function seamAfter({ definition }: PlacedView, frozenNs: bigint): bigint {
+  const { intervalNs, adoptedNs } = definition.rollup!
+  return frozenNs <= adoptedNs ? adoptedNs : ceilToInterval(frozenNs, intervalNs)
+}

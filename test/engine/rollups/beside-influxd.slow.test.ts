@@ -1,0 +1,130 @@
+/** Random queries across the seam, beside an influxd that has all raw points. The test rounds and widens by the manual's table itself. */
+
+import { expect, onTestFinished } from 'vitest'
+import { Random } from '../../conformance/harness/random.js'
+import { startInfluxd } from '../../conformance/influxd.js'
+import { openServerFor } from '../../daemon/http/open-test-server.js'
+import { needs } from '../../support/needs.js'
+import { repetitions } from '../../support/repetitions.js'
+import { day } from '../views/open-view.js'
+import { MINUTE_NS, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'
+
+const QUERY_COUNT = repetitions({ short: 300, long: 10_000 })
+const SEAM_MINUTE = Number(SEAM_NS / MINUTE_NS)
+
+needs('influxd').test(
+  'an answer across the seam equals that from raw points to nine digits, or is an error by the table',
+  async () => {
+    const random = new Random(1)
+    const lines = unevenPoints(random)
+    const rollup = await RollupUnderTest.open(lines)
+    const { server } = await openServerFor(rollup.db.engine)
+    const influxd = await startInfluxd()
+    onTestFinished(async () => void (await Promise.all([server.close(), influxd.stop()])))
+    await ask(influxd.url, 'db', 'CREATE DATABASE db')
+    expect((await fetch(`${influxd.url}/write?db=db`, { method: 'POST', body: lines })).status).toBe(204)
+    let equalCount = 0
+    for (let i = 0; i < QUERY_COUNT; i++) {
+      if (i === QUERY_COUNT / 4) await rollup.db.engine.flush()
+      const { text, fitted } = randomQuery(random)
+      const { series, error } = await ask(server.url, 'db', text)
+      if (fitted === null) {
+        expect(error, text).toContain(SEAM)
+        continue
+      }
+      expect(error, text).toBeUndefined()
+      const raw = (await ask(influxd.url, 'db', fitted)).series
+      if (!isNear(series, raw)) expect(series, `${text}\n${fitted}`).toEqual(raw)
+      if (raw !== undefined) equalCount++
+    }
+    expect(equalCount).toBeGreaterThan(QUERY_COUNT / 2)
+  },
+  1_200_000,
+)
+
+/** Host a has a point in each hour. The others have gaps, and the counter has resets. */
+function unevenPoints(random: Random): string {
+  const lines: string[] = []
+  for (const host of ['a', 'b', 'c']) {
+    let counter = 0
+    for (let timeNs = day(30); timeNs < day(host === 'c' ? 12 : 0); ) {
+      counter = random.chance(0.01) ? 0 : counter + random.below(1e9)
+      const more = random.some([`n=${counter}i`, `s="${random.below(9)}"`, `b=${random.chance(0.5)}`], 0)
+      lines.push(`m,host=${host} ${[`v=${random.fraction() * 100 - 30}`, ...more]} ${timeNs}`)
+      timeNs += BigInt(1 + random.below(host !== 'a' && random.chance(0.02) ? 2e8 : 3e6)) * 1_000_000n
+    }
+  }
+  return lines.join('\n')
+}
+
+/** `fitted` has the bounds and the interval that the answer must have. Null: the query must fail. Times are in minutes. */
+function randomQuery(random: Random): { text: string; fitted: string | null } {
+  const interval = random.pick([0, 0, 20, 90, 60, 180, 1440, 1440, 4320, 10_080])
+  const wide = Math.ceil(interval / 60) * 60
+  const start = SEAM_MINUTE - 60 * (3 + random.below(400)) + random.pick([0, random.below(60)])
+  const end = start + 60 * (2 + random.below(450)) + random.pick([0, random.below(60)])
+  const [from, to] = [start, end].map((minute) => (minute < SEAM_MINUTE ? Math.round(minute / 60) * 60 : minute))
+  const isByHost = random.chance(0.7)
+  const calls = Array.from({ length: 1 + random.below(2) }, () => {
+    const name = random.pick([
+      'count',
+      'sum',
+      'mean',
+      'mean',
+      'min',
+      'max',
+      'spread',
+      ...(isByHost ? ['first', 'last'] : []),
+    ])
+    const isNumber = !['count', 'first', 'last'].includes(name) || random.chance(0.6)
+    const transforms = ['derivative', 'non_negative_derivative', 'difference', 'cumulative_sum']
+    const transform = interval > 0 && isNumber && random.chance(0.3) ? random.pick(transforms) : ''
+    const math = isNumber ? random.pick(['', '', ' * 8']) : ''
+    return {
+      name: random.chance(0.02) ? 'mode' : name,
+      field: random.pick(isNumber ? ['v', 'n'] : ['s', 'b']),
+      transform,
+      math,
+    }
+  })
+  // A lone selector has the time of its bucket.
+  if (interval === 0) calls.push({ name: 'mean', field: 'v', transform: '', math: '' })
+  const zone =
+    interval > 0 && random.chance(0.3) ? random.pick(['Europe/Berlin', 'America/New_York', 'Asia/Kathmandu']) : ''
+  const offset = interval > 0 && zone === '' && random.chance(0.2) ? random.pick([120, 120, 10]) : 0
+  const isInner = interval > 0 && random.chance(0.15)
+  const fill = interval === 0 ? '' : ` fill(${random.pick(['null', 'none', 'previous', 'linear', '0'])})`
+  const tail = isInner ? '' : random.pick(['', '', ' ORDER BY time DESC', ' LIMIT 7 OFFSET 2', ' SLIMIT 1'])
+  const tags = random.pick(['', '', " AND host != 'a'"])
+  const print = (first: number, last: number, step: number, unit: string): string => {
+    const columns = calls.map(({ name, field, transform, math }, i) => {
+      const inner = `${name}(${field})`
+      return `${transform ? `${transform}(${inner}${transform.endsWith('derivative') ? unit : ''})` : inner}${math} AS c${i}`
+    })
+    const groups = [...(step === 0 ? [] : [`time(${step}m, ${offset}m)`]), ...(isByHost ? ['host'] : [])]
+    const where = `WHERE time >= ${first}m AND time < ${last}m${tags}`
+    const select = `SELECT ${columns} FROM m ${where}${groups.length > 0 ? ` GROUP BY ${groups}` : ''}${fill}${tail}${zone && ` tz('${zone}')`}`
+    return isInner ? `SELECT first(c0), last(c0) FROM (${select}) GROUP BY *` : select
+  }
+  const has = (...names: string[]): boolean =>
+    calls.some(({ name, transform }) => names.includes(name) || names.includes(transform))
+  const length = Math.min(end, Number(day(0, 22) / MINUTE_NS) + 13) - start
+  const isRefused =
+    has('mode') ||
+    zone === 'Asia/Kathmandu' ||
+    offset === 10 ||
+    (wide !== interval && (isInner || has('count', 'sum', 'spread', 'difference', 'cumulative_sum'))) ||
+    (interval === 0 && has('count', 'sum') && Math.max(Math.abs(from - start), Math.abs(to - end)) > length / 100)
+  return { text: print(start, end, interval, ''), fitted: isRefused ? null : print(from, to, wide, `, ${interval}m`) }
+}
+
+async function ask(url: string, db: string, q: string): Promise<{ series?: unknown; error?: string }> {
+  const response = await fetch(`${url}/query`, { method: 'POST', body: new URLSearchParams({ db, q }) })
+  return (await response.json()).results[0]
+}
+
+function isNear(a: unknown, b: unknown): boolean {
+  if (typeof a === 'number' && typeof b === 'number') return Math.abs(a - b) <= 1e-9 * Math.max(1e-2, Math.abs(b))
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b
+  return Object.keys({ ...a, ...b }).every((key) => isNear(a[key], b[key]))
+}

@@ -1,0 +1,169 @@
+import { expect, test } from 'vitest'
+import { queryRequestOf } from '../open-test-engine.js'
+import { day } from '../views/open-view.js'
+import { runTurn, runTurns } from '../views/run-turns.js'
+import { HOURLY, KEEP_A_WEEK, MINUTE_NS, pointsOfDays, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'
+
+const MONTH = pointsOfDays(30, 0)
+const TOTALS = 'count=2160 sum=6480'
+const DROP = 'DROP MATERIALIZED VIEW autogen_1h ON db'
+const KEEP_ALL = 'ALTER RETENTION POLICY autogen ON db DURATION INF'
+const FIRST_RAW = 'SELECT v FROM cpu LIMIT 1'
+
+test('the totals never change through CREATE, ALTER, expiry and kills', async () => {
+  const rollup = await RollupUnderTest.open(MONTH, '')
+  await rollup.db.ask(`${HOURLY}; ${KEEP_A_WEEK}`)
+  for (const step of [
+    () => rollup.db.engine.retention.acceptClock(),
+    () => runTurn(rollup.db),
+    () => rollup.settle(),
+  ]) {
+    await step()
+    expect(await rollup.totals()).toBe(TOTALS)
+    rollup.db = await rollup.db.crash()
+    expect(await rollup.totals()).toBe(TOTALS)
+  }
+  await rollup.settle()
+  expect(await rollup.totals()).toBe(TOTALS)
+  expect(await rollup.db.ask(FIRST_RAW)).toEqual([`cpu | time=${SEAM_NS} v=1`])
+})
+
+test('a failing rollup keeps the raw data until its cause is gone', async () => {
+  const rollup = await RollupUnderTest.open(MONTH, '')
+  await rollup.db.ask(`${HOURLY}; ${KEEP_A_WEEK}`)
+  await rollup.db.write(`cpu count_v="x" ${day(20)}`, 'db', 'autogen_1h')
+  await rollup.settle()
+  expect(rollup.db.engine.views.list()).toMatchObject([{ error: expect.stringContaining('conflict') }])
+  expect(await rollup.totals()).toBe(TOTALS)
+  await rollup.db.ask(`DELETE FROM autogen_1h.cpu WHERE time >= ${day(22)} AND time < ${day(15)}`)
+  rollup.db = await rollup.db.reopen()
+  await rollup.settle()
+  expect([await rollup.totals(), ...(await rollup.db.ask(FIRST_RAW))]).toEqual([TOTALS, `cpu | time=${SEAM_NS} v=1`])
+})
+
+test('a running query keeps the raw points that expire meanwhile', async () => {
+  const rollup = await RollupUnderTest.open(`${MONTH}\n${pointsOfDays(30, 0, 'mem')}`, HOURLY)
+  const counts: unknown[] = []
+  for await (const event of rollup.db.engine.query(queryRequestOf('SELECT count(v) FROM cpu, mem', 'db'))) {
+    if (event.kind === 'frame' && counts.push(event.frame.columns[1].column.values[0]) === 1) {
+      await rollup.settle(KEEP_A_WEEK)
+      expect(await rollup.totals()).toBe(TOTALS)
+    }
+  }
+  expect(counts).toEqual([2160n, 2160n])
+  await rollup.settle()
+  expect(await rollup.db.ask(FIRST_RAW)).toEqual([`cpu | time=${SEAM_NS} v=1`])
+})
+
+test('a bucket that is longer than a shard group counts each point once', async () => {
+  const rollup = await RollupUnderTest.open('other v=1 1', '')
+  await rollup.db.ask('CREATE RETENTION POLICY short ON db DURATION INF REPLICATION 1 SHARD DURATION 1h DEFAULT')
+  await rollup.db.write(pointsOfDays(4, 0))
+  await rollup.settle('ALTER RETENTION POLICY short ON db DURATION 3d')
+  const before = await rollup.totals()
+  await rollup.settle('CREATE ROLLUP ON db EVERY 1d DURATION INF')
+  expect([before, await rollup.totals()]).toEqual(['count=150 sum=450', before])
+  await rollup.settle('ALTER RETENTION POLICY short ON db DURATION 36h')
+  expect(await rollup.totals()).toBe(before)
+  await expect(rollup.db.write(`cpu v=1 ${day(1, 20)}`)).rejects.toThrow('points beyond retention policy')
+  await expect(rollup.db.ask('ALTER RETENTION POLICY short ON db DURATION 2h')).rejects.toThrow(
+    'would stop rollup short_1d',
+  )
+})
+
+test('a write before the seam is refused, even when the policy is longer again', async () => {
+  const rollup = await RollupUnderTest.open(MONTH)
+  await rollup.db.ask(KEEP_ALL)
+  await expect(rollup.db.write(`cpu v=1 ${SEAM_NS - 1n}\ncpu v=20 ${SEAM_NS}`)).rejects.toThrow(
+    'points beyond retention policy dropped=1',
+  )
+  expect(await rollup.totals()).toBe('count=2161 sum=6500')
+})
+
+test.each([
+  ['nothing', '', TOTALS],
+  ['a point of 1970', 'other v=1 1', TOTALS],
+  ['a point that it has already', `cpu,host=a v=1 ${day(9, 23)}`, TOTALS],
+  ['the history of another host', pointsOfDays(40, 10, 'cpu,host=b'), 'count=4320 sum=12960'],
+])(
+  'a rollup that is dropped and created again adopts its points, with %s written in between',
+  async (_, lines, totals) => {
+    const rollup = await RollupUnderTest.open(MONTH)
+    await rollup.db.ask(`${DROP}; ${KEEP_ALL}`)
+    await rollup.db.write(lines)
+    expect(await rollup.messages(HOURLY)).toEqual([`the rollup has adopted existing points; ${SEAM}`])
+    expect(await rollup.totals().catch(String)).toMatch(new RegExp(`^${totals}$|still computing`))
+    await runTurns(rollup.db)
+    expect(await rollup.totals()).toBe(totals)
+    await rollup.settle(KEEP_A_WEEK)
+    expect(await rollup.totals()).toBe(totals)
+  },
+)
+
+test('a rollup is not adopted with a gap that another one fills', async () => {
+  const both = `${HOURLY}; CREATE ROLLUP ON db EVERY 1d DURATION INF`
+  const rollup = await RollupUnderTest.open(pointsOfDays(30, 22), both)
+  await rollup.db.ask(DROP)
+  await rollup.db.write(pointsOfDays(22, 0))
+  await rollup.settle(KEEP_A_WEEK)
+  await expect(rollup.db.ask(HOURLY)).rejects.toThrow('only rollup autogen_1d has the data after that')
+})
+
+test.each([
+  `DELETE FROM cpu WHERE time < ${day(20)}`,
+  `DELETE FROM autogen.cpu WHERE host = 'b' AND time >= ${day(20)} AND time <= ${day(3) + MINUTE_NS}`,
+  `DELETE WHERE time > 17 AND time < ${day(9)}`,
+  "DROP SERIES FROM /c/ WHERE host = 'a'",
+  'DROP MEASUREMENT cpu',
+])('%s reaches the rollup', async (statement) => {
+  const rollup = await RollupUnderTest.open(
+    [MONTH, pointsOfDays(30, 0, 'cpu,host=b'), pointsOfDays(30, 0, 'mem')].join('\n'),
+  )
+  expect(await rollup.messages(statement)).toEqual([])
+  await rollup.db.ask(statement, 'all')
+  const text = 'SELECT count(v), sum(v) FROM /.*/ GROUP BY *; SHOW SERIES'
+  expect(await rollup.db.ask(text)).toEqual(await rollup.db.ask(text, 'all'))
+  await rollup.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d SHARD DURATION 1h')
+  expect(await rollup.db.ask(text)).toEqual(await rollup.db.ask(text, 'all'))
+})
+
+test('a DELETE that cuts a frozen bucket, or that names a field, deletes nothing', async () => {
+  const rollup = await RollupUnderTest.open(`${MONTH}\ncpu gone="x" ${day(20)}`)
+  await expect(rollup.db.ask(`DELETE FROM cpu WHERE time > ${day(20)}`)).rejects.toThrow(
+    `this DELETE cuts a bucket of 1h; ${SEAM}; use time >= '2023-10-25T00:00:00Z' or '2023-10-25T01:00:00Z'`,
+  )
+  await expect(rollup.db.ask("DELETE FROM cpu WHERE gone != 'x'")).rejects.toThrow('fields not supported')
+  expect(await rollup.totals()).toBe(TOTALS)
+})
+
+test('CREATE refuses by name, and can be repeated', async () => {
+  const { db } = await RollupUnderTest.open(MONTH)
+  await db.ask(`${HOURLY}; CREATE RETENTION POLICY autogen_1d ON db DURATION INF REPLICATION 1`)
+  await db.write('cpu mean_v=1 1', 'db', 'autogen_1d')
+  for (const [text, reason] of [
+    ['db EVERY 7m DURATION INF', 'divide a day'],
+    ['db EVERY 5m DURATION 7d', 'must be longer than that of autogen'],
+    ['db.autogen_1h EVERY 1d DURATION INF', 'autogen_1h is a rollup itself'],
+    ['db EVERY 1d DURATION INF', 'cpu has the field mean_v'],
+    ['db EVERY 1h DURATION 52w', 'first run ALTER RETENTION POLICY autogen_1h ON db DURATION 52w'],
+    ['db.nope EVERY 1h DURATION INF', 'retention policy not found: nope'],
+  ]) {
+    await expect(db.ask(`CREATE ROLLUP ON ${text}`)).rejects.toThrow(reason)
+  }
+  expect(db.engine.views.list()).toMatchObject([{ name: 'autogen_1h', text: HOURLY }])
+})
+
+test('EXPLAIN estimates the size, warns of a small saving, and creates nothing', async () => {
+  const lines = Array.from({ length: 40_000 }, (_, i) => `cpu v=${Math.sin(i)} ${day(29) + BigInt(i) * MINUTE_NS}`)
+  const rollup = await RollupUnderTest.open(lines.join('\n'), '')
+  const [estimate] = await rollup.db.ask(`EXPLAIN ${HOURLY}`)
+  expect(await rollup.messages(`EXPLAIN ${HOURLY}`)).toEqual([])
+  expect(await rollup.messages(`EXPLAIN ${HOURLY.replace('1h', '5m')}`)).toEqual([
+    expect.stringContaining('saves less than half'),
+  ])
+  expect(await rollup.db.ask('SHOW RETENTION POLICIES')).toHaveLength(1)
+  await rollup.settle(HOURLY)
+  await rollup.db.engine.flush()
+  const [, size] = /SIZE OF BLOCKS: (\d+)/.exec((await rollup.db.ask('EXPLAIN SELECT * FROM autogen_1h.cpu')).join())!
+  expect(Number(/rollup_bytes=(\d+)/.exec(estimate)![1]) / Number(size)).toBeCloseTo(1, 1)
+})
