@@ -99,7 +99,7 @@ async function complete(server: BenchServer): Promise<void> {
   while ((await statusOf(server)).waitingCount > 0) await sleep(100)
 }
 
-async function statusOf(server: BenchServer): Promise<{ completeUpTo: string; waitingCount: number }> {
+export async function statusOf(server: BenchServer): Promise<{ completeUpTo: string; waitingCount: number }> {
   const { body } = await server.query('SHOW MATERIALIZED VIEWS', { isBodyKept: true })
   const series = JSON.parse(String(body)).results[0].series as { name: string; values: [never[]] }[]
   const [, , completeUpTo, waitingCount, , error] = series.find(({ name }) => name === DATABASE)!.values[0]

@@ -29,6 +29,7 @@ const PARTS = [
   'clickhouse',
   'tier',
   'views',
+  'rollups',
   'repairs',
   'cluster',
   'join',
@@ -97,6 +98,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          clickhouse (rows in ClickHouse, which it installs; --scale multiplies the points);
                          tier (old files in MinIO: minio on the PATH, or HYPERBYTE_MINIO; --scale multiplies rows and files);
                          views (a materialized view over the load home; --scale multiplies its days and the writes);
+                         rollups (a year of means, fill(prior), and the load fleet; --scale multiplies the rows);
                          repairs (a spike in the load home, and a renamed host; --scale multiplies the values);
                          and with three nodes: cluster, join, damage, idle
   --scale N            multiplies the days of fleet, home, devices and events (1)

@@ -30,6 +30,7 @@ import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
 import { measureRepairs } from './measure-repairs.js'
 import { measureRestart } from './measure-restart.js'
+import { measureRollups } from './measure-rollups.js'
 import { measureShapes } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
 import { measureSql } from './measure-sql.js'
@@ -197,6 +198,9 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   }
   if (has('views') && !run.isSelfComparison) {
     measured.views = await measureViews(withoutStallProbe(kinds.at(-1)!), { announce, ...run })
+  }
+  if (has('rollups') && !run.isSelfComparison) {
+    measured.rollups = await measureRollups(withoutStallProbe(kinds.at(-1)!), { announce, ...run })
   }
   if (has('repairs') && !run.isSelfComparison) {
     measured.repairs = await measureRepairs(withoutStallProbe(kinds.at(-1)!), { announce, ...run })

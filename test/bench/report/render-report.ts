@@ -19,6 +19,7 @@ import type { PointResult, VisibleResult } from '../measure-points.js'
 import type { QueryResult } from '../measure-queries.js'
 import type { RepairsResult } from '../measure-repairs.js'
 import type { RestartResult } from '../measure-restart.js'
+import type { RollupsResult } from '../measure-rollups.js'
 import type { ShapeResult } from '../measure-shapes.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { SqlResult } from '../measure-sql.js'
@@ -45,7 +46,7 @@ import { sqlRows } from './sql-rows.js'
 import { tierRows } from './tier-rows.js'
 import { backfillRows, backupRows, importRows, influxFilesRows } from './transfer-rows.js'
 import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
-import { viewRows } from './view-rows.js'
+import { rollupRows, viewRows } from './view-rows.js'
 
 /** Every list holds the reference first and ours last; with one server it holds ours alone. */
 export type Measurements = {
@@ -67,6 +68,7 @@ export type Measurements = {
   inputs?: InputResult[]
   clickhouse?: ClickHouseResult
   tier?: TierResult
+  rollups?: RollupsResult
   views?: ViewsResult
   repairs?: RepairsResult
   restart?: RestartResult[]
@@ -103,6 +105,7 @@ export function renderReport(measured: Measurements): string {
     ...clickhouseRows(measured.clickhouse),
     ...tierRows(measured.tier),
     ...viewRows(measured.views),
+    ...rollupRows(measured.rollups),
     ...repairRows(measured.repairs),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
