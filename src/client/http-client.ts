@@ -318,14 +318,15 @@ export class HttpClient implements Target {
       throw this.#refusal(answer, await readRefusal(answer), `${this.#host}/query`)
     }
     // InfluxDB before 1.4 only sends JSON.
-    if (header(answer, 'content-type')?.includes('msgpack') === true) yield* this.#readMsgpack(answer, types)
+    if (header(answer, 'content-type')?.includes('msgpack') === true) yield* this.#readMsgpack(answer, call)
     else yield* this.#readJson(answer, types)
   }
 
-  async *#readMsgpack(answer: Answer, types: DeclaredTypes): AsyncGenerator<PointColumns> {
+  async *#readMsgpack(answer: Answer, { types, onWarning }: ReadCall): AsyncGenerator<PointColumns> {
     const reader = new MsgpackColumnReader(types)
     for await (const piece of this.#bytesOf(answer)) yield* reader.push(piece)
     yield* reader.finish()
+    for (const text of reader.messages) onWarning?.(text)
   }
 
   async *#readJson(answer: Answer, types: DeclaredTypes): AsyncGenerator<PointColumns> {

@@ -45,6 +45,8 @@ export interface ReadCall {
   readonly types: ReadonlyMap<string, readonly FieldType[]>
   /** For a user's own query. Otherwise the result has only stored points. */
   readonly readsRollups?: boolean
+  /** Gets the server's warnings, after the last row. */
+  readonly onWarning?: (text: string) => void
   readonly signal: AbortSignal
 }
 

@@ -101,6 +101,10 @@ EXIT CODES
       helpValue: 'NAME=VALUE',
       summary: 'Value of $NAME. In SQL, the names are 1, 2, …',
     }),
+    rollups: Flags.option({ options: ['on', 'off'] as const })({
+      default: 'on' as const,
+      summary: 'With off, read only stored points, and no rollup in place of expired ones.',
+    }),
     pretty: Flags.boolean({ summary: 'Indent the JSON.' }),
   }
 
@@ -119,6 +123,7 @@ EXIT CODES
       epoch: flags.epoch === 'rfc3339' ? '' : flags.epoch,
       paramsJson: (flags.sql ? parseSqlParams : parseParams)(flags.param ?? []),
       isPretty: flags.pretty,
+      isStoredOnly: flags.rollups === 'off',
     }
     const path = flags.out === '-' ? null : resolve(flags.out)
     const limit = flags['max-rows'] === undefined ? RowLimit.none() : new RowLimit(flags['max-rows'])

@@ -90,12 +90,13 @@ export class DirectoryTarget implements Target {
     throw translateAnswer({ status: 400, body: JSON.stringify({ error: message }), place: this.name })
   }
 
-  async *readColumns({ text, database, readsRollups, signal }: ReadCall): AsyncGenerator<PointColumns> {
+  async *readColumns({ text, database, readsRollups, onWarning, signal }: ReadCall): AsyncGenerator<PointColumns> {
     const call = { text, database, retentionPolicy: '', epoch: 'ns', paramsJson: '', isPretty: false, signal }
     for await (const event of this.#run({ isStoredOnly: !readsRollups, ...call })) {
       signal.throwIfAborted()
       if (event.kind === 'frame') yield columnsOfFrame(event.frame)
       else if (event.error !== null) throw new ClientError(kindOfStatementError(event.error), event.error)
+      else for (const message of event.messages) onWarning?.(message.text)
     }
   }
 

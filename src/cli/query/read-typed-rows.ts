@@ -1,13 +1,15 @@
 /** Reads the rows of a SELECT as typed columns up to a limit. Ends the query on the server when the caller stops reading. */
 
+import type { QueryCall } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import { type FieldType, type PointColumns, printStatement } from '../../engine/index.js'
+import { talk } from '../talk/talk.js'
 import type { RowLimit } from './row-limit.js'
 import type { SelectStatement } from './typed-select.js'
 
 export interface TypedRowsOptions {
   readonly select: SelectStatement
-  readonly database: string
+  readonly call: QueryCall
   /** The same as in `ReadCall`. */
   readonly declared: ReadonlyMap<string, readonly FieldType[]>
   readonly limit: RowLimit
@@ -15,16 +17,17 @@ export interface TypedRowsOptions {
 
 export async function* readTypedRows(
   target: Target,
-  { select, database, declared, limit }: TypedRowsOptions,
+  { select, call, declared, limit }: TypedRowsOptions,
 ): AsyncGenerator<PointColumns> {
   const controller = new AbortController()
   const text = printStatement(bounded(select, limit))
   try {
     for await (const points of target.readColumns({
       text,
-      database,
+      database: call.database,
       types: declared,
-      readsRollups: true,
+      readsRollups: !call.isStoredOnly,
+      onWarning: (warning) => talk.trouble(`warning: ${warning}`),
       signal: controller.signal,
     })) {
       const rowCount = limit.take(points.rowCount)

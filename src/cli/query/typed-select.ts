@@ -102,9 +102,9 @@ const EMPTY_SELECT: SelectStatement = {
 export async function readColumnTypes(
   target: Target,
   select: SelectStatement,
-  database: string,
+  call: QueryCall,
 ): Promise<Map<string, Set<FieldType>>> {
-  const stored = await readFieldTypes(target, select, database)
+  const stored = await readFieldTypes(target, select, call)
   const columns = new Map<string, Set<FieldType>>()
   const isAll = select.fields.some(({ expr }) => expr.kind === 'wildcard' || expr.kind === 'regex')
   if (isAll) for (const [name, types] of stored) columns.set(name, types)
@@ -121,7 +121,7 @@ export async function readColumnTypes(
 async function readFieldTypes(
   target: Target,
   { sources }: SelectStatement,
-  database: string,
+  { database, isStoredOnly }: QueryCall,
 ): Promise<Map<string, Set<FieldType>>> {
   const stored = new Map<string, Set<FieldType>>()
   for (const source of sources) {
@@ -135,7 +135,7 @@ async function readFieldTypes(
       limit: 0,
       offset: 0,
     })
-    for (const values of rowsOf(await runStatement(target, text, { database, readsRollups: true }))) {
+    for (const values of rowsOf(await runStatement(target, text, { database, readsRollups: !isStoredOnly }))) {
       const name = String(values['fieldKey'])
       stored.set(name, (stored.get(name) ?? new Set()).add(values['fieldType'] as FieldType))
     }

@@ -28,11 +28,11 @@ export async function writeLines(
 ): Promise<number> {
   const select = parseTypedSelect(call, 'line')
   checkPoints(select)
-  const types = await readColumnTypes(target, select, call.database)
+  const types = await readColumnTypes(target, select, call)
   checkNames(select, types)
   const declared = new Map([...types].map(([name, set]) => [name, [...set]]))
   let lostCount = 0
-  for await (const points of readTypedRows(target, { select, database: call.database, declared, limit })) {
+  for await (const points of readTypedRows(target, { select, call, declared, limit })) {
     checkTypes(points, types)
     const { lines, unspelledCount } = encodeLines(points)
     lostCount += unspelledCount

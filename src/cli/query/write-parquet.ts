@@ -26,12 +26,12 @@ export interface ParquetAnswerOptions {
 export async function writeParquet(target: Target, call: QueryCall, { path, limit }: ParquetAnswerOptions) {
   const select = parseTypedSelect(call, 'parquet')
   if (path !== null) checkPath(path)
-  const types = await readColumnTypes(target, select, call.database)
+  const types = await readColumnTypes(target, select, call)
   const tempDir = mkdtempSync(join(tmpdir(), 'hyperbyte-query-'))
   try {
     const file = path ?? join(tempDir, 'answer.parquet')
     const output = await ParquetOutput.open({ path: file, tempDir, tagKeys: [], fields: knownFields(types) })
-    const rows = readTypedRows(target, { select, database: call.database, declared: declare(types), limit })
+    const rows = readTypedRows(target, { select, call, declared: declare(types), limit })
     try {
       await writeRows(rows, output)
       await output.finish()

@@ -24,6 +24,8 @@ const INCOMPLETE = new Incomplete()
 const MORE = null
 
 export class MsgpackColumnReader {
+  /** The texts of the server's messages so far. */
+  readonly messages: string[] = []
   readonly #declared: DeclaredTypes
   readonly #run: Generator<PointColumns | typeof MORE, void>
   #bytes: Buffer = Buffer.alloc(0)
@@ -93,8 +95,15 @@ export class MsgpackColumnReader {
     for (let left = yield* this.#value(readMapLength); left > 0; left--) {
       const key = yield* this.#value(readText)
       if (key === 'error') throw failure(yield* this.#value(readText))
-      if (key !== 'series') yield* this.#value(skipValue)
+      if (key === 'messages') yield* this.#messages()
+      else if (key !== 'series') yield* this.#value(skipValue)
       else for (let series = yield* this.#value(readArrayLength); series > 0; series--) yield* this.#oneSeries()
+    }
+  }
+
+  *#messages(): Generator<typeof MORE, void> {
+    for (let left = yield* this.#value(readArrayLength); left > 0; left--) {
+      for (const [key, text] of yield* this.#value(readTags)) if (key === 'text') this.messages.push(text)
     }
   }
 

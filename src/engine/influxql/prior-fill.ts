@@ -35,5 +35,8 @@ export function checkPriorFill(
       return true
     })
   }
-  return other && `fill(prior) works with first, last, mean, min, max and median, and not with ${other}`
+  return (
+    other &&
+    `fill(prior) works with first, last, mean, min, max and median, and not with ${other}; an outer query can work on its result`
+  )
 }

@@ -60,16 +60,22 @@ export function planAlterPolicy(statement: AlterPolicy, state: MetaState): MetaC
     replication: statement.replication ?? existing.replication,
     ...writeLimits(statement, existing),
   }
-  checkRollups(policy, database)
+  checkRollups(policy, existing, database)
   return { kind: 'alter-retention-policy', database: database.name, policy, isDefault: statement.isDefault }
 }
 
-/** A rollup that cannot run would lose the raw points of its open bucket. */
-function checkRollups(policy: RetentionPolicy, database: Database): void {
+/** A rollup that cannot run would lose the raw points of its open bucket. One that is no longer than its source would lose all history. */
+function checkRollups(policy: RetentionPolicy, existing: RetentionPolicy, database: Database): void {
   const retentionPolicies = database.retentionPolicies.map((each) => (each.name === policy.name ? policy : each))
   for (const view of (database.views ?? []).map(({ definition }) => viewQueryOf(definition))) {
     if (view.rollup === undefined || checkViewPolicies(view, database) !== null) continue
-    const reason = checkViewPolicies(view, { ...database, retentionPolicies })
+    const sourceNs = retentionPolicies.find(({ name }) => name === view.sourcePolicy)!.durationNs
+    const { name, durationNs } = policy
+    const isTooShort =
+      name === view.targetPolicy && durationNs !== existing.durationNs && durationNs > 0n && durationNs <= sourceNs
+    const reason = isTooShort
+      ? `its duration must be longer than that of ${view.sourcePolicy}`
+      : checkViewPolicies(view, { ...database, retentionPolicies })
     if (reason !== null) throw new HyperbyteError('invalid', `this change would stop rollup ${view.name}: ${reason}`)
   }
 }

@@ -2,6 +2,8 @@
 
 import { compileRegex } from '../../domain/compile-regex.js'
 import { assert } from '../../domain/errors.js'
+import { subtractRanges } from '../../domain/range-set.js'
+import { ALL_TIME } from '../../domain/time-range.js'
 import type { MeasurementRef, SelectStatement, ViewHistory } from '../../influxql/ast.js'
 import { parseQuery } from '../../influxql/parse-query.js'
 import { printStatement } from '../../influxql/print-statement.js'
@@ -46,7 +48,9 @@ export function printView(
   if (rollup !== undefined) {
     const durationNs = retentionPolicies.find((policy) => policy.name === targetPolicy)?.durationNs ?? 0n
     const own = { retentionPolicy: sourcePolicy, intervalNs: rollup.intervalNs, durationNs, isPreview: false }
-    return printStatement({ kind: 'create-rollup', database, frozenNs, keptRanges, ...own })
+    // KEEP ROWS names losses after the seam. CREATE finds the adopted points again by itself.
+    const losses = subtractRanges(keptRanges, [{ ...ALL_TIME, endNs: rollup.adoptedNs }])
+    return printStatement({ kind: 'create-rollup', database, frozenNs, keptRanges: losses, ...own })
   }
   const clauses = { retentionPolicy: targetPolicy, keepsNames, frozenNs, keptRanges }
   return printStatement({ kind: 'create-view', name, database, source, ...clauses })
