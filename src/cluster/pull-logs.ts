@@ -17,6 +17,8 @@ const PIECE_BYTES_MAX = 8 * 2 ** 20
 /** The timeout of a long poll. */
 const WAIT_MS = 1500
 const RETRY_MS = 250
+/** While a peer is down, each removed node is retried. This limits them to 200 a second together. */
+const RETRY_MS_PER_NODE = 5
 /** A truncated WAL is retried, because a third node may have kept more of it, or may come back. */
 const CUT_RETRY_MS = 1000
 /** After this long without a response from a node, its WAL is requested from the other peers. */
@@ -68,6 +70,10 @@ export class LogPuller {
   readonly #fetches = new Map<NodeId, Promise<void>>()
   /** Records of one WAL may arrive from two peers at once, and must be stored in order. */
   readonly #storing = new Map<NodeId, SerialQueue>()
+  /** A peer may search its whole WAL for each removed node. All at once, these requests time out, and their retries swamp it. */
+  readonly #inheriting = new SerialQueue()
+  /** Peers whose last request got no response. Their own loops try again. */
+  readonly #silent = new Set<NodeId>()
   #isClosed = false
 
   constructor(parts: PullParts) {
@@ -196,7 +202,8 @@ export class LogPuller {
   }
 
   async #readRemoved(node: NodeId): Promise<void> {
-    if (!(await this.#readElsewhere(node, false))) return await sleep(RETRY_MS)
+    const isDone = await this.#inheriting.run(() => this.#readElsewhere(node, false, this.#silent))
+    if (!isDone) return await sleep(this.#isClosed ? 0 : Math.max(RETRY_MS, this.#loops.size * RETRY_MS_PER_NODE))
     this.#unread.set(node, 0n)
     this.#inherited.add(node)
     this.#settled.set(node, Number.POSITIVE_INFINITY)
@@ -206,14 +213,14 @@ export class LogPuller {
    * Fetches a node's WAL from the other peers. This spreads records that it sent to only one peer before it failed, or that it has truncated.
    * Returns true if all peers responded, and none has or expects more.
    */
-  async #readElsewhere(node: NodeId, isThere: boolean): Promise<boolean> {
+  async #readElsewhere(node: NodeId, isThere: boolean, skipped?: ReadonlySet<NodeId>): Promise<boolean> {
     const { id, replica, peerOf } = this.#parts
     const { voters } = this.#members
     const start = replica.positionOf(node)
     const others = this.#sources.filter((other) => other !== node)
     const rests = new Map<NodeId, Rest>()
     for (const other of others) {
-      const peer = this.#isClosed ? null : peerOf(other)
+      const peer = this.#isClosed || skipped?.has(other) ? null : peerOf(other)
       // That peer's own loop logs its errors.
       const rest = peer === null ? undefined : await this.#readPiece(peer, node).catch(() => undefined)
       if (rest !== undefined) rests.set(other, rest)
@@ -264,9 +271,12 @@ export class LogPuller {
     try {
       const answer = await this.#parts.client.readLog(peer, request)
       this.#unansweredSinceMs.delete(peer.node)
+      this.#silent.delete(peer.node)
       return answer
     } catch (error) {
       if (error instanceof HyperbyteError || reasonOfTls(error) !== null) refusal = (error as Error).message
+      if (error instanceof HyperbyteError) this.#silent.delete(peer.node)
+      else this.#silent.add(peer.node)
       throw error
     } finally {
       if (refusal === null) this.#refusals.delete(peer.node)

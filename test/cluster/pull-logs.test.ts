@@ -44,3 +44,25 @@ test('of a removed node, others are asked until none of them can get more', asyn
   await expect.poll(() => puller.settled.get(3)).toBe(Number.POSITIVE_INFINITY)
   expect(position).toBe(9n)
 })
+
+test('many removed nodes cost a peer one request at a time, and a peer that is down none', async () => {
+  const removed = Array.from({ length: 40 }, (_, i) => 4 + i)
+  const counts = { open: 0, openMax: 0, refused: 0 }
+  const replica = { positionOf: () => 0n, passLog: () => {} }
+  let isDown = true
+  const puller = pullerOf({ voters: [1, 2, 3], learners: [], removed }, replica, async ({ node }, { origin }) => {
+    const weight = Number(origin !== node)
+    if (node === 3 && isDown) {
+      counts.refused += weight
+      throw new Error('connect ETIMEDOUT')
+    }
+    counts.openMax = Math.max(counts.openMax, (counts.open += weight))
+    await sleep(1)
+    counts.open -= weight
+    return { records: new Uint8Array(0), through: 0n, end: 0n, settledIndex: 0, schema: 1, isFinal: true }
+  })
+  await expect.poll(() => removed.every((node) => puller.unread.get(node) === 0n)).toBe(true)
+  expect([counts.openMax, counts.refused, puller.settled.size]).toEqual([1, 0, 0])
+  isDown = false
+  await expect.poll(() => puller.settled.size).toBe(removed.length)
+})

@@ -22,6 +22,8 @@ interface Mark {
 
 /** They show where to look for older records of another node: one for some 30 MB of a log of 2 GB. */
 const MARK_COUNT_MAX = 64
+/** Each flush stores all marks, with a position for each node that the cluster ever had. So many nodes get fewer marks. */
+const POSITION_COUNT_MAX = 1024
 
 export class ReceivedPositions {
   /** Of the flushes, oldest first; never empty. */
@@ -94,7 +96,7 @@ export class ReceivedPositions {
     }
     this.#notes = this.#notes.filter(isLater)
     const useful = this.#marks.filter((mark) => mark.sequence >= truncatedSequence && mark.sequence < sequence)
-    const isThinned = useful.length >= MARK_COUNT_MAX
+    const isThinned = useful.length >= Math.min(MARK_COUNT_MAX, POSITION_COUNT_MAX / positions.size)
     this.#marks = [...useful.filter((_, i) => !isThinned || i % 2 === 0), { sequence, positions, records }]
     return this.#latest.size === 0 ? null : this.#marks
   }
