@@ -18,7 +18,7 @@ const WAITING = [
 ]
 /** Slow tests that move hundreds of megabytes or start dozens of servers. `npm test` leaves them to `npm run test:heavy`. */
 const HEAVY = [
-  'cluster/{backup,clients,continuous-queries,copy-files,damaged-file,damaged-wal,long-raft-log,lost-day,lost-directory,repair,same-points,upgrade}',
+  'cluster/{backup,clients,continuous-queries,copy-files,damaged-file,damaged-wal,long-raft-log,lost-day,lost-directory,repair,rollups,same-points,upgrade}',
   'engine/{full-disk,long-texts,repairs/crashes,storage/late-points}',
   'faults/{backup-troubles,cluster,copied-files,disk-errors,heavy-statements,little-memory,restore-kills,tier-kills}',
   'commands/tier',

@@ -2,7 +2,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, test } from 'vitest'
-import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
 import { TestCluster, WRITER_REST_MS } from './test-cluster.js'
@@ -17,12 +16,6 @@ beforeAll(requireBuild)
 
 function lineOf(host: string, hour: number, fields: string): string {
   return `m,host=${host} ${fields} ${BigInt(hour) * 3_600_000_000_000n}`
-}
-
-async function findLeader(cluster: TestCluster): Promise<number> {
-  const { nodes } = (await (await fetch(`${cluster.urlOf(1)}/api/v1/cluster`)).json()) as ClusterDocument
-  const ids = await Promise.all(NODES.map((node) => cluster.idOf(node)))
-  return NODES[ids.indexOf(String(nodes.find(({ role }) => role === 'leader')!.id))]
 }
 
 async function statusOn(cluster: TestCluster, node: number) {
@@ -69,7 +62,7 @@ test('a repair outlives its leader, waits for that node, changes each value once
   await cluster.ask(1, 'CREATE DATABASE db WITH SHARD DURATION 1h')
   const places = HOSTS.flatMap((host) => HOURS.map((hour) => ({ host, hour })))
   await cluster.writeSurely(1, places.map(({ host, hour }) => lineOf(host, hour, `v=${hour}i`)).join('\n'))
-  const leader = await findLeader(cluster)
+  const leader = await cluster.findLeader()
   const leaderId = await cluster.idOf(leader)
   const [client, other] = NODES.filter((node) => node !== leader)
   const writer = addFields(cluster, other)

@@ -133,6 +133,12 @@ export class TestCluster {
     return String(((await (await fetch(`${this.urlOf(node)}/api/v1/cluster`)).json()) as ClusterDocument).node)
   }
 
+  async findLeader(): Promise<number> {
+    const { nodes } = (await (await fetch(`${this.urlOf(1)}/api/v1/cluster`)).json()) as ClusterDocument
+    const ids = await Promise.all(NODES.map((node) => this.idOf(node)))
+    return NODES[ids.indexOf(String(nodes.find(({ role }) => role === 'leader')!.id))]
+  }
+
   /** Tries again, as an operator does during an election. `isForced`: the node does not come back. */
   async remove(id: string, through: number, { isForced = true } = {}): Promise<void> {
     const args = ['cluster', 'remove', id, '--host', this.urlOf(through), ...(isForced ? ['--force'] : [])]

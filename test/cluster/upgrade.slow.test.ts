@@ -19,6 +19,9 @@ const [RELEASED_BIN, ...BINS_WITH_VIEWS] = process.env['HYPERBYTE_RELEASED_BINS'
 const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
 const OLDER = { bin: RELEASED_BIN ?? BIN, environment: RELEASED_BIN === undefined ? SPEAK_OLDER : {} }
 const NEWER = { environment: { HYPERBYTE_POSTGRES_BIND_ADDRESS: '127.0.0.1:0' } }
+const ROLLUP = 'CREATE ROLLUP ON db EVERY 1h DURATION INF'
+const PRIOR_QUERY =
+  'CREATE CONTINUOUS QUERY held ON db BEGIN SELECT last(v) INTO held FROM m GROUP BY time(1h) fill(prior) END'
 
 beforeAll(requireBuild)
 
@@ -111,6 +114,8 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   await expect(cluster.ask(2, view)).rejects.toThrow('finish the upgrade first')
   const user = `CREATE USER ann WITH PASSWORD HASH '${SECRET_HASH}'`
   await expect(cluster.ask(2, user)).rejects.toThrow('finish the upgrade first')
+  await expect(cluster.ask(2, ROLLUP)).rejects.toThrow(/rollups need .* finish the upgrade first/)
+  await expect(cluster.ask(2, PRIOR_QUERY)).rejects.toThrow(/fill\(prior\) needs .* finish the upgrade first/)
   await upgrade(3)
   await expectChangesThroughAll(cluster, 'third')
   await pollUntil(
@@ -143,7 +148,7 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
     // The WAL has stayed in segments.
     await expect(cluster.startNode(1, OLDER)).rejects.toThrow('reads formats up to 2')
   }
-  await expect.poll(() => cluster.ask(3, view)).toBeUndefined()
+  for (const text of [view, ROLLUP, PRIOR_QUERY]) await expect.poll(() => cluster.ask(3, text)).toBeUndefined()
 }, 900_000)
 
 /** The nodes may just elect a leader. */

@@ -164,6 +164,11 @@ describe('grants', () => {
     ['SELECT f INTO x FROM m', 'd', "SELECT f INTO x FROM m', requires WRITE on d"],
     ['EXPLAIN SELECT f FROM d2..m', 'd', "EXPLAIN SELECT f FROM d2..m', requires READ on d2"],
     ['SHOW MEASUREMENTS; CREATE DATABASE x', 'd', "CREATE DATABASE x', requires admin privilege"],
+    [
+      'CREATE ROLLUP ON d.a EVERY 1h DURATION INF',
+      'd',
+      "CREATE ROLLUP ON d.a EVERY 1h DURATION INF', requires admin privilege",
+    ],
     ['SHOW DATABASES', '', null],
     ['SHOW SERIES EXACT CARDINALITY ON d2', 'd', "SHOW SERIES EXACT CARDINALITY ON d2', requires READ on d2"],
     ['SHOW FIELD KEYS FROM d2..m', 'd', "SHOW FIELD KEYS FROM d2..m', requires READ on d2"],

@@ -1,0 +1,115 @@
+/** The commands that copy and compare see stored points, and a restore keeps the totals across the seam. */
+
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { openServerFor } from '../daemon/http/open-test-server.js'
+import { openAt, openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
+import { HOURLY, KEEP_A_WEEK, MINUTE_NS, RollupUnderTest } from '../engine/rollups/open-rollup.js'
+import { DAY_NS } from '../engine/views/open-view.js'
+import { requireBuild } from '../support/built-bin.js'
+import { runHere } from '../support/run-here.js'
+
+const TOTALS = 'count=2160 sum=6480'
+/** The commands read the system's clock. */
+const NOW_NS = BigInt(Date.now()) * 1_000_000n
+const TODAY = { hasHousekeeping: false, nowNs: () => NOW_NS }
+
+let folder: string
+
+beforeAll(requireBuild)
+
+beforeEach(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'hyperbyte-rollups-'))
+  return () => rm(folder, { recursive: true, force: true })
+})
+
+async function command(...args: string[]): Promise<string> {
+  const { exit, stdout, stderr } = await runHere(args, { cwd: folder })
+  expect(exit, stdout + stderr).toBe(stdout.includes('older than their policy keeps') ? 3 : 0)
+  return stdout
+}
+
+async function serve(db: TestEngine) {
+  const { server } = await openServerFor(db.engine)
+  onTestFinished(() => server.close().then(() => db.remove()))
+  return Object.assign(new RollupUnderTest(db), { url: server.url })
+}
+
+async function serveEmpty() {
+  const db = await openTestEngine(TODAY)
+  await db.ask('DROP DATABASE db')
+  return await serve(db)
+}
+
+/** Has the points of the thirty days before its clock. */
+async function serveMonth(nowNs = NOW_NS) {
+  const db = await openTestEngine({ ...TODAY, nowNs: () => nowNs })
+  const lineOf = (i: number): string => `cpu,host=a v=${[1, 2, 6][i % 3]} ${nowNs - BigInt(20 * i) * MINUTE_NS}`
+  await db.write(Array.from({ length: 2160 }, (_, i) => lineOf(i)).join('\n'))
+  return await serve(db)
+}
+
+test('rollups=off, export, backfill and debug diff see the stored points', async () => {
+  const [source, copy] = [await serveMonth(), await serveEmpty()]
+  await source.settle(`${HOURLY}; ${KEEP_A_WEEK}`)
+  await source.db.ask('ALTER RETENTION POLICY autogen ON db DURATION INF')
+  const rawCount = (await source.db.ask('SELECT v FROM cpu')).length
+  const rowCount = (await source.db.ask('SELECT count_v FROM autogen_1h.cpu')).length
+  expect(rawCount).toBeLessThan(1080)
+
+  const count = async (rollups: string): Promise<string> => {
+    const response = await fetch(`${source.url}/query?db=db&q=SELECT count(v) FROM cpu&rollups=${rollups}`)
+    return `${response.status} ${await response.text()}`
+  }
+  expect(await count('on')).toMatch(/,2160\]\].*only rollup autogen_1h has data/)
+  expect(await count('off')).toContain(`,${rawCount}]]}]}]}`)
+  expect(await count('never')).toMatch(/^400 .*use on or off/)
+
+  const lines = await command('export', '--host', source.url, '-d', 'db', '--format', 'line')
+  expect(lines.match(/^cpu,host=a v=/gm)).toHaveLength(rawCount)
+
+  const ends = ['--source', source.url, '--to', copy.url, '--state', 'state']
+  await command('backfill', 'run', ...ends, '--yes')
+  await command('backfill', 'verify', ...ends, '--sample', '0%')
+  const verified = JSON.parse(await command('backfill', 'verify', ...ends, '--json'))
+  expect(verified).toMatchObject({ points: rawCount + 6 * rowCount, differences: [] })
+  await command('debug', 'diff', source.url, copy.url, '--level', 'row')
+  expect(await copy.totals()).toContain(`count=${rawCount} `)
+  await command('query', '--host', copy.url, HOURLY)
+  expect(await copy.totals()).toBe(TOTALS)
+})
+
+describe.each([
+  ['of today', 0n, true],
+  ['whose raw points have partly expired since', 4n, true],
+  ['whose raw points have all expired since', 30n, true],
+  ['whose last raw points have just passed the duration', 7n, true],
+  ['of a rollup that has computed nothing yet', 4n, false],
+])('a backup %s', (_, ageDays, isComputed) => {
+  test.each(['--into', '--host'])('keeps the totals through restore %s', async (flag) => {
+    const source = await serveMonth(NOW_NS - ageDays * DAY_NS - MINUTE_NS)
+    await source.db.ask(`${HOURLY}; ${KEEP_A_WEEK}`)
+    if (isComputed) await source.settle()
+    await command('backup', '--repo', 'repo', '--host', source.url)
+    const server = flag === '--host' ? await serveEmpty() : null
+    const dataDir = path.join(folder, 'restored')
+    await command(
+      'restore',
+      '--repo',
+      'repo',
+      '--verify',
+      flag,
+      ...(server ? [server.url, '--temp-dir', folder] : [dataDir]),
+    )
+    const restored = server ?? new RollupUnderTest(await openAt(dataDir, TODAY))
+    try {
+      expect(await restored.totals()).toBe(TOTALS)
+      await restored.settle()
+      expect(await restored.totals()).toBe(TOTALS)
+    } finally {
+      if (server === null) await restored.db.engine.close()
+    }
+  })
+})
