@@ -113,3 +113,13 @@ describe.each([
     }
   })
 })
+
+test('restore --host keeps a late point that is past the duration, in a shard group that has not expired', async () => {
+  const [source, target] = [await serveEmpty(), await serveEmpty()]
+  await source.settle(`CREATE DATABASE db; ${HOURLY}`)
+  await source.db.write(`cpu v=5 ${NOW_NS - 7n * DAY_NS - MINUTE_NS}`)
+  await source.db.ask(KEEP_A_WEEK)
+  await command('backup', '--repo', 'repo', '--host', source.url)
+  await command('restore', '--repo', 'repo', '--host', target.url, '--temp-dir', folder)
+  expect(await target.totals()).toBe('count=1 sum=5')
+})

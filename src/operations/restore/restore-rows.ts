@@ -22,6 +22,7 @@ import {
   HyperbyteError,
   makeDirectory,
   type PointColumns,
+  type ViewStatus,
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { Repository } from '../backup/repository/repository.js'
@@ -266,11 +267,17 @@ class RowRestore {
     }
   }
 
-  /** The target's views know no delete, and get no expired point. So the set's views compute these buckets first. */
+  /** The target's views know no delete, and get no point that is past its policy's duration on arrival. So the set's views compute first. */
   async #catchUpViews(): Promise<void> {
-    const { views } = this.#engine
+    const { views, catalog } = this.#engine
     const { signal } = this.#options.pace
-    while (views.list().some((view) => view.error === null && (view.hasDeletes || view.heldGroupCount > 0))) {
+    const isBehind = ({ database, name, error, hasDeletes, waitingCount }: ViewStatus): boolean => {
+      const { views: defined = [], retentionPolicies } = catalog.database(database)!
+      const { sourcePolicy } = defined.find(({ definition }) => definition.name === name)!.definition
+      const canExpire = retentionPolicies.some((policy) => policy.name === sourcePolicy && policy.durationNs > 0n)
+      return error === null && (hasDeletes || (canExpire && waitingCount > 0))
+    }
+    while (views.list().some(isBehind)) {
       signal.throwIfAborted()
       await views.runTurn(signal)
       // A view that fails or pauses must not keep signals from being handled.
