@@ -146,7 +146,7 @@ async function rowsAround(
   return { stored, raw }
 }
 
-function during({ startNs, endNs }: TimeRange): string {
+export function during({ startNs, endNs }: TimeRange): string {
   return `time >= ${startNs} AND time < ${endNs}`
 }
 

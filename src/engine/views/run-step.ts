@@ -33,6 +33,7 @@ import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
 import { type ComputeContext, computeBuckets } from './compute-buckets.js'
 import { estimateRows } from './estimate-rows.js'
 import { planStep } from './plan-step.js'
+import { freeStaleTypes, type RetypeContext } from './rollup-types.js'
 import { splitByTypes } from './split-by-types.js'
 import { boundsOf, type PlacedView, type ViewBounds } from './view-bounds.js'
 import type { ViewState } from './view-state.js'
@@ -87,9 +88,11 @@ export async function runStep(
       kept: addBuckets(new Map([...kept].filter(([key]) => measurementOfKey(key) === measurement)), lost),
     }
   }
+  const wake = (run: BucketRun): Promise<void> =>
+    advance(parts, placed, { kind: 'wake', buckets: bucketListOf([run]), floorNs, missing: NOTHING_MISSING })
   try {
     await agreement?.catchUp('all-rows', 'a materialized view')
-    const context = { ...parts, database, view, nowNs, ask, checkStillDue, missingIn }
+    const context = { ...parts, database, view, nowNs, ask, checkStillDue, missingIn, wake, firstNs: bounds.firstNs }
     const { failures, ...lists } = await computeAll(runs, signal, context)
     await parts.makeDurable()
     if (!state.changedBuckets.areRowsKept) changes.lost.addAll(keptByMeasurement(lists.kept))
@@ -120,7 +123,7 @@ export function errorText(error: unknown): string {
 }
 
 /** A measurement that fails does not stop the others. After an outage, the older buckets fail without a try. */
-async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, context: ComputeContext) {
+async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, context: RetypeContext) {
   const { state, database, view } = context
   const { fieldTypes } = state.runtime(database)
   const failures: ViewFailure[] = []
@@ -135,6 +138,7 @@ async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, conte
       try {
         if (outage !== null) throw outage
         if (!isWriter(context, measurement)) continue
+        await freeStaleTypes({ measurement, range }, context)
         const listed = runsOf(context.missingIn(measurement).kept)
         const found = await computeBuckets({ measurement, range }, run.measurement === EACH_MEASUREMENT, context)
         for (const each of listed) released.push({ ...each, range: intersection(each.range, range) })

@@ -136,6 +136,31 @@ test('a DELETE that cuts a frozen bucket, or that names a field, deletes nothing
   expect(await rollup.totals()).toBe(TOTALS)
 })
 
+test.each([
+  ['true', 'CAST x AS string', ['x string']],
+  ['7', 'CAST x AS integer', ['x integer']],
+  ['7i', 'CAST x AS float', ['x float']],
+  ['7', 'DROP x', []],
+])('a rollup of x=%s takes the types that REPAIR … %s leaves', async (value, action, types) => {
+  const rollup = await RollupUnderTest.open('other v=1 1', 'ALTER RETENTION POLICY autogen ON db SHARD DURATION 1d')
+  await rollup.db.write(`${MONTH}\ncpu,host=b x=${value} ${day(20)}`)
+  await rollup.settle(HOURLY)
+  await rollup.settle(`REPAIR cpu ${action}`)
+  await rollup.settle(KEEP_A_WEEK)
+  expect(rollup.db.engine.views.list()).toMatchObject([{ error: null, frozenNs: day(7) }])
+  const keys = await rollup.db.ask('SHOW FIELD KEYS FROM autogen.cpu')
+  expect(keys.map((row) => row.replace(/cpu \| |field\w+=/g, ''))).toEqual(['v float', ...types])
+  expect(await rollup.totals()).toBe(TOTALS)
+})
+
+test('a new type costs a rollup no frozen bucket of the same shard group', async () => {
+  const rollup = await RollupUnderTest.open('other v=1 1', 'ALTER RETENTION POLICY autogen ON db SHARD DURATION 1d')
+  await rollup.db.write(`${MONTH}\ncpu,host=b x=true ${day(3)}`)
+  await rollup.settle(`${HOURLY}; ${KEEP_A_WEEK}`)
+  await rollup.settle('REPAIR cpu CAST x AS string')
+  expect(await rollup.totals()).toBe(TOTALS)
+})
+
 test('CREATE refuses by name, and can be repeated', async () => {
   const { db } = await RollupUnderTest.open(MONTH)
   await db.ask(`${HOURLY}; CREATE RETENTION POLICY autogen_1d ON db DURATION INF REPLICATION 1`)
