@@ -35,6 +35,8 @@ import {
 
 export interface ComputeContext extends ViewPlace {
   readonly nowNs: bigint
+  /** A rollup follows its raw data from this bucket on. `ALL_TIME.startNs` for other views. */
+  readonly seamNs: bigint
   /** Runs a statement in the view's database, and throws its error. */
   readonly ask: (text: string, passedTypes?: readonly FieldType[]) => Promise<readonly SeriesFrame[]>
   readonly writeRows: CatalogWriter['writeRows']
@@ -50,7 +52,7 @@ export async function computeBuckets(
   isFirstLook: boolean,
   context: ComputeContext,
 ): Promise<BucketList> {
-  const { state, view, ask } = context
+  const { state, view, ask, seamNs } = context
   const { measurement, range } = run
   const { pause } = state.storage
   const wanted = await selectRows(run, context)
@@ -63,7 +65,10 @@ export async function computeBuckets(
   let kept = null
   if (changed.length > 0) {
     const around = await rowsAround(run, { stored, wanted, isFirstLook }, context)
-    kept = await finishWith(findKeptRows({ view, measurement, changed, isFirstLook, ...around, ...missing }), pause)
+    kept = await finishWith(
+      findKeptRows({ view, measurement, changed, isFirstLook, seamNs, ...around, ...missing }),
+      pause,
+    )
   }
   const isKept = kept !== null && kept.list.size > 0 ? kept.has : null
   const { stale, written } = await finishWith(planChanges(stored, wanted, differences, isKept), pause)

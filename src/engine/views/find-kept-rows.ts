@@ -4,7 +4,8 @@
  *
  * - the kept list has it: the view knows that its raw data is incomplete;
  * - it has no raw point, and no delete explains that;
- * - the cell before or after it has no raw point either way, and that is news: the missing data may end inside this one.
+ * - the cell before or after it has no raw point either way, and that is news: the missing data may end inside this one. The expired data
+ *   of a rollup ends at its seam, so that is no news.
  */
 
 import { type RangeSet, rangeAt } from '../domain/range-set.js'
@@ -32,6 +33,8 @@ export interface KeptFacts {
   readonly kept: BucketList
   /** The view has not seen these buckets before, so each cell without raw points is news. */
   readonly isFirstLook: boolean
+  /** See `ComputeContext`. */
+  readonly seamNs: bigint
 }
 
 export interface KeptRows {
@@ -43,7 +46,7 @@ export interface KeptRows {
 type Cells = Map<string, Set<bigint>>
 
 export function* findKeptRows(facts: KeptFacts): Steps<KeptRows> {
-  const { view, measurement, deleted, kept, isFirstLook } = facts
+  const { view, measurement, deleted, kept, isFirstLook, seamNs } = facts
   const places = new CellPlaces(view)
   const [stored, raw] = [yield* places.cellsOf(facts.stored), yield* places.cellsOf(facts.raw)]
   const changed: Cells = new Map()
@@ -56,10 +59,11 @@ export function* findKeptRows(facts: KeptFacts): Steps<KeptRows> {
     const isNews = (startNs?: bigint) =>
       startNs !== undefined && isMissing(startNs) && (isFirstLook || !isListed(startNs))
     const starts = ascending(stored.get(group)!)
+    const before = (i: number) => (starts[i - 1] < seamNs && starts[i] >= seamNs ? undefined : starts[i - 1])
     const isKept = (startNs: bigint, i: number): boolean =>
       isListed(startNs) ||
       isMissing(startNs) ||
-      (rangeAt(deleted, startNs) === null && (isNews(starts[i - 1]) || isNews(starts[i + 1])))
+      (rangeAt(deleted, startNs) === null && (isNews(before(i)) || isNews(starts[i + 1])))
     found.set(group, new Set(starts.filter((startNs, i) => changedStarts.has(startNs) && isKept(startNs, i))))
     yield null
   }

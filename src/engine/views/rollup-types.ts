@@ -6,7 +6,7 @@
 
 import { isValid } from '../domain/columns/column.js'
 import { subtractRanges } from '../domain/range-set.js'
-import { ALL_TIME, intersection, intersects, later, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, intersection, intersects, type TimeRange } from '../domain/time-range.js'
 import { quoteIdent } from '../influxql/print-expr.js'
 import { type BucketRun, runsOf } from '../metadata/bucket-list.js'
 import { parseRollupField } from '../query/rollups/rollup.js'
@@ -17,8 +17,6 @@ import { printTarget, sourceTypes, targetTypes } from './target-types.js'
 import { keptSince } from './view-bounds.js'
 
 export interface RetypeContext extends ComputeContext {
-  /** See `ViewBounds`. */
-  readonly firstNs: bigint
   /** Puts buckets on the waiting list, so that all nodes hold their raw data. */
   readonly wake: (run: BucketRun) => Promise<void>
 }
@@ -47,10 +45,10 @@ function hasStaleType({ rows, raw }: Record<'rows' | 'raw', BucketRun>, context:
 
 /** No bucket is frozen, kept, or about to expire. */
 function mayComputeAgain({ measurement, range }: BucketRun, context: RetypeContext): boolean {
-  const { state, database, view, firstNs, nowNs } = context
+  const { state, database, view, seamNs, nowNs } = context
   const { deleted, kept } = context.missingIn(measurement)
   const hasDelete = (span: TimeRange): boolean => deleted.some((each) => intersects(each, span))
-  if (!hasDelete(range) || range.startNs < later(firstNs, view.rollup!.adoptedNs)) return false
+  if (!hasDelete(range) || range.startNs < seamNs) return false
   if (runsOf(kept).some((run) => intersects(run.range, range))) return false
   // Another node may drop an expired group at any moment, unless a waiting bucket holds it.
   const keptNs = keptSince(state.policy(database, view.sourcePolicy)!, nowNs)

@@ -5,7 +5,7 @@
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
-import { intersection, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, intersection, later, type TimeRange } from '../domain/time-range.js'
 import {
   addBuckets,
   type BucketList,
@@ -88,11 +88,12 @@ export async function runStep(
       kept: addBuckets(new Map([...kept].filter(([key]) => measurementOfKey(key) === measurement)), lost),
     }
   }
+  const seamNs = view.rollup === undefined ? ALL_TIME.startNs : later(bounds.firstNs, view.rollup.adoptedNs)
   const wake = (run: BucketRun): Promise<void> =>
     advance(parts, placed, { kind: 'wake', buckets: bucketListOf([run]), floorNs, missing: NOTHING_MISSING })
   try {
     await agreement?.catchUp('all-rows', 'a materialized view')
-    const context = { ...parts, database, view, nowNs, ask, checkStillDue, missingIn, wake, firstNs: bounds.firstNs }
+    const context = { ...parts, database, view, nowNs, ask, checkStillDue, missingIn, wake, seamNs }
     const { failures, ...lists } = await computeAll(runs, signal, context)
     await parts.makeDurable()
     if (!state.changedBuckets.areRowsKept) changes.lost.addAll(keptByMeasurement(lists.kept))

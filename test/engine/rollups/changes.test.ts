@@ -100,6 +100,15 @@ test.each([
   },
 )
 
+test('an adopted rollup counts a point that it has missed in the first bucket after the seam', async () => {
+  const rollup = await RollupUnderTest.open(MONTH)
+  await rollup.db.ask(`${DROP}; ${KEEP_ALL}`)
+  await rollup.db.write(`cpu,host=a v=20 ${SEAM_NS + 1n}`)
+  await rollup.settle(HOURLY)
+  await rollup.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d SHARD DURATION 1h')
+  expect(await rollup.totals()).toBe('count=2161 sum=6500')
+})
+
 test('a rollup is not adopted with a gap that another one fills', async () => {
   const both = `${HOURLY}; CREATE ROLLUP ON db EVERY 1d DURATION INF`
   const rollup = await RollupUnderTest.open(pointsOfDays(30, 22), both)
