@@ -22,9 +22,14 @@ interface Result {
 }
 
 /** Returns the answer of each statement, and throws the first error. */
-export async function ask(url: string, db: string, statements: readonly string[]): Promise<Answer[]> {
+export async function ask(
+  url: string,
+  db: string,
+  statements: readonly string[],
+  { isStoredOnly = false } = {},
+): Promise<Answer[]> {
   if (statements.length === 0) return []
-  const body = new URLSearchParams({ db, q: statements.join('; ') })
+  const body = new URLSearchParams({ db, q: statements.join('; '), ...(isStoredOnly && { rollups: 'off' }) })
   return answersOf(await post(`${url}/query?epoch=ns`, body), statements)
 }
 

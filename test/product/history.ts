@@ -6,6 +6,7 @@
 import type { Deletion } from './model/database.js'
 import type { Question } from './model/question.js'
 import type { Action, Repair } from './model/repair.js'
+import type { Every } from './model/rollup.js'
 import type { Range } from './model/times.js'
 import type { FieldType } from './model/values.js'
 import type { View } from './model/view.js'
@@ -82,7 +83,7 @@ export const STEP_KINDS: readonly Step['kind'][] = [
   ...(['create-view', 'drop-view', 'run-views', 'read-views', 'backup', 'export', 'backfill', 'read', 'ask'] as const),
   ...RESTORES.map((how) => `restore-${how}` as const),
   ...REPAIRS.map((action) => `repair-${action}` as const),
-  ...(['undo-repair', 'drop-repair'] as const),
+  ...(['undo-repair', 'drop-repair', 'create-rollup', 'adopt-rollup'] as const),
 ]
 
 /** `tuning` chooses the sizes and thresholds with which an engine in this process starts. `node` chooses a node of a cluster. */
@@ -103,6 +104,8 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'create-view'; readonly view: View; readonly isTargetShort?: boolean }
   | { readonly kind: 'drop-view'; readonly name: string }
   | { readonly kind: 'run-views' | 'read-views' }
+  | { readonly kind: 'create-rollup'; readonly every: Every }
+  | { readonly kind: 'adopt-rollup'; readonly missed: Write }
   | RepairStep
   | { readonly kind: 'undo-repair' | 'drop-repair' }
   | { readonly kind: 'backup' }

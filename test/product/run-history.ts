@@ -13,6 +13,7 @@ import { expire, lose } from './steps/lose-rows.js'
 import { backfill, backUp, exportAndImport, restore, tier } from './steps/move-rows.js'
 import { askQuestions, readAll, settleViews } from './steps/read-rows.js'
 import { dropRepair, repair, undoRepair } from './steps/repair-rows.js'
+import { adoptRollup, createRollup } from './steps/roll-up.js'
 
 export interface Failure {
   /** The index of the step that failed. */
@@ -74,6 +75,10 @@ async function runStep(run: Run, copy: FeedCopy, step: Step): Promise<boolean> {
       return await change.createView(run, step.view, step.isTargetShort)
     case 'drop-view':
       return await change.dropView(run, step.name)
+    case 'create-rollup':
+      return await createRollup(run, copy, step.every)
+    case 'adopt-rollup':
+      return await adoptRollup(run, step.missed)
     case 'undo-repair':
       return await undoRepair(run)
     case 'drop-repair':

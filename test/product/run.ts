@@ -8,6 +8,7 @@ import { runHere } from '../support/run-here.js'
 import { type Answer, ask, post } from './client.js'
 import { DATABASES, type DatabaseName, type Setting } from './history.js'
 import { Database } from './model/database.js'
+import type { Rollup } from './model/rollup.js'
 import { VIEW_POLICY, type View } from './model/view.js'
 import { printDuration, printSelect } from './print-statement.js'
 import type { Feature, Fill, Place, Site, World } from './sites/site.js'
@@ -81,9 +82,22 @@ export class Run {
     for (const policy of ['side', VIEW_POLICY] as const) await this.createPolicy(database, policy, url)
   }
 
-  async createPolicy(database: string, policy: keyof Setting['groupLengths'], url = this.url): Promise<void> {
+  async createPolicy(
+    database: string,
+    policy: keyof Setting['groupLengths'],
+    url = this.url,
+    name: string = policy,
+  ): Promise<void> {
     const settings = `DURATION INF REPLICATION 1 SHARD DURATION ${printDuration(this.setting.groupLengths[policy])}`
-    await this.say(`CREATE RETENTION POLICY ${policy} ON ${database} ${settings}`, database, url)
+    await this.say(`CREATE RETENTION POLICY ${name} ON ${database} ${settings}`, database, url)
+  }
+
+  async createRollupPolicy({ name }: Rollup, url = this.url): Promise<void> {
+    await this.createPolicy('db', 'autogen', url, name)
+  }
+
+  async createRollup({ every }: Rollup): Promise<void> {
+    await this.say(`CREATE ROLLUP ON db.autogen EVERY ${every} DURATION INF`)
   }
 
   async createView({ name, question }: View): Promise<void> {

@@ -2,10 +2,17 @@
 
 import { type History, REPAIRS, RESTORES, type Step, type Write } from '../history.js'
 import type { Action } from '../model/repair.js'
-import { SECOND } from '../model/times.js'
+import type { Every } from '../model/rollup.js'
+import { DAY, HOUR, SECOND } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import { Dice } from './dice.js'
-import { generateCloseQuestions, generateCopy, generateQuestions, generateViews } from './generate-question.js'
+import {
+  generateCloseQuestions,
+  generateCopy,
+  generatePriorQuestions,
+  generateQuestions,
+  generateViews,
+} from './generate-question.js'
 import { generateRepairs } from './generate-repair.js'
 import { FIELDS, MEASUREMENTS } from './names.js'
 
@@ -38,12 +45,16 @@ export function generateHistory(seed: number, roundCount: number): History {
   const dice = new Dice(seed)
   const views = generateViews(dice)
   const repairDice = new Dice(seed)
+  const rollupDice = new Dice(seed)
+  const hasRollup = seed % 2 === 1
   const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
   if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
   for (const view of dice.shuffled(views)) steps.push({ kind: 'create-view', view, isTargetShort: dice.chance(0.5) })
   for (let round = 0; round < roundCount; round++) {
-    const ask = { kind: 'ask' as const, questions: generateQuestions(dice, QUESTIONS_PER_ROUND) }
+    const questions = [...generateQuestions(dice, QUESTIONS_PER_ROUND), ...generatePriorQuestions(rollupDice)]
+    const ask: Step = { kind: 'ask', questions }
     steps.push(...changes(dice), ...overwrites(dice))
+    if (hasRollup) steps.push(...rollUp(rollupDice, round))
     // The same questions, while the rows travel from memory to the bucket.
     if ((seed + round) % 4 === 1) {
       steps.push(ask, { kind: 'flush', isAwaited: true }, ask, { kind: 'merge', isAwaited: true }, ask)
@@ -65,6 +76,29 @@ function changes(dice: Dice): Step[] {
     dice.choice([write1, write1, write1, write1, write1, remove, remove, rare])(dice),
     ...(dice.chance(0.6) ? [upkeep(dice)] : []),
   ]).flat()
+}
+
+/** Raw data expires behind a rollup. Then a delete and a write meet the seam. */
+function rollUp(dice: Dice, round: number): Step[] {
+  const { start, groupLengths } = dice.setting
+  const length = groupLengths.autogen
+  const every = dice.choice<Every>(length === HOUR ? ['5m', '15m'] : length === DAY ? ['15m', '3h'] : ['3h', '1d'])
+  const time = start + BigInt(Math.min(round + dice.below(2), 3)) * length
+  const from = start + BigInt(dice.below(24)) * dice.tick + dice.choice([0n, 1n])
+  const adoption: Step = { kind: 'adopt-rollup', missed: write(dice) }
+  return [
+    { kind: 'create-rollup', every },
+    { kind: 'expire', policy: 'autogen', time, isKilled: dice.chance(0.2) },
+    ...(dice.chance(0.3) ? [adoption] : []),
+    {
+      kind: 'delete',
+      database: 'db',
+      where: dice.tagCondition(),
+      start: from,
+      end: from + dice.tick * dice.choice([2n, 30n]),
+    },
+    write1(dice),
+  ]
 }
 
 function repairs(dice: Dice, action: Action['kind']): Step[] {

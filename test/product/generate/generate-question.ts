@@ -48,6 +48,15 @@ const manyBuckets: Shape = (dice) => ({
   isDescending: dice.chance(0.3),
 })
 
+const prior: Shape = (dice) => ({
+  calls: several(dice, 2, () => call(dice, ['first', 'last', 'last', 'mean', 'min', 'max', 'median'])),
+  ...dice.range(),
+  interval: dice.interval(),
+  fill: 'prior',
+  ...page(dice, 0.2),
+  isDescending: false,
+})
+
 const selector: Shape = (dice) => ({
   calls: [call(dice, SELECTORS)],
   columns: dice.chance(0.6) ? several(dice, 2, () => (dice.chance(0.5) ? reference(dice) : { tag: 'host' })) : [],
@@ -90,6 +99,10 @@ const RARE_SHAPES = [listing, rawTransformation, rawTransformation, bucketTransf
 export function generateQuestions(dice: Dice, count: number): Question[] {
   const shapes = Array.from({ length: count }, () => dice.choice([...SHAPES, ...RARE_SHAPES]))
   return [...shapes, ...(dice.chance(0.4) ? [manyBuckets] : [])].map((shape) => generateQuestion(dice, shape))
+}
+
+export function generatePriorQuestions(dice: Dice): Question[] {
+  return [prior, prior].map((shape) => generateQuestion(dice, shape))
 }
 
 function generateQuestion(dice: Dice, shape: Shape): Question {

@@ -12,6 +12,7 @@ import {
   transform,
 } from './functions.js'
 import { type Call, holds, type Question, type RawColumn, type Reference, referencesOf } from './question.js'
+import type { Rollup } from './rollup.js'
 import type { Point, Table } from './table.js'
 import { bucketStart, bucketStarts, isInside, type Range, repeatedStart } from './times.js'
 import {
@@ -43,17 +44,20 @@ export class Select {
   readonly #question: Question
   readonly #tables: readonly Table[]
   readonly #hasLooseTies: boolean
+  readonly #rollup: Rollup | null
   /** Of all calls together. */
   readonly #range: Range
   /** A field has one type in the whole statement. The range that the outermost SELECT reads decides. */
   readonly types: Readonly<Record<string, FieldType>>
 
-  constructor(question: Question, database: readonly Table[], hasLooseTies = false) {
+  /** With a rollup, the tables include the expired points. */
+  constructor(question: Question, database: readonly Table[], hasLooseTies = false, rollup: Rollup | null = null) {
     const { policy, measurements, calls } = question
     this.#question = question
     this.#hasLooseTies = hasLooseTies
+    this.#rollup = policy === 'autogen' ? rollup : null
     this.#tables = database.filter((table) => table.policy === policy && (measurements?.includes(table.name) ?? true))
-    this.#range = this.#rangeOf(calls.find(looksBack))
+    this.#range = question.fill === 'prior' ? { end: question.end } : this.#rangeOf(calls.find(looksBack))
     const byField = groupBy(
       this.#tables.flatMap((table) => table.typesIn(question.isSubquery ? {} : this.#range)),
       ([field]) => field,
@@ -108,12 +112,29 @@ export class Select {
     return readAs(fields[field], cast ?? this.types[field])
   }
 
-  #samples(points: readonly Point[], call: Call): (Sample & { point: Point })[] {
-    const range = this.#rangeOf(call)
-    return points
+  #samples(points: readonly Point[], call: Call, range = this.#rangeOf(call)): (Sample & { point: Point })[] {
+    const samples = points
       .filter(({ time }) => isInside(range, time))
       .map((point) => ({ point, time: point.time, value: this.#read(point, call)! }))
       .filter(({ value }) => value !== undefined)
+    const rollup = this.#rollup
+    if (rollup === null || !SELECTORS.includes(call.name)) return samples
+    // Before the seam, a selector sees one value for each series and bucket, with the time of the bucket.
+    const expired = samples.filter(({ time }) => time < rollup.seam)
+    const chosen = [...groupBy(expired, ({ time }) => rollup.bucketOf(time))].flatMap(([time, all]) =>
+      [...groupBy(all, ({ point }) => point.tags).values()].map((own) => ({ ...select(call, own, false)[0], time })),
+    )
+    return [...chosen, ...samples.slice(expired.length)]
+  }
+
+  /** The last value before the range, at the time of the first bucket. */
+  #prior(points: readonly Point[], call: Call): Sample | undefined {
+    const { start, interval } = this.#question
+    const last = { ...call, name: 'last' }
+    const samples = this.#samples(points, last, { end: start })
+    if (samples.length === 0) return undefined
+    const [{ value }] = select(last, samples, false)
+    return { time: bucketStart(interval!, start!), value: readAs(value, this.#resultType(call))! }
   }
 
   #slots(points: readonly Point[]): Row[][] {
@@ -179,14 +200,16 @@ export class Select {
       value: reduce(call, type, own, this.#hasLooseTies),
     }))
     if (call.outer !== undefined) return transform(call.outer, 0, this.#resultType(call), results as Sample[])
+    const prior = fill === 'prior' ? this.#prior(points, call) : undefined
+    if (prior !== undefined && prior.time !== results[0]?.time) results.unshift(prior)
     if (interval === undefined || fill === 'none' || results.length === 0) return results
     let next = 0
-    return bucketStarts(interval, this.#range).map((time) => {
+    return bucketStarts(interval, this.#question).map((time) => {
       if (results[next]?.time === time) return results[next++]
       if (typeof fill === 'number') return { time, value: this.#numberFor(call, fill) }
       if (fill === 'null') return { time, value: call.name.startsWith('count') ? 0n : undefined }
       const [before, after] = [results[next - 1], results[next]]
-      if (fill === 'previous') return { time, value: (isDescending ? after : before)?.value }
+      if (fill === 'previous' || fill === 'prior') return { time, value: (isDescending ? after : before)?.value }
       return { time, value: before && after && between(before, after, time) }
     })
   }

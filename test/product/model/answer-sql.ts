@@ -10,6 +10,8 @@ import { ascending, type Expected, groupBy, isNumeric, preferredType, type Row, 
 export interface Check {
   readonly text: string
   readonly expected: Expected
+  /** Ask with `rollups=off`. */
+  readonly isStoredOnly?: boolean
 }
 
 const TOTALS = { count: 'count', min: 'min', max: 'max', avg: 'mean' }

@@ -1,6 +1,7 @@
-/** One database of the model: its tables, views and repairs. */
+/** One database of the model: its tables, views, rollup and repairs. */
 
 import { type Condition, holds } from './question.js'
+import type { Rollup } from './rollup.js'
 import { type Point, Table, type TypedPoint } from './table.js'
 import { isInside, type Range } from './times.js'
 import { groupBy } from './values.js'
@@ -27,6 +28,7 @@ export interface ListedRepair {
 export class Database {
   tables: Table[] = []
   views: ViewState[] = []
+  rollup: Rollup | null = null
   repairs: readonly ListedRepair[] = []
   /** Views that this server has dropped, each with the cells whose raw data has been missing or removed since. */
   #dropped = new Map<string, { readonly view: ViewState; readonly missing: readonly string[] }>()
@@ -43,11 +45,25 @@ export class Database {
     return this.tables.at(-1)!
   }
 
-  /** Writes nothing, and returns false, if a point has a field of the wrong type or the points lack a hidden field. */
+  get rollupRows(): Table[] {
+    return this.rollup?.rows(this.tables) ?? []
+  }
+
+  /** The tables for which InfluxQL answers. */
+  get tablesWithPast(): Table[] {
+    return this.rollup?.withPast(this.tables) ?? this.tables
+  }
+
+  /** Whether the time has expired behind the rollup. */
+  isClosed(policy: string, time: bigint): boolean {
+    return policy === 'autogen' && this.rollup !== null && time < this.rollup.expiredEnd
+  }
+
+  /** Writes nothing, and returns false, if a point has a closed time or a field of the wrong type, or the points lack a hidden field. */
   writeAll(points: readonly (readonly [table: Pick<Table, 'policy' | 'name'>, point: TypedPoint])[]): boolean {
     const byTable = groupBy(points, ([{ policy, name }]) => this.table(policy, name))
     for (const [table, own] of byTable) {
-      if (!own.every(([, point]) => table.accepts(point))) return false
+      if (!own.every(([, point]) => table.accepts(point) && !this.isClosed(table.policy, point.time))) return false
       for (const [group, fields] of table.hiddenFields()) {
         const inGroup = own.filter(([, { time }]) => table.groupOf(time) === group)
         if (inGroup.length > 0 && !fields.every((name) => inGroup.some(([, point]) => name in point.fields)))
@@ -59,8 +75,9 @@ export class Database {
   }
 
   delete(deletion: Deletion): void {
-    for (const table of this.#tablesMeant(deletion))
-      this.remove(table, ({ tags, time }) => isInside(deletion, time) && holds(deletion.where, tags))
+    const isMeant = ({ tags, time }: Point): boolean => isInside(deletion, time) && holds(deletion.where, tags)
+    for (const table of this.#tablesMeant(deletion)) this.remove(table, isMeant)
+    for (const table of this.rollup?.pastMeant(deletion) ?? []) table.delete(isMeant)
   }
 
   /** Removes the shard groups that begin in the range, with their types. */
@@ -74,6 +91,7 @@ export class Database {
   /** The views compute the raw data first, and freeze those buckets. */
   expire(policy: string, end: bigint): void {
     this.computeViews()
+    if (policy === 'autogen') this.rollup?.expire(this.tables, end)
     this.drop({ policy, end })
     this.isWhole = false
     for (const view of this.views)
@@ -138,7 +156,12 @@ export class Database {
 
   #withTables(tables: Table[]): Database {
     const views = this.views.map((view) => view.clone())
-    return Object.assign(new Database(this.groupLengths), { tables, views, isWhole: this.isWhole })
+    return Object.assign(new Database(this.groupLengths), {
+      tables,
+      views,
+      rollup: this.rollup?.clone() ?? null,
+      isWhole: this.isWhole,
+    })
   }
 
   /** Returns the removed points. */

@@ -18,6 +18,8 @@ export function fitQuestion(wish: Question, database: readonly Table[]): Questio
   const isAmbiguous = interval !== undefined && hasOddStart(interval, wish)
   const question = isAmbiguous ? { ...wish, fill: 'none' as const, isDescending: false } : wish
   const { types } = new Select(question, database)
+  if (question.fill === 'prior' && !takesPrior(question, types, database))
+    return fitQuestion({ ...question, fill: 'previous' }, database)
   const where = fitCondition(question.where, types)
   /** In a condition, a cast of the same name elsewhere would count too. */
   const fitReference = <R extends Reference>(reference: R): R => {
@@ -62,6 +64,19 @@ export function fitQuestion(wish: Question, database: readonly Table[]): Questio
     fill: isFillable ? question.fill : undefined,
     isSubquery: question.isSubquery && EXACT.includes(calls[0].name),
   }
+}
+
+/** The docs leave open in which type fill(prior) reads a field that has changed between numbers, strings and booleans. */
+function takesPrior({ calls, where }: Question, types: Select['types'], database: readonly Table[]): boolean {
+  const kindOf = (type: FieldType): string => (isNumeric(type) ? 'number' : type)
+  const all = database.flatMap((table) => table.typesIn({}))
+  const isMixed = (field: string): boolean =>
+    all.some(([name, type]) => name === field && kindOf(type) !== kindOf(types[field]))
+  const isFit = ({ name, field, cast }: Call): boolean =>
+    field in types &&
+    (cast !== undefined || !isMixed(field)) &&
+    (isNumeric(cast ?? types[field]) || FOR_ALL_TYPES.includes(name))
+  return calls.every(isFit) && !fieldsOf(where).some(isMixed)
 }
 
 /** Keeps the comparisons of a field with a value of its kind. */

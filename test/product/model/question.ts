@@ -28,7 +28,7 @@ export type RawColumn =
   | { readonly tag: string }
   | { readonly op: '+' | '-' | '*' | '/'; readonly left: Reference; readonly right: Reference }
 
-export type Fill = 'null' | 'none' | 'previous' | 'linear' | number
+export type Fill = 'null' | 'none' | 'previous' | 'prior' | 'linear' | number
 
 export interface Question extends Range {
   readonly policy: string

@@ -31,7 +31,7 @@ export class RepairOutcome {
   /** The product names one of them. Conflicts are not among them. */
   readonly refusals = new Set<string>()
   conflictCount = 0
-  /** The outcome depends on types that a delete may have freed. See `Table.hiddenFields`. */
+  /** The outcome depends on types that a delete may have freed. See `Table.hiddenFields`, and also `Rollup.expiredEnd`. */
   isOpen = false
   readonly #database: Database
   /** The moved values that win. */
@@ -49,6 +49,9 @@ export class RepairOutcome {
     for (const table of this.sources) for (const point of table.typedPoints()) this.#change(table, point, types)
     const moved = this.changed.flatMap((each) => this.#movedValuesOf(each))
     for (const [target, own] of groupBy(moved, ({ target }) => target)) {
+      const closed = own.filter(({ point }) => database.isClosed(target.policy, point.time))
+      if (closed.some(({ point }) => point.time < database.rollup!.seam)) this.refusals.add('only rollup')
+      else if (closed.length > 0) this.isOpen = true
       this.#checkTypes(target, own)
       this.#land(target, own)
     }

@@ -131,6 +131,14 @@ export class Table {
     return this.points.map((point) => ({ ...point, types: this.typesAt(point.time) }))
   }
 
+  /** The other table has other shard groups. */
+  joinedWith(other: Table): Table {
+    const both = this.clone()
+    for (const [key, point] of other.#points) both.#points.set(key, point)
+    for (const [group, types] of other.#types) both.#types.set(group, types)
+    return both
+  }
+
   clone(): Table {
     const copy = new Table(this.policy, this.name, this.groupLength)
     copy.#points = new Map(this.#points)

@@ -5,32 +5,45 @@ import type { DatabaseName, Write } from '../history.js'
 import { Select } from '../model/answer-select.js'
 import { Database, type Deletion } from '../model/database.js'
 import { fitQuestion } from '../model/fit-question.js'
+import { afterSeam } from '../model/fit-to-rollup.js'
 import type { Question } from '../model/question.js'
 import { SECOND, shardGroupStart } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import { printLine, printSelect, printWhere } from '../print-statement.js'
 import type { Run } from '../run.js'
 import type { FeedCopy } from './feed-copy.js'
-import { settleViews } from './read-rows.js'
+import { checkTotals, settleViews } from './read-rows.js'
 
 export async function write(run: Run, spec: Write): Promise<boolean> {
   const { database, policy, measurement } = spec
   const table = run.model[database].table(policy, measurement)
+  const { rollup } = run.model[database]
+  const isClosed = ({ time }: { time: bigint }): boolean => run.model[database].isClosed(policy, time)
   // InfluxDB responds with the refusal of one shard while it still writes to the others.
   const conflict = spec.hasConflict && !run.isInfluxd ? conflictingPoint(table) : undefined
-  const points = writePoints(spec, table, run.isInfluxd)
+  const all = writePoints(spec, table, run.isInfluxd)
+  if (all.some(isClosed)) {
+    table.delete(isClosed)
+    table.forgetTypes({ end: rollup!.expiredEnd })
+  }
+  // A response names one reason.
+  const points = all.filter((point) => !isClosed(point) || (point.time < rollup!.seam && conflict === undefined))
+  const lateCount = points.filter(isClosed).length
   if (points.length === 0) return false
   if (conflict !== undefined) points.splice(points.length >> 1, 0, conflict)
   const lines = points.map((point) => printLine(measurement, point))
   const refusal = await run.write(database, policy, lines).then(() => 'no refusal', String)
-  const wanted = conflict === undefined ? /^no refusal$/ : /400.*partial write: field type conflict.*dropped=1\b/s
+  const [reason, count] =
+    conflict === undefined ? ['points beyond retention policy', lateCount] : ['field type conflict', 1]
+  const wanted = count === 0 ? /^no refusal$/ : new RegExp(`400.*partial write: ${reason}.*dropped=${count}\\b`, 's')
   if (!wanted.test(refusal)) throw new Error(`a write gets ${refusal}`)
   return true
 }
 
 export async function selectInto(run: Run, wish: Question): Promise<boolean> {
   const { db } = run.model
-  const question = fitQuestion(wish, db.tables)
+  const [question] = afterSeam(wish, db.rollup).map((each) => fitQuestion(each, db.tables))
+  if (question === undefined) return false
   const select = new Select(question, db.tables)
   const points = select.answer().flatMap(({ measurement, tags, slots }) =>
     slots.map(([{ time, ...fields }]) => {
@@ -48,13 +61,22 @@ export async function deleteRows(run: Run, verb: string, database: DatabaseName,
   const condition = printWhere(where, deletion)
   if (measurement === undefined && condition === '') return false
   const source = measurement === undefined ? '' : ` FROM ${policy === undefined ? '' : `${policy}.`}"${measurement}"`
-  await run.say(`${verb}${source} ${condition}`, database)
+  const text = `${verb}${source} ${condition}`
+  const { rollup } = run.model[database]
+  if (rollup?.isCutBy(deletion)) {
+    const refusal = await run.say(text).then(() => 'no refusal', String)
+    if (!refusal.includes('cuts a bucket')) throw new Error(`${text}\ngets ${refusal}`)
+    await checkTotals(run.url, run.model.db)
+    return await deleteRows(run, verb, database, { ...deletion, ...rollup.rounded(deletion) })
+  }
+  await run.say(text, database)
   run.model[database].delete(deletion)
   return true
 }
 
 export async function dropMeasurement(run: Run, measurement: string): Promise<boolean> {
   await run.say(`DROP MEASUREMENT "${measurement}"`)
+  run.model.db.delete({ measurement })
   run.model.db.drop({ measurement })
   return true
 }

@@ -22,7 +22,8 @@ export class FeedCopy {
     if (!run.has('feed')) return
     const { site, state } = this.#copy ?? (await this.#begin())
     await this.#pipe(site, state, ['--state', state])
-    await checkAll(site.urls[0], 'db', storedPoints(run.model.db)).catch((error) => {
+    const { tables, rollupRows } = run.model.db
+    await checkAll(site.urls[0], 'db', storedPoints({ tables: [...tables, ...rollupRows] })).catch((error) => {
       throw new Error(`in the feed's copy: ${error.message}`)
     })
   }

@@ -20,6 +20,7 @@ export async function expire(
 ): Promise<boolean> {
   const table = run.model.db.table(policy, 'mem')
   const end = shardGroupStart(time, table.groupLength) + table.groupLength
+  if (run.model.db.isClosed(policy, time)) return false
   // Only a shard group that exists can expire.
   const fields = [{ name: 'b', type: 'boolean' as const, density: 1, bits: 4 }]
   const place = { database: 'db' as const, policy, measurement: 'mem', start: end - 1n, step: 1n, count: 1 }
@@ -72,8 +73,9 @@ interface ListedFile {
 /** Removes the files of one measurement in one shard group. Queries must fail until the loss is accepted. */
 export async function lose(run: Run, copy: FeedCopy, choice: number): Promise<boolean> {
   const { db } = run.model
+  // The model's rollup has no kept rows.
   const places = db.tables
-    .filter(({ policy }) => policy !== VIEW_POLICY)
+    .filter(({ policy }) => policy !== VIEW_POLICY && (policy !== 'autogen' || db.rollup === null))
     .flatMap((table) => table.groups.map((start) => ({ table, start })))
   if (places.length === 0) return false
   const { table, start } = places[choice % places.length]

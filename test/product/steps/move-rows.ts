@@ -10,7 +10,7 @@ import { isInside } from '../model/times.js'
 import type { Model, Run } from '../run.js'
 import type { Fill } from '../sites/site.js'
 import { createView, write } from './change-rows.js'
-import { checkAll, settleViews, storedPoints } from './read-rows.js'
+import { checkAll, checkTotals, settleViews, storedPoints } from './read-rows.js'
 
 export async function tier(run: Run): Promise<boolean> {
   run.transcript.push('flush, and move all files to the bucket')
@@ -59,11 +59,12 @@ export async function restore(run: Run, step: Restore): Promise<boolean> {
       const points = storedPoints(set.db, ({ policy }) => policy === 'autogen')
       await command(...rows, '--to-database', 'renamed')
       await checkAll(run.url, 'renamed', points)
+      await checkTotals(run.url, set.db, 'renamed')
       await command(...rows, '--rp', 'autogen', '--to-rp', 'renamed', '--if-exists', 'merge')
       await checkAll(
         run.url,
         'db',
-        points.map(({ text, expected }) => ({ text: text.replace('autogen.', 'renamed.'), expected })),
+        points.map((check) => ({ ...check, text: check.text.replace('autogen.', 'renamed.') })),
       )
       await run.say('DROP RETENTION POLICY renamed ON db')
       await run.say('DROP DATABASE renamed')
@@ -135,8 +136,10 @@ export async function exportAndImport(run: Run, format: string, isByDay: boolean
       const flags = ['--all-policies', '--format', format, '--partition', isByDay ? 'day' : 'none', '--out', out]
       await run.command(['export', '--host', run.url, '-d', database, ...flags])
       await run.createDatabase(database, url)
+      const { tables, rollup, rollupRows } = run.model[database]
+      if (rollup !== null) await run.createRollupPolicy(rollup, url)
       for (const { policy } of new Map(
-        run.model[database].tables.filter(({ groups }) => groups.length > 0).map((table) => [table.policy, table]),
+        [...tables, ...rollupRows].filter(({ groups }) => groups.length > 0).map((table) => [table.policy, table]),
       ).values()) {
         const folder = (await readdir(out, { recursive: true })).find((name) => path.basename(name) === policy)!
         await run.command(['import', path.join(out, folder), '--host', url, '-d', database, '--rp', policy])
@@ -159,10 +162,12 @@ export async function backfill(run: Run, isOffline: boolean): Promise<boolean> {
   return await arrive(run)
 }
 
-/** Only points have arrived. The views are created again, and find their old rows. */
+/** Only points have arrived. The views and the rollup are created again, and find their old rows. */
 async function arrive(run: Run): Promise<boolean> {
   const { views } = run.model.db
   run.model = eachOf(run.model, (database) => Object.assign(database.rewritten(), { views: [] }))
+  const { rollup } = run.model.db
+  if (rollup !== null) await run.createRollup(rollup).then(() => rollup.adopt())
   for (const view of views) await createView(run, view)
   await newRepository(run)
   return true

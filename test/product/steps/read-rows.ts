@@ -7,7 +7,7 @@ import { DATABASES } from '../history.js'
 import { expectedOf, Select } from '../model/answer-select.js'
 import { answerSql, type Check } from '../model/answer-sql.js'
 import type { Database } from '../model/database.js'
-import { fitQuestion } from '../model/fit-question.js'
+import { fitToRollup } from '../model/fit-to-rollup.js'
 import type { Question } from '../model/question.js'
 import type { Table } from '../model/table.js'
 import { hasOddStart, isInside } from '../model/times.js'
@@ -19,13 +19,13 @@ import type { Run } from '../run.js'
 /** Asks the questions in InfluxQL, and some of them in SQL. */
 export async function askQuestions(run: Run, questions: readonly Question[]): Promise<void> {
   run.transcript.push('ask')
-  const { tables } = run.model.db
+  const { tables, tablesWithPast, rollup } = run.model.db
   const fitted = questions
-    .map((question) => fitQuestion(question, tables))
+    .flatMap((question) => fitToRollup(question, tablesWithPast, rollup))
     .filter((each) => !run.isInfluxd || isInInfluxd(each))
   const selects = fitted.map((question) => ({
     text: printSelect(question),
-    expected: expectedOf(new Select(question, tables, run.isInfluxd).answer()),
+    expected: expectedOf(new Select(question, tablesWithPast, run.isInfluxd, rollup).answer()),
   }))
   const statements = run.has('sql') ? fitted.slice(0, 2).flatMap((question) => answerSql(question, tables)) : []
   for (const url of run.site.urls) {
@@ -42,10 +42,20 @@ export async function readAll(run: Run): Promise<void> {
   await settleViews(run)
   for (const url of run.site.urls) {
     for (const name of DATABASES) await checkAll(url, name, storedPoints(run.model[name], isRaw))
+    await checkTotals(url, run.model.db)
     // InfluxDB goes on to list some names whose points are deleted.
     if (!run.isInfluxd) await checkNames(url, run.model.db)
     if (run.has('repairs')) await checkRepairs(url, run.model.db)
   }
+}
+
+/** Counts and adds the numbers of each series, across the seam. */
+export async function checkTotals(url: string, { rollup, tablesWithPast }: Database, database = 'db'): Promise<void> {
+  if (rollup === null) return
+  const calls = ['count', 'sum'].flatMap((name) => ['v', 'x'].map((field) => ({ name, field, cast: 'float' as const })))
+  const question: Question = { policy: 'autogen', measurements: null, calls, columns: [], groupBy: '*' }
+  const expected = expectedOf(new Select(question, tablesWithPast).answer())
+  await checkAll(url, database, [{ text: printSelect(question), expected }])
 }
 
 /** Reads the list of repairs, and their copies. */
@@ -65,9 +75,8 @@ export async function settleViews(run: Run): Promise<void> {
   db.computeViews()
   await run.eventually(async () => {
     if (db.hasKeptRows) db.computeViews(await lookAtViews(run.url))
-    const points = storedPoints(db, (table) => !isRaw(table))
+    const points = storedPoints({ tables: [...db.tables.filter((table) => !isRaw(table)), ...db.rollupRows] })
     for (const url of run.site.urls) {
-      await checkAll(url, 'db', points)
       if (!run.has('views')) continue
       const [states] = await ask(url, 'db', ['SHOW MATERIALIZED VIEWS'])
       const found = [...states.values()]
@@ -76,9 +85,10 @@ export async function settleViews(run: Run): Promise<void> {
       compareLists(
         'SHOW MATERIALIZED VIEWS',
         found,
-        db.views.map(({ name }) => `${name} 0 `),
+        [...db.views, ...(db.rollup ? [db.rollup] : [])].map(({ name }) => `${name} 0 `),
       )
     }
+    for (const url of run.site.urls) await checkAll(url, 'db', points)
   })
 }
 
@@ -102,7 +112,10 @@ export function storedPoints(
     let types: Record<string, string> = {}
     for (const group of table.groups) {
       const own = table.typesAt(group)
-      const isCut = Object.keys(own).some((field) => (types[field] ?? own[field]) !== own[field])
+      // A rollup may still have the types of deleted values.
+      const isCut =
+        table.policy.startsWith('autogen_') ||
+        Object.keys(own).some((field) => (types[field] ?? own[field]) !== own[field])
       if (isCut) cuts.push(group)
       types = { ...(isCut ? {} : types), ...own }
     }
@@ -118,7 +131,7 @@ export function storedPoints(
           points.map(({ time, fields }) => [{ time, ...fields }]),
         )
       const source = { policy: table.policy, measurements: [table.name], ...range }
-      return { text: printSelect({ ...source, calls: [], columns: '*', groupBy: '*' }), expected }
+      return { text: printSelect({ ...source, calls: [], columns: '*', groupBy: '*' }), expected, isStoredOnly: true }
     })
   })
 }
@@ -128,6 +141,7 @@ export async function checkAll(url: string, database: string, checks: readonly C
     url,
     database,
     checks.map(({ text }) => text),
+    { isStoredOnly: checks.every(({ isStoredOnly }) => isStoredOnly) },
   )
   for (const [i, check] of checks.entries()) compare(check, answers[i])
 }
@@ -137,7 +151,9 @@ function compare({ text, expected }: Check, answer: Answer): void {
   if (difference !== null) throw new Error(`${text}\n${difference}`)
 }
 
-async function checkNames(url: string, { tables, groupLengths }: Database): Promise<void> {
+async function checkNames(url: string, db: Database): Promise<void> {
+  const { tablesWithPast: tables, rollup } = db
+  const groupLengths = { ...db.groupLengths, ...(rollup && { [rollup.name]: db.groupLengths['autogen'] }) }
   const series = tables.flatMap((table) => table.series.map((tags) => ({ name: table.name, tags })))
   const typesOf = (name: string): string[] =>
     tables
@@ -164,7 +180,8 @@ async function checkNames(url: string, { tables, groupLengths }: Database): Prom
     const found = [...answers[i]].flatMap(([title, rows]) =>
       rows.map((row) => [title, ...Object.values(row)].join(' ')),
     )
-    compareLists(text, found, [...new Set(wanted)])
+    const isKnown = (line: string): boolean => !(text.includes('FIELD') && rollup?.isTypeOpen(line.split(' ').at(-2)!))
+    compareLists(text, found.filter(isKnown), [...new Set(wanted)].filter(isKnown))
   }
 }
 
@@ -177,6 +194,7 @@ function compareLists(text: string, found: readonly string[], wanted: readonly s
 /** Leaves out our extensions, and the differences that docs/compatibility.md lists. */
 function isInInfluxd(question: Question): boolean {
   const { interval, seriesLimit } = question
+  if (question.fill === 'prior') return false
   const isOdd = interval !== undefined && hasOddStart(interval, question)
   // 1.6.7 is an hour off near a change of clocks.
   const isShifted = interval?.zone !== undefined && interval.offset !== undefined

@@ -1,0 +1,143 @@
+/**
+ * The rollup of `db.autogen`, by the rules of docs/downsampling.md. It remembers the expired raw points, and its rows follow from those
+ * and the stored ones. Its policy has the shard groups of its source, so that each type of a field has a place.
+ */
+
+import type { Deletion } from './database.js'
+import { reduce } from './functions.js'
+import { holds } from './question.js'
+import { type Point, Table } from './table.js'
+import { DAY, floorTo, HOUR, MINUTE, type Range } from './times.js'
+import { type Cell, type FieldType, groupBy, isNumeric, type Value } from './values.js'
+
+export const ROLLUP_INTERVALS = { '5m': 5n * MINUTE, '15m': 15n * MINUTE, '3h': 3n * HOUR, '1d': DAY }
+
+export type Every = keyof typeof ROLLUP_INTERVALS
+
+/** Before all points. */
+const NEVER = -(2n ** 63n)
+
+/** By the points of a raw table, which are a new list after each change. */
+const knownRows = new WeakMap<readonly Point[], Table>()
+
+export class Rollup {
+  readonly name: string
+  readonly interval: bigint
+  /** The expired points. A measurement may have several tables. */
+  past: Table[] = []
+  seam = NEVER
+  /** The end of the expired shard groups. The seam of an adopted rollup may be earlier, and a history has no point between the two. */
+  expiredEnd = NEVER
+
+  constructor(readonly every: Every) {
+    this.name = `autogen_${every}`
+    this.interval = ROLLUP_INTERVALS[every]
+  }
+
+  get hasExpired(): boolean {
+    return this.expiredEnd > NEVER
+  }
+
+  expire(tables: readonly Table[], end: bigint): void {
+    for (const table of tables.filter(isSource)) {
+      const expired = table.clone()
+      expired.delete(({ time }) => time >= end)
+      expired.forgetTypes({ start: end })
+      this.past.push(expired)
+    }
+    this.seam = end
+    this.expiredEnd = end
+  }
+
+  /** A new rollup finds the rows of this one. */
+  adopt(): void {
+    const lasts = this.past.flatMap(({ points }) => points.at(-1)?.time ?? [])
+    this.seam = lasts.reduce((seam, time) => (time < seam ? seam : this.bucketOf(time) + this.interval), NEVER)
+  }
+
+  bucketOf(time: bigint): bigint {
+    return floorTo(time, this.interval)
+  }
+
+  /** Moves the bounds among the expired points outward to whole buckets. */
+  rounded({ start, end }: Range): Range {
+    const round = (time: bigint | undefined, extra: bigint) =>
+      time !== undefined && time < this.expiredEnd ? this.bucketOf(time + extra) : time
+    return { start: round(start, 0n), end: round(end, this.interval - 1n) }
+  }
+
+  pastMeant({ policy = 'autogen', measurement }: Deletion): Table[] {
+    return this.past.filter((table) => table.policy === policy && (measurement ?? table.name) === table.name)
+  }
+
+  isCutBy(deletion: Deletion): boolean {
+    const cut = [deletion.start, deletion.end].flatMap((time) =>
+      time === undefined || time === this.bucketOf(time) ? [] : this.bucketOf(time),
+    )
+    return this.pastMeant(deletion).some(({ points }) =>
+      points.some(({ tags, time }) => cut.includes(this.bucketOf(time)) && holds(deletion.where, tags)),
+    )
+  }
+
+  /** The tables as if nothing had expired. */
+  withPast(tables: readonly Table[]): Table[] {
+    return joined([...this.past, ...tables])
+  }
+
+  /** The points of its own policy. */
+  rows(tables: readonly Table[]): Table[] {
+    return joined([...this.past, ...tables.filter(isSource)].map((table) => this.#rowsOf(table)))
+  }
+
+  /** Whether an expired shard group has a type of the field without a value. The docs leave open whether the rollup has that type. */
+  isTypeOpen(field: string): boolean {
+    return this.past.some((table) =>
+      table.groups.some(
+        (group) =>
+          field in table.typesAt(group) &&
+          !table.points.some(({ time, fields }) => field in fields && table.groupOf(time) === group),
+      ),
+    )
+  }
+
+  clone(): Rollup {
+    return Object.assign(new Rollup(this.every), this, { past: this.past.map((table) => table.clone()) })
+  }
+
+  #rowsOf(raw: Table): Table {
+    if (knownRows.has(raw.points)) return knownRows.get(raw.points)!
+    const table = new Table(this.name, raw.name, raw.groupLength)
+    for (const [tags, series] of groupBy(raw.points, (point) => point.tags))
+      for (const [time, points] of groupBy(series, (point) => this.bucketOf(point.time)))
+        table.write({ tags, time, ...summaryOf(points, raw.typesAt(time)) })
+    knownRows.set(raw.points, table)
+    return table
+  }
+}
+
+function isSource({ policy }: Table): boolean {
+  return policy === 'autogen'
+}
+
+function joined(tables: readonly Table[]): Table[] {
+  const byName = groupBy(tables, ({ policy, name }) => `${policy} ${name}`)
+  return [...byName.values()].map((parts) => parts.reduce((all, part) => all.joinedWith(part)))
+}
+
+function summaryOf(points: readonly Point[], rawTypes: Readonly<Record<string, FieldType>>) {
+  const fields: Record<string, Cell> = {}
+  const types: Record<string, FieldType> = {}
+  for (const [field, type] of Object.entries(rawTypes)) {
+    const own = points.filter((point) => field in point.fields)
+    if (own.length === 0) continue
+    const add = (name: string, as: FieldType, read = (value: Value) => value): void => {
+      const samples = own.map((point) => ({ time: point.time, value: read(point.fields[field] as Value) }))
+      fields[`${name}_${field}`] = reduce({ name, field }, as, samples, false)!
+      types[`${name}_${field}`] = as
+    }
+    add('count', 'integer')
+    for (const name of ['first', 'last', ...(type === 'string' ? [] : ['min', 'max'])]) add(name, type)
+    if (isNumeric(type)) add('sum', 'float', Number)
+  }
+  return { fields, types }
+}
