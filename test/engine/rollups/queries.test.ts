@@ -124,3 +124,13 @@ test('more groups than wait in memory at a time come in their order', async () =
   const text = 'SELECT mean(v), spread(v), first(v), last(v), sum(v) FROM cpu GROUP BY host ORDER BY time DESC'
   await expectAsRaw(await RollupUnderTest.open(lines.join('\n')), text)
 })
+
+test('a bucket that starts in a repeated hour stays whole when the seam is inside it', async () => {
+  const rollup = await RollupUnderTest.open('other v=1 1', 'ALTER RETENTION POLICY autogen ON db SHARD DURATION 1h')
+  for (const database of ['db', 'all']) await rollup.db.write(pointsOfDays(16, 15), database)
+  await rollup.settle(`${HOURLY}; ALTER RETENTION POLICY autogen ON db DURATION 405h`)
+  const range = `time >= ${day(16)} AND time < ${day(15)}`
+  const text = `SELECT mean(v), count(v), last(v) FROM cpu WHERE ${range} GROUP BY time(2h) fill(none) tz('Europe/Berlin')`
+  expect(await rollup.messages(text)).toEqual([expect.stringContaining('before 2023-10-29T01:00:00Z')])
+  await expectAsRaw(rollup, text)
+})

@@ -13,6 +13,7 @@ import { type Candidate, IS_BETTER } from '../operators/choose-row.js'
 import { difference, type ReduceFunction } from '../operators/reducers/bucket-reducer.js'
 import type { Series } from '../operators/rows.js'
 import { SeriesBuilder } from '../operators/series-builder.js'
+import { bucketEnd } from '../operators/window.js'
 import type { PlanCall, SelectPlan } from '../plan/select-plan.js'
 import type { FieldCall } from '../select/read-calls.js'
 import { type RollupValue, rollupField } from './rollup.js'
@@ -69,7 +70,10 @@ export function* mergePart(
   let open: Candidate | null = null
   for (const { count, times, column } of isDescending ? typed.toReversed() : typed) {
     for (let i = 0; i < count; i++) {
-      const point = { timeNs: times[i], value: column.values[i] }
+      // A bucket that starts in a repeated hour has the later of its two starts in a piece that begins after that.
+      const isContinued: boolean =
+        i === 0 && open !== null && window !== null && !isDescending && times[0] < bucketEnd(window, open.timeNs)
+      const point: Candidate = { timeNs: isContinued ? open!.timeNs : times[i], value: column.values[i] }
       const isShared: boolean = open !== null && i === 0 && (window === null || open.timeNs === point.timeNs)
       if (open !== null && !isShared) merged.append(open.timeNs, open.value)
       if (!isShared) open = point
