@@ -262,8 +262,9 @@ async function* createRollup(
   stage: QueryStage,
   context: SelectContext,
 ): AsyncGenerator<SeriesFrame> {
+  const commands = await planCreateRollup(statement, context)
   if (statement.isPreview) yield* (await stage.explainRollup?.(statement, context)) ?? []
-  else for (const command of await planCreateRollup(statement, context)) await stage.writer.applyMeta(command)
+  else for (const command of commands) await stage.writer.applyMeta(command)
 }
 
 async function* runSelects(

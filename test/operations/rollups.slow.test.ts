@@ -123,3 +123,16 @@ test('restore --host keeps a late point that is past the duration, in a shard gr
   await command('restore', '--repo', 'repo', '--host', target.url, '--temp-dir', folder)
   expect(await target.totals()).toBe('count=1 sum=5')
 })
+
+test('restore --host keeps the seam of a rollup that got older history later', async () => {
+  const [source, target] = [await serveMonth(), await serveEmpty()]
+  await source.settle(`${HOURLY}; ${KEEP_A_WEEK}`)
+  await source.db.ask('ALTER RETENTION POLICY autogen ON db DURATION INF; DROP MATERIALIZED VIEW autogen_1h ON db')
+  await source.db.write(`cpu,host=a v=20 ${NOW_NS - 90n * DAY_NS}`)
+  await command('query', '--host', source.url, HOURLY)
+  await source.settle()
+  await command('backup', '--repo', 'repo', '--host', source.url)
+  await command('restore', '--repo', 'repo', '--host', target.url, '--temp-dir', folder)
+  await target.settle()
+  expect(await target.totals()).toBe('count=2161 sum=6500')
+})

@@ -80,7 +80,8 @@ export function printRemedy(group: TimeRange, run: BucketRun, place: ViewPlace):
     const between = boundsOf(range).join(' and ')
     return (
       `give the raw field one type with REPAIR ${source} CAST ${field} AS ${types}, ` +
-      `or delete the raw points of one type between ${between}, or create the view again without this field`
+      `or delete the raw points of one type between ${between}` +
+      (place.view.rollup ? '' : ', or create the view again without this field')
     )
   }
   const [from, to] = boundsOf(group)

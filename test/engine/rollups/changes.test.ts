@@ -91,7 +91,7 @@ test.each([
     const rollup = await RollupUnderTest.open(MONTH)
     await rollup.db.ask(`${DROP}; ${KEEP_ALL}`)
     await rollup.db.write(lines)
-    expect(await rollup.messages(HOURLY)).toEqual([`the rollup has adopted existing points; ${SEAM}`])
+    expect(await rollup.messages(HOURLY)).toEqual([`the rollup adopts existing points; ${SEAM}`])
     expect(await rollup.totals().catch(String)).toMatch(new RegExp(`^${totals}$|still computing`))
     await runTurns(rollup.db)
     expect(await rollup.totals()).toBe(totals)
@@ -183,6 +183,7 @@ test('CREATE refuses by name, and can be repeated', async () => {
     ['db.nope EVERY 1h DURATION INF', 'retention policy not found: nope'],
   ]) {
     await expect(db.ask(`CREATE ROLLUP ON ${text}`)).rejects.toThrow(reason)
+    await expect(db.ask(`EXPLAIN CREATE ROLLUP ON ${text}`)).rejects.toThrow(reason)
   }
   expect(db.engine.views.list()).toMatchObject([{ name: 'autogen_1h', text: HOURLY }])
 })
@@ -200,4 +201,26 @@ test('EXPLAIN estimates the size, warns of a small saving, and creates nothing',
   await rollup.db.engine.flush()
   const [, size] = /SIZE OF BLOCKS: (\d+)/.exec((await rollup.db.ask('EXPLAIN SELECT * FROM autogen_1h.cpu')).join())!
   expect(Number(/rollup_bytes=(\d+)/.exec(estimate)![1]) / Number(size)).toBeCloseTo(1, 1)
+})
+
+test('the history is not given up by a slip: a late rollup warns, and a short one is refused', async () => {
+  const rollup = await RollupUnderTest.open(MONTH)
+  expect(await rollup.messages('CREATE ROLLUP ON db EVERY 1d DURATION INF')).toEqual([
+    'rollup autogen_1d gets only the raw points that are left; keep autogen_1h, which has older data',
+  ])
+  await expect(rollup.db.ask(KEEP_A_WEEK.replace('autogen', 'autogen_1h'))).rejects.toThrow('must be longer')
+})
+
+test('an integer that becomes a float inside a shard group of the rollup has a remedy that loses nothing', async () => {
+  const rollup = await RollupUnderTest.open('other v=1 1', '')
+  await rollup.db.ask('CREATE RETENTION POLICY days ON db DURATION 30d REPLICATION 1 DEFAULT')
+  await rollup.db.write(`cpu v=1i ${day(14)}`)
+  await rollup.settle('CREATE ROLLUP ON db EVERY 1h DURATION INF')
+  await rollup.db.write(`cpu v=1.5 ${day(13)}`)
+  await rollup.settle()
+  await rollup.settle('ALTER RETENTION POLICY days ON db DURATION 2d')
+  await rollup.db.ask(/DELETE FROM .*/.exec(rollup.db.engine.views.list()[0].error!)![0])
+  rollup.db = await rollup.db.reopen()
+  await rollup.settle()
+  expect([await rollup.totals(), ...(await rollup.db.ask(FIRST_RAW))]).toEqual(['count=2 sum=2.5'])
 })

@@ -123,8 +123,8 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
     throw refusal(name, 'its retention policy has points of buckets that have not ended; delete them first')
   if (adoptedNs > ALL_TIME.startNs) {
     if (frozenNs === null) await refuseGap(defined, adoptedNs, context)
-    context.warnings?.push(`the rollup has adopted existing points; ${printSeam({ name, seamNs: adoptedNs })}`)
-  }
+    context.warnings?.push(`the rollup adopts existing points; ${printSeam({ name, seamNs: adoptedNs })}`)
+  } else warnOfOlderRollups(defined, context)
   return {
     kind: 'create-view',
     database: database.name,
@@ -134,6 +134,19 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
       frozenNs: later(frozenNs ?? ALL_TIME.startNs, earlier(adoptedNs, wholeUpToNs)),
       keptRanges: [...keptRanges, ...lacking],
     },
+  }
+}
+
+/** Its owner may think that the older rollup can now be shortened. */
+function warnOfOlderRollups({ database, source, target }: NewRollup, { catalog, warnings }: SelectContext): void {
+  const rawNs = catalog.shardGroups(database.name, source.name)[0]?.startNs ?? ALL_TIME.endNs
+  for (const { definition, progress } of database.views ?? []) {
+    if (definition.rollup === undefined || definition.sourcePolicy !== source.name) continue
+    const [oldest] = catalog.shardGroups(database.name, definition.targetPolicy)
+    if (oldest === undefined || oldest.startNs >= earlier(rawNs, progress.floorNs)) continue
+    warnings?.push(
+      `rollup ${target.name} gets only the raw points that are left; keep ${definition.name}, which has older data`,
+    )
   }
 }
 
