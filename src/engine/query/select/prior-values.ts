@@ -1,26 +1,34 @@
 /**
  * fill(prior): gives the first bucket of each group the last point before the range, unless the bucket has a value. The rest is
- * fill(previous). Storage finds a last point in the nearest file that has the series, and reads no others.
+ * fill(previous).
  */
 
 import { castColumn } from '../../domain/columns/cast-column.js'
 import { HyperbyteError } from '../../domain/errors.js'
-import type { FieldType } from '../../domain/field-type.js'
-import { ALL_TIME, earlier, floorToInterval } from '../../domain/time-range.js'
+import { ALL_TIME, earlier, floorToInterval, later } from '../../domain/time-range.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import { firstAfter } from '../../metadata/shard-groups.js'
+import type { Catalog } from '../catalog.js'
 import type { Series } from '../operators/rows.js'
 import { SeriesBuilder } from '../operators/series-builder.js'
 import { bucketStart } from '../operators/window.js'
+import type { TagSetGroup } from '../plan/group-series.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { TableScan } from '../plan/table-scan.js'
 import { inRollup, type PartialCall } from '../rollups/partial-calls.js'
-import { printSeam, tableIn } from '../rollups/rollup.js'
+import { printSeam, type Rollup, tableIn } from '../rollups/rollup.js'
+import type { TableName } from '../scan.js'
 import type { SelectContext } from '../select-context.js'
 import type { GroupCalls } from './group-calls.js'
 import { type CallsRead, readCalls, withEachGroup } from './read-calls.js'
 
 /** By group: for each ref, a series with one point or none. */
 type Priors = Map<GroupCalls['values'], readonly Series[]>
+
+interface Lookup extends CallsRead {
+  /** Null for raw points. */
+  readonly rollup: Rollup | null
+}
 
 const PRIOR_BYTES = 400
 
@@ -48,43 +56,60 @@ export async function* withPriorValues(
   }
 }
 
-/** Looks in the raw points, and then in each rollup for the groups that still lack a value. */
+/** Each lookup asks only for the groups that still lack a value. */
 async function readPriors(plan: SelectPlan, scan: TableScan, context: SelectContext): Promise<Priors> {
-  const { table } = scan.request
-  const endNs = plan.range.startNs
-  const rollups = context.catalog.rollupsOf(table.database, table.retentionPolicy)
-  const calls = plan.refs.map((ref): PartialCall => {
-    const type: FieldType = ref.kind === 'field' ? ref.type : 'string'
-    return { function: 'last', field: ref.name, type, lookBack: 0 }
-  })
   const priors: Priors = new Map()
-  const lookUp = (read: CallsRead, groups: TableScan['groups']) =>
-    readCalls({ ...plan, window: null, range: read.range, isLoneSelector: false }, read, groups, context)
-  const raw = { table, range: { startNs: rollups[0]?.seamNs ?? ALL_TIME.startNs, endNs }, calls }
-  for await (const { values, series } of lookUp(raw, scan.groups)) priors.set(values, series)
-  for (const rollup of rollups) {
-    const lacking = scan.groups.filter(({ values }) => priors.get(values)?.some(({ count }) => count === 0) ?? true)
-    const filtered = new Set(
-      lacking.flatMap(({ values, parts }) => (parts.some(({ filter }) => filter) ? [values] : [])),
-    )
-    const groups = lacking.map(({ values, parts }) => ({
-      values,
-      parts: parts.map(({ series }) => ({ series, filter: null })),
-    }))
-    const range = { ...ALL_TIME, endNs: earlier(floorToInterval(endNs, rollup.intervalNs), rollup.seamNs) }
-    const read = { table: tableIn(rollup, table), range, calls: calls.map(inRollup) }
-    for await (const { values, series } of lookUp(read, groups)) {
-      if (filtered.has(values)) {
-        throw new HyperbyteError(
-          'invalid',
-          `fill(prior) with a condition on fields needs raw points; ${printSeam(rollup)}`,
-        )
+  let lacking = scan.groups
+  for (const { rollup, ...read } of planLookups(plan, scan.request.table, context.catalog)) {
+    const isRefused = rollup !== null && lacking.some(({ parts }) => parts.some(({ filter }) => filter !== null))
+    const lookup = { ...plan, window: null, range: read.range, isLoneSelector: false }
+    for await (const { values, series } of readCalls(
+      lookup,
+      read,
+      isRefused ? lacking.map(unfiltered) : lacking,
+      context,
+    )) {
+      if (isRefused) {
+        const text = `fill(prior) with a condition on fields needs raw points; ${printSeam(rollup)}`
+        throw new HyperbyteError('invalid', text)
       }
-      const known = priors.get(values)
-      priors.set(values, known?.map((each, i) => (each.count > 0 ? each : series[i])) ?? series)
+      priors.set(values, priors.get(values)?.map((known, i) => (known.count > 0 ? known : series[i])) ?? series)
     }
+    lacking = lacking.filter(({ values }) => priors.get(values)?.some(({ count }) => count === 0) ?? true)
+    if (lacking.length === 0) break
   }
   return priors
+}
+
+/**
+ * Newest first. With a filter, late points or very many series, storage reads all rows of a lookup. So the last two shard groups have
+ * their own, and the older ones are searched only for silent series.
+ */
+function planLookups({ refs, range: { startNs: endNs } }: SelectPlan, table: TableName, catalog: Catalog): Lookup[] {
+  const rollups = catalog.rollupsOf(table.database, table.retentionPolicy)
+  const groups = catalog.shardGroups(table.database, table.retentionPolicy)
+  const seamNs = rollups[0]?.seamNs ?? ALL_TIME.startNs
+  const nearNs = later(seamNs, groups[firstAfter(groups, endNs) - 2]?.startNs ?? seamNs)
+  const calls = refs.map(
+    (ref): PartialCall => ({
+      function: 'last',
+      field: ref.name,
+      type: ref.kind === 'field' ? ref.type : 'string',
+      lookBack: 0,
+    }),
+  )
+  return [
+    { rollup: null, table, calls, range: { startNs: nearNs, endNs } },
+    { rollup: null, table, calls, range: { startNs: seamNs, endNs: nearNs } },
+    ...rollups.map((rollup) => {
+      const range = { ...ALL_TIME, endNs: earlier(floorToInterval(endNs, rollup.intervalNs), rollup.seamNs) }
+      return { rollup, table: tableIn(rollup, table), calls: calls.map(inRollup), range }
+    }),
+  ]
+}
+
+function unfiltered({ values, parts }: TagSetGroup): TagSetGroup {
+  return { values, parts: parts.map(({ series }) => ({ series, filter: null })) }
 }
 
 function* prepend(
