@@ -195,7 +195,9 @@ export class NodeAnswers implements NodeRequests {
     if (node !== null && core.members.learners.includes(node)) await changes.makeVoter(node)
     const id = node ?? (await changes.admit(token))
     await peers.setAddress(id, address)
-    const addresses: [NodeId, string][] = [...peers.addresses, [identity.node, this.#parts.address]]
+    // The new node calls each of them until it knows the members.
+    const others = [...peers.addresses].filter(([each]) => !core.isRemovedForGood(each))
+    const addresses: [NodeId, string][] = [...others, [identity.node, this.#parts.address]]
     return { kind: 'member', cluster: identity.cluster, node: id, addresses, storage }
   }
 

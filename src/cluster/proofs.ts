@@ -1,6 +1,12 @@
 /** Defines how far a node must catch up before each kind of operation, and the errors if it cannot. catch-up.ts does the waiting. */
 
-import { type CatchUpScope, HyperbyteError, type RemovalBounds, type Replica } from '../engine/index.js'
+import {
+  type CatchUpScope,
+  GONE_NODES_LEVEL,
+  HyperbyteError,
+  type RemovalBounds,
+  type Replica,
+} from '../engine/index.js'
 import type { CatchUp, CatchUpGoal, CatchUpOutcome } from './catch-up.js'
 import { noLeaderError } from './cluster-changes.js'
 import type { Condition } from './condition.js'
@@ -16,7 +22,7 @@ const NS_PER_MS = 1_000_000n
 
 export interface ProofParts {
   readonly id: NodeId
-  readonly core: { readonly members: Members; readonly leader: NodeId | null }
+  readonly core: { readonly members: Members; readonly leader: NodeId | null; isRemovedForGood(node: NodeId): boolean }
   readonly replica: Replica
   readonly catchUp: CatchUp
   readonly condition: Condition
@@ -75,7 +81,10 @@ export class Proofs {
     const { id, core, replica, canReach } = this.#parts
     const timeNs = BigInt(Math.floor(replica.wallClockMs)) * NS_PER_MS
     const { positions } = await this.#prove({ needsRows: false, isAwaited: canReach }, 'this change')
-    return { timeNs, positions: highestOf([...positions, ...(await positionsOf(replica, id, core.members))]) }
+    const all = highestOf([...positions, ...(await positionsOf(replica, id, core.members))])
+    const gone = new Set(core.members.removed?.filter((node) => core.isRemovedForGood(node)))
+    if (gone.size === 0 || replica.level < GONE_NODES_LEVEL) return { timeNs, positions: all }
+    return { timeNs, positions: all.filter(([node]) => !gone.has(node)), gone: [...gone] }
   }
 
   /** Catches up for a backup. It waits for every voter, but succeeds with one of two down. Returns the voters that did not respond. */

@@ -125,6 +125,8 @@ export const FREED_TYPES_LEVEL = 6
 export const REPAIRS_LEVEL = 6
 /** From this level on, nodes know rollups, and can read a continuous query with fill(prior). */
 export const ROLLUPS_LEVEL = 6
+/** From this level on, the bounds of a removal lose the positions of removed nodes. */
+export const GONE_NODES_LEVEL = 6
 /** From this level on, no node can go back to a version whose WAL is in LevelDB, and has its points as columns. */
 export const SEGMENTS_LEVEL = 6
 

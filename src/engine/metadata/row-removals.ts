@@ -16,6 +16,8 @@ export interface RemovalBounds {
   readonly positions: readonly (readonly [number, bigint])[]
   /** Further records came before when their stamp is not above this time. */
   readonly timeNs: bigint
+  /** Only in a command, from `GONE_NODES_LEVEL` on: removed nodes. A node needs only its own position, so theirs are not kept. */
+  readonly gone?: readonly number[]
 }
 
 export interface RowRemoval extends RemovedRows {
@@ -78,12 +80,13 @@ function lastOfClients(removals: readonly RowRemoval[]): RowRemoval | undefined 
 }
 
 /** Two removals may begin in one order and be agreed on in the other. The second may replace the first, so it must take as much. */
-function laterOf(bounds: RemovalBounds, earlier: RemovalBounds | undefined): RemovalBounds {
+function laterOf({ gone = [], ...bounds }: RemovalBounds, earlier: RemovalBounds | undefined): RemovalBounds {
   if (earlier === undefined) return bounds
   const positions = new Map(bounds.positions)
   for (const [node, position] of earlier.positions) {
     if (position > (positions.get(node) ?? 0n)) positions.set(node, position)
   }
+  for (const node of gone) positions.delete(node)
   return { positions: [...positions], timeNs: earlier.timeNs > bounds.timeNs ? earlier.timeNs : bounds.timeNs }
 }
 
