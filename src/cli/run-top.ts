@@ -3,10 +3,9 @@
  * for screen readers. Loads Ink only for the live screen, so that it never starts on a pipe.
  */
 
-import { supportsColor } from 'chalk'
 import { measure, toDocument } from '../tui/app/measure-once.js'
 import type { ScreenOptions } from '../tui/app/run-screen.js'
-import { type ColorDepth, chooseTheme, type PaletteName, paintLine } from '../tui/app/theme.js'
+import { chooseTheme, type PaletteName, paintLine } from '../tui/app/theme.js'
 import { plainLines, printedLines, spokenLines } from '../tui/frame/printed-lines.js'
 import type { Sort } from '../tui/model/table.js'
 import { startState, type TopState } from '../tui/model/top-state.js'
@@ -19,7 +18,7 @@ import { clean } from '../tui/text/line.js'
 import { exitCode } from './failure/exit-codes.js'
 import { OperationError } from './failure/operation-error.js'
 import { type ServerFlagValues, toClientOptions } from './flags/connection-flags.js'
-import { isColorWanted } from './output/color.js'
+import { colorDepthOfStdout } from './output/color-depth.js'
 
 export interface TopFlags extends ServerFlagValues {
   readonly view: ViewId
@@ -62,7 +61,11 @@ export async function runTop(flags: TopFlags, { isJson }: { readonly isJson: boo
     if (isJson || flags.once || !isScreen()) {
       if (!isJson && !flags.once)
         process.stderr.write('stdout is not a terminal: printing one screen, as with --once\n')
-      return await printOnce(start, source, recorder, { isJson, isColored: isColored(), isChecked: flags.check })
+      return await printOnce(start, source, recorder, {
+        isJson,
+        isColored: colorDepthOfStdout() > 0,
+        isChecked: flags.check,
+      })
     }
     if (process.env['INK_SCREEN_READER'] === 'true') return await speak(start, source, recorder)
     return await showScreen(start, flags, { source, recording, recorder })
@@ -75,10 +78,6 @@ export async function runTop(flags: TopFlags, { isJson }: { readonly isJson: boo
 function isScreen(): boolean {
   const { TERM, CI } = process.env
   return process.stdout.isTTY === true && TERM !== 'dumb' && (CI === undefined || CI === '' || CI === 'false')
-}
-
-function isColored(): boolean {
-  return isColorWanted({ isTerminal: process.stdout.isTTY === true, environment: process.env })
 }
 
 function openServer(flags: TopFlags): SampleSource {
@@ -195,7 +194,7 @@ async function showScreen(
   const { runScreen } = await import('../tui/app/run-screen.js')
   const end = await runScreen(start, {
     ...sources,
-    theme: chooseTheme(flags.palette, isColored() ? colorDepth() : 0),
+    theme: chooseTheme(flags.palette, colorDepthOfStdout()),
     stdin: process.stdin,
     stdout: process.stdout,
     isMouseWanted: flags.mouse ?? process.env['SSH_CONNECTION'] === undefined,
@@ -203,10 +202,6 @@ async function showScreen(
   })
   await print(`${clean(lastWord(end.state))}\n`)
   return { exitCode: end.exitCode, document: undefined }
-}
-
-function colorDepth(): ColorDepth {
-  return supportsColor === false ? 1 : (Math.max(1, supportsColor.level) as ColorDepth)
 }
 
 function lastWord({ sample, health, connection }: TopState): string {

@@ -3,9 +3,12 @@
 import { extname, resolve } from 'node:path'
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
+import { type ChartFlagValues, chartFlags } from '../cli/chart/chart-flags.js'
+import type { ChartPlace } from '../cli/chart/paint-charts.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { OperationError } from '../cli/failure/operation-error.js'
 import { databaseFlags, queryConsistencyFlag, TIMEOUT_MS_DEFAULT } from '../cli/flags/connection-flags.js'
+import { parseDurationFlag } from '../cli/flags/parse-duration-flag.js'
 import { parseParams, parseSqlParams } from '../cli/flags/parse-param.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { type AnswerSink, FileSink, StdoutSink } from '../cli/query/answer-sink.js'
@@ -19,7 +22,7 @@ import { isUnanswered } from '../client/connection-failure.js'
 import type { QueryCall } from '../client/http-client.js'
 import type { QueryTarget, Target } from '../client/target.js'
 
-const FORMATS = ['table', 'vertical', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
+const FORMATS = ['table', 'vertical', 'chart', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
 type Format = (typeof FORMATS)[number]
 
 const FORMAT_OF_ENDING = new Map([
@@ -36,6 +39,7 @@ export default class Query extends BaseCommand {
   static override summary = 'Run InfluxQL statements, or SQL'
   static override description = `Prints one table for each series. Several statements are separated by semicolons.
 With --sql, runs one SELECT, SHOW TABLES or DESCRIBE in SQL, and prints one table.
+--format chart draws the numbers over time, and --watch redraws them.
 On a terminal, a REPAIR first shows its preview and asks. --timeout does not end a REPAIR.
 
 Other formats, for programs and files:
@@ -54,6 +58,7 @@ EXIT CODES
   static override examples = [
     `<%= config.bin %> <%= command.id %> 'SHOW DATABASES'`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT mean(usage_idle) FROM cpu WHERE time > now() - 1h GROUP BY time(5m)'`,
+    `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT usage_user FROM cpu WHERE time > now() - 1h GROUP BY host' --format chart --watch 5s`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu WHERE host = $host' --param host=server01 --format csv`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu' --max-rows 1000 --format jsonl | jq .columns`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu WHERE time > now() - 1d GROUP BY *' --format line --out cpu.lp`,
@@ -105,22 +110,31 @@ EXIT CODES
       default: 'on' as const,
       summary: 'With off, read only stored points, and no rollup in place of expired ones.',
     }),
+    ...chartFlags('braille'),
+    unit: Flags.string({ helpValue: 'TEXT', summary: 'Unit of the values in a chart, such as W or °C.' }),
+    watch: Flags.custom<number>({ parse: parseDurationFlag })({
+      helpValue: 'DURATION',
+      exclusive: ['max-rows', 'json'],
+      summary: 'Redraw the chart at this interval, until q or Ctrl-C.',
+    }),
     pretty: Flags.boolean({ summary: 'Indent the JSON.' }),
   }
 
   async run() {
     const { flags, args, metadata } = await this.parse(Query)
+    checkWatch(flags)
     checkOutput(flags, this.jsonEnabled())
     const named = FORMAT_OF_ENDING.get(extname(flags.out).toLowerCase())
     if (named !== undefined && metadata.flags['format']?.setFromDefault === true) {
       this.trouble(`warning: ${flags.out} gets a text table, whatever its name; add --format ${named}`)
     }
+    const format = this.jsonEnabled() ? 'document' : flags.format
     const call = {
       text: (flags.explain ? 'EXPLAIN ' : '') + (await readStatements(flags, args.statements)),
       isSql: flags.sql,
       database: flags.database ?? '',
       retentionPolicy: flags.rp ?? '',
-      epoch: flags.epoch === 'rfc3339' ? '' : flags.epoch,
+      epoch: flags.epoch === 'rfc3339' || format === 'chart' ? '' : flags.epoch,
       paramsJson: (flags.sql ? parseSqlParams : parseParams)(flags.param ?? []),
       isPretty: flags.pretty,
       isStoredOnly: flags.rollups === 'off',
@@ -131,9 +145,8 @@ EXIT CODES
     const isDefaultTimeout = metadata.flags['timeout']?.setFromDefault === true && flags.timeout === TIMEOUT_MS_DEFAULT
     const isCopy = !flags.sql && /\binto\b/i.test(call.text)
     const timeout = isDefaultTimeout && isCopy ? 0 : flags.timeout
-    const format = this.jsonEnabled() ? 'document' : flags.format
     const document = await withTarget({ ...flags, timeout }, (target) =>
-      this.#answer(target, call, { format, path, limit, console: consoleOfProcess(flags) }),
+      this.#answer(target, call, { format, path, limit, console: consoleOfProcess(flags), chart: flags }),
     ).catch((error) => {
       throw isCopy && isUnanswered(error) ? copyCutOff(error) : error
     })
@@ -146,14 +159,18 @@ EXIT CODES
     return document
   }
 
-  async #answer(target: Target, call: QueryCall, { format, path, limit, console }: AnswerPlace) {
+  async #answer(target: Target, call: QueryCall, { format, path, limit, console, chart }: AnswerPlace) {
+    if (chart.watch !== undefined) {
+      const { watchCharts } = await import('../cli/chart/watch-charts.js')
+      return void (await watchCharts(target, call, chart, chart.watch))
+    }
     if (format === 'parquet') {
       const { writeParquet } = await import('../cli/query/write-parquet.js')
       return await writeParquet(target, call, { path, limit })
     }
     const sink = path === null ? new StdoutSink() : await FileSink.open(path)
     try {
-      const output = { sink, limit }
+      const output = { sink, limit, chart: { isFile: path !== null, ...chart } }
       const document = await (format === 'line'
         ? this.#lines(target, call, output)
         : this.#print(withRepairs(target, console), call, format, output))
@@ -164,7 +181,13 @@ EXIT CODES
     }
   }
 
-  async #print(target: QueryTarget, call: QueryCall, format: PrintFormat | 'xlsx', output: Output) {
+  async #print(target: QueryTarget, call: QueryCall, format: PrintFormat | 'xlsx' | 'chart', output: Output) {
+    if (format === 'chart') {
+      const { paintCharts, readCharts } = await import('../cli/chart/paint-charts.js')
+      const charts = await readCharts(output.limit.cut(target.query(call)), call.isSql === true)
+      // As bytes, because the sink masks the codes of colours in a string.
+      return void (await output.sink.write(Buffer.from(paintCharts(charts, output.chart))))
+    }
     if (format !== 'xlsx') return await printAnswer(target, call, { format, ...output })
     const { writeWorkbook } = await import('../cli/query/write-workbook.js')
     return await writeWorkbook(target, call, output)
@@ -182,6 +205,7 @@ EXIT CODES
 interface Output {
   readonly sink: AnswerSink
   readonly limit: RowLimit
+  readonly chart: ChartPlace
 }
 
 interface AnswerPlace {
@@ -190,6 +214,7 @@ interface AnswerPlace {
   readonly path: string | null
   readonly limit: RowLimit
   readonly console: RepairConsole
+  readonly chart: ChartFlagValues & Pick<OutputFlags, 'watch'>
 }
 
 interface OutputFlags {
@@ -198,6 +223,15 @@ interface OutputFlags {
   readonly epoch: string
   readonly explain: boolean
   readonly sql: boolean
+  readonly watch?: number | undefined
+}
+
+function checkWatch({ watch, format, out }: OutputFlags): void {
+  if (watch === undefined) return
+  if (format !== 'chart')
+    throw new OperationError('--watch redraws a chart', { exit: 'usage', hint: 'add --format chart' })
+  if (watch < 500 || watch > 86_400_000) throw new OperationError('--watch takes 500ms to 1d', { exit: 'usage' })
+  if (out !== '-' || !process.stdout.isTTY) throw new OperationError('--watch needs a terminal', { exit: 'usage' })
 }
 
 function checkOutput({ format, out, epoch, explain, sql }: OutputFlags, isJson: boolean): void {

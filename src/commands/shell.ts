@@ -2,6 +2,7 @@
 
 import { Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
+import { chartFlags } from '../cli/chart/chart-flags.js'
 import { databaseFlags } from '../cli/flags/connection-flags.js'
 import { parseDurationFlag } from '../cli/flags/parse-duration-flag.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
@@ -60,6 +61,7 @@ EXIT CODES
       hidden: true,
       summary: 'Accepted for scripts written for the influx shell; has no effect.',
     }),
+    ...chartFlags('braille'),
     pretty: Flags.boolean({ default: false, summary: 'Indent the JSON.' }),
     import: Flags.boolean({
       helpGroup: 'SOURCE',
@@ -110,6 +112,7 @@ EXIT CODES
         precision: flags.sql && metadata.flags['precision']?.setFromDefault === true ? 'rfc3339' : flags.precision,
         consistency: flags.consistency,
         isPretty: flags.pretty,
+        chart: { charts: flags.charts, palette: flags.palette },
       },
     }
     const isInteractive = flags.execute === undefined && process.stdin.isTTY === true && process.stdout.isTTY === true

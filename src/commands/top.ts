@@ -2,6 +2,7 @@
 
 import { Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
+import { chartFlags } from '../cli/chart/chart-flags.js'
 import { serverFlags } from '../cli/flags/connection-flags.js'
 import { parseDurationFlag } from '../cli/flags/parse-duration-flag.js'
 import { VIEW_IDS } from '../tui/model/view-id.js'
@@ -51,14 +52,7 @@ EXIT CODES
     }),
     record: Flags.string({ helpValue: 'FILE', summary: 'Write every sample to this file.', exclusive: ['replay'] }),
     replay: Flags.string({ helpValue: 'FILE', summary: 'Show a recording; the left and right keys move in time.' }),
-    charts: Flags.option({ options: ['block', 'braille', 'ascii'] as const })({
-      default: 'block' as const,
-      summary: 'Characters that charts are made of.',
-    }),
-    palette: Flags.option({ options: ['default', 'cb', 'mono'] as const })({
-      default: 'default' as const,
-      summary: "The terminal's colours, colours for colour-blind users (cb), or none (mono).",
-    }),
+    ...chartFlags('block'),
     mouse: Flags.boolean({ allowNo: true, summary: 'Use the mouse [default: on, except in an SSH session].' }),
     altscreen: Flags.boolean({
       default: true,

@@ -107,7 +107,7 @@ function firstFailure(results: readonly AnswerResult[]): ClientError | null {
   return error === undefined ? null : failureOf(error)
 }
 
-function failureOf(error: string): ClientError {
+export function failureOf(error: string): ClientError {
   return new ClientError(kindOfStatementError(error), error)
 }
 

@@ -8,7 +8,7 @@ import { FORMAT_SERIES } from '../query/format-answer.js'
 import { alignCells } from './align-cells.js'
 import { printGoJson } from './print-go-json.js'
 
-export type ShellFormat = 'column' | 'csv' | 'json' | 'vertical'
+export type ShellFormat = 'column' | 'csv' | 'json' | 'vertical' | 'chart'
 
 export interface ResultPrinter {
   /** Text for one result. */
@@ -19,6 +19,8 @@ export interface ResultPrinter {
 
 export function openPrinter(format: ShellFormat, { isPretty }: { readonly isPretty: boolean }): ResultPrinter {
   switch (format) {
+    // The session draws the result of a SELECT itself.
+    case 'chart':
     case 'column':
       return new ColumnPrinter()
     case 'csv':

@@ -6,7 +6,7 @@
 import type { ShellFormat } from './format-results.js'
 
 export const PRECISIONS = ['rfc3339', 'h', 'm', 's', 'ms', 'u', 'ns'] as const
-export const FORMATS = ['json', 'csv', 'column', 'vertical'] as const satisfies readonly ShellFormat[]
+export const FORMATS = ['json', 'csv', 'column', 'vertical', 'chart'] as const satisfies readonly ShellFormat[]
 export const CONSISTENCIES = ['any', 'one', 'quorum', 'all'] as const
 export const LANGUAGES = ['influxql', 'sql'] as const
 

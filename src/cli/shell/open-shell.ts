@@ -34,7 +34,7 @@ export async function runShellOnTerminal(target: Target, shell: OpenShell): Prom
   // KILL QUERY takes a number that SHOW QUERIES gave on the same node.
   if (target instanceof HttpClient) target.stayWithNode()
   const session: ShellSession = new ShellSession(target, shell.settings, shell.connection.username ?? '', {
-    write: (text) => interactive.write(text),
+    write: (text, isPainted) => interactive.write(text, isPainted),
     open: opener(shell.connection),
     askCredentials: async () => ({
       username: await interactive.ask('username: ', false),
@@ -50,7 +50,7 @@ export async function runShellOnTerminal(target: Target, shell: OpenShell): Prom
 /** Stops at the first failure and throws it. */
 export async function runShellScript(target: Target, shell: OpenShell, inputs: readonly string[]): Promise<void> {
   const ports: ShellPorts = {
-    write: (text) => writeAll(process.stdout, maskFor(process.stdout, text)),
+    write: (text, isPainted) => writeAll(process.stdout, isPainted ? text : maskFor(process.stdout, text)),
     open: opener(shell.connection),
     askCredentials: async () => {
       throw new OperationError('auth asks on a terminal', {

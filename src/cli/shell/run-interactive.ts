@@ -78,9 +78,9 @@ export class InteractiveShell implements TerminalPorts {
     return this.#exitCode
   }
 
-  async write(text: string): Promise<boolean> {
+  async write(text: string, isPainted = false): Promise<boolean> {
     // Stored strings may contain control characters, which must not reach the terminal.
-    const shown = maskControls(text)
+    const shown = isPainted ? text : maskControls(text)
     return this.#output === null ? this.#screen.write(shown) : await this.#output.write(shown)
   }
 

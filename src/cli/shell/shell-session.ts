@@ -19,8 +19,8 @@ import { CLEAR_HELP, type InsertPlace, type MetaCommand, parseMetaCommand } from
 import { renderSettings, SHELL_HELP, type ShellSettings } from './shell-settings.js'
 
 export interface ShellPorts {
-  /** Waits while the reader is slow. False: the reader has closed the stream. */
-  write(text: string): Promise<boolean>
+  /** Waits while the reader is slow. False: the reader has closed the stream. `isPainted`: the text has colours, and is masked already. */
+  write(text: string, isPainted?: boolean): Promise<boolean>
   /** Connects to another server, or to the same one as another user. */
   open(change: ConnectionChange): Promise<Target>
   askCredentials(): Promise<{ readonly username: string; readonly password: string }>
@@ -137,7 +137,13 @@ export class ShellSession {
   }
 
   async #query(text: string, isVertical: boolean, signal: AbortSignal): Promise<void> {
-    const printer = openPrinter(isVertical ? 'vertical' : this.settings.format, this.settings)
+    const { format, language, chart } = this.settings
+    if (format === 'chart' && !isVertical && /^[\s(]*(select|with|from)\b/i.test(text)) {
+      const { paintCharts, readCharts } = await import('../chart/paint-charts.js')
+      const charts = await readCharts(this.#answers(text, 'rfc3339', signal), language === 'sql')
+      return void (await this.#ports.write(paintCharts(charts, chart), true))
+    }
+    const printer = openPrinter(isVertical ? 'vertical' : format, this.settings)
     let failure: string | undefined
     for await (const result of this.#results(text, signal)) {
       if (!(await this.#ports.write(printer.add(result)))) return
@@ -148,7 +154,14 @@ export class ShellSession {
   }
 
   async *#results(text: string, signal: AbortSignal): AsyncGenerator<AnswerResult> {
-    const { database, retentionPolicy, precision, isChunked, chunkRowCount } = this.settings
+    for await (const { results = [], error } of this.#answers(text, this.settings.precision, signal)) {
+      if (error !== undefined) throw toError(error)
+      yield* results
+    }
+  }
+
+  #answers(text: string, precision: ShellSettings['precision'], signal: AbortSignal): AsyncIterable<QueryAnswer> {
+    const { database, retentionPolicy, isChunked, chunkRowCount } = this.settings
     const call: QueryCall = {
       text,
       isSql: this.settings.language === 'sql',
@@ -162,11 +175,7 @@ export class ShellSession {
     }
     const { kind, name } = this.#target
     const query = (each: QueryCall) => (isChunked ? this.#target.query(each) : this.#wholeAnswer(each))
-    const answers = withRepairs({ kind, name, query }, this.#ports.repairConsole(signal)).query(call)
-    for await (const { results = [], error } of answers) {
-      if (error !== undefined) throw toError(error)
-      yield* results
-    }
+    return withRepairs({ kind, name, query }, this.#ports.repairConsole(signal)).query(call)
   }
 
   async *#wholeAnswer(call: QueryCall): AsyncGenerator<QueryAnswer> {

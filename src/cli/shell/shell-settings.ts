@@ -1,5 +1,6 @@
 /** The settings of a session, and the text of the commands `settings` and `help`. */
 
+import type { ChartFlagValues } from '../chart/chart-flags.js'
 import { alignCells } from './align-cells.js'
 import type { ShellFormat } from './format-results.js'
 import type { Consistency, Language, Precision } from './meta-command.js'
@@ -11,6 +12,7 @@ export interface ShellSettings {
   readonly retentionPolicy: string
   readonly precision: Precision
   readonly format: ShellFormat
+  readonly chart: ChartFlagValues
   readonly consistency: Consistency
   readonly isPretty: boolean
   readonly isChunked: boolean
@@ -25,6 +27,7 @@ export const SHELL_DEFAULTS: ShellSettings = {
   retentionPolicy: '',
   precision: 'ns',
   format: 'column',
+  chart: { charts: 'braille', palette: 'default' },
   consistency: 'all',
   isPretty: false,
   isChunked: true,
@@ -62,7 +65,7 @@ export const SHELL_HELP = `Usage:
         use <db_name>         sets current database; use <db_name>.<rp_name> the retention policy as well
         language <name>       influxql or sql
         insert <point>        writes a point in line protocol; insert into <rp_name> <point>
-        format <format>       json, csv, column or vertical; \\G after a statement prints this result vertically
+        format <format>       json, csv, column, chart or vertical; \\G after a statement prints this result vertically
         precision <format>    unit of times in results and points: rfc3339, h, m, s, ms, u or ns
         pretty                toggles indentation of the json format
         chunked               toggles chunked responses

@@ -2,7 +2,7 @@
 
 import { buildFrame } from '../frame/build-frame.js'
 import type { TopState } from '../model/top-state.js'
-import type { Line, Span, Tone } from '../text/line.js'
+import { type Line, SERIES_TONES, type Span, type Tone } from '../text/line.js'
 
 export type PaletteName = 'default' | 'cb' | 'mono'
 
@@ -29,9 +29,15 @@ const COLOR_BLIND: readonly [Theme, Theme, Theme] = [
   },
 ]
 
+const TERMINAL_SERIES = ['36', '33', '35', '32', '94', '31', '39', '90']
+/** The palette of Okabe and Ito in 256 colours, with grey for its black. */
+const COLOR_BLIND_SERIES = [74, 214, 36, 175, 25, 166, 221, 246].map((color) => `38;5;${color}`)
+
 export function chooseTheme(palette: PaletteName, depth: ColorDepth): Theme {
   if (palette === 'mono' || depth === 0) return MONO
-  return palette === 'cb' ? COLOR_BLIND[depth - 1] : TERMINAL
+  const codes = palette === 'cb' && depth > 1 ? COLOR_BLIND_SERIES : TERMINAL_SERIES
+  const series = Object.fromEntries(SERIES_TONES.map((tone, i) => [tone, codes[i]]))
+  return { ...series, ...(palette === 'cb' ? COLOR_BLIND[depth - 1] : TERMINAL) }
 }
 
 /** The whole screen with its codes, the same as Ink draws. */
@@ -49,7 +55,7 @@ export function frameHeight({ rows }: TopState): number {
 export function paintLine(line: Line, theme: Theme): string {
   let painted = ''
   for (const part of mergeSpans(line)) {
-    const codes = [theme[part.tone], part.isInverse ? '7' : ''].filter((code) => code !== '')
+    const codes = [theme[part.tone] ?? '', part.isInverse ? '7' : ''].filter((code) => code !== '')
     painted += codes.length === 0 ? part.text : `\x1b[${codes.join(';')}m${part.text}\x1b[0m`
   }
   return painted

@@ -5,7 +5,10 @@
 
 import stringWidth from 'string-width'
 
-export type Tone = 'plain' | 'dim' | 'bold' | 'accent' | 'ok' | 'warning' | 'critical'
+/** For the lines of a chart. People cannot tell more colours apart. */
+export const SERIES_TONES = [0, 1, 2, 3, 4, 5, 6, 7].map((i) => `series-${i}` as const)
+
+export type Tone = 'plain' | 'dim' | 'bold' | 'accent' | 'ok' | 'warning' | 'critical' | `series-${number}`
 
 export interface Span {
   readonly text: string

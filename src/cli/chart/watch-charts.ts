@@ -1,0 +1,72 @@
+/** `--watch`: runs a query again and again, and redraws its charts, until q or Ctrl-C. After a failure, the last charts stay with its text. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { QueryCall } from '../../client/http-client.js'
+import type { QueryTarget } from '../../client/target.js'
+import { parseBindParams } from '../../daemon/http/parse-bind-params.js'
+import { parseQuery } from '../../engine/index.js'
+import { Terminal } from '../../tui/app/terminal.js'
+import { OperationError } from '../failure/operation-error.js'
+import type { ChartFlagValues } from './chart-flags.js'
+import { paintCharts, readCharts } from './paint-charts.js'
+
+const QUIT_KEYS = ['q', '\x03', '\x04']
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+/** Throws the failure of the first run. */
+export async function watchCharts(
+  target: QueryTarget,
+  call: QueryCall,
+  look: ChartFlagValues,
+  intervalMs: number,
+): Promise<void> {
+  checkReadOnly(call)
+  const { stdin, stdout } = process
+  const controller = new AbortController()
+  const { signal } = controller
+  const read = async () => ({
+    ...(await readCharts(target.query({ signal, ...call }), call.isSql === true)),
+    at: new Date(),
+  })
+  let last = await read()
+  let failure: string[] = []
+  const draw = (): void => {
+    const status = `updated ${last.at.toISOString().slice(11, 19)} UTC, every ${intervalMs / 1000}s; q quits`
+    const text = paintCharts({ ...last, notes: [...last.notes, ...failure, status] }, { isWholeScreen: true, ...look })
+    const lines = text.split('\n').slice(-stdout.rows, -1)
+    stdout.write(`\x1b[H${lines.map((line) => `\x1b[2K${line}\n`).join('')}\x1b[J`)
+  }
+  const quit = (): void => controller.abort()
+  const onKeys = (keys: string): void => void (QUIT_KEYS.some((key) => keys.includes(key)) && quit())
+  const terminal = new Terminal({ stdin, stdout, isMouseWanted: false, isAlternate: true })
+  terminal.enter()
+  if (stdin.isTTY) stdin.on('data', onKeys)
+  stdout.on('resize', draw)
+  for (const name of SIGNALS) process.on(name, quit)
+  try {
+    while (!signal.aborted) {
+      draw()
+      try {
+        await sleep(intervalMs, null, { signal })
+        last = await read()
+        failure = []
+      } catch (error) {
+        failure = [`error: ${(error as Error).message}`]
+      }
+    }
+  } finally {
+    stdin.off('data', onKeys)
+    stdout.off('resize', draw)
+    for (const name of SIGNALS) process.off(name, quit)
+    terminal.leave()
+  }
+}
+
+function checkReadOnly({ text, isSql, paramsJson }: QueryCall): void {
+  if (
+    isSql ||
+    parseQuery(text, parseBindParams(paramsJson)).every((each) => each.kind === 'select' && each.target === null)
+  )
+    return
+  throw new OperationError('--watch repeats only SELECT statements without INTO', { exit: 'usage' })
+}
