@@ -8,9 +8,9 @@ import { parseDurationFlag } from '../flags/parse-duration-flag.js'
 import { parseSizeFlag } from '../flags/parse-size-flag.js'
 import { parseTimeFlag } from '../flags/parse-time-flag.js'
 
-const WHAT = 'WHAT'
-const WHERE = 'WHERE'
-const HOW = 'HOW'
+const SELECTION = 'SELECTION'
+const LOCATION = 'LOCATION'
+const BEHAVIOUR = 'BEHAVIOUR'
 
 const durationFlag = Flags.custom<number>({ parse: parseDurationFlag, helpValue: 'DURATION' })
 const timeFlag = Flags.custom<bigint>({ parse: parseTimeFlag, helpValue: 'TIME' })
@@ -19,7 +19,7 @@ export const repoFlag = {
   repo: Flags.string({
     env: 'HYPERBYTE_BACKUP_REPO',
     required: true,
-    helpGroup: WHERE,
+    helpGroup: LOCATION,
     helpValue: 'DIR|s3://…',
     summary: 'The backup repository.',
   }),
@@ -31,7 +31,7 @@ export const repoFlags = {
   'wait-lock': durationFlag({
     default: 0,
     defaultHelp: async () => '0',
-    helpGroup: HOW,
+    helpGroup: BEHAVIOUR,
     summary: 'Wait this long while another process uses the repository.',
   }),
 }
@@ -42,12 +42,12 @@ export const paceFlags = {
     default: 4,
     min: 1,
     max: 64,
-    helpGroup: HOW,
+    helpGroup: BEHAVIOUR,
     helpValue: 'N',
     summary: 'Number of files to process at the same time.',
   }),
   rate: Flags.custom<number>({ parse: parseSizeFlag })({
-    helpGroup: HOW,
+    helpGroup: BEHAVIOUR,
     helpValue: 'BYTES',
     summary: 'Read or write at most this many bytes per second, such as 50MiB.',
   }),
@@ -63,26 +63,26 @@ export const selectionFlags = {
     char: 'd',
     multiple: true,
     multipleNonGreedy: true,
-    helpGroup: WHAT,
+    helpGroup: SELECTION,
     helpValue: 'NAME',
     summary: 'Only this database; may be repeated.',
   }),
   exclude: Flags.string({
     multiple: true,
     multipleNonGreedy: true,
-    helpGroup: WHAT,
+    helpGroup: SELECTION,
     helpValue: 'NAME',
     summary: 'All databases but this one; may be repeated.',
   }),
   rp: Flags.string({
     multiple: true,
     multipleNonGreedy: true,
-    helpGroup: WHAT,
+    helpGroup: SELECTION,
     helpValue: 'NAME',
     summary: 'Only this retention policy; may be repeated.',
   }),
-  start: timeFlag({ helpGroup: WHAT, summary: 'Only files with rows from this time on, and the whole WAL.' }),
-  end: timeFlag({ helpGroup: WHAT, summary: 'Only files with rows before this time, and the whole WAL.' }),
+  start: timeFlag({ helpGroup: SELECTION, summary: 'Only files with rows from this time on, and the whole WAL.' }),
+  end: timeFlag({ helpGroup: SELECTION, summary: 'Only files with rows before this time, and the whole WAL.' }),
 }
 
 export const keepFlags = {

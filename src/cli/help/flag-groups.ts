@@ -3,9 +3,19 @@
  * For others the name decides, so that a flag is in the same group in every command. Help prints groups in this order.
  */
 
-export const FLAG_GROUPS = ['WHAT', 'SOURCE', 'WHERE', 'CONNECTION', 'HOW', 'RETENTION', 'OUTPUT', 'GLOBAL'] as const
+export const FLAG_GROUPS = [
+  'SELECTION',
+  'SOURCE',
+  'LOCATION',
+  'CONNECTION',
+  'BEHAVIOUR',
+  'RETENTION',
+  'OUTPUT',
+  'GLOBAL',
+] as const
 
-const WHAT = [
+const SELECTION = [
+  'all-policies',
   'by',
   'column',
   'count',
@@ -43,7 +53,7 @@ const WHAT = [
   'where',
 ]
 
-const WHERE = [
+const LOCATION = [
   'bind',
   'config',
   'data-dir',
@@ -89,17 +99,17 @@ const OUTPUT = [
 ]
 
 const GROUP_OF_NAME: ReadonlyMap<string, string> = new Map([
-  ...WHAT.map((name) => [name, 'WHAT'] as const),
-  ...WHERE.map((name) => [name, 'WHERE'] as const),
+  ...SELECTION.map((name) => [name, 'SELECTION'] as const),
+  ...LOCATION.map((name) => [name, 'LOCATION'] as const),
   ...OUTPUT.map((name) => [name, 'OUTPUT'] as const),
 ])
 
-/** All other flags are in the group HOW. */
+/** All other flags are in the group BEHAVIOUR. */
 export function groupOfFlag({ name, helpGroup }: { readonly name: string; readonly helpGroup?: string }): string {
-  return helpGroup ?? GROUP_OF_NAME.get(name) ?? 'HOW'
+  return helpGroup ?? GROUP_OF_NAME.get(name) ?? 'BEHAVIOUR'
 }
 
-/** Groups that only one command has come after WHAT and before the others. */
+/** Groups that only one command has come after SELECTION and before the others. */
 export function orderOfGroup(group: string): number {
   const index = (FLAG_GROUPS as readonly string[]).indexOf(group)
   return index === -1 ? 0.5 : index

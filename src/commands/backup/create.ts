@@ -36,29 +36,29 @@ ${EXIT_TEXT}`
     ...selectionFlags,
     type: Flags.option({ options: ['auto', 'full', 'incr'] as const })({
       default: 'auto' as const,
-      helpGroup: 'HOW',
+      helpGroup: 'BEHAVIOUR',
       summary: 'auto: incremental, with a full backup every --full-every.',
     }),
     'full-every': Flags.custom<number>({ parse: parseDurationFlag })({
       default: 7 * 86_400_000,
       defaultHelp: async () => '7d',
-      helpGroup: 'HOW',
+      helpGroup: 'BEHAVIOUR',
       helpValue: 'DURATION',
       summary: 'Make a full backup when the last one is older than this.',
     }),
     verify: Flags.option({ options: ['none', 'new', 'all'] as const })({
       default: 'new' as const,
-      helpGroup: 'HOW',
+      helpGroup: 'BEHAVIOUR',
       summary: 'Which files to read back and compare before the set is complete.',
     }),
     ...paceFlags,
     compress: Flags.option({ options: ['auto', 'none'] as const })({
       default: 'auto' as const,
-      helpGroup: 'HOW',
+      helpGroup: 'BEHAVIOUR',
       summary: 'auto: compress WAL and registry with gzip. Parquet files are compressed already.',
     }),
     'from-node': Flags.string({
-      helpGroup: 'WHERE',
+      helpGroup: 'LOCATION',
       helpValue: 'leader|follower|ID',
       summary:
         'Cluster node to back up, among those that --host or a load balancer reaches [default: the first that responds].',
@@ -66,13 +66,13 @@ ${EXIT_TEXT}`
     label: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      helpGroup: 'HOW',
+      helpGroup: 'BEHAVIOUR',
       helpValue: 'K=V',
       summary: 'A label to store with the set; may be repeated.',
     }),
     'dry-run': Flags.boolean({
       default: false,
-      helpGroup: 'HOW',
+      helpGroup: 'BEHAVIOUR',
       summary: 'Show what would be copied, but write nothing.',
     }),
     ...keepFlags,

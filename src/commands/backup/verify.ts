@@ -24,20 +24,20 @@ EXIT CODES
   static override flags = {
     ...repoFlags,
     set: Flags.string({
-      helpGroup: 'WHAT',
+      helpGroup: 'SELECTION',
       helpValue: 'latest|ID',
       summary: 'Check only this set.',
       exclusive: ['all'],
     }),
     all: Flags.boolean({
       default: false,
-      helpGroup: 'WHAT',
+      helpGroup: 'SELECTION',
       summary: 'Check every set, and the blobs that no set uses; this is the default.',
     }),
     'read-data': Flags.custom<number>({ parse: parseShareFlag })({
       default: 1,
       defaultHelp: async () => '100%',
-      helpGroup: 'HOW',
+      helpGroup: 'BEHAVIOUR',
       helpValue: 'SHARE',
       summary: 'Fraction of the data to read and check: 10% or 1/10.',
     }),
