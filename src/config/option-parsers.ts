@@ -14,8 +14,10 @@ export type ParsedValue<T> =
   | { readonly kind: 'fault'; readonly expected: string; readonly excess: string | null }
 
 export interface OptionParser<T> {
-  /** Form and bounds of a value, for the manual. */
+  /** Form and bounds of a value, for messages and `config init`. */
   readonly describe: string
+  /** A shorter form for the manual, which explains sizes, durations and counts once. */
+  readonly brief?: string
   /** A file may also have a TOML array; `parse` gets its items with commas between them. */
   readonly isList?: true
   parse(raw: RawValue): ParsedValue<T>
@@ -67,6 +69,7 @@ export const path: OptionParser<string> = {
 
 export const boolean: OptionParser<boolean> = {
   describe: 'true or false',
+  brief: 'boolean',
   parse: (raw) => {
     if (typeof raw === 'boolean') return value(raw)
     if (raw === 'true' || raw === '1') return value(true)
@@ -103,6 +106,7 @@ export function integer(bounds: Bounds): OptionParser<number> {
   const describe = `integer, ${bounds.min} to ${bounds.max}`
   return {
     describe,
+    brief: bounds.min === 0 && bounds.max === 2 ** 31 - 1 ? 'count' : describe,
     parse: (raw) => {
       if (typeof raw === 'string' && !/^[+-]?\d+$/.test(raw)) return fault(describe)
       const number = typeof raw === 'boolean' ? Number.NaN : Number(raw)
@@ -136,6 +140,7 @@ export function size(bounds: Bounds): OptionParser<number> {
   const expected = `size such as 1048576, 512m or 2g: ${range}`
   return {
     describe,
+    brief: `size, ${range}`,
     parse: (raw) => {
       const bytes = typeof raw === 'boolean' ? Number.NaN : parseSize(String(raw))
       return Number.isSafeInteger(bytes) ? bounded(bytes, bounds, expected, printSize) : fault(expected)
@@ -161,9 +166,11 @@ function printSize(bytes: number): string {
 
 /** A duration in milliseconds, written as in Go and InfluxQL: `1h30m`, `500ms`, `7d`, `0s`. */
 export function duration(bounds: Bounds): OptionParser<number> {
-  const describe = `duration such as 500ms, 30s, 1h30m: ${printDuration(bounds.min)} to ${printDuration(bounds.max)}`
+  const range = `${printDuration(bounds.min)} to ${printDuration(bounds.max)}`
+  const describe = `duration such as 500ms, 30s, 1h30m: ${range}`
   return {
     describe,
+    brief: `duration, ${range}`,
     parse: (raw) => {
       const ms = parseDurationMs(String(raw))
       return ms === null ? fault(describe) : bounded(ms, bounds, describe, printDuration)
@@ -177,6 +184,7 @@ export function orInfinite(parser: OptionParser<number>): OptionParser<number | 
   const describe = `${parser.describe}, or inf`
   return {
     describe,
+    brief: `${parser.brief ?? parser.describe}, or inf`,
     parse: (raw) => {
       if (/^inf(inite|inity)?$/i.test(String(raw))) return { kind: 'value', value: 'inf' }
       const parsed = parser.parse(raw)

@@ -98,7 +98,7 @@ export const OPTIONS = {
     default: { host: '127.0.0.1', port: 8086 },
     scope: 'start',
     flag: 'bind',
-    text: 'Address of the HTTP API. Other machines can reach it only when this is not a loopback address.',
+    text: 'Address of the HTTP API. Other machines cannot reach a loopback address.',
   }),
   'http.auth-enabled': option<boolean>({
     parser: boolean,
@@ -167,7 +167,7 @@ export const OPTIONS = {
     parser: boolean,
     default: false,
     scope: 'start',
-    text: 'Also serve the HTTP API on a Unix socket, without TLS. Authentication applies there too. If the socket cannot be opened, the server logs an error and runs without it.',
+    text: 'Also serve the HTTP API on a Unix socket, without TLS. Authentication applies there too. If it cannot be opened, the server runs but is not ready.',
   }),
   'http.bind-socket': option<string>({
     parser: text,
@@ -241,7 +241,7 @@ export const OPTIONS = {
     parser: duration({ min: 1000, max: DAY_MS }),
     default: 75_000,
     scope: 'start',
-    text: 'How long an idle connection stays open. It must be longer than the idle timeout of a load balancer in front of the server.',
+    text: 'How long an idle connection stays open. It must exceed the idle timeout of your load balancer.',
   }),
   'http.max-concurrent-write-limit': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),
@@ -267,7 +267,7 @@ export const OPTIONS = {
     default: null,
     scope: 'start',
     flag: 'postgres',
-    text: 'Address at which PostgreSQL clients can run read-only SQL. Empty: the server does not speak their protocol.',
+    text: 'Address at which PostgreSQL clients can run read-only SQL. Empty: the listener is off.',
   }),
   'postgres.dialect': option<'postgresql' | 'duckdb'>({
     parser: choice(['postgresql', 'duckdb']),
@@ -275,7 +275,7 @@ export const OPTIONS = {
     recommended: 'postgresql',
     scope: 'start',
     flag: 'postgres-dialect',
-    text: 'What SQL means for PostgreSQL clients. With postgresql, a statement gives the same value as in PostgreSQL, or an error. With duckdb, 7 / 2 is 3.5 and the time zone is UTC.',
+    text: 'SQL dialect of the listener. With postgresql, results match PostgreSQL. With duckdb, 7 / 2 is 3.5 and the time zone is UTC.',
   }),
   'postgres.max-connections': option<number>({
     parser: integer({ min: 1, max: COUNT_MAX }),
@@ -333,19 +333,19 @@ export const OPTIONS = {
     default: 'hyperbyte-data',
     scope: 'start',
     flag: 'data-dir',
-    text: 'Directory of all data. The server creates it if it does not exist. Only one process at a time can use it.',
+    text: 'Directory of all data. The server creates and locks it.',
   }),
   'data.wal-path': option<string>({
     parser: text,
     default: '',
     scope: 'start',
-    text: 'Directory of the WAL, for a disk of its own. When this changes, the server moves the WAL at its next start. Empty: the data directory.',
+    text: 'Directory of the WAL, for a disk of its own. The next start moves the WAL there. Empty: the data directory.',
   }),
   'data.compression': option<'zstd' | 'snappy'>({
     parser: choice(['zstd', 'snappy']),
     default: 'zstd',
     scope: 'start',
-    text: 'Codec of new Parquet files; snappy makes larger files. Existing files stay readable, and keep their codec until a merge rewrites them.',
+    text: 'Codec of new Parquet files; snappy makes larger files. Existing files keep their codec until a merge rewrites them.',
   }),
   'data.compression-level': option<number>({
     parser: integer({ min: 1, max: 19 }),
@@ -391,7 +391,7 @@ export const OPTIONS = {
     // 512 MiB take about 10 s to replay after a crash, at 500 k rows/s and 100 B a row.
     default: 512 * MIB,
     scope: 'start',
-    text: 'The server flushes rows when the WAL is larger than this, or than half of the free space. It limits how long a start after a crash takes.',
+    text: 'The server flushes rows when the WAL is larger than this, or than half of the free space. This limits the replay after a crash.',
   }),
   'data.log-keep-age': option<number | 'inf'>({
     parser: orInfinite(duration({ min: 0, max: 3660 * DAY_MS })),
@@ -410,7 +410,7 @@ export const OPTIONS = {
     default: memoryShare(1 / 12, 32 * MIB, 512 * MIB),
     defaultText: 'a twelfth of memory.limit, 32m to 512m',
     scope: 'start',
-    text: 'Memory for the column cache, which keeps decoded blocks of files for queries. The server keeps the newest data in half of it. 0: no cache.',
+    text: 'Memory for decoded blocks of files. Half of it keeps the newest data. 0: no cache.',
   }),
   'data.warm-up-max': option<number>({
     parser: duration({ min: 0, max: 60_000 }),
@@ -422,19 +422,19 @@ export const OPTIONS = {
     parser: integer({ min: 0, max: COUNT_MAX }),
     default: SERIES_LIMITS['data.max-series-per-database'],
     scope: 'start',
-    text: 'Maximum series per database; points of further series are rejected. The server warns at 80%. 0: no limit.',
+    text: 'Maximum series per database; points of further series are rejected. 0: no limit.',
   }),
   'data.max-measurements-per-database': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),
     default: 0,
     scope: 'start',
-    text: 'Maximum measurements per database; points of further measurements are rejected. The server warns at 80%. 0: no limit.',
+    text: 'Maximum measurements per database; points of further measurements are rejected. 0: no limit.',
   }),
   'data.max-values-per-tag': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),
     default: SERIES_LIMITS['data.max-values-per-tag'],
     scope: 'start',
-    text: 'Maximum values per tag and measurement; points with further values are rejected. The server warns at 80%. 0: no limit.',
+    text: 'Maximum values per tag and measurement; points with further values are rejected. 0: no limit.',
   }),
 
   'coordinator.query-timeout': option<number>({
@@ -513,7 +513,7 @@ export const OPTIONS = {
     default: ['http://127.0.0.1:8123'],
     scope: 'start',
     flag: 'clickhouse',
-    text: 'The HTTP addresses of all ClickHouse servers, comma-separated. Name each server, not a load balancer.',
+    text: 'HTTP addresses of all ClickHouse servers, not of a load balancer.',
   }),
   'clickhouse.database': option<string>({
     parser: identifier,

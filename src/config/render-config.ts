@@ -105,17 +105,44 @@ export function defaultsDocument(machine: Machine) {
 /** Prints the tables of docs/configuration.md. A test checks that the page has them. */
 export function renderManual(): string {
   const renderRow = ({ key, row, environment }: Entry): string => {
-    const fallback = row.defaultText ?? '`' + row.parser.print(row.default({ memoryBytes: 0, cpuCount: 1 })) + '`'
+    const fallback = describeDefault(row)
     const names = [
       '`' + nameInSection(key) + '`',
       '`' + environment + '`',
       ...(row.flag ? ['`--' + row.flag + '`'] : []),
     ]
-    const notes = [row.text, ...(row.scope === 'reload' ? ['Reloaded on SIGHUP.'] : [])].join(' ')
-    return `| ${[names.join('<br>'), fallback, row.parser.describe.replaceAll('|', '\\|'), notes].join(' | ')} |`
+    const text = row.parser.brief === 'count' ? row.text.replace(' 0: no limit.', '') : row.text
+    const notes = [text, ...(row.scope === 'reload' ? ['Reloaded on SIGHUP.'] : [])].join(' ')
+    return `| ${[names.join('<br>'), fallback, (row.parser.brief ?? row.parser.describe).replaceAll(' | ', ', '), notes].join(' | ')} |`
   }
-  const renderHeader = (header: string) => `## ${header}\n\n| Key | Default | Value | Meaning |\n|---|---|---|---|`
-  return `${renderSections(allEntries(), renderRow, renderHeader)}\n`
+  const entries = allEntries()
+  const renderHeader = (header: string) => {
+    const shared = describeShared(entries.filter((entry) => entry.header === header))
+    return `## ${header}\n\n${shared}| Key | Default | Value | Meaning |\n|---|---|---|---|`
+  }
+  const own = entries.filter((entry) => sameOfUdp(entry) === undefined)
+  return `${renderSections(own, renderRow, renderHeader)}\n`
+}
+
+function describeDefault(row: OptionRow<unknown>): string {
+  return row.defaultText ?? `\`${row.parser.print(row.default({ memoryBytes: 0, cpuCount: 1 }))}\``
+}
+
+/** The row of `[[udp]]` that already explains this option of another input. */
+function sameOfUdp({ key, header, row }: Entry): OptionRow<unknown> | undefined {
+  if (header === '[[udp]]') return undefined
+  return inputRows('udp').find(([name, { text }]) => name === nameInSection(key) && text === row.text)?.[1]
+}
+
+/** Names the options that a section shares with `[[udp]]`, and their defaults where these differ. */
+function describeShared(section: readonly Entry[]): string {
+  const names = section.flatMap((entry) => {
+    const same = sameOfUdp(entry)
+    if (same === undefined) return []
+    const fallback = describeDefault(entry.row)
+    return `\`${nameInSection(entry.key)}\`${fallback === describeDefault(same) ? '' : ` (default ${fallback})`}`
+  })
+  return names.length === 0 ? '' : `These options work as in [\`[[udp]]\`](#udp): ${names.join(', ')}.\n\n`
 }
 
 /** With one section of each input. */

@@ -14,7 +14,7 @@ export function renderMetricsManual(): string {
   const latencies = Object.entries(LATENCIES).map(([name, text]) => ({ name, text }))
   return [
     ...renderTable('Database', 'hyperbyte', ENGINE_COUNTERS),
-    ...renderTable('HTTP', 'httpd', REQUEST_COUNTERS, 'http_'),
+    ...renderTable('HTTP', 'httpd', REQUEST_COUNTERS),
     ...renderGroups('PostgreSQL clients', [{ labels: [], metrics: ofPostgres }]),
     ...renderGroups('Histograms of durations', [{ labels: [], metrics: latencies }]),
     ...Object.entries(SERVER_METRICS).flatMap(([title, groups]) => renderGroups(title, groups)),
@@ -22,28 +22,33 @@ export function renderMetricsManual(): string {
   ].join('\n')
 }
 
-/** `prefix`: the prefix of the names in `debug metrics`. */
-function renderTable(title: string, module: string, rows: Record<string, CounterRow>, prefix = ''): string[] {
-  const lines = Object.entries(rows).map(([key, { kind, unit, metric, text, sampleKey = key, statsKey = key }]) => {
-    const names = [`hyperbyte_${metric}`, `${prefix}${snakeName(key)}`, snakeName(sampleKey), statsKey]
-    return `| ${[...names.map((name) => `\`${name}\``), kind, unit, text].join(' | ')} |`
+function renderTable(title: string, module: string, rows: Record<string, CounterRow>): string[] {
+  const lines = Object.entries(rows).map(([key, { metric, text, sampleKey = key, statsKey = key }]) => {
+    const inSample = sampleKey === key ? '' : ` (\`${snakeName(sampleKey)}\`)`
+    return `| \`hyperbyte_${metric}\` | \`${snakeName(key)}\`${inSample} | \`${statsKey}\` | ${text} |`
   })
   return [
     `## ${title}`,
     '',
-    `| \`/metrics\` | \`debug metrics\` | \`/api/v1/top\` | \`/debug/vars\`, \`${module}\` | Kind | Unit | Meaning |`,
-    '|---|---|---|---|---|---|---|',
+    `| \`/metrics\` | Key | \`/debug/vars\`, \`${module}\` | Meaning |`,
+    '|---|---|---|---|',
     ...lines,
     '',
   ]
 }
 
 function renderGroups(title: string, groups: readonly Omit<MetricGroup<never>, 'read'>[]): string[] {
-  const lines = groups.flatMap(({ labels, metrics }) => {
+  const rows = groups.flatMap(({ labels, metrics }) => {
     const labelText = labels.map((label) => `\`${label}\``).join(', ')
-    return metrics.map(({ name, text }) => `| \`hyperbyte_${name}\` | ${labelText} | ${text} |`)
+    return metrics.map(({ name, text }) => ({ name: `\`hyperbyte_${name}\``, labelText, text }))
   })
-  return lines.length === 0
-    ? []
-    : [`## ${title}`, '', '| `/metrics` | Labels | Meaning |', '|---|---|---|', ...lines, '']
+  if (rows.length === 0) return []
+  const shared = rows[0].labelText
+  if (rows.some(({ labelText }) => labelText !== shared)) {
+    const lines = rows.map(({ name, labelText, text }) => `| ${name} | ${labelText} | ${text} |`)
+    return [`## ${title}`, '', '| `/metrics` | Labels | Meaning |', '|---|---|---|', ...lines, '']
+  }
+  const note = shared === '' ? [] : [`The labels are ${shared}.`, '']
+  const lines = rows.map(({ name, text }) => `| ${name} | ${text} |`)
+  return [`## ${title}`, '', ...note, '| `/metrics` | Meaning |', '|---|---|', ...lines, '']
 }

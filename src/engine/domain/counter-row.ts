@@ -7,8 +7,6 @@
 export interface CounterRow {
   /** A `counter` starts at 0 with the server and only grows; a `gauge` says how much there is now. */
   readonly kind: 'counter' | 'gauge'
-  /** Unit, as in docs/metrics.md. `yes or no` is 1 or 0 where only numbers are possible. */
-  readonly unit: string
   /** Name on `/metrics`, after `hyperbyte_`. */
   readonly metric: string
   readonly text: string
