@@ -14,18 +14,25 @@ The server creates the data directory if it does not exist, and refuses one with
 configuration file of InfluxDB 1.x (--config influxdb.conf), as far as its keys have a meaning here. It does not read InfluxDB's
 environment variables.
 
+With --demo it takes no options from configuration files or environment variables, and accepts PostgreSQL clients on 127.0.0.1:15432.
+
 SIGTERM or Ctrl-C stops it cleanly; a second one stops it immediately. SIGHUP reloads the options that support it.
 
 EXIT CODES
   0 stopped cleanly   1 failed   2 wrong flag or configuration   7 the data directory belongs to another program   9 another process holds the data directory
   11 disk full`
   static override examples = [
+    '<%= config.bin %> <%= command.id %> --demo',
     '<%= config.bin %> <%= command.id %> --dev',
     '<%= config.bin %> <%= command.id %> --data-dir /var/lib/hyperbyte --bind 127.0.0.1:8086',
     '<%= config.bin %> <%= command.id %> --config /etc/hyperbyte/hyperbyte.toml --check',
   ]
   static override flags = {
     ...configFlags,
+    demo: Flags.boolean({
+      summary:
+        'Run a temporary server with a month of generated data in the database "demo", and remove the data on exit.',
+    }),
     dev: Flags.boolean({
       exclusive: ['data-dir'],
       summary:
@@ -40,7 +47,16 @@ EXIT CODES
   }
 
   async run() {
-    const { flags } = await this.parse(Serve)
+    const { flags, raw } = await this.parse(Serve)
+    const isTerminal = process.stderr.isTTY === true
+    const isColored = isColorWanted({ isTerminal, environment: process.env })
+    const options = { version: this.config.version, isTerminal, isColored }
+    if (flags.demo) {
+      const { runDemo } = await import('../cli/demo/run-demo.js')
+      const isTyped = (name: string) => raw.some((token) => token.type === 'flag' && token.flag === name)
+      await runDemo(Object.fromEntries(Object.entries(flags).filter(([name]) => isTyped(name))), options)
+      return undefined
+    }
     const loadConfig = () => readServerConfig(flags)
     const config = await loadConfig()
     if (flags.adopt && (config.values['storage.engine'] !== 'clickhouse' || config.values['cluster.join'].length > 0)) {
@@ -66,17 +82,9 @@ EXIT CODES
     }
     const { runDaemon } = await import('../daemon/run-daemon.js')
     const { loadDaemonParts } = await import('../daemon/daemon-parts.js')
-    const isTerminal = process.stderr.isTTY === true
     await runDaemon(
       config,
-      {
-        version: this.config.version,
-        isDev: flags.dev,
-        isAdopting: flags.adopt,
-        isTerminal,
-        isColored: isColorWanted({ isTerminal, environment: process.env }),
-        reloadConfig: loadConfig,
-      },
+      { isDev: flags.dev, isAdopting: flags.adopt, reloadConfig: loadConfig, ...options },
       await loadDaemonParts(),
     )
     return undefined

@@ -5,7 +5,7 @@ import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from './http/http-settings.j
 
 export function toHttpSettings(
   { values, origins }: Pick<LoadedConfig, 'values' | 'origins'>,
-  isDev: boolean,
+  isDatabaseCreatedOnWrite: boolean,
 ): HttpSettings {
   return {
     ...DEFAULT_HTTP_SETTINGS,
@@ -45,7 +45,7 @@ export function toHttpSettings(
     isAuthEnabled: values['http.auth-enabled'],
     isPingAuthenticated: values['http.ping-auth-enabled'],
     isDebugForAdmins: values['http.pprof-auth-enabled'],
-    isDatabaseCreatedOnWrite: isDev,
+    isDatabaseCreatedOnWrite,
     sharedSecret: values['http.shared-secret'],
   }
 }

@@ -19,9 +19,10 @@ import { renderConfig } from '../config/render-config.js'
 import { type Engine, type EngineOptions, makePrivateDirectory } from '../engine/index.js'
 import { ServerActivity } from './activity/server-activity.js'
 import { createFirstAdmin } from './auth/create-first-admin.js'
-import { renderBanner } from './banner.js'
+import { type BannerFacts, renderBanner } from './banner.js'
 import { CertificateRenewal } from './certificate-renewal.js'
 import { ClientRecords } from './clients/client-records.js'
+import type { DemoWriter } from './demo/demo-writer.js'
 import { toEngineOptions } from './engine-options.js'
 import { FaultBoard } from './faults/fault-board.js'
 import { AccessLog } from './http/access-log.js'
@@ -55,6 +56,12 @@ export interface DaemonParts {
   startInput(services: ListenerServices, input: Input, values: ConfigValues): Promise<RunningInput | null>
 }
 
+/** The additions of `serve --demo` to development mode. */
+export interface Demo {
+  readonly writer: DemoWriter
+  renderBanner(facts: BannerFacts): string
+}
+
 export interface DaemonOptions {
   readonly version: string
   /**
@@ -62,6 +69,7 @@ export interface DaemonOptions {
    * databases.
    */
   readonly isDev: boolean
+  readonly demo?: Demo
   /** An empty data directory takes its metadata from ClickHouse. */
   readonly isAdopting?: boolean
   readonly isTerminal: boolean
@@ -72,7 +80,13 @@ export interface DaemonOptions {
 
 /** Resolves after an orderly stop; rejects when the server could not start. */
 export async function runDaemon(config: LoadedConfig, options: DaemonOptions, parts: DaemonParts): Promise<void> {
+  const signals = listenForStop((signal) => log.warn('stopped immediately by a second signal', { signal }))
   const values = options.isDev ? withOwnDirectory(config.values) : withAbsoluteDirectory(config.values)
+  const removeOwnDirectory = () => {
+    if (options.isDev) rmSync(values['data.dir'], { recursive: true, force: true, maxRetries: 3 })
+  }
+  // A second signal and an uncaught error skip the `finally` below.
+  process.once('exit', removeOwnDirectory)
   const format = chooseFormat(values['logging.format'], options.isTerminal)
   const activity = new ServerActivity()
   const { isColored } = options
@@ -86,17 +100,19 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
       'postgres.dialect is not set, so PostgreSQL clients get the dialect of DuckDB, where 7 / 2 is 3.5 and the time zone is UTC; set it to "postgresql", or to "duckdb" to keep that',
     )
   }
-  const signals = listenForStop((signal) => log.warn('stopped immediately by a second signal', { signal }))
   const stopListening = listenForTrouble(log, options.reloadConfig, reloads)
   try {
-    const isBannerShown = format === 'pretty'
-    const http = { ...toHttpSettings({ ...config, values }, options.isDev), configurationText }
+    const isBannerShown = format === 'pretty' || options.demo !== undefined
+    // The demo's writes must not bring back a database that the user has dropped.
+    const isDatabaseCreatedOnWrite = options.isDev && options.demo === undefined
+    const http = { ...toHttpSettings({ ...config, values }, isDatabaseCreatedOnWrite), configurationText }
     const context = { log, activity, signals, reloads, http, inputs: config.inputs, isBannerShown }
     await serve(values, options, parts, context)
   } finally {
+    process.off('exit', removeOwnDirectory)
+    removeOwnDirectory()
     signals.release()
     stopListening()
-    if (options.isDev) rmSync(values['data.dir'], { recursive: true, force: true })
   }
 }
 
@@ -148,6 +164,7 @@ async function serve(
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.
     await Promise.race([cluster?.learnNames(), signals.first])
     await createFirstAdmin(engine, values, signals, log)
+    await options.demo?.writer.writeHistory(engine, signals)
     if (signals.received() !== null) return
     const background = parts.startServices(engine, values, log)
     try {
@@ -205,7 +222,7 @@ async function serveClients(
   services: ListenerServices,
   cluster: ClusterNode | null,
   values: ConfigValues,
-  { version, isDev }: DaemonOptions,
+  { version, isDev, demo }: DaemonOptions,
   parts: DaemonParts,
   { log, activity, signals, reloads, http, inputs, isBannerShown }: ServeContext,
 ): Promise<void> {
@@ -222,6 +239,7 @@ async function serveClients(
   }
   const starting = 'the server is starting its listeners'
   services.unbound.add(starting)
+  let demoWrites: RunningService | undefined
   try {
     const httpSettings = { ...http, certificate, accessLog, cluster: cluster ?? undefined }
     const url = keep(await parts.startHttpServer(services, httpSettings), certificate, readCertificate)
@@ -238,16 +256,18 @@ async function serveClients(
       if (running !== null) keep(running, running.certificate, running.readCertificate)
     }
     services.unbound.delete(starting)
+    demoWrites = demo?.writer.keepWriting(url, log)
     void services.engine.files?.warmUp(values['data.warm-up-max'])
     for (const { reload } of renewals) reloads.add(reload)
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)
     log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })
     const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
     const [store] = measureSections(services.engine, STORE_SECTIONS)
-    if (isBannerShown)
-      process.stderr.write(renderBanner({ version, url, postgresUrl, dataDir, store, isDev, isAuthEnabled }))
+    const render = demo?.renderBanner ?? renderBanner
+    if (isBannerShown) process.stderr.write(render({ version, url, postgresUrl, dataDir, store, isDev, isAuthEnabled }))
     log.info('stopping; a second signal stops immediately', { signal: await signals.first })
   } finally {
+    await demoWrites?.close()
     for (const renewal of renewals) {
       reloads.delete(renewal.reload)
       renewal.close()

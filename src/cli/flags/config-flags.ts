@@ -57,7 +57,7 @@ export async function readServerConfig(flags: ConfigFlagValues): Promise<LoadedC
   return checkCertificate(checkInfluxEnvironment(config, { environment: process.env, isFileNamed }), Date.now())
 }
 
-function givenOptions(flags: ConfigFlagValues): Map<ConfigKey, string> {
+export function givenOptions(flags: ConfigFlagValues): Map<ConfigKey, string> {
   const given = new Map<ConfigKey, string>()
   for (const key of CONFIG_KEYS) {
     const { flag } = optionRow(key)

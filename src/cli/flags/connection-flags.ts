@@ -14,7 +14,7 @@ import { OperationError } from '../failure/operation-error.js'
 import { parseDurationFlag } from './parse-duration-flag.js'
 
 const LOCAL = '127.0.0.1'
-const HOST_DEFAULT = `http://${LOCAL}:8086`
+export const HOST_DEFAULT = `http://${LOCAL}:8086`
 export const TIMEOUT_MS_DEFAULT = 30_000
 const GROUP = 'CONNECTION'
 
