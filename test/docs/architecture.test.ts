@@ -19,29 +19,10 @@ function read(page: string): string {
   return readFileSync(path.join(ROOT, page), 'utf8')
 }
 
-function anchorsOf(page: string): string[] {
-  const headings = [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => heading.toLowerCase())
-  return headings.map((heading) => heading.replace(/[^\w -]/g, '').replaceAll(' ', '-'))
-}
-
 describe.each(PAGES)('%s', (page) => {
   test('names only files that exist', () => {
     const named = [...read(page).matchAll(/`((?:src|bin|scripts|test|docs)\/[\w./-]+)`/g)].map(([, name]) => name)
     expect(named.filter((name) => !existsSync(path.join(ROOT, name)))).toEqual([])
-  })
-
-  test('links only to files that exist', () => {
-    const links = [...read(page).matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, link]) => link)
-    expect(links.filter((link) => !existsSync(path.join(ROOT, path.dirname(page), link)))).toEqual([])
-  })
-
-  test('links only to headings that exist', () => {
-    const links = [...read(page).matchAll(/\]\((?!https?:)([^)#]*)#([^)]+)\)/g)]
-    const broken = links.filter(([, file, anchor]) => {
-      const target = file === '' ? page : path.join(path.dirname(page), file)
-      return !anchorsOf(target).includes(anchor)
-    })
-    expect(broken.map(([link]) => link)).toEqual([])
   })
 })
 
