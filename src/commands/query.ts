@@ -231,7 +231,11 @@ function checkWatch({ watch, format, out }: OutputFlags): void {
   if (format !== 'chart')
     throw new OperationError('--watch redraws a chart', { exit: 'usage', hint: 'add --format chart' })
   if (watch < 500 || watch > 86_400_000) throw new OperationError('--watch takes 500ms to 1d', { exit: 'usage' })
-  if (out !== '-' || !process.stdout.isTTY) throw new OperationError('--watch needs a terminal', { exit: 'usage' })
+  if (out !== '-' || !process.stdout.isTTY)
+    throw new OperationError('--watch needs a terminal', {
+      exit: 'usage',
+      hint: 'omit --watch to print the chart once',
+    })
 }
 
 function checkOutput({ format, out, epoch, explain, sql }: OutputFlags, isJson: boolean): void {

@@ -49,6 +49,8 @@ EXIT CODES
       summary: 'Restore the database as of this time: the newest set that is not later, and its WAL up to this time.',
     }),
     ...selectionFlags,
+    start: { ...selectionFlags.start, summary: 'Only rows from this time on. --into keeps whole files and the WAL.' },
+    end: { ...selectionFlags.end, summary: 'Only rows before this time. --into keeps whole files and the WAL.' },
     'to-database': Flags.string({
       helpGroup: 'SELECTION',
       helpValue: 'NAME',
