@@ -1,4 +1,4 @@
-// `npm run screenshots`: a server under load, the dashboard on a real terminal, what it shows as docs/images/*.svg.
+// `npm run screenshots` saves the dashboard of a busy server and a chart of the demo as docs/images/*.svg.
 // Starts its own server on a free port with a folder of its own, and ends what it started.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -57,20 +57,51 @@ try {
   await takePictures(url)
   isLoading = false
   await load
+  await takeChart()
 } finally {
   server.child.kill('SIGKILL')
   rmSync(folder, { recursive: true, force: true })
 }
 
-async function takePictures(url) {
-  mkdirSync(IMAGES, { recursive: true })
+function runInTerminal(args) {
   const screen = new xterm.Terminal({ cols: COLUMNS, rows: ROWS, allowProposedApi: true })
-  const dashboard = spawnTerminal(process.execPath, [BIN, 'top', '-H', url, '--refresh', '1s', '--no-mouse'], {
+  const program = spawnTerminal(process.execPath, [BIN, ...args], {
     cols: COLUMNS,
     rows: ROWS,
     env: { ...process.env, CI: 'false', TERM: 'xterm-256color', COLORTERM: 'truecolor', NO_COLOR: '' },
   })
-  dashboard.onData((data) => screen.write(data))
+  program.onData((data) => screen.write(data))
+  return { screen, program }
+}
+
+async function takeChart() {
+  const demo = await startServer(folder, {}, ['--demo', '--postgres', '127.0.0.1:0', '--log-level', 'info'])
+  try {
+    const text = 'SELECT mean(usage) FROM cpu WHERE time > now() - 4d GROUP BY time(30m), host'
+    const { screen, program } = runInTerminal([
+      'query',
+      '-H',
+      demo.url,
+      '-d',
+      'demo',
+      '--format',
+      'chart',
+      '--unit',
+      '%',
+      text,
+    ])
+    const { exitCode } = await new Promise((resolve) => program.onExit(resolve))
+    await new Promise((resolve) => screen.write('', resolve))
+    if (exitCode !== 0) throw new Error(`the chart failed:\n${textOf(screen)}`)
+    writeFileSync(path.join(IMAGES, 'chart.svg'), screenToSvg(screen, 'hyperbyte query --format chart'))
+  } finally {
+    demo.child.kill()
+  }
+}
+
+async function takePictures(url) {
+  mkdirSync(IMAGES, { recursive: true })
+  const { screen, program: dashboard } = runInTerminal(['top', '-H', url, '--refresh', '1s', '--no-mouse'])
   try {
     for (const { name, title, keys, isThere, waitMs = 2500 } of PICTURES) {
       for (const key of keys) {

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 
 export const BIN = fileURLToPath(new URL('../bin/run.js', import.meta.url))
 
-export async function startServer(folder, env = {}) {
-  const args = ['serve', '--bind', '127.0.0.1:0', '--data-dir', path.join(folder, 'data'), '--log-format', 'json']
+export async function startServer(folder, env = {}, flags = ['--data-dir', path.join(folder, 'data')]) {
+  const args = ['serve', '--bind', '127.0.0.1:0', '--log-format', 'json', ...flags]
   const child = spawn(process.execPath, [BIN, ...args], {
     cwd: folder,
     stdio: ['ignore', 'ignore', 'pipe'],
