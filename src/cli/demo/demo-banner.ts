@@ -15,8 +15,9 @@ export function demoBanner({ version, url, postgresUrl, dataDir }: BannerFacts):
   const program = programName()
   const host = url === HOST_DEFAULT && !isHostConfigured() ? '' : ` --host ${quoteForShell(url)}`
   return `
-  hyperbyte ${version} · DEMO: data in ${dataDir}, removed on exit · no authentication
+  hyperbyte ${version} · DEMO: data in ${dataDir}, removed on exit
   InfluxDB API   ${url}
+  authentication none
   PostgreSQL     ${postgresUrl}/demo
   database       demo: 30 days of cpu, mem, temperature and thermostat, and new points every second
   stop           Ctrl-C
@@ -44,7 +45,8 @@ function isHostConfigured(): boolean {
   const { HYPERBYTE_CONFIG: configFile = null, HYPERBYTE_PROFILE: profile = null, INFLUX_HOST } = process.env
   if (INFLUX_HOST !== undefined) return true
   try {
-    return readConnection({ configFile, profile }).origins['connection.host'].kind !== 'default'
+    const { origins } = readConnection({ configFile, profile })
+    return [origins['connection.host'], origins['connection.unix-socket']].some(({ kind }) => kind !== 'default')
   } catch (error) {
     if (error instanceof ConfigError) return true
     throw error

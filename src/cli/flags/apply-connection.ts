@@ -38,6 +38,8 @@ export function applyConnection(
     const isGiven = origins[key].kind !== 'default' && values[key] !== ''
     if (!known.has(name) || isTyped(name) || !isGiven) continue
     if (isInAddress && LOGIN_FLAGS.includes(name)) continue
+    // The socket would lead to another server than the typed one.
+    if (name === 'unix-socket' && isTyped('host')) continue
     const isFromFile = origins[key].kind === 'file'
     // A secret from the command line or the environment wins over one that a configuration file names.
     if (name === 'password-file' && isFromFile && isPasswordSet) continue

@@ -18,7 +18,16 @@ token-file = "/run/secrets/token"
 `,
 }
 
-const KNOWN = new Set(['host', 'database', 'timeout', 'username', 'password-file', 'token-file', 'insecure'])
+const KNOWN = new Set([
+  'host',
+  'database',
+  'timeout',
+  'username',
+  'password-file',
+  'token-file',
+  'insecure',
+  'unix-socket',
+])
 
 interface Call {
   readonly typed?: Record<string, unknown>
@@ -81,4 +90,10 @@ test('a login in a typed address keeps away one that is meant for another server
 
 test('a profile that no file has is a fault', () => {
   expect(() => flagsAfter({ profile: 'prodction' })).toThrow('[profile.prodction]')
+})
+
+test('a typed host wins over a configured socket', () => {
+  const environment = { HYPERBYTE_CONNECTION_UNIX_SOCKET: 'local.sock' }
+  expect(flagsAfter({ environment })).toHaveProperty('unix-socket', 'local.sock')
+  expect(flagsAfter({ environment, typed: { host: ['other'] } })).not.toHaveProperty('unix-socket')
 })
