@@ -184,7 +184,7 @@ EXIT CODES
   async #print(target: QueryTarget, call: QueryCall, format: PrintFormat | 'xlsx' | 'chart', output: Output) {
     if (format === 'chart') {
       const { paintCharts, readCharts } = await import('../cli/chart/paint-charts.js')
-      const charts = await readCharts(output.limit.cut(target.query(call)), call.isSql === true)
+      const charts = await readCharts(output.limit.cut(target.query(call)), call)
       // As bytes, because the sink masks the codes of colours in a string.
       return void (await output.sink.write(Buffer.from(paintCharts(charts, output.chart))))
     }

@@ -113,6 +113,8 @@ needs('tmux').test('--watch follows new points and the size, outlasts a failure,
   await seen(/last 4\nerror: database not found: live/)
   tmux('resize-window', '-x', '120')
   await seen(/[─┬]{100}/)
+  tmux('resize-window', '-y', '8')
+  await seen('Cut off')
   tmux('send-keys', 'q')
   expect((await seen('exit 0')).trim()).toBe('exit 0')
   tmux('kill-server')
@@ -138,6 +140,11 @@ test('SQL gets a line for each string, in any order of rows, and a pipe gets mar
   const { stdout } = await chart(text, '--sql', '--charts', 'ascii', '--unit', '%')
   await expect(stdout).toMatchFileSnapshot('../golden/charts/sql-ascii.txt')
   expect(stdout).toMatch(/^[ -~\n]+$/)
+})
+
+test('the axis reaches the present if the time range does', async () => {
+  const { stdout } = await chart(`SELECT v FROM gaps WHERE ${DAY}; SELECT v FROM gaps WHERE time > '2023-01-01'`)
+  expect(stdout).toMatch(/ {2}2023-10-01 UTC.* 2023-10-01 to (?!2023)/s)
 })
 
 test('a result that is no chart gets a clear word', async () => {

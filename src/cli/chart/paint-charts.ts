@@ -1,6 +1,8 @@
 /** Turns the results of a query into the text of their charts, one for each statement, in the size and the colours of stdout. */
 
+import type { QueryCall } from '../../client/http-client.js'
 import type { AnswerResult, QueryAnswer } from '../../client/query-answer.js'
+import { type Statement, splitTime } from '../../engine/index.js'
 import { chooseTheme, paintLine } from '../../tui/app/theme.js'
 import { ChartData } from '../../tui/chart/chart-data.js'
 import { drawChart } from '../../tui/chart/draw-chart.js'
@@ -8,6 +10,7 @@ import { type Line, plainText, span, wrap } from '../../tui/text/line.js'
 import { OperationError } from '../failure/operation-error.js'
 import { colorDepthOfStdout } from '../output/color-depth.js'
 import { failureOf } from '../query/print-answer.js'
+import { statementsOf } from '../query/statements-of.js'
 import type { ChartFlagValues } from './chart-flags.js'
 
 export interface Charts {
@@ -28,7 +31,11 @@ const PROMPT_ROWS = 3
 const ROWS_MAX = 36
 
 /** The query must ask for times as RFC 3339. Throws the error of a statement, and why rows cannot be drawn. */
-export async function readCharts(answers: AsyncIterable<QueryAnswer>, isSql: boolean): Promise<Charts> {
+export async function readCharts(
+  answers: AsyncIterable<QueryAnswer>,
+  call: Pick<QueryCall, 'text' | 'paramsJson' | 'isSql'>,
+): Promise<Charts> {
+  const isSql = call.isSql === true
   const byStatement = new Map<AnswerResult['statement_id'], ChartData>()
   const notes = new Set<string>()
   for await (const answer of answers) {
@@ -40,6 +47,11 @@ export async function readCharts(answers: AsyncIterable<QueryAnswer>, isSql: boo
       for (const { level, text } of messages) notes.add(`${level}: ${text}`)
     }
   }
+  const nowMs = Date.now()
+  for (const [id, statement] of (isSql ? [] : statementsOf(call)).entries()) {
+    const data = byStatement.get(id)
+    if (data !== undefined && endsNow(statement, nowMs)) data.endMs = Math.max(data.endMs, nowMs)
+  }
   const charts = [...byStatement.values()]
   for (const { rowCount, traces, startMs } of charts) {
     if (rowCount === 0 || traces.length > 0) continue
@@ -49,6 +61,14 @@ export async function readCharts(answers: AsyncIterable<QueryAnswer>, isSql: boo
     throw new OperationError(`there is nothing to draw: the result has no ${lack}`, { exit: 'failed', hint })
   }
   return { charts, notes: [...notes] }
+}
+
+/** The axis of such a statement goes on to the present, so a series that has stopped does not look alive. */
+function endsNow(statement: Statement, nowMs: number): boolean {
+  if (statement.kind !== 'select' || statement.limit) return false
+  const nowNs = BigInt(nowMs) * 1_000_000n
+  const { startNs, endNs } = splitTime(statement.condition, { nowNs, localToUtc: null }).bounds
+  return startNs !== null && (endNs ?? nowNs) >= nowNs
 }
 
 /** Names in the text are masked already. */

@@ -25,7 +25,7 @@ export async function watchCharts(
   const controller = new AbortController()
   const { signal } = controller
   const read = async () => ({
-    ...(await readCharts(target.query({ signal, ...call }), call.isSql === true)),
+    ...(await readCharts(target.query({ signal, ...call }), call)),
     at: new Date(),
   })
   let last = await read()
@@ -33,7 +33,11 @@ export async function watchCharts(
   const draw = (): void => {
     const status = `updated ${last.at.toISOString().slice(11, 19)} UTC, every ${intervalMs / 1000}s; q quits`
     const text = paintCharts({ ...last, notes: [...last.notes, ...failure, status] }, { isWholeScreen: true, ...look })
-    const lines = text.split('\n').slice(-stdout.rows, -1)
+    const all = text.split('\n').slice(0, -1)
+    const lines =
+      all.length < stdout.rows
+        ? all
+        : [`Cut off: the charts need ${all.length + 1} rows or more.`, ...all.slice(2 - stdout.rows)]
     stdout.write(`\x1b[H${lines.map((line) => `\x1b[2K${line}\n`).join('')}\x1b[J`)
   }
   const quit = (): void => controller.abort()

@@ -6,8 +6,7 @@ import { isNotConnected } from '../../client/connection-failure.js'
 import type { QueryCall } from '../../client/http-client.js'
 import type { QueryAnswer } from '../../client/query-answer.js'
 import type { QueryTarget } from '../../client/target.js'
-import { parseBindParams } from '../../daemon/http/parse-bind-params.js'
-import { HyperbyteError, parseQuery, type Statement } from '../../engine/index.js'
+import { statementsOf } from '../query/statements-of.js'
 import type { RepairConsole } from './repair-console.js'
 import { RepairWatch } from './repair-watch.js'
 import { showPreviews } from './show-previews.js'
@@ -37,16 +36,6 @@ export async function* runRepairs(
       throw isCutOff(error) ? withWarning(error) : error
     }
   })
-}
-
-/** None for a text with a syntax error, which the server reports. */
-function statementsOf({ text, paramsJson }: QueryCall): readonly Statement[] {
-  try {
-    return parseQuery(text, parseBindParams(paramsJson))
-  } catch (error) {
-    if (error instanceof HyperbyteError && error.code === 'invalid') return []
-    throw error
-  }
 }
 
 /** The server may have the statement, and the client has no result. 502 and 504 come from a load balancer. */

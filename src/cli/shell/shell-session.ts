@@ -140,7 +140,11 @@ export class ShellSession {
     const { format, language, chart } = this.settings
     if (format === 'chart' && !isVertical && /^[\s(]*(select|with|from)\b/i.test(text)) {
       const { paintCharts, readCharts } = await import('../chart/paint-charts.js')
-      const charts = await readCharts(this.#answers(text, 'rfc3339', signal), language === 'sql')
+      const charts = await readCharts(this.#answers(text, 'rfc3339', signal), {
+        text,
+        paramsJson: '',
+        isSql: language === 'sql',
+      })
       return void (await this.#ports.write(paintCharts(charts, chart), true))
     }
     const printer = openPrinter(isVertical ? 'vertical' : format, this.settings)

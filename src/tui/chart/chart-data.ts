@@ -5,7 +5,7 @@
 
 import type { AnswerSeries, AnswerValue } from '../../client/query-answer.js'
 import { SERIES_TONES } from '../text/line.js'
-import { Trace } from './trace.js'
+import { type Point, Trace } from './trace.js'
 
 export interface NamedTrace {
   /** Measurement, column and tags. */
@@ -21,6 +21,8 @@ export class ChartData {
   readonly traces: NamedTrace[] = []
   /** Null for a series that is not drawn. */
   readonly #byKey = new Map<string, Trace | null>()
+  /** Of the series that are not drawn. */
+  readonly rest = { min: Number.POSITIVE_INFINITY, max: Number.NEGATIVE_INFINITY }
   rowCount = 0
   startMs = Number.POSITIVE_INFINITY
   endMs = Number.NEGATIVE_INFINITY
@@ -47,16 +49,26 @@ export class ChartData {
       for (const [i, cell] of row.entries()) {
         if (typeof cell === 'string') continue
         const key = isTable ? JSON.stringify([i, labels]) : keys[i]
-        if (cell !== null && !this.#byKey.has(key)) this.#open(key, [isTable ? '' : name, columns[i], ...labels])
-        const trace = this.#byKey.get(key)
-        if (cell !== null && trace?.last?.timeMs === timeMs) this.isMixed = true
-        trace?.add({ timeMs, value: cell === null ? Number.NaN : Number(cell) })
+        if (cell !== null && !this.#byKey.has(key))
+          this.#open(key, [isTable ? '' : name, columns[i], ...labels], typeof cell === 'boolean')
+        this.#addPoint(key, { timeMs, value: cell === null ? Number.NaN : Number(cell) })
       }
     }
   }
 
-  #open(key: string, names: readonly string[]): void {
-    const trace = this.traces.length < SERIES_TONES.length ? new Trace() : null
+  #addPoint(key: string, point: Point): void {
+    const trace = this.#byKey.get(key)
+    if (trace) {
+      if (!Number.isNaN(point.value) && trace.last?.timeMs === point.timeMs) this.isMixed = true
+      trace.add(point)
+      return
+    }
+    if (point.value < this.rest.min) this.rest.min = point.value
+    if (point.value > this.rest.max) this.rest.max = point.value
+  }
+
+  #open(key: string, names: readonly string[], isState: boolean): void {
+    const trace = this.traces.length < SERIES_TONES.length ? new Trace(isState) : null
     if (trace !== null) this.traces.push({ names: names.filter((name) => name !== ''), trace })
     if (this.#byKey.size < COUNTED_SERIES_MAX) this.#byKey.set(key, trace)
   }

@@ -5,7 +5,7 @@ import type { ChartStyle } from '../text/sparkline.js'
 import { Canvas, MARKS } from './canvas.js'
 import { type ChartData, COUNTED_SERIES_MAX } from './chart-data.js'
 import { printDays, type TimeTick, timeTicks } from './time-axis.js'
-import { type ValueAxis, valueAxis } from './value-axis.js'
+import { printFigure, valueAxis } from './value-axis.js'
 
 export interface ChartLayout {
   readonly width: number
@@ -28,7 +28,7 @@ export function drawChart(data: ChartData, { width, height, style, isColored, un
   const { traces } = data
   const pen = traces.length > 1 && !isColored ? 'ascii' : style
   const lines = style === 'ascii' ? ASCII_LINES : LINES
-  const notes = notesOf(data).flatMap((note) => wrap(note, width).map((text) => [span(text, 'warning')]))
+  const notes = notesOf(data, unit).flatMap((note) => wrap(note, width).map((text) => [span(text, 'warning')]))
   const min = Math.min(...traces.map(({ trace }) => trace.min))
   const max = Math.max(...traces.map(({ trace }) => trace.max))
   const axis = valueAxis(
@@ -66,7 +66,7 @@ export function drawChart(data: ChartData, { width, height, style, isColored, un
     ...plot.reverse(),
     [span(base.join(''), 'dim')],
     [span(printTicks(ticks, width), 'dim')],
-    ...legendOf(data, axis, { shared, pen, width }),
+    ...legendOf(data, unit, { shared, pen, width }),
     ...notes,
   ].map((line) => cutLine(line, width))
 }
@@ -83,13 +83,15 @@ function printTicks(ticks: readonly (TimeTick & { readonly column: number })[], 
 /** Names leave out what the title has. */
 function legendOf(
   { traces }: ChartData,
-  axis: ValueAxis,
+  unit: string,
   { shared, pen, width }: { readonly shared: readonly string[]; readonly pen: ChartStyle; readonly width: number },
 ): Line[] {
   const labels = traces.map(
     ({ names }) => span(names.filter((name) => !shared.includes(name)).join(' ') || names.at(-1)!).text,
   )
-  const figures = traces.map(({ trace: { min, max, last } }) => [min, max, last!.value].map(axis.print))
+  const figures = traces.map(({ trace }) =>
+    [trace.min, trace.max, trace.last!.value].map((value) => printFigure(value, trace, unit)),
+  )
   const widths = [0, 1, 2].map((at) => Math.max(...figures.map((each) => widthOf(each[at]))))
   const texts = figures.map((each) =>
     ['min', 'max', 'last'].map((name, at) => `  ${name} ${fitText(each[at], widths[at], 'right')}`).join(''),
@@ -104,12 +106,14 @@ function legendOf(
   )
 }
 
-function notesOf({ traces, seriesCount, isMixed }: ChartData): string[] {
+function notesOf({ traces, seriesCount, isMixed, rest, endMs }: ChartData, unit: string): string[] {
+  const printRest = (): string => [rest.min, rest.max].map((value) => printFigure(value, rest, unit)).join(' to ')
   const count = `${seriesCount}${seriesCount === COUNTED_SERIES_MAX ? ' or more' : ''}`
   return [
     ...(seriesCount > traces.length
-      ? [`Only the first ${traces.length} of ${count} series are drawn. Choose fewer with WHERE.`]
+      ? [`Only ${traces.length} of ${count} series are drawn; the rest span ${printRest()}. Filter with WHERE.`]
       : []),
+    ...(endMs === 0 ? ['The result has no times of its own. Add GROUP BY time().'] : []),
     ...(isMixed ? ['A line has several values at one time. Separate its series with GROUP BY.'] : []),
   ]
 }

@@ -24,6 +24,12 @@ export class Trace {
   max = Number.NEGATIVE_INFINITY
   /** The newest point with a value. */
   last: Point | null = null
+  readonly #isState: boolean
+
+  /** A state holds until its next point, however long the pause is. */
+  constructor(isState = false) {
+    this.#isState = isState
+  }
 
   add(point: Point): void {
     if (!Number.isNaN(point.value)) {
@@ -48,6 +54,7 @@ export class Trace {
     const gapMs = GAP_STEPS * steps[Math.floor(0.9 * (steps.length - 1))]
     return bins.flatMap(({ first, low, high, last }, i) => {
       const own = low.timeMs <= high.timeMs ? [first, low, high, last] : [first, high, low, last]
+      if (this.#isState && i > 0) return [{ timeMs: first.timeMs, value: bins[i - 1].last.value }, ...own]
       const isAfterGap = i > 0 && first.timeMs - bins[i - 1].last.timeMs > gapMs
       return isAfterGap ? [{ timeMs: first.timeMs, value: Number.NaN }, ...own] : own
     })

@@ -4,11 +4,11 @@ export interface ValueAxis {
   /** One for each row, from the bottom; '' between ticks. */
   readonly labels: readonly string[]
   rowOf(value: number): number
-  /** With two more digits than the ticks have. */
-  print(value: number): string
 }
 
 const PREFIXES = ['', 'k', 'M', 'G', 'T', 'P', 'E']
+/** Other units may have a prefix already, so it stays with the number: `12k kWh`. */
+const BASE_UNIT = /^(B|bit|W|Wh|V|A|Hz|Pa|J)(\/s)?$/
 /** Keeps differences and steps finite. */
 const VALUE_MAX = 1e306
 
@@ -29,8 +29,17 @@ export function valueAxis(
   return {
     labels,
     rowOf: (value) => (clamp(value) / step - first) * rowsPerStep,
-    print: (value) => printValue(value, Math.min(step, Math.abs(value)) / 100, Math.abs(value), unit),
   }
+}
+
+/** Prints a value of a series with enough digits to show a hundredth of its range. */
+export function printFigure(
+  value: number,
+  { min, max }: { readonly min: number; readonly max: number },
+  unit: string,
+): string {
+  const size = Math.abs(value)
+  return printValue(value, max > min ? Math.min(max - min, size) / 100 : size / 1e6, size, unit)
 }
 
 /** Takes the step that gives the values the most rows. */
@@ -55,5 +64,6 @@ function printValue(value: number, precision: number, size: number, unit: string
   const scaled = value / 1000 ** power
   const wholeCount = size >= 1e21 ? 1 : String(Math.trunc(Math.abs(scaled))).length
   const digits = scaled.toPrecision(Math.min(15, Math.max(wholeCount, digitCount)))
-  return `${Number.isFinite(Number(digits)) ? Number(digits) : digits}${unit === '' ? '' : ' '}${PREFIXES[power]}${unit}`
+  const suffix = BASE_UNIT.test(unit) ? ` ${PREFIXES[power]}${unit}` : `${PREFIXES[power]} ${unit}`
+  return `${Number.isFinite(Number(digits)) ? Number(digits) : digits}${suffix}`.trimEnd()
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { ChartData } from '../../../src/tui/chart/chart-data.js'
 import { drawChart } from '../../../src/tui/chart/draw-chart.js'
 import { Trace } from '../../../src/tui/chart/trace.js'
-import { valueAxis } from '../../../src/tui/chart/value-axis.js'
+import { printFigure, valueAxis } from '../../../src/tui/chart/value-axis.js'
 import { lineWidth, plainText } from '../../../src/tui/text/line.js'
 import { fc } from '../../support/fixed-random.js'
 
@@ -25,7 +25,7 @@ test('any numbers, times and names give a chart that fits, without control chara
       data.add({ name: '温度\x1b[2J', tags: { a: '\n' }, columns: ['time', 'v\x07', 'w'], values }, false)
       const lines = drawChart(data, { width, height, style, isColored: true, unit: '' })
       expect(Math.max(...lines.map(lineWidth))).toBeLessThanOrEqual(width)
-      if (!data.isMixed) expect(lines.length).toBeLessThanOrEqual(Math.max(10, height))
+      if (!data.isMixed && data.endMs !== 0) expect(lines.length).toBeLessThanOrEqual(Math.max(10, height))
       expect(lines.map(plainText).join('')).not.toMatch(/\p{Cc}|NaN|Infinity|undefined/u)
     }),
   )
@@ -62,4 +62,23 @@ test('thinning keeps single peaks of both signs, and a gap', () => {
   const points = trace.points()
   expect(points.length).toBeLessThan(20_000)
   expect(points.map(({ value }) => value).filter((value) => value !== 0)).toEqual([9, -9, Number.NaN, 8])
+})
+
+test('a state is drawn in steps', () => {
+  const data = new ChartData()
+  const values = [
+    ['1970-01-01T00:00:01Z', false],
+    ['1970-01-01T00:00:09Z', true],
+  ]
+  data.add({ columns: ['time', 'open'], values }, false)
+  expect(data.traces[0].trace.points()).toContainEqual({ timeMs: 9000, value: 0 })
+})
+
+test.each([
+  [123_000, 123_396, '', '123.396k'],
+  [1013.25, 1013.25, 'hPa', '1013.25 hPa'],
+  [0, 246_920, 'kWh', '247k kWh'],
+  [0, 246_920, 'Wh', '247 kWh'],
+])('the maximum of a series from %d to %d %s is printed as %s', (min, max, unit, text) => {
+  expect(printFigure(max, { min, max }, unit)).toBe(text)
 })

@@ -1,0 +1,15 @@
+/** The InfluxQL statements of a call, for commands that look at them before the server does. */
+
+import type { QueryCall } from '../../client/http-client.js'
+import { parseBindParams } from '../../daemon/http/parse-bind-params.js'
+import { HyperbyteError, parseQuery, type Statement } from '../../engine/index.js'
+
+/** None for a text with a syntax error, which the server reports. */
+export function statementsOf({ text, paramsJson }: Pick<QueryCall, 'text' | 'paramsJson'>): readonly Statement[] {
+  try {
+    return parseQuery(text, parseBindParams(paramsJson))
+  } catch (error) {
+    if (error instanceof HyperbyteError && error.code === 'invalid') return []
+    throw error
+  }
+}
