@@ -61,6 +61,6 @@ test('a server that is not there means no names', async () => {
 test('commands, flags, options and profiles need no server', async () => {
   expect(await complete('hyperbyte conf')).toEqual(['config'])
   expect(await complete('hyperbyte query --forma')).toEqual(['--format'])
-  expect(await complete('hyperbyte query --format=c')).toEqual(['--format=csv'])
+  expect(await complete('hyperbyte query --format=c')).toEqual(['--format=chart', '--format=csv'])
   expect(await complete('hyperbyte ping --profile p')).toEqual(['production'])
 })
