@@ -8,8 +8,8 @@ import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'no
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** V8 collects young buffers at 32 MiB, and a memtable adds 64 MiB that stay. */
-const ROOM_BYTES_MAX = 96 * 2 ** 20
+/** V8 collects young buffers at 32 MiB. With twice this room, thousands of small writes at once take 80 MiB more, and 6 % less time. */
+const ROOM_BYTES_MAX = 48 * 2 ** 20
 const ROOM_SHARE_OF_MEMORY = 1 / 16
 
 /** A server with less memory than this collects a large heap more often: with 1 GiB and 100,000 series, this took 200 MiB less. */

@@ -4,7 +4,7 @@ import { growthPercentOf } from '../../src/daemon/pace-garbage.js'
 const MIB = 2 ** 20
 
 test.each([
-  [32, 16_384, 300],
+  [32, 16_384, 150],
   [32, 512, 100],
   [400, 16_384, 100],
   [400, 1024, 40],

@@ -35,8 +35,11 @@ export interface CountedWrite {
 interface Origin {
   /** Number of the hour → new series. */
   readonly createdByHour: Map<number, number>
-  readonly writers: Map<string, { rowCount: number; createdCount: number }>
+  /** Oldest first. */
+  readonly writers: Writer[]
 }
+
+type Writer = { -readonly [Key in keyof SeriesWriter]: SeriesWriter[Key] }
 
 const HOUR_MS = 3_600_000
 /** The current hour and 24 complete ones. */
@@ -64,7 +67,7 @@ export class SeriesOrigins {
     const newest = Math.floor(nowMs / HOUR_MS)
     let createdCount = 0
     for (const [hour, count] of origin.createdByHour) if (hour > newest - HOUR_COUNT_MAX) createdCount += count
-    const writers = [...origin.writers].map(([client, counts]) => ({ client, ...counts }))
+    const writers = origin.writers.map((writer) => ({ ...writer }))
     return { createdCount, writers: writers.sort(byCounts).reverse() }
   }
 
@@ -79,7 +82,7 @@ export class SeriesOrigins {
   #open(measurement: string): Origin {
     let origin = this.#origins.get(measurement)
     if (origin === undefined) {
-      origin = { createdByHour: new Map(), writers: new Map() }
+      origin = { createdByHour: new Map(), writers: [] }
       this.#origins.set(measurement, origin)
     }
     return origin
@@ -87,29 +90,18 @@ export class SeriesOrigins {
 }
 
 /** When there are too many writers, it removes the one with the fewest new series. */
-function openWriter({ writers }: Origin, client: string): { rowCount: number; createdCount: number } {
-  const existing = writers.get(client)
-  if (existing !== undefined) return existing
-  if (writers.size === WRITER_COUNT_MAX) {
-    let least = ''
-    let leastCounts: Counts | null = null
-    for (const [name, counts] of writers) {
-      if (leastCounts !== null && byCounts(counts, leastCounts) >= 0) continue
-      least = name
-      leastCounts = counts
-    }
-    writers.delete(least)
+function openWriter({ writers }: Origin, client: string): Writer {
+  let least = 0
+  for (let i = 0; i < writers.length; i++) {
+    if (writers[i].client === client) return writers[i]
+    if (byCounts(writers[i], writers[least]) < 0) least = i
   }
-  const writer = { rowCount: 0, createdCount: 0 }
-  writers.set(client, writer)
+  if (writers.length === WRITER_COUNT_MAX) writers.splice(least, 1)
+  const writer = { client, rowCount: 0, createdCount: 0 }
+  writers.push(writer)
   return writer
 }
 
-interface Counts {
-  readonly rowCount: number
-  readonly createdCount: number
-}
-
-function byCounts(a: Counts, b: Counts): number {
+function byCounts(a: SeriesWriter, b: SeriesWriter): number {
   return a.createdCount - b.createdCount || a.rowCount - b.rowCount
 }
