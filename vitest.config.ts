@@ -3,8 +3,9 @@ import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from '
 
 // HYPERBYTE_TEST unset: the fast tests, *.test.ts. `all`: also *.slow.test.ts, which start processes or take seconds.
 // `built`: the same, and tests import `dist` in place of `src`. `npm test` uses that, because it has just built.
-// `long`: like `all`, with all repetitions.
+// `long`: like `all`, with all repetitions. With HYPERBYTE_TEST_BUILT, any mode imports `dist`, whose engine has its threads.
 const mode = process.env['HYPERBYTE_TEST']
+const isBuilt = mode === 'built' || process.env['HYPERBYTE_TEST_BUILT'] !== undefined
 const isSlowIncluded = mode !== undefined
 
 const SLOW = '**/*.slow.test.ts'
@@ -48,7 +49,7 @@ const importBuilt: Plugin = {
 
 export function project(name: string, test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration {
   return {
-    plugins: mode === 'built' && !test?.isolate ? [importBuilt] : [],
+    plugins: isBuilt && !test?.isolate ? [importBuilt] : [],
     test: {
       name,
       dir: 'test',
@@ -59,7 +60,7 @@ export function project(name: string, test: TestProjectInlineConfiguration['test
       maxWorkers: 2,
       // A larger young generation saves a tenth of the CPU time.
       execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=32'],
-      experimental: { fsModuleCache: mode !== 'built' },
+      experimental: { fsModuleCache: !isBuilt },
       server: { deps: { external: [new RegExp(`^${BUILT.replace(/\W/g, '\\$&')}`)] } },
       // A machine that does other things as well makes a test slow, not wrong.
       testTimeout: isSlowIncluded ? 300_000 : 120_000,

@@ -19,6 +19,7 @@ const ENTRIES = {
   'command-not-found': 'src/cli/failure/command-not-found.ts',
   'help-command': 'node_modules/@oclif/plugin-help/lib/commands/help.js',
   'shard-thread': 'src/operations/backfill/files/shard-thread.ts',
+  'writer-thread': 'src/engine/storage/write/writer-thread.ts',
   'duckdb-api': 'node_modules/@duckdb/node-api/lib/index.js',
   bcryptjs: 'node_modules/bcryptjs/index.js',
   'wasm-zstd': 'node_modules/@foxglove/wasm-zstd/dist/wasm-zstd.js',
@@ -99,7 +100,7 @@ const { output } = await build({
     chunkFileNames: '[name]-[hash].js',
     // Code from a cache cannot call `import()`.
     dynamicImportInCjs: false,
-    intro: ({ name }) => (name === 'shard-thread' ? "require('../bin/name-sources.js').nameSourcesInTraces();" : ''),
+    intro: ({ name }) => (name.endsWith('-thread') ? "require('../bin/name-sources.js').nameSourcesInTraces();" : ''),
     exports: 'named',
     keepNames: true,
     comments: false,

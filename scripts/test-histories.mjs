@@ -3,6 +3,7 @@ import { prepare } from './prepare.mjs'
 import { report, runVitest } from './run-vitest.mjs'
 
 prepare()
+process.env.HYPERBYTE_TEST_BUILT = '1'
 await import('./install-clickhouse.mjs')
 const run = (...args) => runVitest(['--reporter=default', '--reporter=json', ...args], { mode: 'long' })
 const oneNode = run('test/product/one-node')

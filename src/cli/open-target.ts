@@ -44,9 +44,6 @@ export interface OpenDirectoryOptions {
  */
 export const BULK: OpenDirectoryOptions = { isCreated: true, engine: { durability: 'none' } }
 
-/** Each thread needs memory of its own. */
-const WRITER_THREADS_MAX = 4
-
 /** The longest time that a timer takes. */
 const NEVER_MS = 2 ** 31 - 1
 
@@ -97,13 +94,10 @@ async function engineOptionsFor(dataDir: string): Promise<EngineOptions> {
   const { toEngineOptions } = await import('../daemon/engine-options.js')
   const flags = new Map([['data.dir', resolve(dataDir)] as const])
   const { values } = readConfig({ flags, configFile: null, profile: process.env['HYPERBYTE_PROFILE'] ?? null })
-  // No other client writes now. At the end of bulk work only the last flush runs, so more threads speed it up.
-  const writerThreads = Math.min(WRITER_THREADS_MAX, values['duckdb.threads'])
   const { tier, ...options } = toEngineOptions(values, STDERR_LOG)
   // A command reads cold files, and moves none by itself: the directory may not be the one that the configuration means.
   return {
     ...options,
-    writerThreads,
     isFeedSpared: true,
     ...(tier && { tier: { ...tier, timing: { roundMs: NEVER_MS } } }),
   }

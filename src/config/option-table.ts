@@ -676,7 +676,7 @@ export const OPTIONS = {
 
   'duckdb.memory-limit': option<number>({
     parser: size({ min: 64 * MIB, max: TIB }),
-    // The program itself takes a larger share of a small server, and the DuckDB that writes files as much as this one.
+    // The program itself takes a larger share of a small server, and so do its flushes and merges.
     default: (machine) =>
       Math.min(memoryShare(1 / 4, 0, 64 * GIB)(machine), memoryShare(3 / 8, 0, TIB)(machine) - 128 * MIB),
     defaultText: 'a quarter of memory.limit, at most 64g; less below 1g, down to 64m',

@@ -12,7 +12,7 @@ import type { Age } from '../config/tier-parsers.js'
 import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions, TierOptions } from '../engine/index.js'
 import { createSystemClock } from './system-clock.js'
 
-/** For the program itself, its series, and the DuckDB that writes files. */
+/** For the program itself, its series, and its flushes and merges. */
 const OWN_MEMORY_BYTES = 400 * 2 ** 20
 const QUERY_MEMORY_BYTES_MIN = 64 * 2 ** 20
 

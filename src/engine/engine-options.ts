@@ -43,8 +43,8 @@ export interface EngineOptions {
   readonly columnCacheBytesMax: number
   /** Replaces thresholds of the read plan. */
   readonly readLimits?: Partial<ReadLimits>
-  /** Replaces the number of values up to which a file is written without DuckDB. */
-  readonly fewValuesMax?: number
+  /** Replaces the size of the rows from which a thread encodes a flush or merge. */
+  readonly threadBytesMin?: number
   /** Replaces the number of values that a repair reads at once. */
   readonly repairPieceSize?: number
   readonly duckdbMemoryBytesMax: number
@@ -53,8 +53,6 @@ export interface EngineOptions {
   readonly duckdbThreads: number
   /** How often the scrub reads all files and compares them with their hashes; absent or 0: never. */
   readonly scrubIntervalMs?: number
-  /** Threads for flushes and merges, each with memory of its own. Absent: one, as a server needs the other cores for writes. */
-  readonly writerThreads?: number
   /** The limits of a database, see metadata/series/series-limits.ts. 0 or absent: none. */
   readonly maxSeriesPerDatabase: number
   readonly maxMeasurementsPerDatabase?: number

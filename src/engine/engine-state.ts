@@ -37,10 +37,13 @@ import type { ColdOptions } from './storage/cold/cold-files.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { READ_LIMITS } from './storage/plan/read-limits.js'
 import { Storage } from './storage/storage.js'
-import { FEW_VALUES_MAX } from './storage/write/merge-files.js'
+import { THREAD_BYTES_MIN } from './storage/write/with-encoder.js'
 import { ObjectRequests } from './tier/object-requests.js'
 import { ChangedBuckets } from './views/changed-buckets.js'
 import type { Wal } from './wal/wal.js'
+
+/** A merge of four files with ten fields decodes 5 MiB at a time. Many files, or hundreds of fields, need more. */
+const MERGE_BYTES_MAX = 128 * 2 ** 20
 
 export interface EngineStores {
   readonly registry: Registry
@@ -176,7 +179,7 @@ export class EngineState extends EngineMetadata implements FileState {
   }
 
   makeStorage(files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]): Storage {
-    const { columnCacheBytesMax, readLimits, fewValuesMax = FEW_VALUES_MAX, monotonicMs, log } = this.options
+    const { columnCacheBytesMax, readLimits, threadBytesMin = THREAD_BYTES_MIN, monotonicMs, log } = this.options
     return new Storage(
       {
         dataDir: dataFolderOf(this.options.dataDir),
@@ -184,7 +187,8 @@ export class EngineState extends EngineMetadata implements FileState {
         columnCacheBytesMax,
         queryMemory: this.queryMemory,
         readLimits: { ...READ_LIMITS, ...readLimits },
-        fewValuesMax,
+        threadBytesMin,
+        mergeBytesMax: Math.min(MERGE_BYTES_MAX, this.options.duckdbMemoryBytesMax / 2),
         compression: this.options.compression ?? DEFAULT_COMPRESSION,
         monotonicMs,
         nowMs: this.nowMs,

@@ -243,12 +243,12 @@ export class LocalEngine implements Engine, WritePath {
     return this.#housekeeping.retention
   }
 
-  async write(request: WriteRequest): Promise<WriteOutcome> {
-    return await this.#confirmed(async () => this.#count(await this.#smallWrites.write(request)), request.consistency)
+  write(request: WriteRequest): Promise<WriteOutcome> {
+    return this.#confirmed(() => this.#smallWrites.write(request).then(this.#count), request.consistency)
   }
 
-  async writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome> {
-    return await this.#confirmed(async () => this.#count(await writeColumns(this, request)))
+  writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome> {
+    return this.#confirmed(() => writeColumns(this, request).then(this.#count))
   }
 
   #confirmed(write: () => Promise<WriteOutcome>, consistency?: AskedConsistency): Promise<WriteOutcome> {
@@ -256,7 +256,7 @@ export class LocalEngine implements Engine, WritePath {
     return agreement === undefined ? write() : writeInCluster(agreement, this.#state, write, consistency)
   }
 
-  #count(outcome: WriteOutcome): WriteOutcome {
+  readonly #count = (outcome: WriteOutcome): WriteOutcome => {
     this.#counts.writtenCount += outcome.writtenCount
     this.#counts.rejectedCount += outcome.rejectedCount
     this.#flusher.flushIfDue()
@@ -364,7 +364,7 @@ export class LocalEngine implements Engine, WritePath {
       .then(() => this.repairs.dropFeature())
       .catch((error) => this.#state.logFault('update the format of the directory', error))
     await storage.close()
-    for (const store of [duckdbs.spare, duckdbs.writer, duckdbs.duckdb, wal]) await store.close()
+    for (const store of [duckdbs.background, duckdbs.duckdb, wal]) await store.close()
     if (this.#state.placeFault === null) await allowDowngrade(this.#state)
     await registry.close()
     await giveToOwner(this.#state.options.dataDir)

@@ -38,9 +38,9 @@ export const BY_SQL = {
   locatedPlacesMax: 0,
 }
 
-export async function openTestEngine(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
+export async function openTestEngine(options: Partial<EngineOptions> = {}, open = openEngine): Promise<TestEngine> {
   const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-test-'))
-  const test = await openAt(dataDir, options)
+  const test = await openAt(dataDir, options, open)
   await test.ask('CREATE DATABASE db', '')
   return test
 }
@@ -60,16 +60,14 @@ export function testEngineOptions(dataDir: string): EngineOptions {
     columnCacheBytesMax: 2 ** 24,
     duckdbMemoryBytesMax: 2 ** 28,
     duckdbThreads: 2,
-    // Some thousand rows are enough for a merge by DuckDB.
-    fewValuesMax: 20_000,
     maxSeriesPerDatabase: 0,
     maxValuesPerTag: 0,
     log: { info: () => {}, warn: () => {}, error: () => {} },
   }
 }
 
-export async function openAt(dataDir: string, options: Partial<EngineOptions>): Promise<TestEngine> {
-  const engine = await openEngine({ ...testEngineOptions(dataDir), ...options })
+export async function openAt(dataDir: string, options: Partial<EngineOptions>, open = openEngine): Promise<TestEngine> {
+  const engine = await open({ ...testEngineOptions(dataDir), ...options })
   return {
     engine,
     dataDir,

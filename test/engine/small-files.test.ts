@@ -5,7 +5,6 @@ import { filesBelow } from '../../src/engine/domain/disk/files-below.js'
 import { Duckdb } from '../../src/engine/duckdb/duckdb.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { Storage } from '../../src/engine/storage/storage.js'
-import { FEW_VALUES_MAX } from '../../src/engine/storage/write/merge-files.js'
 import { openAt, openTestEngine, type TestEngine } from './open-test-engine.js'
 
 const WEEK_NS = 7n * 86_400n * 1_000_000_000n
@@ -90,8 +89,7 @@ test('with many files the start does not wait for the check of the folder, but a
 })
 
 test('a file of several row groups has the newest value of each point, whatever the order of arrival', async () => {
-  db = await openTestEngine({ fewValuesMax: FEW_VALUES_MAX })
-  const run = vi.spyOn(Duckdb.prototype, 'run')
+  db = await openTestEngine()
   const times = Array.from({ length: 15_000 }, (_, i) => (i * 7919) % 15_000)
   await db.write(times.map((time) => `m,host=h${time % 3} v=${time}i,s="old" ${time}`).join('\n'))
   await db.write('m,host=h0 s="new" 3\nm,host=h0 s="newer" 3')
@@ -99,7 +97,6 @@ test('a file of several row groups has the newest value of each point, whatever 
   await db.ask("DELETE FROM m WHERE host = 'h1' AND time >= 100")
   await db.write('m,host=h2 v=-1i,b=true 14999')
   await db.engine.requireFiles().compact()
-  expect(run.mock.calls.filter(([sql]) => sql.startsWith('COPY'))).toEqual([])
   expect(db.engine.observe.inspection.files().map(({ file }) => file.rowCount)).toEqual([10_033])
   expect(await db.ask('SELECT * FROM m WHERE time = 3')).toEqual(['m | time=3 b=null host=h0 s=newer v=3'])
   expect(await db.ask('SELECT * FROM m WHERE time = 14999')).toEqual(['m | time=14999 b=true host=h2 s=old v=-1'])

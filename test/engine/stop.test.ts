@@ -19,7 +19,7 @@ test('a stop does not wait for a flush that takes long: the next start has the r
   await opened.write(Array.from({ length: ROWS }, (_, i) => `m v=1 ${i}`).join('\n'))
   await opened.write('few v=1 1')
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  vi.spyOn(ParquetEncoder.prototype, 'addRowGroup').mockImplementation(async () => void vi.advanceTimersByTime(10_000))
+  vi.spyOn(ParquetEncoder.prototype, 'addRowGroup').mockImplementation(() => void vi.advanceTimersByTime(10_000))
   await opened.engine.close()
   vi.useRealTimers()
   vi.restoreAllMocks()

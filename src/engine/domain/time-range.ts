@@ -54,3 +54,10 @@ export function earlier(aNs: bigint, bNs: bigint): bigint {
 export function later(aNs: bigint, bNs: bigint): bigint {
   return aNs > bNs ? aNs : bNs
 }
+
+/** Returns the smallest span with `span` and this time. */
+export function widenSpan(span: TimeSpan | null, timeNs: bigint): TimeSpan {
+  if (span === null) return { minNs: timeNs, maxNs: timeNs }
+  if (timeNs < span.minNs) return { minNs: timeNs, maxNs: span.maxNs }
+  return timeNs > span.maxNs ? { minNs: span.minNs, maxNs: timeNs } : span
+}

@@ -13,7 +13,7 @@
 import { FieldSlots } from '../domain/points/field-slots.js'
 import { copyWords, type MeasurementBatch, type PackedRows } from '../domain/points/point-batch.js'
 import type { Field, Shape } from '../domain/points/shape.js'
-import { ALL_TIME, type TimeSpan } from '../domain/time-range.js'
+import { ALL_TIME, type TimeSpan, widenSpan } from '../domain/time-range.js'
 import { subsumes, type Tombstone } from '../domain/tombstone.js'
 import type { NewestTimes } from './newest-times.js'
 import { PAGE_ENTRY_MASK, PagedInt32 } from './paged-int32.js'
@@ -166,7 +166,7 @@ export class MemtableTable {
       } else {
         this.#insertByTime(page, ordinal & PAGE_ENTRY_MASK, chunk, i)
       }
-      if (this.#newest.observe(ordinal, low, high, this.#generation)) this.late = widen(this.late, timestamps[i])
+      if (this.#newest.observe(ordinal, low, high, this.#generation)) this.late = widenSpan(this.late, timestamps[i])
     }
     this.byteCount += this.#newestRow.byteCount - bytesBefore
   }
@@ -179,7 +179,7 @@ export class MemtableTable {
       if (compareHalves(timeHalves, i, min) < 0) min = i
       else if (compareHalves(timeHalves, i, max) > 0) max = i
     }
-    this.span = widen(widen(this.span, timestamps[min]), timestamps[max])
+    this.span = widenSpan(widenSpan(this.span, timestamps[min]), timestamps[max])
   }
 
   /** Links row `i` of the chunk after all newer rows of its series. Its time must not be after that of the newest row. */
@@ -201,7 +201,7 @@ export class MemtableTable {
       const holder = this.chunkOf(row)
       row = holder.previous[row - holder.firstRow]
     }
-    if (row >= 0 && order === 0) this.duplicates = widen(this.duplicates, chunk.timestamps[i])
+    if (row >= 0 && order === 0) this.duplicates = widenSpan(this.duplicates, chunk.timestamps[i])
     chunk.previous[i] = row
     if (newer < 0) {
       page[pageAt] = chunk.firstRow + i
@@ -223,12 +223,6 @@ export class MemtableTable {
 function compareHalves(halves: Int32Array, a: number, b: number): number {
   const high = halves[2 * a + 1] - halves[2 * b + 1]
   return high !== 0 ? high : (halves[2 * a] >>> 0) - (halves[2 * b] >>> 0)
-}
-
-function widen(span: TimeSpan | null, timeNs: bigint): TimeSpan {
-  if (span === null) return { minNs: timeNs, maxNs: timeNs }
-  if (timeNs < span.minNs) return { minNs: timeNs, maxNs: span.maxNs }
-  return timeNs > span.maxNs ? { minNs: span.minNs, maxNs: timeNs } : span
 }
 
 function emptyChunk(firstRow: number, capacity: number, wordCount: number, shapes: readonly Shape[]): MemtableChunk {

@@ -25,7 +25,7 @@ export interface NumberColumn {
   validity: Uint32Array | null
 }
 
-/** Ours have less: DuckDB writes the smallest and the largest value only to the footer. */
+/** Ours have less: the smallest and the largest value are only in the footer. */
 const HEADER_BYTES_MAX = 256
 const HEADER_FIELD_COUNT = 6
 

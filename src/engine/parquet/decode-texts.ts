@@ -50,6 +50,22 @@ export class PackedTexts {
 
 /** Throws when the chunk is something else than expected. */
 export function decodeTexts(chunk: Uint8Array, unpack: Unpack, rowCount: number): TextColumn {
+  const { bytes, bounds, validity, textCount } = findTexts(chunk, unpack, rowCount)
+  const values = textCount * SHARING_ROWS_MIN <= rowCount ? shareTexts(bytes, bounds) : new PackedTexts(bytes, bounds)
+  return { type: 'string', values, validity }
+}
+
+export interface FoundTexts {
+  readonly bytes: Buffer
+  /** The start and the end of each row in `bytes`. */
+  readonly bounds: Uint32Array
+  readonly validity: Uint32Array | null
+  /** How many strings `bytes` has. */
+  readonly textCount: number
+}
+
+/** As `decodeTexts`, without making strings. */
+export function findTexts(chunk: Uint8Array, unpack: Unpack, rowCount: number): FoundTexts {
   const numbers = { values: new Int32Array(rowCount), validity: null as Uint32Array | null }
   const bounds = new Uint32Array(2 * rowCount)
   const pages: Buffer[] = []
@@ -76,9 +92,7 @@ export function decodeTexts(chunk: Uint8Array, unpack: Unpack, rowCount: number)
     if (isPlain || isLengths) textCount += page.rowCount
     row += page.rowCount
   }
-  const bytes = pages.length === 1 ? pages[0] : Buffer.concat(pages)
-  const values = textCount * SHARING_ROWS_MIN <= rowCount ? shareTexts(bytes, bounds) : new PackedTexts(bytes, bounds)
-  return { type: 'string', values, validity: numbers.validity }
+  return { bytes: pages.length === 1 ? pages[0] : Buffer.concat(pages), bounds, validity: numbers.validity, textCount }
 }
 
 function decodeNumbers(

@@ -59,6 +59,11 @@ export class Generations {
     return this.#frozen[0]
   }
 
+  /** Whether new rows take half as much memory as the memtable that is being flushed. */
+  get isCatchingUp(): boolean {
+    return this.#frozen.length > 0 && this.byteCount >= 1.5 * this.#frozen[0].byteCount
+  }
+
   get byteCount(): number {
     return this.#all().reduce((sum, { byteCount }) => sum + byteCount, 0)
   }

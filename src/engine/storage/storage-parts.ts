@@ -20,14 +20,15 @@ export interface StorageOptions {
   readonly dataDir: string
   /** Answers queries. */
   readonly duckdb: Duckdb
-  /** Writes files. It has its own memory, so that queries and writes cannot take memory from each other. */
-  readonly writer: Duckdb
-  readonly spare: Duckdb
+  /** Reads whole files for the repair between nodes. It has its own memory, so that it takes none from queries. */
+  readonly background: Duckdb
   readonly columnCacheBytesMax: number
   /** For results that must be kept in memory before they can be returned. */
   readonly queryMemory: MemoryBudget
   readonly readLimits: ReadLimits
-  readonly fewValuesMax: number
+  /** See `FilesWriterOptions`. */
+  readonly threadBytesMin: number
+  readonly mergeBytesMax: number
   readonly compression: Compression
   readonly monotonicMs: () => number
   /** The wall clock. */

@@ -29,7 +29,7 @@ import { TableState } from './table-state.js'
 import { type Adoption, adoptFiles } from './write/adopt-files.js'
 import { type BucketCopy, copyBucket } from './write/copy-bucket.js'
 import type { FileChange, FileRemoval } from './write/file-change.js'
-import { FilesWriter, type Preparation } from './write/files-writer.js'
+import { FilesWriter, type Preparation, type WriteScope } from './write/files-writer.js'
 import { type FlushResult, flushMemtable, type RowsOfTable } from './write/flush-memtable.js'
 import {
   type IsShardGroupAtRest,
@@ -55,6 +55,8 @@ export class Storage {
   readonly #parts: StorageParts
   readonly #cache: ColumnCache<CachedPiece>
   readonly reader: TableReader
+  /** By measurement. It spares a write the key of each table. */
+  readonly #lastWritten = new Map<string, TableState>()
   #nextTombstoneId = 1
   #awaitedCount = 0
 
@@ -142,7 +144,11 @@ export class Storage {
   append(database: string, retentionPolicy: string, batch: MeasurementBatch, sequence: bigint): void {
     const { current } = this.#parts.generations
     assert(sequence >= current.lastSequence, 'rows come in the order of the WAL')
-    const table = this.#openTable({ database, retentionPolicy, measurement: batch.measurement })
+    let table = this.#lastWritten.get(batch.measurement)
+    if (table?.name.database !== database || table.name.retentionPolicy !== retentionPolicy) {
+      table = this.#openTable({ database, retentionPolicy, measurement: batch.measurement })
+      this.#lastWritten.set(batch.measurement, table)
+    }
     current.append(table.key, table.newest, batch, sequence)
   }
 
@@ -187,8 +193,8 @@ export class Storage {
   }
 
   /** See `FilesWriter.stop`. */
-  stopWriting(): void {
-    this.#parts.filesWriter.stop()
+  stopWriting(scope: WriteScope): void {
+    this.#parts.filesWriter.stop(scope)
   }
 
   /** See `mergeNext`. */
@@ -217,7 +223,7 @@ export class Storage {
   drop(isDropped: (table: TableName) => boolean): FileRemoval {
     const dropped = [...this.#parts.tables.values()].filter(({ name }) => isDropped(name))
     for (const table of dropped) {
-      this.#parts.tables.delete(table.key)
+      this.#forgetTable(table)
       this.#parts.generations.drop(table.key)
     }
     const tombstones = dropped
@@ -232,9 +238,10 @@ export class Storage {
   /** Forgets the database's tables that have no rows. No other change of the set of files may be under way. */
   forgetEmptyTables(database: string): void {
     const { tables, generations } = this.#parts
-    for (const { name, key, files, tombstones } of tables.values()) {
+    for (const table of tables.values()) {
+      const { name, key, files, tombstones } = table
       const isEmpty = files.length === 0 && tombstones.length === 0 && generations.spansOf(key).length === 0
-      if (name.database === database && isEmpty) tables.delete(key)
+      if (name.database === database && isEmpty) this.#forgetTable(table)
     }
   }
 
@@ -301,12 +308,12 @@ export class Storage {
       const hidden = tombstones.filter(({ fileIds }) => fileIds.has(file.id))
       const source = { kind: 'file', file, path: files.pathOf(file), hidden } as const
       const fresh = new Set<bigint>()
-      for (const id of await seriesInSource(fileReader, options.writer, source)) {
+      for (const id of await seriesInSource(fileReader, options.background, source)) {
         if (!ids.has(id) && !isKnown(id)) fresh.add(id)
         ids.add(id)
       }
       if (fresh.size === 0) continue
-      for await (const tags of tagsInFile(options.writer, source, fresh)) unknown.push(tags)
+      for await (const tags of tagsInFile(options.background, source, fresh)) unknown.push(tags)
     }
     return { ids, unknown }
   }
@@ -363,8 +370,13 @@ export class Storage {
     return table
   }
 
+  #forgetTable({ key, name }: TableState): void {
+    this.#parts.tables.delete(key)
+    this.#lastWritten.delete(name.measurement)
+  }
+
   #makeParts(options: StorageOptions, firstFileId: number): StorageParts {
-    const { dataDir, duckdb, writer, spare, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
+    const { dataDir, duckdb, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
     const files = new StoredFiles({
       dataDir,
       monotonicMs,
@@ -377,8 +389,10 @@ export class Storage {
     })
     let tableNumber = 0
     const nextTableName = (): string => `${OWN_TABLE_PREFIX}${tableNumber++}`
-    const isFlushBehind = (): boolean => this.frozenCount > 1
-    const { ofReads: pause, ofBackground } = makePauses(monotonicMs, () => this.#awaitedCount > 0 || isFlushBehind())
+    const { ofReads: pause, ofBackground } = makePauses(
+      monotonicMs,
+      () => this.#awaitedCount > 0 || this.frozenCount > 1,
+    )
     const fileReader = new FileReader(this.#cache, { duckdb, files, pause })
     const logFault = (action: string, error: unknown): void =>
       log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
@@ -389,15 +403,13 @@ export class Storage {
       files,
       fileReader,
       filesWriter: new FilesWriter({
-        writer,
-        spare,
         pathOf: (file) => files.pathOf(file),
-        nextTableName,
         pause: ofBackground,
-        isFlushBehind,
+        isFlushBehind: () => this.#parts.generations.isCatchingUp,
         monotonicMs,
         firstFileId,
-        fewValuesMax: options.fewValuesMax,
+        threadBytesMin: options.threadBytesMin,
+        mergeBytesMax: options.mergeBytesMax,
         compression: options.compression,
       }),
       nextTableName,

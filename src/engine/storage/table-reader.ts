@@ -9,7 +9,7 @@ import { type TableName, tableKey } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { finishWith } from '../domain/work/steps.js'
-import { rowGroupRowsOf } from '../parquet/write-parquet-file.js'
+import { rowGroupRowsOf } from '../parquet/encode/row-group-size.js'
 import type { TableFacts } from '../query/catalog.js'
 import { isListed, listBuckets } from '../query/operators/list-buckets.js'
 import { throwIfEnded } from '../query/pace.js'
@@ -144,7 +144,7 @@ export class TableReader implements Scanner {
     try {
       const files = set.sources.filter(({ kind }) => kind === 'file')
       const opened = await this.#openForSql(selectSources(files, range), {})
-      return await digestRows(this.#parts.options.writer, opened.set, fields, range, pause).finally(opened.release)
+      return await digestRows(this.#parts.options.background, opened.set, fields, range, pause).finally(opened.release)
     } finally {
       release()
     }

@@ -19,7 +19,7 @@ import { rememberMeasurements, storeManySeries } from '../stored-facts.js'
 /** A write waits this long for memory before it is refused. Telegraf gives up after 5 s. */
 const ROOM_WAIT_MS_MAX = 4000
 /**
- * Flushes share the event loop with writes. Under a full load they would fall behind until memory is full, and that would make the load no
+ * Writes go before flushes. Under a full load these would fall behind until memory is full, and that would make the load no
  * faster. So each write waits a moment when more memtables are frozen, and twice as long from two more on.
  */
 const FROZEN_COUNT_MAX = 2
@@ -33,8 +33,6 @@ const HIDDEN_COUNT_MAX = 64
 const STOP_MS_MAX = 8000
 /** On an almost full disk, a flush for every few records would make too many small files. */
 const LOG_BYTES_MIN = 4 * 2 ** 20
-/** An interrupt between two SQL statements has no effect, so it is repeated. */
-const INTERRUPT_INTERVAL_MS = 50
 /** A failed flush is repeated after this time. */
 const RETRY_MS = 5000
 
@@ -115,27 +113,22 @@ export class Flusher {
   }
 
   /**
-   * Call it when the engine stops. After `STOP_MS_MAX` it interrupts the current flush and all later ones, until the returned
-   * function is called. Without a WAL, flushes take the time they need.
+   * Call it when the engine stops. After `STOP_MS_MAX` it cancels the current flush and all later ones, unless the returned
+   * function was called. Without a WAL, flushes take the time they need.
    */
   limitStop(): () => void {
     const { storage, wal, options } = this.#state
     if (!wal.isKept) return () => {}
-    let interrupting: NodeJS.Timeout | undefined
     const giveUp = (): void => {
       if (storage.memoryRowCount === 0) return
       this.#hasGivenUp = true
       options.log.info('stopped before all rows were flushed; the next start reads them from the WAL', {
         rows: storage.memoryRowCount,
       })
-      storage.stopWriting()
-      interrupting = setInterval(() => storage.stopWriting(), INTERRUPT_INTERVAL_MS)
+      storage.stopWriting('all')
     }
     const timer = setTimeout(giveUp, STOP_MS_MAX)
-    return () => {
-      clearTimeout(timer)
-      clearInterval(interrupting)
-    }
+    return () => clearTimeout(timer)
   }
 
   /** Flushes what there is time for, see `limitStop`. Never rejects. */

@@ -11,7 +11,7 @@ import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-mer
 
 /** A failed merge is tried again after this time. */
 const RETRY_MS = 5 * 60_000
-/** All merges share the writer's memory. More merges would only spill to disk. */
+/** Each large merge has a thread, with memory of its own. */
 const MERGES_AT_A_TIME_MAX = 4
 
 export interface RunningMerge extends PlannedMerge {
@@ -75,10 +75,8 @@ export class MergeRunner {
   /** Stops the running merges. Nothing is lost: their input files are still there. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    while (this.#running.size > 0) {
-      this.#state.duckdbs.writer.interrupt()
-      await this.#nextEnd()
-    }
+    this.#state.storage.stopWriting('merge')
+    while (this.#running.size > 0) await this.#nextEnd()
     for (const wake of this.#endWaiters.splice(0)) wake()
   }
 

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
 import { openDuckdbs } from '../../../src/engine/duckdb/open-duckdbs.js'
 
-test('a query and a merge that both spill to disk read their own rows back', async () => {
+test('a query and a digest that both spill to disk read their own rows back', async () => {
   const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-test-'))
   const opened: Duckdb[] = []
   onTestFinished(async () => {
@@ -13,11 +13,11 @@ test('a query and a merge that both spill to disk read their own rows back', asy
     await rm(dataDir, { recursive: true })
   })
   const settings = { dataDir, duckdbMemoryBytesMax: 2 ** 26, duckdbThreads: 1 }
-  const { duckdb, writer } = await openDuckdbs(settings, (each) => opened.push(each))
+  const { duckdb, background } = await openDuckdbs(settings, (each) => opened.push(each))
   // 96 MB each.
   const rowsOf = (salt: number): string => `SELECT hash(i, ${salt}) AS h FROM range(12000000) AS r(i)`
   await duckdb.run(`CREATE TABLE t AS ${rowsOf(1)}`)
-  await writer.run(`CREATE TABLE t AS ${rowsOf(2)}`)
+  await background.run(`CREATE TABLE t AS ${rowsOf(2)}`)
   const sql = `SELECT (SELECT bit_xor(h) FROM t) = (SELECT bit_xor(h) FROM (${rowsOf(1)}))`
   const answers: unknown[] = []
   for await (const { columns } of duckdb.stream(sql, [], ['boolean'], null)) answers.push(columns[0].values[0])

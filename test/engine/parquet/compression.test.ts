@@ -26,13 +26,13 @@ async function storedCodecs(): Promise<string[]> {
 }
 
 test.each([
-  ['our encoder', 1_000_000],
-  ['DuckDB', 0],
+  ['small', 2 ** 20],
+  ['large', 0],
 ])(
-  'flushes, and merges by %s, get the new codec, and both readers read them beside older ones',
-  async (_, fewValuesMax) => {
-    const options = { fewValuesMax, hasHousekeeping: false, compression: { codec: 'snappy', level: 9 } } as const
-    db = await openTestEngine({ fewValuesMax })
+  '%s flushes and merges get the new codec, and both readers read them beside older ones',
+  async (_, threadBytesMin) => {
+    const options = { threadBytesMin, hasHousekeeping: false, compression: { codec: 'snappy', level: 9 } } as const
+    db = await openTestEngine({ threadBytesMin })
     await flushRows(0)
     db = await db.reopen(options)
     await flushRows(ROW_COUNT)

@@ -13,6 +13,7 @@ import type { FieldType } from '../../../src/engine/domain/field-type.js'
 import { packColumns } from '../../../src/engine/domain/points/pack-columns.js'
 import type { FieldColumn } from '../../../src/engine/domain/points/point-columns.js'
 import { ALL_TIME } from '../../../src/engine/domain/time-range.js'
+import { finish } from '../../../src/engine/domain/work/steps.js'
 import { MemtableTable } from '../../../src/engine/memtable/memtable-table.js'
 import { NewestTimes } from '../../../src/engine/memtable/newest-times.js'
 import type { SeriesId } from '../../../src/engine/metadata/series/series-id.js'
@@ -21,8 +22,8 @@ import { decodeChunk, type NumberValues } from '../../../src/engine/parquet/deco
 import { decodeTexts } from '../../../src/engine/parquet/decode-texts.js'
 import { FileLayout } from '../../../src/engine/parquet/file-layout.js'
 import { openCodecs } from '../../../src/engine/parquet/open-codecs.js'
-import type { WriteContext } from '../../../src/engine/storage/write/files-writer.js'
-import { writeRows } from '../../../src/engine/storage/write/write-rows.js'
+import { encodeRows } from '../../../src/engine/storage/write/encode-rows.js'
+import { listSeries } from '../../../src/engine/storage/write/series-list.js'
 import { repetitions } from '../../support/repetitions.js'
 
 type Value = number | bigint | string | boolean | null
@@ -100,24 +101,21 @@ async function encode(table: Table) {
   const seriesTable = {
     idOf: (ordinal: number) => (FIRST_ID + BigInt(ordinal)) as SeriesId,
     findId: (id: bigint) => Number(id - FIRST_ID),
-    tagsOf: (ordinal: number) => (tagOf(ordinal) === null ? [] : [['t', tagOf(ordinal)!] as const]),
+    keyOf: (ordinal: number) => Buffer.from(tagOf(ordinal) === null ? 'm' : `m,t=${tagOf(ordinal)}`),
   }
-  let bytes = new Uint8Array(0)
-  const context = {
-    pause: async () => {},
-    isHurried: () => false,
-    compression: DEFAULT_COMPRESSION,
-    origin: { merged: [] },
-    nextFile: () => ({}),
-    newFiles: { placeBytes: (_: string, pieces: Uint8Array[]) => (bytes = new Uint8Array(Buffer.concat(pieces))) },
-  } as unknown as WriteContext
-  const [{ columns }] = await writeRows(context, {
-    table: TABLE,
-    rows,
+  const source = {
+    notes: { table: TABLE, origin: { merged: [] } },
+    chunks: rows.chunks,
+    shapes: rows.slots.shapes,
+    series: finish(listSeries(rows.series(), seriesTable)),
     hidden: [],
-    seriesTable,
     shardGroups: [ALL_TIME],
-  })
+  }
+  const [{ pieces, written }] = finish(
+    encodeRows(source, { codecs, compression: DEFAULT_COMPRESSION, isHurried: () => false }),
+  )
+  const { columns } = written
+  const bytes = new Uint8Array(Buffer.concat(pieces))
   values.set('t', Array.from(series, tagOf))
   expect(columns).toHaveLength([...values.values()].filter((list) => list.some((value) => value !== null)).length)
   const expected = columns.map(({ name }) => values.get(name)!)

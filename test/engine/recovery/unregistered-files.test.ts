@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import { filesBelow } from '../../../src/engine/domain/disk/files-below.js'
-import { sha256OfFile } from '../../../src/engine/parquet/write-parquet-file.js'
+import { sha256OfFile } from '../../../src/engine/parquet/sha256-of-file.js'
 import { findUnregistered } from '../../../src/engine/recovery/unregistered-files.js'
 import { openTestEngine } from '../open-test-engine.js'
 

@@ -78,8 +78,8 @@ test.each([{}, BY_SQL])('the spread of integers wraps at 64 bits, as in InfluxDB
 test.each([
   ['9007199254740993i', '1.5'],
   ['1.5', '9007199254740993i'],
-])('flushes and merges by DuckDB keep %s and %s of one field in two shard groups', async (first, second) => {
-  db = await openTestEngine({ fewValuesMax: 0 })
+])('flushes and merges keep %s and %s of one field in two shard groups', async (first, second) => {
+  db = await openTestEngine()
   for (const time of [1, 2, 3]) {
     await db.write(`m v=${first} ${time}\nm v=${second} ${WEEK_NS + time}`)
     await db.engine.flush()
@@ -105,5 +105,5 @@ test('of a file that has a value in two types, a read takes the requested one', 
       ],
     ],
   ])
-  expect(compileField(stored, { name: 'v', type: 'float' }, false)).toBe('coalesce(f, CAST(i AS DOUBLE))')
+  expect(compileField(stored, { name: 'v', type: 'float' })).toBe('coalesce(f, CAST(i AS DOUBLE))')
 })

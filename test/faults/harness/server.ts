@@ -14,7 +14,12 @@ const SERVE = fileURLToPath(new URL('serve.cjs', import.meta.url))
 const START_MS_MAX = 120_000
 
 /** A flush every few dozen writes, and a file at rest after half a second. */
-export const SMALL_LIMITS = { flushBytesMax: 64 * 1024, flushAgeMsMax: 60_000, duckdbThreads: 2 }
+export const SMALL_LIMITS = {
+  flushBytesMax: 64 * 1024,
+  threadBytesMin: 64 * 1024,
+  flushAgeMsMax: 60_000,
+  duckdbThreads: 2,
+}
 const CLOCK_SPEED = 60
 
 export interface ServeOptions {

@@ -26,7 +26,7 @@ const READ_LIMITS = [
   { ...BY_SQL, fewRows: Number.POSITIVE_INFINITY, sqlPartBytesMin: 4096 },
   {},
 ]
-const WRITERS: Partial<EngineOptions>[] = [{}, { fewValuesMax: 50 }, { compression: { codec: 'snappy', level: 0 } }]
+const WRITERS: Partial<EngineOptions>[] = [{}, { threadBytesMin: 0 }, { compression: { codec: 'snappy', level: 0 } }]
 const CACHE_BYTES = [2 ** 24, 200_000]
 
 /** From a few rows of each series to some thousand. */

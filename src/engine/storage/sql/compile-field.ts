@@ -11,16 +11,11 @@ export interface RelationField {
 }
 
 /**
- * `isExact`: values of other types are null. Otherwise numbers are converted. A merge of a file with several types of a field fills each
- * of these columns, so the column of the requested type comes first: only that one has all digits.
+ * Numbers of other types are converted. Earlier versions filled each of a field's columns when they merged a file with several types. So
+ * the column of the requested type comes first: only that one has all digits.
  */
-export function compileField(
-  stored: ReadonlyMap<string, readonly TypedSql[]>,
-  field: RelationField,
-  isExact: boolean,
-): string {
+export function compileField(stored: ReadonlyMap<string, readonly TypedSql[]>, field: RelationField): string {
   const expressions = (stored.get(field.name) ?? [])
-    .filter(({ type }) => !isExact || type === field.type)
     .toSorted((a, b) => Number(b.type === field.type) - Number(a.type === field.type))
     .map(({ sql, type }) => castExpression(sql, type, field.type))
     .filter((sql) => sql !== null)

@@ -1,6 +1,6 @@
 /**
- * Compiles sources to SQL for one relation `(_series, time, f0, f1, …)` with each point once. Flushes, merges, scans
- * and aggregates build on it. If a source has a field with another type, numbers are converted and other values are
+ * Compiles sources to SQL for one relation `(_series, time, f0, f1, …)` with each point once. Scans, aggregates
+ * and digests build on it. If a source has a field with another type, numbers are converted and other values are
  * null. Points that may be duplicates (`dirtySpans`) are reduced to the last value of each field, by source and
  * arrival, or by stamp. Before that, rows that a delete has hidden are left out of their source.
  *
@@ -9,7 +9,7 @@
  */
 
 import { groupBy } from '../../domain/collections/group-by.js'
-import { isStampField, STAMP_FIELD } from '../../domain/stamp-field.js'
+import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../../domain/time-range.js'
 import { readParquetSql } from '../../duckdb/literal-path.js'
 import { quoteIdentifier, timeLiteral } from '../../duckdb/quote-sql.js'
@@ -24,7 +24,6 @@ import {
 } from '../source-set.js'
 import { columnsByName, compileField, type RelationField } from './compile-field.js'
 import { compileHidden, FILE_INDEX } from './compile-hidden.js'
-import { compileNewestValues } from './newest-values.js'
 
 /**
  * A few late points can make days dirty, and reducing takes hundreds of bytes a row. So from this share of the rows on, only the points
@@ -59,10 +58,7 @@ export interface RelationTags {
 
 const NO_TAGS: RelationTags = { keys: [], dictionary: '' }
 
-/**
- * `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources. With the stamp among the `fields`, a point keeps a
- * row for each stamp, see newest-values.ts, and values are not converted.
- */
+/** `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources. */
 export function compileRelation(
   set: SourceSet,
   fields: readonly RelationField[],
@@ -108,7 +104,6 @@ function unite(selects: readonly string[]): string {
 
 /** `rows` have a `rank`. */
 function compileNewest(rows: string, fields: readonly RelationField[], { keys }: RelationTags): string {
-  if (fields.some(isStampField)) return compileNewestValues(rows, fields)
   const newest = fields.map((_, i) => `, arg_max(f${i}, rank) AS f${i}`).join('')
   const tags = keys.map((_, i) => `, any_value(t${i}) AS t${i}`).join('')
   return `SELECT _series, "time"${newest}${tags} FROM (${rows}) GROUP BY _series, "time"`
@@ -116,7 +111,6 @@ function compileNewest(rows: string, fields: readonly RelationField[], { keys }:
 
 /** Files share a branch when they store the fields, the tags and the stamp alike. Those with hidden rows stay among themselves. */
 function makeBranches(placed: readonly PlacedSource[], fields: readonly RelationField[], tags: RelationTags): Branch[] {
-  const isExact = fields.some(isStampField)
   const groups = groupBy(placed, ({ source, index }) => {
     if (source.kind === 'memtable' || source.file.columns.some(({ column }) => column.toLowerCase() === FILE_INDEX)) {
       return `${index}`
@@ -128,7 +122,7 @@ function makeBranches(placed: readonly PlacedSource[], fields: readonly Relation
   return Array.from(groups.values(), (members) => {
     const [{ source }] = members
     const stored = columnsByName(source)
-    const columns = fields.map((field, i) => `, ${compileField(stored, field, isExact)} AS f${i}`).join('')
+    const columns = fields.map((field, i) => `, ${compileField(stored, field)} AS f${i}`).join('')
     // As a subquery, the dictionary has no `rowid` of its own.
     const join =
       source.kind === 'memtable' && tags.keys.length > 0 ? ` JOIN (FROM ${tags.dictionary}) USING (_series)` : ''

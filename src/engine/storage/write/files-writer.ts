@@ -1,32 +1,25 @@
-/**
- * Writes the files of flushes and merges. Each file gets a number that no file had before. A separate DuckDB does the
- * large merges.
- */
+/** Writes the files of flushes and merges. Each file gets a number that no file had before. */
 
-import { rm } from 'node:fs/promises'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { TableName } from '../../domain/table-name.js'
-import { type Duckdb, isOutOfMemory } from '../../duckdb/duckdb.js'
 import type { FileOrigin } from '../../parquet/column-metadata.js'
 import type { Compression } from '../../parquet/compression.js'
 import { filePath } from '../../parquet/file-path.js'
 import { NewFiles } from '../../parquet/new-files.js'
 import type { FileEntry } from '../../registry/file-entry.js'
+import type { WriteKind } from './lease-thread.js'
 
 export interface FilesWriterOptions {
   readonly pathOf: (file: Pick<FileEntry, 'path'>) => string
-  /** Writes files, with its own memory. */
-  readonly writer: Duckdb
-  readonly spare: Duckdb
   readonly firstFileId: number
-  /** DuckDB does the merges with more values. */
-  readonly fewValuesMax: number
+  /** A thread encodes a flush or merge whose rows take so many bytes. */
+  readonly threadBytesMin: number
+  /** Memory for the decoded columns of one merge. */
+  readonly mergeBytesMax: number
   readonly compression: Compression
-  /** Returns a name for a table inside DuckDB. */
-  readonly nextTableName: () => string
   readonly pause: () => Promise<void>
   readonly monotonicMs: () => number
-  /** Whether another memtable waits for its flush. */
+  /** Whether the next memtable is likely to wait for this flush. */
   readonly isFlushBehind: () => boolean
 }
 
@@ -39,16 +32,20 @@ export interface NewFile {
 }
 
 export interface WriteContext
-  extends Pick<FilesWriterOptions, 'nextTableName' | 'pause' | 'fewValuesMax' | 'compression'> {
+  extends Pick<FilesWriterOptions, 'pause' | 'threadBytesMin' | 'mergeBytesMax' | 'compression'> {
+  readonly kind: WriteKind
   /** Whether time matters more than the size of the files. */
   readonly isHurried: () => boolean
   readonly newFiles: NewFiles
   /** Where the rows of the new files come from. */
   readonly origin: FileOrigin
   readonly nextFile: (table: TableName, bucketStartNs: bigint) => NewFile
-  /** Calls `work`. If DuckDB has too little memory for it, calls it once more with another DuckDB. */
-  readonly withDuckdb: <T>(work: (duckdb: Duckdb) => Promise<T>) => Promise<T>
+  /** Throws when the work has to end. `pause` does so too. */
+  readonly checkOpen: () => void
 }
+
+/** A stop ends the merges first, and the rest only when its last flush takes too long. */
+export type WriteScope = 'merge' | 'all'
 
 /** `isAwaited`: a flush, a merge or a stop waits for the end. */
 export type Preparation = (isAwaited: () => boolean) => Promise<void>
@@ -59,7 +56,7 @@ const UNHURRIED_MS_MAX = 2000
 export class FilesWriter {
   readonly #options: FilesWriterOptions
   #nextFileId: number
-  #isStopped = false
+  readonly #stopped = new Set<WriteKind | WriteScope>()
   #prepare: Preparation = async () => {}
   #isAwaited = false
   #prepared: Promise<void> = Promise.resolve()
@@ -72,37 +69,43 @@ export class FilesWriter {
   /**
    * When this resolves, the files that `work` makes are complete and on disk. When it rejects, none of them is left.
    */
-  async write<T>(origin: FileOrigin, work: (context: WriteContext) => Promise<T>): Promise<T> {
-    const { pathOf, nextTableName, isFlushBehind, monotonicMs, fewValuesMax, compression } = this.#options
+  async write<T>(
+    origin: FileOrigin,
+    work: (context: WriteContext) => Promise<T>,
+    kind: WriteKind = 'flush',
+  ): Promise<T> {
+    const { pathOf, isFlushBehind, monotonicMs, threadBytesMin, mergeBytesMax, compression } = this.#options
     this.#isAwaited = true
     await (this.#prepared = this.#prepared.catch(() => this.#prepare(() => true)))
+    const checkOpen = (): void => {
+      const isStopped = this.#stopped.has(kind) || this.#stopped.has('all')
+      if (isStopped) throw new HyperbyteError('unavailable', 'the database is closing')
+    }
     const pause = async (): Promise<void> => {
-      this.#checkOpen()
+      checkOpen()
       await this.#options.pause()
     }
     const hurryAtMs = monotonicMs() + UNHURRIED_MS_MAX
-    const isHurried = (): boolean => isFlushBehind() || monotonicMs() > hurryAtMs
+    // A stop cancels a merge, so that always has time.
+    const isHurried = (): boolean => kind === 'flush' && (isFlushBehind() || monotonicMs() > hurryAtMs)
     const newFiles = new NewFiles()
-    const named: string[] = []
     const nextFile = (table: TableName, bucketStartNs: bigint): NewFile => {
       const id = this.#nextFileId++
       const relative = filePath(table, bucketStartNs, id)
-      const absolute = pathOf({ path: relative })
-      named.push(absolute)
-      return { id, path: relative, absolute }
+      return { id, path: relative, absolute: pathOf({ path: relative }) }
     }
     try {
-      const withDuckdb = <R>(use: (duckdb: Duckdb) => Promise<R>): Promise<R> => this.#withDuckdb(use, named)
       const result = await work({
-        nextTableName,
+        kind,
         pause,
+        checkOpen,
         isHurried,
-        fewValuesMax,
+        threadBytesMin,
+        mergeBytesMax,
         compression,
         newFiles,
         origin,
         nextFile,
-        withDuckdb,
       })
       await newFiles.settle()
       return result
@@ -125,29 +128,8 @@ export class FilesWriter {
     await this.#prepared.catch(() => {})
   }
 
-  /** Cancels running writes, and refuses new ones. Repeat it until they have ended, because DuckDB can miss a call. */
-  stop(): void {
-    this.#isStopped = true
-    this.#options.writer.interrupt()
-    this.#options.spare.interrupt()
-  }
-
-  #checkOpen(): void {
-    if (this.#isStopped) throw new HyperbyteError('unavailable', 'the database is closing')
-  }
-
-  /** Rows with long strings can need more memory than the writer has. The spare one has more. `named` grows with each new file. */
-  async #withDuckdb<T>(work: (duckdb: Duckdb) => Promise<T>, named: readonly string[]): Promise<T> {
-    const { writer, spare } = this.#options
-    this.#checkOpen()
-    const earlierCount = named.length
-    try {
-      return await work(writer)
-    } catch (error) {
-      if (!isOutOfMemory(error)) throw error
-      // The second try writes them again. A start would take these for files that the registry has lost.
-      for (const file of named.slice(earlierCount)) await rm(file, { force: true })
-      return await work(spare)
-    }
+  /** Cancels running writes, and refuses new ones. */
+  stop(scope: WriteScope): void {
+    this.#stopped.add(scope)
   }
 }

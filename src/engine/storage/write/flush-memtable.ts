@@ -6,6 +6,7 @@
 import { groupBy } from '../../domain/collections/group-by.js'
 import { tableKey } from '../../domain/table-name.js'
 import { touchesSpan } from '../../domain/tombstone.js'
+import { finishWith } from '../../domain/work/steps.js'
 import type { Memtable } from '../../memtable/memtable.js'
 import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -15,7 +16,11 @@ import type { TableState } from '../table-state.js'
 import { clipSpan, spansOverlap } from '../time-span.js'
 import type { FileChange } from './file-change.js'
 import type { WriteContext } from './files-writer.js'
-import { writeRows } from './write-rows.js'
+import { listSeries } from './series-list.js'
+import { type Encoder, withEncoder } from './with-encoder.js'
+
+/** A thread gets further tables while those that it has are smaller than this. Each answer waits for a turn of the event loop. */
+const BEGUN_BYTES_MAX = 8 * 2 ** 20
 
 /** The files of a frozen memtable. `tables` are the keys of its tables, `flushedSequence` the last WAL record in them. */
 export interface FlushResult extends FileChange {
@@ -54,17 +59,26 @@ export async function flushMemtable(
   /** By table key: the rows that were hidden when the flush began to write the table. */
   const left = new Map<string, readonly HiddenRows[]>()
   const records = [String(memtable.firstSequence), String(memtable.lastSequence)] as const
-  const added = await filesWriter.write({ records }, async (context) => {
-    const written: FileEntry[] = []
+  const flushTables = async (context: WriteContext, encoder: Encoder): Promise<FileEntry[]> => {
+    const written: FileEntry[][] = []
+    const begun: BegunTable[] = []
+    let begunBytes = 0
     for (const [key, rows] of [...memtable.tables]) {
       const table = tables.get(key)
       if (table === undefined || !memtable.tables.has(key)) continue
       if (rows.span !== null && isLeftOut({ ...rows.span, table: table.name })) continue
       left.set(key, rows.hidden)
-      written.push(...(await flushTable(context, parts, { memtable, table, rows, unregistered })))
+      begun.push(await beginTable(context, encoder, parts, { memtable, table, rows, unregistered }))
+      for (begunBytes += rows.byteCount; begunBytes > BEGUN_BYTES_MAX; begunBytes -= begun.shift()!.byteCount) {
+        written.push(await begun[0].place())
+      }
     }
-    return written
-  })
+    for (const { place } of begun) written.push(await place())
+    return written.flat()
+  }
+  const added = await filesWriter.write({ records }, (context) =>
+    withEncoder(context, memtable.byteCount, (encoder) => flushTables(context, encoder)),
+  )
   // The table was dropped during the flush.
   const alive = added.filter((file) => memtable.tables.has(tableKey(file.table)))
   await files.remove(added.filter((file) => !memtable.tables.has(tableKey(file.table))))
@@ -86,31 +100,49 @@ interface FlushedTable {
   readonly unregistered: readonly FileEntry[]
 }
 
-async function flushTable(
-  context: WriteContext,
+interface BegunTable {
+  readonly byteCount: number
+  /** Waits for the encoder, and begins to write the files. */
+  readonly place: () => Promise<FileEntry[]>
+}
+
+async function beginTable(
+  { origin, pause, nextFile, newFiles }: WriteContext,
+  encoder: Encoder,
   { options }: StorageParts,
   { memtable, table: { name: table, key, files }, rows, unregistered }: FlushedTable,
-): Promise<FileEntry[]> {
+): Promise<BegunTable> {
   const olderFiles = [...files, ...unregistered.filter((file) => tableKey(file.table) === key)]
-  const seriesTable = options.seriesTableOf(table.database)
-  const shardGroups = options.shardGroupsOf(table.database, table.retentionPolicy)
-  const placed = await writeRows(context, { table, rows, hidden: rows.hidden, seriesTable, shardGroups })
-  return placed.map(({ bucketStartNs, place: { id, path }, columns, written }) => {
-    const late = rows.late && clipSpan(rows.late, { startNs: written.minNs, endNs: written.maxNs + 1n })
-    return {
-      id,
-      table,
-      path,
-      bucketStartNs,
-      level: 0,
-      minSequence: memtable.firstSequence,
-      maxSequence: memtable.lastSequence,
-      origin: 0,
-      late: late !== null && olderFiles.some((older) => spansOverlap(older, late)) ? late : null,
-      columns,
-      ...written,
+  const { chunks, slots, hidden, span, byteCount } = rows
+  const shardGroups = options
+    .shardGroupsOf(table.database, table.retentionPolicy)
+    .filter((group) => span !== null && clipSpan(span, group) !== null)
+  const series = await finishWith(listSeries(rows.series(), options.seriesTableOf(table.database)), pause)
+  const notes = { table, origin }
+  const encoded = await encoder.beginRows({ notes, chunks, shapes: slots.shapes, series, hidden, shardGroups })
+  const place = async (): Promise<FileEntry[]> => {
+    const entries: FileEntry[] = []
+    for (const { bucketStartNs, pieces, written } of await encoded.files) {
+      await pause()
+      const { id, path, absolute } = nextFile(table, bucketStartNs)
+      await newFiles.placeBytes(absolute, pieces)
+      const late = rows.late && clipSpan(rows.late, { startNs: written.minNs, endNs: written.maxNs + 1n })
+      entries.push({
+        id,
+        table,
+        path,
+        bucketStartNs,
+        level: 0,
+        minSequence: memtable.firstSequence,
+        maxSequence: memtable.lastSequence,
+        origin: 0,
+        late: late !== null && olderFiles.some((older) => spansOverlap(older, late)) ? late : null,
+        ...written,
+      })
     }
-  })
+    return entries
+  }
+  return { byteCount, place }
 }
 
 function finishFlush(

@@ -1,31 +1,34 @@
 /** Encodes rows as one Parquet file, only to learn its size. */
 
 import type { MeasurementBatch } from '../../domain/points/point-batch.js'
+import type { TableName } from '../../domain/table-name.js'
 import { ALL_TIME } from '../../domain/time-range.js'
+import { finishWith } from '../../domain/work/steps.js'
 import { MemtableTable } from '../../memtable/memtable-table.js'
 import { NewestTimes } from '../../memtable/newest-times.js'
-import { type RowsContext, type TableRows, writeRows } from './write-rows.js'
+import { openCodecs } from '../../parquet/open-codecs.js'
+import { encodeRows } from './encode-rows.js'
+import type { WriteContext } from './files-writer.js'
+import { type ListedTable, listSeries } from './series-list.js'
 
 export async function measureRows(
-  names: Pick<TableRows, 'table' | 'seriesTable'>,
+  { table, seriesTable }: { readonly table: TableName; readonly seriesTable: ListedTable },
   parts: readonly MeasurementBatch[],
-  options: Pick<RowsContext, 'compression' | 'pause'>,
+  { compression, pause }: Pick<WriteContext, 'compression' | 'pause'>,
 ): Promise<{ readonly dataBytes: number; readonly footerBytes: number }> {
-  const size = { dataBytes: 0, footerBytes: 0 }
-  if (parts.length === 0) return size
+  if (parts.length === 0) return { dataBytes: 0, footerBytes: 0 }
   const rows = new MemtableTable(new NewestTimes(0n), 0)
   for (const part of parts) rows.append(part)
-  const placeBytes = async (_path: string, pieces: readonly Uint8Array[]): Promise<void> => {
-    size.footerBytes = pieces.at(-1)!.length
-    size.dataBytes = pieces.reduce((sum, { length }) => sum + length, 0) - size.footerBytes
+  const source = {
+    notes: { table, origin: { merged: [] } },
+    chunks: rows.chunks,
+    shapes: rows.slots.shapes,
+    series: await finishWith(listSeries(rows.series(), seriesTable), pause),
+    hidden: [],
+    shardGroups: [ALL_TIME],
   }
-  const context: RowsContext = {
-    isHurried: () => false,
-    newFiles: { placeBytes },
-    origin: { merged: [] },
-    nextFile: () => ({ id: 0, path: '', absolute: '' }),
-    ...options,
-  }
-  await writeRows(context, { rows, hidden: [], shardGroups: [ALL_TIME], ...names })
-  return size
+  const options = { codecs: await openCodecs(), compression, isHurried: () => false }
+  const [{ pieces, written }] = await finishWith(encodeRows(source, options), pause)
+  const footerBytes = pieces.at(-1)!.length
+  return { dataBytes: written.byteCount - footerBytes, footerBytes }
 }

@@ -111,10 +111,11 @@ async function mergeShardGroup(
     path: opened.pathOf(file),
     hidden: table.hiddenIn(file.id),
   })
-  const seriesTable = parts.options.seriesTableOf(table.name.database)
-  const inputs = { plan, sourceOf, olderFiles: older, reader: parts.fileReader, seriesTable }
-  const merged = await parts.filesWriter.write({ merged: plan.map(shortHash) }, (context) =>
-    mergeFiles(context, inputs),
+  const inputs = { plan, sourceOf, olderFiles: older, reader: parts.fileReader }
+  const merged = await parts.filesWriter.write(
+    { merged: plan.map(shortHash) },
+    (context) => mergeFiles(context, inputs),
+    'merge',
   )
   if (merged !== null) parts.files.disk.trust([merged])
   return mergeChange(parts, table, plan, merged, tombstones)

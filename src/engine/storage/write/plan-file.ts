@@ -1,19 +1,18 @@
 /**
  * Decides which row of a file gets the values of each sorted row of a memtable. A point has one row, with the newest value of each
- * field. In a cluster it has one for each stamp that still has a value, see newest-values.ts.
+ * field. In a cluster it has one for each stamp that still has a value, see order-by-stamp.ts.
  */
 
 import type { Shape } from '../../domain/points/shape.js'
 import { isStampField } from '../../domain/stamp-field.js'
-import type { TimeSpan } from '../../domain/time-range.js'
+import { type TimeSpan, widenSpan } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
-import type { MemtableTable } from '../../memtable/memtable-table.js'
-import { CHUNK, compareTimes, RANK, type RowKeys, SHAPE, START } from './row-keys.js'
+import { CHUNK, compareTimes, RANK, type RowKeys, SHAPE, type SlottedRows, START } from './row-keys.js'
 
 /** How a row relates to the one before it. */
 export const LINK = { newPoint: 0, newStamp: 1, sameRow: 2 } as const
 
-export interface FilePlan extends TimeSpan {
+export interface FilePlan {
   /** Keys. */
   readonly order: Uint32Array
   /** For each of `order`. */
@@ -28,18 +27,16 @@ const ROWS_PER_STEP = 65_536
 const STAMPED_ROWS_PER_STEP = 2048
 
 /** Overwrites `sorted`. */
-export function* planFile(rows: MemtableTable, { words, times }: RowKeys, sorted: Uint32Array): Steps<FilePlan> {
-  const hasStamps = rows.fields.some(isStampField)
+export function* planFile(rows: SlottedRows, { words, times }: RowKeys, sorted: Uint32Array): Steps<FilePlan> {
+  const hasStamps = rows.slots.fields.some(isStampField)
   const links = new Uint8Array(sorted.length)
-  const ends = { first: sorted[0], last: sorted[0] }
   let rowCount = 0
   for (let from = 0; from < sorted.length; from += ROWS_PER_STEP) {
     if (from > 0) yield null
-    rowCount += linkPoints(words, sorted, from, Math.min(sorted.length, from + ROWS_PER_STEP), links, ends)
+    rowCount += linkPoints(words, sorted, from, Math.min(sorted.length, from + ROWS_PER_STEP), links)
   }
-  const span = { minNs: times[ends.first / 2], maxNs: times[ends.last / 2] }
   let repeats: TimeSpan | null = null
-  if (!hasStamps || rowCount === sorted.length) return { order: sorted, links, rowCount, repeats, ...span }
+  if (!hasStamps || rowCount === sorted.length) return { order: sorted, links, rowCount, repeats }
 
   let count = 0
   for (let from = 0, to = 1; from < sorted.length; from = to++) {
@@ -51,39 +48,25 @@ export function* planFile(rows: MemtableTable, { words, times }: RowKeys, sorted
       links[count] = left[i].stamp === left[i - 1].stamp ? LINK.sameRow : LINK.newStamp
       if (links[count] === LINK.newStamp) {
         rowCount++
-        repeats = widen(repeats, times[left[i].key / 2])
+        repeats = widenSpan(repeats, times[left[i].key / 2])
       }
       sorted[count++] = left[i].key
     }
     if (Math.floor(from / STAMPED_ROWS_PER_STEP) < Math.floor(to / STAMPED_ROWS_PER_STEP)) yield null
   }
-  return { order: sorted.subarray(0, count), links, rowCount, repeats, ...span }
+  return { order: sorted.subarray(0, count), links, rowCount, repeats }
 }
 
-/** Links the rows of each point as one row, and returns the number of points. Keeps the keys of the oldest and newest row in `ends`. */
-function linkPoints(
-  words: Int32Array,
-  sorted: Uint32Array,
-  from: number,
-  to: number,
-  links: Uint8Array,
-  ends: { first: number; last: number },
-): number {
+/** Links the rows of each point as one row, and returns the number of points. */
+function linkPoints(words: Int32Array, sorted: Uint32Array, from: number, to: number, links: Uint8Array): number {
   let count = 0
   for (let i = from; i < to; i++) {
     const key = sorted[i]
     const isFirst = i === 0 || words[sorted[i - 1] + RANK] !== words[key + RANK]
     if (!isFirst && compareTimes(words, sorted[i - 1], key) === 0) links[i] = LINK.sameRow
     else count++
-    if (isFirst && compareTimes(words, key, ends.first) < 0) ends.first = key
-    if (compareTimes(words, key, ends.last) > 0) ends.last = key
   }
   return count
-}
-
-function widen(span: TimeSpan | null, timeNs: bigint): TimeSpan {
-  const { minNs, maxNs } = span ?? { minNs: timeNs, maxNs: timeNs }
-  return { minNs: timeNs < minNs ? timeNs : minNs, maxNs: timeNs > maxNs ? timeNs : maxNs }
 }
 
 interface StampedRow {
@@ -93,7 +76,7 @@ interface StampedRow {
 }
 
 /** Sorts the rows of one point by stamp, and leaves out those whose values have all been replaced. */
-function keepWinners(rows: MemtableTable, keys: Int32Array, point: Uint32Array): StampedRow[] {
+function keepWinners(rows: SlottedRows, keys: Int32Array, point: Uint32Array): StampedRow[] {
   const stamped = Array.from(point, (key) => stampedRow(rows, keys, key))
   stamped.sort((a, b) => Number(a.stamp - b.stamp))
   const seen = new Set<number>()
@@ -105,7 +88,7 @@ function keepWinners(rows: MemtableTable, keys: Int32Array, point: Uint32Array):
   return stamped.reverse().filter(isLeft).reverse()
 }
 
-function stampedRow({ chunks, slots }: MemtableTable, keys: Int32Array, key: number): StampedRow {
+function stampedRow({ chunks, slots }: SlottedRows, keys: Int32Array, key: number): StampedRow {
   const { words } = chunks[keys[key + CHUNK]]
   const shape = slots.shapes[keys[key + SHAPE]]
   const slot = shape.fields.findIndex(isStampField)

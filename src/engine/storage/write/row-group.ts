@@ -6,13 +6,21 @@ import { halvesOf } from '../../domain/columns/halves-of.js'
 import { copyWords } from '../../domain/points/point-batch.js'
 import type { Shape } from '../../domain/points/shape.js'
 import { isStampField } from '../../domain/stamp-field.js'
-import type { MemtableTable } from '../../memtable/memtable-table.js'
 import type { ChunkValues } from '../../parquet/encode/encode-chunk.js'
+import { ROW_GROUP_TEXT_BYTES } from '../../parquet/encode/row-group-size.js'
 import { type FilePlan, LINK } from './plan-file.js'
-import { CHUNK, END, RANK, type RowKeys, SHAPE, START, TIME_HIGH, TIME_LOW } from './row-keys.js'
-
-/** Rows with long strings get smaller row groups, so that the block reader can decode each chunk. */
-const TEXT_WORDS_MAX = 2 ** 20
+import {
+  CHUNK,
+  END,
+  RANK,
+  type RowChunk,
+  type RowKeys,
+  SHAPE,
+  type SlottedRows,
+  START,
+  TIME_HIGH,
+  TIME_LOW,
+} from './row-keys.js'
 
 /** A series, and the row of the group behind its last one. */
 interface SeriesRun {
@@ -29,7 +37,7 @@ export class RowGroup {
   /** Of the file. */
   rowCount = 0
   runs: SeriesRun[] = []
-  readonly #rows: MemtableTable
+  readonly #rows: SlottedRows
   readonly #keys: RowKeys
   #order: Uint32Array = new Uint32Array(0)
   #links: Uint8Array = new Uint8Array(0)
@@ -39,7 +47,7 @@ export class RowGroup {
   #places = new Int32Array(0)
   #shapes: Shape[] = []
 
-  constructor(rows: MemtableTable, keys: RowKeys) {
+  constructor(rows: SlottedRows, keys: RowKeys) {
     this.#rows = rows
     this.#keys = keys
   }
@@ -47,51 +55,23 @@ export class RowGroup {
   /** Takes about `rowCountMax` rows from `start` on, and returns their end. The rows of a point stay together. */
   take({ order, links }: FilePlan, start: number, rowCountMax: number): number {
     const { words } = this.#keys
-    const { shapes } = this.#rows.slots
-    const runs: SeriesRun[] = []
-    let run = { rank: -1, end: 0 }
-    let [rowCount, wordCount, slotCount, end] = [0, 0, 0, start]
-    for (; end < order.length; end++) {
-      const isFull = rowCount >= rowCountMax || wordCount - 2 * slotCount >= TEXT_WORDS_MAX
-      if (isFull && links[end] === LINK.newPoint) break
-      const key = order[end]
-      wordCount += words[key + END] - words[key + START]
-      slotCount += shapes[words[key + SHAPE]].fields.length
-      if (links[end] !== LINK.sameRow) rowCount++
-      if (words[key + RANK] !== run.rank) runs.push((run = { rank: words[key + RANK], end: 0 }))
-      run.end = rowCount
-    }
-    this.rowCount = rowCount
-    this.runs = runs
+    const { chunks, slots } = this.#rows
+    const size = { rowCount: 0, wordCount: 0 }
+    this.runs = []
+    const end = findEnd(words, order, links, slots.shapes, start, rowCountMax, this.runs, size)
+    this.rowCount = size.rowCount
     this.#order = order.subarray(start, end)
     this.#links = links.subarray(start, end)
-    this.#copyRows(wordCount)
-    if (halves.length < 2 * rowCount) {
-      halves = new Int32Array(4 * rowCount)
-      validity = new Uint32Array(validityWordCount(2 * rowCount))
+    if (this.#words.length < size.wordCount) this.#words = new Int32Array(Math.ceil(1.25 * size.wordCount))
+    if (this.#places.length < 2 * (end - start)) this.#places = new Int32Array(3 * (end - start))
+    const numbers = new Map<number, number>()
+    copyRows(chunks, words, this.#order, numbers, this.#places, this.#words)
+    this.#shapes = Array.from(numbers.keys(), (shape) => slots.shapes[shape])
+    if (halves.length < 2 * size.rowCount) {
+      halves = new Int32Array(4 * size.rowCount)
+      validity = new Uint32Array(validityWordCount(2 * size.rowCount))
     }
     return end
-  }
-
-  #copyRows(wordCount: number): void {
-    const order = this.#order
-    if (this.#words.length < wordCount) this.#words = new Int32Array(Math.ceil(1.25 * wordCount))
-    if (this.#places.length < 2 * order.length) this.#places = new Int32Array(3 * order.length)
-    const [keys, target, places] = [this.#keys.words, this.#words, this.#places]
-    const { chunks, slots } = this.#rows
-    const numbers = new Map<number, number>()
-    for (let i = 0, at = 0, shape = -1, number = 0; i < order.length; i++) {
-      const key = order[i]
-      if (keys[key + SHAPE] !== shape) {
-        shape = keys[key + SHAPE]
-        number = numbers.get(shape) ?? numbers.set(shape, numbers.size).size - 1
-      }
-      places[2 * i] = at
-      places[2 * i + 1] = number
-      copyWords(chunks[keys[key + CHUNK]].words, keys[key + START], keys[key + END], target, at)
-      at += keys[key + END] - keys[key + START]
-    }
-    this.#shapes = Array.from(numbers.keys(), (shape) => slots.shapes[shape])
   }
 
   times(): ChunkValues {
@@ -145,6 +125,54 @@ export class RowGroup {
 
   #chunk(valueCount: number): ChunkValues {
     return { rowCount: this.rowCount, valueCount, validity, halves, texts: texts.finish() }
+  }
+}
+
+/** Fills `runs` and `size`. */
+function findEnd(
+  keys: Int32Array,
+  order: Uint32Array,
+  links: Uint8Array,
+  shapes: readonly Shape[],
+  start: number,
+  rowCountMax: number,
+  runs: SeriesRun[],
+  size: { rowCount: number; wordCount: number },
+): number {
+  let run = { rank: -1, end: 0 }
+  let end = start
+  for (let slotCount = 0; end < order.length; end++) {
+    const isFull = 4 * size.wordCount - 8 * slotCount >= ROW_GROUP_TEXT_BYTES || size.rowCount >= rowCountMax
+    if (links[end] === LINK.newPoint && isFull) break
+    const key = order[end]
+    size.wordCount += keys[key + END] - keys[key + START]
+    slotCount += shapes[keys[key + SHAPE]].fields.length
+    if (links[end] !== LINK.sameRow) size.rowCount++
+    if (keys[key + RANK] !== run.rank) runs.push((run = { rank: keys[key + RANK], end: 0 }))
+    run.end = size.rowCount
+  }
+  return end
+}
+
+/** `numbers` gets an index for each shape of the table that these rows have. */
+function copyRows(
+  chunks: readonly RowChunk[],
+  keys: Int32Array,
+  order: Uint32Array,
+  numbers: Map<number, number>,
+  places: Int32Array,
+  target: Int32Array,
+): void {
+  for (let i = 0, at = 0, shape = -1, number = 0; i < order.length; i++) {
+    const key = order[i]
+    if (keys[key + SHAPE] !== shape) {
+      shape = keys[key + SHAPE]
+      number = numbers.get(shape) ?? numbers.set(shape, numbers.size).size - 1
+    }
+    places[2 * i] = at
+    places[2 * i + 1] = number
+    copyWords(chunks[keys[key + CHUNK]].words, keys[key + START], keys[key + END], target, at)
+    at += keys[key + END] - keys[key + START]
   }
 }
 

@@ -3,10 +3,19 @@
  * series lie far apart in the table. This list has all that a flush asks about a row in one place, so only its values miss the cache.
  */
 
+import type { FieldSlots } from '../../domain/points/field-slots.js'
 import type { Steps } from '../../domain/work/steps.js'
-import type { MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
+import type { MemtableChunk } from '../../memtable/memtable-table.js'
 import { PAGE_ENTRY_MASK, PagedInt32 } from '../../memtable/paged-int32.js'
-import type { SeriesTable } from '../../metadata/series/series-table.js'
+import type { SeriesList } from './series-list.js'
+
+/** What a flush reads of a chunk. */
+export type RowChunk = Omit<MemtableChunk, 'capacity' | 'timestamps' | 'previous' | 'shapes'>
+
+export interface SlottedRows {
+  readonly chunks: readonly RowChunk[]
+  readonly slots: FieldSlots
+}
 
 /** The words of a key. A key is named by the index of its first word. `start` and `end` are those of the row's values in its chunk. */
 export const TIME_LOW = 0
@@ -20,8 +29,7 @@ export const END = 7
 export const KEY_WORDS = 8
 
 export interface RowKeys {
-  /** The series, ascending by id. Their indexes are the ranks. */
-  readonly ordinals: Uint32Array
+  /** By rank. */
   readonly ids: BigUint64Array
   /** By rank: the number of rows up to and including this series. */
   readonly ends: Uint32Array
@@ -30,42 +38,25 @@ export interface RowKeys {
   readonly times: BigInt64Array
 }
 
-const SERIES_PER_STEP = 8192
-
-export function* readKeys(rows: MemtableTable, seriesTable: Pick<SeriesTable, 'idOf' | 'findId'>): Steps<RowKeys> {
-  const series = rows.series()
-  const ids = new BigUint64Array(series.length)
-  for (let i = 0; i < ids.length; i++) ids[i] = seriesTable.idOf(series[i])
-  ids.sort()
-  const ordinals = new Uint32Array(ids.length)
+export function* readKeys(chunks: readonly RowChunk[], { ordinals, ids }: SeriesList): Steps<RowKeys> {
   const rankOf = new PagedInt32(0)
-  for (let rank = 0; rank < ids.length; rank++) {
-    ordinals[rank] = seriesTable.findId(ids[rank])
-    rankOf.page(ordinals[rank])[ordinals[rank] & PAGE_ENTRY_MASK] = rank
-    if (rank % SERIES_PER_STEP === SERIES_PER_STEP - 1) yield null
-  }
+  for (let rank = 0; rank < ids.length; rank++) rankOf.page(ordinals[rank])[ordinals[rank] & PAGE_ENTRY_MASK] = rank
   const next = new Uint32Array(ids.length + 1)
-  for (const chunk of rows.chunks) countRows(chunk, rankOf, next)
+  for (const chunk of chunks) countRows(chunk, rankOf, next)
   for (let rank = 1; rank < next.length; rank++) next[rank] += next[rank - 1]
-  const words = new Int32Array(KEY_WORDS * rows.rowCount)
-  for (const [index, chunk] of rows.chunks.entries()) {
+  const words = new Int32Array(KEY_WORDS * next[ids.length])
+  for (const [index, chunk] of chunks.entries()) {
     placeKeys(chunk, index, rankOf, next, words)
     yield null
   }
-  return { ordinals, ids, ends: next, words, times: new BigInt64Array(words.buffer) }
+  return { ids, ends: next, words, times: new BigInt64Array(words.buffer) }
 }
 
-function countRows({ series, rowCount }: MemtableChunk, rankOf: PagedInt32, counts: Uint32Array): void {
+function countRows({ series, rowCount }: RowChunk, rankOf: PagedInt32, counts: Uint32Array): void {
   for (let i = 0; i < rowCount; i++) counts[rankOf.get(series[i]) + 1]++
 }
 
-function placeKeys(
-  chunk: MemtableChunk,
-  index: number,
-  rankOf: PagedInt32,
-  next: Uint32Array,
-  words: Int32Array,
-): void {
+function placeKeys(chunk: RowChunk, index: number, rankOf: PagedInt32, next: Uint32Array, words: Int32Array): void {
   const { firstRow, rowCount, series, timeHalves, shapeOfRow, starts } = chunk
   for (let i = 0; i < rowCount; i++) {
     const rank = rankOf.get(series[i])

@@ -1,0 +1,85 @@
+/**
+ * Reads a whole Parquet file for a merge, one row group after the other. It decodes a column when it is asked for, as the two words for
+ * each row that the encoder takes. The reads block: a merge has a thread of its own, or small files that were just hashed.
+ */
+
+import { closeSync, openSync, readSync } from 'node:fs'
+import type { ColumnType } from '../domain/columns/column.js'
+import { halvesOf } from '../domain/columns/halves-of.js'
+import { decodeChunk } from './decode-chunk.js'
+import { findTexts } from './decode-texts.js'
+import { FileLayout, footerBytesOf, TAIL_BYTES } from './file-layout.js'
+import type { Codecs } from './open-codecs.js'
+
+export interface WordColumn {
+  /** Two words for each row: the bits of its value, or for a string its start and its end in `texts`. */
+  readonly halves: Int32Array
+  readonly validity: Uint32Array | null
+  readonly texts: Uint8Array
+}
+
+/** A row group before decompression. */
+export interface StoredRowGroup {
+  readonly rowCount: number
+  /** The file must have the column. */
+  decode(column: string, type: ColumnType): WordColumn
+}
+
+const NO_TEXTS = new Uint8Array(0)
+
+/** No file stays open between two row groups, because a merge may have thousands. */
+export function* readRowGroups(path: string, byteCount: number, { unpack }: Codecs): Generator<StoredRowGroup> {
+  const endBytes = TAIL_BYTES + footerBytesOf(readRange(path, byteCount - TAIL_BYTES, byteCount))
+  const layout = new FileLayout(readRange(path, byteCount - endBytes, byteCount), false)
+  const columns = Array.from(layout.names, (name) => layout.column(name))
+  for (let group = 0; group < layout.groupStarts.length - 1; group++) {
+    const rowCount = layout.groupStarts[group + 1] - layout.groupStarts[group]
+    const start = columns.reduce((min, { offsets }) => Math.min(min, offsets[group]), byteCount)
+    const end = columns.reduce((max, { offsets, byteCounts }) => Math.max(max, offsets[group] + byteCounts[group]), 0)
+    const bytes = readRange(path, start, end)
+    const decode = (column: string, type: ColumnType): WordColumn => {
+      const { offsets, byteCounts, codecs } = layout.column(column)
+      const chunk = bytes.subarray(offsets[group] - start).subarray(0, byteCounts[group])
+      return decodeWords(chunk, unpack[codecs[group]], type, rowCount)
+    }
+    yield { rowCount, decode }
+  }
+}
+
+function decodeWords(
+  chunk: Uint8Array,
+  unpack: Codecs['unpack'][number],
+  type: ColumnType,
+  rowCount: number,
+): WordColumn {
+  if (type === 'string') {
+    const { bytes, bounds, validity } = findTexts(chunk, unpack, rowCount)
+    return { halves: new Int32Array(bounds.buffer), validity, texts: bytes }
+  }
+  const values = type === 'boolean' ? new Uint8Array(rowCount) : new BigInt64Array(rowCount)
+  const column = { values, validity: null }
+  decodeChunk(chunk, unpack, column)
+  const halves = values instanceof Uint8Array ? widen(values) : halvesOf(values)
+  return { halves, validity: column.validity, texts: NO_TEXTS }
+}
+
+function widen(booleans: Uint8Array): Int32Array {
+  const halves = new Int32Array(2 * booleans.length)
+  for (let row = 0; row < booleans.length; row++) halves[2 * row] = booleans[row]
+  return halves
+}
+
+function readRange(path: string, start: number, end: number): Buffer {
+  const bytes = Buffer.allocUnsafe(end - start)
+  const file = openSync(path, 'r')
+  try {
+    for (let at = 0; at < bytes.length; ) {
+      const count = readSync(file, bytes, at, bytes.length - at, start + at)
+      if (count === 0) throw new Error(`${path} ends too early`)
+      at += count
+    }
+  } finally {
+    closeSync(file)
+  }
+  return bytes
+}

@@ -1,0 +1,101 @@
+/**
+ * Encodes the rows of several files as one Parquet file. The inputs are sorted, so it needs no sort, and has one row group of each in
+ * memory. The new file has each point once, or in a cluster once for each stamp that still has a value.
+ */
+
+import { groupBy } from '../../domain/collections/group-by.js'
+import { isNumeric } from '../../domain/field-type.js'
+import { isStampField } from '../../domain/stamp-field.js'
+import { type TimeSpan, widenSpan } from '../../domain/time-range.js'
+import type { Steps } from '../../domain/work/steps.js'
+import type { FileNotes } from '../../parquet/column-metadata.js'
+import { type ChunkKind, type ChunkPages, encodeChunk } from '../../parquet/encode/encode-chunk.js'
+import { type PackOptions, packerOf } from '../../parquet/encode/pack-pages.js'
+import {
+  type EncodedColumn,
+  ParquetEncoder,
+  type WritePiece,
+  type WrittenFile,
+} from '../../parquet/encode/parquet-encoder.js'
+import { rowGroupRowsOf } from '../../parquet/encode/row-group-size.js'
+import { type CountedPicks, collectPicks, countPicks } from './collect-picks.js'
+import { type InputGroup, keyOfColumn, type MergedFile, MergeInput } from './merge-input.js'
+import { orderByStamp } from './order-by-stamp.js'
+import { type Picks, pickRows } from './pick-rows.js'
+import { LINK } from './plan-file.js'
+
+export interface MergeJob {
+  /** Oldest first. */
+  readonly files: readonly MergedFile[]
+  readonly notes: FileNotes
+  /** About what the values of all files take before compression. */
+  readonly valueBytes: number
+  /** Memory for decoded columns. */
+  readonly decodedBytesMax: number
+}
+
+interface MergedColumn extends EncodedColumn {
+  /** Indexes; see `ColumnRule`. */
+  readonly rivals: readonly number[]
+}
+
+const NO_TEXTS = new Uint8Array(0)
+
+/** Returns null, and writes nothing, when no row remains. */
+export function* encodeMerge(job: MergeJob, options: PackOptions, write: WritePiece): Steps<WrittenFile | null> {
+  const columns = mergeColumns(job.files)
+  const room = { codecs: options.codecs, columns, freeBytes: job.decodedBytesMax }
+  const inputs = job.files.map((file, index) => new MergeInput(index, file, room))
+  const stamp = columns.findIndex(isStampField)
+  const fields = columns.flatMap(({ kind }, index) => (kind === 'field' && index !== stamp ? index : []))
+  let encoder: ParquetEncoder | null = null
+  let repeats: TimeSpan | null = null
+  for (const picked of pickRows(inputs, rowGroupRowsOf(job.files.reduce((sum, file) => sum + file.rowCount, 0)))) {
+    const picks = stamp < 0 ? picked : orderByStamp(picked, stamp, fields)
+    if (picks !== picked) repeats = widenByRepeats(repeats, picks)
+    encoder ??= new ParquetEncoder(packerOf(options, job.valueBytes), write)
+    encoder.addRowGroup(yield* encodePicks(countPicks(picks), columns))
+    yield null
+  }
+  const written = encoder?.finish(columns, job.notes) ?? null
+  return written && repeats ? { repeats, ...written } : written
+}
+
+/** Every tag and field of the inputs. A field has one type in a shard group; of several, the file keeps each. */
+function mergeColumns(files: readonly MergedFile[]): MergedColumn[] {
+  const all = [...new Map(files.flatMap(({ columns }) => columns.map((each) => [keyOfColumn(each), each]))).values()]
+  const tags = all.filter(({ kind }) => kind === 'tag').sort((a, b) => (a.name < b.name ? -1 : 1))
+  const columns = [...tags, ...all.filter(({ kind }) => kind === 'field')]
+  const numbers = columns.flatMap(({ type }, index) => (isNumeric(type) ? index : []))
+  const byName = groupBy(numbers, (index) => columns[index].name)
+  return columns.map(({ kind, name, type }, index) => {
+    const rivals = isNumeric(type) ? byName.get(name)!.filter((other) => other !== index) : []
+    return { kind, name, type, rivals }
+  })
+}
+
+function widenByRepeats(span: TimeSpan | null, { groups, sources, rows, links }: Picks): TimeSpan | null {
+  for (const [pick, link] of links.entries()) {
+    if (link !== LINK.newStamp) continue
+    const { buffer, byteOffset } = groups[sources[pick]].times
+    span = widenSpan(span, new BigInt64Array(buffer, byteOffset)[rows[pick]])
+  }
+  return span
+}
+
+function* encodePicks(picks: CountedPicks, columns: readonly MergedColumn[]): Steps<ChunkPages[]> {
+  const read = (index: number) => picks.groups.map((group) => group.column(index))
+  const encodeKey = (kind: ChunkKind, halvesOf: (group: InputGroup) => Int32Array): ChunkPages => {
+    const keys = picks.groups.map((group) => ({ halves: halvesOf(group), validity: null, texts: NO_TEXTS }))
+    return encodeChunk(kind, collectPicks(picks, keys, { apart: LINK.newStamp, isText: false, rivals: [] }))
+  }
+  const chunks = [encodeKey('time', ({ times }) => times), encodeKey('series', ({ series }) => series)]
+  for (const [index, column] of columns.entries()) {
+    // Each row of a point has the tags, and its own stamp.
+    const apart = column.kind === 'tag' || isStampField(column) ? LINK.newStamp : LINK.newPoint
+    const rule = { apart, isText: column.type === 'string', rivals: column.rivals.map(read) }
+    chunks.push(encodeChunk(column.type, collectPicks(picks, read(index), rule)))
+    yield null
+  }
+  return chunks
+}

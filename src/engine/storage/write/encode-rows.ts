@@ -1,0 +1,168 @@
+/** Encodes the visible rows of a memtable table as Parquet files, one for each shard group. Its input can be sent to a thread. */
+
+import { FieldSlots } from '../../domain/points/field-slots.js'
+import type { Shape } from '../../domain/points/shape.js'
+import type { TimeRange } from '../../domain/time-range.js'
+import type { Steps } from '../../domain/work/steps.js'
+import type { HiddenRows } from '../../memtable/memtable-table.js'
+import type { Tag } from '../../metadata/series/series-table.js'
+import type { FileNotes } from '../../parquet/column-metadata.js'
+import { type ChunkPages, encodeChunk } from '../../parquet/encode/encode-chunk.js'
+import { type PackOptions, packerOf } from '../../parquet/encode/pack-pages.js'
+import { type EncodedColumn, ParquetEncoder, type WrittenFile } from '../../parquet/encode/parquet-encoder.js'
+import { rowGroupRowsOf } from '../../parquet/encode/row-group-size.js'
+import { type FilePlan, planFile } from './plan-file.js'
+import { RowGroup } from './row-group.js'
+import { END, RANK, type RowChunk, type RowKeys, readKeys, SHAPE, type SlottedRows, START } from './row-keys.js'
+import { type SeriesList, tagsOfRank } from './series-list.js'
+import { sortRows } from './sort-rows.js'
+
+export interface TableRows {
+  readonly notes: FileNotes
+  readonly chunks: readonly RowChunk[]
+  /** Those that the chunks name by their index. */
+  readonly shapes: readonly Shape[]
+  readonly series: SeriesList
+  /** The rows that are left out. */
+  readonly hidden: readonly HiddenRows[]
+  /** Ascending. Every visible row is in one of them. */
+  readonly shardGroups: readonly TimeRange[]
+}
+
+export interface EncodedFile {
+  readonly bucketStartNs: bigint
+  readonly pieces: readonly Uint8Array[]
+  readonly written: WrittenFile
+}
+
+/** A step encodes about this many values, in a millisecond or two. */
+const STEP_VALUES = 65_536
+/** The cost of a chunk besides its values, counted in values. */
+const CHUNK_VALUES = 200
+const SERIES_PER_STEP = 1024
+
+export function* encodeRows(source: TableRows, options: PackOptions): Steps<EncodedFile[]> {
+  const { notes, chunks, series } = source
+  const rows = { chunks, slots: new FieldSlots() }
+  for (const shape of source.shapes) rows.slots.add(shape)
+  const keys = yield* readKeys(chunks, series)
+  const group = new RowGroup(rows, keys)
+  const files: EncodedFile[] = []
+  for (const { shardGroup, order } of yield* sortRows(keys, source.hidden, source.shardGroups)) {
+    const plan = yield* planFile(rows, keys, order)
+    const { pieces, written } = yield* encodeFile({ notes, rows, series, keys, group, plan }, options)
+    files.push({ bucketStartNs: shardGroup.startNs, pieces, written })
+    yield null
+  }
+  return files
+}
+
+interface FileRows extends Pick<TableRows, 'notes' | 'series'> {
+  readonly rows: SlottedRows
+  readonly keys: RowKeys
+  readonly group: RowGroup
+  readonly plan: FilePlan
+}
+
+interface FileNames {
+  readonly tagKeys: readonly string[]
+  /** Indexes of the table's fields, ascending. */
+  readonly fields: readonly number[]
+  readonly wordCount: number
+}
+
+function* encodeFile(source: FileRows, options: PackOptions): Steps<Omit<EncodedFile, 'bucketStartNs'>> {
+  const { notes, rows, group, plan } = source
+  const names = yield* findNames(source)
+  const pieces: Uint8Array[] = []
+  // Not a `Buffer`: a message would copy the whole pool that a small one shares.
+  const encoder = new ParquetEncoder(packerOf(options, 4 * names.wordCount), (piece) =>
+    pieces.push(new Uint8Array(piece)),
+  )
+  for (let start = 0; start < plan.order.length; ) {
+    start = group.take(plan, start, rowGroupRowsOf(plan.rowCount))
+    encoder.addRowGroup(yield* encodeGroup(source, names))
+    yield null
+  }
+  const columns: EncodedColumn[] = [
+    ...names.tagKeys.map((name) => ({ kind: 'tag', name, type: 'string' }) as const),
+    ...names.fields.map((index) => ({ kind: 'field', ...rows.slots.fields[index] }) as const),
+  ]
+  const written = encoder.finish(columns, notes)
+  return { pieces, written: plan.repeats === null ? written : { repeats: plan.repeats, ...written } }
+}
+
+/** A file has only the tags and fields of its own rows. */
+function* findNames({ rows, series, keys, plan: { order } }: FileRows): Steps<FileNames> {
+  const tagKeys = new Set<string>()
+  const shapes = new Set<number>()
+  const { words } = keys
+  const size = { wordCount: 0 }
+  for (let from = 0, to = 0, workCount = 0; from < order.length; from = to) {
+    addTagKeys(tagsOfRank(series, words[order[from] + RANK]), tagKeys)
+    to = scanSeries(words, order, from, shapes, size)
+    workCount += to - from + STEP_VALUES / SERIES_PER_STEP
+    if (workCount < STEP_VALUES) continue
+    workCount = 0
+    yield null
+  }
+  return { tagKeys: [...tagKeys].sort(), fields: fieldsOf(rows.slots, shapes), wordCount: size.wordCount }
+}
+
+function addTagKeys(tags: readonly Tag[], keys: Set<string>): void {
+  for (let i = 0; i < tags.length; i++) keys.add(tags[i][0])
+}
+
+/** Adds the shapes and the words of the rows of one series, and returns their end. */
+function scanSeries(
+  words: Int32Array,
+  order: Uint32Array,
+  from: number,
+  shapes: Set<number>,
+  size: { wordCount: number },
+): number {
+  const rank = words[order[from] + RANK]
+  let to = from
+  for (let shape = -1; to < order.length && words[order[to] + RANK] === rank; to++) {
+    if (words[order[to] + SHAPE] !== shape) shapes.add((shape = words[order[to] + SHAPE]))
+    size.wordCount += words[order[to] + END] - words[order[to] + START]
+  }
+  return to
+}
+
+function fieldsOf(slots: FieldSlots, shapes: ReadonlySet<number>): number[] {
+  const fields = new Set<number>()
+  for (const shape of shapes) for (const field of slots.shapes[shape].fields) fields.add(slots.indexOf(field))
+  return [...fields].sort((a, b) => a - b)
+}
+
+function* encodeGroup(source: FileRows, names: FileNames): Steps<ChunkPages[]> {
+  const { rows, group } = source
+  const tagValues = new Map(names.tagKeys.map((key) => [key, new Array<Tag[1] | undefined>(group.runs.length)]))
+  for (let from = 0; from < group.runs.length; from += SERIES_PER_STEP) {
+    if (from > 0) yield null
+    readTags(source, from, Math.min(group.runs.length, from + SERIES_PER_STEP), tagValues)
+  }
+  const chunks = [encodeChunk('time', group.times()), encodeChunk('series', group.seriesIds())]
+  const chunksPerStep = Math.ceil(STEP_VALUES / (group.rowCount + CHUNK_VALUES))
+  for (const values of tagValues.values()) {
+    if (chunks.push(encodeChunk('string', group.tag(values))) % chunksPerStep === 0) yield null
+  }
+  for (const index of names.fields) {
+    if (chunks.push(encodeChunk(rows.slots.fields[index].type, group.field(index))) % chunksPerStep === 0) yield null
+  }
+  return chunks
+}
+
+/** Of the group's runs `[from, to)`. */
+function readTags(
+  { series, group }: FileRows,
+  from: number,
+  to: number,
+  values: ReadonlyMap<string, (string | undefined)[]>,
+): void {
+  for (let run = from; run < to; run++) {
+    const tags = tagsOfRank(series, group.runs[run].rank)
+    for (let i = 0; i < tags.length; i++) values.get(tags[i][0])![run] = tags[i][1]
+  }
+}

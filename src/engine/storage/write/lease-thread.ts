@@ -1,0 +1,125 @@
+/** Lends a thread of writer-thread.ts to one flush or merge at a time. A thread ends when it has been idle for a while. */
+
+import { statSync } from 'node:fs'
+import { Worker } from 'node:worker_threads'
+import type { RowChunk } from './row-keys.js'
+import type { WriterAnswer, WriterMessage, WriterTask } from './writer-thread.js'
+
+export type WriteKind = 'flush' | 'merge'
+
+export interface ThreadWatch {
+  readonly kind: WriteKind
+  readonly isHurried: () => boolean
+  /** Throws when the work has to end. */
+  readonly checkOpen: () => void
+}
+
+const PROGRAM = new URL('./writer-thread.js', import.meta.url)
+const PROGRAM_TIME_MS = programTimeMs()
+const WATCH_MS = 20
+const IDLE_MS = 10_000
+/** The thread makes large buffers and few objects. V8 frees young buffers when they take twice this memory. */
+const YOUNG_MIB = 6
+
+/** A flush leaves a thread with more memory than a merge needs, so they share none. */
+const IDLE: Record<WriteKind, WriterThread[]> = { flush: [], merge: [] }
+
+/** False in the TypeScript sources, and when an upgrade has replaced the program under a running server. */
+export function canLeaseThread(): boolean {
+  return PROGRAM_TIME_MS !== undefined && programTimeMs() === PROGRAM_TIME_MS
+}
+
+/** `work` must wait for the results of its tasks, unless it fails. When this rejects, the thread has ended. */
+export async function leaseThread<T>(watch: ThreadWatch, work: (thread: WriterThread) => Promise<T>): Promise<T> {
+  const thread = IDLE[watch.kind].pop() ?? new WriterThread(IDLE[watch.kind])
+  thread.begin(watch)
+  try {
+    const result = await work(thread)
+    thread.rest()
+    return result
+  } catch (error) {
+    await thread.end()
+    throw error
+  }
+}
+
+function programTimeMs(): number | undefined {
+  return statSync(PROGRAM, { throwIfNoEntry: false })?.mtimeMs
+}
+
+export class WriterThread {
+  readonly #hurry = new Int32Array(new SharedArrayBuffer(4))
+  readonly #worker = new Worker(PROGRAM, {
+    workerData: this.#hurry,
+    execArgv: [],
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MIB },
+  })
+  /** Oldest first, which is the order of the answers. */
+  readonly #pending: { resolve(result: unknown): void; reject(error: unknown): void }[] = []
+  readonly #idle: WriterThread[]
+  #timer: NodeJS.Timeout | undefined
+  #failure: unknown = null
+  #hasEnded = false
+
+  /** It rests in `idle`. */
+  constructor(idle: WriterThread[]) {
+    this.#idle = idle
+    this.#worker.on('message', (answer: WriterAnswer) => {
+      const task = this.#pending.shift()
+      if (answer.kind === 'result') task?.resolve(answer.result)
+      else task?.reject(Object.assign(answer.error, answer.facts))
+    })
+    this.#worker.on('error', (error) => (this.#failure ??= error))
+    // A task fails only now, because its caller removes the file that the thread was writing.
+    this.#worker.on('exit', () => {
+      this.#hasEnded = true
+      this.#failure ??= new Error('the writer thread has ended')
+      this.#retire()
+      for (const { reject } of this.#pending.splice(0)) reject(this.#failure)
+    })
+  }
+
+  send(chunk: RowChunk): void {
+    this.#worker.postMessage({ kind: 'chunk', chunk } satisfies WriterMessage)
+  }
+
+  run<T>(task: WriterTask): Promise<T> {
+    if (this.#hasEnded) return Promise.reject(this.#failure)
+    this.#worker.postMessage(task)
+    return new Promise((resolve, reject) => this.#pending.push({ resolve, reject }))
+  }
+
+  begin({ isHurried, checkOpen }: ThreadWatch): void {
+    const look = (): void => {
+      try {
+        Atomics.store(this.#hurry, 0, Number(isHurried()))
+        checkOpen()
+      } catch (error) {
+        this.#failure ??= error
+        void this.end()
+      }
+    }
+    clearTimeout(this.#timer)
+    this.#timer = setInterval(look, WATCH_MS)
+    this.#worker.ref()
+    look()
+  }
+
+  rest(): void {
+    if (this.#failure !== null) return
+    clearInterval(this.#timer)
+    this.#timer = setTimeout(() => void this.end(), IDLE_MS).unref()
+    this.#worker.unref()
+    this.#idle.push(this)
+  }
+
+  async end(): Promise<void> {
+    this.#retire()
+    await this.#worker.terminate()
+  }
+
+  #retire(): void {
+    clearTimeout(this.#timer)
+    if (this.#idle.includes(this)) this.#idle.splice(this.#idle.indexOf(this), 1)
+  }
+}

@@ -1,0 +1,144 @@
+/** One file of a merge: the row that comes next, and the decoded columns of its row group. It skips rows that a delete hides. */
+
+import { type ColumnType, isValid } from '../../domain/columns/column.js'
+import { hiddenRanges, type Tombstone } from '../../domain/tombstone.js'
+import type { EncodedColumn } from '../../parquet/encode/parquet-encoder.js'
+import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import type { Codecs } from '../../parquet/open-codecs.js'
+import { readRowGroups, type StoredRowGroup, type WordColumn } from '../../parquet/row-group-reader.js'
+import type { FileColumn } from '../../registry/file-entry.js'
+import { cutHidden } from '../blocks/visible-runs.js'
+
+export interface MergedFile {
+  readonly path: string
+  readonly byteCount: number
+  readonly rowCount: number
+  readonly columns: readonly FileColumn[]
+  readonly hidden: readonly Tombstone[]
+}
+
+/** What all inputs of a merge share. */
+export interface MergeRoom {
+  readonly codecs: Codecs
+  /** Of the new file. Inputs name a column by its index here. */
+  readonly columns: readonly EncodedColumn[]
+  /** For decoded columns. Beyond it, a column is decoded again for each row group of the new file. */
+  freeBytes: number
+}
+
+/** A tag is stored once for many rows, so its bytes hardly count against the size of a row group. */
+const TAG_BYTES_SHIFT = 4
+
+export class MergeInput {
+  /** Among the inputs, oldest first. */
+  readonly index: number
+  readonly #file: MergedFile
+  readonly #room: MergeRoom
+  readonly #groups: Generator<StoredRowGroup>
+  /** The file's own column for each of the merge. */
+  readonly #columns: readonly (FileColumn | undefined)[]
+  /** Null before the first `advance`, and at the end. */
+  group: InputGroup | null = null
+  row = 0
+
+  constructor(index: number, file: MergedFile, room: MergeRoom) {
+    this.index = index
+    this.#file = file
+    this.#room = room
+    this.#groups = readRowGroups(file.path, file.byteCount, room.codecs)
+    const own = new Map(file.columns.map((column) => [keyOfColumn(column), column]))
+    this.#columns = room.columns.map((column) => own.get(keyOfColumn(column)))
+  }
+
+  /** Goes to the first row of the next row group. */
+  advance(): void {
+    const next = this.#groups.next()
+    this.group = next.done ? null : new InputGroup(next.value, this.#columns, this.#file.hidden, this.#room)
+    this.row = 0
+  }
+}
+
+export class InputGroup {
+  readonly rowCount: number
+  /** Two words for each row. */
+  readonly series: Int32Array
+  readonly times: Int32Array
+  /** 0 for a hidden row. */
+  readonly isVisible: Uint8Array
+  /** What the strings of each row add to a row group. */
+  readonly textBytes: Uint32Array
+  readonly #stored: StoredRowGroup
+  readonly #columns: readonly (FileColumn | undefined)[]
+  readonly #room: MergeRoom
+  readonly #decoded: (WordColumn | undefined)[]
+  #keptBytes = 0
+
+  constructor(
+    stored: StoredRowGroup,
+    columns: readonly (FileColumn | undefined)[],
+    hidden: readonly Tombstone[],
+    room: MergeRoom,
+  ) {
+    this.#stored = stored
+    this.#columns = columns
+    this.#room = room
+    this.#decoded = columns.map(() => undefined)
+    this.rowCount = stored.rowCount
+    this.series = stored.decode(SERIES_COLUMN, 'unsigned').halves
+    this.times = stored.decode(TIME_COLUMN, 'time').halves
+    this.isVisible = findVisible(this.series, this.times, hidden)
+    this.textBytes = new Uint32Array(this.rowCount)
+    for (const [index, column] of columns.entries()) {
+      if (column?.type !== 'string') continue
+      addLengths(this.column(index)!.halves, column.kind === 'tag' ? TAG_BYTES_SHIFT : 0, this.textBytes)
+    }
+  }
+
+  /** Null when the file lacks it. */
+  column(index: number): WordColumn | null {
+    const stored = this.#columns[index]
+    return stored === undefined ? null : (this.#decoded[index] ?? this.#decode(index, stored.column, stored.type))
+  }
+
+  /** Call it when the new file has all its rows. */
+  release(): void {
+    this.#room.freeBytes += this.#keptBytes
+  }
+
+  #decode(index: number, name: string, type: ColumnType): WordColumn {
+    const column = this.#stored.decode(name, type)
+    const byteCount = column.halves.byteLength + column.texts.length
+    if (byteCount > this.#room.freeBytes) return column
+    this.#room.freeBytes -= byteCount
+    this.#keptBytes += byteCount
+    return (this.#decoded[index] = column)
+  }
+}
+
+export function keyOfColumn({ kind, type, name }: EncodedColumn): string {
+  return `${kind} ${type} ${name}`
+}
+
+export function hasValue(column: WordColumn | null, row: number): boolean {
+  return column !== null && isValid(column.validity, row)
+}
+
+function findVisible(series: Int32Array, times: Int32Array, hidden: readonly Tombstone[]): Uint8Array {
+  const rowCount = series.length / 2
+  const isVisible = new Uint8Array(rowCount)
+  if (hidden.length === 0) return isVisible.fill(1)
+  const ids = new BigUint64Array(series.buffer, series.byteOffset, rowCount)
+  const timestamps = new BigInt64Array(times.buffer, times.byteOffset, rowCount)
+  const timeOf = (row: number): bigint => timestamps[row]
+  for (let from = 0, to = 0; from < rowCount; from = to) {
+    while (to < rowCount && series[2 * to] === series[2 * from] && series[2 * to + 1] === series[2 * from + 1]) to++
+    for (const run of cutHidden({ from, to }, timeOf, hiddenRanges(hidden, ids[from]))) {
+      isVisible.fill(1, run.from, run.to)
+    }
+  }
+  return isVisible
+}
+
+function addLengths(bounds: Int32Array, shift: number, sums: Uint32Array): void {
+  for (let row = 0; row < sums.length; row++) sums[row] += (bounds[2 * row + 1] - bounds[2 * row]) >>> shift
+}

@@ -1,0 +1,109 @@
+/**
+ * The program of a thread that encodes large flushes and merges. It answers its tasks in order. It decides nothing about files: the
+ * rows of a flush go back as bytes, and a merge is written under a temporary name that the event loop has chosen.
+ */
+
+import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
+import { setPriority } from 'node:os'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
+import type { Steps } from '../../domain/work/steps.js'
+import type { Compression } from '../../parquet/compression.js'
+import type { PackOptions } from '../../parquet/encode/pack-pages.js'
+import type { WrittenFile } from '../../parquet/encode/parquet-encoder.js'
+import { openCodecs } from '../../parquet/open-codecs.js'
+import { encodeMerge, type MergeJob } from './encode-merge.js'
+import { type EncodedFile, encodeRows, type TableRows } from './encode-rows.js'
+import type { RowChunk } from './row-keys.js'
+
+export type WriterTask = { readonly compression: Compression } & (
+  | { readonly kind: 'rows'; readonly rows: Omit<TableRows, 'chunks'> }
+  | { readonly kind: 'merge'; readonly job: MergeJob; readonly target: string }
+)
+
+/** The chunks of a table come one by one before its task, because the sender copies each message without a pause. */
+export type WriterMessage = WriterTask | { readonly kind: 'chunk'; readonly chunk: RowChunk }
+
+export type WriterAnswer =
+  | { readonly kind: 'result'; readonly result: unknown }
+  /** `facts` has the `code` and `path` of the error, which a message would lose. */
+  | { readonly kind: 'failure'; readonly error: Error; readonly facts: object }
+
+/**
+ * Requests and the WAL's syncs go first; a flush that falls behind slows them down anyway. The thread still gets a quarter of a core
+ * that it has to share.
+ */
+const NICENESS = 5
+/** The thread collects its garbage when its buffers have grown by so much. That takes about 5 ms; V8 would wait for 64 MiB. */
+const GARBAGE_BYTES_MAX = 12 * 2 ** 20
+
+const port = parentPort!
+/** 1 while time matters more than the size of the files. */
+const hurry: Int32Array = workerData
+const chunks: RowChunk[] = []
+setFlagsFromString('--expose-gc')
+const collect = runInNewContext('gc') as () => void
+/** The least memory that buffers have taken since the last collection. */
+let bufferBytesMin = Number.POSITIVE_INFINITY
+/** Buffers that are sent to a closed port are freed at once. */
+const { port1: closedPort } = new MessageChannel()
+closedPort.close()
+
+lowerPriority()
+void openCodecs().then((codecs) =>
+  port.on('message', (message: WriterMessage) => {
+    if (message.kind === 'chunk') return void chunks.push(message.chunk)
+    const options = { codecs, compression: message.compression, isHurried: () => Atomics.load(hurry, 0) === 1 }
+    try {
+      const result =
+        message.kind === 'rows' ? flush(message.rows, options) : merge(message.job, options, message.target)
+      port.postMessage({ kind: 'result', result } satisfies WriterAnswer)
+    } catch (error) {
+      port.postMessage({
+        kind: 'failure',
+        error: error as Error,
+        facts: { ...(error as Error) },
+      } satisfies WriterAnswer)
+    }
+  }),
+)
+
+/** Only Linux has a priority for each thread. */
+function lowerPriority(): void {
+  try {
+    if (process.platform === 'linux') setPriority(NICENESS)
+  } catch {
+    // The process has a lower one already.
+  }
+}
+
+function flush(rows: Omit<TableRows, 'chunks'>, options: PackOptions): EncodedFile[] {
+  const files = finish(encodeRows({ chunks, ...rows }, options))
+  const buffers = chunks.splice(0).map(({ words }) => words.buffer as ArrayBuffer)
+  closedPort.postMessage(null, buffers)
+  return files
+}
+
+function merge(job: MergeJob, options: PackOptions, target: string): WrittenFile | null {
+  const file = openSync(target, 'w')
+  try {
+    const written = finish(encodeMerge(job, options, (piece) => writeFileSync(file, piece)))
+    fsyncSync(file)
+    return written
+  } finally {
+    closeSync(file)
+  }
+}
+
+function finish<T>(steps: Steps<T>): T {
+  for (;;) {
+    const step = steps.next()
+    if (step.done) return step.value
+    const byteCount = getHeapStatistics().external_memory
+    bufferBytesMin = Math.min(bufferBytesMin, byteCount)
+    if (byteCount < bufferBytesMin + GARBAGE_BYTES_MAX) continue
+    collect()
+    bufferBytesMin = byteCount
+  }
+}
