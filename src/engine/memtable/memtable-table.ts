@@ -70,6 +70,8 @@ export class MemtableTable {
 
   #wordCount = 0
   readonly #newestRow = new PagedInt32(-1)
+  /** By series: the row behind which its last overtaken row was linked. A request that was overtaken has more rows for that place. */
+  readonly #fingers = new PagedInt32(-1)
   readonly #newest: NewestTimes
   readonly #generation: number
 
@@ -153,7 +155,7 @@ export class MemtableTable {
   /** Links rows `[at, at + count)` of the chunk into their series, and finds late rows. */
   #linkRows(chunk: MemtableChunk, at: number, count: number): void {
     const { series, previous, timestamps, timeHalves, firstRow } = chunk
-    const bytesBefore = this.#newestRow.byteCount
+    const bytesBefore = this.#newestRow.byteCount + this.#fingers.byteCount
     for (let i = at; i < at + count; i++) {
       const ordinal = series[i]
       const page = this.#newestRow.page(ordinal)
@@ -168,7 +170,7 @@ export class MemtableTable {
       }
       if (this.#newest.observe(ordinal, low, high, this.#generation)) this.late = widenSpan(this.late, timestamps[i])
     }
-    this.byteCount += this.#newestRow.byteCount - bytesBefore
+    this.byteCount += this.#newestRow.byteCount + this.#fingers.byteCount - bytesBefore
   }
 
   #widenSpan(chunk: MemtableChunk, at: number, count: number): void {
@@ -186,10 +188,15 @@ export class MemtableTable {
   #insertByTime(page: Int32Array, pageAt: number, chunk: MemtableChunk, i: number): void {
     const low = chunk.timeHalves[2 * i]
     const high = chunk.timeHalves[2 * i + 1]
+    const fingers = this.#fingers.page(chunk.series[i])
+    const isNear = fingers[pageAt] >= 0 && this.#compareTime(fingers[pageAt], low, high) > 0
     let newer = -1
-    let row = page[pageAt]
+    let row = isNear ? fingers[pageAt] : page[pageAt]
     let order = 1
-    for (let step = 0; row >= 0 && (order = this.#compareTime(row, low, high)) > 0; step++) {
+    for (let step = 0; row >= 0; step++) {
+      const holder = this.chunkOf(row)
+      order = compareTime(holder, row, low, high)
+      if (order <= 0) break
       if (step === ORDERING_STEPS_MAX) {
         this.isOrdered = false
         this.duplicates = ANY_TIME
@@ -198,11 +205,11 @@ export class MemtableTable {
         break
       }
       newer = row
-      const holder = this.chunkOf(row)
       row = holder.previous[row - holder.firstRow]
     }
     if (row >= 0 && order === 0) this.duplicates = widenSpan(this.duplicates, chunk.timestamps[i])
     chunk.previous[i] = row
+    fingers[pageAt] = newer
     if (newer < 0) {
       page[pageAt] = chunk.firstRow + i
     } else {
@@ -211,13 +218,15 @@ export class MemtableTable {
     }
   }
 
-  /** Compares the row's time with a time in halves. The result is below 0 when the row is older, above 0 when it is newer. */
   #compareTime(row: number, low: number, high: number): number {
-    const chunk = this.chunkOf(row)
-    const at = 2 * (row - chunk.firstRow)
-    const rowHigh = chunk.timeHalves[at + 1]
-    return rowHigh !== high ? rowHigh - high : (chunk.timeHalves[at] >>> 0) - (low >>> 0)
+    return compareTime(this.chunkOf(row), row, low, high)
   }
+}
+
+/** Compares the row's time with a time in halves. The result is below 0 when the row is older, above 0 when it is newer. */
+function compareTime({ firstRow, timeHalves }: MemtableChunk, row: number, low: number, high: number): number {
+  const at = 2 * (row - firstRow)
+  return timeHalves[at + 1] !== high ? timeHalves[at + 1] - high : (timeHalves[at] >>> 0) - (low >>> 0)
 }
 
 function compareHalves(halves: Int32Array, a: number, b: number): number {

@@ -179,7 +179,7 @@ export class LocalReplica implements Replica {
 
   /**
    * `pick` returns what to take of a record, or null. Returns null when the record behind `after` is no longer there, or must no
-   * longer be given out.
+   * longer be given out. The WAL has checked the records that it reads from disk, and the receiver checks all.
    */
   async #read(
     after: bigint,
@@ -195,10 +195,7 @@ export class LocalReplica implements Replica {
     try {
       for await (const group of recent ?? snapshot!.records(after)) {
         for (const record of splitRecords(group)) {
-          const sequence = checkRecord(record)
-          if (sequence === null) {
-            throw new HyperbyteError('corrupt', `the record after ${through} of the WAL is damaged`)
-          }
+          const { sequence } = readRecordHead(record)
           if (sequence <= after) continue
           // Records were cut or lost. The reader gets those before the gap first.
           if (sequence !== through + 1n) return through === after ? null : { records: Buffer.concat(picked), through }
