@@ -161,6 +161,11 @@ export class MemorySeriesTable implements SeriesTable {
     return this.#keys.idOf(ordinal)
   }
 
+  /** See `KeyList.idHalves`. Valid until the next pause. */
+  idHalves(): Uint32Array {
+    return this.#keys.idHalves()
+  }
+
   /**
    * Remembers that `body[start, end)` is a spelling of the series' key. The parser has computed `hash` from these bytes;
    * it must depend on nothing else. Call it without a pause after `internKey`.
