@@ -4,7 +4,7 @@
  */
 
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
-import { setPriority } from 'node:os'
+import { constants, getPriority, setPriority } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
@@ -34,7 +34,7 @@ export type WriterAnswer =
  * Requests and the WAL's syncs go first; a flush that falls behind slows them down anyway. The thread still gets a quarter of a core
  * that it has to share.
  */
-const NICENESS = 5
+const ADDED_NICENESS = 5
 /** The thread collects its garbage when its buffers have grown by so much. That takes about 5 ms; V8 would wait for 64 MiB. */
 const GARBAGE_BYTES_MAX = 12 * 2 ** 20
 
@@ -72,9 +72,10 @@ void openCodecs().then((codecs) =>
 /** Only Linux has a priority for each thread. */
 function lowerPriority(): void {
   try {
-    if (process.platform === 'linux') setPriority(NICENESS)
+    if (process.platform === 'linux')
+      setPriority(Math.min(getPriority() + ADDED_NICENESS, constants.priority.PRIORITY_LOW))
   } catch {
-    // The process has a lower one already.
+    // A sandbox may forbid it.
   }
 }
 
