@@ -8,8 +8,8 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const SOURCES = path.join(ROOT, 'src/engine/kernel/assembly')
 const KERNEL = path.join(ROOT, 'build/kernel.wasm')
 export const STAMP = `${KERNEL}.sha256`
-// 64 MiB, of which the system provides only what is used. When the memory grows, V8 throws away all code that uses typed arrays.
-const FLAGS = ['-O3', '--noAssert', '--runtime', 'stub', '--initialMemory', '1024']
+// 8 MiB, of which the system provides only what is used. When the memory grows, V8 throws away all code that uses typed arrays.
+const FLAGS = ['-O3', '--noAssert', '--runtime', 'stub', '--initialMemory', '128']
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await buildKernel()
 

@@ -368,11 +368,11 @@ export const OPTIONS = {
   }),
   'data.cache-snapshot-memory-size': option<number>({
     parser: size({ min: MIB, max: TIB }),
-    // 64 MiB hold about 600 k rows of ten fields. Their flush needs 36 bytes more for each row.
+    // 64 MiB hold about 600 k rows of ten fields. Their flush needs a copy of them, and 36 bytes more for each row.
     default: memoryShare(1 / 24, 16 * MIB, 64 * MIB),
     defaultText: 'a 24th of memory.limit, at most 64m',
     scope: 'start',
-    text: 'The server flushes rows to Parquet files when they take more memory than this. At most half of cache-max-memory-size.',
+    text: 'The server flushes rows to Parquet files when they take more memory than this. A flush needs up to as much again. At most half of cache-max-memory-size.',
   }),
   'data.scrub-interval': option<number>({
     parser: duration({ min: 0, max: 366 * DAY_MS }),

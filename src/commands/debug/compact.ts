@@ -26,7 +26,7 @@ import type {
 } from '../../client/documents/debug-documents.js'
 
 const REASON = {
-  level: 'enough files of one level',
+  level: 'several files of one level',
   rest: 'several files that fit into one',
   hidden: 'deleted rows are still in it',
 } as const satisfies Record<DebugMerge['reason'], string>

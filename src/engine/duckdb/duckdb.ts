@@ -251,11 +251,6 @@ export class Duckdb {
     return new EndedEarly('limit-exceeded', `the query ended before its last row, most likely because ${advice}`)
   }
 
-  /** Ends every running statement with an error. */
-  interrupt(): void {
-    for (const connection of this.#busy) connection.interrupt()
-  }
-
   /**
    * Waits for running statements; idempotent. New ones cannot begin meanwhile, because closing a connection with a
    * running statement would crash the process.
@@ -412,7 +407,7 @@ async function appendInParts(
 const OUT_OF_MEMORY = /^Out of Memory Error|Failed to \w+: (could not|failed to) (allocate|pin|offload) /
 
 /** Whether a statement failed because it needed more than `memoryBytesMax`. */
-export function isOutOfMemory(error: unknown): boolean {
+function isOutOfMemory(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   return OUT_OF_MEMORY.test(error.message) || isOutOfMemory(error.cause)
 }
@@ -444,8 +439,8 @@ function memoryAdvice(otherCount: number, memoryBytesMax: number): string {
   const texts =
     memoryBytesMax < LONG_TEXTS_MIB_MIN * 2 ** 20 ? ` (strings of many kilobytes need ${LONG_TEXTS_MIB_MIN}m)` : ''
   const raise = `or raise duckdb.memory-limit${texts}`
-  if (otherCount === 0) return `${lack}: query a shorter time range or fewer series, ${raise}`
-  return `${lack} left next to other queries (see SHOW QUERIES): try again later, query a shorter time range or fewer series, ${raise}`
+  if (otherCount === 0) return `${lack}: query a shorter time range or fewer series or fields, ${raise}`
+  return `${lack} left next to other queries (see SHOW QUERIES): try again later, query a shorter time range or fewer series or fields, ${raise}`
 }
 
 function interrupted(cause?: unknown): HyperbyteError {

@@ -21,7 +21,6 @@ const LINES = 2 ** 12
 const FIELDS = LINES + WINDOW_BYTES + 64
 const ROWS = FIELDS + WINDOW_BYTES + 64
 const TEMPLATES = ROWS + 7 * WINDOW_BYTES + 128
-const TEMPLATES_END = 2 ** 23
 
 // The words of a row's head, and of a template and a name; see line-templates.ts.
 const HEAD = { rowEnd: 0, template: 1, number: 2, keyEnd: 3, keyHash: 4, nextLine: 5, time: 6, size: 8 } as const
@@ -36,7 +35,7 @@ const view = new DataView(kernel.memory.buffer)
 /** By the number of the template. Null: its lines need the exact parser. */
 let shapes: (Shape | null | undefined)[] = []
 kernel.computePowers()
-kernel.clearTemplates(TEMPLATES, TEMPLATES_END)
+kernel.clearTemplates(TEMPLATES, bytes.length)
 
 /** Parses at least one line from `start` on, and none that begins at `stop` or later. Returns the start of the next line. */
 export function parseLines(context: LineContext, start: number, stop: number): number {
@@ -52,7 +51,7 @@ export function parseLines(context: LineContext, start: number, stop: number): n
   let pos = start
   while (pos < end) {
     if (kernel.areTemplatesFull()) {
-      kernel.clearTemplates(TEMPLATES, TEMPLATES_END)
+      kernel.clearTemplates(TEMPLATES, bytes.length)
       shapes = []
     }
     const { unitNs, unitsMax } = context.unit

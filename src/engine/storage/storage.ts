@@ -29,8 +29,9 @@ import { TableState } from './table-state.js'
 import { type Adoption, adoptFiles } from './write/adopt-files.js'
 import { type BucketCopy, copyBucket } from './write/copy-bucket.js'
 import type { FileChange, FileRemoval } from './write/file-change.js'
-import { FilesWriter, type Preparation, type WriteScope } from './write/files-writer.js'
+import { FilesWriter, type Preparation } from './write/files-writer.js'
 import { type FlushResult, flushMemtable, type RowsOfTable } from './write/flush-memtable.js'
+import type { WriteKind } from './write/lease-thread.js'
 import {
   type IsShardGroupAtRest,
   limitsOf,
@@ -193,8 +194,8 @@ export class Storage {
   }
 
   /** See `FilesWriter.stop`. */
-  stopWriting(scope: WriteScope): void {
-    this.#parts.filesWriter.stop(scope)
+  stopWriting(kind: WriteKind): void {
+    this.#parts.filesWriter.stop(kind)
   }
 
   /** See `mergeNext`. */

@@ -125,7 +125,7 @@ export class Flusher {
       options.log.info('stopped before all rows were flushed; the next start reads them from the WAL', {
         rows: storage.memoryRowCount,
       })
-      storage.stopWriting('all')
+      storage.stopWriting('flush')
     }
     const timer = setTimeout(giveUp, STOP_MS_MAX)
     return () => clearTimeout(timer)

@@ -4,7 +4,9 @@
  */
 
 import { type Bucket, bucketKey } from '../domain/bucket.js'
+import { HyperbyteError } from '../domain/errors.js'
 import type { FileState } from '../file-state.js'
+import { REFUSAL_TEXTS, refusalOf } from '../leveldb/disk-refusal.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { IsShardGroupAtRest } from '../storage/write/merge-shard-group.js'
 import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-merge.js'
@@ -102,8 +104,9 @@ export class MergeRunner {
       return done
     } catch (error) {
       // Wait before the next attempt, so that a shard group with a damaged file, for example, does not block all others.
-      if (chosen !== null) this.#retryAtMs.set(bucketKey(chosen), monotonicMs() + RETRY_MS)
-      throw error
+      if (chosen === null) throw error
+      this.#retryAtMs.set(bucketKey(chosen), monotonicMs() + RETRY_MS)
+      throw withNeededSpace(error, chosen)
     } finally {
       // A call that has found no merge must not wake others: two calls that wait for one merge would wake each other forever.
       if (chosen !== null) {
@@ -127,6 +130,13 @@ export class MergeRunner {
       elapsedMs,
     })
   }
+}
+
+function withNeededSpace(error: unknown, { table, files }: PlannedMerge): unknown {
+  const refusal = refusalOf(error)
+  if (error instanceof HyperbyteError || (refusal !== 'full' && refusal !== 'quota')) return error
+  const need = `merging these files of ${table.measurement} needs about ${Math.ceil(totalBytes(files) / 2 ** 20)} MiB of free space`
+  return new HyperbyteError('no-space', `${REFUSAL_TEXTS[refusal]}: ${need}`, { cause: error })
 }
 
 export function totalBytes(files: readonly FileEntry[]): number {

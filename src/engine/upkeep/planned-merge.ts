@@ -10,7 +10,7 @@ export interface PlannedMerge {
   /** Oldest first. */
   readonly files: readonly FileEntry[]
   /**
-   * `level`: there are enough neighbours of one level. `rest`: clients no longer write to the shard group. `hidden`: deletes
+   * `level`: the files are neighbours of one level. `rest`: clients no longer write to the shard group. `hidden`: deletes
    * have hidden rows of the file.
    */
   readonly reason: 'level' | 'rest' | 'hidden'

@@ -44,9 +44,6 @@ export interface WriteContext
   readonly checkOpen: () => void
 }
 
-/** A stop ends the merges first, and the rest only when its last flush takes too long. */
-export type WriteScope = 'merge' | 'all'
-
 /** `isAwaited`: a flush, a merge or a stop waits for the end. */
 export type Preparation = (isAwaited: () => boolean) => Promise<void>
 
@@ -56,7 +53,7 @@ const UNHURRIED_MS_MAX = 2000
 export class FilesWriter {
   readonly #options: FilesWriterOptions
   #nextFileId: number
-  readonly #stopped = new Set<WriteKind | WriteScope>()
+  readonly #stopped = new Set<WriteKind>()
   #prepare: Preparation = async () => {}
   #isAwaited = false
   #prepared: Promise<void> = Promise.resolve()
@@ -78,8 +75,7 @@ export class FilesWriter {
     this.#isAwaited = true
     await (this.#prepared = this.#prepared.catch(() => this.#prepare(() => true)))
     const checkOpen = (): void => {
-      const isStopped = this.#stopped.has(kind) || this.#stopped.has('all')
-      if (isStopped) throw new HyperbyteError('unavailable', 'the database is closing')
+      if (this.#stopped.has(kind)) throw new HyperbyteError('unavailable', 'the database is closing')
     }
     const pause = async (): Promise<void> => {
       checkOpen()
@@ -128,8 +124,8 @@ export class FilesWriter {
     await this.#prepared.catch(() => {})
   }
 
-  /** Cancels running writes, and refuses new ones. */
-  stop(scope: WriteScope): void {
-    this.#stopped.add(scope)
+  /** Cancels the running writes of this kind, and refuses new ones. Copies of files count as flushes. */
+  stop(kind: WriteKind): void {
+    this.#stopped.add(kind)
   }
 }

@@ -80,8 +80,9 @@ function lowerPriority(): void {
 }
 
 function flush(rows: Omit<TableRows, 'chunks'>, options: PackOptions): EncodedFile[] {
-  const files = finish(encodeRows({ chunks, ...rows }, options))
-  const buffers = chunks.splice(0).map(({ words }) => words.buffer as ArrayBuffer)
+  const source = { chunks: chunks.splice(0), ...rows }
+  const files = finish(encodeRows(source, options))
+  const buffers = source.chunks.map(({ words }) => words.buffer as ArrayBuffer)
   closedPort.postMessage(null, buffers)
   return files
 }

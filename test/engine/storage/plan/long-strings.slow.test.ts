@@ -1,13 +1,17 @@
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { parquetMetadata } from 'hyparquet'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { Duckdb } from '../../../../src/engine/duckdb/duckdb.js'
 import { openTestEngine, type TestEngine } from '../../open-test-engine.js'
 
 const ROWS = 8000
 const HOSTS = 400
-/** 48 MB in two blocks. A read holds 32 MiB. */
-const textOf = (row: number): string => String(row).padEnd(6000, 'x')
+/** 55 MB. A read holds 32 MiB. The first string makes a chunk so large that DuckDB reads the whole column. */
+const textOf = (row: number): string => String(row).padEnd(row === 0 ? 7_000_000 : 6000, 'x')
 
 let db: TestEngine
+let blockCount: number
 
 beforeAll(async () => {
   db = await openTestEngine({ flushBytesMax: 2 ** 28, memoryBytesMax: 2 ** 29, duckdbMemoryBytesMax: 2 ** 29 })
@@ -16,8 +20,10 @@ beforeAll(async () => {
     await db.write(rows.map((row) => `m,host=${row % HOSTS} s="${textOf(row)}" ${row}`).join('\n'))
     if (from % 2000 > 0) await db.engine.flush()
   }
-  // A flush writes smaller blocks than a merge.
   await db.engine.requireFiles().compact()
+  const [{ file }] = db.engine.observe.inspection.files()
+  const bytes = await readFile(path.join(db.dataDir, 'data', file.path))
+  blockCount = parquetMetadata(new Uint8Array(bytes).buffer).row_groups.length
 })
 
 afterEach(() => vi.restoreAllMocks())
@@ -28,13 +34,13 @@ test('the ends of many series decode each block of long texts once', async () =>
   expect(await db.ask('SELECT s FROM m ORDER BY time DESC LIMIT 1')).toEqual([
     `m | time=${ROWS - 1} s=${textOf(ROWS - 1)}`,
   ])
-  expect(loads).toHaveBeenCalledTimes(2)
+  expect(loads).toHaveBeenCalledTimes(blockCount)
 })
 
 test('the last value of many series decodes each block of long texts once', async () => {
   const loads = vi.spyOn(Duckdb.prototype, 'collect')
   expect(await db.ask('SELECT last(s) FROM m')).toEqual([`m | time=${ROWS - 1} last=${textOf(ROWS - 1)}`])
-  expect(loads.mock.calls.length).toBeLessThanOrEqual(2)
+  expect(loads.mock.calls.length).toBeLessThanOrEqual(blockCount)
 })
 
 test('all rows of many series do not decode a block of long texts for each series', async () => {
@@ -42,5 +48,5 @@ test('all rows of many series do not decode a block of long texts for each serie
   expect(await db.ask('SELECT s FROM m WHERE s =~ /^77x/ GROUP BY host')).toEqual([
     `m host=77 | time=77 s=${textOf(77)}`,
   ])
-  expect(loads.mock.calls.length).toBeLessThanOrEqual(2)
+  expect(loads.mock.calls.length).toBeLessThanOrEqual(blockCount)
 })

@@ -72,11 +72,15 @@ test('when a thread dies, the flush fails without a trace, and the next one succ
   expect(await db.ask('SELECT v FROM late, later')).toEqual(['late | time=1 v=1', 'later | time=2 v=2'])
 })
 
-test('a merge on a full disk fails with the code of the system, and keeps its inputs', async () => {
+test('a merge on a full disk says how much space it needs, and keeps its inputs', async () => {
   const db = await openWithFiles({ threadBytesMin: 0 })
   const before = await dataFiles(db)
   intercept('merge', (_, send) => send({ target: '/dev/full' }))
-  await expect(db.engine.requireFiles().compact()).rejects.toMatchObject({ code: 'ENOSPC' })
+  await expect(db.engine.requireFiles().compact()).rejects.toMatchObject({
+    code: 'no-space',
+    message: 'the disk is full: merging these files of m needs about 1 MiB of free space',
+    cause: { code: 'ENOSPC' },
+  })
   expect(await dataFiles(db)).toEqual(before)
 })
 
