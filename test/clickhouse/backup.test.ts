@@ -85,6 +85,20 @@ test('an incremental set brings back overwrites, users and policies, also from a
   expect(await copy.ask('SELECT max(v) FROM cpu')).toEqual([expect.stringContaining('max=99')])
 })
 
+test('after a restore, overwrites keep their order, and a delete reaches the parts that earlier deletes have changed', async () => {
+  const { db, database, backUp, restored } = await openSource()
+  await db.write(pointsOf(1, 200))
+  // Each shard gets more mutations than its restored table will have numbered parts.
+  for (let time = 196; time >= 12; time -= 4) await db.ask(`DELETE FROM cpu WHERE time >= ${time}`)
+  for (const url of database.options.urls) await database.ask('SYSTEM STOP MERGES $db.points_local', url)
+  for (let value = 2; value <= 12; value++) await db.write(pointsOf(value, 4))
+  await backUp()
+  const copy = await restored(newDatabase())
+  expect(await copy.ask(ALL)).toEqual(await db.ask(ALL))
+  await copy.ask('DELETE FROM cpu WHERE time > 0')
+  expect(await copy.ask(ALL)).toEqual(['cpu | time=0 host=h0 s=x v=12'])
+})
+
 test('a drop between the backups of points and names makes the backup begin again', async () => {
   let drop: (() => Promise<unknown>) | null = null
   const { db, backUp, restored } = await openSource((sql) => (/^BACKUP TABLE \S+names/.test(sql) ? drop?.() : null))

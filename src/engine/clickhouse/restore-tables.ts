@@ -13,6 +13,7 @@ import {
   type TaskProgress,
 } from './backup-tasks.js'
 import type { ClickHouseAccess } from './clickhouse-options.js'
+import { activePartsOf } from './delete-values.js'
 import { syncReplica } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'
 import { Servers } from './servers.js'
@@ -54,6 +55,7 @@ export async function restoreTables(access: ClickHouseAccess, request: TableRest
       signal.throwIfAborted()
       onProgress('restore', progress)
     }
+    for (const table of tables) await renumberParts(servers, table, signal)
     if (servers.replicaCount > 1) await syncReplicas(servers, tables, signal)
     if (!request.isChecked) return
     onProgress('check', [])
@@ -97,6 +99,21 @@ async function checkEmpty({ states }: Servers, database: string): Promise<void> 
   if (filled.length === 0 || isUnfinished) return
   const hint = `name another one with clickhouse.database, or run DROP DATABASE ${database} SYNC on each server`
   throw new HyperbyteError('conflict', `the database ${database} in ClickHouse is not empty`, { hint })
+}
+
+/**
+ * A restored part keeps the number of its last mutation, and ClickHouse skips it in each DELETE with a lower
+ * number. A partition that replaces itself gets new parts without that number, as hard links.
+ */
+function renumberParts(servers: Servers, { shard, table }: BackupTable, signal: AbortSignal): Promise<void> {
+  return servers.use(shard, async (server) => {
+    if (servers.replicaCount > 1) await syncReplica(server, table, { signal })
+    const mutated = `SELECT DISTINCT partition_id AS id FROM ${activePartsOf(table)} AND data_version != min_block_number`
+    for (const { id } of await server.rows<{ id: string }>(mutated)) {
+      const sql = `ALTER TABLE ${table} REPLACE PARTITION ID ${stringLiteral(id)} FROM ${table}`
+      await server.run({ sql, settings: { alter_sync: 1, max_partition_size_to_drop: 0 }, signal })
+    }
+  })
 }
 
 async function syncReplicas({ states }: Servers, tables: readonly BackupTable[], signal: AbortSignal): Promise<void> {
