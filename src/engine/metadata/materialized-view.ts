@@ -191,13 +191,18 @@ function afterStep(before: ViewProgress, step: ViewStep): ViewProgress {
   const progress = withWaiting(before, step)
   const { missing } = step
   if (missing === undefined) return progress
-  // A delete counts until its buckets are computed.
+  // A delete counts until its buckets are computed. They may wait for all measurements, or not have had their turn yet.
   const deleted = addBuckets(before.deleted ?? before.waiting, missing.deleted)
+  const due = waitingUpTo(progress, ALL_TIME.endNs)
+  const uncomputed = addBuckets(
+    due,
+    new Map(Array.from(deleted.keys(), (key) => [key, due.get(EACH_MEASUREMENT) ?? []])),
+  )
   const frozen = [{ startNs: ALL_TIME.startNs, endNs: progress.floorNs }]
   const kept = addKept(subtractBuckets(before.kept ?? NO_BUCKETS, missing.released), missing.kept)
   return {
     ...progress,
-    deleted: subtractBuckets(deleted, subtractBuckets(deleted, progress.waiting)),
+    deleted: subtractBuckets(deleted, subtractBuckets(deleted, uncomputed)),
     kept: subtractBuckets(kept, new Map(Array.from(kept.keys(), (key) => [key, frozen]))),
   }
 }

@@ -32,6 +32,14 @@ describe('a view that is created again', () => {
     expect(await view.after(SUMS)).toBe('3 3 13')
   })
 
+  test('follows a delete that comes before its first run, also through a restart', async () => {
+    const view = await ViewUnderTest.open(pointsOn([4, 3, 2]))
+    await view.db.ask(`${DROP}; ${SUMS}; DELETE FROM autogen.cpu WHERE ${between(day(3), day(2))}`)
+    await view.db.engine.requireFiles().compact()
+    view.db = await view.db.reopen()
+    expect(await view.after()).toBe('3 3')
+  })
+
   test('replaces the rows of another SELECT where it has raw data', async () => {
     const view = await ViewUnderTest.open(pointsOn([3, 2]), SUMS.replace('1d', '6h'))
     expect(await view.after(`${DROP}; ${SUMS.replace('sum', 'max')}`)).toBe('2 2')
