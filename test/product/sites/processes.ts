@@ -44,7 +44,7 @@ export const THREE_NODES: World = {
     })
     const nodes = [1, 2, 3]
     const waitForAll = async (): Promise<void> => {
-      for (const node of nodes) await cluster.waitForReady(node, '?queries')
+      for (const use of ['?queries', '']) for (const node of nodes) await cluster.waitForReady(node, use)
     }
     await waitForAll()
     return siteOf(cluster.directoryOf(1), () => nodes.map((node) => cluster.urlOf(node)), {
