@@ -83,9 +83,13 @@ export async function listPartitions(server: Server, table: string): Promise<big
 }
 
 /** Returns what follows FROM, with a WHERE. */
-export function activePartsOf(table: string): string {
+export function partsOf(table: string): string {
   const [database, name] = table.replaceAll('`', '').split('.').map(stringLiteral)
-  return `system.parts WHERE database = ${database} AND table = ${name} AND active`
+  return `system.parts WHERE database = ${database} AND table = ${name}`
+}
+
+export function activePartsOf(table: string): string {
+  return `${partsOf(table)} AND active`
 }
 
 export async function dropPartitions(server: Server, table: string, keys: readonly bigint[][]): Promise<void> {

@@ -3,6 +3,7 @@
  * table `restoring` marks the rows as those of an unfinished restore, which the next one replaces.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import {
   type BackupPlaces,
@@ -13,7 +14,7 @@ import {
   type TaskProgress,
 } from './backup-tasks.js'
 import type { ClickHouseAccess } from './clickhouse-options.js'
-import { activePartsOf } from './delete-values.js'
+import { activePartsOf, partsOf } from './delete-values.js'
 import { syncReplica } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'
 import { Servers } from './servers.js'
@@ -32,6 +33,7 @@ export interface TableRestoreRequest extends BackupPlaces {
 }
 
 const CANCEL_MS_MAX = 60_000
+const POLL_MS = 200
 
 /** Returns the number of restored values. Throws `conflict` when the database is in use or has other shards, `corrupt` for damaged parts. */
 export async function restoreTables(access: ClickHouseAccess, request: TableRestoreRequest): Promise<number> {
@@ -55,7 +57,7 @@ export async function restoreTables(access: ClickHouseAccess, request: TableRest
       signal.throwIfAborted()
       onProgress('restore', progress)
     }
-    for (const table of tables) await renumberParts(servers, table, signal)
+    await Promise.all(tables.map((table) => renumberParts(servers, table, signal)))
     if (servers.replicaCount > 1) await syncReplicas(servers, tables, signal)
     if (!request.isChecked) return
     onProgress('check', [])
@@ -108,10 +110,19 @@ async function checkEmpty({ states }: Servers, database: string): Promise<void> 
 function renumberParts(servers: Servers, { shard, table }: BackupTable, signal: AbortSignal): Promise<void> {
   return servers.use(shard, async (server) => {
     if (servers.replicaCount > 1) await syncReplica(server, table, { signal })
-    const mutated = `SELECT DISTINCT partition_id AS id FROM ${activePartsOf(table)} AND data_version != min_block_number`
-    for (const { id } of await server.rows<{ id: string }>(mutated)) {
+    const mutated = await server.rows<{ id: string; last: string }>(
+      `SELECT partition_id AS id, toString(max(max_block_number)) AS last FROM ${activePartsOf(table)}
+      GROUP BY id HAVING max(data_version != min_block_number)`,
+    )
+    for (const { id } of mutated) {
       const sql = `ALTER TABLE ${table} REPLACE PARTITION ID ${stringLiteral(id)} FROM ${table}`
       await server.run({ sql, settings: { alter_sync: 1, max_partition_size_to_drop: 0 }, signal })
+    }
+    // A ClickHouse that restarts makes replaced parts active again, as long as their files exist.
+    for (const { id, last } of mutated) {
+      const replaced = `${partsOf(table)} AND partition_id = ${stringLiteral(id)} AND max_block_number <= ${last}`
+      while (Number(await server.run({ sql: `SELECT sum(rows) FROM ${replaced}`, signal })) > 0)
+        await sleep(POLL_MS, undefined, { signal })
     }
   })
 }
