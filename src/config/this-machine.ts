@@ -50,6 +50,11 @@ function groupFolders(memberships: string, controller: string): string[] {
   return names.map((_, i) => posix.join(MOUNT, controller, ...names.slice(0, i + 1)))
 }
 
+/** The memory of this process that no file backs, so that the system cannot take it back. 0 unless this is Linux. */
+export function ownMemoryBytes(): number {
+  return 1024 * Number(/^RssAnon:\s*(\d+) kB/m.exec(readText('/proc/self/status'))?.[1] ?? 0)
+}
+
 function readText(path: string): string {
   try {
     return readFileSync(path, 'utf8')

@@ -8,6 +8,7 @@ import { postToClickHouse } from '../client/post-to-clickhouse.js'
 import { openTierStore } from '../client/store/tier-store.js'
 import { MEMORY_PARTS } from '../config/load-config.js'
 import type { ConfigValues } from '../config/option-table.js'
+import { ownMemoryBytes, thisMachine } from '../config/this-machine.js'
 import type { Age } from '../config/tier-parsers.js'
 import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions, TierOptions } from '../engine/index.js'
 import { createSystemClock } from './system-clock.js'
@@ -50,6 +51,7 @@ export function toEngineOptions(
     columnCacheBytesMax: values['data.column-cache-size'],
     duckdbMemoryBytesMax: values['duckdb.memory-limit'],
     queryMemoryBytesMax: queryMemoryBytes(values),
+    systemMemory: { totalBytes: thisMachine().memoryBytes, usedBytes: ownMemoryBytes },
     duckdbThreads: values['duckdb.threads'],
     maxSeriesPerDatabase: values['data.max-series-per-database'],
     maxMeasurementsPerDatabase: values['data.max-measurements-per-database'],

@@ -3,6 +3,7 @@
 import type { ClickHouseOptions } from './clickhouse/clickhouse-options.js'
 import type { EngineEvent } from './observe/engine-event.js'
 import type { Compression } from './parquet/compression.js'
+import type { SystemMemory } from './query/memory-guard.js'
 import type { Agreement } from './replica/agreement.js'
 import type { ReadLimits } from './storage/plan/read-limits.js'
 import type { TierOptions } from './tier/tier-options.js'
@@ -50,6 +51,8 @@ export interface EngineOptions {
   readonly duckdbMemoryBytesMax: number
   /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
   readonly queryMemoryBytesMax?: number
+  /** Absent: no query is stopped for the memory of the process. */
+  readonly systemMemory?: SystemMemory
   readonly duckdbThreads: number
   /** How often the scrub reads all files and compares them with their hashes; absent or 0: never. */
   readonly scrubIntervalMs?: number

@@ -27,6 +27,7 @@ import { MetadataChanges } from './metadata-changes.js'
 import { type EngineInsight, LocalInsight } from './observe/engine-insight.js'
 import { parquetRows } from './parquet-rows.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
+import { MemoryGuard } from './query/memory-guard.js'
 import type { QueryEvent } from './query/result.js'
 import { type QueryInfo, RunningQueries } from './query/running-queries.js'
 import { StatementStatistics } from './query/statement-statistics.js'
@@ -114,7 +115,9 @@ export class LocalEngine implements Engine, WritePath {
     this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
     this.catalog = makeCatalog(state, this.rows)
     const housekeeping = new Housekeeping(state, flusher, disk, this.rows)
-    const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries)
+    const { systemMemory } = state.options
+    const guard = systemMemory && new MemoryGuard(systemMemory)
+    const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries, guard)
     this.#housekeeping = housekeeping
     this.#queries = queries
     this.files = this.rows.refusals === null ? new LocalFiles({ state, flusher, housekeeping, queries }) : null

@@ -20,7 +20,8 @@ const MEMORY_BYTES = 512 * 2 ** 20
 const GROUPS = '/sys/fs/cgroup/memory'
 const BULK_ROWS = 20_000
 
-const place = openPlace('memory')
+// The usual folder may be in memory, and then its files would count for the control group.
+const place = openPlace('memory', '/var/tmp')
 afterAll(() => place.close())
 
 needs('mount', 'cgroup v1').test(

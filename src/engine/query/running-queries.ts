@@ -8,6 +8,7 @@ import { Ending } from '../domain/work/ending.js'
 import { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import { MemoryBudget } from '../domain/work/memory-budget.js'
 import { Holds } from '../metadata/series/series-holds.js'
+import type { MemoryGuard } from './memory-guard.js'
 import type { QueryProgress, QueryResources } from './pace.js'
 
 const BURST_GAP_MS = 100
@@ -56,12 +57,19 @@ export class RunningQueries implements QueryResources {
   readonly turns = new EventLoopTurns()
   readonly #monotonicMs: () => number
   readonly #holds: Holds
+  readonly #guard: MemoryGuard | undefined
   readonly #entries = new Map<number, Entry>()
   #lastId = 0
   #lastStartedMs = Number.NEGATIVE_INFINITY
 
   /** Each query has one of `holds` until it finishes. */
-  constructor(monotonicMs: () => number, memory = new MemoryBudget(Number.POSITIVE_INFINITY), holds = new Holds()) {
+  constructor(
+    monotonicMs: () => number,
+    memory = new MemoryBudget(Number.POSITIVE_INFINITY),
+    holds = new Holds(),
+    guard?: MemoryGuard,
+  ) {
+    this.#guard = guard
     this.#holds = holds
     this.#monotonicMs = monotonicMs
     this.memory = memory
@@ -79,7 +87,9 @@ export class RunningQueries implements QueryResources {
     this.#lastStartedMs = this.#monotonicMs()
     this.#entries.set(id, { printText, database, user, startedMs: this.#lastStartedMs, ending, progress })
     const release = this.#holds.take()
+    this.#guard?.watch(ending)
     const finish = (): void => {
+      this.#guard?.forget(ending)
       this.#entries.delete(id)
       release()
     }

@@ -13,8 +13,9 @@ import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-mer
 
 /** A failed merge is tried again after this time. */
 const RETRY_MS = 5 * 60_000
-/** Each large merge has a thread, with memory of its own. */
 const MERGES_AT_A_TIME_MAX = 4
+/** A large merge takes up to so much, with its thread. DuckDB's memory stands for the size of the server. */
+const MERGE_MEMORY_BYTES = 128 * 2 ** 20
 
 export interface RunningMerge extends PlannedMerge {
   readonly elapsedMs: number
@@ -35,7 +36,9 @@ export class MergeRunner {
 
   /** How many merges may run at the same time. */
   get placeCount(): number {
-    return Math.max(1, Math.min(MERGES_AT_A_TIME_MAX, this.#state.options.duckdbThreads))
+    const { duckdbThreads, duckdbMemoryBytesMax } = this.#state.options
+    const fitting = Math.floor(duckdbMemoryBytesMax / MERGE_MEMORY_BYTES)
+    return Math.max(1, Math.min(MERGES_AT_A_TIME_MAX, duckdbThreads, fitting))
   }
 
   /** Oldest first. */

@@ -21,8 +21,8 @@ export interface Place {
 }
 
 /** HYPERBYTE_FAULTS_KEEP=1 leaves the folder, to look at what a failed test has left. */
-export function openPlace(name: string): Place {
-  const folder = mkdtempSync(path.join(tmpdir(), `hyperbyte-faults-${name}-`))
+export function openPlace(name: string, parent = tmpdir()): Place {
+  const folder = mkdtempSync(path.join(parent, `hyperbyte-faults-${name}-`))
   const args = process.env['HYPERBYTE_FAULTS_KEEP'] === '1' ? [folder, 'keep'] : [folder]
   const cleanUp = spawn(CLEAN_UP, args, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] })
   const isClean = once(cleanUp, 'exit')

@@ -106,8 +106,10 @@ export function isWorthAggregating(request: AggregateRequest, facts: ReadFacts, 
   // DuckDB plans a long list of buckets slowly.
   if (request.bucketStarts !== undefined && !isCalendar(request.window)) return false
   const { rowCount } = facts.sources
-  const listed = new Set(request.calls.filter((call) => call.function === 'percentile').map(({ field }) => field))
-  return rowCount >= limits.fewRows && listed.size * rowCount * limits.sqlPercentileRowBytes <= facts.memory.sqlBytes
+  const fieldsOf = (name: string): number =>
+    new Set(request.calls.filter((call) => call.function === name).map(({ field }) => field)).size
+  const rowBytes = fieldsOf('percentile') * limits.sqlPercentileRowBytes + fieldsOf('median') * limits.sqlMedianRowBytes
+  return rowCount >= limits.fewRows && rowCount * rowBytes <= facts.memory.sqlBytes
 }
 
 function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {

@@ -37,6 +37,8 @@ export const READ_LIMITS = {
   kernelValuesMax: 30_000_000,
   /** For a percentile, DuckDB lists the values of all groups and cannot spill them. A million rows need 64 to 128 MiB. */
   sqlPercentileRowBytes: 128,
+  /** For a median, it keeps them twice, and does not count that memory. A million rows take about 64 MiB. */
+  sqlMedianRowBytes: 64,
   /** A thread of DuckDB needs this many times the size of a block of strings. With 2.6, it refused some queries. */
   sqlStringCopies: 4,
   /** The smallest part of a large SQL scan. */

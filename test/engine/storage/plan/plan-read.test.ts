@@ -131,6 +131,11 @@ test.each<[string, Changes, string]>([
     { request: { calls: callsOf('percentile') }, sources: { rowCount: 1e7 } },
     'operators',
   ],
+  [
+    'a median that DuckDB has no memory for',
+    { request: { calls: callsOf('median') }, sources: { rowCount: 1e8 } },
+    'operators',
+  ],
   ['a mode', { request: { calls: callsOf('mode') } }, 'operators'],
   ['floats that are added backwards', { request: { isDescending: true } }, 'sql-aggregate'],
   ['blocks beyond the cache', { blocks: { byteCount: 65 * MIB } }, 'sql-aggregate'],

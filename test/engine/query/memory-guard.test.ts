@@ -1,0 +1,54 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { MemoryGuard } from '../../../src/engine/query/memory-guard.js'
+import { RunningQueries } from '../../../src/engine/query/running-queries.js'
+
+const MIB = 2 ** 20
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+function openServer() {
+  let usedMib = 0
+  const guard = new MemoryGuard({ totalBytes: 500 * MIB, usedBytes: () => usedMib * MIB })
+  const queries = new RunningQueries(() => 0, undefined, undefined, guard)
+  return {
+    start: () => queries.start({ printText: () => 'SELECT', database: '', user: '' }),
+    use(mib: number) {
+      usedMib = mib
+      vi.advanceTimersByTime(100)
+    },
+  }
+}
+
+test('a query is stopped when the process grows into the reserve', () => {
+  const { start, use } = openServer()
+  const { ending } = start()
+  use(100)
+  use(419)
+  expect(ending.aborted).toBe(false)
+  use(421)
+  expect(ending.reason).toMatchObject({ message: expect.stringContaining('nearly all of the 500 MiB') })
+})
+
+test('the oldest query goes first, and the next one only when the process still grows', () => {
+  const { start, use } = openServer()
+  const queries = [start(), start()]
+  use(300)
+  use(460)
+  expect(queries.map(({ ending }) => ending.aborted)).toEqual([true, false])
+  use(475)
+  expect(queries[1].ending.aborted).toBe(true)
+})
+
+test('a small query runs on a full server, and a finished one is left alone', () => {
+  const { start, use } = openServer()
+  const finished = start()
+  use(100)
+  finished.finish()
+  use(470)
+  expect(vi.getTimerCount()).toBe(0)
+  const small = start()
+  use(470)
+  use(473)
+  expect([finished.ending.aborted, small.ending.aborted]).toEqual([false, false])
+})
