@@ -110,19 +110,20 @@ async function checkEmpty({ states }: Servers, database: string): Promise<void> 
 function renumberParts(servers: Servers, { shard, table }: BackupTable, signal: AbortSignal): Promise<void> {
   return servers.use(shard, async (server) => {
     if (servers.replicaCount > 1) await syncReplica(server, table, { signal })
-    const mutated = await server.rows<{ id: string; last: string }>(
-      `SELECT partition_id AS id, toString(max(max_block_number)) AS last FROM ${activePartsOf(table)}
-      GROUP BY id HAVING max(data_version != min_block_number)`,
+    const mutated = await server.rows<{ id: string; first: string; last: string }>(
+      `SELECT partition_id AS id, toString(min(min_block_number)) AS first, toString(max(max_block_number)) AS last
+      FROM ${activePartsOf(table)} AND rows > 0 GROUP BY id HAVING max(data_version != min_block_number)`,
     )
     for (const { id } of mutated) {
       const sql = `ALTER TABLE ${table} REPLACE PARTITION ID ${stringLiteral(id)} FROM ${table}`
       await server.run({ sql, settings: { alter_sync: 1, max_partition_size_to_drop: 0 }, signal })
     }
-    // A ClickHouse that restarts makes replaced parts active again, as long as their files exist.
-    for (const { id, last } of mutated) {
-      const replaced = `${partsOf(table)} AND partition_id = ${stringLiteral(id)} AND max_block_number <= ${last}`
-      while (Number(await server.run({ sql: `SELECT sum(rows) FROM ${replaced}`, signal })) > 0)
-        await sleep(POLL_MS, undefined, { signal })
+    // A ClickHouse that restarts makes replaced parts active again, unless an empty part covers them. Older versions write none.
+    for (const { id, first, last } of mutated) {
+      const sql = `SELECT sumIf(rows, max_block_number BETWEEN ${first} AND ${last}) > 0
+        AND countIf(rows = 0 AND min_block_number <= ${first} AND max_block_number >= ${last}) = 0
+        FROM ${partsOf(table)} AND partition_id = ${stringLiteral(id)}`
+      while ((await server.run({ sql, signal })).trim() === '1') await sleep(POLL_MS, undefined, { signal })
     }
   })
 }
