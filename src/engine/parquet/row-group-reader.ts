@@ -25,7 +25,7 @@ export interface StoredRowGroup {
   decode(column: string, type: ColumnType): WordColumn
 }
 
-const NO_TEXTS = new Uint8Array(0)
+export const NO_TEXTS = new Uint8Array(0)
 
 /** No file stays open between two row groups, because a merge may have thousands. */
 export function* readRowGroups(path: string, byteCount: number, { unpack }: Codecs): Generator<StoredRowGroup> {

@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto'
 import { ByteWriter } from '../../domain/collections/byte-writer.js'
-import type { TimeSpan } from '../../domain/time-range.js'
+import { earlier, later, type TimeSpan } from '../../domain/time-range.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { columnMetadata, type FileNotes } from '../column-metadata.js'
 import { CODEC, ENCODING, PAGE_KIND } from '../format.js'
@@ -138,7 +138,7 @@ function isWorthPacking({ pages }: ChunkPages): boolean {
 function spanOf(groups: readonly WrittenRowGroup[]): TimeSpan {
   const times = groups.map(({ chunks }) => chunks[0].bounds!)
   return {
-    minNs: times.map(({ min }) => BigInt.asIntN(64, min)).reduce((a, b) => (a < b ? a : b)),
-    maxNs: times.map(({ max }) => BigInt.asIntN(64, max)).reduce((a, b) => (a > b ? a : b)),
+    minNs: times.map(({ min }) => BigInt.asIntN(64, min)).reduce(earlier),
+    maxNs: times.map(({ max }) => BigInt.asIntN(64, max)).reduce(later),
   }
 }

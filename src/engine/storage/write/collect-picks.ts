@@ -1,7 +1,7 @@
 /** Collects the values of one column from the rows that a merge has picked, for the encoder. The later value of a point wins. */
 
 import { ByteWriter } from '../../domain/collections/byte-writer.js'
-import { isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { setValid, validityWordCount } from '../../domain/columns/column.js'
 import type { ChunkValues } from '../../parquet/encode/encode-chunk.js'
 import type { WordColumn } from '../../parquet/row-group-reader.js'
 import { hasValue } from './merge-input.js'
@@ -77,8 +77,7 @@ function locateNewest(
   for (let pick = 0, row = -1, holder = -1; pick < links.length; pick++) {
     if (links[pick] !== LINK.sameRow) row++
     if (links[pick] <= apart) holder = -1
-    const column = columns[sources[pick]]
-    const isHere = column !== null && isValid(column.validity, rows[pick])
+    const isHere = hasValue(columns[sources[pick]], rows[pick])
     if (holder >= 0 && (isHere || (holder === row && hasRival(rivals, sources[pick], rows[pick])))) {
       valid[holder >>> 5] &= ~(1 << (holder & 31))
       holder = -1

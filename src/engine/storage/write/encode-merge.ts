@@ -18,6 +18,7 @@ import {
   type WrittenFile,
 } from '../../parquet/encode/parquet-encoder.js'
 import { rowGroupRowsOf } from '../../parquet/encode/row-group-size.js'
+import { NO_TEXTS } from '../../parquet/row-group-reader.js'
 import { type CountedPicks, collectPicks, countPicks } from './collect-picks.js'
 import { type InputGroup, keyOfColumn, type MergedFile, MergeInput } from './merge-input.js'
 import { orderByStamp } from './order-by-stamp.js'
@@ -38,8 +39,6 @@ interface MergedColumn extends EncodedColumn {
   /** Indexes; see `ColumnRule`. */
   readonly rivals: readonly number[]
 }
-
-const NO_TEXTS = new Uint8Array(0)
 
 /** Returns null, and writes nothing, when no row remains. */
 export function* encodeMerge(job: MergeJob, options: PackOptions, write: WritePiece): Steps<WrittenFile | null> {
