@@ -2,7 +2,7 @@
  * Makes the server that accepts connections: with TLS when there is a certificate, else without. Both are the same to the routes.
  */
 
-import { createServer, type RequestListener, type Server, type ServerOptions } from 'node:http'
+import { createServer, type Server, type ServerOptions } from 'node:http'
 import { Server as SecureServer } from 'node:https'
 import type { Socket } from 'node:net'
 import type { ServerCertificate } from '../../config/read-certificate.js'
@@ -13,14 +13,10 @@ const HANDSHAKE = 22
 /** As influxd answers, so that `curl` and logs of clients say what is wrong. */
 const PLAIN_ANSWER = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'
 
-export function createListener(
-  options: ServerOptions,
-  certificate: ServerCertificate | null,
-  onRequest: RequestListener,
-): Server {
-  if (certificate === null) return createServer(options, onRequest).prependListener('connection', noteAddress)
+export function createListener(options: ServerOptions, certificate: ServerCertificate | null): Server {
+  if (certificate === null) return createServer(options).prependListener('connection', noteAddress)
   const waitMs = options.headersTimeout ?? 0
-  const server = new SecureServer({ ...options, ...certificate.secrets, handshakeTimeout: waitMs }, onRequest)
+  const server = new SecureServer({ ...options, ...certificate.secrets, handshakeTimeout: waitMs })
   const [startTls] = server.listeners('connection')
   server.removeAllListeners('connection')
   server.on('connection', (socket: Socket) => {

@@ -6,6 +6,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Refusal } from '../clients/refusal.js'
 import { answerFormatOf, type ErrorDetails, encodeError } from './answer-format.js'
+import { breakOff } from './connection/break-off.js'
 import type { Params } from './parse-target.js'
 import { requestIdOf } from './request-id.js'
 import { causeOfStatus } from './status-of-error.js'
@@ -128,11 +129,9 @@ export class Exchange {
     else this.res.end(this.req.method === 'HEAD' ? undefined : body)
   }
 
-  /** Shows the client that the answer is not complete. In HTTP/1.0, which nginx speaks, a closed connection is the normal end. */
+  /** Shows the client that the answer is not complete. */
   breakOff(): void {
-    const { socket, httpVersion } = this.req
-    if (httpVersion === '1.0' && socket.writable && !('encrypted' in socket)) socket.resetAndDestroy()
-    else this.res.destroy()
+    breakOff(this.res)
   }
 
   /**

@@ -23,7 +23,7 @@ export function handleRequest(
   req: IncomingMessage,
   res: ServerResponse,
   isClosing: boolean,
-): void {
+): Promise<void> | void {
   const { path, params } = parseTarget(req.url ?? '/')
   const exchange = new Exchange(req, res, path, params)
   exchange.isLastOnConnection = isClosing
@@ -33,7 +33,11 @@ export function handleRequest(
   if (refuseMisdirected(context.settings.cluster, exchange)) return
   if (route === undefined || !route.methods.includes(method)) refuseUnrouted(context, exchange, route)
   else if (method === 'OPTIONS') answerPreflight(exchange)
-  else void serveCounted(context, exchange, route)
+  else return serveCounted(context, exchange, route)
+}
+
+export function isWriteRequest(req: IncomingMessage): boolean {
+  return routeUse(findRoute(parseTarget(req.url ?? '/').path)) === 'write'
 }
 
 function routeUse(route: Route | undefined): Use {

@@ -52,6 +52,10 @@ export type BodyOutcome =
   | { readonly kind: 'bad-gzip'; readonly text: string }
   | { readonly kind: 'gone' }
 
+/** The reason for refusing a body that is `gone`. */
+export const INCOMPLETE_BODY =
+  'the connection ended before the body was complete: check Content-Length or the chunks, and the network'
+
 export interface BodyLimits {
   readonly buffers: BodyBuffers
   /** 0 = none. */
@@ -79,9 +83,11 @@ export async function readBody(req: IncomingMessage, limits: BodyLimits): Promis
 /** A body that is here already needs no listeners and no timer. Null for all others. */
 function takeArrived(req: IncomingMessage, bytesMax: number, budget: BodyBudget): BodyOutcome | null {
   const heldBytes = req.readableLength
-  const isWhole = heldBytes > 0 && heldBytes === Number(req.headers['content-length'])
-  if (!isWhole || req.destroyed || heldBytes > bytesMax || !budget.take(heldBytes)) return null
-  return { kind: 'body', body: req.read(), heldBytes }
+  // Node destroys a request when its connection is reset, but the bytes that have arrived stay readable.
+  if (!req.complete && heldBytes !== Number(req.headers['content-length'])) return null
+  if (heldBytes > bytesMax) return { kind: 'too-large' }
+  if (!budget.take(heldBytes)) return { kind: 'budget-exhausted' }
+  return { kind: 'body', body: req.read(heldBytes) ?? EMPTY, heldBytes }
 }
 
 function readPlain(

@@ -20,8 +20,9 @@ import { ServerStatus } from '../status/server-status.js'
 import { createSystemClock } from '../system-clock.js'
 import { CheckpointSessions } from './checkpoint-sessions.js'
 import { ClientProfiles } from './client-profiles.js'
+import { serveConnections } from './connection/serve-connections.js'
 import { clientOf, createListener, replaceCertificate, tlsFailureOf } from './create-listener.js'
-import { handleRequest } from './handle-request.js'
+import { handleRequest, isWriteRequest } from './handle-request.js'
 import type { HttpSettings } from './http-settings.js'
 import { listenOnSocket } from './listen-on-socket.js'
 import { BodyBuffers } from './read-body.js'
@@ -101,13 +102,11 @@ function makeServer(context: ServerContext, certificate: ServerCertificate | nul
       noDelay: true,
     },
     certificate,
-    (req, res) => {
-      // The client sent this request before the answer to its previous one. As in Go, it begins after that answer.
-      // Until then no event would report that the client has left.
-      if (res.socket === null) res.once('socket', () => handleRequest(context, req, res, isClosing()))
-      else handleRequest(context, req, res, isClosing())
-    },
   )
+  serveConnections(server, {
+    serve: (req, res) => handleRequest(context, req, res, isClosing()),
+    isWrite: isWriteRequest,
+  })
   server.maxRequestsPerSocket = 0
   if (settings.connectionCountMax > 0) server.maxConnections = settings.connectionCountMax
   server.on('drop', (peer) => recordConnection(context.clients, peer?.remoteAddress ?? 'unknown', TOO_MANY_CONNECTIONS))

@@ -3,7 +3,8 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { HyperbyteError } from '../../engine/index.js'
-import { type BodyLimits, readBody } from '../http/read-body.js'
+import { serveConnections } from '../http/connection/serve-connections.js'
+import { type BodyLimits, INCOMPLETE_BODY, readBody } from '../http/read-body.js'
 import { plainAddress } from '../http/record-client.js'
 import { causeOfStatus, STATUS_OF_ERROR } from '../http/status-of-error.js'
 import type { Batcher } from './batcher.js'
@@ -20,7 +21,8 @@ type Answer = readonly [status: number, text: string]
 
 export function serveOpentsdb(batcher: Batcher, counters: InputCounters, limits: BodyLimits): TcpOptions['serve'] {
   const parser = new TelnetParser()
-  const http = createServer((req, res) => void route(req).then((answer) => send(req, res, answer)))
+  const http = createServer()
+  serveConnections(http, { serve: async (req, res) => send(req, res, await route(req)), isWrite: () => true })
   http.timeout = http.keepAliveTimeout = limits.silenceMsMax
 
   async function route(req: IncomingMessage): Promise<Answer> {
@@ -34,7 +36,7 @@ export function serveOpentsdb(batcher: Batcher, counters: InputCounters, limits:
       return [status, reason]
     }
     const read = await readBody(req, limits)
-    if (read.kind === 'gone') return [400, '']
+    if (read.kind === 'gone') return refuse(400, INCOMPLETE_BODY)
     if (read.kind === 'too-large') return refuse(413, 'Request Entity Too Large')
     if (read.kind === 'budget-exhausted') return refuse(503, 'too many request bodies in memory, try again')
     if (read.kind === 'bad-gzip') return refuse(400, `could not read gzip, ${read.text}`)

@@ -112,7 +112,7 @@ export async function readQueryBody(context: ServerContext, exchange: Exchange):
     case 'body':
       // Query texts are short-lived and small; they are not counted while the query runs.
       context.bodyBudget.give(body.heldBytes)
-      return body.body
+      return exchange.res.closed ? null : body.body
     case 'too-large':
       refuseUnread(exchange, 413, 'Request Entity Too Large')
       return null

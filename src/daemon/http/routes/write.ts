@@ -15,7 +15,7 @@ import { checkWrite } from '../../auth/check-write.js'
 import { refusalOfBug, refusalOfError, refusalOfWrite } from '../../clients/refusal.js'
 import { createOnWrite } from '../create-on-write.js'
 import type { Exchange } from '../exchange.js'
-import { type BodyOutcome, readBody } from '../read-body.js'
+import { type BodyOutcome, INCOMPLETE_BODY, readBody } from '../read-body.js'
 import { plainAddress } from '../record-client.js'
 import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'
@@ -219,6 +219,7 @@ function refuseBody(exchange: Exchange, body: Exclude<BodyOutcome, { kind: 'body
       exchange.error(400, body.text)
       break
     case 'gone':
+      exchange.error(400, INCOMPLETE_BODY)
   }
 }
 
