@@ -31,6 +31,8 @@ export abstract class RootCommand extends Command {
     B extends Interfaces.OutputFlags<Interfaces.FlagInput>,
     A extends Interfaces.OutputArgs<Interfaces.ArgInput>,
   >(options?: Interfaces.Input<F, B, A>, argv?: string[]): Promise<Interfaces.ParserOutput<F, B, A>> {
+    // oclif would fill a missing argument with the part of stdin that arrives within 10 ms.
+    for (const argument of Object.values<{ ignoreStdin?: boolean }>(options?.args ?? {})) argument.ignoreStdin = true
     const parsed = await super.parse<F, B, A>(options, argv)
     const output = parsed as unknown as Interfaces.ParserOutput
     this.#startTalk(output)

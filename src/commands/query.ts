@@ -69,7 +69,9 @@ EXIT CODES
     `echo 'SHOW DATABASES' | <%= config.bin %> <%= command.id %> -`,
   ]
   static override args = {
-    statements: Args.string({ description: 'The statements; "-" reads them from stdin.' }),
+    statements: Args.string({
+      description: 'The statements; "-" reads them from stdin, which is the default in a pipe.',
+    }),
   }
   static override flags = {
     ...targetFlags,
@@ -280,7 +282,8 @@ async function readStatements({ execute, file }: StatementFlags, argument: strin
       hint: 'give them as an argument, with -e TEXT, or with -f FILE',
     })
   }
-  const path = argument === '-' ? '-' : file
+  const isStdinImplied = given.length === 0 && !process.stdin.isTTY
+  const path = isStdinImplied || argument === '-' ? '-' : file
   const statements = path === undefined ? (execute ?? argument ?? '') : await readWholeFile(path)
   if (statements.trim() !== '') return statements
   throw new OperationError('there is no statement to run', {

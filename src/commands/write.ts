@@ -19,7 +19,7 @@ import { BatchWriter, type WriteTotals } from '../client/write-batches.js'
 export default class Write extends BaseCommand {
   static override summary = 'Write points in line protocol'
   static override description =
-    `Takes the points from the argument, from files or, with "-", from stdin. Files that end in .gz are decompressed.
+    `Takes the points from the argument, from files or, with "-", from stdin. Without any of these, reads stdin unless it is a terminal. Files that end in .gz are decompressed.
 
 EXIT CODES
   0 all written   1 more lines refused than --max-errors allows   3 some lines were refused   4 server unreachable   5 not allowed
@@ -71,14 +71,10 @@ EXIT CODES
 
   async run() {
     const { flags, args } = await this.parse(Write)
-    const sources = [...(flags.file ?? []), ...(args.points === '-' ? ['-'] : [])]
+    const isStdinImplied = flags.file === undefined && args.points === undefined
+    if (isStdinImplied && process.stdin.isTTY) throw nothingToWrite()
+    const sources = [...(flags.file ?? []), ...(isStdinImplied || args.points === '-' ? ['-'] : [])]
     const inline = args.points === '-' ? undefined : args.points
-    if (sources.length === 0 && inline === undefined) {
-      throw new OperationError('there is nothing to write', {
-        exit: 'usage',
-        hint: "for example hyperbyte write -d demo 'cpu,host=a usage=42.5'; --file FILE reads a file, - reads stdin",
-      })
-    }
     if (flags.database === undefined && !flags.changes) {
       throw new OperationError('no database named', { exit: 'usage', hint: 'add --database NAME' })
     }
@@ -123,6 +119,7 @@ EXIT CODES
             )
           throw error
         }
+        if (isStdinImplied && writer.totals.lineCount === 0) throw nothingToWrite()
         return this.#report(writer.totals, flags['dry-run'], performance.now() - startedMs)
       })
     } finally {
@@ -147,6 +144,13 @@ EXIT CODES
       elapsed_s: Number(seconds.toFixed(3)),
     }
   }
+}
+
+function nothingToWrite(): OperationError {
+  return new OperationError('there is nothing to write', {
+    exit: 'usage',
+    hint: "for example hyperbyte write -d demo 'cpu,host=a usage=42.5'; --file FILE reads a file, - reads stdin",
+  })
 }
 
 function countOf(count: number, noun: string): string {

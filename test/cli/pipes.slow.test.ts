@@ -1,0 +1,83 @@
+/** Commands as scripts use them: in bash, between real pipes. */
+
+import { spawn } from 'node:child_process'
+import { mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { BIN, cleanEnvironment, type Outcome, outcomeOf } from '../support/built-bin.js'
+import { runHere } from '../support/run-here.js'
+import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
+
+/** `pause` prints more blank lines than a pipe holds, so its sleep begins only when the command is reading. */
+const FUNCTIONS = `
+hyperbyte() { "$NODE" "$BIN" "$@"; }
+points() { seq "$2" | sed "s/.*/$1 v=1 &/"; }
+pause() { printf '%1000s\\n' $(seq 200) | tr -d 0-9; sleep 0.2; }
+set -o pipefail
+`
+
+let server: ServedBin
+
+beforeAll(async () => {
+  server = await serveBin(['--dev'])
+  await ask('CREATE DATABASE demo; CREATE DATABASE copy')
+})
+
+afterAll(() => stopServed(server))
+
+function bash(script: string): Promise<Outcome> {
+  const env = { ...cleanEnvironment(), NODE: process.execPath, BIN, HYPERBYTE_HOST: server.url }
+  const cwd = mkdtempSync(join(tmpdir(), 'pipes-'))
+  return outcomeOf(spawn('bash', ['-c', FUNCTIONS + script], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] }))
+}
+
+async function ask(q: string) {
+  const response = await fetch(`${server.url}/query`, { method: 'POST', body: new URLSearchParams({ q, db: 'demo' }) })
+  return (await response.json()).results[0]
+}
+
+async function countOf(source: string): Promise<number> {
+  return (await ask(`SELECT count(v) FROM ${source}`)).series?.[0].values[0][1] ?? 0
+}
+
+test.each([
+  ['piped', 100_000, 'points piped 100000 | hyperbyte write -d demo'],
+  ['redirected', 100_000, 'points redirected 100000 > p.lp; hyperbyte write -d demo < p.lp'],
+  ['paused', 2, `{ echo 'paused v=1 1'; pause; echo 'paused v=2 2'; } | hyperbyte write -d demo`],
+])('all %s input is stored', async (measurement, count, script) => {
+  expect(await bash(script)).toMatchObject({ exit: 0 })
+  expect(await countOf(measurement)).toBe(count)
+})
+
+test('a piped DELETE waits for its WHERE', async () => {
+  const outcome = await bash(`points kept 3 | hyperbyte write -d demo
+    { echo 'DELETE FROM kept'; pause; echo 'WHERE time < 2'; } | hyperbyte query -d demo`)
+  expect(outcome).toMatchObject({ exit: 0 })
+  expect(await countOf('kept')).toBe(2)
+})
+
+test('a query piped into write copies the points', async () => {
+  const outcome = await bash(`points copied 3 | hyperbyte write -d demo
+    hyperbyte query -d demo -e 'SELECT * FROM copied GROUP BY *' --format line | hyperbyte write -d copy`)
+  expect(outcome).toMatchObject({ exit: 0 })
+  expect(await countOf('copy..copied')).toBe(3)
+})
+
+test.each(['write -d demo -f p.lp', `query -d demo -e 'SHOW MEASUREMENTS'`, 'config init', 'config check'])(
+  '%s leaves the input of a loop alone',
+  async (command) => {
+    const script = `points looped 1 > p.lp; seq 2 | while read n; do rm -f *.toml; hyperbyte ${command} >&2 && echo $n; done`
+    expect(await bash(script)).toMatchObject({ exit: 0, stdout: '1\n2\n' })
+  },
+)
+
+test('stdin does not name the database to drop', async () => {
+  expect(await bash('hyperbyte db drop --yes <<< copy')).toMatchObject({ exit: 2 })
+})
+
+test('empty input is a usage error for write, unless "-" asks for stdin', async () => {
+  const write = ['write', '--host', server.url, '-d', 'demo']
+  expect(await runHere(write)).toMatchObject({ exit: 2, stderr: expect.stringContaining('nothing to write') })
+  expect(await runHere([...write, '-'])).toMatchObject({ exit: 0 })
+})
