@@ -208,12 +208,12 @@ async function* recordsOf({ items, records }: DirectoryFacts, flushedSequence: b
   }
 }
 
-/** Returns the data files that the registry does not know, relative to `data`. */
+/** Returns the data files that the registry does not know, relative to `data`. The disk may ignore case. */
 async function findStrangers(dataDir: string): Promise<string[]> {
   const isFile = (key: Uint8Array) => Buffer.from(key).toString('latin1').startsWith('file\0')
   const { entries } = await readLevelDb(path.join(dataDir, 'meta'), isFile)
-  const known = new Set(entries.map((entry) => fileEntryOf(entry)?.path))
+  const known = new Set(entries.map((entry) => fileEntryOf(entry)?.path.toLowerCase()))
   const data = dataFolderOf(dataDir)
   const names = existsSync(data) ? await readdir(data, { recursive: true }) : []
-  return names.filter((name) => isDataFile(name) && !known.has(name.split(path.sep).join('/')))
+  return names.filter((name) => isDataFile(name) && !known.has(name.split(path.sep).join('/').toLowerCase()))
 }

@@ -8,6 +8,9 @@
  *   - the registry has it as a cold file
  *   - it was flushed, and the WAL still has all records that its rows come from
  *   - it was merged, and each file that its rows come from is registered and there, or was removed on purpose
+ *
+ * A registered file may be listed under another path: a disk that ignores case keeps the first spelling of a folder, and a folder may be
+ * a symbolic link. Such a file is recognised by its base name, which contains its unique ID.
  */
 
 import { existsSync } from 'node:fs'
@@ -32,7 +35,7 @@ export interface KnownContent {
 export interface UnregisteredFiles {
   readonly leftovers: readonly string[]
   readonly unknown: readonly string[]
-  /** Registered files that the search has not met. They are missing, or behind a symbolic link. */
+  /** Registered files that the search has not met. They are missing, or listed under another path. */
   readonly unseen: readonly FileEntry[]
 }
 
@@ -46,9 +49,9 @@ export async function findUnregistered(
   pause: () => Promise<void> = async () => {},
 ): Promise<UnregisteredFiles> {
   const unseen = new Map<string, FileEntry>()
-  const coldPaths = new Set<string>()
+  const coldPaths = new Map<string, string>()
   for (const file of known.files) {
-    if (isCold(file)) coldPaths.add(file.path)
+    if (isCold(file)) coldPaths.set(file.path.toLowerCase(), file.path)
     else unseen.set(file.path, file)
   }
   const leftovers: string[] = []
@@ -59,13 +62,21 @@ export async function findUnregistered(
     lastReadable ??= lastInSequence(known)
     return last <= (await lastReadable)
   }
+  const candidates: string[] = []
   let count = 0
   for (const name of filesBelow(directory)) {
     if (++count % FILES_PER_PAUSE === 0) await pause()
-    if (unseen.delete(name) || !(isDataFile(name) || name.endsWith('.parquet.tmp'))) continue
-    const isLeftover =
-      name.endsWith('.tmp') || coldPaths.has(name) || (await hasRowsElsewhere(directory, name, known, isInLog))
-    ;(isLeftover ? leftovers : unknown).push(name)
+    if (unseen.delete(name)) continue
+    if (name.endsWith('.parquet.tmp')) leftovers.push(name)
+    else if (isDataFile(name)) candidates.push(name)
+  }
+  const unseenNames = new Set(Array.from(unseen.keys(), (name) => path.basename(name)))
+  for (const name of candidates) {
+    if (unseenNames.has(path.basename(name))) continue
+    const coldPath = coldPaths.get(name.toLowerCase())
+    if (coldPath !== undefined && existsSync(path.join(directory, coldPath))) leftovers.push(coldPath)
+    else if (await hasRowsElsewhere(directory, name, known, isInLog)) leftovers.push(name)
+    else unknown.push(name)
   }
   return { leftovers, unknown, unseen: [...unseen.values()] }
 }

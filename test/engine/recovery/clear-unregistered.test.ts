@@ -1,4 +1,5 @@
-import { cp, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { cp, mkdir, mkdtemp, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -98,4 +99,44 @@ test('files of a flush, merge and drop that a crash cut off are deleted, and not
     expect(await opened.ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=5'])
     await opened.engine.close()
   }
+})
+
+/** Makes two spellings lead to one folder that is listed under the first, as on a disk that ignores case. */
+async function ignoreCase(first: string, second: string): Promise<void> {
+  const [listed, alias] = [first, second].map((name) => path.join(db.dataDir, 'data', name))
+  await mkdir(listed, { recursive: true })
+  if (!existsSync(alias)) await symlink(listed, alias)
+}
+
+test.each([
+  ['flushed', 1],
+  ['merged', 2],
+])('a start keeps a %s file whose folder has another spelling', async (_, count) => {
+  await flush('kWh v=1 1')
+  await ignoreCase('db/autogen/kWh', 'db/autogen/kwh')
+  for (let i = 0; i < count; i++) await flush(`kwh v=2 ${i}`)
+  await db.engine.requireFiles().compact()
+  db = await db.reopen()
+  expect(db.engine.damages.list()).toEqual([])
+  expect(await db.ask('SELECT count(v) FROM kWh')).toEqual(['kWh | time=0 count=1'])
+  await db.ask('DROP MEASUREMENT kWh')
+  db = await db.reopen()
+  expect(await db.ask('SELECT sum(v) FROM kwh')).toEqual([`kwh | time=0 sum=${2 * count}`])
+})
+
+test('a start keeps the files of a database in the folder of a dropped one', async () => {
+  await ignoreCase('DB', 'db')
+  await flush('m v=1 1')
+  db = await db.reopen()
+  expect(await db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
+})
+
+test('a registered file in a wrong folder is reported as missing, and stays there', async () => {
+  for (let i = 0; i < 2; i++) await flush(`m v=1 ${i}`)
+  await db.engine.requireFiles().compact()
+  const moved = path.join(db.dataDir, 'data/moved')
+  await rename(path.join(db.dataDir, 'data/db'), moved)
+  db = await db.reopen()
+  expect(db.engine.damages.list()).toMatchObject([{ text: expect.stringContaining('is missing') }])
+  expect(await parquetFiles(moved)).toHaveLength(1)
 })
