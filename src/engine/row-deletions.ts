@@ -260,13 +260,7 @@ export class RowDeletions {
         if (storage.reader.hasRowsInMemory(table, group)) continue
         fieldTypes.setDormant(retentionPolicy, group.startNs, measurement, true)
         changes.push(
-          ...rememberTypes(
-            runtime,
-            (entry) =>
-              entry.measurement === measurement &&
-              entry.retentionPolicy === retentionPolicy &&
-              entry.startNs === group.startNs,
-          ),
+          ...rememberTypes(runtime, [{ retentionPolicy, measurement, startNs: group.startNs, endNs: group.endNs }]),
         )
       }
     }

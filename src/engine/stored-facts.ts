@@ -6,7 +6,7 @@
 import type { DatabaseRuntime } from './database-runtime.js'
 import { groupBy } from './domain/collections/group-by.js'
 import { keepNumbers } from './domain/collections/keep-numbers.js'
-import type { FieldTypeEntry } from './metadata/field-types.js'
+import type { FieldTypeEntry, TypeScope } from './metadata/field-types.js'
 import type { MetaChange } from './registry/registry.js'
 
 /** Series in one change of the registry: a few milliseconds of the event loop. */
@@ -53,9 +53,13 @@ export function rememberMeasurements(runtime: DatabaseRuntime, measurements: Rea
   return fresh.length === 0 ? types : [{ kind: 'put-series', database, keys: keysOf(runtime, fresh) }, ...types]
 }
 
-/** The current types of the fields that `isMeant` chooses. */
-export function rememberTypes(runtime: DatabaseRuntime, isMeant: (entry: FieldTypeEntry) => boolean): MetaChange[] {
-  return putTypes(runtime.name, [...runtime.fieldTypes.entries()].filter(isMeant))
+/** The current types in these scopes. A scope may be named more than once. */
+export function rememberTypes({ name, fieldTypes }: DatabaseRuntime, scopes: readonly TypeScope[]): MetaChange[] {
+  const distinct = new Map(scopes.map((scope) => [typesKey(name, scope), scope]))
+  return putTypes(
+    name,
+    [...distinct.values()].flatMap((scope) => fieldTypes.entriesIn(scope)),
+  )
 }
 
 function putTypes(database: string, entries: readonly FieldTypeEntry[]): MetaChange[] {
@@ -106,10 +110,12 @@ function keysOf(
 }
 
 /** Removes the types that `isForgotten` chooses from the registry. The caller removes them from memory. */
-export function forgetTypes(runtime: DatabaseRuntime, isForgotten: (entry: FieldTypeEntry) => boolean): MetaChange[] {
-  const keys = new Set<string>()
-  for (const entry of runtime.fieldTypes.entries()) if (isForgotten(entry)) keys.add(typesKey(runtime.name, entry))
-  return [...keys].map((key) => ({ kind: 'remove-types', key }))
+export function forgetTypes(runtime: DatabaseRuntime, isForgotten: (scope: TypeScope) => boolean): MetaChange[] {
+  const changes: MetaChange[] = []
+  for (const scope of runtime.fieldTypes.scopes()) {
+    if (isForgotten(scope)) changes.push({ kind: 'remove-types', key: typesKey(runtime.name, scope) })
+  }
+  return changes
 }
 
 export function forgetDatabase(runtime: DatabaseRuntime): MetaChange[] {
@@ -124,6 +130,6 @@ export function databaseOfTypesKey(key: string): string {
   return (JSON.parse(key) as string[])[0]
 }
 
-function typesKey(database: string, { retentionPolicy, measurement, startNs }: FieldTypeEntry): string {
+function typesKey(database: string, { retentionPolicy, measurement, startNs }: TypeScope): string {
   return JSON.stringify([database, retentionPolicy, measurement, String(startNs)])
 }

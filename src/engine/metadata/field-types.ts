@@ -9,13 +9,17 @@
 import { FIELD_TYPE_PRECEDENCE, type FieldType } from '../domain/field-type.js'
 import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
 
-/** The type of one field in one shard group, as the registry stores it. */
-export interface FieldTypeEntry {
+/** One measurement in one shard group. The registry stores its types under one key. */
+export interface TypeScope {
   readonly retentionPolicy: string
   /** Start and end of the shard group. */
   readonly startNs: bigint
   readonly endNs: bigint
   readonly measurement: string
+}
+
+/** The type of one field in one shard group, as the registry stores it. */
+export interface FieldTypeEntry extends TypeScope {
   readonly field: string
   readonly type: FieldType
   /** The shard group has no row of the measurement any more. */
@@ -171,6 +175,19 @@ export class FieldTypes {
         for (const measurement of group.measurements.keys()) yield* entriesOf(retentionPolicy, group, measurement)
       }
     }
+  }
+
+  *scopes(): Generator<TypeScope> {
+    for (const [retentionPolicy, groups] of this.#policies) {
+      for (const { startNs, endNs, measurements } of groups.values()) {
+        for (const measurement of measurements.keys()) yield { retentionPolicy, startNs, endNs, measurement }
+      }
+    }
+  }
+
+  entriesIn({ retentionPolicy, startNs, measurement }: TypeScope): FieldTypeEntry[] {
+    const group = this.#policies.get(retentionPolicy)?.get(startNs)
+    return group === undefined ? [] : [...entriesOf(retentionPolicy, group, measurement)]
   }
 
   /** Returns all types of these measurements in the shard groups where they have changed since the last call. */

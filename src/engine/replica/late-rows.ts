@@ -32,9 +32,8 @@ export function leaveOutLate(runtime: DatabaseRuntime, late: LateRows): LeftRows
   const isKnown = ({ startNs, measurement }: FieldTypeEntry): boolean =>
     fieldTypes.shardGroup(retentionPolicy, startNs)?.measurements.has(measurement) ?? false
   const isChanged = fieldTypes.record(newTypes.map((entry) => (isKnown(entry) ? entry : { ...entry, isDormant: true })))
-  const measurements = new Set(newTypes.map(({ measurement }) => measurement))
   return {
     batch: leaveOutRemoved(kept, removals, seriesTable),
-    changes: isChanged ? rememberTypes(runtime, ({ measurement }) => measurements.has(measurement)) : [],
+    changes: isChanged ? rememberTypes(runtime, newTypes) : [],
   }
 }
