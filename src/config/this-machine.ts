@@ -1,6 +1,7 @@
 /**
  * The memory and the processors that this process may use. On Linux every control group above the process limits it: a container, a
- * pod, a slice of systemd. Node reads only the memory limit of the innermost group, and Node 20 reads no CPU quota.
+ * pod, a slice of systemd. Node 20 reads no CPU quota. `process.constrainedMemory()` reads only the innermost group, and takes
+ * the soft limit of version 1 for a limit, although a process may exceed it.
  */
 
 import { readFileSync } from 'node:fs'
@@ -14,9 +15,7 @@ const MOUNT = '/sys/fs/cgroup'
 export type ReadText = (path: string) => string
 
 export function thisMachine(): Machine {
-  // Node answers 0, or a number above the physical memory, when it finds no limit.
-  const memoryBytes = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem())
-  return limitByGroups({ memoryBytes, cpuCount: availableParallelism() }, readText)
+  return limitByGroups({ memoryBytes: totalmem(), cpuCount: availableParallelism() }, readText)
 }
 
 /** Applies the lowest limits of the process's control groups, of version 1 or 2. A quota of 1.5 processors counts as 2. */
@@ -24,6 +23,8 @@ export function limitByGroups({ memoryBytes, cpuCount }: Machine, read: ReadText
   const foldersOf = (controller: string) => groupFolders(read('/proc/self/cgroup'), controller)
   const memoryLimits = [
     ...foldersOf('').map((folder) => Number(read(`${folder}/memory.max`))),
+    // The kernel throttles a process above this one.
+    ...foldersOf('').map((folder) => Number(read(`${folder}/memory.high`))),
     ...foldersOf('memory').map((folder) => Number(read(`${folder}/memory.limit_in_bytes`))),
   ]
   const quotas = [
@@ -52,7 +53,18 @@ function groupFolders(memberships: string, controller: string): string[] {
 
 /** The memory of this process that no file backs, so that the system cannot take it back. 0 unless this is Linux. */
 export function ownMemoryBytes(): number {
-  return 1024 * Number(/^RssAnon:\s*(\d+) kB/m.exec(readText('/proc/self/status'))?.[1] ?? 0)
+  return bytesOf(readText('/proc/self/status'), 'RssAnon') ?? 0
+}
+
+/** The memory and swap that all processes of the machine can still get before the system kills one. Infinite unless this is Linux. */
+export function availableMemoryBytes(read: ReadText = readText): number {
+  const text = read('/proc/meminfo')
+  return (bytesOf(text, 'MemAvailable') ?? Number.POSITIVE_INFINITY) + (bytesOf(text, 'SwapFree') ?? 0)
+}
+
+function bytesOf(text: string, key: string): number | null {
+  const match = new RegExp(`^${key}:\\s*(\\d+) kB`, 'm').exec(text)
+  return match && 1024 * Number(match[1])
 }
 
 function readText(path: string): string {

@@ -8,7 +8,7 @@ import { postToClickHouse } from '../client/post-to-clickhouse.js'
 import { openTierStore } from '../client/store/tier-store.js'
 import { MEMORY_PARTS } from '../config/load-config.js'
 import type { ConfigValues } from '../config/option-table.js'
-import { ownMemoryBytes, thisMachine } from '../config/this-machine.js'
+import { availableMemoryBytes, ownMemoryBytes, thisMachine } from '../config/this-machine.js'
 import type { Age } from '../config/tier-parsers.js'
 import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions, TierOptions } from '../engine/index.js'
 import { createSystemClock } from './system-clock.js'
@@ -51,7 +51,11 @@ export function toEngineOptions(
     columnCacheBytesMax: values['data.column-cache-size'],
     duckdbMemoryBytesMax: values['duckdb.memory-limit'],
     queryMemoryBytesMax: queryMemoryBytes(values),
-    systemMemory: { totalBytes: thisMachine().memoryBytes, usedBytes: ownMemoryBytes },
+    systemMemory: {
+      totalBytes: thisMachine().memoryBytes,
+      usedBytes: ownMemoryBytes,
+      availableBytes: availableMemoryBytes,
+    },
     duckdbThreads: values['duckdb.threads'],
     maxSeriesPerDatabase: values['data.max-series-per-database'],
     maxMeasurementsPerDatabase: values['data.max-measurements-per-database'],

@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { readConfig } from '../../src/config/read-config.js'
-import { limitByGroups, memoryWarning } from '../../src/config/this-machine.js'
+import { availableMemoryBytes, limitByGroups, memoryWarning, thisMachine } from '../../src/config/this-machine.js'
 
 const GIB = 2 ** 30
 const HOST = { memoryBytes: 64 * GIB, cpuCount: 16 }
@@ -38,6 +38,23 @@ test('control groups of version 1 have a folder for each controller', () => {
     'cpu/cpu.cfs_period_us': 100_000,
   })
   expect(machine).toEqual({ memoryBytes: 3 * GIB, cpuCount: 4 })
+})
+
+test('the soft limit of version 1 is no limit, although Node reports it as one', () => {
+  const files = { 'memory/memory.soft_limit_in_bytes': GIB / 8, 'memory/memory.limit_in_bytes': 8 * GIB }
+  expect(machineWith('4:memory:/\n', files).memoryBytes).toBe(8 * GIB)
+  const spy = vi.spyOn(process, 'constrainedMemory').mockReturnValue(GIB / 8)
+  onTestFinished(() => spy.mockRestore())
+  expect(thisMachine().memoryBytes).toBeGreaterThan(GIB / 8)
+})
+
+test('the throttling limit of version 2 is a limit', () => {
+  expect(machineWith('0::/\n', { 'memory.max': 'max', 'memory.high': GIB }).memoryBytes).toBe(GIB)
+})
+
+test('the available memory includes free swap, and has no bound where it is unknown', () => {
+  expect(availableMemoryBytes(() => 'MemFree:  1 kB\nMemAvailable:   20 kB\nSwapFree:  4 kB\n')).toBe(24 * 1024)
+  expect(availableMemoryBytes(() => '')).toBe(Number.POSITIVE_INFINITY)
 })
 
 test.each([

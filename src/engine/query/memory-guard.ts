@@ -11,6 +11,8 @@ export interface SystemMemory {
   readonly totalBytes: number
   /** What the process has, without the pages that the system can take back. */
   readonly usedBytes: () => number
+  /** The memory that the machine has left. Other programs use it up too. */
+  readonly availableBytes: () => number
 }
 
 const LOOK_MS = 25
@@ -45,16 +47,19 @@ export class MemoryGuard {
       return
     }
     this.#timer!.refresh()
-    const { totalBytes, usedBytes } = this.#memory
+    const { totalBytes, usedBytes, availableBytes } = this.#memory
     const used = usedBytes()
-    const left = Math.max(0, totalBytes - used)
-    const isFull = left < Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_SHARE)
+    const ownLeft = Math.max(0, totalBytes - used)
+    const left = Math.min(ownLeft, availableBytes())
+    const isOwnFull = ownLeft < Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_SHARE)
+    // The share does not apply here: a large machine works well with less than a tenth available.
+    const isFull = isOwnFull || left < RESERVE_BYTES_MIN
     let isStopped = false
     for (const [query, usedMin] of this.#usedMin) {
       if (!isStopped && isFull && used - usedMin > left * GROWTH_SHARE) {
         isStopped = true
         this.forget(query)
-        query.abort(refusalOf(totalBytes))
+        query.abort(refusalOf(isOwnFull ? totalBytes : null))
       }
       // The growth may have been that of the stopped query alone, so the younger ones begin anew.
       else this.#usedMin.set(query, isStopped ? used : Math.min(usedMin, used))
@@ -62,9 +67,12 @@ export class MemoryGuard {
   }
 }
 
-function refusalOf(totalBytes: number): HyperbyteError {
-  const text =
-    `the query was stopped, because the server has used up nearly all of the ${Math.round(totalBytes / 2 ** 20)} MiB of its machine ` +
-    'or cgroup: query a shorter time range or fewer series, or give the server more memory'
+/** `totalBytes` is null when other programs have a part in it. */
+function refusalOf(totalBytes: number | null): HyperbyteError {
+  const cause =
+    totalBytes === null
+      ? 'the server and other programs have used up nearly all memory of the machine'
+      : `the server has used up nearly all of the ${Math.round(totalBytes / 2 ** 20)} MiB of its machine or cgroup`
+  const text = `the query was stopped, because ${cause}: query a shorter time range or fewer series, or give the server more memory`
   return new HyperbyteError('limit-exceeded', text)
 }

@@ -7,9 +7,13 @@ const MIB = 2 ** 20
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-function openServer() {
+function openServer(othersMib = 0) {
   let usedMib = 0
-  const guard = new MemoryGuard({ totalBytes: 500 * MIB, usedBytes: () => usedMib * MIB })
+  const guard = new MemoryGuard({
+    totalBytes: 500 * MIB,
+    usedBytes: () => usedMib * MIB,
+    availableBytes: () => (500 - othersMib - usedMib) * MIB,
+  })
   const queries = new RunningQueries(() => 0, undefined, undefined, guard)
   return {
     start: () => queries.start({ printText: () => 'SELECT', database: '', user: '' }),
@@ -28,6 +32,16 @@ test('a query is stopped when the process grows into the reserve', () => {
   expect(ending.aborted).toBe(false)
   use(421)
   expect(ending.reason).toMatchObject({ message: expect.stringContaining('nearly all of the 500 MiB') })
+})
+
+test('the memory of other programs counts too', () => {
+  const { start, use } = openServer(200)
+  const { ending } = start()
+  use(100)
+  use(219)
+  expect(ending.aborted).toBe(false)
+  use(221)
+  expect(ending.reason).toMatchObject({ message: expect.stringContaining('the server and other programs') })
 })
 
 test('the oldest query goes first, and the next one only when the process still grows', () => {
