@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { assert } from '../domain/errors.js'
+import { assert, HyperbyteError } from '../domain/errors.js'
 
 /** The part of the platform's interface that is needed here. */
 declare const WebAssembly: {
@@ -83,8 +83,20 @@ export const kernel = openKernel()
 export function openKernel(): Kernel {
   const convertFloat = (start: number, end: number): number =>
     Number(Buffer.from(opened.memory.buffer, start, end - start).toString('latin1'))
-  const opened = new WebAssembly.Instance(compiled, { 'read-value': { convertFloat } }).exports as Kernel
+  const opened = instantiate(convertFloat)
   return opened
+}
+
+function instantiate(convertFloat: (start: number, end: number) => number): Kernel {
+  try {
+    return new WebAssembly.Instance(compiled, { 'read-value': { convertFloat } }).exports as Kernel
+  } catch (cause) {
+    if (!(cause instanceof RangeError)) throw cause
+    const text =
+      'cannot reserve the address space of a WebAssembly memory, about 10 GB: remove the limit of virtual memory ' +
+      '(ulimit -v, LimitAS), or set NODE_OPTIONS=--disable-wasm-trap-handler'
+    throw new HyperbyteError('limit-exceeded', text, { cause })
+  }
 }
 
 /** The first free place. */
