@@ -124,6 +124,7 @@ async function* chunksOf(socket: Socket): AsyncIterable<Buffer> {
   try {
     yield* socket
   } catch {
-    // The sender has reset the connection, or the server stops.
+    // The sender has reset the connection, or the server stops. The iterator skips the bytes that had arrived before.
+    if (socket.readableLength > 0) yield socket.read(socket.readableLength)
   }
 }

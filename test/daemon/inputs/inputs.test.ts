@@ -141,6 +141,22 @@ describe('Graphite', () => {
     expect(await input.settled(50_000)).toEqual({ stored: 50_000 })
   })
 
+  test('lines that wait for a batch are stored when their sender resets the connection', async () => {
+    const input = await open('graphite', { 'batch-size': 10, 'batch-pending': 1 })
+    const release = holdWrites()
+    const socket = connect({ port: input.port, host: '127.0.0.1', noDelay: true })
+    for (const name of ['a', 'b', 'c', 'd']) {
+      socket.write(Array.from({ length: 100 }, (_, i) => `${name} 1 ${1e9 + i}\n`).join(''))
+      // After this round trip, the server has read the lines.
+      await fetch(`${input.url}/ping`)
+    }
+    socket.resetAndDestroy()
+    await expect.poll(() => input.counters.activeConnectionCount).toBe(0)
+    expect(input.counters.receivedCount).toBeLessThan(400)
+    release()
+    expect(await input.settled(400)).toEqual({ stored: 400 })
+  })
+
   test('a write that may succeed later is repeated, and another one is counted', async () => {
     const input = await open('graphite', { 'consistency-level': 'all' })
     const write = vi.spyOn(db.engine, 'write').mockRejectedValueOnce(new HyperbyteError('unavailable', 'no quorum'))
