@@ -13,6 +13,7 @@ const HANDSHAKE = 22
 /** As influxd answers, so that `curl` and logs of clients say what is wrong. */
 const PLAIN_ANSWER = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'
 
+/** A server with TLS emits `plainRequest` with the socket of a client that it refuses for not using TLS. */
 export function createListener(options: ServerOptions, certificate: ServerCertificate | null): Server {
   if (certificate === null) return createServer(options).prependListener('connection', noteAddress)
   const waitMs = options.headersTimeout ?? 0
@@ -24,7 +25,10 @@ export function createListener(options: ServerOptions, certificate: ServerCertif
     socket.setTimeout(waitMs, () => socket.destroy())
     socket.on('error', () => socket.destroy())
     socket.once('data', (first) => {
-      if (first[0] !== HANDSHAKE) return void socket.end(PLAIN_ANSWER)
+      if (first[0] !== HANDSHAKE) {
+        server.emit('plainRequest', socket)
+        return void socket.end(PLAIN_ANSWER)
+      }
       socket.pause()
       socket.setTimeout(0)
       socket.unshift(first)

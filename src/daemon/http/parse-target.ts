@@ -18,7 +18,11 @@ const NO_PARAMS: Params = new Map()
 /** Only a dozen names have a meaning, but a large form could have millions. */
 const PARAM_COUNT_MAX = 1000
 
-export function parseTarget(url: string): Target {
+/** The start of a target in absolute form, which a server must accept (RFC 9112, section 3.2.2). */
+const ORIGIN = /^https?:\/\/[^/?]*/i
+
+export function parseTarget(target: string): Target {
+  const url = target[0] === '/' ? target : target.replace(ORIGIN, '')
   const question = url.indexOf('?')
   if (question === -1) return { path: url, params: NO_PARAMS }
   return { path: url.slice(0, question), params: parseForm(url.slice(question + 1)) }

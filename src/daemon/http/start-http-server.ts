@@ -4,7 +4,7 @@
  */
 
 import type { Server } from 'node:http'
-import type { AddressInfo, Socket } from 'node:net'
+import type { AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import { Ending, type EngineLog } from '../../engine/index.js'
@@ -21,7 +21,7 @@ import { createSystemClock } from '../system-clock.js'
 import { CheckpointSessions } from './checkpoint-sessions.js'
 import { ClientProfiles } from './client-profiles.js'
 import { serveConnections } from './connection/serve-connections.js'
-import { clientOf, createListener, replaceCertificate, tlsFailureOf } from './create-listener.js'
+import { clientOf, createListener, replaceCertificate } from './create-listener.js'
 import { handleRequest, isWriteRequest } from './handle-request.js'
 import type { HttpSettings } from './http-settings.js'
 import { listenOnSocket } from './listen-on-socket.js'
@@ -48,10 +48,8 @@ const SWEEP_INTERVAL_MS = 50
 /** An aborted query notices it in a fraction of this time. */
 const UNWATCHED_MS_MAX = 2000
 
-/** Time that a client has to read why the connection closes. */
-const REFUSED_LINGER_MS = 500
-
 const TOO_MANY_CONNECTIONS: Refusal = { cause: 'limit', reason: 'max-connection-limit exceeded' }
+const NO_TLS: Refusal = { cause: 'tls', reason: 'the client uses http://, and http.https-enabled is on' }
 
 /** Resolves once it listens; rejects when the address cannot be bound. */
 export async function startHttpServer(services: ListenerServices, settings: HttpSettings): Promise<RunningHttpServer> {
@@ -106,15 +104,12 @@ function makeServer(context: ServerContext, certificate: ServerCertificate | nul
   serveConnections(server, {
     serve: (req, res) => handleRequest(context, req, res, isClosing()),
     isWrite: isWriteRequest,
+    onRefusal: (socket, refusal) => recordConnection(context.clients, clientOf(socket), refusal),
   })
   server.maxRequestsPerSocket = 0
   if (settings.connectionCountMax > 0) server.maxConnections = settings.connectionCountMax
+  server.on('plainRequest', (socket) => recordConnection(context.clients, clientOf(socket), NO_TLS))
   server.on('drop', (peer) => recordConnection(context.clients, peer?.remoteAddress ?? 'unknown', TOO_MANY_CONNECTIONS))
-  server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
-    const refusal = refusalOfConnection(error)
-    if (refusal !== null) recordConnection(context.clients, clientOf(socket), refusal)
-    answerClientError(error, socket)
-  })
   return server
 }
 
@@ -225,35 +220,4 @@ async function endUnwatched({ runningQueries, metrics }: ServerContext): Promise
   for (const query of runningQueries) query.abort(new Error('server is shutting down'))
   const endMs = performance.now() + UNWATCHED_MS_MAX
   while (metrics.counts.activeCount > 0 && performance.now() < endMs) await sleep(SWEEP_INTERVAL_MS)
-}
-
-/** A TLS connection begins with these bytes: a handshake, and the major version of the record. */
-const TLS_START = Buffer.of(22, 3)
-
-/** Null when the client has only left, or was silent. */
-function refusalOfConnection(error: NodeJS.ErrnoException & { rawPacket?: Buffer }): Refusal | null {
-  const failure = tlsFailureOf(error)
-  if (failure !== null) return { cause: 'tls', reason: failure.message }
-  const { code = '', message, rawPacket } = error
-  if (!code.startsWith('HPE_') || code === 'HPE_INVALID_EOF_STATE') return null
-  if (rawPacket?.subarray(0, TLS_START.length).equals(TLS_START)) {
-    return { cause: 'tls', reason: 'the client uses TLS, and http.https-enabled is off' }
-  }
-  return { cause: 'syntax', reason: `invalid HTTP: ${message}` }
-}
-
-/**
- * Answers a request that is no valid HTTP. A client that was too slow gets no answer at all: on a 408 Telegraf discards
- * its batch, and when the connection ends it keeps the batch.
- */
-function answerClientError(error: NodeJS.ErrnoException, socket: Socket): void {
-  const isSilent = ['ERR_HTTP_REQUEST_TIMEOUT', 'ECONNRESET'].includes(error.code ?? '') || tlsFailureOf(error) !== null
-  if (isSilent || !socket.writable) {
-    socket.destroy()
-    return
-  }
-  const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request'
-  // A client that keeps its side open would keep the connection open, and a closing server waiting.
-  socket.setTimeout(REFUSED_LINGER_MS, () => socket.destroy())
-  socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Type: text/plain; charset=utf-8\r\n\r\n${status}`)
 }

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { Socket } from 'node:net'
 import { HyperbyteError } from '../../engine/index.js'
 import { serveConnections } from '../http/connection/serve-connections.js'
+import { parseTarget } from '../http/parse-target.js'
 import { type BodyLimits, INCOMPLETE_BODY, readBody } from '../http/read-body.js'
 import { plainAddress } from '../http/record-client.js'
 import { causeOfStatus, STATUS_OF_ERROR } from '../http/status-of-error.js'
@@ -22,11 +23,15 @@ type Answer = readonly [status: number, text: string]
 export function serveOpentsdb(batcher: Batcher, counters: InputCounters, limits: BodyLimits): TcpOptions['serve'] {
   const parser = new TelnetParser()
   const http = createServer()
-  serveConnections(http, { serve: async (req, res) => send(req, res, await route(req)), isWrite: () => true })
+  serveConnections(http, {
+    serve: async (req, res) => send(req, res, await route(req)),
+    isWrite: () => true,
+    onRefusal: (socket, refusal) => batcher.refuse(plainAddress(socket.remoteAddress), refusal),
+  })
   http.timeout = http.keepAliveTimeout = limits.silenceMsMax
 
   async function route(req: IncomingMessage): Promise<Answer> {
-    const path = req.url?.split('?', 1)[0]
+    const { path } = parseTarget(req.url ?? '/')
     if (path === '/api/metadata/put') return [204, '']
     if (path !== '/api/put') return [404, '404 page not found']
     if (req.method !== 'POST') return [405, 'Method Not Allowed']

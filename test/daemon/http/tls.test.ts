@@ -55,9 +55,12 @@ test('a new certificate is for new connections; open ones go on', async () => {
   fresh.destroy()
 })
 
-test('a client that speaks plain HTTP is told so', async () => {
-  const answer = await target.sendRaw('GET /ping HTTP/1.1\r\nHost: x\r\n\r\n')
+test('a client that speaks plain HTTP is told so, and counted', async () => {
+  const own = await openTestServer({ certificate: forServer(first) })
+  const answer = await own.sendRaw('GET /ping HTTP/1.1\r\nHost: x\r\n\r\n')
+  await own.server.close()
   expect(answer).toBe('HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n')
+  expect(own.clients.totalsOf('tls').requestCounts.other).toBe(1)
 })
 
 test('a client that says nothing, or begins and stops, is let go', async () => {

@@ -51,6 +51,16 @@ export class RequestQueue {
     })
   }
 
+  /** Resolves when all complete requests have their responses, or the connection has closed. */
+  async answered(): Promise<void> {
+    const last = [this.#current, ...this.#waiting].findLast((res) => res?.req.complete || res?.headersSent)
+    if (!last || last.closed || this.#socket.destroyed) return
+    await new Promise((resolve) => {
+      last.once('close', resolve)
+      this.#socket.once('close', resolve)
+    })
+  }
+
   #begin(res: ServerResponse): void {
     this.#current = res
     this.#serving = this.#handler.serve(res.req, res)
