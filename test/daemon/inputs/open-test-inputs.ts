@@ -1,9 +1,10 @@
 /** The inputs of a configuration and the HTTP API over a real engine, all on free ports, and senders for them. */
 
+import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdtempSync, writeFileSync } from 'node:fs'
-import { connect } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect } from 'vitest'
@@ -38,6 +39,19 @@ export function section(kind: string, options: Record<string, unknown> = {}): st
   return `[[${kind}]]\n${Object.entries(all)
     .map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`)
     .join('')}`
+}
+
+const triedPorts = new Set<number>()
+
+/** Above the ports that the system hands out, so that the search for influxd's HTTP port finds that one first. */
+export async function freeInputPort(): Promise<number> {
+  const port = randomInt(61_000, 65_000)
+  const probes = [createServer().listen(port, '127.0.0.1'), createSocket('udp4').bind(port, '127.0.0.1')]
+  const outcomes = await Promise.allSettled(probes.map((probe) => once(probe, 'listening')))
+  for (const probe of probes) probe.close()
+  const isFree = outcomes.every(({ status }) => status === 'fulfilled') && !triedPorts.has(port)
+  triedPorts.add(port)
+  return isFree ? port : await freeInputPort()
 }
 
 export type TestInputs = Awaited<ReturnType<typeof openTestInputs>>

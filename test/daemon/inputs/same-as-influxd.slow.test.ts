@@ -3,10 +3,7 @@
  * influxd stores, for machines without it. To record it again, run this file with `--update` where influxd is installed.
  */
 
-import { createHash, randomInt } from 'node:crypto'
-import { createSocket } from 'node:dgram'
-import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { createHash } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Statistic } from '../../../src/engine/index.js'
 import {
@@ -24,6 +21,7 @@ import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
 import * as generate from './generate-messages.js'
 import {
+  freeInputPort,
   openTestInputs,
   postSnappy,
   readPromResponse,
@@ -117,16 +115,6 @@ function configuration(portOf: (database: string) => number): string {
     .join('')
 }
 
-/** Above the ports that the system hands out, so that the search for influxd's HTTP port finds that one first. */
-async function freePort(): Promise<number> {
-  const port = randomInt(61_000, 65_000)
-  const probes = [createServer().listen(port, '127.0.0.1'), createSocket('udp4').bind(port, '127.0.0.1')]
-  const outcomes = await Promise.allSettled(probes.map((probe) => once(probe, 'listening')))
-  for (const probe of probes) probe.close()
-  const isFree = outcomes.every(({ status }) => status === 'fulfilled') && ![...influxdPorts.values()].includes(port)
-  return isFree ? port : await freePort()
-}
-
 beforeAll(async () => {
   engine = await openTestEngine()
   ours = await openTestInputs(
@@ -134,7 +122,7 @@ beforeAll(async () => {
     configuration(() => 0),
   )
   if (!isInfluxdInstalled) return
-  for (const database of Object.keys(CASES)) influxdPorts.set(database, await freePort())
+  for (const database of Object.keys(CASES)) influxdPorts.set(database, await freeInputPort())
   influxd = await startInfluxd(
     'inmem',
     configuration((database) => influxdPorts.get(database)!),
