@@ -4,6 +4,7 @@
  */
 
 export { ByteWriter } from './domain/collections/byte-writer.js'
+export { pushAll } from './domain/collections/push-all.js'
 export { isValid, setValid, validityWordCount } from './domain/columns/column.js'
 export { takeTimes, takeValues } from './domain/columns/take-values.js'
 export { silentNodesWarning } from './domain/consistency.js'

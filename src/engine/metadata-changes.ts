@@ -6,6 +6,7 @@
  */
 
 import type { DatabaseRuntime } from './database-runtime.js'
+import { pushAll } from './domain/collections/push-all.js'
 import type { TableName } from './domain/table-name.js'
 import { ALL_TIME } from './domain/time-range.js'
 import { SerialQueue } from './domain/work/serial-queue.js'
@@ -246,7 +247,7 @@ export class MetadataChanges {
     const shared: string[] = []
     for (const measurement of measurements) {
       if (this.#isStored(database, measurement)) shared.push(measurement)
-      else facts.push(...forgetSeries(runtime, measurement))
+      else pushAll(facts, forgetSeries(runtime, measurement))
     }
     return () => this.#deletions.recordDrop(runtime, shared, removal, facts)
   }

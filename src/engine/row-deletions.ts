@@ -7,6 +7,7 @@
 import type { DatabaseRuntime } from './database-runtime.js'
 import { groupBy } from './domain/collections/group-by.js'
 import { keepNumbers } from './domain/collections/keep-numbers.js'
+import { pushAll } from './domain/collections/push-all.js'
 import { type TableName, tableKey } from './domain/table-name.js'
 import { ALL_TIME, type TimeRange } from './domain/time-range.js'
 import { eachInSteps, finishWith } from './domain/work/steps.js'
@@ -191,7 +192,8 @@ export class RowDeletions {
       const runtime = this.#state.runtimes.get(table.database)
       if (runtime === undefined) continue
       const gone = await this.#removeGone(runtime, table.measurement, null, false)
-      changes.push(...(await this.#hideTypes(runtime, table.measurement, ALL_TIME)), ...forgetGone(runtime, [gone]))
+      pushAll(changes, await this.#hideTypes(runtime, table.measurement, ALL_TIME))
+      pushAll(changes, forgetGone(runtime, [gone]))
     }
     return changes
   }
@@ -259,8 +261,9 @@ export class RowDeletions {
         // No pause from here on: a row that came in between would not show the types again.
         if (storage.reader.hasRowsInMemory(table, group)) continue
         fieldTypes.setDormant(retentionPolicy, group.startNs, measurement, true)
-        changes.push(
-          ...rememberTypes(runtime, [{ retentionPolicy, measurement, startNs: group.startNs, endNs: group.endNs }]),
+        pushAll(
+          changes,
+          rememberTypes(runtime, [{ retentionPolicy, measurement, startNs: group.startNs, endNs: group.endNs }]),
         )
       }
     }

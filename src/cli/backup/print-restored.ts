@@ -1,5 +1,6 @@
 /** Prints the result of `restore`: as text, and as the document of `--json`. */
 
+import { pushAll } from '../../engine/client.js'
 import type { RestoreRowsOutcome } from '../../operations/restore/restore-rows.js'
 import { formatBytes, formatCount, formatSeconds } from '../progress/format-quantity.js'
 import type { Restored } from './run-restore-command.js'
@@ -28,8 +29,8 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
   const size = `${bound}${formatCount(rows)} rows in ${files} files, ${formatBytes(bytes)}${log}`
   if (isDryRun) return describePlan(restored, size)
   const lines = [`restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`, `  as of ${time}`]
-  if (rowOutcome !== null) lines.push(...describeRows(rowOutcome))
-  lines.push(...describeMissingFiles(restored))
+  if (rowOutcome !== null) pushAll(lines, describeRows(rowOutcome))
+  pushAll(lines, describeMissingFiles(restored))
   if (restored.tierUrl) lines.push(`  start the server with --tier ${restored.tierUrl}`)
   if (replaced) lines.push('  the old database has been replaced')
   if (removedDatabases.length > 0)
@@ -58,7 +59,7 @@ function describeMissingFiles({ missingFiles, isFromTier }: Restored): string[] 
 function describePlan(restored: Restored, size: string): string {
   const { set, time, bytes, replaced, removedDatabases, place, rowOutcome } = restored
   const lines = [`would restore ${set} into ${place}: ${size}`, `  as of ${time}`]
-  lines.push(...describeMissingFiles(restored))
+  pushAll(lines, describeMissingFiles(restored))
   if (rowOutcome === null) {
     if (replaced) lines.push('  the old database would be replaced')
     if (removedDatabases.length > 0) {

@@ -9,6 +9,7 @@
 import type { DatabaseRuntime } from '../database-runtime.js'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
+import { pushAll } from '../domain/collections/push-all.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
@@ -121,7 +122,7 @@ export class NameMirror {
     if (options.agreement !== undefined && known.length > 0) await this.#poll(known)
     if (added.length > 0) await this.#load(added)
     for (const rows of changed) await this.#readTypes(rows)
-    this.#unswept.push(...changed)
+    pushAll(this.#unswept, changed)
     this.#loaded.clear()
     for (const [id, { runtime }] of policies) this.#loaded.set(id, runtime.name)
     this.#epoch = epochOf(meta.clickhouse!)

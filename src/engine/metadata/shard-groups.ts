@@ -6,6 +6,7 @@
  */
 
 import { firstNotBelow } from '../domain/collections/first-not-below.js'
+import { pushAll } from '../domain/collections/push-all.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { type ShardDurations, shardGroupAt } from './shard-durations.js'
 
@@ -99,7 +100,7 @@ export class ShardGroups {
     for (const [key, groups] of this.#byPolicy) {
       const removedHere = groups.filter(isRemoved)
       if (removedHere.length === 0) continue
-      removed.push(...removedHere)
+      pushAll(removed, removedHere)
       this.#byPolicy.set(
         key,
         groups.filter((group) => !removedHere.includes(group)),

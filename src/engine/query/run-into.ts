@@ -4,6 +4,7 @@
  * is made, so a large copy needs little memory.
  */
 
+import { pushAll } from '../domain/collections/push-all.js'
 import { type Column, isValid } from '../domain/columns/column.js'
 import { takeTimes } from '../domain/columns/take-values.js'
 import { HyperbyteError } from '../domain/errors.js'
@@ -43,7 +44,7 @@ export async function* runInto(
   let waitingCount = 0
   for await (const frame of frames) {
     throwIfEnded(request.signal)
-    waiting.push(...seriesOf(frame, target.name || frame.name))
+    pushAll(waiting, seriesOf(frame, target.name || frame.name))
     waitingCount += frame.rowCount
     if (waitingCount < BATCH_ROW_COUNT) continue
     await write(waiting)

@@ -6,6 +6,7 @@
  * ever disagree, a CTE may not have a name that means something else to DuckDB. Unknown kinds of nodes are refused.
  */
 
+import { pushAll } from '../domain/collections/push-all.js'
 import { SqlError } from '../sql.js'
 import { OWN_TABLE_PREFIX } from '../storage/sql/open-relation.js'
 import { isAllowedFunction } from './allowed-functions.js'
@@ -160,7 +161,7 @@ class TreeWalk {
   }
 
   #readTable(node: TableRef, scope: Scope): void {
-    this.listedColumns.push(...(node.using_columns ?? []))
+    pushAll(this.listedColumns, node.using_columns ?? [])
     if (node.type === 'PIVOT' || node.ref_type === 'NATURAL') this.hasUnnamedColumns = true
     if (node.type === 'SHOW_REF' && node.query === undefined) throw this.#unsupported(node, 'this use of SHOW')
     if (node.function !== undefined) this.#tableCalls.add(node.function)
@@ -178,7 +179,8 @@ class TreeWalk {
     if (!EXPRESSIONS.has(node.class)) throw this.#unsupported(node, node.class)
     if (node.class === 'STAR' || node.class === 'POSITIONAL_REFERENCE') this.hasUnnamedColumns = true
     this.expressions.push(node)
-    this.listedColumns.push(...(node.exclude_list ?? []), ...(node.replace_list ?? []).map(({ key }) => key))
+    pushAll(this.listedColumns, node.exclude_list ?? [])
+    for (const { key } of node.replace_list ?? []) this.listedColumns.push(key)
     if (node.schema !== undefined) this.listedColumns.push(node.schema)
     if (node.class === 'PARAMETER') this.parameters.add(parameterNumberOf(node))
     const place = this.#tableCalls.has(node) ? 'table' : 'value'

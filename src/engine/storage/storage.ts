@@ -6,6 +6,7 @@
 
 import type { CompactionLimits } from '../compaction/plan-compaction.js'
 import { groupBy } from '../domain/collections/group-by.js'
+import { pushAll } from '../domain/collections/push-all.js'
 import { assert } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
@@ -261,10 +262,10 @@ export class Storage {
       const touched = table.files.filter((file) => touchesSpan(tombstone, file))
       const covered = touched.filter((file) => tombstone.seriesIds === null && coversSpan(tombstone, file))
       table.replaceFiles(covered, [])
-      changes.push(...table.dropTombstones(covered))
-      removed.push(...covered)
+      pushAll(changes, table.dropTombstones(covered))
+      pushAll(removed, covered)
       const fileIds = new Set(touched.filter((file) => !covered.includes(file)).map(({ id }) => id))
-      if (fileIds.size > 0) changes.push(...table.addTombstone({ ...tombstone, fileIds }))
+      if (fileIds.size > 0) pushAll(changes, table.addTombstone({ ...tombstone, fileIds }))
     }
     return this.#removal(removed, changes)
   }
@@ -280,8 +281,8 @@ export class Storage {
       const given = table.files.filter(isMeant)
       if (given.length === 0) continue
       table.replaceFiles(given, [])
-      changes.push(...table.dropTombstones(given))
-      removed.push(...given)
+      pushAll(changes, table.dropTombstones(given))
+      pushAll(removed, given)
     }
     return this.#removal(removed, changes)
   }

@@ -4,6 +4,7 @@
  * A group also waits while a materialized view has to compute it, and while a query of a rollup reads it.
  */
 
+import { pushAll } from '../domain/collections/push-all.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { RowStore } from '../row-store.js'
@@ -194,7 +195,10 @@ export class Retention implements RetentionControl {
         const certainNs = retentionNowNs(note, durationNs) - durationNs
         const groups = shardGroups.ofPolicy(database, name).filter(({ endNs }) => endNs <= note.wallNs - durationNs)
         const isHeld = ({ id, endNs }: ShardGroup) => endNs > certainNs || isFromSlowClock(note, durationNs, id)
-        expired.push(...groups.filter((group) => isWanted({ isHeld: isHeld(group) })))
+        pushAll(
+          expired,
+          groups.filter((group) => isWanted({ isHeld: isHeld(group) })),
+        )
       }
     }
     return expired

@@ -7,6 +7,7 @@
 
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
+import { pushAll } from '../domain/collections/push-all.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
 import { floorToInterval, type TimeRange } from '../domain/time-range.js'
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
@@ -206,7 +207,7 @@ export class RowDigests {
     const { storage } = this.#state
     const days: Day[] = []
     for (const { table, bucketStartNs, files } of [...storage.shardGroupFiles()]) {
-      days.push(...this.#daysOf(table, bucketStartNs, files))
+      pushAll(days, this.#daysOf(table, bucketStartNs, files))
       await storage.pause()
     }
     return days

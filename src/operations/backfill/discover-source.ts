@@ -7,7 +7,7 @@ import { ClientError } from '../../client/client-error.js'
 import { listOwnDatabases, listPolicies } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName } from '../../engine/client.js'
+import { pushAll, quoteName } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
 import { listShardGroups, listTables, shardRanges } from '../rows/list-tables.js'
 import { clipRanges } from '../rows/time-ranges.js'
@@ -47,7 +47,7 @@ export async function discoverSource(source: Target, options: DiscoverOptions): 
   refuseUnknownDatabase(source.name, database, await listOwnDatabases(source))
   const policies = await discoverPolicies(source, options)
   const measurements: PlannedMeasurement[] = []
-  for (const { name } of policies) measurements.push(...(await discoverMeasurements(source, database, name)))
+  for (const { name } of policies) pushAll(measurements, await discoverMeasurements(source, database, name))
   const chosenMeasurements = chooseMeasurements(measurements, options)
   const continuousQueries = await discoverContinuousQueries(source, database)
   const warnings = resampleWarnings(continuousQueries)

@@ -86,12 +86,11 @@ export function readJournal(path: string): JournalEntry[] {
 
 /** Slices that are done and need not be copied again. */
 export function doneSlices(entries: readonly JournalEntry[]): DoneSlice[] {
-  const done: DoneSlice[] = []
+  let done: DoneSlice[] = []
   for (const entry of entries) {
     if (entry.kind === 'done') done.push(entry)
     else if (entry.kind === 'redo') {
-      const kept = done.filter((slice) => slice.measurement !== entry.measurement || !isRedone(slice, entry))
-      done.splice(0, done.length, ...kept)
+      done = done.filter((slice) => slice.measurement !== entry.measurement || !isRedone(slice, entry))
     }
   }
   return done

@@ -34,7 +34,7 @@ async function estimate(source: HttpClient, plan: BackfillPlan): Promise<number 
   const samples = plan.measurements.map((measurement) => {
     return { measurement, ranges: fromMiddle(rangesOf(plan, measurement.retentionPolicy)), countedCount: 0, sum: 0 }
   })
-  const roundCount = Math.max(0, ...samples.map(({ ranges }) => ranges.length))
+  const roundCount = samples.reduce((max, { ranges }) => Math.max(max, ranges.length), 0)
   for (let round = 0; round < roundCount; round++) {
     for (const sample of samples) {
       if (round >= sample.ranges.length) continue

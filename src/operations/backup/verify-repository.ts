@@ -15,7 +15,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { BlobStore } from '../../client/store/blob-store.js'
-import { decodeRegistry, fileEntryOf, HyperbyteError } from '../../engine/index.js'
+import { decodeRegistry, fileEntryOf, HyperbyteError, pushAll } from '../../engine/index.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
@@ -134,9 +134,9 @@ class Verification {
     }
     const isBad = (sha256: string) => this.#known.get(sha256) != null
     if (!manifest.registry.segments.some(({ sha256 }) => isBad(sha256)))
-      faults.push(...(await this.#registryFaults(manifest)))
-    if (!manifest.log.segments.some(({ sha256 }) => isBad(sha256))) faults.push(...(await this.#logFaults(manifest)))
-    faults.push(...(await this.#footerFaults(manifest.files.filter(({ sha256 }) => !isBad(sha256)))))
+      pushAll(faults, await this.#registryFaults(manifest))
+    if (!manifest.log.segments.some(({ sha256 }) => isBad(sha256))) pushAll(faults, await this.#logFaults(manifest))
+    pushAll(faults, await this.#footerFaults(manifest.files.filter(({ sha256 }) => !isBad(sha256))))
     await this.#note(id, faults, [...blobsOf(manifest).keys()].filter(isBad))
     return { id, faults, files, checkedBytes }
   }

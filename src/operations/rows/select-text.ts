@@ -31,7 +31,7 @@ export function selectStored(types: FieldTypes): Selection {
  * `isRenamed`: when there are several selections, a column is named `v::float`.
  */
 export function selectByType(types: FieldTypes, { isRenamed }: { readonly isRenamed: boolean }): Selection[] {
-  const passCount = Math.max(0, ...Array.from(types.values(), ({ length }) => length))
+  const passCount = [...types.values()].reduce((max, { length }) => Math.max(max, length), 0)
   return Array.from({ length: passCount }, (_, pass) => {
     const texts: string[] = []
     const columns = new Map<string, FieldType[]>()

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { ClientError } from '../../client/client-error.js'
 import { type FieldTypes, listPolicies, type Policy } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
-import { type FieldType, type PointColumns, rangeAround, type TimeRange } from '../../engine/client.js'
+import { type FieldType, type PointColumns, pushAll, rangeAround, type TimeRange } from '../../engine/client.js'
 import { settledField, settleTypes } from '../backfill/settle-types.js'
 import type { ProgressSink } from '../progress.js'
 import { type ListedTable, listTables, shardRanges, tryShardGroups } from '../rows/list-tables.js'
@@ -143,7 +143,7 @@ async function chooseTables(
   const chosen = policies.filter(isChosen)
   if (chosen.length === 0) throw new ClientError('missing', `retention policy not found: ${retentionPolicy}`)
   const tables: TableFields[] = []
-  for (const policy of chosen) tables.push(...(await tablesOf(policy, options)))
+  for (const policy of chosen) pushAll(tables, await tablesOf(policy, options))
   const others = retentionPolicy === '' ? policies.filter((policy) => !isChosen(policy)) : []
   const leftOutPolicies: string[] = []
   for (const policy of others) {
@@ -205,7 +205,7 @@ function kindsOf(types: readonly FieldType[]): FieldType[] {
 /** The days between the first and the last row. */
 async function daysOf(table: TableFields, options: ExportOptions): Promise<TimeRange[]> {
   const spans: TimeRange[] = []
-  for (const reading of planReads(table, options.window, options)) spans.push(...(await readSpans(reading)))
+  for (const reading of planReads(table, options.window, options)) pushAll(spans, await readSpans(reading))
   if (spans.length === 0) return []
   const { startNs, endNs } = spans.reduce(rangeAround)
   const days: TimeRange[] = []

@@ -106,9 +106,7 @@ export function spread(left: Line, right: Line, width: number): Line {
 
 /** Breaks text into lines of at most `width` columns, at spaces if possible. */
 export function wrap(text: string, width: number): string[] {
-  const lines: string[] = []
-  for (const paragraph of text.split(/\r?\n/)) lines.push(...wrapParagraph(clean(paragraph), Math.max(1, width)))
-  return lines
+  return text.split(/\r?\n/).flatMap((paragraph) => wrapParagraph(clean(paragraph), Math.max(1, width)))
 }
 
 function wrapParagraph(text: string, width: number): string[] {

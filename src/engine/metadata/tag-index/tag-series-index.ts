@@ -6,6 +6,7 @@
 
 import { sortBytewise } from '../../domain/collections/compare-bytewise.js'
 import { keepNumbers } from '../../domain/collections/keep-numbers.js'
+import { pushAll } from '../../domain/collections/push-all.js'
 import { SortedTexts } from '../../domain/collections/sorted-texts.js'
 import type { CompiledRegex } from '../../domain/compile-regex.js'
 import type { Steps } from '../../domain/work/steps.js'
@@ -185,7 +186,7 @@ export class TagSeriesIndex implements SeriesIndex {
     if (series === undefined) return []
     const parts = (yield* matchInSteps(series, condition, isField)).map((part) => fixed(series, part))
     const selections: SeriesSelection[] = []
-    for (const part of parts) selections.push(...(yield* selectionsOf(series, part, isField)))
+    for (const part of parts) pushAll(selections, yield* selectionsOf(series, part, isField))
     return selections
   }
 

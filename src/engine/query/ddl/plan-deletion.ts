@@ -166,7 +166,7 @@ function faultOf(shards: readonly number[]): HyperbyteError | null {
   if (shards.length === 0) return null
   return new HyperbyteError(
     'invalid',
-    `shard ${Math.min(...shards)}: fields not supported in WHERE clause during deletion`,
+    `shard ${shards.reduce((a, b) => Math.min(a, b))}: fields not supported in WHERE clause during deletion`,
   )
 }
 

@@ -4,6 +4,7 @@
  * the names of database and policy.
  */
 
+import { pushAll } from '../../domain/collections/push-all.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
 import { hasTimeComparison } from '../../influxql/split-time.js'
@@ -26,7 +27,7 @@ export async function* showMeasurements(statement: ShowMeasurements, context: Sh
     throw new HyperbyteError('invalid', 'database name required')
   const databases = statement.everywhereIn === 'server' ? [...context.catalog.meta.databases.keys()] : [database]
   const shown: ShownName[] = []
-  for (const name of databases) shown.push(...(await measurementsOf(name, statement, context)))
+  for (const name of databases) pushAll(shown, await measurementsOf(name, statement, context))
   const page = pageOf(shown, statement)
   if (page.length === 0) return
   const names = textColumn(

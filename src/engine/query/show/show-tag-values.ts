@@ -4,6 +4,7 @@
  */
 
 import { compareBytewise, sortBytewise } from '../../domain/collections/compare-bytewise.js'
+import { pushAll } from '../../domain/collections/push-all.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { eachInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { Expr, Statement } from '../../influxql/ast.js'
@@ -52,7 +53,11 @@ export async function* showTagValues(statement: ShowTagValues, context: ShowCont
     const found: string[][] = keys.map(() => [])
     for (const { condition, values } of parts) {
       const matching = await valuesUnder(condition, measurement, keys, isField)
-      for (const [i, list] of matching.entries()) found[i].push(...list.filter((value) => values.has(value)))
+      for (const [i, list] of matching.entries())
+        pushAll(
+          found[i],
+          list.filter((value) => values.has(value)),
+        )
     }
     return found.map(sortBytewise)
   }

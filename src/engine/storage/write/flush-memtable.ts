@@ -4,6 +4,7 @@
  */
 
 import { groupBy } from '../../domain/collections/group-by.js'
+import { pushAll } from '../../domain/collections/push-all.js'
 import { tableKey } from '../../domain/table-name.js'
 import { touchesSpan } from '../../domain/tombstone.js'
 import { finishWith } from '../../domain/work/steps.js'
@@ -155,7 +156,7 @@ function finishFlush(
   for (const [key, ofTable] of groupBy(added, (file) => tableKey(file.table))) {
     // A dropped table took its rows out of the memtable.
     if (!memtable.tables.has(key)) {
-      lost.push(...ofTable)
+      pushAll(lost, ofTable)
       continue
     }
     tables.get(key)?.replaceFiles([], ofTable)

@@ -2,6 +2,7 @@
 
 import type { FieldTypes } from '../../../client/list-schema.js'
 import type { Target } from '../../../client/target.js'
+import { pushAll } from '../../../engine/client.js'
 import type { FieldType, PointColumns, TimeRange } from '../../../engine/index.js'
 import type { SourceDamage, SurveyedMeasurement } from '../../influx-files/shard.js'
 import type { RateLimiter } from '../../rate-limiter.js'
@@ -81,7 +82,7 @@ class PassCopy {
     try {
       const scope = { measurements: new Set(this.#tallies.keys()), window: this.#options.window }
       for await (const piece of source.readers.read(files, scope, signal)) {
-        damages.push(...piece.damages)
+        pushAll(damages, piece.damages)
         for (const columns of piece.columns) await this.#write(columns)
         await onPiece(piece.fractionDone)
       }

@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { pushAll } from '../../../engine/client.js'
 import type { SourceDamage } from '../../influx-files/shard.js'
 import { upsert } from '../../upsert.js'
 import { type DonePass, isRedone, type JournalEntry } from '../journal.js'
@@ -60,10 +61,10 @@ export function planPasses({ id, layers, measurements, isEndless }: ShardState, 
   const passes: Pass[] = []
   const damages: SourceDamage[] = []
   for (const [pass, names] of byPass) {
-    if (pass === undefined || (isEndless && pass.hasExpired)) fromStart.push(...names)
-    else if (isDeepStrictEqual(pass.layers, layers)) damages.push(...pass.damages)
+    if (pass === undefined || (isEndless && pass.hasExpired)) pushAll(fromStart, names)
+    else if (isDeepStrictEqual(pass.layers, layers)) pushAll(damages, pass.damages)
     // The damage may lie in a layer that is unchanged, or in one that the user has replaced.
-    else if (pass.damages.length > 0) fromStart.push(...names)
+    else if (pass.damages.length > 0) pushAll(fromStart, names)
     else passes.push({ measurements: names, copied: pass.layers })
   }
   if (fromStart.length > 0) passes.push({ measurements: fromStart, copied: [] })
