@@ -6,6 +6,7 @@
 
 import { RE2JS } from 're2js'
 import { HyperbyteError } from './errors.js'
+import { compileLiteralList, parseLiteralList } from './literal-list.js'
 
 export interface CompiledRegex {
   /** Whether the regex matches anywhere in `text`. */
@@ -19,9 +20,12 @@ export interface CompiledRegex {
 
 // A dashboard of 50 panels with a few variables each stays far below this; one entry is some kilobytes.
 const CACHE_ENTRIES_MAX = 512
+// A list of 20,000 host names has 600,000 characters, and changes with each new host.
+const CACHED_LENGTH_MAX = 8_000_000
 
 /** In order of last use: a Map iterates in insertion order. */
 const cache = new Map<string, CompiledRegex>()
+let cachedLength = 0
 
 /** Throws `invalid` in the words of Go's regexp package when RE2 does not accept `source`. */
 export function compileRegex(source: string): CompiledRegex {
@@ -33,32 +37,53 @@ export function compileRegex(source: string): CompiledRegex {
   }
   const compiled = compile(source)
   cache.set(source, compiled)
-  if (cache.size > CACHE_ENTRIES_MAX) cache.delete(cache.keys().next().value!)
+  cachedLength += source.length
+  for (const oldest of cache.keys()) {
+    if (oldest === source || (cache.size <= CACHE_ENTRIES_MAX && cachedLength <= CACHED_LENGTH_MAX)) break
+    cache.delete(oldest)
+    cachedLength -= oldest.length
+  }
   return compiled
 }
 
 function compile(source: string): CompiledRegex {
-  const exactValues = exactValuesOf(source)
-  const plain = exactValues === null ? literalTest(source) : anyOf(exactValues)
-  const test = plain ?? generalTest(source)
-  return { test, exactValues, matchesEmpty: test(''), cost: plain === null ? costOf(source) : 0 }
+  const list = parseLiteralList(source)
+  const test = list === null ? generalTest(source) : compileLiteralList(list)
+  const exactValues = list?.isAtStart && list.isAtEnd ? [...list.literals] : null
+  return { test, exactValues, matchesEmpty: test(''), cost: list === null ? costOf(source) : 0 }
 }
 
-/** 30,000 characters take RE2 about 0.1 s to compile. Lists of plain texts, which do get long, need no RE2. */
-const GENERAL_COST_MAX = 30_000
+/** 30,000 characters take RE2 about 0.1 s to compile. Lists of literals, which do get long, need no RE2. */
+export const GENERAL_COST_MAX = 30_000
 
-/** RE2 makes fifty states of `x{50}`. This does not look which part repeats, and multiplies the whole length. */
+/** A counted repetition, a quotation, an escape, a class, flags, or one character. */
+const TOKEN =
+  /\{(\d{1,9})(?:,(\d{0,9}))?\}|\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]?|\(\?[\w-]*\)|./gs
+/** A repetition after one of these tokens applies to the operand before it. */
+const NO_OPERAND = /^([*+?]|\(\?|\\Q\\E)/
+
+/** The length with repetitions expanded: RE2 makes fifty states of `x{50}`. */
 function costOf(source: string): number {
-  let most = 1
-  for (const [, least, greatest] of source.matchAll(/\{(\d{1,9})(?:,(\d{0,9}))?\}/g)) {
-    most = Math.max(most, Number(least), Number(greatest ?? 0))
+  const costsBeforeGroups: number[] = []
+  let cost = 0
+  let costBeforeOperand = 0
+  for (const [token, least, greatest = 0] of source.matchAll(TOKEN)) {
+    if (least !== undefined) cost += (cost - costBeforeOperand) * (Math.max(1, Number(least), Number(greatest)) - 1)
+    else if (token === '(') costsBeforeGroups.push(cost)
+    else if (token === ')') costBeforeOperand = costsBeforeGroups.pop() ?? 0
+    else if (!NO_OPERAND.test(token)) costBeforeOperand = cost
+    cost += token.length
+    if (cost > GENERAL_COST_MAX) break
   }
-  return source.length * most
+  return cost
 }
 
 function generalTest(source: string): (text: string) => boolean {
   if (source.length > GENERAL_COST_MAX) {
-    throw new HyperbyteError('invalid', `error parsing regexp: longer than ${GENERAL_COST_MAX} characters`)
+    throw new HyperbyteError(
+      'invalid',
+      `error parsing regexp: longer than ${GENERAL_COST_MAX} characters, and not a plain list such as /^(a|b)$/`,
+    )
   }
   if (costOf(source) > GENERAL_COST_MAX) throw new HyperbyteError('invalid', 'error parsing regexp: repeats too much')
   let regex: RE2JS
@@ -68,43 +93,4 @@ function generalTest(source: string): (text: string) => boolean {
     throw new HyperbyteError('invalid', cause instanceof Error ? cause.message : String(cause), { cause })
   }
   return (text) => regex.test(text)
-}
-
-function anyOf(values: readonly string[]): (text: string) => boolean {
-  const set = new Set(values)
-  return (text) => set.has(text)
-}
-
-/** A plain string search for `/abc/` and `/^abc/`; null for anything else. */
-function literalTest(source: string): ((text: string) => boolean) | null {
-  const isAnchored = source.startsWith('^')
-  const literal = literalOf(isAnchored ? source.slice(1) : source)
-  if (literal === null) return null
-  return isAnchored ? (text) => text.startsWith(literal) : (text) => text.includes(literal)
-}
-
-function exactValuesOf(source: string): string[] | null {
-  if (!source.startsWith('^') || !source.endsWith('$')) return null
-  const body = source.slice(1, -1)
-  // A group is needed around alternatives: in `^a|b$` each anchor binds to one of them.
-  const group = /^\((?:\?:)?(.*)\)$/s.exec(body)
-  const alternatives = group === null ? [literalOf(body)] : group[1].split('|').map(literalOf)
-  return alternatives.every((text) => text !== null) ? [...new Set(alternatives)] : null
-}
-
-/** The text that `source` stands for when it has no operator, with `\.` and the like undone; else null. */
-function literalOf(source: string): string | null {
-  let literal = ''
-  for (let i = 0; i < source.length; i++) {
-    let char = source[i]
-    if (char === '\\') {
-      char = source[++i] ?? ''
-      // Escaped punctuation is itself; an escaped letter or digit is an operator (`\d`).
-      if (!/^[!-/:-@[-`{-~]$/.test(char)) return null
-    } else if ('.+*?()|[]{}^$'.includes(char)) {
-      return null
-    }
-    literal += char
-  }
-  return literal
 }

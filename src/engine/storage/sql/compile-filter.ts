@@ -4,6 +4,7 @@
  * (filter-rows.ts).
  */
 
+import { GENERAL_COST_MAX } from '../../domain/compile-regex.js'
 import type { FieldType } from '../../domain/field-type.js'
 import type { SqlValue } from '../../duckdb/duckdb.js'
 import type { CastType, Expr } from '../../influxql/ast.js'
@@ -93,6 +94,8 @@ function compileMatch(
 ): string | null {
   const reference = withoutParens(lhs)
   if (reference.kind !== 'varref' || rhs.kind !== 'regex' || rhs.source.includes('\0')) return null
+  // A long list of literals can exceed the memory that RE2 has there.
+  if (rhs.source.length > GENERAL_COST_MAX) return null
   const index = referredField(fields, reference)
   if (index < 0 || fields[index].type !== 'string' || isCast(reference.type, 'string')) return null
   return `coalesce(${op === '!~' ? 'NOT ' : ''}${dialect.match(`f${index}`, rhs.source)}, false)`
