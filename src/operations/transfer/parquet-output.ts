@@ -35,6 +35,9 @@ type OutputColumn =
   | { readonly kind: 'tag'; readonly name: string }
   | { readonly kind: 'field'; readonly name: string; readonly type: FieldType }
 
+/** `index` is the place in the table, and `column` the name in the file. */
+type NamedColumn = OutputColumn & { readonly index: number; readonly column: string }
+
 export class ParquetOutput {
   readonly #options: ParquetOutputOptions
   readonly #instance: DuckDBInstance
@@ -111,8 +114,11 @@ export class ParquetOutput {
     const { path } = this.#options
     this.#appender?.closeSync()
     const file = quoteString(`${path}.partial`)
+    const columns = this.#namedColumns()
+    const picks = columns.map(({ index, column }) => `c${index} AS ${quoteIdentifier(column)}`)
     await this.#connection.run(
-      `COPY (SELECT ${[await this.#timePick(), ...this.#picks()].join(', ')} FROM points) TO ${file} (FORMAT parquet, COMPRESSION zstd, KV_METADATA {${PARQUET_KEY}: ${quoteString(this.#note())}})`,
+      `COPY (SELECT ${[await this.#timePick(), ...picks].join(', ')} FROM points) TO ${file}
+      (FORMAT parquet, COMPRESSION zstd, ${await this.#encodingOptions()}, KV_METADATA {${PARQUET_KEY}: ${quoteString(this.#note(columns))}})`,
     )
     this.#close()
     await syncPath(`${path}.partial`)
@@ -128,32 +134,37 @@ export class ParquetOutput {
     return `${finer.currentRowCount === 0 ? 'make_timestamptz(ns // 1000)' : 'make_timestamp_ns(ns)'} AS "time"`
   }
 
-  /** Tag key → name of its column. */
-  #tagNames(): Map<string, string> {
-    const namesOf = (kindOfColumn: OutputColumn['kind']) =>
-      this.#columns.filter(({ kind }) => kind === kindOfColumn).map(({ name }) => name)
-    return tagColumnNames(namesOf('tag'), namesOf('field'))
+  /** DuckDB's dictionaries give all zeros the sign of the first, and its Bloom filters then exclude the other zero. */
+  async #encodingOptions(): Promise<string> {
+    const tests = this.#columns.flatMap((column, i) =>
+      column.kind === 'field' && column.type === 'float' ? `(c${i} = 0 AND signbit(c${i}))` : [],
+    )
+    const negative = await this.#connection.runAndReadAll(
+      `SELECT 1 FROM points WHERE ${tests.join(' OR ') || 'false'} LIMIT 1`,
+    )
+    return `WRITE_BLOOM_FILTER false${negative.currentRowCount === 0 ? '' : ', DICTIONARY_SIZE_LIMIT 0'}`
+  }
+
+  #namedColumns(): NamedColumn[] {
+    const all = this.#columns.map((column, index) => ({ index, ...column }))
+    const [tags, fields] = ['tag', 'field'].map((wanted) => all.filter(({ kind }) => kind === wanted))
+    const fieldNames = fields.map(({ name }) => name)
+    const tagNames = tagColumnNames(
+      tags.map(({ name }) => name),
+      fieldNames,
+    )
+    const [, ...names] = numberAlike(['time', ...tags.map(({ name }) => tagNames.get(name)!), ...fieldNames])
+    return [...tags, ...fields].map((each, i) => ({ column: names[i], ...each }))
   }
 
   /** The note from which an import makes the same points again. */
-  #note(): string {
-    const tags = [...this.#tagNames()].map(([key, column]) => [column, key] as const)
+  #note(columns: readonly NamedColumn[]): string {
+    const tags = columns.filter(({ kind }) => kind === 'tag').map(({ column, name }) => [column, name] as const)
     const names = new Map(this.#options.fields.map(({ column, name }) => [column, name]))
-    const fields = this.#columns.flatMap((one) =>
-      one.kind === 'field' ? [{ column: one.name, name: names.get(one.name) ?? one.name, type: one.type }] : [],
+    const fields = columns.flatMap((one) =>
+      one.kind === 'field' ? [{ ...one, name: names.get(one.name) ?? one.name }] : [],
     )
     return JSON.stringify(noteColumns({ measurement: this.#measurement, tags, fields }))
-  }
-
-  #picks(): string[] {
-    const tagNames = this.#tagNames()
-    const named = this.#columns.map(({ kind, name }, i) => {
-      const shown = kind === 'tag' ? tagNames.get(name)! : name
-      return { kind, shown, pick: `c${i} AS ${quoteIdentifier(shown)}` }
-    })
-    refuseAlike(['time', ...named.map(({ shown }) => shown)])
-    const of = (wanted: OutputColumn['kind']) => named.filter(({ kind }) => kind === wanted).map(({ pick }) => pick)
-    return [...of('tag'), ...of('field')]
   }
 
   async abandon(): Promise<void> {
@@ -167,18 +178,18 @@ export class ParquetOutput {
   }
 }
 
-/** Throws for names that differ in case only: DuckDB would rename the second. */
-function refuseAlike(names: readonly string[]): void {
-  const seen = new Map<string, string>()
-  for (const name of names) {
-    const other = seen.get(name.toLowerCase())
-    if (other !== undefined) {
-      throw new ClientError('conflict', `the columns "${other}" and "${name}" differ in case only`, {
-        hint: 'a Parquet file cannot be written with both; --format jsonl can',
-      })
-    }
-    seen.set(name.toLowerCase(), name)
-  }
+/** DuckDB ignores case in names. So a name that differs from an earlier one only in case gets the first free one of `~2`, `~3` … */
+function numberAlike(names: readonly string[]): string[] {
+  const taken = new Set(names.map((name) => name.toLowerCase()))
+  const unused = new Set(taken)
+  return names.map((name) => {
+    const folded = name.toLowerCase()
+    if (unused.delete(folded)) return name
+    let number = 2
+    while (taken.has(`${folded}~${number}`)) number++
+    taken.add(`${folded}~${number}`)
+    return `${name}~${number}`
+  })
 }
 
 type CellSetter = (row: number) => void
