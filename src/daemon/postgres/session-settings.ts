@@ -55,6 +55,7 @@ const DEFAULTS = {
   client_min_messages: 'notice',
   jit: 'off',
   default_table_access_method: 'heap',
+  default_tablespace: '',
   default_transaction_isolation: 'read committed',
   default_transaction_read_only: 'on',
 }

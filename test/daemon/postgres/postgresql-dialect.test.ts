@@ -251,3 +251,45 @@ test.each([
     expected,
   )
 })
+
+const COUNTING = 'SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 5'
+
+test.each([
+  ['SELECT count(*), 7 / 2 FROM net_io TABLESAMPLE bernoulli (100)', '3|3'],
+  ['SELECT count(*) FROM net_io AS a TABLESAMPLE system (100.0) REPEATABLE (-0.5) JOIN net_io b USING (time)', '3'],
+  ['SELECT count(*) FROM net_io TABLESAMPLE system (0)', '0'],
+  ['SELECT count(*) FROM net_io TABLESAMPLE bernoulli (100%)', '3'],
+  ['SELECT count(*) FROM net_io TABLESAMPLE 2 ROWS', '2'],
+  ['SELECT round(count(*), -3) FROM generate_series(1, 10000) TABLESAMPLE system (20) REPEATABLE (1)', '2000'],
+  ["SELECT (regexp_match('web_1', '(' || '[0-9]+' || ')'))[1], 'a' || NULL", '1|NULL'],
+  ["SELECT 'a' || 'b', count(*) FROM net_io GROUP BY 'a' || 'b' ORDER BY 1", 'ab|3'],
+  ["SELECT c || 'x' FROM (SELECT 1) a LEFT JOIN (SELECT 'a' || 'b' AS c) b ON false", 'NULL'],
+  [`WITH RECURSIVE r(n) AS ((${COUNTING})) SELECT n FROM r ORDER BY n DESC LIMIT 2`, '5; 4'],
+  ['WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT n FROM r LIMIT 2', '1; 2'],
+  ['WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT 1 LIMIT 1) TABLE r', '1'],
+  ['WITH RECURSIVE r AS (WITH r AS (SELECT 7) TABLE r) TABLE r', '7'],
+  [
+    `WITH RECURSIVE r(n) AS (WITH net_io AS (SELECT 2 errs) ${COUNTING} AND n < (SELECT min(errs) FROM net_io)) TABLE r`,
+    '1; 2',
+  ],
+])('%s gives %s', async (text, expected) => {
+  expect(await answer(text)).toBe(expected)
+})
+
+test('a sample and a part of a pattern may be parameters', async () => {
+  const text = "SELECT max(substring(host FROM '(' || $1 || ')')) FROM net_io TABLESAMPLE bernoulli ($2)"
+  expect(await answer(text, 'UTC', ['[0-9]', 100])).toBe('1')
+})
+
+test.each([
+  ...['LIMIT 2', 'OFFSET 1', 'ORDER BY 1', 'FETCH FIRST ROW ONLY'].map((clause) => [
+    `WITH RECURSIVE r(n) AS (${COUNTING} ${clause}) TABLE r`,
+    '0A000',
+  ]),
+  [`WITH RECURSIVE r(n) AS ((${COUNTING}) LIMIT 2) TABLE r`, '0A000'],
+  ['WITH RECURSIVE r(n) AS (SELECT 1 EXCEPT TABLE r) TABLE r', '42P19'],
+  ['SELECT 1 FROM net_io TABLESAMPLE system (101)', '2202H'],
+  ['CREATE TEMPORARY VIEW probe AS SELECT host FROM net_io', '25006'],
+])('%s gets SQLSTATE %s', async (text, state) => {
+  expect(await stateOf(answer(text))).toBe(state)
+})

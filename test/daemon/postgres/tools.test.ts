@@ -69,6 +69,15 @@ test.each([
   ['SELECT encrypted FROM pg_stat_gssapi WHERE pid = 0', ''],
   ['SELECT datname, usename FROM pg_stat_activity WHERE pid = pg_backend_pid()', 'db|ann'],
   ['SELECT txid_current() > 0', 't'],
+  ["SELECT aclexplode(relacl) FROM pg_class WHERE relname = 'cpu'", ''],
+  ['SELECT count(a.grantee) FROM pg_namespace n, aclexplode(n.nspacl) a', '0'],
+  [
+    `SELECT rolname, array_agg((d).privilege_type), array_agg((d).is_grantable)
+    FROM (SELECT pg_catalog.aclexplode(datacl) AS d FROM pg_database) a LEFT JOIN pg_roles ON (d).grantor = oid GROUP BY 1`,
+    '',
+  ],
+  ["SELECT current_setting('default_tablespace') = '', pg_blocking_pids(pg_backend_pid())", 't|{}'],
+  ['SELECT count(*) > 0, max(xact_commit) FROM pg_stat_database JOIN pg_stat_database_conflicts USING (datid)', 't|'],
   ['SELECT count(xmin) > 0 FROM pg_namespace', 't'],
   ['SELECT count(*), count(i.xmin) FROM pg_class c LEFT JOIN pg_index i ON i.indrelid = c.oid', '3|0'],
   [

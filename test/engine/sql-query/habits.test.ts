@@ -71,6 +71,8 @@ test.each([
   ['SELECT now()::time', 'time::timestamp::time'],
   ["SELECT now() > '2026-01-01T00:00Z'", 'with seconds'],
   ['FROM light.kitchen', 'whole name in double quotes'],
+  ['WITH RECURSIVE r(n) AS (SELECT 1 UNION SELECT 2 FROM r LIMIT 1) FROM r', 'in a recursive query'],
+  ['WITH RECURSIVE r(n) AS (SELECT 1 UNION SELECT 2 FROM r ORDER BY 1) FROM r', 'in a recursive query'],
   ['show measurements', 'is InfluxQL'],
   ['SELECT\u00a0kwh::numeric FROM e', 'ASCII spaces'],
 ])('%s is refused', async (text, hint) => {

@@ -160,6 +160,9 @@ const BY_RESULT: Partial<Record<CatalogFunction['type'], Readonly<Record<string,
     array_upper: ([list]) => `nullif(len(${list.sql}), 0)`,
     pg_my_temp_schema: () => '0',
   },
+  'int4[]': {
+    pg_blocking_pids: ([pid]) => `CASE WHEN (${pid.sql}) IS NOT NULL THEN []::int[] END`,
+  },
   int8: {
     ...each(
       `pg_table_size pg_relation_size pg_total_relation_size pg_indexes_size pg_database_size pg_tablespace_size

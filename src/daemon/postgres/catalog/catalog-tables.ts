@@ -22,6 +22,10 @@ export interface CatalogDefinition {
 /** Of `pg_default` in PostgreSQL. */
 const TABLESPACE_OID = 1663
 
+function databaseRows({ databases }: SessionFacts) {
+  return databases.map((name) => [oidOf(name), name])
+}
+
 function tablesOf(facts: SessionFacts) {
   return [...facts.tables().values()]
 }
@@ -48,7 +52,7 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
   Object.entries<CatalogDefinition>({
     pg_database: {
       columns: 'oid:int datname',
-      rows: ({ databases }) => databases.map((name) => [oidOf(name), name]),
+      rows: databaseRows,
       derived: `${USER_OID} datdba, 6 AS encoding, 'c' datlocprovider, false datistemplate, true datallowconn, -1 datconnlimit,
         ${TABLESPACE_OID} dattablespace, 'C' datcollate, 'C' datctype, NULL::text daticulocale, NULL::text daticurules, NULL::text datlocale,
         0 datfrozenxid, 0 datminmxid, NULL::text datcollversion, NULL::text[] datacl`,
@@ -121,6 +125,20 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
         NULL::text wait_event_type, NULL::text wait_event, 'active' AS state, NULL::int backend_xid, NULL::int backend_xmin,
         NULL::bigint query_id, NULL::text AS query, 'client backend' backend_type`,
     },
+    // The server has none of these counters, so they are NULL.
+    pg_stat_database: {
+      columns: `datid:int datname numbackends:int xact_commit:bigint xact_rollback:bigint blks_read:bigint blks_hit:bigint
+        tup_returned:bigint tup_fetched:bigint tup_inserted:bigint tup_updated:bigint tup_deleted:bigint conflicts:bigint
+        temp_files:bigint temp_bytes:bigint deadlocks:bigint checksum_failures:bigint checksum_last_failure:timestamptz
+        blk_read_time:double blk_write_time:double session_time:double active_time:double idle_in_transaction_time:double
+        sessions:bigint sessions_abandoned:bigint sessions_fatal:bigint sessions_killed:bigint stats_reset:timestamptz`,
+      rows: databaseRows,
+    },
+    pg_stat_database_conflicts: {
+      columns: `datid:int datname confl_tablespace:bigint confl_lock:bigint confl_snapshot:bigint confl_bufferpin:bigint
+        confl_deadlock:bigint`,
+      rows: databaseRows,
+    },
     pg_stat_gssapi: {
       columns: 'pid:int gss_authenticated:bool principal encrypted:bool',
       rows: ({ processId }) => [[processId, false, null, false]],
@@ -187,6 +205,8 @@ const PG_PROC_WITHOUT_ROWS: CatalogDefinition = { columns: PG_PROC.columns, deri
 
 /** Functions whose rows are those of a table. */
 export const TABLE_FUNCTIONS: ReadonlyMap<string, CatalogDefinition> = new Map([
+  // Each ACL of the catalog is NULL, and a statement cannot make another.
+  ['aclexplode', { columns: 'grantor:int grantee:int privilege_type is_grantable:bool' }],
   ['pg_show_all_settings', PG_CATALOG.get('pg_settings')!],
   [
     'pg_get_keywords',

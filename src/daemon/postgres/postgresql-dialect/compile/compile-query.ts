@@ -1,6 +1,6 @@
 /** Compiles a query: WITH, set operations, VALUES, and the clauses that apply to their result. */
 
-import { placedError, withPlace } from '../placed-error.js'
+import { placedError, refusal, withPlace } from '../placed-error.js'
 import type { Definition, Expression, Query, Select, SetOperation, Values } from '../syntax/syntax-tree.js'
 import { castValue } from '../types/cast-value.js'
 import { unify } from '../types/common-type.js'
@@ -15,12 +15,7 @@ export function compileQuery(
   outer: Scope,
   isResult = false,
 ): CompiledQuery {
-  const defined = new Map<string, CompiledQuery>()
-  const scope = innerScope(outer, { definitions: defined })
-  const prefix = `with ${[...scopesOf(scope)].length}`
-  const list = definitions.map((definition, index) =>
-    compileDefinition(definition, `"${prefix} ${index}"`, defined, scope),
-  )
+  const { start, scope } = compileWith(definitions, outer)
   const isSorted = 'all' in order || order.length > 0
   const { sql, columns } =
     body.kind === 'select'
@@ -28,14 +23,25 @@ export function compileQuery(
       : isSorted
         ? sortResult(compileBody(body, scope), order, scope)
         : compileBody(body, scope)
-  const start =
-    list.length === 0
-      ? ''
-      : `WITH ${definitions.some(({ mayRecurse }) => mayRecurse) ? 'RECURSIVE ' : ''}${list.join(', ')} `
   return {
     columns: isAlwaysEmpty ? columns.map((column) => ({ ...column, isTypeless: true })) : columns,
     sql: `${start}${sql}${printCount('LIMIT', limit, scope)}${printCount('OFFSET', offset, scope)}`,
   }
+}
+
+/** Returns the SQL of the WITH clause, and the scope that has its names. */
+function compileWith(definitions: Query['definitions'], outer: Scope): { start: string; scope: Scope } {
+  const defined = new Map<string, CompiledQuery>()
+  const scope = innerScope(outer, { definitions: defined })
+  const prefix = `with ${[...scopesOf(scope)].length}`
+  const list = definitions.map((definition, index) =>
+    compileDefinition(definition, `"${prefix} ${index}"`, defined, scope),
+  )
+  const start =
+    list.length === 0
+      ? ''
+      : `WITH ${definitions.some(({ mayRecurse }) => mayRecurse) ? 'RECURSIVE ' : ''}${list.join(', ')} `
+  return { start, scope }
 }
 
 /** The SQL is a plain SELECT or a set operation. */
@@ -53,7 +59,7 @@ function compileDefinition(
   { name, columns: names, query, mayRecurse }: Definition,
   alias: string,
   defined: Map<string, CompiledQuery>,
-  scope: Scope,
+  outer: Scope,
 ): string {
   const define = ({ columns }: CompiledQuery): void => {
     if (names.length > columns.length)
@@ -63,12 +69,14 @@ function compileDefinition(
       columns: columns.map((column, index) => ({ ...column, name: names[index] ?? column.name })),
     })
   }
-  const { body } = query
-  if (!mayRecurse || body.kind !== 'set' || !mentions(body.right, name)) {
-    const compiled = compileQuery(query, scope)
+  if (!mayRecurse || !mentions(query, name)) {
+    // After RECURSIVE, DuckDB refuses the LIMIT of any UNION that is not in a subquery.
+    const compiled = mayRecurse ? compileBody(query, outer) : compileQuery(query, outer)
     define(compiled)
     return `${alias} AS (${compiled.sql})`
   }
+  const { definitions, body } = requireRecursiveForm(query, name)
+  const { start, scope } = compileWith(definitions, outer)
   // The scale of a numeric may grow with each round.
   const first = convert(compileBody(body.left, scope), (value) =>
     value.type === 'numeric' ? toShape(value, { type: 'numeric', isLoose: true }) : asKnown(value),
@@ -82,13 +90,33 @@ function compileDefinition(
       `recursive query "${name}" column ${index + 1} has type ${titleOf(first.columns[index].type)} in non-recursive term but type ${titleOf(alike.type)} overall`,
     )
   })
-  return `${alias} AS ((${first.sql}) ${body.name} (${next.sql}))`
+  return `${alias} AS (${start}(${first.sql}) ${body.name} (${next.sql}))`
 }
 
-/** Whether a tree has a table of this name. */
+/** Removes outer parentheses, and refuses the clauses that PostgreSQL refuses. */
+function requireRecursiveForm(
+  { definitions, body, order, limit, offset }: Query,
+  name: string,
+): { definitions: Query['definitions']; body: SetOperation } {
+  const clause = 'all' in order || order.length > 0 ? 'ORDER BY' : offset ? 'OFFSET' : limit ? 'LIMIT' : null
+  if (clause !== null)
+    throw refusal(`${clause} in a recursive query is not implemented: put it into the query that reads "${name}"`)
+  if (body.kind === 'query')
+    return requireRecursiveForm({ ...body, definitions: [...definitions, ...body.definitions] }, name)
+  if (body.kind === 'set' && body.name.startsWith('UNION') && !mentions([definitions, body.left], name))
+    return { definitions, body }
+  throw placedError(
+    '42P19',
+    `recursive query "${name}" does not have the form non-recursive-term UNION [ALL] recursive-term`,
+  )
+}
+
+/** Whether a tree has a table of this name that it does not define itself. */
 function mentions(node: unknown, name: string): boolean {
   if (typeof node !== 'object' || node === null) return false
   if ('kind' in node && node.kind === 'table' && 'path' in node) return String(node.path) === name
+  const own = (node as Partial<Query>).definitions?.find((definition) => definition.name === name)
+  if (own !== undefined) return !own.mayRecurse && mentions(own.query, name)
   return Object.values(node).some((child) => mentions(child, name))
 }
 

@@ -9,7 +9,7 @@ import {
 } from '../../catalog/catalog-tables.js'
 import { oidOf, TRANSACTION_ID } from '../../catalog/session-facts.js'
 import { placedError, refusal, withPlace } from '../placed-error.js'
-import type { Alias, Join, Source } from '../syntax/syntax-tree.js'
+import type { Alias, Expression, Join, Sample, Source } from '../syntax/syntax-tree.js'
 import { castValue } from '../types/cast-value.js'
 import { toComparable, unify } from '../types/common-type.js'
 import { ofUnits } from '../types/numeric.js'
@@ -54,6 +54,8 @@ export function compileSource(source: Source, before: Scope): CompiledSource {
   switch (source.kind) {
     case 'join':
       return statement.step(() => withPlace(source.at, () => compileJoin(source, before)))
+    case 'sample':
+      return compileSample(source, before)
     case 'table':
       return toRelation(
         withPlace(source.at, () => findTable(source.path, before)),
@@ -76,6 +78,25 @@ export function compileSource(source: Source, before: Scope): CompiledSource {
         before,
       )
   }
+}
+
+/** SYSTEM draws single rows too. DuckDB's would take all or none of a small table. */
+function compileSample({ table, percent, seed }: Sample, scope: Scope): CompiledSource {
+  const numberOf = (expression: Expression): number => {
+    const { constant } = castValue(compileExpression(expression, scope), 'float8', scope.statement)
+    if (constant === undefined) throw refusal('the arguments of TABLESAMPLE must be literals or parameters')
+    // A parameter is NULL until it is bound.
+    if (constant === null && expression.kind === 'literal')
+      throw placedError('2202H', 'TABLESAMPLE parameter cannot be null', expression.at)
+    return Number(constant)
+  }
+  const share = numberOf(percent)
+  if (!(share >= 0 && share <= 100))
+    throw placedError('2202H', 'sample percentage must be between 0 and 100', percent.at)
+  // DuckDB's seed is a positive integer, so the number is hashed.
+  const repeatable = seed === null ? '' : ` REPEATABLE (${oidOf(String(numberOf(seed)))})`
+  const source = compileSource(table, scope)
+  return { ...source, sql: `${source.sql} TABLESAMPLE bernoulli (${share} PERCENT)${repeatable}` }
 }
 
 /** No name finds it, but its alias stays taken. */
@@ -163,7 +184,11 @@ function tableOfCatalog(name: string, definition: CatalogDefinition, { statement
 
 function tableOfCall({ call, hasOrdinality, alias }: Extract<Source, { kind: 'function' }>, scope: Scope): Table {
   const definition = TABLE_FUNCTIONS.get(call.name)
-  if (definition !== undefined && !hasOrdinality) return tableOfCatalog(call.name, definition, scope)
+  if (definition !== undefined && !hasOrdinality) {
+    // This checks the operands. They do not change the rows.
+    if (call.operands.length > 0) compileCallOrSet(call, scope)
+    return tableOfCatalog(call.name, definition, scope)
+  }
   if (DUCKDB_TABLE_FUNCTIONS.includes(call.name)) {
     const operands = call.operands.map((operand) => compileExpression(operand, scope))
     const print = (list: readonly string[]) =>

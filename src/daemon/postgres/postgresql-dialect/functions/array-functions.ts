@@ -38,7 +38,17 @@ const concatenateAny: Body = ([left, right], call) => {
   if (![left, right].some(({ type }) => ['text', 'unknown', 'other'].includes(type)) && !isOnly('bytea'))
     throw noSuchOperator('||', [left, right])
   const type = isOnly('bytea') && !isOnly('text') ? 'bytea' : 'text'
-  return typed(type, `(${castValue(left, type, call).sql} || ${castValue(right, type, call).sql})`)
+  const [a, b] = [left, right].map((each) => castValue(each, type, call))
+  return { type, sql: `(${a.sql} || ${b.sql})`, constant: type === 'text' ? joinConstants(a, b) : undefined }
+}
+
+/** Constant folding lets a statement build a pattern, unit or zone from parts. None of these is longer. */
+const FOLDED_LENGTH_MAX = 2000
+
+function joinConstants({ constant: a }: Value, { constant: b }: Value): Value['constant'] {
+  if (a === undefined || b === undefined) return undefined
+  if (a === null || b === null) return null
+  return a.length + b.length > FOLDED_LENGTH_MAX ? undefined : a + b
 }
 
 /** NULL is in no array. `make` gets the items of `part`, and those of them that `whole` has. */
@@ -131,6 +141,17 @@ export const ARRAY_FUNCTIONS: Functions = {
 
   'unnest(array) setof any': ([array]) => itemOf(array, array.sql),
   'unnest(array, array…) setof any': refused('unnest takes one array here: put several calls into the select list'),
+  // Each ACL of the catalog is NULL.
+  'aclexplode(array) setof any': ([acl]) => {
+    const duckdbType = 'STRUCT(grantor INTEGER, grantee INTEGER, privilege_type VARCHAR, is_grantable BOOLEAN)'
+    const sql = failIf(
+      `len(${acl.sql}) > 0`,
+      '0A000',
+      'aclexplode takes only a column of the catalog',
+      `[]::${duckdbType}[]`,
+    )
+    return { type: 'other', duckdbType, sql: `(${sql})` }
+  },
   'generate_subscripts(array, int4) setof int4': 'generate_series(1, CASE WHEN $2 = 1 THEN len($1) END)::INTEGER[]',
   'generate_series(T, T) setof T for int4 int8': ([start, stop]) => `generate_series(${start.sql}, ${stop.sql})`,
   'generate_series(T, T, T) setof T for int4 int8': ([start, stop, step]) =>

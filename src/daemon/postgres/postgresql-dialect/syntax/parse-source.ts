@@ -1,5 +1,6 @@
 /** Parses an item of FROM: tables, subqueries, functions, and their joins. It also takes DuckDB's ASOF, POSITIONAL, SEMI and ANTI joins. */
 
+import { keywordOf } from '../../statements/scan-tokens.js'
 import { parseExpression } from './parse-expression.js'
 import { parseOperand } from './parse-operand.js'
 import { hasQuery, parseQuery } from './parse-query.js'
@@ -10,7 +11,7 @@ const JOIN_WORD = /^(natural|inner|left|right|full|outer|cross|asof|positional|s
 const JOIN_FORM = /^(cross|positional|(natural|asof)? ?(inner|semi|anti|(left|right|full)( outer)?)?)$/
 
 export function parseSource(reader: SyntaxReader): Source {
-  let left = parseRelation(reader)
+  let left = parseSampled(reader)
   for (let words = joinWordsOf(reader); words !== null; words = joinWordsOf(reader)) {
     const { at } = reader
     reader.index += words.length + 1
@@ -20,7 +21,7 @@ export function parseSource(reader: SyntaxReader): Source {
       .toUpperCase()
     const join = { kind: 'join', at, form, left, on: null, using: [] } as const
     if (/^(natural|cross|positional)$/.test(words[0] ?? '')) {
-      left = { ...join, right: parseRelation(reader), using: words[0] === 'natural' ? 'natural' : [] }
+      left = { ...join, right: parseSampled(reader), using: words[0] === 'natural' ? 'natural' : [] }
       continue
     }
     // In `a JOIN b JOIN c ON x ON y`, the right side is a join.
@@ -38,6 +39,16 @@ function joinWordsOf(reader: SyntaxReader): string[] | null {
   const words: string[] = []
   while (JOIN_WORD.test(reader.word(words.length))) words.push(reader.word(words.length))
   return reader.word(words.length) === 'join' && JOIN_FORM.test(words.join(' ')) ? words : null
+}
+
+function parseSampled(reader: SyntaxReader): Source {
+  const table = parseRelation(reader)
+  if (!reader.accept('tablesample')) return table
+  const hasMethod = reader.accept('bernoulli', 'system') !== '' && reader.word() === '('
+  if (table.kind === 'join' || !hasMethod || /^(%|percent|rows)$/.test(keywordOf(reader.peek()!.items.at(-1))))
+    throw new DuckdbSyntax('TABLESAMPLE')
+  const percent = reader.inside(parseExpression)
+  return { kind: 'sample', table, percent, seed: reader.accept('repeatable') ? reader.inside(parseExpression) : null }
 }
 
 function parseRelation(reader: SyntaxReader): Source {
@@ -65,7 +76,7 @@ function parseRelation(reader: SyntaxReader): Source {
 function parseAlias(reader: SyntaxReader): Alias | null {
   const refuseSuffix = (): void => {
     const isPivot = /^(un)?pivot$/.test(reader.word()) && /^(\(|include|exclude)$/.test(reader.word(1))
-    if (isPivot || reader.word() === 'tablesample') throw new DuckdbSyntax(reader.word().toUpperCase())
+    if (isPivot) throw new DuckdbSyntax(reader.word().toUpperCase())
   }
   refuseSuffix()
   const isBare = reader.hasName() && reader.word() !== 'qualify' && joinWordsOf(reader) === null

@@ -149,7 +149,15 @@ export type Source =
   | { readonly kind: 'table'; readonly at: number; readonly path: readonly string[]; readonly alias: Alias | null }
   | { readonly kind: 'derived'; readonly query: Query; readonly isLateral: boolean; readonly alias: Alias | null }
   | { readonly kind: 'function'; readonly call: Call; readonly hasOrdinality: boolean; readonly alias: Alias | null }
+  | Sample
   | Join
+
+export interface Sample {
+  readonly kind: 'sample'
+  readonly table: Source
+  readonly percent: Expression
+  readonly seed: Expression | null
+}
 
 export interface Join {
   readonly kind: 'join'
