@@ -13,11 +13,17 @@ const CACHE_ENTRIES_MAX = 20_000
 /** Returns the nanoseconds to add to UTC for the local time at an instant. */
 export type ZoneOffset = (timeNs: bigint) => bigint
 
-/** `zone` is an IANA name the platform knows. */
+/** InfluxQL's name for the zone of the server. */
+export const LOCAL_ZONE = 'Local'
+
+/** `zone` is an IANA name the platform knows, or `LOCAL_ZONE`. */
 export function zoneOffsetOf(zone: string): ZoneOffset {
   const cached = zones.get(zone)
   if (cached !== undefined) return cached
-  const format = new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' })
+  const format = new Intl.DateTimeFormat('en-US', {
+    timeZone: zone === LOCAL_ZONE ? undefined : zone,
+    timeZoneName: 'longOffset',
+  })
   const offsets = new Map<number, bigint>()
   const offsetAt = (timeNs: bigint): bigint => {
     const quarter = Math.floor(Number(timeNs / NS_PER_MS) / QUARTER_MS)

@@ -43,16 +43,16 @@ export function splitByValue(condition: Expr, values: readonly string[]): readon
   })
 }
 
-/** Returns a comparison of `value` as a function. Tag values are strings, so they equal nothing else. */
+/** Returns a comparison of `value` as a function. One with a number or boolean is about the field, and gives null. */
 function comparisonOf(node: Expr): ((value: string) => boolean) | null {
   if (node.kind !== 'binary' || node.lhs.kind !== 'varref') return null
   const { op, lhs, rhs } = node
   if (lhs.name !== 'value' || lhs.type === 'tag') return null
   switch (op) {
     case '=':
-      return (value) => rhs.kind === 'string' && value === rhs.value
+      return rhs.kind === 'string' ? (value) => value === rhs.value : null
     case '!=':
-      return (value) => rhs.kind === 'string' && value !== rhs.value
+      return rhs.kind === 'string' ? (value) => value !== rhs.value : null
     case '=~':
     case '!~': {
       if (rhs.kind !== 'regex') return () => false
