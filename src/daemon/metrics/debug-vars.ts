@@ -25,7 +25,7 @@ export function printDebugVars({ statistics, startedAtMs }: DebugVarsSources, no
 function statisticEntries(statistics: readonly Statistic[]): [string, unknown][] {
   const entries = new Map<string, unknown>()
   for (const { name, tags, values } of statistics) {
-    const about = tags?.bind ?? (name === 'database' ? tags?.database : undefined)
+    const about = tags?.bind ?? tags?.id ?? (name === 'database' ? tags?.database : undefined)
     const key = about === undefined ? name : `${name}:${about}`
     let unused = key
     for (let i = 1; entries.has(unused); i++) unused = `${key}:${i}`

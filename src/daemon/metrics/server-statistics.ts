@@ -20,6 +20,7 @@ export function serverStatistics(sources: StatisticsSources): Statistic[] {
     runtimeStatistic(),
     queryStatistic(sources.requests),
     ...databaseStatistics(sources.engine),
+    ...shardStatistics(sources.engine),
     writeStatistic(sources),
     continuousQueryStatistic(sources.engine),
     httpdStatistic(sources),
@@ -67,6 +68,21 @@ function databaseStatistics({ catalog }: Engine): Statistic[] {
       numSeries: catalog.seriesIndex(database).count,
     }
     return { name: 'database', tags: { database }, values }
+  })
+}
+
+/** Dashboards take the size of a database from either module. ClickHouse's sizes are not known. */
+function shardStatistics({ catalog, files, observe }: Engine): Statistic[] {
+  if (files === null) return []
+  const groups = [...catalog.meta.databases.values()].flatMap(({ name, retentionPolicies }) =>
+    retentionPolicies.flatMap((policy) => catalog.numberedShardGroups(name, policy.name)),
+  )
+  return observe.shardSizes(groups).flatMap(({ id, database, retentionPolicy, byteCount, fileCount }): Statistic[] => {
+    const tags = { database, id: String(id), retentionPolicy }
+    return [
+      { name: 'shard', tags, values: { diskBytes: byteCount } },
+      { name: 'tsm1_filestore', tags, values: { diskBytes: byteCount, numFiles: fileCount } },
+    ]
   })
 }
 

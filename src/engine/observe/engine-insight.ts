@@ -7,10 +7,11 @@
 import { ALL_TIME } from '../domain/time-range.js'
 import { REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
+import type { ShardGroup } from '../metadata/shard-groups.js'
 import { SelfReports } from '../query/self-report.js'
 import type { StatementInfo, StatementStatistics } from '../query/statement-statistics.js'
 import type { TableState } from '../storage/table-state.js'
-import { SIZE_CLASS_BYTES } from '../storage/table-totals.js'
+import { addTotals, type FileTotals, SIZE_CLASS_BYTES } from '../storage/table-totals.js'
 import type { MergeGroup } from '../upkeep/housekeeping.js'
 import { type CountingParts, type EngineStats, readEngineCounters } from './engine-counters.js'
 import { EngineInspection, type InspectedParts, type Inspection } from './inspection.js'
@@ -85,6 +86,8 @@ export interface EngineInsight {
   writeRefusal(): string | null
   databases(): readonly DatabaseInsight[]
   storage(): StorageInsight
+  /** Adds the totals of its files to each shard group. */
+  shardSizes(groups: readonly ShardGroup[]): readonly (ShardGroup & FileTotals)[]
   /** Empty when there is no such policy. */
   measurements(database: string, retentionPolicy: string): readonly MeasurementInsight[]
   /** Empty when there is no such measurement. Reads the tags of a limited number of series. */
@@ -152,6 +155,20 @@ export class LocalInsight implements EngineInsight {
         policies,
         ...sumOf(policies),
       }
+    })
+  }
+
+  shardSizes(groups: readonly ShardGroup[]): readonly (ShardGroup & FileTotals)[] {
+    const byPolicy = new Map<string, Map<bigint, FileTotals>>()
+    for (const { name, totals } of this.#sources.state.storage.tables()) {
+      const key = policyKey(name.database, name.retentionPolicy)
+      const sums = byPolicy.get(key) ?? new Map()
+      for (const [startNs, added] of totals.byShardGroup) addTotals(sums, startNs, added)
+      byPolicy.set(key, sums)
+    }
+    return groups.map((group) => {
+      const totals = byPolicy.get(policyKey(group.database, group.retentionPolicy))?.get(group.startNs)
+      return { fileCount: 0, byteCount: 0, ...totals, ...group }
     })
   }
 
@@ -243,13 +260,14 @@ export class LocalInsight implements EngineInsight {
       const key = policyKey(database, retentionPolicy)
       const earliest = byPolicy.get(key)
       if (earliest !== undefined && earliest.atNs < atNs) continue
+      const oldest = totals.byShardGroup.get(totals.oldestShardGroupNs)!
       const isSame = earliest?.atNs === atNs
       byPolicy.set(key, {
         database,
         retentionPolicy,
         atNs,
-        fileCount: totals.oldestShardGroupFileCount + (isSame ? earliest.fileCount : 0),
-        byteCount: totals.oldestShardGroupByteCount + (isSame ? earliest.byteCount : 0),
+        fileCount: oldest.fileCount + (isSame ? earliest.fileCount : 0),
+        byteCount: oldest.byteCount + (isSame ? earliest.byteCount : 0),
       })
     }
     return [...byPolicy.values()].sort((a, b) => (a.atNs < b.atNs ? -1 : Number(a.atNs > b.atNs)))

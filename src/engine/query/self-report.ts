@@ -26,7 +26,17 @@ export interface SelfReport {
 }
 
 /** influxd's order. Our own modules follow. */
-const MODULES = ['runtime', 'queryExecutor', 'database', 'write', 'subscriber', 'cq', 'httpd']
+const MODULES = [
+  'runtime',
+  'queryExecutor',
+  'database',
+  'shard',
+  'tsm1_filestore',
+  'write',
+  'subscriber',
+  'cq',
+  'httpd',
+]
 
 /** Collects the reports. Numbers of the same module in several reports are merged. */
 export class SelfReports {

@@ -5,9 +5,12 @@ import type { FileEntry } from '../registry/file-entry.js'
 /** Files are counted in classes by size. These are the upper bounds. One more class has all larger files. */
 export const SIZE_CLASS_BYTES: readonly number[] = [2 ** 20, 2 ** 24, 2 ** 27]
 
-export interface TableTotals {
+export interface FileTotals {
   readonly fileCount: number
   readonly byteCount: number
+}
+
+export interface TableTotals extends FileTotals {
   readonly rowCount: number
   /** Null when there are no files. */
   readonly minNs: bigint | null
@@ -16,13 +19,14 @@ export interface TableTotals {
   readonly classByteCounts: readonly number[]
   /** The start of the shard group that retention removes next; null when there are no files. */
   readonly oldestShardGroupNs: bigint | null
-  readonly oldestShardGroupFileCount: number
-  readonly oldestShardGroupByteCount: number
+  /** The key is the start of the shard group. */
+  readonly byShardGroup: ReadonlyMap<bigint, FileTotals>
 }
 
 export function totalsOf(files: readonly FileEntry[]): TableTotals {
   const classFileCounts = new Array<number>(SIZE_CLASS_BYTES.length + 1).fill(0)
   const classByteCounts = new Array<number>(SIZE_CLASS_BYTES.length + 1).fill(0)
+  const byShardGroup = new Map<bigint, FileTotals>()
   let byteCount = 0
   let rowCount = 0
   let minNs: bigint | null = null
@@ -37,8 +41,8 @@ export function totalsOf(files: readonly FileEntry[]): TableTotals {
     const sizeClass = SIZE_CLASS_BYTES.filter((bound) => file.byteCount > bound).length
     classFileCounts[sizeClass]++
     classByteCounts[sizeClass] += file.byteCount
+    addTotals(byShardGroup, file.bucketStartNs, { fileCount: 1, byteCount: file.byteCount })
   }
-  const oldest = files.filter(({ bucketStartNs }) => bucketStartNs === oldestShardGroupNs)
   return {
     fileCount: files.length,
     byteCount,
@@ -48,7 +52,11 @@ export function totalsOf(files: readonly FileEntry[]): TableTotals {
     classFileCounts,
     classByteCounts,
     oldestShardGroupNs,
-    oldestShardGroupFileCount: oldest.length,
-    oldestShardGroupByteCount: oldest.reduce((sum, file) => sum + file.byteCount, 0),
+    byShardGroup,
   }
+}
+
+export function addTotals(byShardGroup: Map<bigint, FileTotals>, startNs: bigint, added: FileTotals): void {
+  const { fileCount = 0, byteCount = 0 } = byShardGroup.get(startNs) ?? {}
+  byShardGroup.set(startNs, { fileCount: fileCount + added.fileCount, byteCount: byteCount + added.byteCount })
 }

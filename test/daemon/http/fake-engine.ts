@@ -117,6 +117,7 @@ export class FakeEngine implements Engine {
     writeRefusal: () => null,
     stats: () => this.currentStats,
     databases: () => [],
+    shardSizes: () => [],
     storage: () => ({
       sizeClasses: [],
       isFlushing: false,

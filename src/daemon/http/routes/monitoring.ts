@@ -44,9 +44,14 @@ export function serveStats({ engine }: ServerContext, exchange: Exchange, identi
   exchange.json(200, `${JSON.stringify(toSnakeNames(stats))}\n`)
 }
 
-export function serveDebugVars(context: ServerContext, exchange: Exchange): void {
+/** As at `/stats`, a user sees the sizes of only their own databases. */
+export function serveDebugVars(context: ServerContext, exchange: Exchange, identity: Identity): void {
   const { engine, startedAtMs } = context
-  const text = printDebugVars({ statistics: engine.observe.reports.statistics(), startedAtMs }, Date.now())
+  const isVisible = visibilityOf(identity, engine.catalog)
+  const statistics = engine.observe.reports
+    .statistics()
+    .filter(({ tags, values }) => !('diskBytes' in values && tags?.database) || isVisible(tags.database))
+  const text = printDebugVars({ statistics, startedAtMs }, Date.now())
   exchange.body(200, JSON_TYPE, text)
 }
 
