@@ -94,7 +94,8 @@ const SETS = parseEntries(
   text[] regexp_matches({text}, {regex})
   text[] regexp_matches({text}, {regex}, 'g')
   text regexp_split_to_table({text}, {regex})
-  text string_to_table({text}, {needle})`,
+  text string_to_table({text}, {needle})
+  text unnest(ARRAY(SELECT privilege_type FROM pg_class, aclexplode(relacl) WHERE relacl IS NULL))`,
 )
 
 export const ENTRIES = [...SCALAR_ENTRIES, ...AGGREGATES, ...GROUPINGS, ...WINDOWS, ...SETS]
