@@ -52,7 +52,7 @@ import { SqlRunner } from './run-sql.js'
 import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
 import { Housekeeping } from './upkeep/housekeeping.js'
-import type { RetentionControl } from './upkeep/retention.js'
+import { Retention, type RetentionControl } from './upkeep/retention.js'
 import { explainRollup } from './views/explain-rollup.js'
 import { MaterializedViews } from './views/materialized-views.js'
 import { closedBefore } from './views/rollup-seams.js'
@@ -114,7 +114,12 @@ export class LocalEngine implements Engine, WritePath {
     this.clickhouse = clickhouse ? new ClickHouseRows(state, changes) : null
     this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
     this.catalog = makeCatalog(state, this.rows)
-    const housekeeping = new Housekeeping(state, flusher, disk, this.rows)
+    const housekeeping = new Housekeeping(
+      state,
+      flusher,
+      disk,
+      new Retention(state, this.rows, () => this.repairs.saveBuckets()),
+    )
     const { systemMemory } = state.options
     const guard = systemMemory && new MemoryGuard(systemMemory)
     const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries, guard)
@@ -134,6 +139,7 @@ export class LocalEngine implements Engine, WritePath {
         writeSeriesRows(this, target, rows, state.options.nowNs(), rules).finally(() => flusher.flushIfDue()),
       // Without a WAL, only files are durable.
       makeDurable: () => (state.wal.isKept ? makeDurable() : flusher.flushLog()),
+      enforceRetention: () => housekeeping.retention.enforce(),
       writtenCount: () => this.#counts.writtenCount,
     }
     this.repairs = new RepairJobs(repairParts)
@@ -188,6 +194,7 @@ export class LocalEngine implements Engine, WritePath {
       // The statistics of statements are for those of clients.
       query: (request) => runQuery(request, this.#stage()),
       writeRows: this.#writer.writeRows,
+      castToFloats: (...field) => this.#repairStatements.castToFloats(...field),
       makeDurable,
       writtenCount: () => this.#counts.writtenCount,
     })

@@ -1,6 +1,13 @@
 /** What queries may read of the engine's state. */
 
-import { BCRYPT_LEVEL, CALENDAR_LEVEL, ROLLUPS_LEVEL, SCRAM_LEVEL, VIEWS_LEVEL } from './metadata/meta-state.js'
+import {
+  BCRYPT_LEVEL,
+  CALENDAR_LEVEL,
+  ROLLUPS_LEVEL,
+  SCRAM_LEVEL,
+  TIMED_BUCKETS_LEVEL,
+  VIEWS_LEVEL,
+} from './metadata/meta-state.js'
 import { withNumbers } from './metadata/shard-numbers.js'
 import type { Catalog } from './query/catalog.js'
 import type { RowStore } from './row-store.js'
@@ -33,6 +40,9 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     },
     get isPriorStored() {
       return state.hasLevel(ROLLUPS_LEVEL)
+    },
+    get areBucketsTimed() {
+      return state.hasLevel(TIMED_BUCKETS_LEVEL)
     },
     rollupsOf: (database, retentionPolicy) => rollupsOf(state, database, retentionPolicy),
     database: (name) => state.database(name),

@@ -12,11 +12,11 @@ import { ALL_TIME } from './domain/time-range.js'
 import { SerialQueue } from './domain/work/serial-queue.js'
 import type { EngineState } from './engine-state.js'
 import { applyMetaCommand } from './metadata/apply-meta-command.js'
-import { hasRollups, hasViews } from './metadata/materialized-view.js'
+import { hasRollups, hasTimedBuckets, hasViews } from './metadata/materialized-view.js'
 import type { MetaCommand, MetaState } from './metadata/meta-state.js'
 import type { RemovedRows } from './metadata/removed-rows.js'
 import { COPIES_DATABASE, isRunning } from './metadata/repair.js'
-import { repairsOf } from './metadata/repair-changes.js'
+import { hasJournals, repairsOf } from './metadata/repair-changes.js'
 import { rememberRemoval } from './metadata/row-removals.js'
 import { keepShardDurations } from './metadata/shard-durations.js'
 import { rememberClaims } from './metadata/type-claims.js'
@@ -106,9 +106,7 @@ export class MetadataChanges {
       this.#state.meta = { ...this.#state.meta, removals }
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
       await this.#state.commits.recordOwed()
-      if (hasViews(meta)) await this.#addFeature('views')
-      if (hasRollups(meta)) await this.#addFeature('rollups')
-      if (repairsOf(meta).some(isRunning)) await this.#addFeature('repairs')
+      await this.#addFeatures(meta)
       await this.#state.registry.apply([
         { kind: 'set-meta', state: meta },
         { kind: 'set-applied', index },
@@ -140,9 +138,8 @@ export class MetadataChanges {
 
   /** Changes the registry first, then memory and files. */
   async #carryOut(command: MetaCommand, state: MetaState, notes: readonly MetaChange[] = []): Promise<void> {
-    if (command.kind === 'create-view') await this.#addFeature('views')
-    if (command.kind === 'create-view' && command.definition.rollup) await this.#addFeature('rollups')
-    if (command.kind === 'create-repair') await this.#addFeature('repairs')
+    const isAdoption = command.kind === 'advance-view' && command.step.kind === 'adopt'
+    if (isAdoption || command.kind === 'create-view' || command.kind === 'create-repair') await this.#addFeatures(state)
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
     const lists =
@@ -159,9 +156,15 @@ export class MetadataChanges {
   }
 
   /** In a turn, because tiering changes the features too. */
-  #addFeature(feature: Feature): Promise<void> {
+  async #addFeatures(meta: MetaState): Promise<void> {
     const { commits, registry } = this.#state
-    return commits.takeTurn(async () => commits.record([await registry.withFeature(feature)]))
+    const add = (feature: Feature) =>
+      commits.takeTurn(async () => commits.record([await registry.withFeature(feature)]))
+    if (hasViews(meta)) await add('views')
+    if (hasRollups(meta)) await add('rollups')
+    if (hasTimedBuckets(meta)) await add('timed-buckets')
+    if (repairsOf(meta).some(isRunning)) await add('repairs')
+    if (hasJournals(meta)) await add('journals')
   }
 
   /** Removes the rows that are here. Their database and policy may have been made anew. */

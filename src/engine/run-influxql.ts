@@ -20,6 +20,7 @@ import { qualifyStatement } from './query/plan/qualify-select.js'
 import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from './query/result.js'
 import { planCreateRollup } from './query/rollups/plan-rollup.js'
 import { withRollups } from './query/rollups/rollup-catalog.js'
+import { rollupWarnings } from './query/rollups/rollup-warnings.js'
 import { type IntoContext, runInto, withWrittenCount } from './query/run-into.js'
 import { isWritingStatement, type MetaStatementContext, runMetaStatement } from './query/run-meta-statement.js'
 import { runSelect } from './query/run-select.js'
@@ -31,7 +32,7 @@ import { withoutTypes } from './query/without-types.js'
 import type { RepairStatements } from './repairs/repair-statements.js'
 import type { Leave, SliceLocks } from './repairs/slice-locks.js'
 import { touchesOfStatement } from './repairs/touches.js'
-import { undoSelects } from './repairs/undo.js'
+import { writeCopyBack } from './repairs/write-back.js'
 
 const STATEMENTS_PER_TURN = 16
 
@@ -76,9 +77,9 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       const record = query.measure(() => printStatement(statement))
       const isExempt =
         limits.isIntoExempt === true &&
-        (isInto(statement) || statement.kind === 'repair' || statement.kind === 'create-rollup')
+        (isCopy(statement) || statement.kind === 'repair' || statement.kind === 'create-rollup')
       if (isExempt) query.limit(0)
-      const ownWarnings: string[] = []
+      const ownWarnings = rollupWarnings(statement, stage.catalog)
       const error =
         doubt !== null && isChange(statement)
           ? doubt
@@ -129,9 +130,8 @@ function isChange(statement: Statement): boolean {
 
 /** The statement stores what it reads. */
 function isCopy(statement: Statement): boolean {
-  return (
-    isInto(statement) || ((statement.kind === 'repair' || statement.kind === 'create-rollup') && !statement.isPreview)
-  )
+  if (statement.kind === 'repair' || statement.kind === 'create-rollup') return !statement.isPreview
+  return isInto(statement) || statement.kind === 'undo-repair'
 }
 
 function isInto(statement: Statement): boolean {
@@ -226,12 +226,13 @@ function framesOf(
     case 'select': {
       const context = selectContext(request, stage, progress, warnings)
       if (statement.target === null) return runSelect(statement, context)
-      const undo = undoSelects(statement, stage.catalog, request)
-      const frames = runSelects(undo ?? [statement], context)
-      return runInto(statement.target, frames, { request, copy, isUndo: undo !== null, ...stage })
+      const into = { request, copy, ...stage }
+      return writeCopyBack(statement, context, into) ?? runInto(statement.target, runSelect(statement, context), into)
     }
     case 'repair':
     case 'show-repairs':
+    case 'stop-repair':
+    case 'undo-repair':
     case 'drop-repair': {
       if (stage.repairs === undefined) throw new HyperbyteError('unsupported', 'this engine has no repairs')
       // As its job does, a repair reads any number of points.
@@ -262,16 +263,9 @@ async function* createRollup(
   stage: QueryStage,
   context: SelectContext,
 ): AsyncGenerator<SeriesFrame> {
-  const commands = await planCreateRollup(statement, context)
+  const commands = await planCreateRollup(statement, stage.views?.list() ?? [], context)
   if (statement.isPreview) yield* (await stage.explainRollup?.(statement, context)) ?? []
   else for (const command of commands) await stage.writer.applyMeta(command)
-}
-
-async function* runSelects(
-  statements: readonly SelectStatement[],
-  context: SelectContext,
-): AsyncGenerator<SeriesFrame> {
-  for (const statement of statements) yield* runSelect(statement, context)
 }
 
 function selectContext(

@@ -17,7 +17,7 @@ export async function* runRepairs(
   console: RepairConsole,
 ): AsyncGenerator<QueryAnswer> {
   const statements = statementsOf(given)
-  const call = { ...given, isUntimed: statements.some(({ kind }) => kind === 'repair' || kind === 'drop-repair') }
+  const call = { ...given, isUntimed: statements.some(({ kind }) => kind.endsWith('repair')) }
   const repairs = statements.filter((each) => each.kind === 'repair').filter(({ isPreview }) => !isPreview)
   if (repairs.length === 0) return yield* target.query(call)
   const expectedCount = await showPreviews(target, call, statements, console)

@@ -2,7 +2,7 @@
 
 import { bytesText } from '../domain/collections/bytes-text.js'
 import type { MetaState } from '../metadata/meta-state.js'
-import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair } from '../metadata/repair.js'
+import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair, repairIdOf } from '../metadata/repair.js'
 import { hasCopies, repairsOf } from '../metadata/repair-changes.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
 import type { RegistryEntry } from '../registry/registry.js'
@@ -38,5 +38,5 @@ function endRepairs(meta: MetaState, warn: (text: string) => void): MetaState {
     return [isRunning(repair) ? { ...repair, slice: null, failure: null, stop: 'a restore has ended it' } : repair]
   })
   // A restore to a point in time may have the copies of later repairs.
-  return { ...meta, repairs: { lastId: Math.max(meta.repairs?.lastId ?? 0, ...copies.map(Number)), list } }
+  return { ...meta, repairs: { lastId: Math.max(meta.repairs?.lastId ?? 0, ...copies.map(repairIdOf)), list } }
 }

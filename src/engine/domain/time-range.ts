@@ -61,3 +61,8 @@ export function widenSpan(span: TimeSpan | null, timeNs: bigint): TimeSpan {
   if (timeNs < span.minNs) return { minNs: timeNs, maxNs: span.maxNs }
   return timeNs > span.maxNs ? { minNs: span.minNs, maxNs: timeNs } : span
 }
+
+/** The part that leaves the storable times is cut off. */
+export function shiftRange({ startNs, endNs }: TimeRange, shiftNs: bigint): TimeRange {
+  return intersection({ startNs: startNs + shiftNs, endNs: endNs + shiftNs }, ALL_TIME)
+}

@@ -157,9 +157,13 @@ export interface CreateRollup extends ViewHistory {
   readonly intervalNs: bigint
   /** 0 = forever. */
   readonly durationNs: bigint
+  readonly onConflict: LateChoice | null
   /** With EXPLAIN. */
   readonly isPreview: boolean
 }
+
+/** What becomes of a rollup's bucket that raw values overlap: it stays, they replace it, or they are added to it. */
+export type LateChoice = ConflictRule | 'ADD'
 
 /** Where the raw data of a materialized view is missing. */
 export interface ViewHistory {
@@ -198,14 +202,17 @@ export interface RepairStatement {
   readonly source: MeasurementRef
   readonly action: RepairAction
   readonly condition: Expr | null
+  readonly timeZone: string | null
   readonly onConflict: ConflictRule | null
+  /** WITH ROLLUPS. */
+  readonly hasRollups: boolean
 }
 
 export type Statement =
   | SelectStatement
   | RepairStatement
   | { readonly kind: 'show-repairs' }
-  | { readonly kind: 'drop-repair'; readonly id: bigint }
+  | { readonly kind: 'drop-repair' | 'stop-repair' | 'undo-repair'; readonly id: bigint }
   | { readonly kind: 'explain'; readonly statement: SelectStatement; readonly isAnalyze: boolean }
   | { readonly kind: 'delete'; readonly sources: readonly Source[]; readonly condition: Expr | null }
   | { readonly kind: 'show-databases' }

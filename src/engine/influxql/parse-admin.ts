@@ -10,7 +10,7 @@ import { integerOf } from './integer-literal.js'
 import { canBeShorter, formatInterval, longestNs, parseInterval } from './months.js'
 import { parseError } from './parse-error.js'
 import { parseIdent } from './parse-expr.js'
-import { parseDropRepair } from './parse-repair.js'
+import { parseConflictRule, parseRepairId } from './parse-repair.js'
 import { parseCondition, parseSelect, parseSources } from './parse-select.js'
 import { acceptWords, isWord, parseCreateView, parseViewClauses } from './parse-view.js'
 import type { Token, TokenKind } from './token.js'
@@ -50,7 +50,8 @@ export function parseCreateRollup(cursor: TokenCursor, isPreview: boolean): Stat
   cursor.expect('DURATION')
   const durationNs = parseSpan(cursor)
   const { frozenNs, keptRanges } = parseViewClauses(cursor)
-  return { kind: 'create-rollup', database, retentionPolicy, intervalNs, durationNs, isPreview, frozenNs, keptRanges }
+  const clauses = { frozenNs, keptRanges, onConflict: parseConflictRule(cursor, ['KEEP', 'REPLACE', 'ADD']) }
+  return { kind: 'create-rollup', database, retentionPolicy, intervalNs, durationNs, isPreview, ...clauses }
 }
 
 function parseCreateContinuousQuery(cursor: TokenCursor): Statement {
@@ -260,7 +261,7 @@ export function parseDrop(cursor: TokenCursor): Statement {
       if (acceptWords(cursor, token, 'MATERIALIZED', 'VIEW')) return { kind: 'drop-view', ...parseNameOn(cursor) }
       if (isWord(token, 'ROLLUP'))
         throw cursor.errorAt(token, 'a rollup is a view: use DROP MATERIALIZED VIEW name ON database')
-      if (isWord(token, 'REPAIR')) return parseDropRepair(cursor)
+      if (isWord(token, 'REPAIR')) return parseRepairId(cursor, 'drop-repair')
       throw cursor.unexpected(token, DROP_KEYWORDS)
   }
 }

@@ -16,7 +16,7 @@ import {
   parseSetPassword,
 } from './parse-admin.js'
 import { parseExpr as parseExprAt } from './parse-expr.js'
-import { parseRepair } from './parse-repair.js'
+import { parseRepair, parseRepairId } from './parse-repair.js'
 import { parseSelect } from './parse-select.js'
 import { parseShow } from './parse-show.js'
 import { isWord } from './parse-view.js'
@@ -84,6 +84,8 @@ function parseStatementAt(cursor: TokenCursor): Statement {
       return parseKillQuery(cursor)
     default:
       if (isWord(token, 'REPAIR')) return parseRepair(cursor, false)
+      if (isWord(token, 'STOP') && isWord(cursor.next(), 'REPAIR')) return parseRepairId(cursor, 'stop-repair')
+      if (isWord(token, 'UNDO') && isWord(cursor.next(), 'REPAIR')) return parseRepairId(cursor, 'undo-repair')
       throw cursor.unexpected(token, STATEMENT_KEYWORDS)
   }
 }

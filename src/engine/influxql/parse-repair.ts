@@ -1,14 +1,15 @@
 /**
  * The statements of repairs. Their words are identifiers, and not keywords, so that they stay valid as names.
  *
- *   [EXPLAIN] REPAIR source action [WHERE …] [ON CONFLICT KEEP | REPLACE]
+ *   [EXPLAIN] REPAIR source action [WHERE …] [tz(…)] [ON CONFLICT KEEP | REPLACE] [WITH ROLLUPS]
+ *   DROP | STOP | UNDO REPAIR id
  */
 
 import { FIELD_TYPE_PRECEDENCE } from '../domain/field-type.js'
-import type { Assignment, ColumnName, ConflictRule, RepairAction, RepairStatement, Statement } from './ast.js'
+import type { Assignment, ColumnName, RepairAction, RepairStatement, Statement } from './ast.js'
 import { integerOf } from './integer-literal.js'
 import { parseExpr, parseVarRef } from './parse-expr.js'
-import { parseCondition, parseMeasurement, parseTargetName } from './parse-select.js'
+import { parseCondition, parseMeasurement, parseTargetName, parseTimeZone } from './parse-select.js'
 import { isWord } from './parse-view.js'
 import type { TokenCursor } from './token-cursor.js'
 import type { VarRef } from './walk-expr.js'
@@ -17,17 +18,30 @@ import type { VarRef } from './walk-expr.js'
 export function parseRepair(cursor: TokenCursor, isPreview: boolean): RepairStatement {
   const source = parseMeasurement(cursor)
   const action = parseAction(cursor)
+  // Users put this clause before WHERE and ON CONFLICT as well as after them.
+  let hasRollups = acceptRollups(cursor)
   const where = cursor.look()
   const condition = parseCondition(cursor)
   if (action.kind === 'cast' && condition !== null) {
     throw cursor.errorAt(where, 'CAST changes all values of a field, so it takes no WHERE')
   }
-  return { kind: 'repair', isPreview, source, action, condition, onConflict: parseConflictRule(cursor) }
+  const timeZone = parseTimeZone(cursor)
+  hasRollups ||= acceptRollups(cursor)
+  const onConflict = parseConflictRule(cursor, ['KEEP', 'REPLACE'])
+  hasRollups ||= acceptRollups(cursor)
+  return { kind: 'repair', isPreview, source, action, condition, timeZone, onConflict, hasRollups }
 }
 
-/** After DROP REPAIR. */
-export function parseDropRepair(cursor: TokenCursor): Statement {
-  return { kind: 'drop-repair', id: integerOf(cursor.expect('INTEGER', 'integer').literal) }
+/** After DROP REPAIR, STOP REPAIR or UNDO REPAIR. */
+export function parseRepairId(cursor: TokenCursor, kind: 'drop-repair' | 'stop-repair' | 'undo-repair'): Statement {
+  return { kind, id: integerOf(cursor.expect('INTEGER', 'integer').literal) }
+}
+
+function acceptRollups(cursor: TokenCursor): boolean {
+  if (!cursor.accept('WITH')) return false
+  const word = cursor.next()
+  if (!isWord(word, 'ROLLUPS')) throw cursor.unexpected(word, ['ROLLUPS'])
+  return true
 }
 
 function parseAction(cursor: TokenCursor): RepairAction {
@@ -74,12 +88,12 @@ function parseName(cursor: TokenCursor): ColumnName {
   throw cursor.errorAt(start, `found ::${type}, expected ::field or ::tag`)
 }
 
-function parseConflictRule(cursor: TokenCursor): ConflictRule | null {
+export function parseConflictRule<Rule extends string>(cursor: TokenCursor, rules: readonly Rule[]): Rule | null {
   if (!cursor.accept('ON')) return null
   const word = cursor.next()
   if (!isWord(word, 'CONFLICT')) throw cursor.unexpected(word, ['CONFLICT'])
-  const rule = cursor.next()
-  if (isWord(rule, 'KEEP')) return 'KEEP'
-  if (isWord(rule, 'REPLACE')) return 'REPLACE'
-  throw cursor.unexpected(rule, ['KEEP', 'REPLACE'])
+  const token = cursor.next()
+  const rule = rules.find((each) => isWord(token, each))
+  if (rule === undefined) throw cursor.unexpected(token, rules)
+  return rule
 }

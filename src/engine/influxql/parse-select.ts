@@ -206,7 +206,7 @@ function parseFill(cursor: TokenCursor): FillMode | null {
   throw parseError('expected number argument in fill()')
 }
 
-function parseTimeZone(cursor: TokenCursor): string | null {
+export function parseTimeZone(cursor: TokenCursor): string | null {
   if (!isNameNext(cursor, 'tz')) return null
   const call = parseExpr(cursor)
   if (call.kind !== 'call') throw parseError('tz must be a function call')

@@ -35,12 +35,17 @@ export function printStatement(statement: Statement): string {
     case 'repair':
       return (
         `${statement.isPreview ? 'EXPLAIN ' : ''}REPAIR ${printMeasurement(statement.source)} ${printAction(statement.action)}` +
-        `${printWhere(statement.condition)}${statement.onConflict === null ? '' : ` ON CONFLICT ${statement.onConflict}`}`
+        `${printWhere(statement.condition)}${printTimeZone(statement.timeZone)}${printConflictRule(statement.onConflict)}` +
+        (statement.hasRollups ? ' WITH ROLLUPS' : '')
       )
     case 'show-repairs':
       return 'SHOW REPAIRS'
     case 'drop-repair':
       return `DROP REPAIR ${statement.id}`
+    case 'stop-repair':
+      return `STOP REPAIR ${statement.id}`
+    case 'undo-repair':
+      return `UNDO REPAIR ${statement.id}`
     case 'show-databases':
       return 'SHOW DATABASES'
     case 'show-measurements':
@@ -131,7 +136,8 @@ export function printStatement(statement: Statement): string {
         (statement.retentionPolicy === '' ? '' : `.${quoteIdent(statement.retentionPolicy)}`) +
         ` EVERY ${formatDuration(statement.intervalNs)}` +
         ` DURATION ${statement.durationNs === 0n ? 'INF' : formatDuration(statement.durationNs)}` +
-        printHistory(statement)
+        printHistory(statement) +
+        printConflictRule(statement.onConflict)
       )
     case 'drop-view':
       return `DROP MATERIALIZED VIEW ${printNameOn(statement)}`
@@ -174,7 +180,7 @@ export function printSelect(statement: SelectStatement): string {
     printFill(statement.fill) +
     printOrderAndLimits(statement) +
     printSeriesLimits(statement) +
-    (statement.timeZone === null ? '' : ` TZ(${quoteString(statement.timeZone)})`)
+    printTimeZone(statement.timeZone)
   )
 }
 
@@ -361,4 +367,12 @@ function printResample({ resampleEvery, resampleFor }: ContinuousQuery): string 
     (resampleEvery === 0n ? '' : ` EVERY ${formatInterval(resampleEvery)}`) +
     (resampleFor === 0n ? '' : ` FOR ${formatInterval(resampleFor)}`)
   )
+}
+
+function printTimeZone(zone: string | null): string {
+  return zone === null ? '' : ` TZ(${quoteString(zone)})`
+}
+
+function printConflictRule(rule: string | null): string {
+  return rule === null ? '' : ` ON CONFLICT ${rule}`
 }

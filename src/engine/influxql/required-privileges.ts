@@ -29,6 +29,7 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
     // These ask for the privileges of each repair when they run.
     case 'show-repairs':
     case 'drop-repair':
+    case 'stop-repair':
     case 'show-databases':
       return []
     case 'show-measurements':
@@ -63,6 +64,7 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
     case 'create-database':
     case 'drop-database':
     case 'create-rollup':
+    case 'undo-repair':
     case 'create-retention-policy':
     case 'alter-retention-policy':
     case 'drop-measurement':

@@ -6,6 +6,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, intersection, intersects, later, type TimeRange } from '../domain/time-range.js'
+import type { LateChoice } from '../influxql/ast.js'
 import {
   addBuckets,
   type BucketList,
@@ -29,8 +30,32 @@ export interface ViewDefinition {
   /** Canonical text without INTO. Its measurements have neither database nor policy. */
   readonly select: string
   readonly keepsNames: boolean
-  /** Present in a rollup. `adoptedNs`: at CREATE, its policy had points up to this time whose raw data was gone. */
-  readonly rollup?: { readonly intervalNs: bigint; readonly adoptedNs: bigint }
+  readonly rollup?: RollupDefinition
+}
+
+export interface RollupDefinition {
+  readonly intervalNs: bigint
+  /** At CREATE, its policy had points up to this time whose raw data was gone. */
+  readonly adoptedNs: bigint
+  /** Its new buckets have their area and times. Absent below `TIMED_BUCKETS_LEVEL`. */
+  readonly isTimed?: true
+  /** How raw points before `adoptedNs` are merged into the buckets. */
+  readonly late?: LateRules
+  /** Raw values that overlap a bucket without replacing it. They do not expire until ON CONFLICT decides. */
+  readonly dispute?: Dispute
+}
+
+export interface LateRules {
+  readonly onConflict: LateChoice | null
+  /** At CREATE, raw points before this time were older than their policy's duration. */
+  readonly expiredNs: bigint
+}
+
+export interface Dispute {
+  readonly valueCount: number
+  readonly bucketCount: number
+  /** From the first of these buckets to the last. */
+  readonly range: TimeRange
 }
 
 export interface ViewProgress {
@@ -73,6 +98,8 @@ export const NOTHING_MISSING: MissingRows = { deleted: NO_BUCKETS, kept: NO_BUCK
 /** `missing` is absent below `KEPT_ROWS_LEVEL`. */
 export type ViewStep = { readonly missing?: MissingRows } & (
   | { readonly kind: 'wake'; readonly buckets: BucketList; readonly floorNs: bigint }
+  /** Redefines a rollup, and wakes the buckets that this concerns. */
+  | { readonly kind: 'adopt'; readonly buckets: BucketList; readonly rollup: RollupDefinition }
   | {
       readonly kind: 'begin'
       readonly runId: string
@@ -138,6 +165,10 @@ export function hasRollups({ databases }: MetaState): boolean {
   return isAny
 }
 
+export function hasTimedBuckets({ databases }: MetaState): boolean {
+  return [...databases.values()].some(({ views = [] }) => views.some(({ definition }) => definition.rollup?.isTimed))
+}
+
 /** Throws `conflict` when another client has created a view since the checks of this one. */
 export function withViewChange(database: Database, command: ViewCommand): Database {
   const { views = [] } = database
@@ -149,10 +180,13 @@ export function withViewChange(database: Database, command: ViewCommand): Databa
       return { ...database, views: [...views, { definition: command.definition, progress: firstProgress(command) }] }
     case 'drop-view':
       return { ...database, views: views.filter(({ definition }) => definition.name !== command.name) }
-    case 'advance-view':
-      return mapProgress(database, ({ definition: { name, createdNs }, progress }) =>
-        name === command.name && createdNs === command.createdNs ? afterStep(progress, command.step) : progress,
-      )
+    case 'advance-view': {
+      const isMeant = ({ name, createdNs }: ViewDefinition) => name === command.name && createdNs === command.createdNs
+      return {
+        ...database,
+        views: views.map((view) => (isMeant(view.definition) ? advanced(view, command.step) : view)),
+      }
+    }
   }
 }
 
@@ -187,6 +221,20 @@ function firstProgress({ start }: CreateView): ViewProgress {
   return { ...NO_PROGRESS, completeNs, floorNs, deleted: NO_BUCKETS, kept: keptInEachGroup(start.lost) }
 }
 
+/** The buckets that a rollup has adopted freeze when their late history is merged. No write can reach them any more. */
+function advanced(view: MaterializedView, step: ViewStep): MaterializedView {
+  const definition = step.kind === 'adopt' ? { ...view.definition, rollup: step.rollup } : view.definition
+  const progress = afterStep(view.progress, step)
+  const { rollup } = definition
+  if (!rollup?.isTimed || rollup.dispute !== undefined || progress.floorNs >= rollup.adoptedNs)
+    return { definition, progress }
+  const isMerged = runsOf(waitingUpTo(progress, rollup.adoptedNs)).every(
+    ({ range }) => range.startNs >= rollup.adoptedNs,
+  )
+  const freeze = { kind: 'wake', buckets: NO_BUCKETS, floorNs: rollup.adoptedNs, missing: NOTHING_MISSING } as const
+  return { definition, progress: isMerged ? afterStep(progress, freeze) : progress }
+}
+
 function afterStep(before: ViewProgress, step: ViewStep): ViewProgress {
   const progress = withWaiting(before, step)
   const { missing } = step
@@ -211,6 +259,8 @@ function withWaiting(progress: ViewProgress, step: ViewStep): ViewProgress {
   switch (step.kind) {
     case 'wake':
       return wake(progress, step.buckets, step.floorNs)
+    case 'adopt':
+      return wake(progress, step.buckets)
     case 'begin':
       return {
         ...progress,

@@ -129,6 +129,10 @@ export const ROLLUPS_LEVEL = 6
 export const GONE_NODES_LEVEL = 6
 /** From this level on, no node can go back to a version whose WAL is in LevelDB, and has its points as columns. */
 export const SEGMENTS_LEVEL = 6
+/** From this level on, the buckets of a rollup have their area and times, and late history is merged into them. */
+export const TIMED_BUCKETS_LEVEL = 7
+/** From this level on, a repair has journals, which WITH ROLLUPS, SET time and UNDO REPAIR need. */
+export const JOURNALS_LEVEL = 7
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 

@@ -7,12 +7,16 @@ import {
   COPIES_DATABASE,
   copyPolicyOf,
   isRunning,
+  isUndoable,
   type Repair,
   type RepairCommand,
+  type RepairStep,
+  repairIdOf,
   requireSlice,
   withStep,
 } from './repair.js'
 import { rowsRemovedBy } from './row-removals.js'
+import type { ShardDurations } from './shard-durations.js'
 
 export const COPIES_REFUSAL = `only repairs change the database ${COPIES_DATABASE}; DROP REPAIR removes a copy`
 
@@ -24,6 +28,22 @@ const NO_REPAIRS: readonly Repair[] = []
 
 export function findRepair(state: MetaState, id: number): Repair | undefined {
   return repairsOf(state).find((repair) => repair.id === id)
+}
+
+export function hasJournals(state: MetaState): boolean {
+  return repairsOf(state).some(({ stages }) => stages !== undefined)
+}
+
+/** A rollup rests while a repair changes both its raw points and its buckets, which do not fit together until the end. */
+export function isBeingRepaired(state: MetaState, database: string, rollup: string): boolean {
+  const hasBuckets = ({ stages = [] }: Repair) =>
+    stages.some(({ kind, policy }) => kind === 'buckets' && policy === rollup)
+  return repairsOf(state).some((repair) => repair.database === database && isRunning(repair) && hasBuckets(repair))
+}
+
+/** The running UNDO REPAIR that reads the journals of this repair. */
+export function runningUndoOf(state: MetaState, id: number): Repair | undefined {
+  return repairsOf(state).find((each) => each.undoneId === id && isRunning(each) && !each.isDropped)
 }
 
 /** False for a user's own database of that name. */
@@ -41,33 +61,61 @@ export function checkNewRepair(state: MetaState, database: string): void {
     (each) => each.database === database && isRunning(each) && !(each.isDropped && each.slice === null),
   )
   if (other === undefined) return
-  const text = `repair ${other.id} is running in ${database}; wait for it. DROP REPAIR ${other.id} stops it, and drops the copy for undoing it`
+  const text = `repair ${other.id} is running in ${database}; wait for it, or end it with STOP REPAIR ${other.id}`
   throw new HyperbyteError('conflict', text)
 }
 
 export function withRepairCommand(state: MetaState, command: RepairCommand): MetaState {
   const { lastId = 0, list = [] } = state.repairs ?? {}
-  if (command.kind === 'advance-repair') {
-    const { id, step } = command
-    if (findRepair(state, id) === undefined) throw new HyperbyteError('conflict', `repair not found: ${id}`)
-    return { ...state, repairs: { lastId, list: list.map((each) => (each.id === id ? withStep(each, step) : each)) } }
-  }
+  if (command.kind === 'advance-repair') return withAdvance(state, command.id, command.step)
   const { repair } = command
   checkNewRepair(state, repair.database)
   if (repair.id <= lastId) throw new HyperbyteError('conflict', 'another repair has just begun; try again')
   if (!state.databases.has(repair.database)) {
     throw new HyperbyteError('database-not-found', `database not found: ${repair.database}`)
   }
-  const policy = { ...command.durations, name: copyPolicyOf(repair), durationNs: 0n, replication: 1 }
-  const retentionPolicies = [...(state.databases.get(COPIES_DATABASE)?.retentionPolicies ?? []), policy]
+  if (repair.undoneId !== undefined && !list.some((each) => each.id === repair.undoneId && isUndoable(each))) {
+    throw new HyperbyteError('conflict', `repair ${repair.undoneId} has just been dropped or undone`)
+  }
+  return {
+    ...withCopyPolicy(state, copyPolicyOf(repair), command.durations),
+    repairs: { lastId: repair.id, list: [...list, repair] },
+  }
+}
+
+function withAdvance(state: MetaState, id: number, step: RepairStep): MetaState {
+  const repair = findRepair(state, id)
+  if (repair === undefined) throw new HyperbyteError('conflict', `repair not found: ${id}`)
+  if (step.kind === 'add-journal') return repair.isDropped ? state : withCopyPolicy(state, step.name, step.durations)
+  if (step.kind === 'drop') refuseWhileUndoing(state, id)
+  const undoneId = step.kind === 'end' && repair.stop === null ? repair.undoneId : undefined
+  const list = repairsOf(state).map((each): Repair => {
+    if (each.id === undoneId) return { isUndone: true, ...each }
+    return each.id === id ? withStep(each, step) : each
+  })
+  return { ...state, repairs: { ...state.repairs!, list } }
+}
+
+function refuseWhileUndoing(state: MetaState, id: number): void {
+  const undo = runningUndoOf(state, id)
+  if (undo)
+    throw new HyperbyteError(
+      'conflict',
+      `repair ${id} is being undone; wait for that, or end it with STOP REPAIR ${undo.id}`,
+    )
+}
+
+/** The newest copy is the default policy. */
+function withCopyPolicy(state: MetaState, name: string, durations: ShardDurations): MetaState {
+  const { retentionPolicies = [], defaultRetentionPolicy = name } = state.databases.get(COPIES_DATABASE) ?? {}
+  if (retentionPolicies.some((policy) => policy.name === name)) return state
   const copies: Database = {
     name: COPIES_DATABASE,
-    retentionPolicies,
-    defaultRetentionPolicy: policy.name,
+    retentionPolicies: [...retentionPolicies, { ...durations, name, durationNs: 0n, replication: 1 }],
+    defaultRetentionPolicy: name === String(repairIdOf(name)) ? name : defaultRetentionPolicy,
     hasCopies: true,
   }
-  const databases = new Map(state.databases).set(COPIES_DATABASE, copies)
-  return { ...state, databases, repairs: { lastId: repair.id, list: [...list, repair] } }
+  return { ...state, databases: new Map(state.databases).set(COPIES_DATABASE, copies) }
 }
 
 /** Returns the repairs after any other command. Throws `conflict` for one that would harm a repair. */
@@ -87,10 +135,18 @@ export function repairsAfter(state: MetaState, command: MetaCommand): readonly R
   }
   if (!hasCopies(state, rows.database)) return list.map((repair) => afterDrop(repair, rows))
   const isHit = (repair: Repair): boolean =>
-    rows.retentionPolicy === '' || rows.retentionPolicy === copyPolicyOf(repair)
+    rows.retentionPolicy === '' || repairIdOf(rows.retentionPolicy) === repair.id
+  for (const { id } of list.filter(isHit)) refuseWhileUndoing(state, id)
   const needy = list.find(
     (repair) => isHit(repair) && isRunning(repair) && (!repair.isDropped || repair.slice !== null),
   )
   if (needy === undefined) return list.filter((repair) => !isHit(repair))
   throw new HyperbyteError('conflict', `repair ${needy.id} still needs its copy; use DROP REPAIR ${needy.id}`)
+}
+
+/** The repairs of the same database that came after this one and are in force, newest first. */
+export function laterRepairs(state: MetaState, { id, database }: Repair): Repair[] {
+  return repairsOf(state)
+    .filter((each) => each.database === database && each.id > id && isUndoable(each))
+    .reverse()
 }

@@ -6,8 +6,9 @@
 import { compileRegex } from '../domain/compile-regex.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { FieldType } from '../domain/field-type.js'
+import { type RangeSet, rangeSetOf } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
-import type { TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, later, type TimeRange } from '../domain/time-range.js'
 import type { MeasurementRef } from '../influxql/ast.js'
 import type { RemovedRows } from './removed-rows.js'
 import type { ShardDurations } from './shard-durations.js'
@@ -22,6 +23,40 @@ export interface RepairDefinition {
   readonly nowNs: bigint
   /** What the statement's names meant when it began. The repair itself may change that. Unknown names are absent. */
   readonly names: readonly (readonly [string, FieldType | 'tag'])[]
+  /** The policies that it works through, in this order. Absent below `JOURNALS_LEVEL`, where a repair has no journals. */
+  readonly stages?: readonly Stage[]
+  /** Times that stay as they are, because the condition covers only a part of a rollup's bucket there. */
+  readonly skipped?: RangeSet
+  /** The repair that this UNDO REPAIR reverts. */
+  readonly undoneId?: number
+  /** A rollup has started it to widen its integers, and it is dropped when it ends. */
+  readonly isAutomatic?: true
+}
+
+export interface Stage {
+  readonly policy: string
+  /**
+   * `points` are ordinary ones. The other two are the rows of a rollup: the statement names their raw fields for `buckets`, and their own
+   * fields, such as `sum_v`, for `columns`.
+   */
+  readonly kind: 'points' | 'buckets' | 'columns'
+  readonly range: TimeRange
+  /** From this time on, the rollup computes its buckets from the repaired points. */
+  readonly seamNs?: bigint
+}
+
+/**
+ * `old` has the rows that a slice deletes or overwrites, and `met` the values that were at a target. `kept` and `moved` are the result.
+ * `was` and `became` are the buckets of a rollup without and with the repair, for raw points that have expired since.
+ */
+export type JournalRole = 'old' | 'met' | 'kept' | 'moved' | 'was' | 'became'
+
+/** How far the journals `was` and `became` of one rollup have come. */
+export interface SavedBuckets {
+  /** Raw points before this time may expire. */
+  readonly passedNs: bigint
+  /** The buckets that an undo can restore without their raw points. */
+  readonly ranges: RangeSet
 }
 
 export interface Repair extends RepairDefinition {
@@ -33,6 +68,11 @@ export interface Repair extends RepairDefinition {
   readonly expectedCount: number
   readonly pointCount: number
   readonly conflictCount: number
+  /** The rows of rollups that it has changed. */
+  readonly bucketCount?: number
+  /** The keys are the names of rollups. */
+  readonly saved?: ReadonlyMap<string, SavedBuckets>
+  readonly isUndone?: true
   /** Null before the first slice is done. */
   readonly cursor: RepairCursor | null
   readonly slice: Slice | null
@@ -55,6 +95,8 @@ export interface RepairFailure {
 
 /** Done are the shard groups after this one, in it the measurements before this one, and of that the times from `endNs` on. */
 export interface RepairCursor {
+  /** The stages before this one are done. Absent: 0. */
+  readonly stage?: number
   readonly groupStartNs: bigint
   readonly measurement: string
   readonly endNs: bigint
@@ -89,10 +131,22 @@ export interface SliceCopy {
   readonly removals: readonly RemovedRows[]
   /** The stamp of the result in a cluster. So a former leader that writes the result late cannot overwrite newer points. */
   readonly stampNs: bigint
+  /** The later stamp of the moved values, which can overwrite kept ones. */
+  readonly movedStampNs?: bigint
+  /** The tables that get the result from the journals. Absent: the result is computed from the copy again. */
+  readonly results?: readonly SliceTarget[]
   readonly pointCount: number
   readonly conflictCount: number
   /** After this slice. */
   readonly cursor: RepairCursor
+}
+
+export interface SliceTarget {
+  readonly role: 'kept' | 'moved'
+  readonly policy: string
+  readonly measurement: string
+  /** The journal has the rows at their old times. */
+  readonly shiftNs: bigint
 }
 
 /** The result of a slice ends at this record in the log of this node. */
@@ -118,6 +172,10 @@ export type RepairStep =
   | { readonly kind: 'fail'; readonly failure: RepairFailure | null }
   | { readonly kind: 'note-drop'; readonly rows: RemovedRows }
   | { readonly kind: 'drop' }
+  | { readonly kind: 'stop' }
+  | { readonly kind: 'add-journal'; readonly name: string; readonly durations: ShardDurations }
+  /** The raw points of the range may expire now. Without `isSaved`, their buckets cannot be undone then. */
+  | { readonly kind: 'pass-buckets'; readonly rollup: string; readonly range: TimeRange; readonly isSaved: boolean }
   | { readonly kind: 'end'; readonly timeNs: bigint }
 
 export type RepairCommand =
@@ -131,6 +189,27 @@ export function isRunning({ endedNs }: Repair): boolean {
 
 export function copyPolicyOf({ id }: Pick<Repair, 'id'>): string {
   return String(id)
+}
+
+/** The policy of `_repairs` with this journal of a repaired policy. The old rows of the source are the copy. */
+export function journalPolicyOf(repair: Pick<Repair, 'id' | 'tables'>, role: JournalRole, policy: string): string {
+  return role === 'old' && policy === repair.tables[0].retentionPolicy
+    ? copyPolicyOf(repair)
+    : `${repair.id}.${role}.${policy}`
+}
+
+/** Takes the name of a policy of `_repairs`. */
+export function repairIdOf(policy: string): number {
+  return Number.parseInt(policy, 10)
+}
+
+/** Whether its changes are in force, and its copy is there to revert them. */
+export function isUndoable({ isDropped, isUndone, undoneId, isAutomatic }: Repair): boolean {
+  return !isDropped && !isUndone && undoneId === undefined && !isAutomatic
+}
+
+export function changesPolicy(repair: Repair, database: string, policy: string): boolean {
+  return repair.database === database && repair.tables.some(({ retentionPolicy }) => retentionPolicy === policy)
 }
 
 /** Throws `conflict` unless this attempt holds the repair's slice. */
@@ -155,10 +234,11 @@ export function withStep(repair: Repair, step: RepairStep): Repair {
       return { ...repair, slice: { ...requireSlice(repair, step.runId), copy: step.copy } }
     case 'unlock': {
       const { id, regions, copy } = requireSlice(repair, step.runId)
-      const pointCount = repair.pointCount + (copy?.pointCount ?? 0)
+      const counter = repair.stages?.[step.cursor.stage ?? 0].kind === 'buckets' ? 'bucketCount' : 'pointCount'
+      const count = (repair[counter] ?? 0) + (copy?.pointCount ?? 0)
       const conflictCount = repair.conflictCount + (copy?.conflictCount ?? 0)
       const result = step.result && { lastResult: { id, regions, ...step.result } }
-      return { ...repair, ...result, slice: null, cursor: step.cursor, failure: null, pointCount, conflictCount }
+      return { ...repair, ...result, slice: null, cursor: step.cursor, failure: null, [counter]: count, conflictCount }
     }
     case 'fail':
       return isRunning(repair) ? { ...withoutIdleLock(repair), failure: step.failure } : repair
@@ -166,6 +246,20 @@ export function withStep(repair: Repair, step: RepairStep): Repair {
       return afterDrop(repair, step.rows)
     case 'drop':
       return { ...withoutIdleLock(repair), stop: repair.stop ?? 'DROP REPAIR has ended it', isDropped: true }
+    case 'stop':
+      return isRunning(repair)
+        ? { ...withoutIdleLock(repair), stop: repair.stop ?? 'STOP REPAIR has ended it' }
+        : repair
+    case 'add-journal':
+      return repair
+    case 'pass-buckets': {
+      const { passedNs = ALL_TIME.startNs, ranges = [] } = repair.saved?.get(step.rollup) ?? {}
+      const saved = {
+        passedNs: later(passedNs, step.range.endNs),
+        ranges: step.isSaved ? rangeSetOf([...ranges, step.range]) : ranges,
+      }
+      return { ...repair, saved: new Map(repair.saved).set(step.rollup, saved) }
+    }
     case 'end':
       if (slice?.copy) throw new HyperbyteError('conflict', 'the repair has a slice to finish')
       return { ...repair, slice: null, failure: null, endedNs: repair.endedNs ?? step.timeNs }

@@ -32,6 +32,8 @@ export interface Catalog {
   readonly rollupRefusal: string | null
   /** Whether a continuous query may have fill(prior). A cluster waits until all its nodes can read it. */
   readonly isPriorStored: boolean
+  /** Whether a rollup may store areas and times. A cluster waits until all its nodes know them. */
+  readonly areBucketsTimed: boolean
   /** The rollups of a policy, finest first. */
   rollupsOf(database: string, retentionPolicy: string): readonly Rollup[]
   database(name: string): Database | undefined
@@ -85,6 +87,8 @@ export interface WriteTarget {
   readonly isView?: boolean
   /** The rows are the copy of a repair. They were accepted once, so no limit applies. */
   readonly isUndo?: boolean
+  /** The caller brings the rollups' frozen buckets in line with these rows. */
+  readonly passesSeam?: boolean
 }
 
 export interface WrittenRows {

@@ -23,8 +23,7 @@ export interface IntoContext {
   readonly request: QueryRequest
   /** Counts the points as they are stored. */
   readonly copy: { writtenCount: number }
-  /** See `WriteTarget`. */
-  readonly isUndo?: boolean
+  readonly rules?: Pick<WriteTarget, 'isUndo' | 'passesSeam'>
 }
 
 /** Throws what `writeRows` throws, and `invalid` for refused points. Points that were written before the error stay stored. */
@@ -68,13 +67,13 @@ export function withWrittenCount(error: HyperbyteError, writtenCount: number): H
 /**
  * Only a write looks for the policy, so a SELECT without rows does not fail when the policy is missing (influxd 1.6.7).
  */
-function placeOf(target: MeasurementRef, { catalog, request, isUndo = false }: IntoContext): WriteTarget {
+function placeOf(target: MeasurementRef, { catalog, request, rules }: IntoContext): WriteTarget {
   const database = target.database || request.database
   if (database === '') throw new HyperbyteError('invalid', 'database name required')
   if (catalog.database(database) === undefined) {
     throw new HyperbyteError('database-not-found', `database not found: ${database}`)
   }
-  return { database, retentionPolicy: target.retentionPolicy || request.retentionPolicy, ...(isUndo && { isUndo }) }
+  return { database, retentionPolicy: target.retentionPolicy || request.retentionPolicy, ...rules }
 }
 
 /**

@@ -42,7 +42,7 @@ import { showViews, type ViewStatus } from './show/show-views.js'
 
 export type MetaStatement = Exclude<
   Statement,
-  { kind: 'select' | 'explain' | 'repair' | 'show-repairs' | 'drop-repair' | 'create-rollup' }
+  { kind: 'select' | 'explain' | 'repair' | 'show-repairs' | `${string}-repair` | 'create-rollup' }
 >
 
 export interface MetaStatementContext extends ShowContext {

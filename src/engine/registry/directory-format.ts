@@ -20,8 +20,12 @@ const FEATURES = [
   'views',
   /** There are rollups. A program that does not know them would compute no sums, and leave their times out of its answers. */
   'rollups',
+  /** Rollups store areas and times. A program that does not know them would leave them stale in a repair. */
+  'timed-buckets',
   /** A repair is running. A program that does not know it would show a slice that is half rewritten. */
   'repairs',
+  /** A listed repair has journals. A program that does not know them would never drop them. */
+  'journals',
   /** The WAL is in segment files. A program that does not know them would begin an empty WAL. Backups do not have this feature. */
   'segments',
 ] as const

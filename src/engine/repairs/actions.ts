@@ -25,6 +25,7 @@ import {
   type Mask,
   noRows,
   only,
+  presentRows,
   rowsWhere,
   union,
   without,
@@ -44,8 +45,9 @@ export interface Outcome {
 export type Action = (rows: SeriesRows, matches: Mask) => Outcome
 
 /** `types` needs only the fields that the statement names. Throws `invalid` when the action does not fit them. */
-export function compileAction(plan: RepairPlan, types: GroupTypes): Action {
-  const { action } = plan
+export function compileAction(plan: RepairPlan, types: GroupTypes, action = plan.action): Action {
+  // The rows keep their times until they are written.
+  if (plan.shiftNs !== 0n) return (rows, matches) => moveRows(rows, matches, {})
   switch (action.kind) {
     case 'delete':
       return (rows, matches) => ({ changed: matches, kept: except(rows, matches), moved: [] })
@@ -62,7 +64,7 @@ export function compileAction(plan: RepairPlan, types: GroupTypes): Action {
       const becomesTag = action.to.type === null ? isTag : action.to.type === 'tag'
       const [from, to] = [action.from.name, action.to.name]
       if (isTag) return becomesTag ? renameTag(from, to) : tagToField(from, to, plan.onConflict === 'REPLACE')
-      return becomesTag ? fieldToTag(from, to) : renameField(from, to)
+      return becomesTag ? fieldToTag(from, to) : renameFields(new Map([[from, to]]))
     }
   }
 }
@@ -127,12 +129,14 @@ function set(plan: RepairPlan, assignments: readonly Assignment[], types: GroupT
   }
 }
 
-function renameField(from: string, to: string): Action {
+/** The keys are the old names. */
+export function renameFields(names: ReadonlyMap<string, string>): Action {
   return (rows, matches) => {
-    const column = columnOf(rows, from)
-    if (column === undefined) return unchanged(rows)
-    const moved = { ...rows, fields: fieldIn(matches, { name: to, column }) }
-    return { changed: withValue(matches, column), kept: withoutValues(rows, [from], matches), moved: [moved] }
+    const fields = rows.fields.flatMap(({ name, column }) =>
+      names.has(name) ? fieldIn(matches, { name: names.get(name)!, column }) : [],
+    )
+    const moved = { ...rows, fields }
+    return { changed: presentRows(moved), kept: withoutValues(rows, [...names.keys()], matches), moved: [moved] }
   }
 }
 
@@ -175,7 +179,7 @@ function fieldToTag(from: string, to: string): Action {
   }
 }
 
-function unchanged(rows: SeriesRows): Outcome {
+export function unchanged(rows: SeriesRows): Outcome {
   return { changed: noRows(rows.rowCount), kept: rows, moved: [] }
 }
 
@@ -221,7 +225,7 @@ function checkTagIsFree(rows: SeriesRows, row: number, key: string, value: strin
   throw refusalAt(rows, row, `the tag ${quoteIdent(key)} has another value already`, 'DROP or RENAME that tag first')
 }
 
-function withoutValues(rows: SeriesRows, names: readonly string[], mask: Mask): SeriesRows {
+export function withoutValues(rows: SeriesRows, names: readonly string[], mask: Mask): SeriesRows {
   if (isEmpty(mask)) return rows
   const others = without(allRows(rows.rowCount), mask)
   return {
@@ -230,7 +234,7 @@ function withoutValues(rows: SeriesRows, names: readonly string[], mask: Mask): 
   }
 }
 
-function withField(rows: SeriesRows, name: string, column: Column): SeriesRows {
+export function withField(rows: SeriesRows, name: string, column: Column): SeriesRows {
   const others = rows.fields.filter((field) => field.name !== name)
   return { ...rows, fields: [...others, ...fieldIn(allRows(rows.rowCount), { name, column })] }
 }

@@ -100,7 +100,8 @@ function typeOfTarget(plan: RepairPlan, { target, value }: Assignment, types: Gr
   const name = quoteIdent(target.name)
   const isTag = plan.isTag(target)
   const type = isTag ? 'string' : (types.get(target.name) ?? plan.fields.get(target.name) ?? given)
-  if (type === given || (isNumeric(type) && isNumeric(given) && given !== 'float')) return type
+  const isWhole = given !== 'float' || (value.kind === 'call' && ['round', 'floor', 'ceil'].includes(value.name))
+  if (type === given || (isNumeric(type) && isNumeric(given) && isWhole)) return type
   const problem = isTag
     ? `${name} is a tag, and ${printExpr(value)} is no string; put it in single quotes`
     : `${name} is of type ${type}, and ${printExpr(value)} is of type ${given}; ${value.kind === 'string' ? 'remove the quotes, or ' : ''}first CAST ${name} AS ${given}`

@@ -3,13 +3,15 @@
 import { firstNotBelow } from '../domain/collections/first-not-below.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { FieldType } from '../domain/field-type.js'
-import type { TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, isInside, type TimeRange } from '../domain/time-range.js'
 import { quoteIdent } from '../influxql/print-expr.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { sliceColumn } from '../query/operators/column-slice.js'
 import { type Action, compileAction } from './actions.js'
-import type { Piece, Source } from './read-pieces.js'
+import { compileBucketAction } from './bucket-actions.js'
+import { compileColumnAction } from './column-actions.js'
+import { type Piece, type Source, shiftRows } from './read-pieces.js'
 import { printSeries, refusalAt, shorten } from './refusal.js'
 import { applyActions, landRows, type RepairContext, type RepairedRows } from './repair-piece.js'
 import { allRows, countOf, firstRow, withValue } from './row-masks.js'
@@ -36,7 +38,9 @@ export class CheckPass {
       for (const rows of moved) this.#checkMoved(rows)
       if (pace.isPauseDue) await pace.pause()
     }
-    await landRows(this.#context, piece, repaired, this.conflicts)
+    const { moved } = await landRows(this.#context, piece, repaired, this.conflicts)
+    // Merged buckets have other columns than those that have moved.
+    if (this.#context.plan.kind !== 'points') for (const rows of moved) this.#checkMoved(rows)
     return repaired
   }
 
@@ -59,7 +63,11 @@ export class CheckPass {
     const policy = state.policy(plan.database, plan.targetPolicy)
     if (policy === undefined)
       throw new HyperbyteError('retention-policy-not-found', `retention policy not found: ${plan.targetPolicy}`)
-    const { timestamps, rowCount } = rows
+    for (const row of plan.shiftNs === 0n ? [] : [0, rows.rowCount - 1]) {
+      if (isInside(ALL_TIME, rows.timestamps[row] + plan.shiftNs)) continue
+      throw refusalAt(rows, row, 'the new time is outside the years 1677 to 2262', 'leave such points out with WHERE')
+    }
+    const { timestamps, rowCount } = shiftRows(rows, plan.shiftNs)
     for (let start = 0; start < rowCount; ) {
       const group = state.shardGroups.spanAt(plan.database, policy, timestamps[start])
       const end = firstNotBelow((row) => timestamps[row], start, rowCount, group.endNs)
@@ -88,5 +96,6 @@ export class CheckPass {
 const BACKSLASH = 92
 
 export function actionsOf({ plan }: RepairContext, sources: readonly Source[]): ReadonlyMap<string, Action> {
-  return new Map(sources.map(({ table, types }) => [table.measurement, compileAction(plan, types)]))
+  const compile = { points: compileAction, buckets: compileBucketAction, columns: compileColumnAction }[plan.kind]
+  return new Map(sources.map(({ table, types }) => [table.measurement, compile(plan, types)]))
 }

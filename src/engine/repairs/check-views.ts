@@ -1,7 +1,9 @@
 /** Refuses a repair whose result a materialized view would undo, or that would cost a view its rows. */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
+import type { TableName } from '../domain/table-name.js'
+import { ALL_TIME, earlier, intersects, shiftRange, type TimeRange } from '../domain/time-range.js'
+import { formatDuration } from '../influxql/duration.js'
 import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import { NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptByMeasurement } from '../metadata/kept-list.js'
@@ -16,40 +18,63 @@ import type { RepairPlan } from './repair-plan.js'
 
 /** The repair rewrites this range of the measurement. Throws `invalid`. */
 export function checkViews(state: ViewState, plan: RepairPlan, measurement: string, range: TimeRange): void {
-  const passed = rollupsOf(state, plan.database, plan.targetPolicy).find(({ seamNs }) => range.startNs < seamNs)
-  if (passed !== undefined && plan.action.kind !== 'cast') {
+  const { database, sourcePolicy, targetPolicy, shiftNs, statement } = plan
+  const moved = shiftRange(range, shiftNs)
+  if (!plan.isInPlace) checkKeptRows(state, { database, retentionPolicy: sourcePolicy, measurement }, range)
+  if (plan.kind === 'buckets') {
+    if (shiftNs !== 0n) checkShiftedBuckets(state, plan, moved)
+    return
+  }
+  const isCarried = statement.hasRollups && sourcePolicy === targetPolicy && shiftNs === 0n
+  const passed = rollupsOf(state, database, targetPolicy).find(
+    ({ seamNs }) => earlier(range.startNs, moved.startNs) < seamNs,
+  )
+  if (passed !== undefined && plan.action.kind !== 'cast' && !isCarried) {
+    const firstNs = passed.seamNs - earlier(shiftNs, 0n)
+    const clause = sourcePolicy === targetPolicy && shiftNs === 0n ? 'add WITH ROLLUPS, or ' : ''
     const problem = `${printSeam(passed)}, and it would not follow this repair`
     throw new HyperbyteError(
       'invalid',
-      `${problem}; leave these times out, or repair them in the rollup's retention policy`,
+      `${problem}; ${clause}leave these times out with WHERE time >= '${formatTime(firstNs)}'`,
     )
   }
-  for (const view of state.database(plan.database)?.views ?? []) {
-    if (!plan.isInPlace) checkKeptRows(state, plan, view, measurement, range)
+  for (const view of state.database(database)?.views ?? []) {
     // A CAST is the remedy for a view that fails on the type of its own rows.
     if (plan.action.kind === 'cast') continue
     checkComputedRows(state, plan.database, view, [plan.sourcePolicy, measurement], range)
-    checkComputedRows(state, plan.database, view, [plan.targetPolicy, plan.targetOf(measurement)], range)
+    checkComputedRows(state, plan.database, view, [plan.targetPolicy, plan.targetOf(measurement)], moved)
   }
 }
 
+function checkShiftedBuckets(state: ViewState, plan: RepairPlan, moved: TimeRange): void {
+  const rollup = rollupsOf(state, plan.database, plan.statement.source.retentionPolicy).find(
+    ({ name }) => name === plan.sourcePolicy,
+  )!
+  if (plan.shiftNs % rollup.intervalNs === 0n && moved.endNs <= rollup.seamNs) return
+  const rule = `its buckets move only by a multiple of ${formatDuration(rollup.intervalNs)}, and not past that time`
+  throw new HyperbyteError('invalid', `${printSeam(rollup)}; ${rule}; leave these times out with WHERE`)
+}
+
 /** A view takes the delete of a slice as the wish to compute its buckets again, also those whose raw points are lost. */
-function checkKeptRows(
+export function checkKeptRows(
   state: ViewState,
-  plan: RepairPlan,
-  { definition, progress }: MaterializedView,
-  measurement: string,
+  { database, retentionPolicy, measurement }: TableName,
   range: TimeRange,
 ): void {
-  const view = viewQueryOf(definition)
-  if (view.sourcePolicy !== plan.sourcePolicy || !view.reads(measurement)) return
-  const listed = keptByMeasurement(progress.kept ?? NO_BUCKETS).get(measurement) ?? []
-  const lost = state.changedBuckets.of(plan.database, definition).lost.rangesOf(measurement)
-  const kept = [...listed, ...lost].find((each) => intersects(each, range))
-  if (kept === undefined) return
-  const times = `from ${formatTime(kept.startNs)} to ${formatTime(kept.endNs)}`
-  const problem = `the view ${quoteIdent(view.name)} keeps rows without raw points ${times}, and this repair would remove them`
-  throw new HyperbyteError('invalid', `${problem}; leave these times out, or create the view again with FROZEN BEFORE`)
+  for (const { definition, progress } of state.database(database)?.views ?? []) {
+    const view = viewQueryOf(definition)
+    if (view.sourcePolicy !== retentionPolicy || !view.reads(measurement)) continue
+    const listed = keptByMeasurement(progress.kept ?? NO_BUCKETS).get(measurement) ?? []
+    const lost = state.changedBuckets.of(database, definition).lost.rangesOf(measurement)
+    const kept = [...listed, ...lost].find((each) => intersects(each, range))
+    if (kept === undefined) continue
+    const times = `from ${formatTime(kept.startNs)} to ${formatTime(kept.endNs)}`
+    const problem = `the view ${quoteIdent(view.name)} keeps rows without raw points ${times}, and this repair would remove them`
+    throw new HyperbyteError(
+      'invalid',
+      `${problem}; leave these times out, or create the view again with FROZEN BEFORE`,
+    )
+  }
 }
 
 function checkComputedRows(

@@ -1,75 +1,177 @@
-/** Reads a locked slice, finds the rows that have to be rewritten, and copies them. The source does not change yet. */
+/** Reads a locked slice, finds the rows that have to be rewritten, and records them and their result in the journals. The source does not change yet. */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { ALL_TIME, intersection, isInside, rangeAround, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, intersection, isInside, rangeAround, shiftRange, type TimeRange } from '../domain/time-range.js'
 import { quoteName, quoteString } from '../influxql/print-expr.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
-import type { RepairCursor, SliceCopy } from '../metadata/repair.js'
+import type { JournalRole, Region, Repair, RepairCursor, SliceCopy, SliceTarget } from '../metadata/repair.js'
 import type { SeriesRows } from '../query/catalog.js'
+import type { Action } from './actions.js'
 import { actionsOf, CheckPass } from './check-pass.js'
-import type { Unit } from './list-units.js'
-import { type Piece, type PieceLength, readPieces, type Source, type SourceRows, sizeOf } from './read-pieces.js'
+import { listUnits, openSources, type Unit } from './list-units.js'
+import {
+  findMatches,
+  findRows,
+  type Piece,
+  type PieceLength,
+  readPieces,
+  type Source,
+  type SourceRows,
+  sizeOf,
+} from './read-pieces.js'
 import type { RepairState } from './repair-parts.js'
-import type { RepairContext, RepairedRows } from './repair-piece.js'
+import { applyActions, landRows, type PieceResult, type RepairContext, type RepairedRows } from './repair-piece.js'
+import { plansOf, type RepairPlan } from './repair-plan.js'
 import { allRows, firstRow, isEmpty, lastRow, type Mask, only, rowsWhere } from './row-masks.js'
+import { Conflicts } from './settle-conflicts.js'
 
 /** Each node of a cluster keeps the condition of a removal in its metadata for a while. */
 const CONDITION_CHARACTERS_MAX = 4096
 const MIB = 2 ** 20
+/** A rewritten row is stored in the copy, in the journal of the result, and at its place. */
+export const COPY_COUNT = 3
 
-export interface CopyOrder {
-  readonly unit: Unit
-  readonly sources: readonly Source[]
-  /** From the oldest matching point to the newest. */
-  readonly range: TimeRange
-  readonly length: PieceLength
-  /** Removes what an earlier attempt has copied for these times. */
-  readonly clear: (range: TimeRange) => Promise<void>
-  readonly write: (rows: readonly SeriesRows[]) => Promise<void>
+/** The next slice of a repair or of an undo. */
+export interface SliceTask {
+  readonly regions: readonly Region[]
+  /** Call it when the regions are locked. Throws `invalid` and `no-space`. */
+  readonly copy: (journals: JournalWriter) => Promise<CopiedSlice>
+}
+
+export interface JournalWriter {
+  /** Removes what an earlier attempt has recorded for these times. */
+  readonly clear: (role: JournalRole, policy: string, measurement: string, range: TimeRange) => Promise<void>
+  readonly write: (role: JournalRole, policy: string, rows: readonly SeriesRows[]) => Promise<void>
 }
 
 export interface CopiedSlice {
   readonly cursor: RepairCursor
   /** Null when no point changes. */
   readonly copy: Omit<SliceCopy, 'stampNs'> | null
-  /** The copied rows, if they are one piece. */
-  readonly piece: Piece | null
+  /** The result, if it is one piece. Then the journals need not be read. */
+  readonly result: PieceResult | null
   readonly rowCount: number
 }
 
-/** A whole unit is one slice. Otherwise the slice is the newest piece. Throws `invalid` and `no-space`. */
-export async function copySlice(
-  context: RepairContext & { readonly state: RepairState },
-  order: CopyOrder,
+type SliceContext = RepairContext & { readonly state: RepairState }
+
+/** Returns null when the repair is done. */
+export async function findSlice(
+  reader: Omit<SliceContext, 'plan'>,
+  repair: Repair,
+  lengthOf: (unit: Unit) => PieceLength,
+): Promise<SliceTask | null> {
+  const first = repair.cursor?.stage ?? 0
+  for (const plan of plansOf(repair).slice(first)) {
+    for (const unit of listUnits(reader.state, plan, plan.stageIndex === first ? repair.cursor : null)) {
+      const context = { plan, unmoved: unit.range, ...reader }
+      const open = () => openSources(context, { database: plan.database, retentionPolicy: plan.sourcePolicy }, unit)
+      const found = unit.isWhole ? unit.range : await findMatches(context, await open(), unit.range)
+      if (found === null) continue
+      const copy = async (journals: JournalWriter): Promise<CopiedSlice> => {
+        const sources = await open()
+        const range = isOneSlice(plan, unit) ? await findRows(context, sources, unit.range) : found
+        return await copySlice(
+          context,
+          { unit, sources, range: range ?? { ...found, endNs: found.startNs }, length: lengthOf(unit) },
+          journals,
+        )
+      }
+      return { regions: regionsOf(context, unit), copy }
+    }
+  }
+  return null
+}
+
+/** A shift in time would meet its own result in a later slice of the same shard group. */
+function isOneSlice(plan: RepairPlan, unit: Unit): boolean {
+  return unit.isWhole || plan.shiftNs !== 0n
+}
+
+function regionsOf({ state, plan }: RepairContext, { group: { startNs, endNs }, range, measurements }: Unit): Region[] {
+  const { database } = plan
+  const regions = measurements.map((measurement) => ({
+    database,
+    retentionPolicy: plan.sourcePolicy,
+    measurement,
+    startNs,
+    endNs,
+  }))
+  const policy = state.policy(database, plan.targetPolicy)
+  if ((plan.action.kind !== 'move' && plan.shiftNs === 0n) || policy === undefined) return regions
+  const groupAt = (timeNs: bigint): TimeRange => state.shardGroups.spanAt(database, policy, timeNs)
+  const times = shiftRange(range, plan.shiftNs)
+  const span = { startNs: groupAt(times.startNs).startNs, endNs: groupAt(times.endNs - 1n).endNs }
+  return [...regions, { database, retentionPolicy: policy.name, measurement: plan.targetOf(measurements[0]), ...span }]
+}
+
+interface CopyOrder {
+  readonly unit: Unit
+  readonly sources: readonly Source[]
+  /** From the oldest matching point to the newest. */
+  readonly range: TimeRange
+  readonly length: PieceLength
+}
+
+/** The slice is the unit, or its newest piece. */
+async function copySlice(
+  context: SliceContext,
+  { unit, sources, range, length }: CopyOrder,
+  journals: JournalWriter,
 ): Promise<CopiedSlice> {
   const { plan, state } = context
-  const { unit, sources, range } = order
+  const { sourcePolicy, targetPolicy, shiftNs, hasJournals } = plan
   const pass = new CheckPass(context)
   const actions = actionsOf(context, sources)
+  const results: SliceTarget[] = [
+    ...unit.measurements.map((measurement) => ({
+      role: 'kept' as const,
+      policy: sourcePolicy,
+      measurement,
+      shiftNs: 0n,
+    })),
+    { role: 'moved', policy: targetPolicy, measurement: plan.targetOf(unit.measurements[0]), shiftNs },
+  ]
+  const clear = async (times: TimeRange): Promise<void> => {
+    for (const { role, policy, measurement } of results) {
+      await journals.clear(role, policy, measurement, times)
+      await journals.clear(role === 'kept' ? 'old' : 'met', policy, measurement, times)
+    }
+  }
   let box: Pick<Box, 'range' | 'removals'> = { range: null, removals: [] }
   let doneNs = unit.range.startNs
   let rowCount = 0
-  let copied: Piece | null = null
-  if (unit.isWhole) await order.clear(unit.range)
-  for await (const piece of readPieces(context, sources, range, order.length)) {
+  let result: PieceResult | null = null
+  if (isOneSlice(plan, unit)) await clear(unit.range)
+  for await (const piece of readPieces(context, sources, range, length)) {
     const repaired = await pass.add(piece, actions)
     if (plan.onConflict === null) pass.conflicts.refuse()
     const { rows, ...own } = await rowsToCopy(context, unit, sources, repaired)
     if (own.range !== null) {
-      await checkRoom(state, 2 * 8 * rows.reduce((sum, each) => sum + sizeOf(each), 0))
-      if (!unit.isWhole) await order.clear(own.range)
-      await order.write(rows)
-      copied = box.range === null ? { range: own.range, rows } : null
-      box = { removals: own.removals, range: rangeAround(box.range ?? own.range, own.range) }
+      await checkRoom(state, COPY_COUNT * 8 * rows.reduce((sum, each) => sum + sizeOf(each), 0))
+      if (!isOneSlice(plan, unit)) await clear(own.range)
+      await journals.write('old', sourcePolicy, rows)
+      result = await resultOf(context, { range: own.range, rows }, actions)
+      // In this order, an undo finds nothing to change in a slice that was given up halfway.
+      for (const role of hasJournals ? (['met', 'kept', 'moved'] as const) : []) {
+        await journals.write(role, role === 'kept' ? sourcePolicy : targetPolicy, result[role])
+      }
+      if (box.range !== null) result = null
+      box = { removals: [...box.removals, ...own.removals], range: rangeAround(box.range ?? own.range, own.range) }
     }
     rowCount += piece.rows.reduce((sum, each) => sum + each.rowCount, 0)
-    if (unit.isWhole) continue
+    if (isOneSlice(plan, unit)) continue
     if (piece.range.startNs > range.startNs) doneNs = piece.range.startNs
     break
   }
-  const cursor = { groupStartNs: unit.group.startNs, measurement: unit.name, endNs: doneNs }
-  if (box.range === null && !unit.isWhole) return { cursor, copy: null, piece: null, rowCount }
+  const cursor = {
+    groupStartNs: unit.group.startNs,
+    measurement: unit.name,
+    endNs: doneNs,
+    ...(hasJournals && { stage: plan.stageIndex }),
+  }
+  if (box.range === null && !unit.isWhole) return { cursor, copy: null, result: null, rowCount }
   const copy = {
     range: box.range ?? { startNs: range.startNs, endNs: range.startNs },
     sources: sources.map(({ table, types }) => ({
@@ -80,8 +182,18 @@ export async function copySlice(
     pointCount: pass.pointCount,
     conflictCount: pass.conflicts.count,
     cursor,
+    ...(hasJournals && { results }),
   }
-  return { cursor, copy, piece: copied, rowCount }
+  return { cursor, copy, result, rowCount }
+}
+
+/** What is written in place of the copied rows. */
+export async function resultOf(
+  context: RepairContext,
+  piece: Piece,
+  actions: ReadonlyMap<string, Action>,
+): Promise<PieceResult> {
+  return await landRows(context, piece, await applyActions(context, piece, actions), new Conflicts())
 }
 
 /** What a piece adds to the copy, and what has to be deleted before its result is written. */
@@ -130,7 +242,9 @@ function narrow(rows: SourceRows, mask: Mask): SourceRows {
   return { ...only(rows, mask), matches: rows.matches.map((bits, word) => bits & mask[word]) }
 }
 
-export function changedRange(repaired: readonly Pick<RepairedRows, 'old' | 'changed'>[]): TimeRange | null {
+export function changedRange(
+  repaired: readonly { readonly old: SeriesRows; readonly changed: Mask }[],
+): TimeRange | null {
   let range: TimeRange | null = null
   for (const { old, changed } of repaired) {
     if (isEmpty(changed)) continue
@@ -153,7 +267,7 @@ export async function checkRoom(state: RepairState, byteCount: number): Promise<
   )
 }
 
-function removalOf({ table }: Source, range: TimeRange, condition: string | null): RemovedRows {
+export function removalOf({ table }: Pick<Source, 'table'>, range: TimeRange, condition: string | null): RemovedRows {
   return { ...table, range, condition, isDrop: condition === null }
 }
 

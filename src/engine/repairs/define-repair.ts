@@ -20,7 +20,7 @@ import { isMathFunction } from '../query/operators/math-functions.js'
 import { ColumnKinds, tableColumns } from '../query/plan/column-kinds.js'
 import { resolveSources } from '../query/plan/resolve-sources.js'
 import { checkWhere } from './check-where.js'
-import { namesOf, splitRange, targetsOf } from './repair-plan.js'
+import { namesOf, shiftOf, splitRange, targetsOf } from './repair-plan.js'
 
 /** The metadata stores the text, and each node of a cluster gets it. */
 const TEXT_CHARACTERS_MAX = 2 ** 16
@@ -42,7 +42,7 @@ export function defineRepair(written: RepairStatement, catalog: Catalog, request
     throw invalid(`${COPIES_DATABASE} has the copies of repairs, and cannot be repaired`)
   const text = printStatement(statement)
   if (text.length > TEXT_CHARACTERS_MAX) throw invalid(`a REPAIR has at most ${TEXT_CHARACTERS_MAX} characters`)
-  const { condition, range } = splitRange(statement.condition, request.nowNs)
+  const { condition, range } = splitRange(statement, request.nowNs)
   if (condition !== null) checkCondition(condition)
   if (statement.condition !== null) checkWhere(statement.condition)
   const sources = tables.map((table) => tableColumns(catalog, table, range))
@@ -105,9 +105,11 @@ function qualify(statement: RepairStatement, catalog: Catalog, request: QueryReq
 }
 
 function checkAction(action: RepairAction, source: MeasurementRef, isTag: (name: ColumnName) => boolean): void {
+  if (shiftOf(action)) return
   const targets = [...targetsOf(action), ...(action.kind === 'rename' ? [action.to] : [])]
   for (const { name } of targets) {
-    if (name === 'time') throw invalid('REPAIR cannot change time')
+    if (name === 'time')
+      throw invalid('REPAIR cannot change time, except by a duration in a SET of its own: SET time = time - 4h')
     if (spellKey(name) === null) throw invalid(`${quoteIdent(name)} cannot be the name of a field or tag`)
   }
   if (action.kind === 'move') checkTarget(action.target, source)

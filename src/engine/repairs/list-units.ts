@@ -20,24 +20,30 @@ export interface Unit {
 
 const NO_TYPES: GroupTypes = new Map()
 
-/** Returns the units behind the cursor, in its order. */
+/** Returns the units after the cursor, in its order. A shift to earlier times begins with the oldest group, so that no point moves twice. */
 export function* listUnits(state: Metadata, plan: RepairPlan, cursor: RepairCursor | null): Generator<Unit> {
   const { database, sourcePolicy, action } = plan
   const isMerge = action.kind === 'move' && action.target.name !== ''
-  for (const group of state.shardGroups.ofPolicy(database, sourcePolicy).toReversed()) {
+  const groups = state.shardGroups.ofPolicy(database, sourcePolicy)
+  const isAscending = plan.shiftNs < 0n
+  const isDone = ({ startNs }: TimeRange): boolean =>
+    cursor !== null && (isAscending ? startNs < cursor.groupStartNs : startNs > cursor.groupStartNs)
+  for (const group of isAscending ? groups : groups.toReversed()) {
     const storable = intersection(group, ALL_TIME)
     const all = intersection(storable, plan.range)
-    if (all.startNs >= all.endNs || (cursor !== null && group.startNs > cursor.groupStartNs)) continue
+    if (all.startNs >= all.endNs || isDone(group)) continue
     const types = state.runtime(database).fieldTypes.shardGroup(sourcePolicy, group.startNs)?.measurements ?? new Map()
-    const names = [...types.keys()].filter((name) => plan.isSource(name) && !plan.isIdle(types.get(name)))
+    const names = [...types.keys()].filter(
+      (name) => plan.isSource(name) && !plan.isIdle(plan.fieldsIn(types.get(name))),
+    )
     names.sort(compareBytewise)
     for (const measurements of isMerge && names.length > 0 ? [names] : names.map((name) => [name])) {
       const name = isMerge ? '' : measurements[0]
       const order = cursor?.groupStartNs === group.startNs ? compareBytewise(name, cursor.measurement) : 1
       const range = order === 0 ? { ...all, endNs: earlier(all.endNs, cursor!.endNs) } : all
       if (order < 0 || range.startNs >= range.endNs) continue
-      const isWhole = range.endNs === all.endNs && plan.isWhole(storable, types.get(measurements[0]))
-      yield { group, name, range, measurements, isWhole }
+      const isWhole = range.endNs === all.endNs && plan.isWhole(storable, plan.fieldsIn(types.get(measurements[0])))
+      yield { group, name, range: isWhole ? range : intersection(range, plan.reach), measurements, isWhole }
     }
   }
 }

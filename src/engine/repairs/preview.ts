@@ -3,20 +3,20 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { FieldColumn } from '../domain/points/point-columns.js'
 import { fieldsSpeller } from '../domain/points/spell-line.js'
-import { quoteIdent } from '../influxql/print-expr.js'
+import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import { boundsOf } from '../metadata/check-batch.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { sliceColumn } from '../query/operators/column-slice.js'
 import type { Action } from './actions.js'
 import { actionsOf, CheckPass } from './check-pass.js'
 import { checkViews } from './check-views.js'
-import { changedRange, checkRoom, rowsToCopy } from './copy-slice.js'
+import { COPY_COUNT, changedRange, checkRoom, rowsToCopy } from './copy-slice.js'
 import { listUnits, openSources, type Unit } from './list-units.js'
-import { findMatches, readPieces, type Source, sizeOf } from './read-pieces.js'
+import { findMatches, readPieces, type Source, shiftRows, sizeOf } from './read-pieces.js'
 import { printSeries, refusalAt } from './refusal.js'
 import type { RepairParts } from './repair-parts.js'
 import { findSeries, type RepairContext, type RepairedRows } from './repair-piece.js'
-import { allRows, countOf, forEachRow, isEmpty, only, union, withValue } from './row-masks.js'
+import { allRows, countOf, forEachRow, isEmpty, only, presentRows } from './row-masks.js'
 import type { Conflicts } from './settle-conflicts.js'
 
 const SAMPLE_COUNT = 10
@@ -24,8 +24,8 @@ const SAMPLE_COUNT = 10
 export interface Preview {
   readonly pointCount: number
   readonly conflicts: Conflicts
-  /** As line protocol. `after` is '' for a point that goes. */
-  readonly sample: readonly { readonly before: string; readonly after: string }[]
+  /** The points as line protocol, and their times as dates. `after` is '' for a point that goes. */
+  readonly sample: readonly Readonly<Record<'before' | 'after' | 'before_time' | 'after_time', string>>[]
 }
 
 /** Throws `invalid` and `no-space`. Conflicts are only counted. */
@@ -46,9 +46,9 @@ export async function previewRepair(parts: RepairParts, context: RepairContext, 
       const changed = unit.isWhole ? unit.group : changedRange(repaired)
       if (changed !== null) for (const name of unit.measurements) checkViews(parts.state, plan, name, changed)
       for (const each of repaired) {
-        if (plan.targetPolicy !== plan.sourcePolicy) checkAge(context, each.moved, nowNs)
+        if (plan.targetPolicy !== plan.sourcePolicy || plan.shiftNs !== 0n) checkAge(context, each.moved, nowNs)
         growth.add(each, sources)
-        if (sample.length < SAMPLE_COUNT) addToSample(sample, each, actions.get(each.old.measurement)!)
+        if (sample.length < SAMPLE_COUNT) addToSample(sample, each, actions.get(each.old.measurement)!, plan.shiftNs)
       }
       for (const rows of (await rowsToCopy(context, unit, sources, repaired)).rows) {
         const rowCount = countOf(presentRows(rows))
@@ -58,8 +58,9 @@ export async function previewRepair(parts: RepairParts, context: RepairContext, 
     }
   }
   growth.check()
-  // The copy and the result each go through the WAL, and then into files.
-  if (size > 0) await checkRoom(parts.state, 2 * byteCount + Math.min(2 * 8 * size, state.options.walBytesMax))
+  // Each copy goes through the WAL, and then into files.
+  if (size > 0)
+    await checkRoom(parts.state, COPY_COUNT * byteCount + Math.min(COPY_COUNT * 8 * size, state.options.walBytesMax))
   return { pointCount: pass.pointCount, conflicts: pass.conflicts, sample }
 }
 
@@ -68,20 +69,12 @@ function rowBytesOf({ catalog }: RepairContext, { table, types }: Source, { grou
   return Math.min(8 * (types.size + 1), fileRowCount > 0 ? fileByteCount / fileRowCount : Number.POSITIVE_INFINITY)
 }
 
-function presentRows({ rowCount, fields }: SeriesRows) {
-  const all = allRows(rowCount)
-  return fields.reduce(
-    (mask, { column }) => union(mask, withValue(all, column)),
-    new Uint32Array(all.length) as Uint32Array,
-  )
-}
-
 function checkAge({ state, plan }: RepairContext, moved: readonly SeriesRows[], nowNs: bigint): void {
   const { oldestNs, window } = boundsOf(state.policy(plan.database, plan.targetPolicy)!, nowNs)
   if (oldestNs === null && window === null) return
   for (const rows of moved) {
     forEachRow(presentRows(rows), (row) => {
-      const timeNs = rows.timestamps[row]
+      const timeNs = rows.timestamps[row] + plan.shiftNs
       if (
         timeNs >= (oldestNs ?? timeNs) &&
         timeNs >= (window?.firstNs ?? timeNs) &&
@@ -94,14 +87,26 @@ function checkAge({ state, plan }: RepairContext, moved: readonly SeriesRows[], 
   }
 }
 
-function addToSample(sample: Preview['sample'][number][], { old, changed }: RepairedRows, action: Action): void {
+function addToSample(
+  sample: Preview['sample'][number][],
+  { old, changed }: RepairedRows,
+  action: Action,
+  shiftNs: bigint,
+): void {
   const rows: number[] = []
   forEachRow(changed, (row) => rows.push(row))
   for (const row of rows.slice(sample.length - SAMPLE_COUNT).reverse()) {
     const fields = old.fields.map(({ name, column }) => ({ name, column: sliceColumn(column, row, row + 1) }))
     const point = only({ ...old, fields, rowCount: 1, timestamps: old.timestamps.subarray(row, row + 1) }, allRows(1))
     const { kept, moved } = action(point, allRows(1))
-    sample.push({ before: printPoint([point]), after: printPoint([...moved, kept]) })
+    const after = printPoint([...moved.map((each) => shiftRows(each, shiftNs)), kept])
+    const [timeNs] = point.timestamps
+    sample.push({
+      before: printPoint([point]),
+      after,
+      before_time: formatTime(timeNs),
+      after_time: after && formatTime(timeNs + shiftNs),
+    })
   }
 }
 
@@ -128,7 +133,7 @@ class SeriesGrowth {
   add({ old, moved, kept }: RepairedRows, sources: readonly Source[]): void {
     const { catalog, plan } = this.#context
     for (const rows of moved) {
-      if (findSeries(this.#context, rows) < 0)
+      if (findSeries(this.#context.state, plan.database, rows) < 0)
         this.#added.add(catalog.seriesTable(plan.database).intern(rows.measurement, rows.tags))
     }
     const isAlways =

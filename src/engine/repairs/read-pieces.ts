@@ -1,7 +1,8 @@
 /** Reads the rows that a repair looks at, in pieces of bounded size. A piece has all series for a range of time. The newest comes first. */
 
+import { rangeAt } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
-import { later, rangeAround, type TimeRange } from '../domain/time-range.js'
+import { later, rangeAround, shiftRange, type TimeRange } from '../domain/time-range.js'
 import type { Steps } from '../domain/work/steps.js'
 import type { Expr } from '../influxql/ast.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
@@ -10,7 +11,9 @@ import type { Catalog, SeriesRows } from '../query/catalog.js'
 import { compileRowCondition } from '../query/operators/row-condition.js'
 import type { Pace } from '../query/pace.js'
 import { settleCasts } from '../query/plan/settle-casts.js'
+import type { Coverage } from '../query/rollups/bucket-condition.js'
 import type { GroupRows, ScanField, ScanPart } from '../query/scan.js'
+import { coveredBuckets } from './covered-buckets.js'
 import type { GroupTypes, RepairPlan } from './repair-plan.js'
 import { allRows, columnOf, fieldIn, type Mask, noRows, rowsWhere } from './row-masks.js'
 
@@ -36,10 +39,18 @@ export interface Source {
   readonly series: Uint32Array
   /** The series that can match, with the condition that remains for their fields. */
   readonly matching: readonly ScanPart[]
+  /** The rows of one of its series that the action applies to. */
+  readonly matchesOf: (rows: StoredRows) => Mask
+  /** Its rows are read as if they were later by this much. */
+  readonly shiftNs?: bigint
 }
 
-export interface SourceRows extends SeriesRows {
+export interface StoredRows extends SeriesRows {
   readonly ordinal: number
+}
+
+export interface SourceRows extends StoredRows {
+  readonly source: Source
   readonly matches: Mask
 }
 
@@ -48,7 +59,14 @@ export interface Piece {
   readonly rows: readonly SourceRows[]
 }
 
-export function* openSource(catalog: Catalog, plan: RepairPlan, table: TableName, types: GroupTypes): Steps<Source> {
+/** The buckets of a rollup match if the condition covers them as `coverage` says. */
+export function* openSource(
+  catalog: Catalog,
+  plan: RepairPlan,
+  table: TableName,
+  types: GroupTypes,
+  coverage: Coverage = 'all',
+): Steps<Source> {
   const index = catalog.seriesIndex(table.database)
   const { measurement } = table
   const selections = yield* index.select(measurement, plan.condition, (name) => plan.fields.has(name))
@@ -59,7 +77,37 @@ export function* openSource(catalog: Catalog, plan: RepairPlan, table: TableName
   const { tagCondition } = plan
   const series =
     tagCondition === null ? index.ordinalsOf(measurement).slice() : yield* seriesMeant(index, measurement, tagCondition)
-  return { table, types, series, matching }
+  const filters = new Map<number, Expr | null>()
+  for (const part of matching) for (const ordinal of part.series) filters.set(ordinal, part.filter)
+  const matchesOf = (rows: StoredRows): Mask => {
+    const filter = filters.get(rows.ordinal)
+    if (filter === undefined) return noRows(rows.rowCount)
+    const mask = plan.kind === 'buckets' ? coveredBuckets(plan, rows, filter, coverage) : matchingPoints(rows, filter)
+    return plan.skipped.length === 0
+      ? mask
+      : rowsWhere(mask, (row) => rangeAt(plan.skipped, rows.timestamps[row]) === null)
+  }
+  // Storage cannot apply a condition on raw fields to buckets.
+  return {
+    table,
+    types,
+    series,
+    matchesOf,
+    matching: plan.kind === 'buckets' ? matching.map((part) => ({ ...part, filter: null })) : matching,
+  }
+}
+
+/** All rows of a table match. Each field must have one type in the range. */
+export function wholeSource(catalog: Catalog, table: TableName, range: TimeRange, chosen?: Uint32Array): Source {
+  const types = new Map(Array.from(catalog.fieldTypes(table, range), ([name, [type]]) => [name, type]))
+  const series = chosen ?? catalog.seriesIndex(table.database).ordinalsOf(table.measurement).slice()
+  return { table, types, series, matching: [{ series, filter: null }], matchesOf: ({ rowCount }) => allRows(rowCount) }
+}
+
+export function shiftRows<Rows extends SeriesRows>(rows: Rows, shiftNs: bigint): Rows {
+  return shiftNs === 0n
+    ? rows
+    : { ...rows, timestamps: rows.timestamps.subarray(0, rows.rowCount).map((timeNs) => timeNs + shiftNs) }
 }
 
 /** Returns the range from the oldest matching point to the newest; null without one. */
@@ -90,10 +138,11 @@ export function findRows(reader: Reader, sources: readonly Source[], range: Time
 async function firstMatch(
   reader: Reader,
   source: Source,
-  range: TimeRange,
+  times: TimeRange,
   isDescending: boolean,
 ): Promise<bigint | null> {
-  const { table, types, matching } = source
+  const { table, types, matching, shiftNs = 0n } = source
+  const range = shiftRange(times, -shiftNs)
   const filters = matching.map(({ filter }) => filter)
   // A point that passes a filter has one of its fields.
   const names = filters.includes(null)
@@ -103,7 +152,8 @@ async function firstMatch(
   if (fields.length === 0 || matching.length === 0 || range.startNs >= range.endNs) return null
   const groups = [{ parts: matching }]
   const request = { table, groups, fields, outputFieldCount: fields.length, range, isDescending, rowLimitPerGroup: 1 }
-  for await (const { timestamps } of reader.catalog.scanner.scan(request, reader.pace.signal)) return timestamps[0]
+  for await (const { timestamps } of reader.catalog.scanner.scan(request, reader.pace.signal))
+    return timestamps[0] + shiftNs
   return null
 }
 
@@ -153,13 +203,12 @@ function estimateSize(catalog: Catalog, sources: readonly Source[], range: TimeR
 async function readPiece(reader: Reader, sources: readonly Source[], range: TimeRange, sizeMax: number) {
   const rows: SourceRows[] = []
   let size = 0
-  for (const { table, types, series, matching } of sources) {
-    const filters = new Map<number, Expr | null>()
-    for (const part of matching) for (const ordinal of part.series) filters.set(ordinal, part.filter)
-    for await (const part of readSeries(reader, table, series, fieldsOf(types), range)) {
+  for (const source of sources) {
+    const { table, types, series, shiftNs = 0n } = source
+    for await (const part of readSeries(reader, table, series, fieldsOf(types), shiftRange(range, -shiftNs))) {
       size += sizeOf(part)
       if (size > sizeMax) return null
-      rows.push({ ...part, matches: matchesOf(part, filters.get(part.ordinal)) })
+      rows.push({ source, matches: source.matchesOf(part), ...shiftRows(part, shiftNs) })
     }
   }
   return { rows, size }
@@ -172,7 +221,7 @@ export async function* readSeries(
   series: Uint32Array,
   fields: readonly ScanField[],
   range: TimeRange,
-): AsyncGenerator<SeriesRows & { readonly ordinal: number }> {
+): AsyncGenerator<StoredRows> {
   if (series.length === 0 || fields.length === 0) return
   const seriesTable = catalog.seriesTable(table.database)
   const groups = Array.from(series, (_, i) => ({ parts: [{ series: series.subarray(i, i + 1), filter: null }] }))
@@ -207,9 +256,7 @@ export function sizeOf({ rowCount, fields }: SeriesRows): number {
   return size
 }
 
-/** `filter` is undefined for a series that cannot match. */
-function matchesOf(rows: SeriesRows, filter: Expr | null | undefined): Mask {
-  if (filter === undefined) return noRows(rows.rowCount)
+function matchingPoints(rows: SeriesRows, filter: Expr | null): Mask {
   if (filter === null) return allRows(rows.rowCount)
   return rowsWhere(
     allRows(rows.rowCount),
@@ -217,6 +264,6 @@ function matchesOf(rows: SeriesRows, filter: Expr | null | undefined): Mask {
   )
 }
 
-function fieldsOf(types: GroupTypes): ScanField[] {
+export function fieldsOf(types: GroupTypes): ScanField[] {
   return Array.from(types, ([name, type]) => ({ name, type }))
 }

@@ -6,8 +6,8 @@
 import { existsSync } from 'node:fs'
 import { HyperbyteError } from '../domain/errors.js'
 import { Ending, type EndSignal } from '../domain/work/ending.js'
-import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair } from '../metadata/repair.js'
-import { findRepair, repairsOf } from '../metadata/repair-changes.js'
+import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair, repairIdOf } from '../metadata/repair.js'
+import { findRepair, hasCopies, hasJournals, repairsOf, runningUndoOf } from '../metadata/repair-changes.js'
 import { Pace, throwIfEnded } from '../query/pace.js'
 import { raftDirectoryOf } from '../replica/agreement.js'
 import { errorText } from '../views/run-step.js'
@@ -16,6 +16,7 @@ import { PieceLength } from './read-pieces.js'
 import type { RepairParts } from './repair-parts.js'
 import { type RepairStatus, statusOf } from './repair-status.js'
 import { type SliceAttempt, SliceRun } from './run-slice.js'
+import { saveBuckets } from './save-buckets.js'
 
 const TURN_MS = 1000
 const POLL_MS = 100
@@ -47,7 +48,7 @@ export class RepairJobs {
   readonly #watchers = new Set<() => void>()
   #turn: { readonly ending: Ending; readonly done: Promise<boolean> } | null = null
   #runCount = 0
-  #isStopped = false
+  readonly #stopping = new Ending()
 
   constructor(parts: RepairParts) {
     this.#parts = parts
@@ -86,7 +87,7 @@ export class RepairJobs {
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true
+    this.#stopping.abort(shuttingDown())
     this.#turn?.ending.abort(shuttingDown())
     await this.#turn?.done
   }
@@ -95,11 +96,12 @@ export class RepairJobs {
   async dropFeature(): Promise<void> {
     const { meta, registry, isReadOnly } = this.#parts.state
     if (!isReadOnly && !repairsOf(meta).some(isRunning)) await registry.setFeature('repairs', false)
+    if (!isReadOnly && !hasJournals(meta)) await registry.setFeature('journals', false)
   }
 
   /** See `JobRunner`. A call during a turn joins it. */
   async runTurn(signal?: AbortSignal): Promise<boolean> {
-    if (this.#isStopped) return false
+    if (this.#stopping.aborted) return false
     if (this.#turn === null) {
       const ending = new Ending()
       const done = this.#runSlices(ending).finally(() => {
@@ -123,23 +125,49 @@ export class RepairJobs {
     }
     while (!isDone()) {
       throwIfEnded(signal)
-      if (this.#isStopped) throw shuttingDown()
+      if (this.#stopping.aborted) throw shuttingDown()
       if (this.#turn === null) void this.runTurn()
       await this.#until(isDone, POLL_MS)
     }
     return last
   }
 
-  /** Any node may do this. */
+  /** Any node may do this. The repair is no longer listed once its copy is gone. */
   async dropCopy(repair: Repair): Promise<void> {
     const { state, rows } = this.#parts
     const all = repairsOf(state.meta)
     if (!all.some(({ id }) => id === repair.id)) return
-    await rows.writer.applyMeta(
-      all.length === 1
-        ? { kind: 'drop-database', name: COPIES_DATABASE }
-        : { kind: 'drop-retention-policy', database: COPIES_DATABASE, name: copyPolicyOf(repair) },
-    )
+    if (all.length === 1) return await rows.writer.applyMeta({ kind: 'drop-database', name: COPIES_DATABASE })
+    await this.#dropPolicy(copyPolicyOf(repair))
+    await this.#dropUnlistedJournals()
+  }
+
+  async #dropUnlistedJournals(): Promise<void> {
+    const { meta } = this.#parts.state
+    for (const { name } of hasCopies(meta, COPIES_DATABASE)
+      ? meta.databases.get(COPIES_DATABASE)!.retentionPolicies
+      : []) {
+      const id = repairIdOf(name)
+      if (name !== copyPolicyOf({ id }) && findRepair(meta, id) === undefined) await this.#dropPolicy(name)
+    }
+  }
+
+  #dropPolicy(name: string): Promise<void> {
+    return this.#parts.rows.writer.applyMeta({ kind: 'drop-retention-policy', database: COPIES_DATABASE, name })
+  }
+
+  /** Retention calls this before it looks for expired shard groups. Never rejects. See save-buckets.ts. */
+  async saveBuckets(): Promise<void> {
+    const { state } = this.#parts
+    if (state.options.agreement?.isLeader === false || state.isReadOnly || repairsOf(state.meta).length === 0) return
+    await state.holds.queries
+      .during(() => saveBuckets(this.#parts, this.#paceOf(this.#stopping)))
+      .catch((error) => this.#stopping.aborted || state.logFault('save the buckets for undoing a repair', error))
+  }
+
+  #paceOf(signal: Ending): Pace {
+    const progress = { readRowCount: 0, answeredRowCount: 0, heldBytes: 0 }
+    return new Pace({ signal, pointCountMax: 0, progress, resources: this.#parts.resources })
   }
 
   /** Never rejects. */
@@ -149,6 +177,8 @@ export class RepairJobs {
     const startMs = monotonicMs()
     this.#follower.look()
     for (const id of this.#attempts.keys()) if (findRepair(state.meta, id) === undefined) this.#attempts.delete(id)
+    // A crash may have left some. After a failure, the next turn tries again.
+    if (agreement?.isLeader !== false) await this.#dropUnlistedJournals().catch(() => {})
     while (!signal.aborted && repairsOf(state.meta).length > 0 && agreement?.isLeader !== false) {
       const due = repairsOf(state.meta).filter((repair) => this.#isDue(repair))
       if (due.length === 0) break
@@ -161,7 +191,9 @@ export class RepairJobs {
   #isDue(repair: Repair): boolean {
     const { nowNs, monotonicMs } = this.#parts.state.options
     const { dueMs, seenStop } = this.#attemptsOf(repair)
-    const hasWork = repair.endedNs === null || repair.isDropped || nowNs() >= repair.endedNs + COPY_KEPT_NS
+    if (runningUndoOf(this.#parts.state.meta, repair.id) !== undefined) return false
+    const hasWork =
+      repair.endedNs === null || repair.isDropped || repair.isAutomatic || nowNs() >= repair.endedNs + COPY_KEPT_NS
     return hasWork && (monotonicMs() >= dueMs || repair.stop !== seenStop)
   }
 
@@ -204,7 +236,7 @@ export class RepairJobs {
   /** A wrong clock must not take a copy early. */
   async #dropDueCopy(repair: Repair): Promise<void> {
     const { options, shardGroups } = this.#parts.state
-    if (!repair.isDropped) {
+    if (!repair.isDropped && !repair.isAutomatic) {
       const agreedNs = options.agreement?.readTimeNs ? await options.agreement.readTimeNs() : options.nowNs()
       if (agreedNs === null || agreedNs - shardGroups.clockAheadNs(COPY_KEPT_NS) < repair.endedNs! + COPY_KEPT_NS) {
         throw new HyperbyteError('unavailable', 'the clock is in doubt')
@@ -225,12 +257,11 @@ export class RepairJobs {
   }
 
   #begin(attempts: Attempts, signal: Ending): SliceAttempt {
-    const { state, resources } = this.#parts
-    const progress = { readRowCount: 0, answeredRowCount: 0, heldBytes: 0 }
+    const { state } = this.#parts
     const patienceMs = Math.min(PATIENCE_MS_MIN * 2 ** attempts.failureCount, PATIENCE_MS_MAX)
     return {
       runId: `${state.options.agreement?.node ?? 0}.${state.options.nowNs()}.${++this.#runCount}`,
-      pace: new Pace({ signal, pointCountMax: 0, progress, resources }),
+      pace: this.#paceOf(signal),
       lengthOf: ({ group, name }) => {
         const key = `${group.startNs} ${name}`
         if (attempts.unitKey !== key) Object.assign(attempts, { unitKey: key, length: new PieceLength() })

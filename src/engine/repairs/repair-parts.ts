@@ -29,6 +29,8 @@ export interface RepairParts {
   ) => Promise<WriteOutcome>
   /** Resolves when the written rows are synced, and a majority of the cluster has them. */
   readonly makeDurable: () => Promise<void>
+  /** Drops the shard groups that are due. */
+  readonly enforceRetention: () => Promise<void>
   /** Of clients and views, since the start. */
   readonly writtenCount: () => number
 }

@@ -3,22 +3,40 @@
 import { compareBytewise } from '../domain/collections/compare-bytewise.js'
 import { firstNotBelow } from '../domain/collections/first-not-below.js'
 import { groupBy } from '../domain/collections/group-by.js'
+import type { ColumnType } from '../domain/columns/column.js'
 import { takeTimes, takeValues } from '../domain/columns/take-values.js'
-import type { FieldType } from '../domain/field-type.js'
+import { intersection, isInside, shiftRange, type TimeRange } from '../domain/time-range.js'
+import type { Steps } from '../domain/work/steps.js'
 import type { Metadata } from '../engine-metadata.js'
 import { seriesIdOf } from '../metadata/series/series-id.js'
 import { encodeSeriesKey } from '../metadata/series/series-key.js'
 import type { SeriesRows } from '../query/catalog.js'
+import { type Buckets, decodeBuckets, encodeBuckets, overwriting } from '../query/rollups/bucket-rows.js'
+import { Cells } from '../query/rollups/cells.js'
+import { parseRollupField } from '../query/rollups/rollup.js'
+import { groupsWith } from '../query/rollups/rollup-points.js'
+import { mergeSummaries } from '../query/rollups/summary.js'
 import type { Action, Outcome } from './actions.js'
-import { type Piece, type Reader, readSeries, type SourceRows } from './read-pieces.js'
+import {
+  fieldsOf,
+  type Piece,
+  type Reader,
+  readSeries,
+  type Source,
+  type SourceRows,
+  shiftRows,
+  wholeSource,
+} from './read-pieces.js'
 import { printSeries } from './refusal.js'
 import type { RepairPlan } from './repair-plan.js'
-import { allRows, forEachRow, isEmpty, only } from './row-masks.js'
+import { allRows, except, forEachRow, isEmpty, only, rowsWhere, timesOf } from './row-masks.js'
 import { type Conflicts, settleConflicts } from './settle-conflicts.js'
 
 export interface RepairContext extends Reader {
   readonly state: Metadata
   readonly plan: RepairPlan
+  /** A shift in time has yet to move the matching points of these times, so they are in nobody's way. Absent: all times of the plan. */
+  readonly unmoved?: TimeRange
 }
 
 export interface RepairedRows extends Outcome {
@@ -28,13 +46,16 @@ export interface RepairedRows extends Outcome {
 export interface PieceResult {
   /** For the policy of the source. */
   readonly kept: readonly SeriesRows[]
-  /** For the policy of the target. */
+  /** For the policy of the target. They are written after the kept ones, and still have their old times. */
   readonly moved: readonly SeriesRows[]
+  /** The values outside the piece that the moved ones have met, with the times of those. */
+  readonly met: readonly SeriesRows[]
 }
 
 /** The values that land in one series. */
 interface Landing {
   readonly moved: { readonly rows: SeriesRows; readonly origin: string }[]
+  readonly source: Source
   /** Of the piece. */
   readonly kept: SeriesRows[]
   /** Of a series outside the piece. They are not written again. */
@@ -73,14 +94,15 @@ export async function landRows(
     for (const rows of moved) {
       const key = printSeries(rows)
       const landing =
-        landings.get(key) ?? landings.set(key, { moved: [], kept: [], there: [], isMixed: false }).get(key)!
+        landings.get(key) ??
+        landings.set(key, { source: old.source, moved: [], kept: [], there: [], isMixed: false }).get(key)!
       landing.isMixed ||= moved.length > 1 || (landing.moved[0]?.origin ?? origin) !== origin
       landing.moved.push({ rows, origin })
     }
     if (pace.isPauseDue) await pace.pause()
   }
   const kept: SeriesRows[] = []
-  const mayLandInSource = landings.size > 0 && plan.sourcePolicy === plan.targetPolicy
+  const mayLandInSource = landings.size > 0 && plan.sourcePolicy === plan.targetPolicy && plan.shiftNs === 0n
   for (const { kept: rows } of repaired) ((mayLandInSource && landings.get(printSeries(rows))?.kept) || kept).push(rows)
   await readTargets(
     context,
@@ -89,8 +111,15 @@ export async function landRows(
   )
   const moved: SeriesRows[] = []
   for (const landing of landings.values()) {
-    const arriving = landing.moved.sort((a, b) => compareBytewise(a.origin, b.origin)).map(({ rows }) => rows)
+    let arriving = landing.moved.sort((a, b) => compareBytewise(a.origin, b.origin)).map(({ rows }) => rows)
     const present = [...landing.kept, ...landing.there].filter(({ fields }) => fields.length > 0)
+    if (plan.kind !== 'points' && (present.length > 0 || landing.isMixed)) {
+      for (const rows of await pace.run(mergeBuckets(present, arriving))) moved.push(rows)
+      arriving = arriving.map((rows) => ({
+        ...rows,
+        fields: rows.fields.filter(({ name }) => parseRollupField(name) === null),
+      }))
+    }
     const parts = plan.onConflict === 'REPLACE' ? [...arriving, ...present] : [...present, ...arriving]
     const settled = present.length === 0 && !landing.isMixed ? parts : await pace.run(settleConflicts(parts, conflicts))
     const start = plan.onConflict === 'REPLACE' ? 0 : present.length
@@ -99,59 +128,76 @@ export async function landRows(
       else if (landing.kept.length > 0) kept.push(rows)
     }
   }
-  return { kept, moved }
+  return { kept, moved, met: [...landings.values()].flatMap(({ there }) => there) }
 }
 
-/** Returns the ordinal of the series if it exists in the repair's database, else -1. */
-export function findSeries({ state, plan }: RepairContext, { measurement, tags }: SeriesRows): number {
-  const { seriesTable, seriesIndex } = state.runtime(plan.database)
+/** Buckets that land in one place do not conflict, because each stands for points of its own. */
+function* mergeBuckets(present: readonly SeriesRows[], arriving: readonly SeriesRows[]): Steps<SeriesRows[]> {
+  const stored = decodeBuckets(present)
+  const merged: Buckets = new Cells()
+  for (const rows of arriving) {
+    for (const [place, summary] of decodeBuckets([rows])) {
+      const known = merged.get(place) ?? stored.get(place)
+      merged.set(place, known === undefined ? summary : mergeSummaries(known, summary))
+    }
+    yield null
+  }
+  for (const [place, summary] of merged) merged.set(place, overwriting(stored.get(place), summary))
+  return [...encodeBuckets(merged, arriving[0].measurement)]
+}
+
+/** Returns the ordinal of the series if it exists in the database, else -1. */
+export function findSeries(
+  state: Metadata,
+  database: string,
+  { measurement, tags }: Pick<SeriesRows, 'measurement' | 'tags'>,
+): number {
+  const { seriesTable, seriesIndex } = state.runtime(database)
   const ordinal = seriesTable.ordinalOfId(seriesIdOf(encodeSeriesKey(measurement, tags)))
   return ordinal >= 0 && seriesIndex.has(ordinal) ? ordinal : -1
 }
 
 /** Fills `there` with the rows at the times at which values land. */
-async function readTargets(context: RepairContext, { range }: Piece, landings: readonly Landing[]): Promise<void> {
-  const { database, targetPolicy: retentionPolicy } = context.plan
+async function readTargets(context: RepairContext, piece: Piece, landings: readonly Landing[]): Promise<void> {
+  const { state, catalog, plan, pace, unmoved = plan.reach } = context
+  const { database, targetPolicy: retentionPolicy, shiftNs } = plan
+  const range = shiftRange(piece.range, shiftNs)
+  // The values of one summary meet as a whole.
+  const keyOf = (name: string, type: ColumnType): string =>
+    (plan.kind !== 'points' && parseRollupField(name)?.field) || `${type} ${name}`
   for (const [measurement, own] of groupBy(landings, ({ moved }) => moved[0].rows.measurement)) {
     const table = { database, retentionPolicy, measurement }
-    const stored = context.catalog.fieldTypes(table, range)
-    if (stored.size === 0) continue
+    if (catalog.fieldTypes(table, range).size === 0) continue
     const byOrdinal = new Map<number, Landing>()
-    const fields = new Map<string, { name: string; type: FieldType }>()
+    const arriving = new Set<string>()
     for (const landing of own) {
-      const ordinal = findSeries(context, landing.moved[0].rows)
-      if (context.pace.isPauseDue) await context.pace.pause()
+      const ordinal = findSeries(state, database, landing.moved[0].rows)
+      if (pace.isPauseDue) await pace.pause()
       if (ordinal < 0) continue
       byOrdinal.set(ordinal, landing)
-      for (const { name, column } of landing.moved.flatMap(({ rows }) => rows.fields)) {
-        const type = column.type as FieldType
-        if (stored.get(name)?.has(type)) fields.set(`${type} ${name}`, { name, type })
-      }
+      for (const { name, column } of landing.moved.flatMap(({ rows }) => rows.fields))
+        arriving.add(keyOf(name, column.type))
     }
     const times = new Map<Landing, BigInt64Array>()
-    for await (const rows of readSeries(
-      context,
-      table,
-      Uint32Array.from(byOrdinal.keys()),
-      [...fields.values()],
-      range,
-    )) {
-      const landing = byOrdinal.get(rows.ordinal)!
-      if (!times.has(landing)) times.set(landing, sortedTimesOf(landing))
-      const part = atTimes(rows, times.get(landing)!)
-      if (part.rowCount > 0) landing.there.push(part)
+    for (const group of groupsWith(catalog, table, range)) {
+      const { series, types } = wholeSource(catalog, table, group, Uint32Array.from(byOrdinal.keys()))
+      const read = fieldsOf(types).filter(({ name, type }) => shiftNs !== 0n || arriving.has(keyOf(name, type)))
+      for await (const rows of readSeries(context, table, series, read, intersection(group, range))) {
+        const landing = byOrdinal.get(rows.ordinal)!
+        if (!times.has(landing)) times.set(landing, timesOf(landing.moved.map((each) => each.rows)))
+        const staying =
+          shiftNs === 0n
+            ? rows
+            : except(
+                rows,
+                rowsWhere(landing.source.matchesOf(rows), (row) => isInside(unmoved, rows.timestamps[row])),
+              )
+        const fields = staying.fields.filter(({ name, column }) => arriving.has(keyOf(name, column.type)))
+        const part = atTimes(shiftRows({ ...staying, fields }, -shiftNs), times.get(landing)!)
+        if (part.rowCount > 0) landing.there.push(part)
+      }
     }
   }
-}
-
-function sortedTimesOf({ moved }: Landing): BigInt64Array {
-  const times = new BigInt64Array(moved.reduce((sum, { rows }) => sum + rows.rowCount, 0))
-  let count = 0
-  for (const { rows } of moved) {
-    times.set(rows.timestamps.subarray(0, rows.rowCount), count)
-    count += rows.rowCount
-  }
-  return times.sort()
 }
 
 function atTimes(rows: SeriesRows, times: BigInt64Array): SeriesRows {

@@ -1,15 +1,20 @@
-/** What follows from the definition of a repair alone: its tables, its range of time, and what its names mean. */
+/** What follows for one stage from the definition of a repair alone: its tables, its range of time, and what its names mean. */
 
 import { compileRegex } from '../domain/compile-regex.js'
 import type { FieldType } from '../domain/field-type.js'
+import type { RangeSet } from '../domain/range-set.js'
 import { ALL_TIME, intersection, type TimeRange } from '../domain/time-range.js'
+import { localToUtcOf } from '../domain/zone-offset.js'
 import type { ColumnName, ConflictRule, Expr, RepairAction, RepairStatement } from '../influxql/ast.js'
+import { foldLiterals } from '../influxql/fold-literals.js'
 import { operandsOf } from '../influxql/logic-chain.js'
 import { parseStatement } from '../influxql/parse-query.js'
 import { printExpr } from '../influxql/print-expr.js'
 import { splitTime } from '../influxql/split-time.js'
 import { type VarRef, varRefsOf } from '../influxql/walk-expr.js'
-import type { RepairDefinition } from '../metadata/repair.js'
+import type { RepairDefinition, Stage } from '../metadata/repair.js'
+import { isSample } from '../query/rollups/bucket-rows.js'
+import { parseRollupField } from '../query/rollups/rollup.js'
 
 /** The fields of one measurement in one shard group. */
 export type GroupTypes = ReadonlyMap<string, FieldType>
@@ -28,22 +33,40 @@ export class RepairPlan {
   readonly tagCondition: string | null
   /** The names that were fields when the repair began. */
   readonly fields: GroupTypes
+  readonly stageIndex: number
+  readonly kind: Stage['kind']
+  /** The part of `range` that changes, unless a whole shard group does. Later buckets follow the raw points. */
+  readonly reach: TimeRange
+  readonly skipped: RangeSet
+  /** What SET adds to the time; 0 for other actions. */
+  readonly shiftNs: bigint
+  readonly hasJournals: boolean
+  readonly isAutomatic: boolean
   readonly #tags: ReadonlySet<string>
   readonly #mentioned: ReadonlySet<string>
 
-  constructor({ text, nowNs, names }: RepairDefinition) {
+  constructor({ text, nowNs, names, stages, skipped = [], isAutomatic }: RepairDefinition, stageIndex = 0) {
+    const stage = stages?.[stageIndex]
+    this.stageIndex = stageIndex
+    this.kind = stage?.kind ?? 'points'
+    this.skipped = skipped
+    this.hasJournals = stages !== undefined
+    this.isAutomatic = isAutomatic === true
     this.statement = parseStatement(text) as RepairStatement
     const { source, action, onConflict } = this.statement
     this.action = action
     this.onConflict = onConflict
     this.database = source.database
-    this.sourcePolicy = source.retentionPolicy
-    this.targetPolicy = action.kind === 'move' ? action.target.retentionPolicy : source.retentionPolicy
+    this.shiftNs = shiftOf(action) ?? 0n
+    this.sourcePolicy = stage?.policy ?? source.retentionPolicy
+    this.targetPolicy =
+      action.kind === 'move' && this.kind !== 'buckets' ? action.target.retentionPolicy : this.sourcePolicy
     this.fields = new Map(names.flatMap(([name, type]) => (type === 'tag' ? [] : [[name, type]])))
     this.#tags = new Set(names.flatMap(([name, type]) => (type === 'tag' ? [name] : [])))
     this.#mentioned = new Set(namesOf(this.statement).map(({ name }) => name))
-    const { condition, range } = splitRange(this.statement.condition, nowNs)
-    this.range = range
+    const { condition, range } = splitRange(this.statement, nowNs)
+    this.range = intersection(range, stage?.range ?? ALL_TIME)
+    this.reach = intersection(this.range, { ...ALL_TIME, endNs: stage?.seamNs ?? ALL_TIME.endNs })
     this.condition = condition
     const ofTags = condition && this.#tagPartOf(condition)
     this.tagCondition = ofTags && printExpr(ofTags)
@@ -73,7 +96,25 @@ export class RepairPlan {
 
   /** Whether new values overwrite the old ones, so that nothing needs to be deleted. */
   get isInPlace(): boolean {
-    return this.action.kind === 'set' && !this.action.assignments.some(({ target }) => this.isTag(target))
+    return (
+      this.action.kind === 'set' &&
+      this.shiftNs === 0n &&
+      !this.action.assignments.some(({ target }) => this.isTag(target))
+    )
+  }
+
+  /** The fields that the statement can name, in a shard group with these columns. */
+  fieldsIn(columns: GroupTypes): GroupTypes {
+    if (this.kind !== 'buckets') return columns
+    const fields = new Map<string, FieldType>()
+    for (const [name, type] of columns) {
+      const parsed = parseRollupField(name)
+      if (parsed === null || !isSample(parsed.value)) continue
+      // A CAST has work to do while one of the four has another type.
+      if (!fields.has(parsed.field) || (this.action.kind === 'cast' && type !== this.action.type))
+        fields.set(parsed.field, type)
+    }
+    return fields
   }
 
   /** Whether the action can change no point of a measurement with these fields. */
@@ -107,23 +148,52 @@ export class RepairPlan {
   }
 }
 
+/** One plan for each stage. */
+export function plansOf(definition: RepairDefinition): RepairPlan[] {
+  return Array.from({ length: definition.stages?.length ?? 1 }, (_, stage) => new RepairPlan(definition, stage))
+}
+
+/** The duration that `SET time = time ± duration` adds; null for any other action. */
+export function shiftOf(action: RepairAction): bigint | null {
+  if (action.kind !== 'set' || action.assignments.length > 1 || action.assignments[0].target.name !== 'time')
+    return null
+  const offsetOf = (expr: Expr): bigint | null => {
+    if (expr.kind === 'paren') return offsetOf(expr.expr)
+    if (expr.kind === 'varref') return expr.name === 'time' ? 0n : null
+    if (expr.kind !== 'binary' || (expr.op !== '+' && expr.op !== '-')) return null
+    const [offsetNs, step] = [offsetOf(expr.lhs), foldLiterals(expr.rhs, null)]
+    return offsetNs === null || step.kind !== 'duration' ? null : offsetNs + (expr.op === '+' ? step.ns : -step.ns)
+  }
+  return offsetOf(action.assignments[0].value)
+}
+
 /** The fields and tags that the action changes. */
 export function targetsOf(action: RepairAction): readonly ColumnName[] {
   if (action.kind === 'drop') return action.names
-  if (action.kind === 'set') return action.assignments.map(({ target }) => target)
+  if (action.kind === 'set') return shiftOf(action) ? [] : action.assignments.map(({ target }) => target)
   if (action.kind === 'rename') return [action.from]
   return action.kind === 'cast' ? [action.name] : []
 }
 
 export function namesOf({ action, condition }: Pick<RepairStatement, 'action' | 'condition'>): VarRef[] {
   const exprs =
-    action.kind === 'set' ? action.assignments.map(({ value }) => value) : action.kind === 'rename' ? [action.to] : []
+    action.kind === 'set' && !shiftOf(action)
+      ? action.assignments.map(({ value }) => value)
+      : action.kind === 'rename'
+        ? [action.to]
+        : []
   return [...targetsOf(action), ...[...exprs, ...(condition ? [condition] : [])].flatMap(varRefsOf)]
 }
 
 /** Throws `invalid` as a SELECT does. */
-export function splitRange(where: Expr | null, nowNs: bigint): { condition: Expr | null; range: TimeRange } {
-  const { condition, bounds } = splitTime(where, { nowNs, localToUtc: null })
+export function splitRange(
+  { condition: where, timeZone }: Pick<RepairStatement, 'condition' | 'timeZone'>,
+  nowNs: bigint,
+): { condition: Expr | null; range: TimeRange } {
+  const { condition, bounds } = splitTime(where, {
+    nowNs,
+    localToUtc: timeZone === null ? null : localToUtcOf(timeZone),
+  })
   const range = { startNs: bounds.startNs ?? ALL_TIME.startNs, endNs: bounds.endNs ?? ALL_TIME.endNs }
   return { condition, range: intersection(range, ALL_TIME) }
 }

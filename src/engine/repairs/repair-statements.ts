@@ -1,25 +1,37 @@
-/** Runs REPAIR, EXPLAIN REPAIR, SHOW REPAIRS and DROP REPAIR. */
+/** Runs REPAIR, EXPLAIN REPAIR, SHOW REPAIRS, and STOP, UNDO and DROP REPAIR. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { HyperbyteError } from '../domain/errors.js'
+import { rangeSetOf } from '../domain/range-set.js'
+import type { TableName } from '../domain/table-name.js'
+import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import { Ending } from '../domain/work/ending.js'
 import type { RepairStatement, Statement } from '../influxql/ast.js'
 import { parseStatement } from '../influxql/parse-query.js'
+import { quoteName } from '../influxql/print-expr.js'
+import { printStatement } from '../influxql/print-statement.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
-import { REPAIRS_LEVEL } from '../metadata/meta-state.js'
-import { isRunning, type Repair, type RepairDefinition } from '../metadata/repair.js'
+import { JOURNALS_LEVEL, REPAIRS_LEVEL } from '../metadata/meta-state.js'
+import { isRunning, isUndoable, type Repair, type RepairDefinition } from '../metadata/repair.js'
 import { checkNewRepair, findRepair, repairsOf } from '../metadata/repair-changes.js'
 import type { QueryRequest } from '../query/catalog.js'
 import { type Pace, reasonOfEnd } from '../query/pace.js'
 import type { SeriesFrame } from '../query/result.js'
-import { integerColumn, listFrame, textColumn } from '../query/text-frame.js'
+import { withRollups } from '../query/rollups/rollup-catalog.js'
+import { rollupsOf } from '../views/rollup-seams.js'
 import { defineRepair } from './define-repair.js'
+import { previewUndo, undoStages } from './define-undo.js'
+import { durationsOf, readerOf } from './journals.js'
+import { findSkipped, planStages } from './plan-stages.js'
 import { type Preview, previewRepair } from './preview.js'
+import { outcomeFrame, previewFrames, showRepairs } from './repair-frames.js'
 import type { RepairJobs } from './repair-jobs.js'
 import type { RepairParts } from './repair-parts.js'
-import { RepairPlan } from './repair-plan.js'
-import { printReach, statusOf } from './repair-status.js'
+import { plansOf, RepairPlan, shiftOf } from './repair-plan.js'
+import { printReach } from './repair-status.js'
 import { repairWarnings } from './repair-warnings.js'
 
-export type StatementOfRepairs = Extract<Statement, { kind: 'repair' | 'show-repairs' | 'drop-repair' }>
+export type StatementOfRepairs = Extract<Statement, { kind: 'repair' | 'show-repairs' | `${string}-repair` }>
 
 export interface RepairRequest {
   readonly request: QueryRequest
@@ -40,62 +52,123 @@ export class RepairStatements {
   async *run(statement: StatementOfRepairs, asked: RepairRequest): AsyncGenerator<SeriesFrame> {
     if (statement.kind === 'repair') yield* await this.#repair(statement, asked)
     else if (statement.kind === 'drop-repair') await this.#drop(Number(statement.id), asked.request)
+    else if (statement.kind === 'stop-repair') await this.#stop(Number(statement.id), asked.request)
+    else if (statement.kind === 'undo-repair') yield await this.#undo(Number(statement.id), asked)
     else yield showRepairs(repairsOf(this.#parts.state.meta).filter((repair) => isAllowed(repair, asked.request)))
+  }
+
+  /** Turns a field of a rollup into floats in one shard group. Its frozen buckets cannot be computed again, so this needs a job's journal. */
+  async castToFloats(
+    { database, retentionPolicy, measurement }: TableName,
+    field: string,
+    group: TimeRange,
+  ): Promise<void> {
+    const text = `REPAIR ${[database, retentionPolicy, measurement].map(quoteName).join('.')} CAST ${quoteName(field)} AS float`
+    const stages = [{ policy: retentionPolicy, kind: 'buckets', range: group } as const]
+    const definition = { text, nowNs: this.#parts.state.options.nowNs(), names: [], stages, isAutomatic: true } as const
+    const id = await this.#create(definition, database, tablesOf(definition), 0)
+    const repair = await this.#jobs.waitFor(id, (each) => !isRunning(each) || each.failure !== null, new Ending())
+    if (repair?.failure) throw new HyperbyteError('conflict', `repair ${id} waits, because ${repair.failure.error}`)
+    if (repair !== undefined) await this.#jobs.dropCopy(repair)
   }
 
   async #repair(statement: RepairStatement, { request, pace, warnings }: RepairRequest): Promise<SeriesFrame[]> {
     const { state, catalog, rows } = this.#parts
+    const { isPreview, hasRollups } = statement
     if (rows.refusals !== null) throw new HyperbyteError('unsupported', rows.refusals.repairs)
-    if (!state.hasLevel(REPAIRS_LEVEL)) {
-      throw new HyperbyteError(
-        'unsupported',
-        'REPAIR needs a newer version on all nodes of the cluster; finish the upgrade first',
-      )
-    }
-    const { definition, warnings: ofNames, doubt } = defineRepair(statement, catalog, request)
-    const plan = new RepairPlan(definition)
+    this.#requireLevel(REPAIRS_LEVEL, 'REPAIR')
+    if (hasRollups || statement.timeZone !== null || shiftOf(statement.action))
+      this.#requireLevel(JOURNALS_LEVEL, 'this form of REPAIR')
+    const defined = defineRepair(statement, withRollups(catalog, { isStoredOnly: !hasRollups }), request)
+    const plan = new RepairPlan(defined.definition)
     const { lastId = 0 } = state.meta.repairs ?? {}
-    if (!statement.isPreview) checkNewRepair(state.meta, plan.database)
-    this.#checkNotTwice(plan, definition, 0)
-    warnings.push(...ofNames, ...repairWarnings(plan, catalog))
-    const context = { state, catalog, plan, pace, pieceSize: state.options.repairPieceSize }
-    const preview = await previewRepair(this.#parts, context, request.nowNs)
-    if (doubt !== null && preview.pointCount > 0) throw new HyperbyteError('invalid', doubt)
-    if (statement.isPreview) return previewFrames(preview)
-    if (plan.onConflict === null) preview.conflicts.refuse()
-    this.#checkNotTwice(plan, definition, lastId)
-    const id = await this.#create(plan, definition, preview.pointCount)
-    const { pointCount, conflictCount } = await this.#awaitEnd(id, request)
-    return [countsFrame({ id, points: pointCount, conflicts: conflictCount })]
+    if (!isPreview) await this.#awaitTurn(plan.database, hasRollups, request)
+    this.#checkNotTwice(plan, 0)
+    const reader = readerOf(this.#parts, pace)
+    const stages = state.hasLevel(JOURNALS_LEVEL) ? planStages(state, plan) : undefined
+    const staged = { ...defined.definition, ...(stages && { stages }) }
+    const { skipped, warnings: ofSkipped } = await findSkipped(reader, staged)
+    const definition = skipped.length === 0 ? staged : { skipped, ...staged }
+    warnings.push(...defined.warnings, ...repairWarnings(plan, catalog), ...ofSkipped)
+    const previews: Preview[] = []
+    for (const each of plansOf(definition))
+      previews.push(await previewRepair(this.#parts, { plan: each, ...reader }, request.nowNs))
+    if (defined.doubt !== null && previews.some(({ pointCount }) => pointCount > 0))
+      throw new HyperbyteError('invalid', defined.doubt)
+    if (isPreview) return previewFrames(previews, hasRollups)
+    if (plan.onConflict === null) for (const { conflicts } of previews) conflicts.refuse()
+    await this.#awaitTurn(plan.database, hasRollups, request)
+    this.#checkNotTwice(plan, lastId)
+    if (stages !== undefined && !isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()
+    const id = await this.#create(definition, plan.database, tablesOf(definition), previews[0].pointCount)
+    return [outcomeFrame(await this.#awaitEnd(id, request), hasRollups)]
   }
 
-  /** A client that retries after a timeout must not divide twice. Looks at the repairs behind `afterId`. */
-  #checkNotTwice(plan: RepairPlan, { text }: RepairDefinition, afterId: number): void {
+  async #undo(undoneId: number, { request, pace }: RepairRequest): Promise<SeriesFrame> {
+    const { state } = this.#parts
+    this.#requireLevel(JOURNALS_LEVEL, 'UNDO REPAIR')
+    const { database, tables } = this.#find(undoneId, request)
+    const hasRollups = tables.some(({ retentionPolicy }) => rollupsOf(state, database, retentionPolicy).length > 0)
+    await this.#awaitTurn(database, hasRollups, request)
+    const pointCount = await previewUndo(readerOf(this.#parts, pace), this.#find(undoneId, request))
+    await this.#awaitTurn(database, hasRollups, request)
+    const stages = undoStages(state, this.#find(undoneId, request))
+    const definition = { text: `UNDO REPAIR ${undoneId}`, nowNs: request.nowNs, names: [], stages, undoneId }
+    const all = stages.flatMap(({ policy }) =>
+      tables.slice(0, 2).map((table) => ({ ...table, retentionPolicy: policy })),
+    )
+    return outcomeFrame(
+      await this.#awaitEnd(await this.#create(definition, database, all, pointCount), request),
+      hasRollups,
+    )
+  }
+
+  #requireLevel(level: number, what: string): void {
+    if (this.#parts.state.hasLevel(level)) return
+    throw new HyperbyteError(
+      'unsupported',
+      `${what} needs a newer version on all nodes of the cluster; finish the upgrade first`,
+    )
+  }
+
+  /** Throws `conflict` while another client's repair runs. `needsSeams`: no other node may be ahead of this one with expiry. */
+  async #awaitTurn(database: string, needsSeams: boolean, { signal }: QueryRequest): Promise<void> {
+    const { state, enforceRetention } = this.#parts
+    if (needsSeams) await enforceRetention()
+    const findOwn = () =>
+      repairsOf(state.meta).find(
+        (each) => each.database === database && each.isAutomatic && isRunning(each) && !each.failure,
+      )
+    for (let own = findOwn(); own !== undefined; own = findOwn())
+      await this.#jobs.waitFor(own.id, () => findOwn() !== own, signal)
+    checkNewRepair(state.meta, database)
+  }
+
+  /** A client that retries after a timeout must not divide twice. Looks at the repairs after `afterId`. */
+  #checkNotTwice(plan: RepairPlan, afterId: number): void {
     if (plan.action.kind !== 'set') return
     const assigned = new Set(plan.action.assignments.map(({ target }) => target.name))
     if (!plan.action.assignments.some(({ value }) => varRefsOf(value).some(({ name }) => assigned.has(name)))) return
+    const texts = [true, false].map((hasRollups) => printStatement({ ...plan.statement, hasRollups }))
     const twin = repairsOf(this.#parts.state.meta).find(
-      (each) => each.id > afterId && each.text === text && !each.isDropped,
+      (each) => each.id > afterId && texts.includes(each.text) && isUndoable(each),
     )
     if (twin === undefined) return
     const problem = `repair ${twin.id} ${isRunning(twin) ? 'is doing' : 'has done'} this`
-    throw new HyperbyteError('conflict', `${problem}; DROP REPAIR ${twin.id} to repeat it, which also drops its copy`)
+    const isPartial = twin.stop !== null || (plan.statement.hasRollups && twin.text !== texts[0])
+    const remedy = isPartial
+      ? ` to some of the data; UNDO REPAIR ${twin.id} first`
+      : `; DROP REPAIR ${twin.id} to repeat it, which also drops its copy`
+    throw new HyperbyteError('conflict', problem + remedy)
   }
 
-  async #create(plan: RepairPlan, definition: RepairDefinition, expectedCount: number): Promise<number> {
+  async #create(
+    definition: RepairDefinition,
+    database: string,
+    tables: Repair['tables'],
+    expectedCount: number,
+  ): Promise<number> {
     const { state, rows } = this.#parts
-    const { database, sourcePolicy, action, statement } = plan
-    const policy = state.policy(database, sourcePolicy)
-    if (policy === undefined)
-      throw new HyperbyteError('retention-policy-not-found', `retention policy not found: ${sourcePolicy}`)
-    const { name, regex } = statement.source
-    const source = { retentionPolicy: sourcePolicy, name, regex }
-    const isRenamed = action.kind === 'move' && action.target.name !== ''
-    const target = {
-      ...source,
-      retentionPolicy: plan.targetPolicy,
-      ...(isRenamed && { name: plan.targetOf(''), regex: null }),
-    }
     const id = (state.meta.repairs?.lastId ?? 0) + 1
     const progress = {
       pointCount: 0,
@@ -107,12 +180,21 @@ export class RepairStatements {
       isDropped: false,
       endedNs: null,
     }
-    const repair = { id, database, ...definition, tables: [source, target], expectedCount, ...progress }
-    const { shardGroupDurationNs, earlierShardDurations = [] } = policy
+    // The buckets before the seam either stay as they are, or are in the journals of their own stage.
+    const rollups = definition.stages
+      ? tables.flatMap(({ retentionPolicy }) => rollupsOf(state, database, retentionPolicy))
+      : []
+    const saved = new Map(
+      rollups.map(({ name, seamNs }) => [
+        name,
+        { passedNs: seamNs, ranges: rangeSetOf([{ ...ALL_TIME, endNs: seamNs }]) },
+      ]),
+    )
+    const repair = { id, database, ...definition, tables, expectedCount, ...progress, ...(saved.size > 0 && { saved }) }
     await rows.writer.applyMeta({
       kind: 'create-repair',
       repair,
-      durations: { shardGroupDurationNs, earlierShardDurations },
+      durations: durationsOf(state, database, tables[0].retentionPolicy),
     })
     state.options.log.info('repair begins', { id, database, points: expectedCount })
     return id
@@ -135,18 +217,27 @@ export class RepairStatements {
     }
     if (!isRunning(repair)) return repair
     const text = `repair ${id} has met newer points that it cannot change, and waits after ${repair.pointCount} points`
-    throw new HyperbyteError(
-      'conflict',
-      `${text}: ${repair.failure?.error}. DROP REPAIR ${id} ends it, and drops the copy for undoing it`,
-    )
+    throw new HyperbyteError('conflict', `${text}: ${repair.failure?.error}. STOP REPAIR ${id} ends it`)
   }
 
-  async #drop(id: number, request: QueryRequest): Promise<void> {
-    const { state, rows } = this.#parts
-    const repair = findRepair(state.meta, id)
+  #find(id: number, request: QueryRequest): Repair {
+    const repair = findRepair(this.#parts.state.meta, id)
     // A refusal would quote the statement.
     if (repair === undefined || !isAllowed(repair, request))
       throw new HyperbyteError('invalid', `repair not found: ${id}`)
+    return repair
+  }
+
+  async #stop(id: number, request: QueryRequest): Promise<void> {
+    this.#requireLevel(JOURNALS_LEVEL, 'STOP REPAIR')
+    if (!isRunning(this.#find(id, request))) return
+    await this.#parts.rows.writer.applyMeta({ kind: 'advance-repair', id, step: { kind: 'stop' } })
+    await this.#jobs.waitFor(id, (repair) => !isRunning(repair), request.signal)
+  }
+
+  async #drop(id: number, request: QueryRequest): Promise<void> {
+    const { rows } = this.#parts
+    const repair = this.#find(id, request)
     if (isRunning(repair)) {
       await rows.writer.applyMeta({ kind: 'advance-repair', id, step: { kind: 'drop' } })
       await this.#jobs.waitFor(id, ({ slice }) => slice === null, request.signal)
@@ -165,51 +256,19 @@ function isAllowed({ text, database }: Repair, { authorizer }: QueryRequest): bo
   }
 }
 
-function showRepairs(repairs: readonly Repair[]): SeriesFrame {
-  const all = repairs.map(statusOf)
-  return listFrame('repairs', [
-    integerColumn(
-      'id',
-      all.map(({ id }) => BigInt(id)),
-    ),
-    textColumn(
-      'database',
-      all.map(({ database }) => database),
-    ),
-    textColumn(
-      'statement',
-      all.map(({ statement }) => statement),
-    ),
-    textColumn(
-      'state',
-      all.map(({ state }) => state),
-    ),
-    integerColumn(
-      'points',
-      all.map(({ pointCount }) => BigInt(pointCount)),
-    ),
-    textColumn(
-      'last_error',
-      all.map(({ error }) => error ?? ''),
-    ),
-  ])
+/** The source and the target of each stage. */
+function tablesOf(definition: RepairDefinition): Repair['tables'] {
+  return plansOf(definition).flatMap((plan) => {
+    const { name, regex } = plan.statement.source
+    const source = { retentionPolicy: plan.sourcePolicy, name, regex }
+    const renamed = plan.targetOf('') !== '' && { name: plan.targetOf(''), regex: null }
+    return [source, { ...source, retentionPolicy: plan.targetPolicy, ...renamed }]
+  })
 }
 
-function previewFrames({ pointCount, conflicts, sample }: Preview): SeriesFrame[] {
-  const lines = (name: 'before' | 'after') =>
-    textColumn(
-      name,
-      sample.map((each) => each[name]),
-    )
-  return [
-    countsFrame({ points: pointCount, conflicts: conflicts.count }),
-    listFrame('sample', [lines('before'), lines('after')]),
-  ]
-}
-
-function countsFrame(counts: Readonly<Record<string, number>>): SeriesFrame {
-  return listFrame(
-    'repair',
-    Object.entries(counts).map(([name, count]) => integerColumn(name, [BigInt(count)])),
+function seamHasMoved(): HyperbyteError {
+  return new HyperbyteError(
+    'conflict',
+    'raw data has expired during the preview, and nothing has changed; send the statement again',
   )
 }

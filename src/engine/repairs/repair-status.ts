@@ -2,6 +2,7 @@
 
 import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import { isRunning, type Repair } from '../metadata/repair.js'
+import { RepairPlan } from './repair-plan.js'
 
 export interface RepairStatus {
   readonly id: number
@@ -24,7 +25,10 @@ export function statusOf(repair: Repair): RepairStatus {
 
 /** For the end of a sentence about a repair that has stopped early. */
 export function printReach(repair: Repair | undefined): string {
-  if (!repair?.cursor) return ''
-  const { measurement, endNs } = repair.cursor
-  return `; it went from the newest points back to ${formatTime(endNs)}${measurement && ` in ${quoteIdent(measurement)}`}`
+  if (!repair?.cursor || repair.undoneId !== undefined) return ''
+  const { measurement, endNs, stage = 0 } = repair.cursor
+  const { shiftNs, sourcePolicy } = new RepairPlan(repair, stage)
+  const rows = stage === 0 ? 'points' : `buckets of ${sourcePolicy}`
+  const way = shiftNs < 0n ? `from the oldest ${rows} through the shard group of` : `from the newest ${rows} back to`
+  return `; it went ${way} ${formatTime(endNs)}${measurement && ` in ${quoteIdent(measurement)}`}`
 }

@@ -1,6 +1,7 @@
 /** Names what a repair leaves as it is, although it has or reads the same measurements. */
 
 import { compileRegex } from '../domain/compile-regex.js'
+import { later } from '../domain/time-range.js'
 import type { Source } from '../influxql/ast.js'
 import { parseStatement } from '../influxql/parse-query.js'
 import { quoteIdent } from '../influxql/print-expr.js'
@@ -36,8 +37,11 @@ export function repairWarnings(plan: RepairPlan, catalog: Catalog): string[] {
   }
   for (const rollup of catalog.rollupsOf(plan.database, plan.sourcePolicy)) {
     const [oldest] = catalog.shardGroups(plan.database, rollup.name)
-    if (oldest === undefined || oldest.startNs >= rollup.seamNs) continue
-    warnings.push(`${printSeam(rollup)}; this repair does not cover it, so repair that retention policy too`)
+    if (plan.statement.hasRollups || oldest === undefined || later(oldest.startNs, plan.range.startNs) >= rollup.seamNs)
+      continue
+    warnings.push(
+      `${printSeam(rollup)}; this repair does not cover it, unless you add WITH ROLLUPS. If it has run, UNDO REPAIR it first`,
+    )
   }
   for (const owner of catalog.meta.databases.values()) {
     for (const { name, text } of owner.continuousQueries ?? []) {

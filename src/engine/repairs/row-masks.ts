@@ -108,3 +108,22 @@ export function withoutFullMasks(rows: SeriesRows): SeriesRows {
   }))
   return { ...rows, fields }
 }
+
+/** The rows that have a value. */
+export function presentRows({ rowCount, fields }: SeriesRows): Mask {
+  return fields.reduce((mask, { column }) => union(mask, withValue(allRows(rowCount), column)), noRows(rowCount))
+}
+
+/** The distinct times of all parts, in ascending order. */
+export function timesOf(parts: readonly SeriesRows[]): BigInt64Array {
+  const times = new BigInt64Array(parts.reduce((sum, { rowCount }) => sum + rowCount, 0))
+  let count = 0
+  for (const { timestamps, rowCount } of parts) {
+    times.set(timestamps.subarray(0, rowCount), count)
+    count += rowCount
+  }
+  times.sort()
+  count = 0
+  for (let i = 0; i < times.length; i++) if (i === 0 || times[i] !== times[i - 1]) times[count++] = times[i]
+  return times.subarray(0, count)
+}

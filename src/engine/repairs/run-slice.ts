@@ -1,10 +1,11 @@
 /**
- * One slice of a repair, on the leader: lock, copy, delete, write the result from the copy, unlock. Until the copy is recorded the source
+ * One slice of a repair, on the leader: lock, copy, delete, write the result from its journals, unlock. Until the copy is recorded the source
  * is unchanged, and a failure gives up the lock. After that the slice stays locked, and any leader repeats the delete and the write.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { isInside, type TimeRange } from '../domain/time-range.js'
+import type { TableName } from '../domain/table-name.js'
+import { intersection, isInside, type TimeRange } from '../domain/time-range.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import {
@@ -21,22 +22,22 @@ import { findRepair } from '../metadata/repair-changes.js'
 import { allRowsOf } from '../metadata/row-removals.js'
 import type { SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { Pace } from '../query/pace.js'
+import { groupsWith } from '../query/rollups/rollup-points.js'
 import type { PointOrder } from '../write/write-request.js'
 import { compileAction } from './actions.js'
-import { checkRoom, copySlice } from './copy-slice.js'
-import { listUnits, openSources, type Unit } from './list-units.js'
-import { findMatches, findRows, type Piece, type PieceLength, readPieces, sizeOf } from './read-pieces.js'
-import type { RepairParts, RepairState } from './repair-parts.js'
-import { applyActions, landRows, type RepairContext } from './repair-piece.js'
+import { checkRoom, findSlice, resultOf, type SliceTask } from './copy-slice.js'
+import { AS_REPAIR, journalOf, openJournal, readerOf, type StateReader } from './journals.js'
+import { openSources, type Unit } from './list-units.js'
+import { findRows, type PieceLength, readPieces, shiftRows, sizeOf, wholeSource } from './read-pieces.js'
+import type { RepairParts } from './repair-parts.js'
+import type { PieceResult } from './repair-piece.js'
 import { RepairPlan } from './repair-plan.js'
 import { allRows, except, rowsWhere, withoutFullMasks } from './row-masks.js'
-import { Conflicts } from './settle-conflicts.js'
+import { findUndoSlice } from './undo-slice.js'
 
 /** In values. */
 const BATCH_SIZE = 100_000
 const PURPOSE = 'a repair'
-/** These points were accepted once. */
-const AS_REPAIR = { isRepair: true, isRestore: true, isAnyAge: true } as const
 
 export interface SliceAttempt {
   readonly runId: string
@@ -53,19 +54,13 @@ export class SliceRun {
   readonly #parts: RepairParts
   readonly #repair: Repair
   readonly #attempt: SliceAttempt
-  readonly #context: RepairContext & { readonly state: RepairState }
-  readonly #source: Required<Pick<WriteTarget, 'database' | 'retentionPolicy'>>
-  readonly #copies: Required<Pick<WriteTarget, 'database' | 'retentionPolicy'>>
+  readonly #reader: StateReader
 
   constructor(parts: RepairParts, repair: Repair, attempt: SliceAttempt) {
-    const { state, catalog } = parts
-    const plan = new RepairPlan(repair)
     this.#parts = parts
     this.#repair = repair
     this.#attempt = attempt
-    this.#context = { state, catalog, plan, pace: attempt.pace, pieceSize: state.options.repairPieceSize }
-    this.#source = { database: plan.database, retentionPolicy: plan.sourcePolicy }
-    this.#copies = { database: COPIES_DATABASE, retentionPolicy: copyPolicyOf(repair) }
+    this.#reader = readerOf(parts, attempt.pace)
   }
 
   /** Does the next slice, or ends the repair. */
@@ -75,9 +70,9 @@ export class SliceRun {
       if (slice?.copy) return await this.#resume(slice.copy)
       const next = stop === null ? await this.#findSlice() : null
       if (next === null) return await this.#advance({ kind: 'end', timeNs: this.#parts.state.options.nowNs() })
-      await this.#lock(next.unit)
-      const copied = await this.#copy(next.unit, next.range)
-      if (copied !== null) await this.#finish(copied.copy, copied.piece)
+      await this.#lock(next.regions)
+      const copied = await this.#copy(next)
+      if (copied !== null) await this.#finish(copied.copy, copied.result)
     })
   }
 
@@ -88,8 +83,8 @@ export class SliceRun {
     await this.#finish(copy, null)
   }
 
-  async #findSlice(): Promise<{ unit: Unit; range: TimeRange } | null> {
-    const { state, plan } = this.#context
+  async #findSlice(): Promise<SliceTask | null> {
+    const { state } = this.#parts
     const { agreement } = state.options
     await checkRoom(state, 0)
     agreement?.checkWrite()
@@ -99,20 +94,16 @@ export class SliceRun {
       const text = `node ${silent.join(', ')} does not answer, and may have points that no other node has`
       throw new HyperbyteError('unavailable', `${text}; start it, or remove it from the cluster`)
     }
-    for (const unit of listUnits(state, plan, this.#repair.cursor)) {
-      if (unit.isWhole) return { unit, range: unit.range }
-      const range = await findMatches(this.#context, await openSources(this.#context, this.#source, unit), unit.range)
-      if (range !== null) return { unit, range }
-    }
-    return null
+    if (this.#repair.undoneId !== undefined) return findUndoSlice(this.#reader, this.#repair)
+    return await findSlice(this.#reader, this.#repair, this.#attempt.lengthOf)
   }
 
   /** Each node confirms its own writes before it is ready. So a majority has all rows of the slice then. */
-  async #lock(unit: Unit): Promise<void> {
+  async #lock(regions: readonly Region[]): Promise<void> {
     const { state } = this.#parts
     const { agreement } = state.options
     const { runId, waitFor } = this.#attempt
-    await this.#advance({ kind: 'lock', runId, regions: this.#regionsOf(unit) })
+    await this.#advance({ kind: 'lock', runId, regions })
     const lacking = (): number[] => (agreement?.voters ?? [0]).filter((node) => !this.#slice.ready.includes(node))
     await waitFor(() => lacking().length === 0)
     if (lacking().length > 0) {
@@ -122,35 +113,21 @@ export class SliceRun {
     await agreement?.catchUp('confirmed-rows', PURPOSE)
   }
 
-  #regionsOf({ group, range, measurements }: Unit): Region[] {
-    const { state, plan } = this.#context
-    const { startNs, endNs } = group
-    const regions = measurements.map((measurement) => ({ ...this.#source, measurement, startNs, endNs }))
-    const policy = state.policy(plan.database, plan.targetPolicy)
-    if (plan.action.kind !== 'move' || policy === undefined) return regions
-    const groupAt = (timeNs: bigint): TimeRange => state.shardGroups.spanAt(plan.database, policy, timeNs)
-    const span = { startNs: groupAt(range.startNs).startNs, endNs: groupAt(range.endNs - 1n).endNs }
-    const measurement = plan.targetOf(measurements[0])
-    return [...regions, { database: plan.database, retentionPolicy: policy.name, measurement, ...span }]
-  }
-
   /** Returns null when no point changes. Then the slice is done. */
-  async #copy(unit: Unit, found: TimeRange): Promise<{ copy: SliceCopy; piece: Piece | null } | null> {
+  async #copy(task: SliceTask): Promise<{ copy: SliceCopy; result: PieceResult | null } | null> {
     const { state, makeDurable } = this.#parts
-    const { runId, lengthOf } = this.#attempt
+    const { runId } = this.#attempt
     const { regions } = this.#slice
     // If another leader takes over, this node is not ready before it has stopped copying.
     const leave = state.locks.force((region) => region.database === regions[0].database)
     try {
-      const sources = await openSources(this.#context, this.#source, unit)
-      const range = unit.isWhole ? await findRows(this.#context, sources, found) : found
-      const { cursor, copy, piece, rowCount } = await copySlice(this.#context, {
-        unit,
-        sources,
-        range: range ?? { startNs: found.startNs, endNs: found.startNs },
-        length: lengthOf(unit),
-        clear: (times) => this.#clearCopy(unit, times),
-        write: (rows) => this.#write(this.#copies, rows, AS_REPAIR),
+      const { cursor, copy, result, rowCount } = await task.copy({
+        clear: (role, policy, measurement, range) =>
+          this.#clear(journalOf(this.#repair, role, policy, measurement), range),
+        write: async (role, policy, rows) => {
+          if (rows.every(({ fields }) => fields.length === 0)) return
+          await this.#write(await openJournal(this.#parts, this.#repair, { role, policy }), rows, AS_REPAIR)
+        },
       })
       this.rowCount += rowCount
       if (copy === null) {
@@ -158,37 +135,78 @@ export class SliceRun {
         return null
       }
       await makeDurable()
-      const recorded = { ...copy, stampNs: state.mark().timeNs }
+      const recorded = {
+        ...copy,
+        stampNs: state.mark().timeNs,
+        ...(copy.results && { movedStampNs: state.mark().timeNs }),
+      }
       await this.#advance({ kind: 'copy', runId, copy: recorded })
-      return { copy: recorded, piece }
+      return { copy: recorded, result }
     } finally {
       leave()
     }
   }
 
-  async #clearCopy({ measurements }: Unit, range: TimeRange): Promise<void> {
-    for (const source of await openSources(this.#context, this.#copies, { measurements, range })) {
-      if ((await findRows(this.#context, [source], range)) === null) continue
-      await this.#remove({ ...allRowsOf(COPIES_DATABASE), ...source.table, range })
+  async #clear(table: TableName, range: TimeRange): Promise<void> {
+    const { catalog } = this.#parts
+    for (const group of groupsWith(catalog, table, range)) {
+      if ((await findRows(this.#reader, [wholeSource(catalog, table, group)], range)) === null) continue
+      return await this.#remove({ ...allRowsOf(COPIES_DATABASE), ...table, range })
     }
   }
 
-  /** `inMemory`: the rows of the copy, which then need not be read again. */
-  async #finish({ range, sources, removals, stampNs, cursor }: SliceCopy, inMemory: Piece | null): Promise<void> {
-    const context = this.#context
-    const { state, plan } = context
-    for (const rows of removals) await this.#remove(rows)
-    const actions = new Map(sources.map(({ measurement, types }) => [measurement, compileAction(plan, new Map(types))]))
-    const openCopy = () => openSources(context, this.#copies, { measurements: [...actions.keys()], range })
-    const mark = () => ({ timeNs: stampNs, agreedIndex: BigInt(state.appliedIndex) })
-    const rules = state.options.agreement === undefined ? AS_REPAIR : { ...AS_REPAIR, mark }
-    for await (const piece of inMemory ? [inMemory] : readPieces(context, await openCopy(), range)) {
-      const repaired = await applyActions(context, piece, actions)
-      const { kept, moved } = await landRows(context, piece, repaired, new Conflicts())
-      await this.#write(this.#source, kept, rules)
-      await this.#write({ database: plan.database, retentionPolicy: plan.targetPolicy }, moved, rules)
+  /** Returns the rows to write, with their policy and role. */
+  async *#results({ range, results, sources }: SliceCopy, inMemory: PieceResult | null) {
+    const { catalog } = this.#parts
+    for (const { role, policy, measurement, shiftNs } of results ?? []) {
+      const partOf = (rows: readonly SeriesRows[]) => ({
+        role,
+        policy,
+        rows: rows.map((each) => shiftRows(each, shiftNs)),
+      })
+      if (inMemory !== null) {
+        yield partOf(inMemory[role].filter((rows) => rows.measurement === measurement))
+        continue
+      }
+      const table = journalOf(this.#repair, role, policy, measurement)
+      for (const group of [...groupsWith(catalog, table, range)]) {
+        for await (const { rows } of readPieces(
+          this.#reader,
+          [wholeSource(catalog, table, group)],
+          intersection(group, range),
+        ))
+          yield partOf(rows)
+      }
     }
+    if (results !== undefined) return
+    const plan = new RepairPlan(this.#repair)
+    const context = { plan, ...this.#reader }
+    const actions = new Map(sources.map(({ measurement, types }) => [measurement, compileAction(plan, new Map(types))]))
+    const copy = { database: COPIES_DATABASE, retentionPolicy: copyPolicyOf(this.#repair) }
+    for await (const piece of readPieces(
+      context,
+      await openSources(context, copy, { measurements: [...actions.keys()], range }),
+      range,
+    )) {
+      const { kept, moved } = await resultOf(context, piece, actions)
+      yield { role: 'kept', policy: plan.sourcePolicy, rows: kept }
+      yield { role: 'moved', policy: plan.targetPolicy, rows: moved }
+    }
+  }
+
+  async #finish(copy: SliceCopy, inMemory: PieceResult | null): Promise<void> {
+    const { state } = this.#parts
     const { agreement } = state.options
+    const { removals, stampNs, movedStampNs = stampNs, cursor } = copy
+    for (const rows of removals) await this.#remove(rows)
+    for await (const { role, policy, rows } of this.#results(copy, inMemory)) {
+      const mark = () => ({ timeNs: role === 'kept' ? stampNs : movedStampNs, agreedIndex: BigInt(state.appliedIndex) })
+      await this.#write(
+        { database: this.#repair.database, retentionPolicy: policy },
+        rows,
+        agreement ? { mark, ...AS_REPAIR } : AS_REPAIR,
+      )
+    }
     const result = agreement && { result: { node: agreement.node, sequence: state.wal.sharedSequence } }
     await this.#parts.makeDurable()
     await this.#advance({ kind: 'unlock', runId: this.#attempt.runId, cursor, ...result })

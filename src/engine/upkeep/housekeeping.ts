@@ -11,12 +11,11 @@ import type { EngineState } from '../engine-state.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { DiskRecovery } from '../recovery/disk-recovery.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { RowStore } from '../row-store.js'
 import type { TableState } from '../storage/table-state.js'
 import type { Flusher } from './flusher.js'
 import { MergeRunner, totalBytes } from './merge-runner.js'
 import type { DoneMerge, PlannedMerge } from './planned-merge.js'
-import { Retention } from './retention.js'
+import type { Retention } from './retention.js'
 import { SeriesSweep } from './series-sweep.js'
 
 const TICK_MS = 1000
@@ -68,11 +67,11 @@ export class Housekeeping {
   #checkedMeta: MetaState | null = null
   #isStopped = false
 
-  constructor(state: EngineState, flusher: Flusher, disk: DiskRecovery, rows: RowStore) {
+  constructor(state: EngineState, flusher: Flusher, disk: DiskRecovery, retention: Retention) {
     this.#state = state
     this.#disk = disk
     this.#flusher = flusher
-    this.retention = new Retention(state, rows)
+    this.retention = retention
     this.seriesSweep = new SeriesSweep(state, flusher)
     this.#merges = new MergeRunner(state)
     this.#openedAtMs = state.options.monotonicMs()

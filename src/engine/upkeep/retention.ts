@@ -1,12 +1,13 @@
 /**
  * Drops shard groups that their policy no longer keeps, and logs it. After a jump of the clock these groups wait, see
  * retention-clock.ts. An operator who knows that the clock is right can end the wait. A node of a cluster also asks the others for the time.
- * A group also waits while a materialized view has to compute it, and while a query of a rollup reads it.
+ * A group also waits while a materialized view has to compute it, while a repair needs it, and while a query of a rollup reads it.
  */
 
 import { pushAll } from '../domain/collections/push-all.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
+import { holdsOfRepairs } from '../repairs/save-buckets.js'
 import type { RowStore } from '../row-store.js'
 import { groupsHeldBy } from '../views/expiry-hold.js'
 import { RollupExpiry } from '../views/rollup-expiry.js'
@@ -44,6 +45,7 @@ export interface RetentionControl {
 export class Retention implements RetentionControl {
   readonly #state: ViewState
   readonly #rows: RowStore
+  readonly #prepare: () => Promise<void>
   /** A drop may take long, and must not be begun twice. */
   readonly #rounds = new SharedRounds(() => this.#enforce())
   readonly #rollups: RollupExpiry
@@ -53,7 +55,9 @@ export class Retention implements RetentionControl {
   /** Shard groups have expired by this node's clock, and wait for the other nodes or for a query. */
   isWaiting = false
 
-  constructor(state: ViewState, rows: RowStore) {
+  /** `prepare` does the work for which expired groups may be waiting. */
+  constructor(state: ViewState, rows: RowStore, prepare: () => Promise<void>) {
+    this.#prepare = prepare
     this.#state = state
     this.#rows = rows
     this.#rollups = new RollupExpiry(state)
@@ -92,6 +96,7 @@ export class Retention implements RetentionControl {
     const { log, onEvent } = this.#state.options
     const note = await this.look()
     if (!this.#rows.isExpiring) return
+    await this.#prepare()
     const expired = await this.#count(await this.#groupsToDrop(note))
     for await (const group of this.#rows.expire(this.#isStopped ? [] : expired)) {
       const { database, retentionPolicy, startNs, endNs, rowCount } = group
@@ -111,8 +116,11 @@ export class Retention implements RetentionControl {
   async #groupsToDrop(note: ClockNote): Promise<readonly ShardGroup[]> {
     const { agreement } = this.#state.options
     const expired = (): ShardGroup[] => {
+      const isHeldByRepair = holdsOfRepairs(this.#state)
       const needed = new Set(this.#state.changedBuckets.views().flatMap((view) => groupsHeldBy(this.#state, view)))
-      return this.#expiredGroups(note, ({ isHeld }) => !isHeld).filter((group) => !needed.has(group))
+      return this.#expiredGroups(note, ({ isHeld }) => !isHeld).filter(
+        (group) => !needed.has(group) && !isHeldByRepair(group),
+      )
     }
     const due = expired()
     this.isWaiting = due.length > 0

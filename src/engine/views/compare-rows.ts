@@ -10,6 +10,8 @@ import type { Steps } from '../domain/work/steps.js'
 import type { Tag } from '../metadata/series/series-table.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { gatherColumn } from '../query/operators/column-slice.js'
+import { seriesKey } from '../query/rollups/cells.js'
+import { isSameValue } from '../query/rollups/summary.js'
 import { isStorable } from '../write/write-series-rows.js'
 
 /** A DELETE names at most so many series. */
@@ -108,10 +110,6 @@ export function* planChanges(
   return { stale, written }
 }
 
-export function seriesKey(tags: readonly Tag[]): string {
-  return JSON.stringify(tags.filter(([, value]) => value !== '').sort(([a], [b]) => (a < b ? -1 : 1)))
-}
-
 /** Removes the stored rows that a write of `part` corrects from `unmatched`. Returns the rows of `part` that need no write. */
 function matchRows(
   part: SeriesRows,
@@ -129,19 +127,13 @@ function matchRows(
     if (!values.every(({ name }) => columns.has(name) && isValid(columns.get(name)!.validity, row))) continue
     if (values.some(({ name, column }) => column.type !== columns.get(name)!.type) && mayRetype(timeNs)) continue
     unmatched.delete(timeNs)
-    if (!values.every(({ name, column }) => isSame(column.values[stored.row], columns.get(name)!.values[row]))) {
+    if (!values.every(({ name, column }) => isSameValue(column.values[stored.row], columns.get(name)!.values[row]))) {
       overwrittenTimes.push(timeNs)
     } else if (values.length === part.fields.filter(({ column }) => isValid(column.validity, row)).length) {
       equal.add(row)
     }
   }
   return equal
-}
-
-/** A SELECT over integers and floats returns floats, so an integer equals its float. */
-function isSame(a: unknown, b: unknown): boolean {
-  if (typeof a === 'number' && typeof b === 'bigint') return a === Number(b)
-  return typeof a === 'bigint' && typeof b === 'number' ? Number(a) === b : a === b
 }
 
 /** One DELETE, which may take further rows. Beyond `NAMED_SERIES_MAX`, it takes all series. */

@@ -7,23 +7,36 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { FieldType } from '../domain/field-type.js'
 import { type RangeSet, rangeAt } from '../domain/range-set.js'
-import { ALL_TIME, intersection, type TimeRange } from '../domain/time-range.js'
+import type { TableName } from '../domain/table-name.js'
+import { ALL_TIME, intersection, intersects, isInside, type TimeRange } from '../domain/time-range.js'
 import { finishWith } from '../domain/work/steps.js'
 import { quoteIdent, quoteString } from '../influxql/print-expr.js'
 import { hasNode } from '../influxql/walk-expr.js'
 import { type BucketList, type BucketRun, NO_BUCKETS } from '../metadata/bucket-list.js'
+import type { Dispute } from '../metadata/materialized-view.js'
 import type { CatalogWriter, SeriesRows } from '../query/catalog.js'
 import { selectOver } from '../query/continuous/due-statement.js'
 import type { ResultColumn, SeriesFrame } from '../query/result.js'
-import { sumFields } from '../query/rollups/rollup.js'
+import { type Buckets, decodeBuckets, encodeBuckets, overwriting } from '../query/rollups/bucket-rows.js'
+import { Cells } from '../query/rollups/cells.js'
+import {
+  judgeLateValues,
+  NO_LATE_RULES,
+  printDispute,
+  readLateValues,
+  widenDispute,
+} from '../query/rollups/late-values.js'
+import { rollUp, selectAllOf } from '../query/rollups/summarise-points.js'
 import { BATCH_ROW_COUNT, seriesOf } from '../query/run-into.js'
 import { checkDistinctNames, keptName, withKeptNames } from '../query/views/keep-names.js'
-import { measurementRef } from '../query/views/view-query.js'
+import { measurementRef, printView } from '../query/views/view-query.js'
 import { wholeBuckets } from './bucket-cuts.js'
 import { changedRows, compareRows, planChanges, type RowChanges } from './compare-rows.js'
-import { findKeptRows } from './find-kept-rows.js'
+import { findKeptRows, type KeptRows } from './find-kept-rows.js'
 import { selectAllTypes } from './outranked-types.js'
 import {
+  fieldsToWiden,
+  floatSamples,
   printRemedy,
   printTarget,
   refusingGroups,
@@ -39,7 +52,11 @@ export interface ComputeContext extends ViewPlace {
   readonly seamNs: bigint
   /** Runs a statement in the view's database, and throws its error. */
   readonly ask: (text: string, passedTypes?: readonly FieldType[]) => Promise<readonly SeriesFrame[]>
+  /** As `ask`, for results that need not fit into memory. */
+  readonly stream: (text: string, passedTypes?: readonly FieldType[]) => AsyncIterable<SeriesFrame>
   readonly writeRows: CatalogWriter['writeRows']
+  /** Turns a field of a rollup's table into floats, in one shard group. */
+  readonly castToFloats: (table: TableName, field: string, group: TimeRange) => Promise<void>
   /** Throws when these buckets may no longer change: their raw data has expired meanwhile, or the view is gone. */
   readonly checkStillDue: (range: TimeRange) => void
   /** What this node knows at the moment. */
@@ -55,6 +72,10 @@ export async function computeBuckets(
   const { state, view, ask, seamNs } = context
   const { measurement, range } = run
   const { pause } = state.storage
+  if (view.rollup?.isTimed && range.endNs <= view.rollup.adoptedNs) {
+    await mergeLateValues(run, null, context)
+    return NO_BUCKETS
+  }
   const wanted = await selectRows(run, context)
   const stored = await storedRows(run, context)
   // After the SELECT, so that it has each delete that the SELECT has seen.
@@ -75,7 +96,48 @@ export async function computeBuckets(
   context.checkStillDue(range)
   for (const rows of stale) await ask(`DELETE FROM ${printTarget(run, context)} WHERE ${conditionOf(rows)}`)
   await write(written, run, context)
+  if (view.rollup?.isTimed && isKept !== null) await mergeLateValues(run, isKept, context)
   return kept?.list ?? NO_BUCKETS
+}
+
+/** Merges raw values into the rows of a rollup whose own raw data is missing. `isMeant` chooses the rows; null means all. */
+async function mergeLateValues(
+  run: BucketRun,
+  isMeant: KeptRows['has'] | null,
+  context: ComputeContext,
+): Promise<void> {
+  const { state, database, view } = context
+  const { intervalNs, late = NO_LATE_RULES, dispute: known } = view.rollup!
+  if (sourceTypes(run, context).size === 0) return
+  const changes = state.changedBuckets.of(database, view)
+  const deletedBefore = changes.deleted.rangesOf(run.measurement)
+  const stored = decodeBuckets(await storedRows(run, context))
+  const rules = isMeant === null ? late : NO_LATE_RULES
+  const written: Buckets = new Cells()
+  let dispute: Dispute | undefined
+  for (const [place, values] of await readLateValues(rawPoints(run, context), stored, intervalNs)) {
+    const { timeNs } = place
+    if (isMeant?.(place) === false) continue
+    const verdict = judgeLateValues(stored.get(place), values, timeNs, rules)
+    if ('summary' in verdict) written.set(place, overwriting(stored.get(place), verdict.summary))
+    // A write has come between the comparison of CREATE and the new seam.
+    else if (verdict.kind === 'disputed' && isMeant === null && !(known && isInside(known.range, timeNs))) {
+      dispute = widenDispute(dispute, verdict.valueCount, { startNs: timeNs, endNs: timeNs + intervalNs })
+    }
+  }
+  context.checkStillDue(run.range)
+  // No later run could tell the deleted rows that this write would bring back.
+  const deleted = changes.deleted.rangesOf(run.measurement)
+  if (deleted !== deletedBefore && deleted.some((range) => intersects(range, run.range))) {
+    return await mergeLateValues(run, isMeant, context)
+  }
+  await write([...encodeBuckets(written, run.measurement)], run, context)
+  if (dispute) throw new HyperbyteError('conflict', printDispute(dispute, printView(state.database(database)!, view)))
+}
+
+function rawPoints({ measurement, range }: BucketRun, context: ComputeContext, passedTypes?: readonly FieldType[]) {
+  const { database, view, stream } = context
+  return stream(selectAllOf({ database, retentionPolicy: view.sourcePolicy, measurement }, range), passedTypes)
 }
 
 function selectRows(run: BucketRun, context: ComputeContext): Promise<SeriesRows[]> {
@@ -89,8 +151,9 @@ async function selectOnce(
 ): Promise<SeriesRows[]> {
   const { view, nowNs, ask } = context
   const { statement, keepsNames, sourcePolicy, rollup } = view
-  const sums = rollup === undefined ? [] : sumFields(sourceTypes({ measurement, range }, context))
-  const fields = [...(keepsNames ? withKeptNames(statement.fields) : statement.fields), ...sums]
+  if (rollup !== undefined)
+    return await rollUp(rawPoints({ measurement, range }, context, passedTypes), measurement, rollup)
+  const fields = keepsNames ? withKeptNames(statement.fields) : statement.fields
   const sources = [measurementRef(measurement, sourcePolicy)]
   const frames = await ask(
     selectOver({ ...statement, fields, sources, fill: { kind: 'none' } }, range, nowNs),
@@ -98,21 +161,10 @@ async function selectOnce(
   )
   return frames.flatMap((frame) => {
     const [time, ...rest] = frame.columns
-    const columns = rest.map(
-      (each): ResultColumn => (rollup === undefined ? { ...each, name: keptName(each.name) } : withoutInfinity(each)),
-    )
+    const columns = rest.map((each): ResultColumn => ({ ...each, name: keptName(each.name) }))
     checkDistinctNames(columns.map(({ name }) => name))
     return seriesOf({ ...frame, columns: [time, ...columns] }, view.targetOf(measurement))
   })
-}
-
-/** A write skips a row with an infinite value. One sum that overflows must not cost a rollup its other values. */
-function withoutInfinity({ name, column }: ResultColumn): ResultColumn {
-  if (column.type !== 'float' || column.values.every(Number.isFinite)) return { name, column }
-  const values = column.values.map((value) =>
-    Number.isFinite(value) ? value : (Math.sign(value) || 1) * Number.MAX_VALUE,
-  )
-  return { name, column: { ...column, values } }
 }
 
 async function storedRows(run: BucketRun, context: ComputeContext): Promise<SeriesRows[]> {
@@ -167,7 +219,19 @@ function conditionOf({ range, series }: RowChanges['stale'][number]): string {
 async function write(changed: readonly SeriesRows[], run: BucketRun, context: ComputeContext): Promise<void> {
   const { database, view, nowNs, ask, writeRows } = context
   const sampling = { ...context, view: { ...view, statement: { ...view.statement, limit: 1 } } }
-  const rows = await withFloats(changed, run, context, (range) => selectOnce({ ...run, range }, sampling))
+  const floatsIn = async (range: TimeRange): Promise<string[]> => {
+    if (view.rollup !== undefined) return floatSamples({ ...run, range }, context)
+    const [sample] = await selectOnce({ ...run, range }, sampling)
+    return (sample?.fields ?? []).filter(({ column }) => column.type === 'float').map(({ name }) => name)
+  }
+  for (const { field, group } of view.rollup?.isTimed ? fieldsToWiden(changed, run, context) : []) {
+    await context.castToFloats(
+      { database, retentionPolicy: view.targetPolicy, measurement: run.measurement },
+      field,
+      group,
+    )
+  }
+  const rows = await withFloats(changed, run, context, floatsIn)
   for (const range of refusingGroups(rows, run, context)) {
     // The group has no rows left, and this frees its types.
     const isEmpty = targetTypes({ ...run, range }, context).size === 0

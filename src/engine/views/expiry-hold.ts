@@ -33,7 +33,8 @@ export function groupsHeldBy(state: ViewState, view: PlacedView): readonly Shard
   const keptNs = state.options.nowNs() - durationNs
   const expired = state.shardGroups.ofPolicy(database, definition.sourcePolicy).filter(({ endNs }) => endNs <= keptNs)
   if (expired.length === 0) return []
-  const waiting = waitingRanges(state, view)
+  const disputed = state.policy(database, definition.targetPolicy) && definition.rollup?.dispute?.range
+  const waiting = waitingRanges(state, view).concat(disputed ?? [])
   if (waiting.length === 0) return []
   const firstNs = waiting.map(({ startNs }) => startNs).reduce(earlier)
   // The remedy for a conflict of types computes a whole shard group of the target again.

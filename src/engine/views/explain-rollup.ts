@@ -5,19 +5,18 @@
 
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME, intersection, later, type TimeRange } from '../domain/time-range.js'
-import type { CreateRollup } from '../influxql/ast.js'
-import { withTime } from '../influxql/split-time.js'
+import type { CreateRollup, SelectStatement } from '../influxql/ast.js'
+import { parseStatement } from '../influxql/parse-query.js'
 import { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { DEFAULT_COMPRESSION } from '../parquet/compression.js'
-import type { SeriesRows } from '../query/catalog.js'
 import type { ResultColumn, SeriesFrame } from '../query/result.js'
 import { defineRollup, type NewRollup } from '../query/rollups/plan-rollup.js'
-import { sumFields } from '../query/rollups/rollup.js'
-import { seriesOf } from '../query/run-into.js'
+import { ROLLUP_VALUES } from '../query/rollups/rollup.js'
+import { rollUp, selectAllOf } from '../query/rollups/summarise-points.js'
 import { runSelect } from '../query/run-select.js'
 import type { SelectContext } from '../query/select-context.js'
 import { integerColumn, listFrame, textColumn } from '../query/text-frame.js'
-import { measurementRef, viewQueryOf } from '../query/views/view-query.js'
+import { viewQueryOf } from '../query/views/view-query.js'
 import { measureRows } from '../storage/write/measure-rows.js'
 import { toPoints } from '../write/write-series-rows.js'
 import { wholeBuckets } from './bucket-cuts.js'
@@ -65,18 +64,14 @@ async function estimateSize(
   table: TableName,
   context: SelectContext,
 ): Promise<Size> {
-  const { database, retentionPolicy, measurement: name } = table
+  const { database, measurement: name } = table
   const files = [...(state.storage.table(table)?.files ?? [])]
   if (files.length === 0) return { name, rawBytes: 0, rollupBytes: 0 }
   const groupAt = (timeNs: bigint): TimeRange => state.shardGroups.spanAt(database, rollup.target, timeNs)
   const { maxNs } = files.reduce((largest, file) => (file.rowCount >= largest.rowCount ? file : largest))
   const range = sampleAround(state, rollup, table, groupAt(maxNs), maxNs)
-  const { statement } = viewQueryOf(rollup.definition)
-  const fields = [...statement.fields, ...sumFields(state.fieldTypes(table, range))]
-  const sources = [{ ...measurementRef(name, retentionPolicy), database }]
-  const select = { ...statement, fields, sources, condition: withTime(null, range), fill: { kind: 'none' } as const }
-  const rows: SeriesRows[] = []
-  for await (const frame of runSelect(select, context)) rows.push(...seriesOf(frame, name))
+  const points = runSelect(parseStatement(selectAllOf(table, range)) as SelectStatement, context)
+  const rows = await rollUp(points, name, rollup.definition.rollup!)
   const seriesTable = new MemorySeriesTable()
   const options = { compression: state.options.compression ?? DEFAULT_COMPRESSION, pause: state.storage.pause }
   const { measurements } = toPoints(seriesTable, rows).batch
@@ -104,7 +99,11 @@ function sampleAround(
   for (let lengthNs = range.endNs - range.startNs; lengthNs > intervalNs; lengthNs /= 2n) {
     const rowCount = estimateRows(state, table, range)
     const resultCount = Math.min(rowCount, seriesCount * Number(lengthNs / intervalNs))
-    if (rowCount * fieldCount <= READ_VALUES_MAX && 6 * resultCount * fieldCount <= RESULT_VALUES_MAX) break
+    if (
+      rowCount * fieldCount <= READ_VALUES_MAX &&
+      ROLLUP_VALUES.length * resultCount * fieldCount <= RESULT_VALUES_MAX
+    )
+      break
     range = wholeBuckets(window, { startNs: later(group.startNs, lastNs - lengthNs / 2n), endNs: lastNs + 1n })
   }
   return intersection(range, ALL_TIME)

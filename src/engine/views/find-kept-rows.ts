@@ -15,9 +15,10 @@ import { type BucketList, type BucketRun, bucketListOf } from '../metadata/bucke
 import { EACH_GROUP, keptKey } from '../metadata/kept-list.js'
 import type { Tag } from '../metadata/series/series-table.js'
 import type { SeriesRows } from '../query/catalog.js'
+import { seriesKey } from '../query/rollups/cells.js'
 import type { ViewQuery } from '../query/views/view-query.js'
 import { cutAfter, cutBefore } from './bucket-cuts.js'
-import { type RowPlace, seriesKey } from './compare-rows.js'
+import type { RowPlace } from './compare-rows.js'
 
 export interface KeptFacts {
   readonly view: ViewQuery

@@ -5,11 +5,13 @@
 
 import { rangeSetOf } from '../domain/range-set.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import { addBuckets, type BucketList, bucketListOf, NO_BUCKETS } from '../metadata/bucket-list.js'
+import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
-import { hasRollups, hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
-import { VIEWS_LEVEL } from '../metadata/meta-state.js'
+import { hasRollups, hasTimedBuckets, hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
+import { TIMED_BUCKETS_LEVEL, VIEWS_LEVEL } from '../metadata/meta-state.js'
+import { isBeingRepaired } from '../metadata/repair-changes.js'
 import { bucketCount } from '../query/operators/window.js'
+import { printDispute } from '../query/rollups/late-values.js'
 import type { ViewStatus } from '../query/show/show-views.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { printView, viewQueryOf } from '../query/views/view-query.js'
@@ -89,6 +91,7 @@ export class MaterializedViews {
   async dropFeature(lastSequence: bigint): Promise<void> {
     const { meta, registry, isReadOnly } = this.#parts.state
     if (!hasRollups(meta) && !isReadOnly) await registry.setFeature('rollups', false)
+    if (!hasTimedBuckets(meta) && !isReadOnly) await registry.setFeature('timed-buckets', false)
     if (hasViews(meta) || isReadOnly) return
     const features = await registry.features()
     if (!features.includes('views') || lastSequence > (await registry.flushedSequence())) return
@@ -138,7 +141,12 @@ export class MaterializedViews {
   async #step(view: PlacedView, signal: AbortSignal): Promise<boolean> {
     const { agreement, monotonicMs } = this.#parts.state.options
     const attempts = this.#attemptsOf(view)
-    if (this.#obstacleOf(view) !== null) return false
+    if (
+      this.#obstacleOf(view) !== null ||
+      isBeingRepaired(this.#parts.state.meta, view.database, view.definition.targetPolicy)
+    )
+      return false
+    if (await this.#addTimes(view)) return true
     if (monotonicMs() >= attempts.retryAtMs) attempts.skipped = NO_BUCKETS
     if (view.progress.failure === null) attempts.retryMs = 0
     attempts.lastStep = ++this.#stepCount
@@ -154,6 +162,20 @@ export class MaterializedViews {
     return true
   }
 
+  /** A rollup of an earlier version computes the buckets after its seam again, with areas and times. Returns whether it was one. */
+  async #addTimes(view: PlacedView): Promise<boolean> {
+    const { rollup } = view.definition
+    if (rollup === undefined || rollup.isTimed || !this.#parts.state.hasLevel(TIMED_BUCKETS_LEVEL)) return false
+    const buckets = bucketListOf([{ measurement: EACH_MEASUREMENT, range: { ...ALL_TIME, startNs: rollup.adoptedNs } }])
+    await advance(this.#parts, view, {
+      kind: 'adopt',
+      rollup: { ...rollup, isTimed: true },
+      buckets,
+      missing: NOTHING_MISSING,
+    })
+    return true
+  }
+
   #statusOf(view: PlacedView): ViewStatus {
     const { state } = this.#parts
     const { database, definition, progress } = view
@@ -163,11 +185,13 @@ export class MaterializedViews {
     const waiting = rangeSetOf(waitingRanges(state, view))
     const counts = waiting.map((range) => Number(bucketCount(window, range.startNs, range.endNs - 1n)))
     const held = groupsHeldBy(state, view)
+    const text = printView(state.database(database)!, definition)
+    const dispute = definition.rollup?.dispute && printDispute(definition.rollup.dispute, text)
     const { lost, deleted } = state.changedBuckets.of(database, definition)
     return {
       database,
       name: definition.name,
-      text: printView(state.database(database)!, definition),
+      text,
       completeNs: known(progress.completeNs),
       frozenNs: known(obstacle === null ? boundsOf(state, view, state.options.nowNs()).frozenNs : progress.floorNs),
       keptRanges: rangeSetOf([progress.kept ?? NO_BUCKETS, lost.list].flatMap(keptTimes)),
@@ -175,7 +199,7 @@ export class MaterializedViews {
       hasDeletes: waiting.length > 0 && deleted.list.size + (progress.deleted ?? progress.waiting).size > 0,
       heldGroupCount: held.length,
       heldByteCount: bytesOfGroups(state, held),
-      error: obstacle ?? progress.failure?.error ?? this.#attemptsOf(view).serverError,
+      error: obstacle ?? progress.failure?.error ?? dispute ?? this.#attemptsOf(view).serverError,
     }
   }
 

@@ -7,7 +7,8 @@ import { isValid } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { type FieldType, hasOutrankedType } from '../domain/field-type.js'
 import type { SeriesRows } from '../query/catalog.js'
-import { seriesKey, takeRows } from './compare-rows.js'
+import { seriesKey } from '../query/rollups/cells.js'
+import { takeRows } from './compare-rows.js'
 
 const NUMBERS: readonly FieldType[] = ['float', 'integer', 'unsigned']
 

@@ -48,6 +48,7 @@ export interface ViewParts {
   readonly propose: (command: MetaCommand) => Promise<void>
   readonly query: (request: QueryRequest) => AsyncIterable<QueryEvent>
   readonly writeRows: CatalogWriter['writeRows']
+  readonly castToFloats: ComputeContext['castToFloats']
   /** Resolves when the written rows are synced, and a majority of the cluster has them. */
   readonly makeDurable: () => Promise<void>
   /** All points since the start, those of views included. */
@@ -77,8 +78,13 @@ export async function runStep(
   // A policy has got longer since the plan, which passes over the buckets that were too old. They all stay on the list.
   if ((currentBounds(state, placed, nowNs)?.firstNs ?? bounds.firstNs) < bounds.firstNs) return []
   const changes = state.changedBuckets.of(database, definition)
-  const ask: ComputeContext['ask'] = (text, passedTypes) =>
+  const stream: ComputeContext['stream'] = (text, passedTypes) =>
     askFor(parts, { text, database, nowNs, signal, ...(passedTypes && { passedTypes }) })
+  const ask: ComputeContext['ask'] = async (text, passedTypes) => {
+    const frames: SeriesFrame[] = []
+    for await (const frame of stream(text, passedTypes)) frames.push(frame)
+    return frames
+  }
   const checkStillDue = (range: TimeRange): void => checkDue(state, placed, range, nowNs)
   const missingIn: ComputeContext['missingIn'] = (measurement) => {
     const { waiting, deleted = waiting, kept = NO_BUCKETS } = (currentView(state, placed) ?? placed).progress
@@ -93,7 +99,7 @@ export async function runStep(
     advance(parts, placed, { kind: 'wake', buckets: bucketListOf([run]), floorNs, missing: NOTHING_MISSING })
   try {
     await agreement?.catchUp('all-rows', 'a materialized view')
-    const context = { ...parts, database, view, nowNs, ask, checkStillDue, missingIn, wake, seamNs }
+    const context = { ...parts, database, view, nowNs, ask, stream, checkStillDue, missingIn, wake, seamNs }
     const { failures, ...lists } = await computeAll(runs, signal, context)
     await parts.makeDurable()
     if (!state.changedBuckets.areRowsKept) changes.lost.addAll(keptByMeasurement(lists.kept))
@@ -202,7 +208,8 @@ function currentBounds(state: ViewState, placed: PlacedView, nowNs: bigint): Vie
 
 function checkDue(state: ViewState, placed: PlacedView, range: TimeRange, nowNs: bigint): void {
   const bounds = currentBounds(state, placed, nowNs)
-  const isDue = bounds !== null && bounds.frozenNs <= range.startNs
+  const isSameSeam = currentView(state, placed)?.definition.rollup?.adoptedNs === placed.definition.rollup?.adoptedNs
+  const isDue = bounds !== null && bounds.frozenNs <= range.startNs && isSameSeam
   if (!isDue) throw new HyperbyteError('unavailable', 'the view or its source has changed during a run')
 }
 
@@ -217,16 +224,14 @@ function valueCounts(state: ViewState, database: string, view: ViewQuery, run: B
   )
 }
 
-async function askFor(
+async function* askFor(
   { query }: ViewParts,
   asked: Pick<QueryRequest, 'text' | 'database' | 'nowNs' | 'signal' | 'passedTypes'>,
-): Promise<SeriesFrame[]> {
-  const frames: SeriesFrame[] = []
+): AsyncGenerator<SeriesFrame> {
   const rest = { retentionPolicy: '', params: null, isReadOnlyContext: false, limits: NO_LIMITS, authorizer: null }
   // The step has caught up with the other nodes already.
   for await (const event of query({ consistency: 'one', isStoredOnly: true, ...asked, ...rest })) {
-    if (event.kind === 'frame') frames.push(event.frame)
+    if (event.kind === 'frame') yield event.frame
     else if (event.error !== null) throw new HyperbyteError(event.errorCode ?? 'invalid', event.error)
   }
-  return frames
 }

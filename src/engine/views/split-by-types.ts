@@ -30,7 +30,9 @@ export function splitByTypes({ measurement, range }: BucketRun, view: ViewQuery,
     cutFrom(window, startNs),
   ])
   const target = view.targetOf(measurement)
-  if (mixed.length > 0 || mixedIn(targetPolicy, target).length > 0) {
+  // Adopted buckets are merged, and not computed.
+  if (view.rollup !== undefined) cuts.push(view.rollup.adoptedNs)
+  if (view.rollup !== undefined || mixed.length > 0 || mixedIn(targetPolicy, target).length > 0) {
     const bounds = fieldTypes.groupsIn(targetPolicy, target, range).flatMap(({ startNs, endNs }) => [startNs, endNs])
     cuts.push(...bounds.filter((timeNs) => isInside(range, timeNs)).map((timeNs) => cutFrom(window, timeNs)))
   }

@@ -26,7 +26,8 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
     if (measurement === null) return []
     const ranges = [
       ...(asked?.keptRanges ?? []),
-      ...state.changedBuckets.droppedViews.lostIn(database, view, measurement),
+      // CREATE ROLLUP has compared each bucket with its raw points.
+      ...(view.rollup?.isTimed ? [] : state.changedBuckets.droppedViews.lostIn(database, view, measurement)),
     ]
     const groups = fieldTypes.groupsIn(view.targetPolicy, target, ALL_TIME)
     const stored = rangeSetOf(groups.map((group) => intersection(group, ALL_TIME)))

@@ -1,12 +1,15 @@
 /** A field has one type in each shard group of a view's policy. This file fits the rows of a view to these types, or says how to. */
 
+import { castColumn } from '../domain/columns/cast-column.js'
 import { isValid } from '../domain/columns/column.js'
-import { hasOutrankedType } from '../domain/field-type.js'
+import { hasOutrankedType, isNumeric } from '../domain/field-type.js'
 import { ALL_TIME, intersection, isInside, rangeAround, type TimeRange } from '../domain/time-range.js'
 import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import type { BucketRun } from '../metadata/bucket-list.js'
 import type { SeriesRows } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
+import { isSample } from '../query/rollups/bucket-rows.js'
+import { parseRollupField, rollupField, SAMPLES } from '../query/rollups/rollup.js'
 import type { ViewQuery } from '../query/views/view-query.js'
 import { cutFrom } from './bucket-cuts.js'
 import type { ViewState } from './view-state.js'
@@ -27,28 +30,47 @@ export function printTarget({ measurement }: BucketRun, { view }: ViewPlace): st
 }
 
 /**
- * A field that has been an integer and a float is a float in a SELECT over both times. So it is one in the view. `sample` returns some
- * rows of the view's SELECT over a range.
+ * A field that has been an integer and a float is a float in a SELECT over both times. So it is one in the view. `floatsIn` names the
+ * float columns of the view's SELECT over a range.
  */
 export async function withFloats(
   rows: readonly SeriesRows[],
   run: BucketRun,
   place: ViewPlace,
-  sample: (range: TimeRange) => Promise<readonly SeriesRows[]>,
+  floatsIn: (range: TimeRange) => Promise<readonly string[]>,
 ): Promise<readonly SeriesRows[]> {
   const types = targetTypes(run, place)
   const floats = new Set([...types].filter(([, each]) => each.has('float')).map(([name]) => name))
   const isNew = ({ name, column }: ResultColumn): boolean => column.type === 'integer' && !types.has(name)
   const span = rows.some(({ fields }) => fields.some(isNew)) ? spanWithFloats(run, place) : null
-  for (const { name, column } of span === null ? [] : ((await sample(span))[0]?.fields ?? [])) {
-    if (column.type === 'float' && !types.has(name)) floats.add(name)
-  }
+  for (const name of span === null ? [] : await floatsIn(span)) if (!types.has(name)) floats.add(name)
   const fitted = ({ name, column }: ResultColumn): ResultColumn => {
-    if (column.type !== 'integer' || !floats.has(name)) return { name, column }
-    const values = Float64Array.from(column.values, Number)
-    return { name, column: { type: 'float', values, validity: column.validity } }
+    if ((column.type !== 'integer' && column.type !== 'unsigned') || !floats.has(name)) return { name, column }
+    return { name, column: castColumn(column, 'float', column.values.length) }
   }
   return rows.map((part) => ({ ...part, fields: part.fields.map(fitted) }))
+}
+
+/** The columns of a rollup that have the values of a raw float field. */
+export function floatSamples(run: BucketRun, place: ViewPlace): string[] {
+  const floats = [...sourceTypes(run, place)].filter(([, types]) => types.has('float'))
+  return floats.flatMap(([field]) => SAMPLES.map((value) => rollupField(value, field)))
+}
+
+/** The raw fields for which a shard group of a rollup has integers, while the rows have another type of number. */
+export function fieldsToWiden(rows: readonly SeriesRows[], run: BucketRun, place: ViewPlace) {
+  return refusingGroups(rows, run, place).flatMap((group) => {
+    const types = targetTypes({ ...run, range: group }, place)
+    const fields = new Set<string>()
+    for (const { name, column } of rows.flatMap((part) => part.fields)) {
+      const [stored] = types.get(name) ?? []
+      const isInteger = stored === 'integer' || stored === 'unsigned'
+      if (!isInteger || !isNumeric(column.type) || column.type === stored) continue
+      const { value, field } = parseRollupField(name)!
+      if (isSample(value)) fields.add(field)
+    }
+    return Array.from(fields, (field) => ({ field, group }))
+  })
 }
 
 /** The shard groups of the target that would refuse some of the rows. */

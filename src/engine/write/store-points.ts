@@ -167,7 +167,7 @@ export async function storeIfPlain(
 function rulesOf(path: WritePath, runtime: DatabaseRuntime, policy: RetentionPolicy, order: PointOrder): WritePolicy {
   const { shardGroups } = path
   // A repair writes back the points that it has just deleted.
-  const closedNs = order.isRepair ? ALL_TIME.startNs : path.closedBefore(runtime.name, policy.name)
+  const closedNs = order.isRepair || order.passesSeam ? ALL_TIME.startNs : path.closedBefore(runtime.name, policy.name)
   const shardGroupAt = (timeNs: bigint): TimeRange => shardGroups.spanAt(runtime.name, policy, timeNs)
   const clockAheadNs = policy.durationNs === 0n ? 0n : shardGroups.clockAheadNs(policy.durationNs)
   return { shardGroupAt, clockAheadNs, closedNs, ...policy }

@@ -58,6 +58,7 @@ export interface PointOrder {
   readonly isRepair?: boolean
   /** See `WriteTarget`. */
   readonly isView?: boolean
+  readonly passesSeam?: boolean
   readonly consistency?: AskedConsistency | undefined
   /** For rows that are written again: replaces the mark of the next record. */
   readonly mark?: () => RecordMark

@@ -26,7 +26,9 @@ export async function writeSeriesRows(
   target: WriteTarget,
   rows: readonly SeriesRows[],
   nowNs: bigint,
-  rules: Partial<PointOrder> = target.isUndo ? { isRestore: true, isAnyAge: true } : {},
+  rules: Partial<PointOrder> = target.isUndo
+    ? { isRestore: true, isAnyAge: true, passesSeam: target.passesSeam ?? false }
+    : {},
 ): Promise<WriteOutcome> {
   const database = path.database(target.database)
   // InfluxDB does not quote the name here.

@@ -167,8 +167,13 @@ test('the preview shows the newest ten points before and after', async () => {
   const { db } = await openRepairs(Array.from({ length: 12 }, (_, i) => `m,h=a\\ b v=${i}i,s="x" ${i}`).join('\n'))
   const rows = await db.ask('EXPLAIN REPAIR m RENAME h TO host::field')
   expect(rows).toHaveLength(11)
-  expect(rows[1]).toBe('sample | before=m,h=a\\ b s="x",v=11i 11 after=m host="a b",s="x",v=11i 11')
-  expect((await db.ask('EXPLAIN REPAIR m DELETE WHERE v = 3'))[1]).toBe('sample | before=m,h=a\\ b s="x",v=3i 3 after=')
+  const [at3, at11] = ['1970-01-01T00:00:00.000000003Z', '1970-01-01T00:00:00.000000011Z']
+  expect(rows[1]).toBe(
+    `sample | before=m,h=a\\ b s="x",v=11i 11 after=m host="a b",s="x",v=11i 11 before_time=${at11} after_time=${at11}`,
+  )
+  expect((await db.ask('EXPLAIN REPAIR m DELETE WHERE v = 3'))[1]).toBe(
+    `sample | before=m,h=a\\ b s="x",v=3i 3 after= before_time=${at3} after_time=`,
+  )
 })
 
 test('a field that is cast, renamed or dropped everywhere loses its type', async () => {

@@ -211,7 +211,7 @@ test('the history is not given up by a slip: a late rollup warns, and a short on
   await expect(rollup.db.ask(KEEP_A_WEEK.replace('autogen', 'autogen_1h'))).rejects.toThrow('must be longer')
 })
 
-test('an integer that becomes a float inside a shard group of the rollup has a remedy that loses nothing', async () => {
+test('an integer that becomes a float inside a shard group of the rollup does not stall it', async () => {
   const rollup = await RollupUnderTest.open('other v=1 1', '')
   await rollup.db.ask('CREATE RETENTION POLICY days ON db DURATION 30d REPLICATION 1 DEFAULT')
   await rollup.db.write(`cpu v=1i ${day(14)}`)
@@ -219,8 +219,7 @@ test('an integer that becomes a float inside a shard group of the rollup has a r
   await rollup.db.write(`cpu v=1.5 ${day(13)}`)
   await rollup.settle()
   await rollup.settle('ALTER RETENTION POLICY days ON db DURATION 2d')
-  await rollup.db.ask(/DELETE FROM .*/.exec(rollup.db.engine.views.list()[0].error!)![0])
-  rollup.db = await rollup.db.reopen()
-  await rollup.settle()
+  expect(rollup.db.engine.views.list()).toMatchObject([{ error: null }])
+  expect(rollup.db.engine.repairs.list()).toEqual([])
   expect([await rollup.totals(), ...(await rollup.db.ask(FIRST_RAW))]).toEqual(['count=2 sum=2.5'])
 })

@@ -1,6 +1,6 @@
 /** An engine whose raw data has expired into rollups. The database `all` keeps every raw point. */
 
-import { onTestFinished } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import type { EngineOptions, QueryRequest } from '../../../src/engine/index.js'
 import { openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
 import { day } from '../views/open-view.js'
@@ -18,6 +18,11 @@ export function pointsOfDays(from: number, to: number, series = 'cpu,host=a'): s
   return Array.from({ length: 72 * (from - to) }, (_, i) => line(i)).join('\n')
 }
 
+/** The line once an hour for 30 days, `minute` minutes after the full hour. */
+export function hourly(line: string, minute = 0): string {
+  return Array.from({ length: 720 }, (_, hour) => `${line} ${day(30, hour) + BigInt(minute) * MINUTE_NS}`).join('\n')
+}
+
 export class RollupUnderTest {
   db: TestEngine
 
@@ -32,6 +37,33 @@ export class RollupUnderTest {
     for (const database of ['db', 'all']) await opened.db.write(lines, database)
     await opened.settle(statements)
     return opened
+  }
+
+  /** The raw policy has a shard group for each day, so the seam lies inside one of the rollup. */
+  static async byDay(lines: string, statements = `${HOURLY}; ${KEEP_A_WEEK}`, options: Partial<EngineOptions> = {}) {
+    const opened = await RollupUnderTest.open('', 'ALTER RETENTION POLICY autogen ON db SHARD DURATION 1d', options)
+    for (const database of ['db', 'all']) await opened.db.write(lines, database)
+    await opened.settle(statements)
+    return opened
+  }
+
+  /** The values of a result with one row. */
+  async row(text: string): Promise<string> {
+    return (await this.db.ask(text)).join().replace(/^.*? \| (time=-?\d+ )?/, '')
+  }
+
+  /** Numbers are rounded to ten digits. */
+  async rounded(text: string, database = 'db'): Promise<string[]> {
+    const round = (number: string): string => String(Number(Number(number).toPrecision(10)))
+    return (await this.db.ask(text, database)).map((row) =>
+      row.replace(/(?<!time=)(?<==)-?\d[\d.]*(e[-+]\d+)?/g, round),
+    )
+  }
+
+  async expectAsRaw(text: string): Promise<void> {
+    const wanted = await this.rounded(text, 'all')
+    expect(wanted, text).not.toEqual([])
+    expect(await this.rounded(text), text).toEqual(wanted)
   }
 
   /** Runs the statements, and then lets views and retention do their work. */

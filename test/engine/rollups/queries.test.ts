@@ -22,7 +22,7 @@ test('a mean by day is the same over raw and expired times, and says where it co
   const plan = (await rollup.db.ask(`EXPLAIN ${text}`)).join('\n')
   expect(plan).toMatch(new RegExp(`ROLLUP: ${SEAM}.*sum\\(count_v::integer\\).*sum\\(v::float\\)`, 's'))
   expect(await rollup.db.ask('SELECT * FROM autogen_1h.cpu LIMIT 1')).toEqual([
-    `cpu | time=${day(29)} count_v=3 first_v=1 host=a last_v=6 max_v=6 min_v=1 sum_v=9`,
+    `cpu | time=${day(29)} area_v=6600 count_v=3 end_v=${40n * MINUTE_NS} first_v=1 host=a last_v=6 max_v=6 min_v=1 start_v=0 sum_v=9`,
   ])
 })
 
@@ -56,7 +56,7 @@ test('a query that does not ask for the expired times gets the stored points and
   const rollup = await RollupUnderTest.open(MONTH)
   for (const text of [
     `v FROM cpu ${SINCE}`,
-    'last(v), host FROM cpu',
+    'max(v), host FROM cpu',
     `difference(sum(v)) FROM cpu WHERE time >= ${SEAM_NS} GROUP BY time(20m)`,
   ]) {
     expect(await rollup.messages(`SELECT ${text}`)).toEqual([

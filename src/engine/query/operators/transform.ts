@@ -90,7 +90,9 @@ export function* transformPoints(
     }
     const out = new SeriesBuilder(type, [], count + 1)
     const { values, validity } = column
+    const corrections = piece.auxiliary[0]?.values
     for (let row = 0; row < count; row++) {
+      if (corrections !== undefined) transform.correct?.(corrections[row] as number)
       if (isValid(validity, row)) transform.next(times[row], values[row] as Numeric, out)
     }
     yield out.count > 0 ? out.finish() : null
@@ -105,6 +107,8 @@ type Numeric = number | bigint
 /** Takes one point after the other, and appends the resulting points. */
 interface Transform {
   next(timeNs: bigint, value: Numeric, out: SeriesBuilder): void
+  /** Adds value × seconds to the area under the line to the next point. See read-outlines.ts. */
+  correct?(area: number): void
   /** Called after the last point. */
   end?(out: SeriesBuilder): void
 }
@@ -274,6 +278,9 @@ function integral({ unitNs }: NeighbourSpec, context: TransformContext, isIntege
       }
       previousNs = timeNs
       previous = to
+    },
+    correct: (seconds) => {
+      area += seconds * (1e9 / unit)
     },
     end: (out) => {
       if (span !== null && previousNs !== stampOf(span)) out.append(stampOf(span), area)

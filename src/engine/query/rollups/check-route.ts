@@ -4,14 +4,14 @@ import { isNumeric } from '../../domain/field-type.js'
 import { intersection, intersects, isInside, type TimeRange } from '../../domain/time-range.js'
 import { formatDuration } from '../../influxql/duration.js'
 import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
-import { varRefsOf } from '../../influxql/walk-expr.js'
+import { type VarRef, varRefsOf } from '../../influxql/walk-expr.js'
 import type { Catalog } from '../catalog.js'
 import { calendarStarts } from '../operators/calendar-window.js'
 import type { PlanExpr } from '../operators/evaluate.js'
-import { bucketStart, isCalendar, type Window } from '../operators/window.js'
+import { bucketCount, bucketStart, isCalendar, type Window } from '../operators/window.js'
 import type { PlanCall, SelectPlan } from '../plan/select-plan.js'
 import type { TableName } from '../scan.js'
-import { hasParts } from './partial-calls.js'
+import { hasParts, isIntegral } from './partial-calls.js'
 import { bucketsBeforeSeam, type Rollup, rollupField, tableIn } from './rollup.js'
 
 /** A SELECT or subquery would read this table from this rollup. */
@@ -27,6 +27,14 @@ const DAY_NS = 86_400_000_000_000n
 /** The values of these keep their scale in a wider bucket. */
 const WIDENED: ReadonlySet<string> = new Set(['mean', 'min', 'max', 'first', 'last'])
 
+const TOTALS: ReadonlySet<string> = new Set(['count()', 'sum()', 'spread()', 'integral()'])
+const DIFFERENCES = [
+  ['last()', 'first()'],
+  ['max()', 'min()'],
+]
+/** With more buckets, at least one lies between the two edges. */
+const TOTAL_BUCKETS_MAX = 2
+
 export function isDerivative(name: string): boolean {
   return name === 'derivative' || name === 'non_negative_derivative'
 }
@@ -36,11 +44,16 @@ export function checkFunctions(route: Route, catalog: Catalog): string | null {
   const { plan, table, rollup, isMerged } = route
   const { calls, refs, condition, conditionFields } = plan
   if (calls.length === 0) return `a ${plan.isSubquery ? 'subquery' : 'SELECT'} without an aggregate function`
-  const other = calls.find((call) => !hasParts(call))
+  const other = calls.find((call) => !hasParts(call) && !isIntegral(call))
   if (other !== undefined) return printCall(other)
   if (plan.auxiliary.length > 0) return `a column beside ${printCall(calls[0])}`
+  // The values of one field say nothing about the points at which another one passes.
+  const isAggregated = ({ name, type }: VarRef): boolean =>
+    calls.every(({ input }) => refs[input.ref].name === name && input.inputType === conditionFields.get(name)) &&
+    [null, 'field', conditionFields.get(name)].includes(type)
   const filtered =
-    condition && varRefsOf(condition).find(({ name, type }) => type !== 'tag' && conditionFields.has(name))
+    condition &&
+    varRefsOf(condition).find((ref) => ref.type !== 'tag' && conditionFields.has(ref.name) && !isAggregated(ref))
   if (filtered) return `a condition on the field ${quoteIdent(filtered.name)}`
   if (isMerged) return 'a FROM that merges a measurement with another source'
   const types = catalog.fieldTypes(tableIn(rollup, table), bucketsBeforeSeam(rollup, plan.scanRange)!)
@@ -55,6 +68,7 @@ export function checkFunctions(route: Route, catalog: Catalog): string | null {
 }
 
 function printCall({ input, transforms }: PlanCall): string {
+  if (transforms[0]?.function === 'integral') return 'integral()'
   if (input.kind === 'points') return `${transforms[0].function}() of a field`
   return input.function === 'count-distinct' ? 'count(distinct())' : `${input.function}()`
 }
@@ -72,6 +86,17 @@ export function checkWidening({ isSubquery, calls, columns }: SelectPlan): strin
     if (names.size > 1) return `a column with ${[...names].join(' and ')}`
   }
   return null
+}
+
+/** Names a result that grows with the range as a whole. A graph of many buckets has none, because rounding changes only its edges. */
+export function findTotal({ window, range, calls, columns }: SelectPlan): string | undefined {
+  if (window !== null && bucketCount(window, range.startNs, range.endNs - 1n) > TOTAL_BUCKETS_MAX) return undefined
+  const names = calls.map(printCall)
+  const differences = columns.flatMap(({ expr }) => {
+    const own = callsIn(expr).map((index) => names[index])
+    return DIFFERENCES.filter((pair) => pair.every((name) => own.includes(name))).map((pair) => pair.join(' - '))
+  })
+  return names.find((name) => TOTALS.has(name)) ?? differences[0]
 }
 
 function callsIn(root: PlanExpr): number[] {

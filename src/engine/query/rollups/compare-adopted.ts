@@ -1,121 +1,131 @@
 /**
  * A new rollup may find points in its policy: those of a dropped rollup, a restore or an import. Shard groups cannot tell where their raw
- * data is gone, because one stray point makes a group. So this compares the counts of both sides, for each series and bucket.
+ * data is gone, because one stray point makes a group. So this compares both sides, for each series, field and bucket.
  */
 
-import { isValid } from '../../domain/columns/column.js'
 import { type RangeSet, rangeSetOf } from '../../domain/range-set.js'
-import { ALL_TIME, earlier, floorToInterval, later, type TimeRange } from '../../domain/time-range.js'
+import type { TableName } from '../../domain/table-name.js'
+import { ALL_TIME, earlier, intersection, intersects, later, type TimeRange } from '../../domain/time-range.js'
 import type { SelectStatement } from '../../influxql/ast.js'
-import { formatDuration } from '../../influxql/duration.js'
 import { parseStatement } from '../../influxql/parse-query.js'
-import { quoteName } from '../../influxql/print-expr.js'
+import type { Dispute, LateRules } from '../../metadata/materialized-view.js'
+import type { Catalog } from '../catalog.js'
+import { seriesOf } from '../run-into.js'
 import { runSelect } from '../run-select.js'
-import type { TableName } from '../scan.js'
 import type { SelectContext } from '../select-context.js'
-import { ceilToInterval, type Rollup, tableIn } from './rollup.js'
+import { type Buckets, decodeBuckets } from './bucket-rows.js'
+import { Cells } from './cells.js'
+import { judgeLateValues, readLateValues, widenDispute } from './late-values.js'
+import { bucketsAround, ceilToInterval, type Rollup, tableIn } from './rollup.js'
 import { groupsWith, lastTime } from './rollup-points.js'
+import { selectAllOf } from './summarise-points.js'
 
-/** The counts of so many rows are in memory at a time. */
-const SLICE_ROWS_MAX = 200_000
+/** About so many stored values of the rollup are in memory at a time. */
+const SLICE_VALUES_MAX = 500_000
 
-export interface Adopted {
-  /** Buckets in which the rollup counts more values than the raw data has. */
-  readonly lacking: RangeSet
-  /** The raw data has nothing before this time that the rollup lacks. */
-  readonly wholeUpToNs: bigint
+export interface Adoption extends Pick<Rollup, 'name' | 'intervalNs'> {
+  readonly source: Omit<TableName, 'measurement'>
+  /** The buckets to compare. */
+  readonly ranges: RangeSet
+  readonly rules: LateRules
 }
 
-type NewRollup = Pick<Rollup, 'name' | 'intervalNs'>
+export interface Adopted {
+  /** Buckets with values that the raw data does not replace. */
+  lacking: RangeSet
+  /** The end of the last of them that no ON CONFLICT could replace. */
+  goneNs: bigint
+  /** The raw data has nothing before this time that the rollup lacks. */
+  wholeUpToNs: bigint
+  /** Raw values have to be merged into some bucket. */
+  needsMerge: boolean
+  dispute?: Dispute
+}
 
 /** The context must read stored points only. */
-export async function compareAdopted(
-  source: Omit<TableName, 'measurement'>,
-  rollup: NewRollup,
-  context: SelectContext,
-): Promise<Adopted> {
-  const { catalog } = context
-  const adopted = catalog.measurementsOf(source.database, rollup.name)
+export async function compareAdopted(adoption: Adoption, context: SelectContext): Promise<Adopted> {
+  const { catalog, pace } = context
+  const { source } = adoption
+  const adopted = catalog.measurementsOf(source.database, adoption.name)
   const raw = adopted.length === 0 ? [] : catalog.measurementsOf(source.database, source.retentionPolicy)
-  let lacking: RangeSet = []
-  let wholeUpToNs = ALL_TIME.endNs
+  const found: Adopted = { lacking: [], goneNs: ALL_TIME.startNs, wholeUpToNs: ALL_TIME.endNs, needsMerge: false }
   for (const measurement of new Set([...adopted, ...raw])) {
     const table = { measurement, ...source }
-    for (const range of slicesOf(table, rollup, context)) {
-      const found = await compareSlice(table, rollup, range, context)
-      lacking = rangeSetOf([...lacking, ...found.lacking])
-      wholeUpToNs = earlier(wholeUpToNs, found.wholeUpToNs)
-      if (context.pace.isPauseDue) await context.pace.pause()
+    for (const slice of slicesOf(table, adoption, catalog)) {
+      for (const range of adoption.ranges.filter((each) => intersects(each, slice))) {
+        await compareSlice(table, intersection(range, slice), { adoption, found }, context)
+      }
+      if (pace.isPauseDue) await pace.pause()
     }
   }
-  return { lacking, wholeUpToNs }
+  return found
 }
 
 /** Covers all times. Each shard group with raw points has its own slices, in which each field has one type. */
-function* slicesOf(table: TableName, rollup: NewRollup, { catalog }: SelectContext): Generator<TimeRange> {
-  const { intervalNs } = rollup
+function* slicesOf(table: TableName, adoption: Adoption, catalog: Catalog): Generator<TimeRange> {
   let startNs = ALL_TIME.startNs
   for (const group of groupsWith(catalog, table, ALL_TIME)) {
-    const firstNs = later(startNs, floorToInterval(group.startNs, intervalNs))
-    const endNs = earlier(ceilToInterval(group.endNs, intervalNs), ALL_TIME.endNs)
-    if (startNs < firstNs) yield { startNs, endNs: firstNs }
-    const { fileRowCount, memoryRowCount } = catalog.tableFacts(tableIn(rollup, table), group)
-    const sliceCount = BigInt(1 + Math.floor((fileRowCount + memoryRowCount) / SLICE_ROWS_MAX))
-    const lengthNs = ceilToInterval((endNs - firstNs) / sliceCount, intervalNs)
-    for (let at = firstNs; at < endNs; at += lengthNs) yield { startNs: at, endNs: earlier(at + lengthNs, endNs) }
-    startNs = endNs
+    const buckets = intersection(bucketsAround(group, adoption.intervalNs), { ...ALL_TIME, startNs })
+    if (startNs < buckets.startNs) yield { startNs, endNs: buckets.startNs }
+    yield* sliceBuckets(catalog, tableIn(adoption, table), buckets, adoption.intervalNs)
+    startNs = buckets.endNs
   }
   if (startNs < ALL_TIME.endNs) yield { startNs, endNs: ALL_TIME.endNs }
 }
 
+/** Cuts whole buckets into ranges whose summaries fit into memory. `table` is the rollup's own. */
+export function* sliceBuckets(
+  catalog: Catalog,
+  table: TableName,
+  range: TimeRange,
+  intervalNs: bigint,
+): Generator<TimeRange> {
+  const { startNs, endNs } = range
+  const { fileRowCount, memoryRowCount } = catalog.tableFacts(table, range)
+  const valueCount = (fileRowCount + memoryRowCount) * catalog.fieldTypes(table, range).size
+  const lengthNs = later(
+    intervalNs,
+    ceilToInterval((endNs - startNs) / BigInt(1 + Math.floor(valueCount / SLICE_VALUES_MAX)), intervalNs),
+  )
+  for (let at = startNs; at < endNs; at += lengthNs) yield { startNs: at, endNs: earlier(at + lengthNs, endNs) }
+}
+
 async function compareSlice(
   table: TableName,
-  rollup: NewRollup,
   range: TimeRange,
+  { adoption, found }: { readonly adoption: Adoption; readonly found: Adopted },
   context: SelectContext,
-): Promise<Adopted> {
-  const { intervalNs } = rollup
-  const own = tableIn(rollup, table)
+): Promise<void> {
+  const { intervalNs, rules } = adoption
+  const own = tableIn(adoption, table)
+  const bucketAt = (timeNs: bigint): TimeRange => bucketsAround({ startNs: timeNs, endNs: timeNs + 1n }, intervalNs)
   if (context.catalog.fieldTypes(table, range).size === 0) {
     const lastNs = await lastTime(own, range, context)
-    const lacking = lastNs === null ? [] : [{ ...range, endNs: ceilToInterval(lastNs + 1n, intervalNs) }]
-    return { lacking, wholeUpToNs: ALL_TIME.endNs }
+    if (lastNs === null) return
+    found.goneNs = later(found.goneNs, bucketAt(lastNs).endNs)
+    found.lacking = rangeSetOf([...found.lacking, { ...range, endNs: bucketAt(lastNs).endNs }])
+    return
   }
-  if (context.catalog.fieldTypes(own, range).size === 0) return { lacking: [], wholeUpToNs: range.startNs }
-  const clauses = `WHERE time >= ${range.startNs} AND time < ${range.endNs} GROUP BY time(${formatDuration(intervalNs)}), * fill(none)`
-  const unmatched = new Map<string, Map<bigint, number>>()
-  await eachCount(`SELECT sum(/^count_/) FROM ${printTable(own)} ${clauses}`, context, (series, timeNs, count) => {
-    unmatched.set(series, (unmatched.get(series) ?? new Map()).set(timeNs, count))
-  })
-  let wholeUpToNs = ALL_TIME.endNs
-  await eachCount(`SELECT count(*) FROM ${printTable(table)} ${clauses}`, context, (series, timeNs, count) => {
-    const adoptedCount = unmatched.get(series)?.get(timeNs) ?? 0
-    if (count > adoptedCount) wholeUpToNs = earlier(wholeUpToNs, timeNs)
-    if (count >= adoptedCount) unmatched.get(series)?.delete(timeNs)
-  })
-  const starts = new Set([...unmatched.values()].flatMap((counts) => [...counts.keys()]))
-  return { lacking: Array.from(starts, (startNs) => ({ startNs, endNs: startNs + intervalNs })), wholeUpToNs }
-}
-
-function printTable({ database, retentionPolicy, measurement }: TableName): string {
-  return [database, retentionPolicy, measurement].map(quoteName).join('.')
-}
-
-/** Calls `take` with the sum of each row's columns. */
-async function eachCount(
-  text: string,
-  context: SelectContext,
-  take: (series: string, timeNs: bigint, count: number) => void,
-): Promise<void> {
-  for await (const { tags, columns, rowCount } of runSelect(parseStatement(text) as SelectStatement, context)) {
-    const series = JSON.stringify((tags ?? []).filter(([, value]) => value !== ''))
-    const [time, ...counts] = columns.map(({ column }) => column)
-    for (let row = 0; row < rowCount; row++) {
-      const count = counts.reduce(
-        (sum, { values, validity }) => sum + (isValid(validity, row) ? Number(values[row]) : 0),
-        0,
-      )
-      take(series, time.values[row] as bigint, count)
-    }
+  if (context.catalog.fieldTypes(own, range).size === 0) {
+    found.wholeUpToNs = earlier(found.wholeUpToNs, range.startNs)
+    return
   }
+  const read = (each: TableName) => runSelect(parseStatement(selectAllOf(each, range)) as SelectStatement, context)
+  const stored: Buckets = new Cells()
+  for await (const frame of read(own)) decodeBuckets(seriesOf(frame, frame.name), stored)
+  const late = await readLateValues(read(table), stored, intervalNs)
+  const [gone, disputed] = [new Set<bigint>(), new Set<bigint>()]
+  for (const [place] of stored) if (late.get(place) === undefined) gone.add(place.timeNs)
+  for (const [place, values] of late) {
+    const { timeNs } = place
+    const verdict = judgeLateValues(stored.get(place), values, timeNs, rules)
+    if (verdict.kind !== 'unchanged') found.wholeUpToNs = earlier(found.wholeUpToNs, timeNs)
+    if (verdict.kind === 'merged') found.needsMerge = true
+    if (verdict.kind === 'disputed') {
+      found.dispute = widenDispute(found.dispute, verdict.valueCount, bucketAt(timeNs))
+      disputed.add(timeNs)
+    } else if (verdict.kind !== 'replaced') gone.add(timeNs)
+  }
+  for (const timeNs of gone) found.goneNs = later(found.goneNs, bucketAt(timeNs).endNs)
+  found.lacking = rangeSetOf([...found.lacking, ...[...gone, ...disputed].map(bucketAt)])
 }

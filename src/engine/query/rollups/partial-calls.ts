@@ -16,9 +16,9 @@ import { SeriesBuilder } from '../operators/series-builder.js'
 import { bucketEnd } from '../operators/window.js'
 import type { PlanCall, SelectPlan } from '../plan/select-plan.js'
 import type { FieldCall } from '../select/read-calls.js'
-import { type RollupValue, rollupField } from './rollup.js'
+import { type Aggregate, rollupField } from './rollup.js'
 
-const PARTS: Partial<Record<ReduceFunction, readonly RollupValue[]>> = {
+const PARTS: Partial<Record<ReduceFunction, readonly Aggregate[]>> = {
   count: ['count'],
   sum: ['sum'],
   mean: ['sum', 'count'],
@@ -31,14 +31,19 @@ const PARTS: Partial<Record<ReduceFunction, readonly RollupValue[]>> = {
 
 /** A part as a call on raw points. */
 export interface PartialCall extends FieldCall {
-  readonly function: RollupValue
+  readonly function: Aggregate
 }
 
 export function hasParts({ input }: PlanCall): boolean {
   return input.kind === 'reduce' && PARTS[input.function] !== undefined
 }
 
-/** The call must have parts. */
+/** See read-outlines.ts. */
+export function isIntegral({ input, transforms }: PlanCall): boolean {
+  return input.kind === 'points' && transforms[0].function === 'integral'
+}
+
+/** An integral has none. */
 export function partsOf({ refs }: SelectPlan, { input, lookBack }: PlanCall): PartialCall[] {
   if (input.kind !== 'reduce') return []
   const type = input.function === 'mean' ? 'float' : (input.inputType as FieldType)

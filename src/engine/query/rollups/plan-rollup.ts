@@ -2,25 +2,36 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../../domain/range-set.js'
-import { ALL_TIME, earlier, intersection, later } from '../../domain/time-range.js'
-import type { CreateRollup } from '../../influxql/ast.js'
+import { ALL_TIME, earlier, floorToInterval, intersection, later, type TimeRange } from '../../domain/time-range.js'
+import type { CreateRollup, SelectStatement } from '../../influxql/ast.js'
 import { formatDuration } from '../../influxql/duration.js'
+import { parseStatement } from '../../influxql/parse-query.js'
 import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import { requireDatabase } from '../../metadata/apply-meta-command.js'
-import type { CreateView, ViewDefinition } from '../../metadata/materialized-view.js'
+import { bucketListOf, EACH_MEASUREMENT } from '../../metadata/bucket-list.js'
+import type { CreateView, RollupDefinition, ViewDefinition } from '../../metadata/materialized-view.js'
 import type { Database, MetaCommand, RetentionPolicy } from '../../metadata/meta-state.js'
+import { isRunning } from '../../metadata/repair.js'
+import { repairsOf } from '../../metadata/repair-changes.js'
 import type { Catalog } from '../catalog.js'
 import { checkDuration, shardGroupDurationNs } from '../ddl/policy-durations.js'
+import { runSelect } from '../run-select.js'
 import type { SelectContext } from '../select-context.js'
 import { requirePolicy } from '../show/require-database.js'
+import type { ViewStatus } from '../show/show-views.js'
 import { checkViewPolicies } from '../views/check-view.js'
-import { viewQueryOf } from '../views/view-query.js'
+import { printView, viewQueryOf } from '../views/view-query.js'
 import { compareAdopted } from './compare-adopted.js'
-import { parseRollupField, printRollupSelect, printSeam, rollupField } from './rollup.js'
+import { printDispute } from './late-values.js'
+import { bucketsAround, ceilToInterval, parseRollupField, printRollupSelect, printSeam, rollupField } from './rollup.js'
 import { firstTime } from './rollup-points.js'
+import { selectAllOf } from './summarise-points.js'
 
 const SECOND_NS = 1_000_000_000n
 const DAY_NS = 86_400n * SECOND_NS
+
+const NEEDS_UPGRADE =
+  'merging raw points into its buckets needs a newer version on all nodes of the cluster; finish the upgrade first'
 
 export interface NewRollup {
   readonly database: Database
@@ -49,7 +60,7 @@ export function defineRollup(statement: CreateRollup, catalog: Catalog, createdN
     durationNs,
   }
   const select = printRollupSelect(intervalNs)
-  const rollup = { intervalNs, adoptedNs: ALL_TIME.startNs }
+  const rollup = { intervalNs, adoptedNs: ALL_TIME.startNs, ...(catalog.areBucketsTimed && { isTimed: true as const }) }
   const definition = { name, createdNs, sourcePolicy, targetPolicy: name, select, keepsNames: true, rollup }
   const defined = { database, source, target, definition }
   const reason =
@@ -60,8 +71,12 @@ export function defineRollup(statement: CreateRollup, catalog: Catalog, createdN
   return defined
 }
 
-/** Creating the same rollup again is no error. The context must read stored points only. */
-export async function planCreateRollup(statement: CreateRollup, context: SelectContext): Promise<MetaCommand[]> {
+/** Creating the same rollup again adopts the buckets that were imported since. The context must read stored points only. */
+export async function planCreateRollup(
+  statement: CreateRollup,
+  views: readonly ViewStatus[],
+  context: SelectContext,
+): Promise<MetaCommand[]> {
   const defined = defineRollup(statement, context.catalog, context.request.nowNs)
   const { database, target } = defined
   const existing = policyOf(database, target.name)
@@ -69,8 +84,9 @@ export async function planCreateRollup(statement: CreateRollup, context: SelectC
   const commands: MetaCommand[] = []
   if (existing?.durationNs !== target.durationNs)
     commands.push({ kind, database: database.name, policy: target, isDefault: false })
-  const isNew = (database.views ?? []).every(({ definition }) => definition.name !== target.name)
-  return isNew ? [...commands, await planView(statement, defined, context)] : commands
+  const status = views.find((view) => view.database === database.name && view.name === target.name)
+  if (status === undefined) return [...commands, await planView(statement, defined, context)]
+  return [...commands, ...(await planNewAdoption(statement, defined, status, context))]
 }
 
 function policyOf({ retentionPolicies }: Database, name: string): RetentionPolicy | undefined {
@@ -107,34 +123,122 @@ function checkDurations(
 }
 
 async function planView(statement: CreateRollup, defined: NewRollup, context: SelectContext): Promise<CreateView> {
-  const { database, source, definition } = defined
+  const { database, definition } = defined
   const { name } = definition
-  const { intervalNs, frozenNs, keptRanges } = statement
-  const { nowNs } = context.request
-  if ((frozenNs ?? 0n) > nowNs) throw refusal(name, 'FROZEN BEFORE is in the future')
+  const { frozenNs, keptRanges } = statement
+  if ((frozenNs ?? 0n) > context.request.nowNs) throw refusal(name, 'FROZEN BEFORE is in the future')
   checkFields(defined, context.catalog)
-  const place = { database: database.name, retentionPolicy: source.name }
-  const { lacking, wholeUpToNs } = await compareAdopted(place, { name, intervalNs }, context)
-  // A loss that the statement names is no expiry, and does not move the seam.
-  const unexpired = { ...ALL_TIME, startNs: source.durationNs === 0n ? ALL_TIME.startNs : nowNs - source.durationNs }
-  const explained = rangeSetOf(keptRanges.map((range) => intersection(range, unexpired)))
-  const adoptedNs = subtractRanges(lacking, explained).at(-1)?.endNs ?? ALL_TIME.startNs
-  if (adoptedNs > nowNs)
-    throw refusal(name, 'its retention policy has points of buckets that have not ended; delete them first')
+  const { rollup, found } = await adopt(
+    statement,
+    defined,
+    { ...ALL_TIME, startNs: frozenNs ?? ALL_TIME.startNs },
+    context,
+  )
+  const { adoptedNs } = rollup
   if (adoptedNs > ALL_TIME.startNs) {
     if (frozenNs === null) await refuseGap(defined, adoptedNs, context)
-    context.warnings?.push(`the rollup adopts existing points; ${printSeam({ name, seamNs: adoptedNs })}`)
   } else warnOfOlderRollups(defined, context)
   return {
     kind: 'create-view',
     database: database.name,
-    definition: { ...definition, rollup: { intervalNs, adoptedNs } },
+    definition: { ...definition, rollup },
     others: (database.views ?? []).map((view) => view.definition.name),
     asked: {
-      frozenNs: later(frozenNs ?? ALL_TIME.startNs, earlier(adoptedNs, wholeUpToNs)),
-      keptRanges: [...keptRanges, ...lacking],
+      frozenNs: later(frozenNs ?? ALL_TIME.startNs, earlier(found.goneNs, found.wholeUpToNs)),
+      keptRanges: rollup.isTimed ? keptRanges : [...keptRanges, ...found.lacking],
     },
   }
+}
+
+/**
+ * A running rollup compares only the buckets before its seam or its first raw point. A later bucket without raw points is an accepted
+ * loss or a delete that the rollup has yet to follow, and a script that repeats CREATE must not move the seam there.
+ */
+async function planNewAdoption(
+  statement: CreateRollup,
+  defined: NewRollup,
+  { name, frozenNs, hasDeletes, keptRanges }: ViewStatus,
+  context: SelectContext,
+): Promise<MetaCommand[]> {
+  const { database } = defined
+  const { rollup: old, createdNs } = database.views!.find(({ definition }) => definition.name === name)!.definition
+  if (
+    !old?.isTimed ||
+    repairsOf(context.catalog.meta).some((each) => each.database === database.name && isRunning(each))
+  ) {
+    if (statement.onConflict === null) return []
+    throw refusal(name, old?.isTimed ? 'a repair is running; wait for it' : NEEDS_UPGRADE)
+  }
+  const startNs = frozenNs ?? ALL_TIME.startNs
+  const seamNs = later(startNs, old.adoptedNs)
+  const range = { startNs, endNs: hasDeletes ? seamNs : await endOfFirstRawBucket(defined, seamNs, context) }
+  // A choice holds until the view has applied it.
+  const onConflict = statement.onConflict ?? (startNs < old.adoptedNs ? (old.late?.onConflict ?? null) : null)
+  const { rollup } = await adopt({ ...statement, onConflict }, defined, range, context)
+  const hidden = keptRanges.find(({ endNs }) => endNs > range.endNs)
+  if (hidden !== undefined) {
+    const problem = `rollup ${name} has buckets without raw points up to ${formatTime(hidden.endNs)}, which queries do not read yet`
+    context.warnings?.push(`${problem}; to adopt them, drop the view and create the rollup again`)
+  }
+  if (rollup.adoptedNs <= startNs && old.adoptedNs <= startNs) return []
+  const step = { kind: 'adopt', rollup, buckets: bucketListOf([{ measurement: EACH_MEASUREMENT, range }]) } as const
+  return [{ kind: 'advance-view', database: database.name, name, createdNs, step }]
+}
+
+async function endOfFirstRawBucket(
+  { database, source, definition }: NewRollup,
+  startNs: bigint,
+  context: SelectContext,
+): Promise<bigint> {
+  const { intervalNs } = definition.rollup!
+  let endNs = floorToInterval(context.request.nowNs, intervalNs)
+  for (const measurement of context.catalog.measurementsOf(database.name, source.name)) {
+    const table = { database: database.name, retentionPolicy: source.name, measurement }
+    const select = parseStatement(selectAllOf(table, { startNs, endNs })) as SelectStatement
+    for await (const { columns } of runSelect({ ...select, dimensions: [], limit: 1 }, context)) {
+      endNs = ceilToInterval((columns[0].column.values[0] as bigint) + 1n, intervalNs)
+    }
+  }
+  return endNs
+}
+
+/** Compares the buckets that begin in the range, places the seam, and warns. */
+async function adopt(
+  statement: CreateRollup,
+  { database, source, target, definition }: NewRollup,
+  range: TimeRange,
+  context: SelectContext,
+) {
+  const { name } = definition
+  const { intervalNs, keptRanges, onConflict } = statement
+  const { nowNs } = context.request
+  const late = { onConflict, expiredNs: source.durationNs === 0n ? ALL_TIME.startNs : nowNs - source.durationNs }
+  // A loss that the statement names is no expiry, and does not move the seam.
+  const losses = rangeSetOf(keptRanges.map((each) => intersection(each, { ...ALL_TIME, startNs: late.expiredNs })))
+  const passed = rangeSetOf([...losses, { ...ALL_TIME, endNs: range.startNs }]).map((each) =>
+    bucketsAround(each, intervalNs),
+  )
+  const ranges = subtractRanges([range], rangeSetOf(passed))
+  const place = { database: database.name, retentionPolicy: source.name }
+  const found = await compareAdopted({ source: place, name, intervalNs, ranges, rules: late }, context)
+  const { lacking, dispute, needsMerge } = found
+  const adoptedNs = lacking.at(-1)?.endNs ?? ALL_TIME.startNs
+  if (adoptedNs > nowNs)
+    throw refusal(name, 'its retention policy has points of buckets that have not ended; delete them first')
+  const { isTimed } = definition.rollup!
+  if (!isTimed && (needsMerge || dispute !== undefined)) throw refusal(name, NEEDS_UPGRADE)
+  if (lacking.length > 0)
+    context.warnings?.push(`the rollup adopts existing points; ${printSeam({ name, seamNs: adoptedNs })}`)
+  if (dispute !== undefined) {
+    context.warnings?.push(printDispute(dispute, printView({ ...database, retentionPolicies: [target] }, definition)))
+  }
+  const rollup: RollupDefinition = {
+    intervalNs,
+    adoptedNs,
+    ...(isTimed && { isTimed, late }),
+    ...(dispute && { dispute }),
+  }
+  return { rollup, found }
 }
 
 /** Its owner may think that the older rollup can now be shortened. */

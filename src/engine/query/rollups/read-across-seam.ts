@@ -3,28 +3,44 @@
  * for a bounded number of groups at a time. So a query never has two reads open, which could wait for each other's memory.
  */
 
-import { isNumeric } from '../../domain/field-type.js'
+import { HyperbyteError } from '../../domain/errors.js'
+import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import { earlier, intersection } from '../../domain/time-range.js'
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Catalog } from '../catalog.js'
 import type { Series } from '../operators/rows.js'
 import { bucketCount } from '../operators/window.js'
 import { canReadAs } from '../plan/column-kinds.js'
+import type { TagSetGroup } from '../plan/group-series.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { TableScan } from '../plan/table-scan.js'
-import type { TableName } from '../scan.js'
+import type { ScanField, TableName } from '../scan.js'
 import type { GroupCalls } from '../select/group-calls.js'
-import { type CallsRead, readCalls, withEachGroup } from '../select/read-calls.js'
+import { type CallsRead, type FieldCall, readCalls, withEachGroup } from '../select/read-calls.js'
 import type { SelectContext } from '../select-context.js'
-import { inRollup, joinParts, mergePart, type PartialCall, partsOf } from './partial-calls.js'
-import { type Rollup, rollupField, tableIn } from './rollup.js'
+import { inRollup, isIntegral, joinParts, mergePart, type PartialCall, partsOf } from './partial-calls.js'
+import { needsEnds, readEnds } from './read-ends.js'
+import { type Outline, pointsOfOutline, readOutlines } from './read-outlines.js'
+import { printSeam, type Rollup, rollupField, tableIn } from './rollup.js'
 import { groupsWith } from './rollup-points.js'
+import { groupsInRollup } from './scan-buckets.js'
 
 /** 16 MiB. */
 const WAITING_POINTS_MAX = 2 ** 20
 const POINT_BYTES = 16
 /** What a series takes besides its points, in points. */
 const SERIES_POINTS = 24
+/** What a bucket takes in an outline, in points. */
+const SEGMENT_POINTS = 10
+
+/** What the rollup has for one group. */
+interface Waiting {
+  /** The results of the parts, for each read. */
+  readonly pieces: GroupCalls['series'][]
+  /** One for each integral that has points. */
+  readonly outlines: (Outline | undefined)[]
+}
 
 export async function* readAcrossSeam(
   plan: SelectPlan,
@@ -34,26 +50,49 @@ export async function* readAcrossSeam(
 ): AsyncGenerator<GroupCalls> {
   const { catalog, pace } = context
   const parts = plan.calls.map((call) => partsOf(plan, call))
-  const older = planReads(plan, table, rollup, catalog)
-  const newest = older.pop()
-  if (newest === undefined) return
-  const pointCount = older.reduce((sum, read) => sum + estimatePoints(plan, read, groups.length, catalog), 1)
+  const reads = planReads(plan, table, rollup, catalog)
+  const raw = reads.at(-1)?.table === table ? reads.pop()! : null
+  const integrals = plan.calls.filter(isIntegral)
+  const expired = {
+    table: tableIn(rollup, table),
+    range: { ...plan.scanRange, endNs: earlier(plan.scanRange.endNs, rollup.seamNs) },
+  }
+  const { fileRowCount, memoryRowCount } = catalog.tableFacts(expired.table, expired.range)
+  const outlineCount = integrals.length * (fileRowCount + memoryRowCount) * SEGMENT_POINTS
+  const pointCount = reads.reduce(
+    (sum, read) => sum + estimatePoints(plan, read, groups.length, catalog),
+    1 + outlineCount,
+  )
   const batchSize = Math.ceil(groups.length / Math.ceil(pointCount / WAITING_POINTS_MAX))
   const memory = pace.memory.open()
   try {
     for (let from = 0; from < groups.length; from += batchSize) {
       const batch = groups.slice(from, from + batchSize)
-      const waiting = new Map<GroupCalls['values'], GroupCalls['series'][]>()
-      for (const read of older) {
-        for await (const { values, series } of readCalls(plan, read, batch, context)) {
-          memory.take(series.reduce((sum, { count }) => sum + (count + SERIES_POINTS) * POINT_BYTES, 0))
-          waiting.set(values, [...(waiting.get(values) ?? []), series])
+      const inBuckets = groupsInRollup(batch)
+      const waiting = new Map(
+        batch.map(({ values }): [GroupCalls['values'], Waiting] => [values, { pieces: [], outlines: [] }]),
+      )
+      for (const read of reads) {
+        for (const [values, series] of await readParts(plan, read, parts.flat(), inBuckets, { memory, ...context })) {
+          waiting.get(values)!.pieces.push(series)
         }
       }
-      for await (const [values, own] of withEachGroup(batch, readCalls(plan, newest, batch, context))) {
-        const pieces = [...(waiting.get(values) ?? []), ...(own === null ? [] : [own])]
-        if (pieces.length > 0)
-          yield { name: table.measurement, values, series: await pace.run(merge(plan, parts, pieces)) }
+      for (const [i, { input }] of integrals.entries()) {
+        const field = plan.refs[input.ref] as ScanField
+        for await (const outline of readOutlines(plan, { field, ...expired }, inBuckets, context)) {
+          if (typeof outline === 'string')
+            throw new HyperbyteError('invalid', `${outline} needs raw points; ${printSeam(rollup)}`)
+          memory.take(outline.segments.length * SEGMENT_POINTS * POINT_BYTES)
+          waiting.get(batch[outline.group].values)!.outlines[i] = outline
+        }
+      }
+      for await (const [values, own] of withEachGroup(
+        batch,
+        raw === null ? [] : readCalls(plan, raw, batch, context),
+      )) {
+        const older = waiting.get(values)!
+        if (own === null && older.pieces.length + older.outlines.length === 0) continue
+        yield { name: table.measurement, values, series: await pace.run(merge(plan, parts, older, own)) }
       }
       memory.release()
     }
@@ -62,13 +101,43 @@ export async function* readAcrossSeam(
   }
 }
 
-/** Oldest first. Each read has a call for each part. */
+/** Returns the results of one read of the rollup, by group. */
+async function readParts(
+  plan: SelectPlan,
+  read: CallsRead,
+  parts: readonly PartialCall[],
+  groups: readonly TagSetGroup[],
+  context: SelectContext & { readonly memory: MemoryShare },
+): Promise<Map<GroupCalls['values'], Series[]>> {
+  const results = new Map<GroupCalls['values'], Series[]>()
+  for await (const { values, series } of readCalls(plan, read, groups, context)) {
+    context.memory.take(series.reduce((sum, { count }) => sum + (count + SERIES_POINTS) * POINT_BYTES, 0))
+    results.set(values, [...series])
+  }
+  for (const [i, part] of parts.entries()) {
+    if (!needsEnds(part, read, groups, context.catalog)) continue
+    for await (const { values, series } of readEnds(plan, read, part, groups, context))
+      results.get(values)?.splice(i, 1, series[0])
+  }
+  return results
+}
+
+/** Oldest first. Each read has a call for each part. The read of raw points then has one for each integral. */
 export function planReads(plan: SelectPlan, table: TableName, rollup: Rollup, catalog: Catalog): CallsRead[] {
   const { startNs, endNs } = plan.scanRange
   const parts = plan.calls.flatMap((call) => partsOf(plan, call))
   const range = { startNs, endNs: earlier(endNs, rollup.seamNs) }
   const reads = cutAtTypes({ table: tableIn(rollup, table), range, calls: parts.map(inRollup) }, parts, catalog)
-  return endNs > rollup.seamNs ? [...reads, { table, range: { startNs: rollup.seamNs, endNs }, calls: parts }] : reads
+  const points = plan.calls.filter(isIntegral).map(
+    ({ input, lookBack }): FieldCall => ({
+      function: 'points',
+      field: plan.refs[input.ref].name,
+      type: input.inputType as FieldType,
+      lookBack,
+    }),
+  )
+  const raw = { table, range: { startNs: rollup.seamNs, endNs }, calls: [...parts, ...points] }
+  return endNs > rollup.seamNs ? [...reads, raw] : reads
 }
 
 /** `count_v` counts values of any type. A SELECT that reads `v` as a number must skip the shard groups in which it is a string. */
@@ -105,11 +174,21 @@ function estimatePoints({ window }: SelectPlan, read: CallsRead, groupCount: num
 function* merge(
   plan: SelectPlan,
   parts: readonly (readonly PartialCall[])[],
-  pieces: readonly GroupCalls['series'][],
+  older: Waiting,
+  raw: GroupCalls['series'] | null,
 ): Steps<Series[]> {
+  const pieces = raw === null ? older.pieces : [...older.pieces, raw]
   const series: Series[] = []
+  const partCount = parts.flat().length
   let position = 0
-  for (const ofCall of parts) {
+  let integral = 0
+  for (const [i, ofCall] of parts.entries()) {
+    if (isIntegral(plan.calls[i])) {
+      const order = { type: plan.calls[i].input.inputType, isDescending: plan.isDescending }
+      series.push(yield* pointsOfOutline(older.outlines[integral]?.segments ?? [], raw?.[partCount + integral], order))
+      integral++
+      continue
+    }
     const merged: Series[] = []
     for (const part of ofCall) {
       const results = pieces.map((piece) => piece[position])

@@ -1,13 +1,11 @@
 /**
- * A rollup is a materialized view with six values for each field, series and bucket. It has a policy of its own, with the view's name.
+ * A rollup is a materialized view with a summary for each field, series and bucket. It has a policy of its own, with the view's name.
  * A query reads it before its seam, and raw points from there on. docs/decisions/rollups.md has the reasons.
  */
 
-import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import type { RangeSet } from '../../domain/range-set.js'
 import type { TableName } from '../../domain/table-name.js'
-import { ALL_TIME, floorToInterval, type TimeRange } from '../../domain/time-range.js'
-import type { SelectField } from '../../influxql/ast.js'
+import { ALL_TIME, floorToInterval, intersection, type TimeRange } from '../../domain/time-range.js'
 import { formatDuration } from '../../influxql/duration.js'
 import { formatTime } from '../../influxql/print-expr.js'
 
@@ -23,11 +21,17 @@ export interface Rollup {
   readonly pending: RangeSet
 }
 
-export type RollupValue = 'count' | 'sum' | 'min' | 'max' | 'first' | 'last'
+/** The values that each version has stored. Each is the result of the function with its name. */
+export const AGGREGATES = ['count', 'sum', 'min', 'max', 'first', 'last'] as const
+/** These are raw values, and have the type of their field. */
+export const SAMPLES = ['min', 'max', 'first', 'last'] as const
+/** See `Summary`. */
+export const ROLLUP_VALUES = [...AGGREGATES, 'area', 'start', 'end', 'late'] as const
 
-type FieldTypes = ReadonlyMap<string, ReadonlySet<FieldType>>
+export type Aggregate = (typeof AGGREGATES)[number]
+export type RollupValue = (typeof ROLLUP_VALUES)[number]
 
-const FIELD_NAME = /^(count|sum|min|max|first|last)_(.+)$/s
+const FIELD_NAME = new RegExp(`^(${ROLLUP_VALUES.join('|')})_(.+)$`, 's')
 
 export function rollupField(value: RollupValue, field: string): string {
   return `${value}_${field}`
@@ -39,20 +43,10 @@ export function parseRollupField(name: string): { readonly value: RollupValue; r
   return match && { value: match[1] as RollupValue, field: match[2] }
 }
 
-/** The view's SELECT, without `sumFields`. */
+/** The view's SELECT gives it its sources and buckets. Only nodes of earlier versions run it. */
 export function printRollupSelect(intervalNs: bigint): string {
   const calls = ['count', 'min', 'max', 'first', 'last'].map((name) => `${name}(*) AS ${name}`)
   return `SELECT ${calls.join(', ')} FROM /.*/ GROUP BY time(${formatDuration(intervalNs)}), *`
-}
-
-/** Sums are floats, because those of integers wrap. A wildcard takes no cast, so this names each field. */
-export function sumFields(types: FieldTypes): SelectField[] {
-  return [...types]
-    .filter(([, each]) => [...each].some(isNumeric))
-    .map(([name]) => ({
-      expr: { kind: 'call', name: 'sum', args: [{ kind: 'varref', name, type: 'float' }] },
-      alias: rollupField('sum', name),
-    }))
 }
 
 export function tableIn({ name }: Pick<Rollup, 'name'>, table: TableName): TableName {
@@ -61,6 +55,20 @@ export function tableIn({ name }: Pick<Rollup, 'name'>, table: TableName): Table
 
 export function ceilToInterval(timeNs: bigint, intervalNs: bigint): bigint {
   return floorToInterval(timeNs + intervalNs - 1n, intervalNs)
+}
+
+/** The least common multiple of the intervals. It divides a day, as each of them does. */
+export function commonInterval(rollups: readonly Pick<Rollup, 'intervalNs'>[]): bigint {
+  const divisor = (a: bigint, b: bigint): bigint => (b === 0n ? a : divisor(b, a % b))
+  return rollups.reduce((common, { intervalNs }) => (common * intervalNs) / divisor(common, intervalNs), 1n)
+}
+
+/** The buckets that overlap the range. */
+export function bucketsAround({ startNs, endNs }: TimeRange, intervalNs: bigint): TimeRange {
+  return intersection(
+    { startNs: floorToInterval(startNs, intervalNs), endNs: ceilToInterval(endNs, intervalNs) },
+    ALL_TIME,
+  )
 }
 
 /** The buckets before the seam that overlap the range. Null when there are none. */

@@ -4,19 +4,23 @@
  */
 
 import { HyperbyteError } from '../../domain/errors.js'
+import { subtractRanges } from '../../domain/range-set.js'
 import { ALL_TIME, earlier, intersects, later, type TimeRange } from '../../domain/time-range.js'
 import type { SelectStatement } from '../../influxql/ast.js'
 import { checkSelect } from '../../influxql/check-select.js'
 import { formatDuration } from '../../influxql/duration.js'
 import { formatTime } from '../../influxql/print-expr.js'
+import type { Catalog } from '../catalog.js'
 import { isCalendar } from '../operators/window.js'
 import { planSelect } from '../plan/plan-select.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { SelectContext } from '../select-context.js'
-import { checkBuckets, checkFunctions, checkWidening, type Route } from './check-route.js'
+import { checkBuckets, checkFunctions, checkWidening, findTotal, type Route } from './check-route.js'
 import { chooseRollup } from './choose-rollup.js'
 import { type Grid, roundRange, withInterval, withRoundedBounds } from './fit-select.js'
-import { ceilToInterval, printSeam, type Rollup, tableIn } from './rollup.js'
+import { inspectBuckets } from './inspect-buckets.js'
+import { rawSuffices } from './raw-suffices.js'
+import { bucketsBeforeSeam, ceilToInterval, commonInterval, printSeam, type Rollup, tableIn } from './rollup.js'
 import { firstTime } from './rollup-points.js'
 
 /** The bounds of a total may move by so much of its range. */
@@ -39,11 +43,19 @@ export async function routeSelect(
   let [statement, plan] = [given, asked]
   const notes: string[] = []
   let seams = ''
+  const inspected = new Map<string, TimeRange>()
+  const inspect = async (route: Route): Promise<string | null> => {
+    const key = JSON.stringify([plansIn(plan).indexOf(route.plan), tableIn(route.rollup, route.table)])
+    const [buckets, known] = [bucketsBeforeSeam(route.rollup, route.plan.scanRange)!, inspected.get(key)]
+    if (known !== undefined && subtractRanges([buckets], [known]).length === 0) return null
+    inspected.set(key, buckets)
+    return await inspectBuckets(route, context)
+  }
   for (;;) {
     const routes = await findRoutes(plan, context)
     if (routes.length > 0) seams = [...new Set(routes.map(({ rollup }) => printSeam(rollup)))].join(', and ')
     if (seams === '') return plan
-    const shortfall = findShortfall(statement, routes, context)
+    const shortfall = await findShortfall(statement, routes, inspect, context.catalog)
     if (shortfall !== null) {
       context.warnings?.push(`${shortfall}; ${seams}, and this result leaves it out`)
       return asked
@@ -73,7 +85,8 @@ async function findRoutes(root: SelectPlan, context: SelectContext): Promise<Rou
         if (rollup === null) continue
         const types = context.catalog.fieldTypes(table, plan.scanRange)
         const isMerged = tables.length > 1 || plan.subqueries.length > 0
-        if (plan.refs.some(({ name }) => types.has(name))) routes.push({ plan, table, rollup, isMerged })
+        const route = { plan, table, rollup, isMerged }
+        if (plan.refs.some(({ name }) => types.has(name)) && !(await rawSuffices(route, context))) routes.push(route)
       }
     }
   }
@@ -85,18 +98,20 @@ function plansIn(plan: SelectPlan): SelectPlan[] {
 }
 
 /** Says why the statement gets only stored points. That is so where it does not ask for the times before the seam; elsewhere this throws. */
-function findShortfall(
+async function findShortfall(
   { target }: SelectStatement,
   routes: readonly Route[],
-  { catalog }: SelectContext,
-): string | null {
+  inspect: (route: Route) => Promise<string | null>,
+  catalog: Catalog,
+): Promise<string | null> {
   const isLookBack = routes.every(({ plan, rollup }) => plan.range.startNs >= rollup.seamNs)
   let shortfall: string | null = null
   for (const route of routes) {
     const { plan, rollup } = route
     const isCut = (): boolean =>
       plan.scanRange.startNs % rollup.intervalNs !== 0n || !isMultiple(route) || checkBuckets(route, catalog) !== null
-    const needy = checkFunctions(route, catalog) ?? (isLookBack && isCut() ? 'the bucket before the range' : null)
+    const needy =
+      checkFunctions(route, catalog) ?? (isLookBack && isCut() ? 'the bucket before the range' : await inspect(route))
     if (needy === null) continue
     const isRaw = plan.calls.length === 0 && !plan.isSubquery
     const isExcused = isRaw || isLookBack || plan.range.startNs <= ALL_TIME.startNs
@@ -121,7 +136,7 @@ function widen(statement: SelectStatement, routes: readonly Route[]): Fitted | n
   const route = routes.find((each) => !isMultiple(each))
   const window = route?.plan.window ?? null
   if (route === undefined || window === null || isCalendar(window)) return null
-  const [fromNs, toNs] = [window.intervalNs, ceilToInterval(window.intervalNs, commonInterval(routes))]
+  const [fromNs, toNs] = [window.intervalNs, ceilToInterval(window.intervalNs, intervalOf(routes))]
   const [from, to] = [fromNs, toNs].map((ns) => `GROUP BY time(${formatDuration(ns)})`)
   const obstacle = statement.target === null ? checkWidening(route.plan) : 'INTO'
   if (obstacle !== null) throw refusal(`${obstacle} with ${from} needs raw points`, route.rollup, `use ${to}`)
@@ -131,10 +146,8 @@ function widen(statement: SelectStatement, routes: readonly Route[]): Fitted | n
   }
 }
 
-/** The least common multiple. It divides a day, as each interval does. */
-function commonInterval(routes: readonly Route[]): bigint {
-  const divisor = (a: bigint, b: bigint): bigint => (b === 0n ? a : divisor(b, a % b))
-  return routes.reduce((common, { rollup: { intervalNs } }) => (common * intervalNs) / divisor(common, intervalNs), 1n)
+function intervalOf(routes: readonly Route[]): bigint {
+  return commonInterval(routes.map(({ rollup }) => rollup))
 }
 
 async function round(
@@ -144,24 +157,21 @@ async function round(
   context: SelectContext,
 ): Promise<Fitted | null> {
   const seamNs = routes.reduce((last, { rollup }) => later(last, rollup.seamNs), ALL_TIME.startNs)
-  const nearest: Grid = { intervalNs: commonInterval(routes), seamNs, isOutward: false }
+  const nearest: Grid = { intervalNs: intervalOf(routes), seamNs, isOutward: false }
   const isEmpty = ({ startNs, endNs }: TimeRange): boolean => startNs >= endNs
   // A zoom into one bucket shows that bucket.
   const grid = { ...nearest, isOutward: routes.some(({ plan }) => isEmpty(roundRange(plan.range, nearest))) }
   const moved = routes.filter(({ plan }) => moveOf(plan.range, grid) > 0)
   // The range of a subquery includes what the outer select looks back, and no rounding moves that.
   if (moved.length === 0 || plansIn(root).every(({ ownRange }) => moveOf(ownRange, grid) === 0)) return null
-  const total = plansIn(root)
-    .flatMap(({ window, calls }) => (window === null ? calls : []))
-    .map(({ input }) => (input.kind === 'reduce' ? input.function : ''))
-    .find((name) => name === 'sum' || name === 'count')
+  const [total] = plansIn(root).flatMap((plan) => findTotal(plan) ?? [])
   const printed = ({ plan }: Route): string => printBounds(roundRange(plan.range, grid), plan.range)
   for (const route of moved) {
     const isFar =
       total !== undefined && moveOf(route.plan.range, grid) > MOVE_SHARE_MAX * (await lengthOf(route, context))
     if (!isFar && statement.target === null) continue
     throw refusal(
-      `${isFar ? `${total}()` : 'INTO'} with these time bounds needs raw points`,
+      `${isFar ? total : 'INTO'} with these time bounds needs raw points`,
       route.rollup,
       `use ${printed(route)}`,
     )

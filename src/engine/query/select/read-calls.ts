@@ -15,7 +15,8 @@ import { pushedAggregates } from './push-aggregates.js'
 import { reducedGroups } from './run-aggregate-select.js'
 
 export interface FieldCall {
-  readonly function: ReduceFunction
+  /** `points` returns the field's own points. */
+  readonly function: ReduceFunction | 'points'
   readonly field: string
   /** The field is read as this type. */
   readonly type: FieldType
@@ -44,11 +45,14 @@ export async function* readCalls(
 
 export function planOfRead({ rollups: _, ...plan }: SelectPlan, { table, range, calls }: CallsRead): SelectPlan {
   const callOf = ({ function: name, type, lookBack }: FieldCall, ref: number): PlanCall => ({
-    input: { kind: 'reduce', function: name, ref, inputType: type, argument: 0, distinctBy: null, fill: plan.fill },
+    input:
+      name === 'points'
+        ? { kind: name, ref, inputType: type }
+        : { kind: 'reduce', function: name, ref, inputType: type, argument: 0, distinctBy: null, fill: plan.fill },
     transforms: [],
     lookBack,
     fillLookBack: 0,
-    type: reducedType(name, type),
+    type: name === 'points' ? type : reducedType(name, type),
   })
   const refs = calls.map(({ field, type }) => ({ kind: 'field' as const, name: field, type }))
   return { ...plan, tables: [[table]], refs, calls: calls.map(callOf), scanRange: range }
@@ -57,7 +61,7 @@ export function planOfRead({ rollups: _, ...plan }: SelectPlan, { table, range, 
 /** Returns each of the groups, with its result or null. `results` are in the same order. */
 export async function* withEachGroup(
   groups: readonly TagSetGroup[],
-  results: AsyncIterable<GroupCalls>,
+  results: AsyncIterable<GroupCalls> | Iterable<GroupCalls>,
 ): AsyncGenerator<readonly [GroupCalls['values'], GroupCalls['series'] | null]> {
   let next = 0
   for await (const { values, series } of results) {

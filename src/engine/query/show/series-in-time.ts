@@ -5,12 +5,13 @@
  */
 
 import { keepNumbers } from '../../domain/collections/keep-numbers.js'
-import { ALL_TIME, intersects, type TimeRange } from '../../domain/time-range.js'
+import { ALL_TIME, earlier, intersects, type TimeRange } from '../../domain/time-range.js'
 import { eachInSteps, type Steps } from '../../domain/work/steps.js'
 import type { TimeBounds } from '../../influxql/split-time.js'
 import type { Database } from '../../metadata/meta-state.js'
 import type { Catalog } from '../catalog.js'
 import type { Pace } from '../pace.js'
+import { bucketsBeforeSeam, tableIn } from '../rollups/rollup.js'
 import type { AggregateRequest, ScanField, ScanGroup, TableName } from '../scan.js'
 
 /** Each series is a group of the request. A group takes about 300 bytes until it is answered. */
@@ -25,10 +26,9 @@ export async function seriesInTime(
   pace: Pace,
 ): Promise<Uint32Array> {
   if (isUnbounded(bounds)) return series
-  const range = rangeOf(bounds)
   // Index = ordinal; 1 = the series has a point.
   const found = new Uint8Array(series.reduce((length, ordinal) => Math.max(length, ordinal + 1), 0))
-  for (const table of tables) {
+  for (const { table, range } of tables.flatMap((each) => withBuckets(catalog, each, rangeOf(bounds)))) {
     for (const fields of fieldPasses(catalog, table, range)) {
       const missing = keepNumbers(series, (ordinal) => found[ordinal] === 0)
       if (missing.length === 0) return series
@@ -56,6 +56,18 @@ export function isUnbounded({ startNs, endNs }: TimeBounds): boolean {
 
 function rangeOf({ startNs, endNs }: TimeBounds): TimeRange {
   return { startNs: startNs ?? ALL_TIME.startNs, endNs: endNs ?? ALL_TIME.endNs }
+}
+
+/** Before the seam, a series counts if it has a bucket that overlaps the range. Each rollup serves the times that no finer one keeps. */
+function withBuckets(catalog: Catalog, table: TableName, range: TimeRange) {
+  const reads = [{ table, range }]
+  let { endNs } = range
+  for (const rollup of catalog.rollupsOf(table.database, table.retentionPolicy)) {
+    const buckets = bucketsBeforeSeam(rollup, { ...range, endNs })
+    if (buckets !== null) reads.push({ table: tableIn(rollup, table), range: buckets })
+    endNs = earlier(endNs, catalog.shardGroups(table.database, rollup.name)[0]?.startNs ?? endNs)
+  }
+  return reads
 }
 
 async function findIn(

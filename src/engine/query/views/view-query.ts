@@ -50,7 +50,7 @@ export function printView(
     const own = { retentionPolicy: sourcePolicy, intervalNs: rollup.intervalNs, durationNs, isPreview: false }
     // KEEP ROWS names losses after the seam. CREATE finds the adopted points again by itself.
     const losses = subtractRanges(keptRanges, [{ ...ALL_TIME, endNs: rollup.adoptedNs }])
-    return printStatement({ kind: 'create-rollup', database, frozenNs, keptRanges: losses, ...own })
+    return printStatement({ kind: 'create-rollup', database, frozenNs, keptRanges: losses, onConflict: null, ...own })
   }
   const clauses = { retentionPolicy: targetPolicy, keepsNames, frozenNs, keptRanges }
   return printStatement({ kind: 'create-view', name, database, source, ...clauses })

@@ -1,0 +1,102 @@
+/** A sparse table of one measurement, with a cell for each series, field and time. Rollups keep summaries in it, and repairs values. */
+
+import { type Column, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { emptyColumn } from '../../domain/columns/empty-column.js'
+import type { FieldType } from '../../domain/field-type.js'
+import type { Tag } from '../../metadata/series/series-table.js'
+import type { SeriesRows } from '../catalog.js'
+import type { Value } from '../operators/series-builder.js'
+
+export interface CellPlace {
+  readonly tags: readonly Tag[]
+  readonly field: string
+  readonly timeNs: bigint
+}
+
+export interface SeriesCells<Cell> {
+  readonly tags: readonly Tag[]
+  readonly fields: Map<string, Map<bigint, Cell>>
+}
+
+export class Cells<Cell> {
+  /** The keys are those of `seriesKey`. */
+  readonly series = new Map<string, SeriesCells<Cell>>()
+
+  get({ tags, field, timeNs }: CellPlace): Cell | undefined {
+    return this.series.get(seriesKey(tags))?.fields.get(field)?.get(timeNs)
+  }
+
+  set({ tags, field, timeNs }: CellPlace, cell: Cell): void {
+    this.column(tags, field).set(timeNs, cell)
+  }
+
+  /** The cells of one series and field by their time. Changing the map changes the table. */
+  column(tags: readonly Tag[], field: string): Map<bigint, Cell> {
+    const key = seriesKey(tags)
+    const { fields } = this.series.get(key) ?? this.series.set(key, { tags, fields: new Map() }).get(key)!
+    return fields.get(field) ?? fields.set(field, new Map()).get(field)!
+  }
+
+  *[Symbol.iterator](): Generator<readonly [CellPlace, Cell]> {
+    for (const { tags, fields } of this.series.values()) {
+      for (const [field, column] of fields) for (const [timeNs, cell] of column) yield [{ tags, field, timeNs }, cell]
+    }
+  }
+}
+
+/** Loops ask for the same tags many times in a row. */
+let lastKey: readonly [tags: readonly Tag[], key: string] = [[], '[]']
+
+/** Is the same for the same tags in any order, with or without the empty ones of GROUP BY *. */
+export function seriesKey(tags: readonly Tag[]): string {
+  if (lastKey[0] !== tags) {
+    lastKey = [tags, JSON.stringify(tags.filter(([, value]) => value !== '').sort(([a], [b]) => (a < b ? -1 : 1)))]
+  }
+  return lastKey[1]
+}
+
+/** Stores a value in the row of the current cell. */
+export type PutValue = (name: string, type: FieldType, value: Value) => void
+
+/** Returns one part for each series, in the order of time. A column with a second type goes into a second part. */
+export function* rowsOfCells<Cell>(
+  cells: Cells<Cell>,
+  measurement: string,
+  encode: (field: string, put: PutValue) => (cell: Cell) => void,
+): Generator<SeriesRows> {
+  for (const { tags, fields } of cells.series.values()) {
+    const rowAt = new Map<bigint, number>()
+    for (const column of fields.values()) for (const timeNs of column.keys()) rowAt.set(timeNs, 0)
+    const timestamps = BigInt64Array.from(rowAt.keys()).sort()
+    const rowCount = timestamps.length
+    for (let row = 0; row < rowCount; row++) rowAt.set(timestamps[row], row)
+    const parts: Map<string, Column>[] = []
+    let row = 0
+    const put: PutValue = (name, type, value) => {
+      let place = 0
+      while ((parts[place]?.get(name)?.type ?? type) !== type) place++
+      const part = (parts[place] ??= new Map())
+      if (!part.has(name))
+        part.set(name, { ...emptyColumn(type, rowCount), validity: new Uint32Array(validityWordCount(rowCount)) })
+      const column = part.get(name)!
+      column.values[row] = value
+      setValid(column.validity!, row)
+    }
+    for (const [field, column] of fields) {
+      const putCell = encode(field, put)
+      for (const [timeNs, cell] of column) {
+        row = rowAt.get(timeNs)!
+        putCell(cell)
+      }
+    }
+    for (const part of parts) {
+      yield {
+        measurement,
+        tags,
+        rowCount,
+        timestamps,
+        fields: Array.from(part, ([name, column]) => ({ name, column })),
+      }
+    }
+  }
+}

@@ -1,0 +1,122 @@
+/** Checks that UNDO REPAIR can be exact, and chooses its stages. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { subtractRanges } from '../domain/range-set.js'
+import { ALL_TIME, earlier, intersects, later } from '../domain/time-range.js'
+import { formatTime, quoteIdent } from '../influxql/print-expr.js'
+import { isRunning, isUndoable, type Repair, type Stage } from '../metadata/repair.js'
+import { laterRepairs } from '../metadata/repair-changes.js'
+import { bucketsAround, printSeam, tableIn } from '../query/rollups/rollup.js'
+import { hasPoints } from '../query/rollups/rollup-points.js'
+import { rollupsOf } from '../views/rollup-seams.js'
+import { keptSince } from '../views/view-bounds.js'
+import type { ViewState } from '../views/view-state.js'
+import { listJournals, type StateReader } from './journals.js'
+import { settledRollups } from './plan-stages.js'
+import { findChanges } from './read-changes.js'
+import { listUndoUnits, planUndo } from './undo-slice.js'
+
+/** The source comes before the target of a MOVE, so that a stopped undo has lost no point. Throws `invalid` and `unavailable`. */
+export function undoStages(state: ViewState, undone: Repair): Stage[] {
+  const { database, tables } = undone
+  const nowNs = state.options.nowNs()
+  const [{ kind, policy: source }] = undone.stages!
+  if (state.policy(database, source) === undefined) throw undoRefusal(undone, `retention policy not found: ${source}`)
+  return [...new Set([source, tables[1].retentionPolicy])].flatMap((name): Stage[] => {
+    const policy = state.policy(database, name)
+    if (policy === undefined) return []
+    const rollups = settledRollups(state, database, name)
+    const seamNs = rollups.length === 0 ? ALL_TIME.startNs : rollups.map((each) => each.seamNs).reduce(earlier)
+    // Expired points stay expired.
+    const since = (own: string, keptNs: bigint) =>
+      later(ALL_TIME.startNs, earlier(keptNs, state.shardGroups.ofPolicy(database, own)[0]?.startNs ?? keptNs))
+    const buckets = rollups.map(
+      ({ name: policy, keptNs, seamNs: endNs }): Stage => ({
+        policy,
+        kind: 'buckets',
+        range: { startNs: since(policy, keptNs), endNs },
+      }),
+    )
+    return [
+      { policy: name, kind, range: { ...ALL_TIME, startNs: since(name, later(seamNs, keptSince(policy, nowNs))) } },
+      ...buckets,
+    ]
+  })
+}
+
+/** Changes nothing, and returns the number of points that the undo will change. Throws `invalid`. */
+export async function previewUndo(reader: StateReader, undone: Repair): Promise<number> {
+  const { state } = reader
+  if (isRunning(undone))
+    throw undoRefusal(undone, `it is running; wait for it, or end it with STOP REPAIR ${undone.id}`)
+  if (undone.undoneId !== undefined)
+    throw undoRefusal(undone, `it is an undo; run the statement of repair ${undone.undoneId} again`)
+  if (!isUndoable(undone))
+    throw undoRefusal(undone, undone.isUndone ? 'it is undone already' : 'its copy is being dropped')
+  if (undone.stages === undefined)
+    throw undoRefusal(undone, 'an earlier version has made it, and recorded only the old points; write its copy back')
+  const stages = undoStages(state, undone)
+  const gone = undone.stages.find(
+    ({ policy }) => stages.every((stage) => stage.policy !== policy) && state.policy(undone.database, policy),
+  )
+  if (gone !== undefined)
+    throw undoRefusal(undone, `it has changed the buckets of ${gone.policy}; create that rollup again first`)
+  for (const { policy } of stages) {
+    await checkLaterRepairs(reader, undone, policy)
+    await checkSavedBuckets(reader, undone, policy)
+  }
+  let pointCount = 0
+  for (const unit of listUndoUnits(state, undone, stages, null)) {
+    const plan = await planUndo(reader, unit).catch((error) => {
+      throw error instanceof HyperbyteError && error.code === 'invalid' ? undoRefusal(undone, error.message) : error
+    })
+    if (unit.stage.kind !== 'buckets') pointCount += plan?.pointCount ?? 0
+  }
+  return pointCount
+}
+
+/** A later repair may have moved the points, or would have changed those that the undo brings back. */
+async function checkLaterRepairs(reader: StateReader, undone: Repair, policy: string): Promise<void> {
+  const { state } = reader
+  const own = listJournals(state, undone, policy)
+  for (const other of laterRepairs(state.meta, undone)) {
+    for (const [measurement, journals] of listJournals(state, other, policy)) {
+      const table = { database: undone.database, retentionPolicy: policy, measurement }
+      const range = await findChanges(reader, { table, range: ALL_TIME, journals: own.get(measurement) ?? [] })
+      const theirs = range && (await findChanges(reader, { table, range: ALL_TIME, journals }))
+      if (theirs === null || !intersects(theirs, range!)) continue
+      throw undoRefusal(
+        undone,
+        `repair ${other.id} has changed ${quoteIdent(measurement)} at the same times since; undo it first`,
+      )
+    }
+  }
+}
+
+async function checkSavedBuckets(reader: StateReader, undone: Repair, policy: string): Promise<void> {
+  for (const rollup of rollupsOf(reader.state, undone.database, policy)) {
+    const unsaved = subtractRanges(
+      [{ ...ALL_TIME, endNs: rollup.seamNs }],
+      undone.saved?.get(rollup.name)?.ranges ?? [],
+    )
+    for (const [measurement, journals] of listJournals(reader.state, undone, policy)) {
+      const table = { database: undone.database, retentionPolicy: policy, measurement }
+      for (const range of unsaved) {
+        const changed = await findChanges(reader, { table, range, journals })
+        if (
+          changed === null ||
+          !(await hasPoints(tableIn(rollup, table), bucketsAround(changed, rollup.intervalNs), reader))
+        )
+          continue
+        throw undoRefusal(
+          undone,
+          `${printSeam(rollup)}, and its old buckets from ${formatTime(changed.startNs)} on were not saved; write the copy back`,
+        )
+      }
+    }
+  }
+}
+
+function undoRefusal({ id }: Repair, reason: string): HyperbyteError {
+  return new HyperbyteError('invalid', `cannot undo repair ${id}: ${reason}`)
+}

@@ -1,0 +1,148 @@
+/** Decides which rollups a REPAIR changes, and which times it must leave alone because its condition splits a bucket there. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { coarsenRanges, type RangeSet, rangeSetOf } from '../domain/range-set.js'
+import { ALL_TIME, earlier, intersection, type TimeRange } from '../domain/time-range.js'
+import { parseExpr } from '../influxql/parse-query.js'
+import { formatTime, printExpr, quoteIdent, quoteString } from '../influxql/print-expr.js'
+import { printStatement } from '../influxql/print-statement.js'
+import { varRefsOf } from '../influxql/walk-expr.js'
+import type { RepairDefinition, Stage } from '../metadata/repair.js'
+import type { SeriesRows } from '../query/catalog.js'
+import type { Coverage } from '../query/rollups/bucket-condition.js'
+import { bucketsAround, commonInterval, parseRollupField, type Rollup } from '../query/rollups/rollup.js'
+import { groupsWith } from '../query/rollups/rollup-points.js'
+import { rollupsOf } from '../views/rollup-seams.js'
+import type { ViewState } from '../views/view-state.js'
+import type { StateReader } from './journals.js'
+import { openSource, readPieces, wholeSource } from './read-pieces.js'
+import { plansOf, type RepairPlan } from './repair-plan.js'
+import { forEachRow } from './row-masks.js'
+
+/** The metadata stores the skipped times. Beyond this many ranges, close ones are joined. */
+const SKIPPED_RANGES_MAX = 200
+const NAMED_RANGES_MAX = 3
+
+/** Throws `invalid` and `unavailable`. */
+export function planStages(state: ViewState, plan: RepairPlan): Stage[] {
+  const { database, sourcePolicy, targetPolicy, statement } = plan
+  const isRollup = [sourcePolicy, targetPolicy].some((policy) => hasBuckets(state, plan, policy))
+  if (isRollup && (statement.hasRollups || plan.shiftNs !== 0n)) {
+    throw new HyperbyteError(
+      'invalid',
+      'this repair names the retention policy of a rollup; name the raw policy, and add WITH ROLLUPS',
+    )
+  }
+  const rollups = statement.hasRollups ? settledRollups(state, database, sourcePolicy) : []
+  const ofBuckets = rollups
+    .filter(({ seamNs }) => seamNs > ALL_TIME.startNs)
+    .map(({ name, seamNs }): Stage => {
+      const { endNs } = state.shardGroups.spanAt(database, state.policy(database, name)!, seamNs - 1n)
+      return { policy: name, kind: 'buckets', range: { ...ALL_TIME, endNs }, seamNs }
+    })
+  return [{ policy: sourcePolicy, kind: isRollup ? 'columns' : 'points', range: ALL_TIME }, ...ofBuckets]
+}
+
+/** The rollups of a policy. Throws `unavailable` while one of them may still change its buckets before the seam. */
+export function settledRollups(state: ViewState, database: string, policy: string): Rollup[] {
+  const rollups = rollupsOf(state, database, policy)
+  for (const { definition, progress } of state.database(database)?.views ?? []) {
+    if (rollups.every(({ name }) => name !== definition.name) || progress.floorNs >= definition.rollup!.adoptedNs)
+      continue
+    const text = `rollup ${definition.name} has yet to merge late history into its buckets; SHOW MATERIALIZED VIEWS shows what it waits for`
+    throw new HyperbyteError('unavailable', text)
+  }
+  return rollups
+}
+
+/** The policy of a dropped rollup counts too, because CREATE ROLLUP can adopt it again. */
+function hasBuckets(state: ViewState, plan: RepairPlan, retentionPolicy: string): boolean {
+  const { name: database, views = [], retentionPolicies } = state.database(plan.database)!
+  if (views.some(({ definition }) => definition.rollup && definition.targetPolicy === retentionPolicy)) return true
+  if (retentionPolicies.every(({ name }) => name !== /^(.+)_\d+[smhd]$/s.exec(retentionPolicy)?.[1])) return false
+  return state.measurementsOf(database, retentionPolicy).some((measurement) => {
+    const values = [...state.fieldTypes({ database, retentionPolicy, measurement }, ALL_TIME).keys()].map(
+      (name) => parseRollupField(name)?.value,
+    )
+    return plan.isSource(measurement) && !values.includes(undefined) && values.includes('start')
+  })
+}
+
+/**
+ * Finds the buckets that the condition covers only in part. All rollups and the raw points skip the same times, so that they stay
+ * consistent, and so that a second statement for those times changes nothing twice.
+ */
+export async function findSkipped(
+  reader: StateReader,
+  definition: RepairDefinition,
+): Promise<{ skipped: RangeSet; warnings: string[] }> {
+  const [raw, ...plans] = plansOf(definition)
+  const rollups = rollupsOf(reader.state, raw.database, raw.sourcePolicy)
+  const starts = new Map<bigint, SeriesRows | null>()
+  for (const plan of plans) {
+    const { intervalNs, seamNs } = rollups.find(({ name }) => name === plan.sourcePolicy)!
+    const bounds = [raw.range.startNs, raw.range.endNs].filter((timeNs) => timeNs > ALL_TIME.startNs && timeNs < seamNs)
+    const hasFilter = plan.condition !== null && varRefsOf(plan.condition).some((ref) => plan.fields.has(ref.name))
+    if (hasFilter)
+      for await (const [timeNs, rows] of bucketsWith(reader, plan, plan.reach, 'some')) starts.set(timeNs, rows)
+    for (const range of bounds.map((timeNs) => bucketsAround({ startNs: timeNs, endNs: timeNs }, intervalNs))) {
+      for await (const [timeNs] of bucketsWith(reader, plan, range, 'all')) starts.set(timeNs, null)
+      for await (const [timeNs, rows] of bucketsWith(reader, plan, range, 'some')) starts.set(timeNs, rows)
+    }
+  }
+  if (starts.size === 0) return { skipped: [], warnings: [] }
+  const gridAt = (timeNs: bigint): TimeRange =>
+    bucketsAround(
+      { startNs: timeNs, endNs: timeNs + 1n },
+      commonInterval(rollups.filter(({ seamNs }) => timeNs < seamNs)),
+    )
+  const skipped = coarsenRanges(rangeSetOf(Array.from(starts.keys(), gridAt)), SKIPPED_RANGES_MAX)
+  const firstNs = [...starts.keys()].reduce(earlier)
+  const named = skipped
+    .slice(0, NAMED_RANGES_MAX)
+    .map(({ startNs, endNs }) => `from ${formatTime(startNs)} to ${formatTime(endNs)}`)
+  const more =
+    skipped.length > named.length
+      ? `, and ${skipped.length - named.length} more up to ${formatTime(skipped.at(-1)!.endNs)}`
+      : ''
+  const problem = `the condition covers only a part of some expired buckets, so these times stay unrepaired: ${named.join(', ')}${more}`
+  return {
+    skipped,
+    warnings: [
+      `${problem}. To repair all points of the first bucket, run ${printForBucket(raw, gridAt(firstNs), starts.get(firstNs)!)}`,
+    ],
+  }
+}
+
+async function* bucketsWith(reader: StateReader, plan: RepairPlan, range: TimeRange, coverage: Coverage) {
+  const { state, catalog, pace } = reader
+  for (const measurement of state
+    .measurementsOf(plan.database, plan.sourcePolicy)
+    .filter((name) => plan.isSource(name))) {
+    const table = { database: plan.database, retentionPolicy: plan.sourcePolicy, measurement }
+    for (const group of [...groupsWith(catalog, table, range)]) {
+      const { types } = wholeSource(catalog, table, group)
+      if (plan.isIdle(plan.fieldsIn(types))) continue
+      const source = await pace.run(openSource(catalog, plan, table, types, coverage))
+      for await (const piece of readPieces(reader, [source], intersection(group, range))) {
+        const found: [bigint, SeriesRows][] = []
+        for (const rows of piece.rows)
+          forEachRow(rows.matches, (row) => found.push([rows.timestamps[row], { ...rows, fields: [] }]))
+        yield* found
+      }
+    }
+  }
+}
+
+/** `split` is the series whose bucket a condition on fields has split. Null: a time bound has cut the bucket. */
+function printForBucket(plan: RepairPlan, { startNs, endNs }: TimeRange, split: SeriesRows | null): string {
+  const { statement, condition } = plan
+  const ofSeries = split?.tags.map(([key, value]) => `${quoteIdent(key)}::tag = ${quoteString(value)}`)
+  const terms = [
+    ...(ofSeries ?? (condition === null ? [] : [`(${printExpr(condition)})`])),
+    `time >= '${formatTime(startNs)}'`,
+    `time < '${formatTime(endNs)}'`,
+  ]
+  const source = split === null ? statement.source : { ...statement.source, name: split.measurement, regex: null }
+  return printStatement({ ...statement, source, timeZone: null, condition: parseExpr(terms.join(' AND ')) })
+}

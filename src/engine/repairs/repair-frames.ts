@@ -1,0 +1,68 @@
+/** The results of the statements of repairs. */
+
+import type { Repair } from '../metadata/repair.js'
+import type { SeriesFrame } from '../query/result.js'
+import { integerColumn, listFrame, textColumn } from '../query/text-frame.js'
+import type { Preview } from './preview.js'
+import { statusOf } from './repair-status.js'
+
+export function showRepairs(repairs: readonly Repair[]): SeriesFrame {
+  const all = repairs.map(statusOf)
+  const integers = (key: 'id' | 'pointCount'): bigint[] => all.map((status) => BigInt(status[key]))
+  const texts = (key: 'database' | 'statement' | 'state' | 'error'): string[] => all.map((status) => status[key] ?? '')
+  return listFrame('repairs', [
+    integerColumn('id', integers('id')),
+    textColumn('database', texts('database')),
+    textColumn('statement', texts('statement')),
+    textColumn('state', texts('state')),
+    integerColumn('points', integers('pointCount')),
+    textColumn('last_error', texts('error')),
+  ])
+}
+
+/** Takes one preview for each stage. */
+export function previewFrames([points, ...ofRollups]: readonly Preview[], hasRollups: boolean): SeriesFrame[] {
+  const buckets = ofRollups.reduce((sum, { pointCount }) => sum + pointCount, 0)
+  const counts = countsFrame({
+    points: points.pointCount,
+    conflicts: points.conflicts.count,
+    ...(hasRollups && { buckets }),
+  })
+  const frames = [counts, sampleFrame('sample', points.sample)]
+  return hasRollups
+    ? [
+        ...frames,
+        sampleFrame(
+          'buckets',
+          ofRollups.flatMap(({ sample }) => sample.slice(0, 1)),
+        ),
+      ]
+    : frames
+}
+
+export function outcomeFrame(
+  { id, pointCount, conflictCount, bucketCount = 0 }: Repair,
+  hasRollups: boolean,
+): SeriesFrame {
+  return countsFrame({ id, points: pointCount, conflicts: conflictCount, ...(hasRollups && { buckets: bucketCount }) })
+}
+
+function sampleFrame(title: string, sample: Preview['sample']): SeriesFrame {
+  const names = ['before', 'after', 'before_time', 'after_time'] as const
+  return listFrame(
+    title,
+    names.map((name) =>
+      textColumn(
+        name,
+        sample.map((each) => each[name]),
+      ),
+    ),
+  )
+}
+
+function countsFrame(counts: Readonly<Record<string, number>>): SeriesFrame {
+  return listFrame(
+    'repair',
+    Object.entries(counts).map(([name, count]) => integerColumn(name, [BigInt(count)])),
+  )
+}

@@ -1,0 +1,177 @@
+/**
+ * Runs a SELECT … INTO that writes the copy of a repair back. It runs once for each measurement and shard group, so that each field keeps
+ * the type that it had there. Where the raw points have expired into rollups, it writes the saved buckets back instead.
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { isNumeric } from '../domain/field-type.js'
+import { subtractRanges } from '../domain/range-set.js'
+import type { TableName } from '../domain/table-name.js'
+import { ALL_TIME, earlier, intersection, type TimeRange } from '../domain/time-range.js'
+import type { Expr, MeasurementRef, SelectStatement } from '../influxql/ast.js'
+import { withTime } from '../influxql/split-time.js'
+import { hasCall, type VarRef, varRefsOf } from '../influxql/walk-expr.js'
+import { COPIES_DATABASE, journalPolicyOf, type Repair } from '../metadata/repair.js'
+import { findRepair, hasCopies } from '../metadata/repair-changes.js'
+import { resolveSources } from '../query/plan/resolve-sources.js'
+import type { SeriesFrame } from '../query/result.js'
+import { decodeBuckets, encodeBuckets, overwriting } from '../query/rollups/bucket-rows.js'
+import { Cells } from '../query/rollups/cells.js'
+import { sliceBuckets } from '../query/rollups/compare-adopted.js'
+import {
+  AGGREGATES,
+  bucketsAround,
+  printSeam,
+  ROLLUP_VALUES,
+  type Rollup,
+  rollupField,
+} from '../query/rollups/rollup.js'
+import { groupsWith } from '../query/rollups/rollup-points.js'
+import { addPoints } from '../query/rollups/summarise-points.js'
+import { asFloats, haveSameAggregates, type Summary } from '../query/rollups/summary.js'
+import { type IntoContext, runInto, seriesOf } from '../query/run-into.js'
+import { runSelect } from '../query/run-select.js'
+import type { SelectContext } from '../query/select-context.js'
+import { measurementRef } from '../query/views/view-query.js'
+import { RepairPlan, splitRange, targetsOf } from './repair-plan.js'
+
+interface WriteBack {
+  readonly statement: SelectStatement
+  /** Its source, with database and policy. */
+  readonly copy: MeasurementRef
+  readonly context: SelectContext
+  readonly into: IntoContext
+}
+
+/** Returns null for a statement that is no plain copy from one repair. */
+export function writeCopyBack(
+  statement: SelectStatement,
+  context: SelectContext,
+  into: IntoContext,
+): AsyncGenerator<SeriesFrame> | null {
+  const { sources, fields, limit, offset, seriesLimit, seriesOffset } = statement
+  const { catalog, request } = into
+  const [source] = sources
+  if (sources.length > 1 || source.kind !== 'measurement') return null
+  const database = source.database || request.database
+  if (!hasCopies(catalog.meta, database)) return null
+  if (limit + offset + seriesLimit + seriesOffset > 0 || fields.some(({ expr }) => hasCall(expr))) return null
+  const retentionPolicy =
+    source.retentionPolicy || request.retentionPolicy || catalog.database(database)!.defaultRetentionPolicy
+  return run({ statement, copy: { ...source, database, retentionPolicy }, context, into })
+}
+
+async function* run(job: WriteBack): AsyncGenerator<SeriesFrame> {
+  const { statement, copy, into } = job
+  const seams = rollupsReached(job).map(({ seamNs }) => seamNs)
+  const range = { ...ALL_TIME, startNs: seams.length === 0 ? ALL_TIME.startNs : seams.reduce(earlier) }
+  async function* points(): AsyncGenerator<SeriesFrame> {
+    for (const { table, group } of groupsOf(job, copy.retentionPolicy, range)) yield* select(job, table, group)
+  }
+  for await (const frame of runInto(statement.target!, points(), {
+    ...into,
+    rules: { isUndo: true, passesSeam: seams.length > 0 },
+  })) {
+    // The seams may have moved meanwhile.
+    for (const rollup of rollupsReached(job)) await restoreBuckets(job, rollup)
+    yield frame
+  }
+}
+
+/** The rollups of the repair's source, if the statement writes whole buckets of whole series back to their place. */
+function rollupsReached({ statement, copy, into: { catalog, request } }: WriteBack): readonly Rollup[] {
+  const repair = findRepair(catalog.meta, Number(copy.retentionPolicy))
+  const { target, fields, dimensions, timeZone } = statement
+  const database = catalog.database(target!.database || request.database)
+  const policy = target!.retentionPolicy || request.retentionPolicy || database?.defaultRetentionPolicy
+  if (repair === undefined || database?.name !== repair.database || policy !== repair.tables[0].retentionPolicy)
+    return []
+  const isWildcard = (exprs: readonly Expr[]): boolean => exprs.length === 1 && exprs[0].kind === 'wildcard'
+  if (!['', copy.name].includes(target!.name) || !isWildcard(dimensions) || !isWildcard(fields.map(({ expr }) => expr)))
+    return []
+  const { condition, range } = splitRange({ condition: statement.condition, timeZone }, request.nowNs)
+  const tables = resolveSources([copy], catalog, request).flat()
+  const isField = ({ name, type }: VarRef) =>
+    type !== 'tag' && tables.some((table) => catalog.fieldTypes(table, ALL_TIME).has(name))
+  if (condition !== null && varRefsOf(condition).some(isField)) return []
+  const rollups = catalog.rollupsOf(repair.database, policy)
+  const isCut = (timeNs: bigint): boolean =>
+    rollups.some(({ intervalNs, seamNs }) => timeNs > ALL_TIME.startNs && timeNs < seamNs && timeNs % intervalNs !== 0n)
+  return isCut(range.startNs) || isCut(range.endNs) ? [] : rollups
+}
+
+/** Throws `invalid` when some buckets cannot be restored. */
+async function restoreBuckets(job: WriteBack, rollup: Rollup): Promise<void> {
+  const { catalog, request } = job.into
+  const repair = findRepair(catalog.meta, Number(job.copy.retentionPolicy))!
+  const { name, intervalNs, seamNs } = rollup
+  const counts = { written: 0, refused: 0 }
+  const restore = async (policy: string, range: TimeRange): Promise<void> => {
+    if (catalog.shardGroups(COPIES_DATABASE, policy).length === 0) return
+    const isRaw = policy === job.copy.retentionPolicy
+    for (const { table, group } of groupsOf(
+      job,
+      policy,
+      intersection(range, { ...ALL_TIME, startNs: rollup.keptNs }),
+    )) {
+      const own = { database: repair.database, retentionPolicy: name, measurement: table.measurement }
+      for (const slice of sliceBuckets(catalog, isRaw ? own : table, bucketsAround(group, intervalNs), intervalNs)) {
+        const [old, stored, written] = [new Cells<Summary>(), new Cells<Summary>(), new Cells<Summary>()]
+        for await (const frame of select(job, table, slice)) {
+          if (isRaw) addPoints(old, seriesOf(frame, frame.name)[0], intervalNs)
+          else decodeBuckets(seriesOf(frame, frame.name), old)
+        }
+        for await (const frame of select(job, own, slice)) decodeBuckets(seriesOf(frame, frame.name), stored)
+        const judge = isRaw ? judgeOf(repair) : () => 'written' as const
+        for (const [place, summary] of old) {
+          const there = stored.get(place)
+          const verdict = judge(place.field, summary, there)
+          if (verdict !== 'unchanged') counts[verdict]++
+          if (verdict !== 'written') continue
+          const isWidened =
+            isNumeric(summary.type) &&
+            catalog.fieldTypes(own, slice).get(rollupField('last', place.field))?.has('float')
+          written.set(place, overwriting(there, isWidened ? asFloats(summary) : summary))
+        }
+        const rows = [...encodeBuckets(written, own.measurement, catalog.areBucketsTimed ? ROLLUP_VALUES : AGGREGATES)]
+        const { message } = await job.into.writer.writeRows({ isUndo: true, ...own }, rows, request.nowNs)
+        if (message !== null) throw new HyperbyteError('invalid', message)
+      }
+    }
+  }
+  const stage = repair.stages?.find(({ policy }) => policy === name)
+  await restore(journalPolicyOf(repair, 'old', name), { ...ALL_TIME, endNs: stage?.seamNs ?? ALL_TIME.startNs })
+  await restore(journalPolicyOf(repair, 'was', name), ALL_TIME)
+  const unsaved = subtractRanges([{ ...ALL_TIME, endNs: seamNs }], repair.saved?.get(name)?.ranges ?? [])
+  for (const range of unsaved) await restore(job.copy.retentionPolicy, range)
+  if (counts.written > 0)
+    job.context.warnings?.push(`${printSeam(rollup)}; ${counts.written} of its buckets have their old values again`)
+  if (counts.refused === 0) return
+  const problem = `${counts.refused} of its buckets stay repaired, because the copy has only some of their points`
+  throw new HyperbyteError('invalid', `${printSeam(rollup)}; ${problem}`)
+}
+
+/** Raw points can expire without saved buckets, as under an earlier version. Then only a copy of all its points restores a bucket. */
+function judgeOf(repair: Repair) {
+  const { isInPlace, action } = new RepairPlan(repair)
+  return (field: string, old: Summary, stored: Summary | undefined): 'written' | 'unchanged' | 'refused' => {
+    if (stored === undefined) return 'written'
+    const isOther = isInPlace && targetsOf(action).every(({ name }) => name !== field)
+    if (isOther || haveSameAggregates(old, stored)) return 'unchanged'
+    return isInPlace && old.count === stored.count ? 'written' : 'refused'
+  }
+}
+
+/** The statement's measurements in a policy of `_repairs`, once for each of their shard groups. */
+function* groupsOf({ copy, into: { catalog, request } }: WriteBack, retentionPolicy: string, range: TimeRange) {
+  for (const table of resolveSources([{ ...copy, retentionPolicy }], catalog, request).flat()) {
+    for (const group of groupsWith(catalog, table, range)) yield { table, group: intersection(group, range) }
+  }
+}
+
+function select({ statement, context }: WriteBack, table: TableName, range: TimeRange): AsyncIterable<SeriesFrame> {
+  const { shape: _, ...plain } = statement
+  const sources = [{ ...measurementRef(table.measurement, table.retentionPolicy), database: table.database }]
+  const bounds = { startNs: range.startNs, endNs: range.endNs < ALL_TIME.endNs ? range.endNs : null }
+  return runSelect({ ...plain, sources, condition: withTime(plain.condition, bounds) }, context)
+}

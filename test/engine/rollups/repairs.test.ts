@@ -1,0 +1,137 @@
+import { expect, test } from 'vitest'
+import { pauseAt } from '../repairs/open-repairs.js'
+import { day } from '../views/open-view.js'
+import { HOURLY, hourly, KEEP_A_WEEK, MINUTE_NS, RollupUnderTest } from './open-rollup.js'
+
+const BOTH = `${HOURLY}; CREATE ROLLUP ON db EVERY 1d DURATION INF`
+const OLD = `time < ${day(8)}`
+const WRITE_BACK = 'SELECT *::field INTO db.autogen.:MEASUREMENT FROM _repairs."1"./.*/ GROUP BY *'
+const SUMMARY =
+  `SELECT count(*), sum(*), min(*), max(*), first(*), last(*), integral(*) FROM /.*/ WHERE time >= ${day(40)} AND time < ${day(0)} GROUP BY time(1d), * fill(none); ` +
+  'SHOW FIELD KEYS FROM autogen./.*/'
+
+/** Two series with points in one hour of some days, on both sides of the seam. Those of `b` are the later ones. */
+const POINTS = [20, 8, 7, 2]
+  .flatMap((daysAgo) =>
+    [3, 9, 1, 4, 8, 2].map(
+      (v, i) => `m,id=${i < 3 ? 'a' : 'b'} v=${v + daysAgo},n=${v}i ${day(daysAgo, 5) + BigInt(7 * i) * MINUTE_NS}`,
+    ),
+  )
+  .join('\n')
+
+test.each([
+  'RENAME v TO w',
+  'RENAME id TO host',
+  'RENAME id TO id::field',
+  'MOVE TO k',
+  'DROP v',
+  'DROP id',
+  "DELETE WHERE id = 'a'",
+  'DELETE WHERE v > 19',
+  'CAST n AS float',
+  'SET v = (32 - v) / 4, n = n * 3 + 1',
+  "SET w = v * 2, id = 'b'",
+  `SET v = 0.0 WHERE time >= ${day(8)}`,
+  `SET time = time - 1d WHERE time < ${day(7)}`,
+])('REPAIR m %s WITH ROLLUPS gives the answers of the raw points, and so does its undo', async (action) => {
+  const rollup = await RollupUnderTest.byDay(POINTS, `${BOTH}; ${KEEP_A_WEEK}`)
+  const before = await rollup.rounded(SUMMARY)
+  await rollup.db.ask(`REPAIR m ${action}`, 'all')
+  const [counts] = await rollup.db.ask(`EXPLAIN REPAIR m ${action} WITH ROLLUPS`)
+  expect(await rollup.db.ask(`REPAIR m ${action} WITH ROLLUPS`)).toEqual([counts.replace('points', 'id=2 points')])
+  await rollup.settle()
+  await rollup.expectAsRaw(SUMMARY)
+  await rollup.settle('ALTER RETENTION POLICY autogen ON db DURATION 3d')
+  await rollup.expectAsRaw(SUMMARY)
+  await rollup.settle('UNDO REPAIR 2')
+  expect(await rollup.rounded(SUMMARY)).toEqual(before)
+  await rollup.settle('DROP RETENTION POLICY autogen_1h ON db')
+  expect(await rollup.rounded(SUMMARY)).toEqual(before)
+})
+
+test.each([
+  ['SET v = v * 1000', WRITE_BACK],
+  ['DELETE WHERE n = 9', WRITE_BACK],
+  ['SET v = sqrt(v) WHERE n = 1', 'UNDO REPAIR 1'],
+  ['DELETE WHERE n = 9; REPAIR m RENAME v TO w; REPAIR m DROP id', 'UNDO REPAIR 3; UNDO REPAIR 2; UNDO REPAIR 1'],
+  ['SET time = time + 47m', 'UNDO REPAIR 1'],
+  ['CAST n AS float', 'UNDO REPAIR 1'],
+])('after REPAIR m %s and expiry, %s is exact', async (action, undo) => {
+  const rollup = await RollupUnderTest.byDay(POINTS, `REPAIR m ${action}`)
+  await rollup.settle(`${BOTH}; ${KEEP_A_WEEK}`)
+  expect(rollup.db.engine.views.list()).toMatchObject([{ frozenNs: day(7) }, { frozenNs: day(7) }])
+  await rollup.settle(undo)
+  await rollup.expectAsRaw(SUMMARY)
+})
+
+test('a running repair holds back expiry', async () => {
+  const rollup = await RollupUnderTest.open(hourly('m v=1'), HOURLY)
+  const repair = await pauseAt(rollup.db, 'REPAIR m SET v = v * 2', 'unlock')
+  await rollup.settle(KEEP_A_WEEK)
+  expect(await repair.finish()).toEqual(['repair | id=1 points=720 conflicts=0'])
+  await rollup.settle()
+  expect(rollup.db.engine.views.list()).toMatchObject([{ frozenNs: day(8) }])
+  expect(await rollup.row('SELECT mean(v) FROM m')).toBe('mean=2')
+})
+
+test('a bucket that the condition splits stays in all rollups, until the statement of the warning repairs it once', async () => {
+  const rollup = await RollupUnderTest.open(hourly('m v=1'), `${BOTH}; ${KEEP_A_WEEK}`)
+  const [warning] = await rollup.messages(`REPAIR m SET v = v * 2 WHERE time >= ${day(30, 3)} WITH ROLLUPS`)
+  expect(warning).toContain('these times stay unrepaired: from 2023-10-15T00:00:00Z to 2023-10-16T00:00:00Z')
+  await rollup.settle(/REPAIR .*/.exec(warning)![0])
+  for (const policy of ['autogen_1h', 'autogen_1d'])
+    expect(await rollup.row(`SELECT sum(sum_v) FROM ${policy}.m`)).toBe('sum=1440')
+})
+
+test('a repair names the clause, and refuses what buckets cannot follow', async () => {
+  const rollup = await RollupUnderTest.open(POINTS)
+  expect(await rollup.messages('EXPLAIN REPAIR m DROP id')).toEqual([expect.stringContaining('WITH ROLLUPS')])
+  expect(await rollup.messages('EXPLAIN REPAIR m DELETE WHERE v = 29 WITH ROLLUPS')).toEqual([
+    expect.stringContaining("WHERE id::tag = 'a' AND time >="),
+  ])
+  for (const action of ['SET v = v * v', 'SET v = v * n', 'CAST v AS string', 'RENAME n TO n::tag']) {
+    await expect(rollup.db.ask(`REPAIR m ${action} WITH ROLLUPS`)).rejects.toThrow('rollup autogen_1h cannot follow')
+  }
+  await expect(rollup.db.ask(`REPAIR autogen_1h.m SET v = 0.0 WHERE ${OLD}`)).rejects.toThrow('add WITH ROLLUPS')
+  await rollup.expectAsRaw(SUMMARY)
+})
+
+test('a direct repair merges buckets by their arithmetic, and overlapping ones lose their area', async () => {
+  const rollup = await RollupUnderTest.open(
+    [hourly('m,id=a v=10'), hourly('m,id=b v=40', 1), hourly('m,id=a v=10', 2)].join('\n'),
+  )
+  await rollup.settle(`REPAIR m SET id = 'a'; REPAIR autogen_1h.m SET id = 'a' WHERE ${OLD} ON CONFLICT KEEP`)
+  expect(await rollup.row(`SELECT count(v), mean(v), last(v) FROM m WHERE ${OLD}`)).toBe('count=1584 mean=20 last=10')
+  await expect(rollup.db.ask(`SELECT integral(v) FROM m WHERE time >= ${day(90)}`)).rejects.toThrow('has no area')
+})
+
+test('a field that is renamed one value at a time takes its area and times along', async () => {
+  const rollup = await RollupUnderTest.open(POINTS)
+  for (const database of ['db', 'all']) await rollup.db.ask('REPAIR m RENAME v TO w', database)
+  for (const value of ['count', 'sum', 'min', 'max', 'first', 'last'])
+    await rollup.db.ask(`REPAIR autogen_1h.m RENAME ${value}_v TO ${value}_w WHERE ${OLD}`)
+  await rollup.expectAsRaw(SUMMARY)
+})
+
+test('a query fails on a bucket that contradicts itself', async () => {
+  const { db } = await RollupUnderTest.open(
+    [hourly('grid w=-100'), hourly('grid w=-300', 1), hourly('text v="50"')].join('\n'),
+  )
+  await db.ask(
+    'REPAIR text CAST v AS float; REPAIR autogen_1h.text CAST first_v AS float; REPAIR autogen_1h.text CAST last_v AS float',
+  )
+  await expect(db.ask('SELECT mean(v) FROM text')).rejects.toThrow('contradicts itself: it lacks sum_v')
+  await db.ask(`REPAIR autogen_1h.grid SET sum_w = -sum_w WHERE ${OLD}`)
+  await expect(db.ask('SELECT mean(w) FROM grid')).rejects.toThrow('sum_w / count_w is not between min_w and max_w')
+  await db.ask(`REPAIR autogen_1h.grid SET min_w = -min_w, max_w = -max_w WHERE ${OLD}`)
+  await expect(db.ask('SELECT min(w) FROM grid')).rejects.toThrow('min_w is above max_w')
+  await expect(db.ask(`SELECT integral(w) FROM grid WHERE time >= ${day(90)}`)).rejects.toThrow('has no area')
+})
+
+test('a rollup follows a CAST to float beside its frozen integers', async () => {
+  const rollup = await RollupUnderTest.byDay(POINTS)
+  await rollup.db.ask('REPAIR m CAST n AS float; REPAIR m SET n = n + 0.5')
+  await rollup.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d')
+  expect(rollup.db.engine.views.list()).toMatchObject([{ error: null, frozenNs: day(1) }])
+  expect(await rollup.row('SELECT count(n), min(n), max(n) FROM m')).toBe('count=24 min=1 max=9.5')
+})
