@@ -56,7 +56,11 @@ export class StateDirectory {
 
   /** The directory of one database, when a backfill has several. */
   partOf(database: string): StateDirectory {
-    return new StateDirectory(join(this.path, 'databases', encodeFileName(database)))
+    const part = (isHashed?: boolean) =>
+      new StateDirectory(join(this.path, 'databases', encodeFileName(database, isHashed)))
+    // Earlier versions hashed no name. On a disk that ignores case, their directory may belong to another database.
+    const plain = part(false)
+    return plain.hasPlan ? part(plain.readPlan().source.database !== database) : part()
   }
 
   /** The directories of all databases whose backfill has begun. */

@@ -18,7 +18,7 @@ import { type Reading, readRows, readSpans } from '../rows/read-rows.js'
 import { selectByType } from '../rows/select-text.js'
 import { clipRanges, dayOf } from '../rows/time-ranges.js'
 import { type ExportFormat, type ExportTable, FORMATTERS, type TextFormat, tagColumnNames } from './export-format.js'
-import { fileNameOf } from './measurement-file.js'
+import { fileNamesOf } from './measurement-file.js'
 import { OutputFile } from './output-file.js'
 import { ParquetOutput } from './parquet-output.js'
 import { writePolicyNote } from './policy-note.js'
@@ -68,6 +68,9 @@ interface TableFields extends ExportTable, ListedTable {
   /** null: every field has one type, or the source does not list its shard groups. */
   readonly shardGroups: readonly TimeRange[] | null
   readonly columns: readonly FieldColumnName[]
+  /** The name of its file without an ending, or of the folder with its days. */
+  readonly fileName: string
+  readonly policyFolder: string
 }
 
 export async function exportDatabase(options: ExportOptions): Promise<ExportTotals> {
@@ -113,7 +116,7 @@ function noteTable(table: TableFields, options: ExportOptions): void {
   if (directory === null || (format !== 'csv' && format !== 'jsonl')) return
   const { measurement, tagKeys, fields, columns } = table
   const tags = [...tagColumnNames(tagKeys, fields)].map(([key, column]) => [column, key] as const)
-  writeNote(join(directory, fileNameOf(measurement)), noteColumns({ measurement, tags, fields: columns }))
+  writeNote(join(directory, table.fileName), noteColumns({ measurement, tags, fields: columns }))
 }
 
 function warnAboutTypes(table: TableFields, { format, progress }: ExportOptions, totals: ExportTotals): void {
@@ -142,12 +145,14 @@ async function chooseTables(
     retentionPolicy === null || (retentionPolicy === '' ? isDefault : name === retentionPolicy)
   const chosen = policies.filter(isChosen)
   if (chosen.length === 0) throw new ClientError('missing', `retention policy not found: ${retentionPolicy}`)
+  const folders = fileNamesOf(policies.map(({ name }) => name))
+  const tablesIn = (policy: Policy) => tablesOf(policy, folders.get(policy.name)!, options)
   const tables: TableFields[] = []
-  for (const policy of chosen) pushAll(tables, await tablesOf(policy, options))
+  for (const policy of chosen) pushAll(tables, await tablesIn(policy))
   const others = retentionPolicy === '' ? policies.filter((policy) => !isChosen(policy)) : []
   const leftOutPolicies: string[] = []
   for (const policy of others) {
-    if ((await tablesOf(policy, options)).length > 0) leftOutPolicies.push(policy.name)
+    if ((await tablesIn(policy)).length > 0) leftOutPolicies.push(policy.name)
   }
   const missing = measurements.find((name) => !tables.some(({ measurement }) => measurement === name))
   if (missing === undefined) return { tables, leftOutPolicies }
@@ -158,12 +163,15 @@ async function chooseTables(
 
 async function tablesOf(
   policy: Policy,
+  policyFolder: string,
   { source, database, measurements, directory }: ExportOptions,
 ): Promise<TableFields[]> {
   const place = { target: source, database, retentionPolicy: policy.name }
   const isChosen = ({ measurement }: ListedTable) => measurements.length === 0 || measurements.includes(measurement)
   const isMixed = ({ types }: ListedTable) => [...types.values()].some(({ length }) => length > 1)
-  const tables = (await listTables(place)).filter(isChosen)
+  const listed = await listTables(place)
+  const fileNames = fileNamesOf(listed.map(({ measurement }) => measurement))
+  const tables = listed.filter(isChosen)
   const shardGroups = tables.some(isMixed) ? shardRanges((await tryShardGroups(source)) ?? [], place) : []
   return tables.map((table) => {
     const columns = columnsOf(table.types)
@@ -173,6 +181,8 @@ async function tablesOf(
       fields: columns.map(({ column }) => column),
       isMeasurementNamed: directory === null,
       columns,
+      fileName: fileNames.get(table.measurement)!,
+      policyFolder,
       shardGroups: isMixed(table) && shardGroups.length > 0 ? shardGroups : null,
     }
   })
@@ -295,20 +305,17 @@ const ENDING = { line: 'lp', csv: 'csv', jsonl: 'jsonl', parquet: 'parquet', xls
   string
 >
 
-function directoryOf({ retentionPolicy }: ExportTable, options: ExportOptions): string | null {
+function directoryOf({ policyFolder }: TableFields, options: ExportOptions): string | null {
   const { directory } = options
-  return directory === null || options.retentionPolicy !== null
-    ? directory
-    : join(directory, fileNameOf(retentionPolicy))
+  return directory === null || options.retentionPolicy !== null ? directory : join(directory, policyFolder)
 }
 
-function pathOf(table: ExportTable, range: TimeRange, options: ExportOptions): string | null {
+function pathOf(table: TableFields, range: TimeRange, options: ExportOptions): string | null {
   const { isDaily, format, isCompressed } = options
   const directory = directoryOf(table, options)
   if (directory === null) return null
   const ending = ENDING[format] + (isCompressed && format in FORMATTERS ? '.gz' : '')
-  const name = fileNameOf(table.measurement)
-  if (!isDaily) return join(directory, `${name}.${ending}`)
+  if (!isDaily) return join(directory, `${table.fileName}.${ending}`)
   const day = new Date(Number(dayOf(range.startNs).startNs / 1_000_000n)).toISOString().slice(0, 10)
-  return join(directory, name, `${day}.${ending}`)
+  return join(directory, table.fileName, `${day}.${ending}`)
 }

@@ -1,19 +1,28 @@
 /** A measurement's name ⇄ the name of its file. */
 
-import { createHash } from 'node:crypto'
 import { basename } from 'node:path'
+import { hashedFileName } from '../hashed-file-name.js'
 
 /** File systems allow names of 255 bytes, and an ending follows this one. */
 const NAME_CHARS_MAX = 200
 
-/** Safe on every file system, and different for different names. */
-export function fileNameOf(measurement: string): string {
-  const name = encodeURIComponent(measurement).replace(
+/**
+ * The file name of each of the names that share a folder. They are ASCII, so no disk normalises them. Names that differ only in case
+ * all get a hash: a resumed export must not take the file of one for that of another.
+ */
+export function fileNamesOf(names: readonly string[]): Map<string, string> {
+  const folded = names.map((name) => fileNameOf(name).toLowerCase())
+  const counts = new Map<string, number>()
+  for (const key of folded) counts.set(key, (counts.get(key) ?? 0) + 1)
+  return new Map(names.map((name, i) => [name, fileNameOf(name, counts.get(folded[i])! > 1)]))
+}
+
+function fileNameOf(name: string, isHashed = false): string {
+  const escaped = encodeURIComponent(name).replace(
     /[.*]/g,
     (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`,
   )
-  if (name.length <= NAME_CHARS_MAX) return name
-  return `${name.slice(0, NAME_CHARS_MAX - 20)}~${createHash('sha256').update(measurement).digest('hex').slice(0, 16)}`
+  return isHashed || escaped.length > NAME_CHARS_MAX ? hashedFileName({ name, escaped }) : escaped
 }
 
 /**
@@ -26,6 +35,8 @@ export function measurementOf(path: string): string {
     .replace(/\.[^.]*$/, '')
   try {
     const decoded = decodeURIComponent(name)
+    const unhashed = decoded.replace(/~[0-9a-f]+$/, '')
+    if (fileNameOf(unhashed, true) === name) return unhashed
     return fileNameOf(decoded) === name ? decoded : name
   } catch {
     return name

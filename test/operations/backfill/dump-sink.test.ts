@@ -63,3 +63,8 @@ test('a file that cannot be written ends the slice, however much is still to com
   })()
   await expect(writing).rejects.toThrow('EISDIR')
 })
+
+test.each(['measurement', 'retentionPolicy'])('a %s in another case has another file on any disk', (key) => {
+  const files = ['kWh', 'kwh', 'KWH'].map((name) => dumpFileOf({ ...SLICE, [key]: name }).toLowerCase())
+  expect(new Set(files).size).toBe(3)
+})

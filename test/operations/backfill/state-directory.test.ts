@@ -55,3 +55,14 @@ test('no password of an address is stored, and one that was stored earlier is no
   writeFileSync(file, JSON.stringify(settings))
   expect(state.readSettings()).toEqual({ ...settings, hosts: ['http://db1:8086'] })
 })
+
+test('databases that differ only in case have their own directories on any disk', () => {
+  const state = new StateDirectory(directory)
+  expect(state.partOf('Home').path.toLowerCase()).not.toBe(state.partOf('home').path.toLowerCase())
+})
+
+test.each(['Home', 'home'])('%s resumes in a directory without a hash only if the plan there is its own', (name) => {
+  vi.spyOn(StateDirectory.prototype, 'hasPlan', 'get').mockReturnValue(true)
+  vi.spyOn(StateDirectory.prototype, 'readPlan').mockReturnValue({ source: { database: 'Home' } } as BackfillPlan)
+  expect(path.basename(new StateDirectory(directory).partOf(name).path)).toMatch(/^(Home|home~\w+)$/)
+})
