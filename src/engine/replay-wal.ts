@@ -99,6 +99,11 @@ export async function replayLog(
     if (hasRoom && state.storage.memoryByteCount > memoryBytesMax) await flush()
   }
   await removeBefore(END_OF_LOG)
+  if (wal.doubtfulByteCount > 0) {
+    const text =
+      'the WAL has unreadable bytes and no witness: check whether the last writes before this start are missing'
+    log.warn(text, { bytes: wal.doubtfulByteCount })
+  }
   if (records > 0) log.info('replayed the WAL', { records, rows, ms: Math.round(monotonicMs() - startedMs) })
   // Cut the WAL. Otherwise the next replay could put rows of a dropped database into a new one of the same name, and would
   // report the same loss again.

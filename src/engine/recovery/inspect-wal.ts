@@ -88,7 +88,8 @@ export async function inspectStores(
   const isNew = !facts.entries.some(({ key }) => bytesText(key) === 'instance')
   const counts = { wal: witness?.startCount ?? 0, registry: Number(numberOf('starts')) }
   const walLoss = isNew ? [] : [missingWal(dataDir) ?? olderWal(dataDir, counts)].filter((text) => text !== null)
-  const { items } = content
+  const { items, syncedSequence = 0n } = content
+  const promisedSequence = witness && (witness.synced > syncedSequence ? witness.synced : syncedSequence)
   // A damaged registry may have lost the latest flushed sequence. An undamaged WAL begins right after the flushed
   // records; when it is empty, all records are flushed.
   const isCutKnown = registryFaults.length > 0 && content.faults.length === 0
@@ -103,7 +104,7 @@ export async function inspectStores(
   return {
     items,
     flushedSequence,
-    records: await reportWal(items, flushedSequence, witness?.synced ?? null, onRecord),
+    records: await reportWal(items, flushedSequence, promisedSequence, onRecord),
     walFaults: [...unfinished(wal, hasWal), ...walLoss, ...inWords(wal, content.faults)],
     registryFaults,
     losses: [

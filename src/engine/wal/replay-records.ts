@@ -43,6 +43,7 @@ export type StoredItem = ReplayedRecord | StoredDamage
 export async function* replayRecords(
   items: AsyncIterable<StoredItem> | Iterable<StoredItem>,
   { flushedSequence, promisedSequence, acknowledgedSequence }: ReplayBounds,
+  onDamage: (damage: StoredDamage) => void = () => {},
 ): AsyncGenerator<ReplayedRecord | LostRecords> {
   let expected = flushedSequence + 1n
   const lost = (lastSequence: bigint, isPromised = true): LostRecords => {
@@ -53,6 +54,7 @@ export async function* replayRecords(
   let damagedSequence = 0n
   for await (const item of items) {
     const { sequence } = item
+    if (item.kind === 'damage') onDamage(item)
     if (sequence < expected) continue
     if (item.kind === 'damage') {
       damagedSequence = sequence

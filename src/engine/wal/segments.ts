@@ -38,7 +38,7 @@ export class Segments {
   #isClosed = false
   /** The last record that is on disk or being written; 0 = none. */
   lastSequence: bigint
-  /** What the last frame that `open` has found says of the records before it. */
+  /** The records up to here were synced before `open`: all before the newest segment, and those that its last frame names. */
   readonly syncedSequence: bigint
 
   private constructor(directory: string, isWriteSynced: boolean, list: Segment[], last: bigint, synced: bigint) {
@@ -57,7 +57,8 @@ export class Segments {
     if (list.length > 1) await list[0].frames().catch(() => {})
     const last = (await newest?.frames())?.at(-1)
     const before = (newest?.firstSequence ?? 1n) - 1n
-    return new Segments(directory, isWriteSynced, list, last?.sequence ?? before, last?.syncedSequence ?? 0n)
+    const synced = last !== undefined && last.syncedSequence > before ? last.syncedSequence : before
+    return new Segments(directory, isWriteSynced, list, last?.sequence ?? before, synced)
   }
 
   /** Null when there is no segment. */

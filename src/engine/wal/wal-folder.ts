@@ -68,11 +68,13 @@ export async function lockWal(directory: string): Promise<() => Promise<void>> {
 export async function readWal(
   directory: string,
   after: bigint,
-): Promise<{ items: StoredItem[]; faults: readonly LevelFault[] }> {
+): Promise<{ items: StoredItem[]; faults: readonly LevelFault[]; syncedSequence?: bigint }> {
   if (isOldWal(directory)) return await readOldWal(directory, after)
   const items: StoredItem[] = []
-  if (existsSync(directory)) for await (const item of (await Segments.open(directory)).items(after)) items.push(item)
-  return { items, faults: [] }
+  if (!existsSync(directory)) return { items, faults: [] }
+  const segments = await Segments.open(directory)
+  for await (const item of segments.items(after)) items.push(item)
+  return { items, faults: [], syncedSequence: segments.syncedSequence }
 }
 
 /** Makes a new WAL of records that were written elsewhere. Their sequences must be ascending. Throws `no-space`. */

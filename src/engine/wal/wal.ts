@@ -19,7 +19,13 @@ import type { SealedRecord } from './frames.js'
 import { type KeepLimits, planCut } from './kept-records.js'
 import { readOldWal, streamOldWal } from './old-wal.js'
 import { RecentRecords } from './recent-records.js'
-import { type LostRecords, type ReplayedRecord, replayRecords, type StoredItem } from './replay-records.js'
+import {
+  type LostRecords,
+  type ReplayedRecord,
+  replayRecords,
+  type StoredDamage,
+  type StoredItem,
+} from './replay-records.js'
 import { Segments } from './segments.js'
 import {
   convertOld,
@@ -119,6 +125,8 @@ export class Wal {
   byteCount = 0
   /** Bytes of truncated records that are still on disk. */
   keptByteCount = 0
+  /** Bytes that the replay could not read, while no witness could tell whether they were acknowledged. */
+  doubtfulByteCount = 0
   fsyncCount = 0
   /** Groups that were written, and the time that this took. */
   appendCount = 0
@@ -284,7 +292,10 @@ export class Wal {
     const promisedSequence = promised !== null && synced > promised ? synced : promised
     const bounds = { flushedSequence, promisedSequence, acknowledgedSequence: witness?.acknowledgedSequence ?? 0n }
     let lastSequence = flushedSequence
-    for await (const item of replayRecords(this.#items(flushedSequence), bounds)) {
+    const onDamage = ({ sequence, byteCount }: StoredDamage): void => {
+      if (promised === null && sequence === 0n) this.doubtfulByteCount += byteCount
+    }
+    for await (const item of replayRecords(this.#items(flushedSequence), bounds, onDamage)) {
       if (item.kind === 'record') {
         lastSequence = item.sequence
         this.#noteWritten(lastSequence, item.bytes.length)
