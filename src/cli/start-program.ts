@@ -9,5 +9,7 @@ export async function startProgram(root: string): Promise<void> {
   // Commands are what the build made, also while NODE_ENV=test.
   settings.enableAutoTranspile = false
   endWhenStdoutFails()
+  // A full log or a closed pipe on stderr must not stop the work halfway. The exit code still tells the result.
+  process.stderr.on('error', () => {})
   await execute({ args: rewriteInfluxFlags(process.argv.slice(2)), loadOptions: { root } })
 }

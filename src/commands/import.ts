@@ -17,6 +17,7 @@ import { runStatement } from '../client/run-statement.js'
 import { quoteName } from '../engine/client.js'
 import { coarseUnitOf } from '../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
+import { isPipe } from '../operations/transfer/open-input.js'
 import { TIME_UNITS } from '../operations/transfer/table/values/read-time.js'
 
 const TABLE = 'CSV, JSON, PARQUET, XLSX'
@@ -218,7 +219,7 @@ EXIT CODES
       })
     }
     const place = {
-      statePath: flags.resume && first !== '-' ? `${first.replace(/\/+$/, '')}.import-state` : null,
+      statePath: flags.resume && !isPipe(first) ? `${first.replace(/\/+$/, '')}.import-state` : null,
       resume: flags.resume ? resumeCommand(process.argv.slice(2)) : null,
       schema: 'hyperbyte.import/1',
     }

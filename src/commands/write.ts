@@ -1,6 +1,6 @@
 /** Sends line protocol to a server in batches. Ends with 3 when the server refused some lines. */
 
-import { closeSync, openSync, writeSync } from 'node:fs'
+import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
@@ -15,6 +15,10 @@ import { LineSplitter } from '../client/codec/split-lines.js'
 import type { RejectedLine } from '../client/find-rejected.js'
 import type { Target } from '../client/target.js'
 import { BatchWriter, type WriteTotals } from '../client/write-batches.js'
+import { isPipe } from '../operations/transfer/open-input.js'
+
+/** The capacity of a pipe on Linux. */
+const PIPE_BYTES = 2 ** 16
 
 export default class Write extends BaseCommand {
   static override summary = 'Write points in line protocol'
@@ -162,13 +166,22 @@ function inputsOf(inline: string | undefined, sources: readonly string[]): (Asyn
 }
 
 async function writeAll(writer: BatchWriter, inline: string | undefined, sources: readonly string[]): Promise<void> {
-  for (const pieces of inputsOf(inline, sources)) await writeText(writer, pieces)
+  const isLive = sources.some(isPipe)
+  for (const pieces of inputsOf(inline, sources)) await writeText(writer, pieces, isLive)
   await writer.flush()
 }
 
-async function writeText(writer: BatchWriter, pieces: AsyncIterable<string> | Iterable<string>): Promise<void> {
+async function writeText(
+  writer: BatchWriter,
+  pieces: AsyncIterable<string> | Iterable<string>,
+  isLive: boolean,
+): Promise<void> {
   const splitter = new LineSplitter()
-  for await (const piece of pieces) await writer.add(splitter.push(piece))
+  for await (const piece of pieces) {
+    await writer.add(splitter.push(piece))
+    // The pipe is drained, and the next line may take minutes. In one request, lines without a timestamp overwrite each other.
+    if (isLive && piece.length < PIPE_BYTES && piece.endsWith('\n')) await writer.flush()
+  }
   await writer.add(splitter.finish())
 }
 
@@ -209,7 +222,7 @@ class ErrorsFile {
   }
 
   add({ line, reason }: RejectedLine): void {
-    writeSync(this.#handle, `# ${reason.replaceAll('\n', ' ')}\n${line}\n`)
+    writeFileSync(this.#handle, `# ${reason.replaceAll('\n', ' ')}\n${line}\n`)
   }
 
   close(): void {

@@ -3,7 +3,7 @@
  * that the user can correct and write it again. Counts the reasons.
  */
 
-import { closeSync, openSync, writeSync } from 'node:fs'
+import { closeSync, openSync, writeFileSync } from 'node:fs'
 
 export class RejectedLines {
   readonly #handle: number | null
@@ -17,7 +17,7 @@ export class RejectedLines {
 
   add(line: string, reason: string): void {
     this.addCount(reason, 1)
-    if (this.#handle !== null) writeSync(this.#handle, `# ${reason.replaceAll('\n', ' ')}\n${line}\n`)
+    if (this.#handle !== null) writeFileSync(this.#handle, `# ${reason.replaceAll('\n', ' ')}\n${line}\n`)
   }
 
   /** Adds input that is no line protocol, as a comment. */

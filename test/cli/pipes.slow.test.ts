@@ -5,7 +5,8 @@ import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { BIN, cleanEnvironment, type Outcome, outcomeOf } from '../support/built-bin.js'
+import { BIN, cleanEnvironment, type Outcome, outcomeOf, spawnBin } from '../support/built-bin.js'
+import { needs } from '../support/needs.js'
 import { runHere } from '../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
 
@@ -14,6 +15,7 @@ const FUNCTIONS = `
 hyperbyte() { "$NODE" "$BIN" "$@"; }
 points() { seq "$2" | sed "s/.*/$1 v=1 &/"; }
 pause() { printf '%1000s\\n' $(seq 200) | tr -d 0-9; sleep 0.2; }
+table() { echo time,v; seq -f '%.0f,1' 1700000001 1700020000; }
 set -o pipefail
 `
 
@@ -45,6 +47,9 @@ test.each([
   ['piped', 100_000, 'points piped 100000 | hyperbyte write -d demo'],
   ['redirected', 100_000, 'points redirected 100000 > p.lp; hyperbyte write -d demo < p.lp'],
   ['paused', 2, `{ echo 'paused v=1 1'; pause; echo 'paused v=2 2'; } | hyperbyte write -d demo`],
+  ['substituted', 20_000, 'hyperbyte write -d demo -f <(points substituted 20000)'],
+  ['tabular', 20_000, 'hyperbyte import -d demo --format csv -m tabular <(table)'],
+  ['resumable', 9, 'hyperbyte import -d demo --format line --resume <(points resumable 9)'],
 ])('all %s input is stored', async (measurement, count, script) => {
   expect(await bash(script)).toMatchObject({ exit: 0 })
   expect(await countOf(measurement)).toBe(count)
@@ -80,4 +85,58 @@ test('empty input is a usage error for write, unless "-" asks for stdin', async 
   const write = ['write', '--host', server.url, '-d', 'demo']
   expect(await runHere(write)).toMatchObject({ exit: 2, stderr: expect.stringContaining('nothing to write') })
   expect(await runHere([...write, '-'])).toMatchObject({ exit: 0 })
+})
+
+test('lines of a slow pipe are stored as they arrive, each with its own time', async () => {
+  const child = spawnBin(['write', '--host', server.url, '-d', 'demo'])
+  const ended = outcomeOf(child)
+  for (const count of [1, 2]) {
+    child.stdin!.write('live v=1\n')
+    await expect.poll(() => countOf('live')).toBe(count)
+  }
+  child.stdin!.end()
+  expect(await ended).toMatchObject({ exit: 0 })
+})
+
+test('a directory on stdin is refused', async () => {
+  expect(await bash('hyperbyte write -d demo - < .')).toMatchObject({
+    exit: 1,
+    stderr: expect.stringContaining('directory'),
+  })
+})
+
+test.each(['query', 'shell'])('%s runs all statements when its reader has left', async (command) => {
+  const statements = `${'SELECT * FROM long; '.repeat(6)}SELECT v INTO after_${command} FROM long LIMIT 1`
+  const outcome = await bash(`points long 50000 | hyperbyte write -d demo
+    hyperbyte ${command} -d demo --format csv -e '${statements}' | head -1`)
+  expect(outcome).toMatchObject({ exit: 0 })
+  expect(await countOf(`after_${command}`)).toBe(1)
+})
+
+test('a closed stderr does not stop a write', async () => {
+  expect(await bash('{ echo bad; points unheard 20000; } | hyperbyte write -d demo 2>&1 | true')).toMatchObject({
+    exit: 3,
+  })
+  expect(await countOf('unheard')).toBe(20_000)
+})
+
+needs('linux').test('a full stderr does not fail a write', async () => {
+  expect(await bash(`hyperbyte write -d demo 'm v=1' 2> /dev/full`)).toMatchObject({ exit: 0 })
+})
+
+test.each([
+  `query -e 'SELECT * FROM cut'`,
+  `query --json -e 'SELECT * FROM cut'`,
+  `shell -e 'SELECT * FROM cut'`,
+  'export -m cut -o -',
+])('%s fails when a file on stdout takes only a part of the last piece', async (command) => {
+  const outcome = await bash(
+    `points cut 300 | hyperbyte write -d demo; ulimit -f 1; hyperbyte ${command} -d demo > out`,
+  )
+  expect(outcome).toMatchObject({ exit: 1, stderr: expect.stringContaining('cannot write stdout') })
+})
+
+test('the bare environment of cron changes no name', async () => {
+  expect(await bash(`env -i LANG=C "$NODE" "$BIN" write -H ${server.url} -d demo 'tür v=1'`)).toMatchObject({ exit: 0 })
+  expect(await countOf('"tür"')).toBe(1)
 })

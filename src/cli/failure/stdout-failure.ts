@@ -4,6 +4,7 @@
  * (`src/cli/query/answer-sink.ts`). Every command loads this file at its start, so it imports little.
  */
 
+import { fstatSync, writeFileSync } from 'node:fs'
 import { exitCode } from './exit-codes.js'
 
 const NO_SPACE = new Set(['ENOSPC', 'EDQUOT'])
@@ -17,6 +18,7 @@ export function isReaderGone(error: NodeJS.ErrnoException): boolean {
 
 /** Makes such a failure end the process with a message and an exit code. A closed pipe (EPIPE) is not a failure. */
 export function endWhenStdoutFails(): void {
+  if (fstatSync(process.stdout.fd).isFile()) process.stdout._write = writeWhole
   // The listener of oclif throws where no code can catch it.
   process.stdout.removeAllListeners('error').on('error', ({ code = '', message }: NodeJS.ErrnoException) => {
     if (code === 'EPIPE') {
@@ -27,4 +29,15 @@ export function endWhenStdoutFails(): void {
     process.stderr.write(`hyperbyte: cannot write stdout: ${isFull ? 'no space left on device' : message}\n`)
     process.exit(exitCode(isFull ? 'no-space' : 'failed'))
   })
+}
+
+/** Node's own stream for a file ignores a short write, so it misses a disk that fills up during the last piece. */
+function writeWhole(piece: Buffer, _encoding: string, done: (error?: Error) => void): void {
+  let failure: Error | undefined
+  try {
+    writeFileSync(process.stdout.fd, piece)
+  } catch (error) {
+    failure = error as Error
+  }
+  done(failure)
 }

@@ -1,15 +1,15 @@
 /** Imports files with tables, for `import`: flags, progress, refused rows, resume, summary. */
 
-import { createWriteStream, mkdtempSync, rmSync } from 'node:fs'
+import { createWriteStream, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { withoutLogin } from '../../client/address-login.js'
 import { RateLimiter } from '../../operations/rate-limiter.js'
 import { RejectedLines } from '../../operations/rejected-lines.js'
 import { ImportState } from '../../operations/transfer/import-state.js'
 import type { TableTotals } from '../../operations/transfer/import-tables.js'
-import { openInput } from '../../operations/transfer/open-input.js'
+import { isPipe, openInput } from '../../operations/transfer/open-input.js'
 import { TableFault } from '../../operations/transfer/table/cell.js'
 import { isDamage, isUnsupported } from '../../operations/transfer/table/damaged-files.js'
 import type { ReadingWishes, TableFile, TableFormat } from '../../operations/transfer/table/open-tables.js'
@@ -169,21 +169,26 @@ async function filesOf(
   const files: TableFile[] = []
   for (const path of paths) {
     if (path !== '-') checkReadable(path)
-    files.push({ path: path === '-' ? await spoolStdin(tempDir, flags) : resolve(path), format })
+    files.push({
+      path: isPipe(path) ? await spoolPipe(path, join(tempDir, String(files.length)), flags) : resolve(path),
+      format,
+    })
   }
   return files
 }
 
-/** Copies stdin to a file, because a table is read more than once. */
-async function spoolStdin(tempDir: string, { measurement }: TableFlags): Promise<string> {
+/** Copies a pipe to a file in a new folder, because a table is read more than once. */
+async function spoolPipe(pipe: string, folder: string, { measurement }: TableFlags): Promise<string> {
+  const name = pipe === '-' ? 'stdin' : pipe
   if (measurement === undefined) {
-    throw new OperationError('the measurement has no name, because stdin has no file name', {
+    throw new OperationError(`the measurement has no name, because ${name} is not a file`, {
       exit: 'usage',
       hint: 'add --measurement NAME',
     })
   }
-  const path = join(tempDir, 'stdin')
-  await pipeline(openInput('-').pieces, createWriteStream(path))
+  mkdirSync(folder)
+  const path = join(folder, basename(name))
+  await pipeline(openInput(pipe).pieces, createWriteStream(path))
   return path
 }
 

@@ -60,12 +60,15 @@ async function printSeries(
   call: QueryCall,
   { format, sink, limit }: SeriesOutput,
 ): Promise<undefined> {
+  // Leaving early cancels the query. Later statements must run even if the reader has closed the pipe.
+  const mayHaveSeveralStatements = /;\s*\S/.test(call.text)
   let isFirst = true
   let formulaCount = 0
   try {
     for await (const piece of readSeries(target, call, limit)) {
       const gap = isFirst || piece.isContinued || !IS_SPACED[format] ? '' : '\n'
-      if (!(await sink.write(gap + FORMAT_SERIES[format](piece)))) return undefined
+      const isRead = await sink.write(gap + FORMAT_SERIES[format](piece))
+      if (!isRead && !mayHaveSeveralStatements) return undefined
       if (format === 'csv') formulaCount += countFormulas(piece)
       isFirst = false
     }

@@ -5,7 +5,7 @@
  * nothing: writing a point twice stores it once.
  */
 
-import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs'
+import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import type { TimeRange } from '../../engine/index.js'
 import type { SourceDamage } from '../influx-files/shard.js'
 
@@ -69,7 +69,7 @@ export class Journal {
 
   /** The entry is on disk when this returns. */
   append(entry: JournalEntry): void {
-    writeSync(this.#handle, encodeEntry(entry))
+    writeFileSync(this.#handle, encodeEntry(entry))
     fsyncSync(this.#handle)
     this.entries.push(entry)
   }

@@ -86,7 +86,8 @@ export class ImportState {
     let mark = this.#marks.get(file)
     if (mark === undefined) {
       const facts = statSync(file, { throwIfNoEntry: false })
-      mark = facts === undefined ? '' : `${facts.size} ${facts.mtimeMs}`
+      // A pipe may have other content each time.
+      mark = facts?.isFile() ? `${facts.size} ${facts.mtimeMs}` : ''
       this.#marks.set(file, mark)
     }
     return mark

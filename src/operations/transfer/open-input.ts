@@ -1,6 +1,6 @@
 /** Reads a file or stdin as bytes, unpacks gzip, and counts how many bytes have been read. */
 
-import { createReadStream, statSync } from 'node:fs'
+import { createReadStream, existsSync, fstatSync, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { ClientError } from '../../client/client-error.js'
@@ -9,23 +9,40 @@ import { decodeText, encodingOfStart } from './table/sources/text-encoding.js'
 
 export interface Input {
   readonly pieces: AsyncGenerator<Buffer>
-  /** Size of the file on disk; null for stdin. */
+  /** Size of the file on disk; null for a pipe. */
   readonly byteCount: number | null
   /** How many of these bytes have been read. */
   readonly readCount: () => number
 }
 
 const PIECE_BYTES = 1 << 20
+/** Enough for a byte order mark and for the magic number of gzip, and less than any point. */
+const START_BYTES_MIN = 4
+
+/** Whether the input can be read only once: stdin, a named pipe, or a process substitution such as `<(zcat dump.gz)`. */
+export function isPipe(path: string): boolean {
+  if (path === '-') return true
+  if (!existsSync(path)) return false
+  const facts = statSync(path)
+  return !facts.isFile() && !facts.isDirectory()
+}
 
 /** `-` is stdin, which may be gzip too. Fails with the file system's error, or says that the packed file is damaged. */
 export function openInput(path: string): Input {
-  const byteCount = path === '-' ? null : statSync(path).size
+  // Node would read it as empty.
+  if (path === '-' && fstatSync(0).isDirectory())
+    throw new ClientError('rejected', 'stdin is a directory', { hint: 'redirect it from a file' })
+  const byteCount = isPipe(path) ? null : statSync(path).size
   const source: Readable = path === '-' ? process.stdin : createReadStream(path, { highWaterMark: PIECE_BYTES })
   let readCount = 0
   const counted = count(source, (bytes) => {
     readCount += bytes
   })
-  return { pieces: withoutMark(unpackIfGzip(counted, path), path), byteCount, readCount: () => readCount }
+  return {
+    pieces: withoutMark(unpackIfGzip(withWholeStart(counted), path), path),
+    byteCount,
+    readCount: () => readCount,
+  }
 }
 
 /** Like `openInput`, and converts UTF-16, which Windows PowerShell writes, to UTF-8. */
@@ -64,6 +81,18 @@ async function* count(source: Readable, onBytes: (byteCount: number) => void): A
     onBytes((piece as Buffer).length)
     yield piece as Buffer
   }
+}
+
+/** The first bytes decide how the input is read, and a pipe may deliver them one by one. */
+async function* withWholeStart(pieces: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
+  let start = Buffer.alloc(0)
+  while (start.length < START_BYTES_MIN) {
+    const next = await pieces.next()
+    if (next.done === true) break
+    start = Buffer.concat([start, next.value])
+  }
+  if (start.length > 0) yield start
+  yield* pieces
 }
 
 /** Recognises gzip by the first bytes, not by the name. */
