@@ -18,6 +18,7 @@ export interface AnswerSink {
 }
 
 export class StdoutSink implements AnswerSink {
+  readonly #earlierListeners = process.stdout.listeners('error') as (() => void)[]
   #failure: NodeJS.ErrnoException | null = null
   #wake: (() => void) | null = null
 
@@ -48,6 +49,8 @@ export class StdoutSink implements AnswerSink {
   /** Waits until the pipe has taken all data, because it may still fail before. */
   async finish(): Promise<void> {
     await this.write('')
+    // They report a failure of later output, such as the document of --json.
+    for (const listener of this.#earlierListeners) process.stdout.on('error', listener)
   }
 
   async abandon(): Promise<void> {}
