@@ -56,14 +56,17 @@ try {
   const url = `${pathToFileURL(ROOT).href.replace(/\/$/, '')}#${succeed('git -C "$ROOT" rev-parse HEAD').trim()}`
   fail('git clone -q "$ROOT" clone; cd clone; npm pack', /run "npm ci" first/)
   const page = readFileSync(path.join(ROOT, 'docs/installing.md'), 'utf8').replaceAll('git+URL', `'git+${url}'`)
-  const [direct, packed] = [...page.matchAll(/```sh\n(.*?)\n```/gs)].map(([, commands]) => commands)
-  succeed(direct)
+  const [packed, direct] = [...page.matchAll(/```sh\n(.*?)\n```/gs)].map(([, commands]) => commands)
+  succeed(packed.replace('clone URL', 'clone "$ROOT"'))
   checkPackage('prefix')
-  succeed(`export npm_config_prefix="$PWD/other"\n${packed}`)
-  checkPackage('other')
-  // Over an installed package.
-  succeed(`rm -r other-data; export npm_config_prefix="$PWD/other"\n${direct}`)
-  checkPackage('other')
+  if (Number.parseInt(succeed('npm --version'), 10) >= 12) fail(direct, /EALLOWGIT/)
+  else {
+    // Into an empty prefix, and over an installed package.
+    for (const name of ['other', 'prefix']) {
+      succeed(`rm -rf ${name}-data; export npm_config_prefix="$PWD/${name}"\n${direct}`)
+      checkPackage(name)
+    }
+  }
   console.log('the installed package works')
 } finally {
   rmSync(folder, { recursive: true, force: true })
