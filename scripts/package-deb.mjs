@@ -86,6 +86,7 @@ async function buildPackage({ program, architecture, license }, { revision, out 
   write(path.join(tree, HOME, 'runtime/bin/node'), fs.readFileSync(program), 0o755)
   write(path.join(tree, HOME, 'runtime/LICENSE'), fs.readFileSync(license))
   addProgram(tree, PROCESSORS[architecture])
+  if (fs.realpathSync(program) !== process.execPath) removeCompiledCode(tree)
   addManuals(tree)
   addChangelog(tree, version)
   await addCompletion(tree)
@@ -118,6 +119,15 @@ function addProgram(tree, processor) {
   write(path.join(home, 'bin/run.js'), read('bin/run.js').replace(/^#!.*/, `#!/${HOME}/runtime/bin/node`), 0o755)
   fs.mkdirSync(path.join(tree, 'usr/bin'))
   fs.symlinkSync('../lib/hyperbyte/bin/run.js', path.join(tree, 'usr/bin/hyperbyte'))
+}
+
+/** Only the Node.js that has built the bundle accepts its compiled code. */
+function removeCompiledCode(tree) {
+  console.error(
+    'the package gets no compiled code; for commands that start faster, build it with the Node.js that it ships',
+  )
+  const bundle = path.join(tree, HOME, 'bundle')
+  for (const name of listFiles(bundle)) if (name.endsWith('.js.cache')) fs.rmSync(path.join(bundle, name))
 }
 
 function addManuals(tree) {
