@@ -21,7 +21,7 @@ if (fault !== null) {
   process.stderr.write(`${isServing ? 'hyperbyte serve' : 'warning'}: ${fault}\n`)
   if (isServing) process.exit(1)
 } else if (isServing && process.platform === 'darwin') {
-  // LevelDB calls fsync, which on macOS leaves the data in the cache of the drive.
+  // macOS is untested, and LevelDB's compactions use fsync, which there leaves the data in the cache of the drive.
   process.stderr.write('warning: on macOS a power loss can lose acknowledged writes; keep real data on Linux\n')
 }
 

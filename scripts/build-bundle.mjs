@@ -9,7 +9,7 @@ import { writeCache } from '../bin/load-bundle.js'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const BUNDLE = path.join(ROOT, 'bundle')
-const SOURCE = path.join(ROOT, 'src', path.sep)
+const SOURCE = withSlashes(path.join(ROOT, 'src', path.sep))
 const { resolve } = createRequire(import.meta.url)
 
 /** Files that are loaded by their names: by bin/run.js, by oclif, as worker threads, and by the fault suite. */
@@ -85,8 +85,8 @@ const { output } = await build({
   // A module of src is loaded only for the names that are used, also through the engine's index.ts.
   treeshake: {
     moduleSideEffects: [
-      { test: new RegExp(`^${SOURCE.replace(/\W/g, '\\$&')}`), sideEffects: false },
-      { test: /@kubernetes\/client-node\/dist\//, sideEffects: false },
+      { test: new RegExp(`^${SOURCE.replace(/[^\w/]/g, '\\$&').replaceAll('/', '[\\\\/]')}`), sideEffects: false },
+      { test: /@kubernetes[\\/]client-node[\\/]dist[\\/]/, sideEffects: false },
     ],
   },
   // test/support/speak-older.mjs changes a constant.
@@ -110,7 +110,9 @@ const { output } = await build({
 })
 for (const [end, text] of unusedPatches) throw new Error(`no file ${end} contains ${text}`)
 
-const chunks = output.filter(({ type }) => type === 'chunk')
+const chunks = output
+  .filter(({ type }) => type === 'chunk')
+  .map(({ fileName, moduleIds }) => ({ fileName, moduleIds: moduleIds.map(withSlashes) }))
 writeFileSync(path.join(BUNDLE, 'package.json'), '{ "type": "commonjs" }\n')
 for (const file of ASSETS.map((name) => resolve(name))) copyFileSync(file, path.join(BUNDLE, path.basename(file)))
 writeFileSync(path.join(BUNDLE, 'LICENSES.txt'), librariesOf(chunks).map(describeLicense).join('\n\n'))
@@ -125,16 +127,26 @@ for (const { fileName, moduleIds } of chunks) {
   if (!moduleIds.some((id) => id.includes('/@kubernetes/'))) writeCache(file)
 }
 
+/** Paths and module IDs have backslashes on Windows. */
+function withSlashes(file) {
+  return file.replaceAll(path.sep, '/')
+}
+
 function commandEntries() {
   const names = readdirSync(path.join(ROOT, 'src/commands'), { recursive: true }).filter((name) => name.endsWith('.ts'))
-  return Object.fromEntries(names.sort().map((name) => [`commands/${name.slice(0, -3)}`, `src/commands/${name}`]))
+  return Object.fromEntries(
+    names
+      .map(withSlashes)
+      .sort()
+      .map((name) => [`commands/${name.slice(0, -3)}`, `src/commands/${name}`]),
+  )
 }
 
 /** A patch of src keeps the number of lines, so the source maps stay right. */
 function patch(code, id) {
   for (const each of PATCHES) {
     const [end, text, replacement] = each
-    if (!id.endsWith(`/${end}`) || code.replace(text, '') === code) continue
+    if (!withSlashes(id).endsWith(`/${end}`) || code.replace(text, '') === code) continue
     code = code.replace(text, replacement)
     unusedPatches.delete(each)
   }
@@ -169,7 +181,7 @@ function optimizingLate(instantiate) {
 
 /** Returns their folders. */
 function librariesOf(chunks) {
-  const folderOf = (id) => /^\/.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []
+  const folderOf = (id) => /^(?:\w:)?\/.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []
   return [...new Set(chunks.flatMap(({ moduleIds }) => moduleIds.flatMap(folderOf)))].sort()
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { copyFile, type FileHandle, open, rm } from 'node:fs/promises'
+import { syncPath } from '../engine/index.js'
 
 const READ_BYTES = 2 ** 20
 
@@ -17,7 +18,7 @@ export async function copyFileChecked(
     await copyFile(source, target)
     const handle = await open(target, 'r')
     try {
-      await Promise.all([handle.sync(), check(piecesOf(handle))])
+      await Promise.all([syncPath(target), check(piecesOf(handle))])
     } finally {
       await handle.close()
     }

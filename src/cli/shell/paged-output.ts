@@ -55,7 +55,7 @@ export class PagedOutput {
   #startPager(command: string): void {
     this.#options.onPagerStart()
     const environment = { LESS: 'FRSX', ...process.env }
-    const child = spawn('/bin/sh', ['-c', command], { stdio: ['pipe', 'inherit', 'inherit'], env: environment })
+    const child = spawn(command, { shell: true, stdio: ['pipe', 'inherit', 'inherit'], env: environment })
     const leave = () => {
       if (this.#isPagerGone) return
       this.#isPagerGone = true

@@ -9,7 +9,13 @@
  *   | 'addresses'                     | JSON, addresses of members by id |
  */
 
-import { HyperbyteError, type LevelStore, openLevelDb, translateLevelError } from '../../engine/index.js'
+import {
+  flushDriveCache,
+  HyperbyteError,
+  type LevelStore,
+  openLevelDb,
+  translateLevelError,
+} from '../../engine/index.js'
 import type { Entry, NodeId, Snapshot, Vote } from './messages.js'
 import type { RaftEffects } from './raft-core.js'
 import { EMPTY_SNAPSHOT } from './raft-log.js'
@@ -127,6 +133,7 @@ export class RaftStore {
         this.#isBroken = false
       }
       await this.#store.batch(batch, { sync: true })
+      await flushDriveCache(this.#directory)
     } catch (cause) {
       this.#isBroken = true
       throw translateLevelError(cause, `cannot write ${this.#directory}`)

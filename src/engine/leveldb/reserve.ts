@@ -209,9 +209,9 @@ function fileIn(home: string): string {
 async function resize(file: string, byteCount: number): Promise<void> {
   const before = await sizeOf(file)
   if (before === byteCount) return
+  if (byteCount < before) return await truncate(file, byteCount)
   const handle = await open(file, 'a', 0o600)
   try {
-    if (byteCount < before) await handle.truncate(byteCount)
     for (let size = before; size < byteCount; size += STEP_BYTES) {
       await handle.appendFile(FILLING.subarray(0, byteCount - size))
     }

@@ -40,6 +40,7 @@ import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { makeDirectory } from '../domain/disk/make-directory.js'
+import { flushDriveCache } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { checkNotReadOnly, REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import { checkUnlocked, isNoSpace, type LevelStore, openLevelDb, translateLevelError } from '../leveldb/open-leveldb.js'
@@ -531,6 +532,7 @@ export class Registry {
       }
       const revision = this.#revision + 1n
       await batch.put(REVISION_KEY, textBytes(String(revision))).write({ sync: true })
+      await flushDriveCache(this.#directory)
       this.#revision = revision
       this.#witness?.noteRegistry(revision)
     } catch (cause) {

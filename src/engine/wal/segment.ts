@@ -119,7 +119,7 @@ export class Segment {
   }
 
   sync(): Promise<void> {
-    return this.#withFile('r', (file) => file.datasync())
+    return this.#withFile(process.platform === 'win32' ? 'r+' : 'r', (file) => file.datasync())
   }
 
   /** Removes all that follows this record, and syncs the rest. If the record is lost, the damaged bytes in its place stay. */

@@ -26,7 +26,7 @@ export interface SegmentHold {
 
 export class Segments {
   readonly #directory: string
-  /** Each write also syncs, in one system call. */
+  /** Each write also syncs: on Linux, in one system call. */
   readonly #isWriteSynced: boolean
   /** Oldest first. */
   readonly #list: Segment[]
@@ -82,6 +82,8 @@ export class Segments {
       for (let at = 0; at < frames.length; ) {
         at += (await file.write(frames, at, frames.length - at, segment.byteCount + at)).bytesWritten
       }
+      // O_DSYNC leaves the data in the drive's cache on macOS, and Windows lacks it.
+      if (this.#isWriteSynced && process.platform !== 'linux') await file.datasync()
     } catch (error) {
       // A start must not find the first records of a refused group.
       await file.truncate(segment.byteCount).catch(() => {})

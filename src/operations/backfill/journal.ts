@@ -5,7 +5,7 @@
  * nothing: writing a point twice stores it once.
  */
 
-import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { closeSync, existsSync, fsyncSync, openSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import type { TimeRange } from '../../engine/index.js'
 import type { SourceDamage } from '../influx-files/shard.js'
 
@@ -63,7 +63,8 @@ export class Journal {
   static open(path: string): Journal {
     const { entries, wholeBytes } = readJournalBytes(path)
     const handle = openSync(path, 'a')
-    ftruncateSync(handle, wholeBytes)
+    // Windows cannot truncate through a handle that appends.
+    truncateSync(path, wholeBytes)
     return new Journal(handle, entries)
   }
 

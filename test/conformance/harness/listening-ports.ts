@@ -1,14 +1,16 @@
 /**
  * The TCP ports a process listens on, from Linux's /proc: the inodes of its sockets, looked up in the table of listening
  * sockets. A server is started with port 0 and asked nothing until its port is found here, so a test can never talk to
- * a stranger's server.
+ * a stranger's server. macOS has no /proc, but comes with lsof.
  */
 
+import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 
 const LISTEN = '0A'
 
 export function listeningPorts(pid: number): number[] {
+  if (process.platform !== 'linux') return portsFromLsof(pid)
   const inodes = socketInodes(pid)
   // Reading the tables takes many milliseconds.
   if (inodes.size === 0) return []
@@ -20,6 +22,14 @@ export function listeningPorts(pid: number): number[] {
     }
   }
   return [...ports].sort((a, b) => a - b)
+}
+
+function portsFromLsof(pid: number): number[] {
+  const { stdout, error } = spawnSync('lsof', ['-nP', '-a', `-p${pid}`, '-iTCP', '-sTCP:LISTEN', '-Fn'], {
+    encoding: 'utf8',
+  })
+  if (error !== undefined) throw error
+  return Array.from(stdout.matchAll(/^n.*:(\d+)$/gm), ([, port]) => Number(port)).sort((a, b) => a - b)
 }
 
 function socketInodes(pid: number): Set<string> {

@@ -1,11 +1,24 @@
-import { open } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 
-/** Syncs a file's content, or the names in a directory, to disk, so that they survive a power loss. */
+/**
+ * Syncs a file's content, or the names in a directory, to disk, so that they survive a power loss. Windows syncs only a file that is
+ * open for writing, and no directory.
+ */
 export async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, 'r')
+  const isWindows = process.platform === 'win32'
+  if (isWindows && (await stat(path)).isDirectory()) return
+  const handle = await open(path, isWindows ? 'r+' : 'r')
   try {
     await handle.sync()
   } finally {
     await handle.close()
   }
+}
+
+/**
+ * Call it after a synced write of LevelDB in this directory. On macOS, its fsync leaves the data in the drive's cache. Node syncs with
+ * F_FULLFSYNC, which flushes that whole cache.
+ */
+export async function flushDriveCache(directory: string): Promise<void> {
+  if (process.platform === 'darwin') await syncPath(directory)
 }

@@ -8,6 +8,7 @@ import { Worker } from 'node:worker_threads'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { openEngine } from '../../../../dist/engine/index.js'
 import type { EngineOptions } from '../../../../src/engine/index.js'
+import { needs } from '../../../support/needs.js'
 import { openTestEngine, type TestEngine } from '../../open-test-engine.js'
 
 const ROWS = 3000
@@ -72,7 +73,7 @@ test('when a thread dies, the flush fails without a trace, and the next one succ
   expect(await db.ask('SELECT v FROM late, later')).toEqual(['late | time=1 v=1', 'later | time=2 v=2'])
 })
 
-test('a merge on a full disk says how much space it needs, and keeps its inputs', async () => {
+needs('linux').test('a merge on a full disk says how much space it needs, and keeps its inputs', async () => {
   const db = await openWithFiles({ threadBytesMin: 0 })
   const before = await dataFiles(db)
   intercept('merge', (_, send) => send({ target: '/dev/full' }))
