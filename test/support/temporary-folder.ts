@@ -14,7 +14,12 @@ export default function setup(): () => void {
   const isInMemory = process.env['TMPDIR'] === undefined && isMemoryUsable()
   const folder = mkdtempSync(path.join(isInMemory ? MEMORY : tmpdir(), 'hb-'))
   // Like /tmp: some tests run as another user.
-  chmodSync(folder, 0o1777)
+  try {
+    chmodSync(folder, 0o1777)
+  } catch (error) {
+    // exFAT has no modes.
+    if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error
+  }
   process.env['TMPDIR'] = folder
   // Each Node process would read all of them, which takes 70 ms. No test leaves this machine.
   delete process.env['NODE_EXTRA_CA_CERTS']

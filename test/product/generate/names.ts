@@ -2,7 +2,8 @@
 
 import type { FieldType, Tags } from '../model/values.js'
 
-export const MEASUREMENTS = ['cpu', 'cpu', 'cpu', 'mem', 'disk io']
+/** On a disk that ignores case, `cpu` and `CPU` share a folder. */
+export const MEASUREMENTS = ['cpu', 'cpu', 'cpu', 'CPU', 'mem', 'disk io']
 
 /** The types that each field may have, in different measurements and shard groups. */
 export const FIELDS: Readonly<Record<string, readonly FieldType[]>> = {
