@@ -108,8 +108,7 @@ export class StateDirectory {
 
   /**
    * Locks the directory; returns a function that unlocks it. Throws `locked` while another process has the lock, or a
-   * process elsewhere may have it. The lock file appears with its whole content, so nobody mistakes a half-written lock
-   * for an abandoned one.
+   * process elsewhere may have it.
    */
   lock(): () => void {
     makeDirectorySync(this.path)
@@ -119,7 +118,7 @@ export class StateDirectory {
     try {
       for (let tries = 0; ; tries++) {
         try {
-          linkSync(ownFile, path)
+          placeLock(ownFile, path)
           return () => rmSync(path, { force: true })
         } catch (error) {
           if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
@@ -146,6 +145,18 @@ function withoutSecrets(settings: BackfillSettings): BackfillSettings {
 }
 
 /**
+ * Throws EEXIST when there is a lock. A hard link appears with its whole content. A disk without hard links, such as exFAT, gets a copy,
+ * which counts as taken while it is half written.
+ */
+function placeLock(source: string, path: string): void {
+  try {
+    linkSync(source, path)
+  } catch {
+    writeFileSync(path, readFileSync(source), { flag: 'wx' })
+  }
+}
+
+/**
  * Removes the lock of a process that was killed. Another process may have replaced that lock meanwhile. So the lock is
  * first renamed to a name of our own and read again; if it is a new one, it is put back.
  */
@@ -159,7 +170,7 @@ function removeAbandoned(path: string, owner: ProcessIdentity): void {
     throw error
   }
   try {
-    if (JSON.stringify(readLock(taken)) !== JSON.stringify(owner)) linkSync(taken, path)
+    if (JSON.stringify(readLock(taken)) !== JSON.stringify(owner)) placeLock(taken, path)
   } finally {
     rmSync(taken, { force: true })
   }

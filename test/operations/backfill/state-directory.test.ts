@@ -1,4 +1,5 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import fs, { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
@@ -16,6 +17,7 @@ beforeEach(() => {
 
 afterEach(() => {
   vi.restoreAllMocks()
+  syncBuiltinESMExports()
   rmSync(directory, { recursive: true })
 })
 
@@ -65,4 +67,14 @@ test.each(['Home', 'home'])('%s resumes in a directory without a hash only if th
   vi.spyOn(StateDirectory.prototype, 'hasPlan', 'get').mockReturnValue(true)
   vi.spyOn(StateDirectory.prototype, 'readPlan').mockReturnValue({ source: { database: 'Home' } } as BackfillPlan)
   expect(path.basename(new StateDirectory(directory).partOf(name).path)).toMatch(/^(Home|home~\w+)$/)
+})
+
+test('the lock works on a disk without hard links', () => {
+  const link = vi.spyOn(fs, 'linkSync').mockImplementation(() => {
+    throw Object.assign(new Error('operation not permitted'), { code: 'EPERM' })
+  })
+  syncBuiltinESMExports()
+  new StateDirectory(directory).lock()
+  expect(link).toHaveBeenCalled()
+  expect(() => new StateDirectory(directory).lock()).toThrow(`process ${process.pid}`)
 })
