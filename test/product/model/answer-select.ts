@@ -119,11 +119,12 @@ export class Select {
       .filter(({ value }) => value !== undefined)
     const rollup = this.#rollup
     if (rollup === null || !SELECTORS.includes(call.name)) return samples
-    // Before the seam, a selector sees one value for each series and bucket, with the time of the bucket.
+    // Before the seam, a selector sees one value for each bucket, with the time of the bucket.
     const expired = samples.filter(({ time }) => time < rollup.seam)
-    const chosen = [...groupBy(expired, ({ time }) => rollup.bucketOf(time))].flatMap(([time, all]) =>
-      [...groupBy(all, ({ point }) => point.tags).values()].map((own) => ({ ...select(call, own, false)[0], time })),
-    )
+    const chosen = [...groupBy(expired, ({ time }) => rollup.bucketOf(time))].map(([time, own]) => ({
+      ...select(call, own, false)[0],
+      time,
+    }))
     return [...chosen, ...samples.slice(expired.length)]
   }
 

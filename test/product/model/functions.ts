@@ -81,6 +81,18 @@ export function reduce(
   }
 }
 
+/** The trapezoidal rule, in value × seconds. */
+export function areaUnder(samples: readonly Sample[]): Near {
+  let [area, size] = [0, 0]
+  for (let i = 1; i < samples.length; i++) {
+    const [from, to] = [Number(samples[i - 1].value), Number(samples[i].value)]
+    const seconds = Number(samples[i].time - samples[i - 1].time) / 1e9
+    area += ((from + to) / 2) * seconds
+    size += (Math.abs(from) + Math.abs(to)) * seconds
+  }
+  return near(area, size)
+}
+
 /** `top` and `bottom`: of equal values the earlier ones. The result is in the order of time. */
 export function rank({ name, argument }: Call, samples: readonly Sample[]): Sample[] {
   const ranked = samples.toSorted((a, b) => (name === 'top' ? -1 : 1) * ascending(a.value, b.value))

@@ -4,7 +4,7 @@
  */
 
 import type { Deletion } from './database.js'
-import { reduce } from './functions.js'
+import { areaUnder, reduce } from './functions.js'
 import { holds } from './question.js'
 import { type Point, Table } from './table.js'
 import { DAY, floorTo, HOUR, MINUTE, type Range } from './times.js'
@@ -109,7 +109,7 @@ export class Rollup {
     const table = new Table(this.name, raw.name, raw.groupLength)
     for (const [tags, series] of groupBy(raw.points, (point) => point.tags))
       for (const [time, points] of groupBy(series, (point) => this.bucketOf(point.time)))
-        table.write({ tags, time, ...summaryOf(points, raw.typesAt(time)) })
+        table.write({ tags, time, ...summaryOf(time, points, raw.typesAt(time)) })
     knownRows.set(raw.points, table)
     return table
   }
@@ -124,20 +124,25 @@ function joined(tables: readonly Table[]): Table[] {
   return [...byName.values()].map((parts) => parts.reduce((all, part) => all.joinedWith(part)))
 }
 
-function summaryOf(points: readonly Point[], rawTypes: Readonly<Record<string, FieldType>>) {
+function summaryOf(bucket: bigint, points: readonly Point[], rawTypes: Readonly<Record<string, FieldType>>) {
   const fields: Record<string, Cell> = {}
   const types: Record<string, FieldType> = {}
   for (const [field, type] of Object.entries(rawTypes)) {
     const own = points.filter((point) => field in point.fields)
     if (own.length === 0) continue
-    const add = (name: string, as: FieldType, read = (value: Value) => value): void => {
-      const samples = own.map((point) => ({ time: point.time, value: read(point.fields[field] as Value) }))
-      fields[`${name}_${field}`] = reduce({ name, field }, as, samples, false)!
+    const samples = own.map((point) => ({ time: point.time, value: point.fields[field] as Value }))
+    const add = (name: string, as: FieldType, cell = reduce({ name, field }, as, samples, false)!): void => {
+      fields[`${name}_${field}`] = cell
       types[`${name}_${field}`] = as
     }
     add('count', 'integer')
+    add('start', 'integer', own[0].time - bucket)
+    add('end', 'integer', own.at(-1)!.time - bucket)
     for (const name of ['first', 'last', ...(type === 'string' ? [] : ['min', 'max'])]) add(name, type)
-    if (isNumeric(type)) add('sum', 'float', Number)
+    if (!isNumeric(type)) continue
+    const floats = samples.map(({ time, value }) => ({ time, value: Number(value) }))
+    add('sum', 'float', reduce({ name: 'sum', field }, 'float', floats, false))
+    add('area', 'float', areaUnder(floats))
   }
   return { fields, types }
 }
