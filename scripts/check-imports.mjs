@@ -1,59 +1,26 @@
-// Imports go one way: commands → cli → daemon | tui | operations | operator → config | cluster → client → engine. Inside the engine, files on
-// the floor and rooms (folders that conduct) may import everything; a stage imports `domain` and the stages listed here.
-// A permission that nobody uses is an error as well. Other code reaches the engine only through its two entries.
-// Circles of imports stay small, also those of types, and few files get the engine's whole state.
+// One rule holds for all folders of `src` and `src/engine`: a folder imports only the folders that are listed for it, and these stand
+// before it in its table. So no folders form a cycle. Types count as imports, and a permission that nobody uses is an error.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
-const RANK = {
-  commands: 0,
-  cli: 1,
-  daemon: 2,
-  tui: 2,
-  operations: 2,
-  operator: 2,
-  config: 3,
-  cluster: 3,
-  client: 4,
-  engine: 5,
-}
-
-const ENGINE_ENTRIES = ['index.js', 'client.js']
-
-const CIRCLE_FILES_MAX = 6
-const STATE_IMPORTERS_MAX = 15
-
-const ENGINE_ROOMS = [
-  'write',
-  'upkeep',
-  'observe',
-  'backup',
-  'recovery',
-  'damage',
-  'replica',
-  'sql-query',
-  'clickhouse',
-  'views',
-  'repairs',
-  'changes',
-]
-
-/** Which stages a stage may import, besides itself and `domain`. */
-const ENGINE_EDGES = {
+/** Each of them may import `domain`. */
+const STAGES = {
   domain: [],
-  'line-protocol': ['kernel', 'metadata'],
-  'msgpack-ingest': ['metadata'],
+  kernel: [],
+  duckdb: [],
+  disk: [],
+  leveldb: [],
+  memtable: [],
   influxql: [],
   metadata: ['influxql'],
-  leveldb: [],
-  wal: ['kernel', 'leveldb'],
-  memtable: [],
-  duckdb: [],
-  kernel: [],
+  'line-protocol': ['kernel', 'metadata'],
+  'msgpack-ingest': ['metadata'],
+  wal: ['kernel', 'disk', 'leveldb'],
+  registry: ['disk', 'leveldb'],
   parquet: ['duckdb', 'kernel', 'metadata', 'registry'],
-  registry: ['leveldb'],
   compaction: ['registry'],
   tier: ['registry'],
+  query: ['influxql', 'metadata'],
   storage: [
     'tier',
     'memtable',
@@ -66,8 +33,52 @@ const ENGINE_EDGES = {
     'query',
     'influxql',
   ],
-  query: ['influxql', 'metadata'],
 }
+
+/** Each of them may import all stages. The files directly in `src/engine` may import everything, and no folder imports them. */
+const LAYERS = {
+  // The state, and the ports that features implement.
+  ports: [],
+  damage: [],
+  state: ['ports', 'damage'],
+  // Operations on the state.
+  mutations: ['damage', 'state'],
+  upkeep: ['ports', 'state', 'mutations'],
+  write: ['ports', 'state', 'mutations', 'upkeep'],
+  recovery: ['ports', 'damage', 'state', 'mutations', 'upkeep'],
+  // Features.
+  'sql-query': [],
+  changes: ['state'],
+  views: ['state', 'write'],
+  repairs: ['ports', 'state', 'mutations', 'write', 'views'],
+  backup: ['state', 'recovery', 'repairs'],
+  replica: ['ports', 'state', 'mutations', 'upkeep', 'write', 'recovery'],
+  clickhouse: ['ports', 'state', 'mutations', 'write'],
+  // Requests, and inspection.
+  requests: ['ports', 'state', 'sql-query', 'views', 'repairs'],
+  observe: ['state', 'upkeep', 'replica', 'requests'],
+}
+
+/** Each of them may import the two entries of the engine. */
+const PROGRAM = {
+  engine: [],
+  client: [],
+  'object-store': ['client'],
+  cluster: ['client'],
+  config: ['client', 'object-store'],
+  daemon: ['client', 'object-store', 'cluster', 'config'],
+  operations: ['client', 'object-store', 'config'],
+  operator: ['client'],
+  tui: ['client'],
+  cli: ['client', 'object-store', 'config', 'daemon', 'operations', 'tui'],
+  commands: ['client', 'object-store', 'config', 'daemon', 'operations', 'operator', 'tui', 'cli'],
+}
+
+const ENGINE_ENTRIES = ['index.js', 'client.js']
+const ENGINE_FILES_MAX = 8
+/** Within one folder, files may import each other, as those of a recursive descent parser do. */
+const CYCLE_FILES_MAX = 6
+const STATE_IMPORTERS_MAX = 15
 
 const failures = []
 const usedEdges = new Set()
@@ -79,10 +90,10 @@ for (const file of readdirSync('src', { recursive: true }).map(String)) {
   const targets = imports.set(withoutExtension(file), []).get(withoutExtension(file))
   for (const [, target] of text.matchAll(/(?:from|import\()\s*'(\.[^']*)'/g)) {
     const resolved = path.join(path.dirname(file), target)
-    check(file.split(path.sep), resolved.split(path.sep), file, resolved)
+    if (!mayImport(file.split(path.sep), resolved.split(path.sep))) failures.push(`${file} may not import ${resolved}`)
     targets.push(withoutExtension(resolved))
   }
-  if (file.startsWith('client') && /(import|export) \{[^}]*\} from '[./]*engine\/index\.js'/.test(text)) {
+  if (/^(client|object-store)/.test(file) && /(import|export) \{[^}]*\} from '[./]*engine\/index\.js'/.test(text)) {
     failures.push(`${file}: client code takes only types from engine/index.ts, and values from engine/client.ts`)
   }
   const decides = ['raft', 'node'].some((folder) => file.startsWith(path.join('cluster', folder) + path.sep))
@@ -93,19 +104,30 @@ for (const file of readdirSync('src', { recursive: true }).map(String)) {
     failures.push(`${file}: the engine takes clock, randomness and settings as arguments`)
   }
 }
-for (const [from, targets] of Object.entries(ENGINE_EDGES)) {
-  for (const to of targets)
-    if (!usedEdges.has(`${from} ${to}`)) failures.push(`${from}/ may import ${to}/, and does not`)
+for (const table of [STAGES, LAYERS, PROGRAM]) {
+  const order = Object.keys(table)
+  for (const [place, from] of order.entries()) {
+    for (const to of table[from]) {
+      if (!order.slice(0, place).includes(to)) failures.push(`${to}/ must stand before ${from}/, which imports it`)
+      if (!usedEdges.has(`${from} ${to}`)) failures.push(`${from}/ may import ${to}/, and does not`)
+    }
+  }
 }
 
-const stateImporters = [...imports.values()].filter((targets) => targets.includes(path.join('engine', 'engine-state')))
+const isLoose = (file) => path.dirname(file) === 'engine'
+if ([...imports.keys()].filter(isLoose).length > ENGINE_FILES_MAX) {
+  failures.push('only entries and wiring lie directly in src/engine: put the new file into a layer')
+}
+const stateImporters = [...imports.values()].filter((targets) =>
+  targets.includes(path.join('engine', 'state', 'engine-state')),
+)
 if (stateImporters.length > STATE_IMPORTERS_MAX) {
   failures.push(
     `${stateImporters.length} files import engine-state.ts: take Metadata or FileState, or declare what you need`,
   )
 }
-for (const circle of findCircles().filter(({ length }) => length > CIRCLE_FILES_MAX)) {
-  failures.push(`${circle.length} files import each other; move the type that closes the circle: ${circle.join(', ')}`)
+for (const cycle of findCycles().filter((files) => files.length > (files.some(isLoose) ? 1 : CYCLE_FILES_MAX))) {
+  failures.push(`${cycle.length} files import each other; move the type that closes the cycle: ${cycle.join(', ')}`)
 }
 
 function withoutExtension(file) {
@@ -113,8 +135,8 @@ function withoutExtension(file) {
 }
 
 /** The strongly connected components, by Tarjan's algorithm. */
-function findCircles() {
-  const circles = []
+function findCycles() {
+  const cycles = []
   const stack = []
   const lowest = new Map()
   const visit = (file) => {
@@ -123,30 +145,25 @@ function findCircles() {
     lowest.set(file, depth)
     lowest.set(file, Math.min(depth, ...(imports.get(file) ?? []).map(visit)))
     if (lowest.get(file) === depth) {
-      circles.push(stack.splice(depth))
-      for (const member of circles.at(-1)) lowest.set(member, Infinity)
+      cycles.push(stack.splice(depth))
+      for (const member of cycles.at(-1)) lowest.set(member, Infinity)
     }
     return lowest.get(file)
   }
   for (const file of imports.keys()) visit(file)
-  return circles
+  return cycles
 }
 
-function check([fromTop, fromStage, ...fromRest], [toTop, toStage, ...toRest], from, to) {
-  if (fromTop !== toTop) {
-    if (RANK[toTop] === undefined || RANK[fromTop] === undefined) return
-    if (RANK[toTop] <= RANK[fromTop]) failures.push(`${from}: imports go right, not to ${to}`)
-    else if (toTop === 'engine' && !ENGINE_ENTRIES.includes(toStage)) {
-      failures.push(`${from}: import from engine/index.ts or engine/client.ts, not from ${to}`)
-    }
-    return
-  }
-  const isConductor = fromRest.length === 0 || ENGINE_ROOMS.includes(fromStage)
-  if (fromTop !== 'engine' || isConductor || fromStage === toStage || toStage === 'domain') return
-  if (toRest.length === 0 || ENGINE_ROOMS.includes(toStage)) {
-    failures.push(`${from}: a stage does not import a conductor (${to})`)
-  } else if (ENGINE_EDGES[fromStage]?.includes(toStage)) usedEdges.add(`${fromStage} ${toStage}`)
-  else failures.push(`${from}: ${fromStage}/ may not import ${toStage}/`)
+function mayImport([fromTop, from, ...rest], [toTop, to]) {
+  if (toTop === '..') return true
+  if (fromTop !== toTop) return toTop === 'engine' ? ENGINE_ENTRIES.includes(to) : isListed(PROGRAM, fromTop, toTop)
+  if (fromTop !== 'engine' || rest.length === 0 || from === to) return true
+  return from in LAYERS ? to in STAGES || isListed(LAYERS, from, to) : to === 'domain' || isListed(STAGES, from, to)
+}
+
+function isListed(table, from, to) {
+  usedEdges.add(`${from} ${to}`)
+  return table[from]?.includes(to) ?? false
 }
 
 if (failures.length > 0) {

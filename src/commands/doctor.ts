@@ -45,7 +45,7 @@ async function examine(flags: Parameters<typeof readServerConfig>[0]): Promise<F
 }
 
 async function examineTier(url: string): Promise<Finding> {
-  const { openTierStore } = await import('../client/store/tier-store.js')
+  const { openTierStore } = await import('../object-store/tier-store.js')
   const { checkTier } = await import('../operations/doctor/check-tier.js')
   return await checkTier(openTierStore(url, process.env))
 }

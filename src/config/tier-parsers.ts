@@ -1,7 +1,7 @@
 /** Parsers for the options of `[tier]`. */
 
-import { BUCKET_URL } from '../client/store/open-bucket.js'
 import { parseDurationMs } from '../client/text/parse-duration-ms.js'
+import { BUCKET_URL } from '../object-store/open-bucket.js'
 import { type OptionParser, printDuration } from './option-parsers.js'
 
 /** In milliseconds. */

@@ -5,12 +5,12 @@ import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import { postToClickHouse } from '../client/post-to-clickhouse.js'
-import { openTierStore } from '../client/store/tier-store.js'
 import { MEMORY_PARTS } from '../config/load-config.js'
 import type { ConfigValues } from '../config/option-table.js'
 import { availableMemoryBytes, ownMemoryBytes, thisMachine } from '../config/this-machine.js'
 import type { Age } from '../config/tier-parsers.js'
 import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions, TierOptions } from '../engine/index.js'
+import { openTierStore } from '../object-store/tier-store.js'
 import { createSystemClock } from './system-clock.js'
 
 /** For the program itself, its series, and its flushes and merges. */

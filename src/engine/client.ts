@@ -13,6 +13,7 @@ export type { FieldType } from './domain/field-type.js'
 export type { FieldColumn, PointColumns, TagSet } from './domain/points/point-columns.js'
 export { escapeKey, fieldsSpeller, spellFloat, spellKey, spellSeries } from './domain/points/spell-line.js'
 export { rangeSetOf, subtractRanges as subtractRangeSet } from './domain/range-set.js'
+export { decodeSnappy, encodeSnappy, startsWithSnappy } from './domain/snappy.js'
 export {
   ALL_TIME,
   earlier,

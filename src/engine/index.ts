@@ -12,21 +12,14 @@ export {
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
 export { withEndedRepairs } from './backup/restored-repairs.js'
 export { UploadDirectory } from './backup/upload-directory.js'
+export { becomeMember } from './become-member.js'
 export { type Change, type PointChange, parseHeader, printHeader, type RemovalChange } from './changes/change-header.js'
-export { parsePosition } from './changes/position.js'
 export type { ChangesPage } from './changes/read-changes.js'
 export type { BackupOrigin, BackupStep, TableBackups } from './clickhouse/back-up-tables.js'
-export {
-  type ClickHouseAccess,
-  type ClickHouseOptions,
-  type HttpPost,
-  ROWS_IN_CLICKHOUSE,
-} from './clickhouse/clickhouse-options.js'
 export type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 export { type ExaminedServer, examineServers } from './clickhouse/examine-servers.js'
 export { restoreTables } from './clickhouse/restore-tables.js'
 export { type Damage, isFileDamage } from './damage/damage.js'
-export type { ScrubProgress } from './damage/file-scrub.js'
 export { type Bucket, bucketKey } from './domain/bucket.js'
 export { groupBy } from './domain/collections/group-by.js'
 export { pushAll } from './domain/collections/push-all.js'
@@ -71,7 +64,6 @@ export type {
   JobRunner,
   StoredPoints,
 } from './engine.js'
-export type { EngineFaults, EngineLog, EngineOptions } from './engine-options.js'
 export type { Statement } from './influxql/ast.js'
 export type { BindValue, BindValues } from './influxql/bind-value.js'
 export { formatGoDuration } from './influxql/duration.js'
@@ -99,12 +91,21 @@ export {
 } from './metadata/scram-verifier.js'
 export { decodeSeriesKey } from './metadata/series/series-key.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
-export type { EngineEvent } from './observe/engine-event.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'
 export type { FileFacts, Inspection, LogFacts } from './observe/inspection.js'
 export { parseColumnMetadata } from './parquet/column-metadata.js'
 export { tableOfPath } from './parquet/file-path.js'
 export { SERIES_COLUMN } from './parquet/name-columns.js'
+export { type Agreement, type CatchUpScope, type QueryNeeds, raftDirectoryOf } from './ports/agreement.js'
+export {
+  type ClickHouseAccess,
+  type ClickHouseOptions,
+  type HttpPost,
+  ROWS_IN_CLICKHOUSE,
+} from './ports/clickhouse-options.js'
+export type { EngineEvent } from './ports/engine-event.js'
+export type { EngineFaults, EngineLog, EngineOptions } from './ports/engine-options.js'
+export type { WriteFormat, WriteOutcome, WriteRequest } from './ports/write-request.js'
 export type { Catalog, QueryAuthorizer, QueryLimits, QueryRequest } from './query/catalog.js'
 export { type PastQuery, readPastQuery } from './query/continuous/past-query.js'
 export type { QueryEvent, ResultColumn, ResultMessage, SeriesFrame } from './query/result.js'
@@ -114,7 +115,6 @@ export { type Diagnostic, SelfReports, type Statistic } from './query/self-repor
 export type { ViewStatus } from './query/show/show-views.js'
 export type { StatementInfo } from './query/statement-statistics.js'
 export { printView } from './query/views/view-query.js'
-export { becomeMember } from './recovery/become-member.js'
 export { inspectWal } from './recovery/inspect-wal.js'
 export { leaveCluster } from './recovery/leave-cluster.js'
 export { missingRegistry } from './recovery/missing-stores.js'
@@ -129,8 +129,9 @@ export { databaseNamesOf, fileEntryOf } from './registry/registry.js'
 export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
 export { type RegistrySelection, selectEntries } from './registry/select-entries.js'
 export type { RepairStatus } from './repairs/repair-status.js'
-export { type Agreement, type CatchUpScope, type QueryNeeds, raftDirectoryOf } from './replica/agreement.js'
 export type { BucketFiles, BucketSource, HeldBuckets, LogPiece, Replica } from './replica/replica.js'
+export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
+export { foldCase } from './sql-query/parse-sql.js'
 export {
   type SqlAuthorizer,
   type SqlEngine,
@@ -140,10 +141,9 @@ export {
   type SqlResult,
   type SqlTable,
   type SqlTranslation,
-} from './sql.js'
-export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
-export { foldCase } from './sql-query/parse-sql.js'
+} from './sql-query/sql.js'
 export { refuseInfluxql } from './sql-query/sql-errors.js'
+export { parsePosition } from './state/feed/position.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export { catalogKeyOf } from './tier/bucket-keys.js'
 export {
@@ -157,6 +157,7 @@ export {
   type TierStatus,
 } from './tier/tier-options.js'
 export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
+export type { ScrubProgress } from './upkeep/file-scrub.js'
 export type { ShardGroupFacts } from './upkeep/housekeeping.js'
 export type { RunningMerge } from './upkeep/merge-runner.js'
 export { type DoneMerge, type PlannedMerge, reasonOf } from './upkeep/planned-merge.js'
@@ -164,4 +165,3 @@ export type { HeldShardGroup } from './upkeep/retention.js'
 export type { DayDigest, DayDigests } from './upkeep/row-digests.js'
 export { NO_SERIES } from './wal/series-keys.js'
 export { checkRecord, decodeRecord, placeholderRecord, readRecordHead, splitRecords } from './wal/wal-record.js'
-export type { WriteFormat, WriteOutcome, WriteRequest } from './write/write-request.js'

@@ -6,7 +6,7 @@
 import type { ColumnType } from './domain/columns/column.js'
 import type { ColumnCollector } from './duckdb/column-collector.js'
 import type { Engine } from './engine.js'
-import type { EngineOptions } from './engine-options.js'
+import type { EngineOptions } from './ports/engine-options.js'
 
 /** Throws `locked` when another process has the directory open, `corrupt` when its WAL or registry is damaged. */
 export async function openEngine(options: EngineOptions): Promise<Engine> {

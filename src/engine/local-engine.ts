@@ -5,27 +5,25 @@ import { BackupNotes } from './backup/backup-notes.js'
 import { checkStorage } from './clickhouse/check-storage.js'
 import { ClickHouseRows } from './clickhouse/clickhouse-rows.js'
 import { withRowsInClickHouse } from './clickhouse/with-rows-in-clickhouse.js'
-import { acceptDamages } from './damage/accept-damages.js'
-import type { DatabaseRuntime } from './database-runtime.js'
 import type { AskedConsistency } from './domain/consistency.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { PointBatch } from './domain/points/point-batch.js'
 import { EventLoopTurns } from './domain/work/event-loop-turns.js'
 import type { Damages, Engine, StoredListener, StoredPoints } from './engine.js'
-import type { EngineOptions } from './engine-options.js'
-import { EngineState, type EngineStores } from './engine-state.js'
 import { QueryShapes } from './influxql/query-shapes.js'
 import { isNoSpace } from './leveldb/open-leveldb.js'
 import { printLines } from './line-protocol/print-lines.js'
-import { loadState } from './load-state.js'
 import { LocalFiles } from './local-files.js'
-import { makeCatalog } from './make-catalog.js'
 import type { ContinuousRun } from './metadata/continuous-run.js'
 import type { Database, MetaCommand } from './metadata/meta-state.js'
 import type { ShardGroups } from './metadata/shard-groups.js'
-import { MetadataChanges } from './metadata-changes.js'
+import { acceptDamages } from './mutations/accept-damages.js'
+import { MetadataChanges } from './mutations/metadata-changes.js'
+import { RowDeletions } from './mutations/row-deletions.js'
 import { type EngineInsight, LocalInsight } from './observe/engine-insight.js'
-import { parquetRows } from './parquet-rows.js'
+import { raftDirectoryOf } from './ports/agreement.js'
+import type { EngineOptions } from './ports/engine-options.js'
+import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './ports/write-request.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import { MemoryGuard } from './query/memory-guard.js'
 import type { QueryEvent } from './query/result.js'
@@ -33,35 +31,39 @@ import { type QueryInfo, RunningQueries } from './query/running-queries.js'
 import { StatementStatistics } from './query/statement-statistics.js'
 import { allowDowngrade } from './recovery/allow-downgrade.js'
 import { checkDataFolder } from './recovery/check-data-folder.js'
-import { DiskRecovery } from './recovery/disk-recovery.js'
+import { loadState } from './recovery/load-state.js'
 import { giveToOwner } from './recovery/owners.js'
+import { replayLog } from './recovery/replay-wal.js'
 import { guardWriter } from './repairs/guard-writer.js'
 import { RepairJobs } from './repairs/repair-jobs.js'
 import type { RepairParts } from './repairs/repair-parts.js'
 import { RepairStatements } from './repairs/repair-statements.js'
-import type { SliceLocks } from './repairs/slice-locks.js'
-import { replayLog } from './replay-wal.js'
-import { raftDirectoryOf } from './replica/agreement.js'
+import { holdsOfRepairs } from './repairs/save-buckets.js'
 import { LateWrites } from './replica/late-writes.js'
 import { LocalReplica } from './replica/local-replica.js'
 import type { Replica } from './replica/replica.js'
-import { RowDeletions } from './row-deletions.js'
-import type { RowStore, StoreRefusals } from './row-store.js'
-import { type QueryStage, runQuery } from './run-influxql.js'
-import { SqlRunner } from './run-sql.js'
+import { makeCatalog } from './requests/make-catalog.js'
+import { type QueryStage, runQuery } from './requests/run-influxql.js'
+import { SqlRunner } from './requests/run-sql.js'
+import type { DatabaseRuntime } from './state/database-runtime.js'
+import { EngineState, type EngineStores } from './state/engine-state.js'
+import type { RowStore, StoreRefusals } from './state/row-store.js'
+import type { SliceLocks } from './state/slice-locks.js'
 import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
+import { DiskRecovery } from './upkeep/full-disk/disk-recovery.js'
 import { Housekeeping } from './upkeep/housekeeping.js'
 import { Retention, type RetentionControl } from './upkeep/retention.js'
+import { holdsOfViews } from './views/expiry-hold.js'
 import { explainRollup } from './views/explain-rollup.js'
 import { MaterializedViews } from './views/materialized-views.js'
 import { closedBefore } from './views/rollup-seams.js'
+import { parquetRows } from './write/parquet-rows.js'
 import { SmallWrites } from './write/small-writes.js'
 import type { WritePath } from './write/store-points.js'
 import { writeColumns } from './write/write-columns.js'
 import { writeInCluster } from './write/write-in-cluster.js'
 import { WriteProofs } from './write/write-proofs.js'
-import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './write/write-request.js'
 import { writeSeriesRows } from './write/write-series-rows.js'
 
 const INSTANCE_ID_BYTES = 16
@@ -114,12 +116,11 @@ export class LocalEngine implements Engine, WritePath {
     this.clickhouse = clickhouse ? new ClickHouseRows(state, changes) : null
     this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
     this.catalog = makeCatalog(state, this.rows)
-    const housekeeping = new Housekeeping(
-      state,
-      flusher,
-      disk,
-      new Retention(state, this.rows, () => this.repairs.saveBuckets()),
-    )
+    const holds = {
+      prepare: () => this.repairs.saveBuckets(),
+      list: () => [holdsOfViews(state), holdsOfRepairs(state)],
+    }
+    const housekeeping = new Housekeeping(state, flusher, disk, new Retention(state, this.rows, holds))
     const { systemMemory } = state.options
     const guard = systemMemory && new MemoryGuard(systemMemory)
     const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries, guard)

@@ -110,7 +110,7 @@ export async function measureInputs(
   kinds: readonly ServerKind[],
   { repository, workDir, scale }: { repository: string; workDir: string; scale: number },
 ): Promise<InputResult[]> {
-  const { encodeSnappy } = await import(join(repository, 'dist/client/codec/snappy.js'))
+  const { encodeSnappy } = await import(join(repository, 'dist/engine/domain/snappy.js'))
   const typesPath = join(workDir, 'types.db')
   writeFileSync(typesPath, 'gauge value:GAUGE:U:U\n')
   const pointCount = SERIES_COUNT * Math.ceil(ROUND_COUNT * scale)

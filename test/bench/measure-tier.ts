@@ -236,7 +236,7 @@ async function startCold(place: Place, folder: string, variables?: Record<string
 
 /** All objects through the proxy, 32 at a time, with the server's own S3 client. */
 async function download({ repository, minio, proxy }: Place, folder: string) {
-  const { openBucket } = await import(pathToFileURL(join(repository, 'dist/client/store/open-bucket.js')).href)
+  const { openBucket } = await import(pathToFileURL(join(repository, 'dist/object-store/open-bucket.js')).href)
   const bucket = await openBucket(prefixOf(folder), minio.environment(proxy.url))
   const keys: string[] = []
   for await (const { key } of bucket.list('')) keys.push(key)

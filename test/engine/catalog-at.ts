@@ -1,6 +1,6 @@
-import { EngineMetadata } from '../../src/engine/engine-metadata.js'
-import { makeCatalog } from '../../src/engine/make-catalog.js'
 import type { Catalog } from '../../src/engine/query/catalog.js'
+import { makeCatalog } from '../../src/engine/requests/make-catalog.js'
+import { EngineMetadata } from '../../src/engine/state/engine-metadata.js'
 
 /** The catalog of an empty engine with these options, whose cluster speaks this version of the protocol. */
 export function catalogAt(options: object, level?: number): Catalog {

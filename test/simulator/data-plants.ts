@@ -5,8 +5,8 @@
 
 import type { Member } from '../../src/cluster/member.js'
 import { groupBy } from '../../src/engine/domain/collections/group-by.js'
-import type { EngineState } from '../../src/engine/engine-state.js'
 import type { Agreement } from '../../src/engine/index.js'
+import type { EngineState } from '../../src/engine/state/engine-state.js'
 import { WriteProofs } from '../../src/engine/write/write-proofs.js'
 import { newestValues, type StampedValue } from './newest-values.js'
 

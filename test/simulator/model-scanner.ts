@@ -6,8 +6,8 @@ import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import type { Column } from '../../src/engine/domain/columns/column.js'
 import { emptyColumn } from '../../src/engine/domain/columns/empty-column.js'
 import { isInside } from '../../src/engine/domain/time-range.js'
-import type { EngineState } from '../../src/engine/engine-state.js'
 import type { GroupRows, ScanField, Scanner, ScanRequest, TableName } from '../../src/engine/query/scan.js'
+import type { EngineState } from '../../src/engine/state/engine-state.js'
 import type { StampedValue } from './newest-values.js'
 
 /** For each group of series. Other work goes on meanwhile, and a later group sees it. */

@@ -1,15 +1,15 @@
 /** InfluxQL on a simulated node. model-scanner.ts says what a SELECT can read. */
 
-import type { EngineState } from '../../src/engine/engine-state.js'
 import { type Agreement, type Consistency, Ending, HyperbyteError, isValid } from '../../src/engine/index.js'
 import { QueryShapes } from '../../src/engine/influxql/query-shapes.js'
-import type { MetadataChanges } from '../../src/engine/metadata-changes.js'
+import type { MetadataChanges } from '../../src/engine/mutations/metadata-changes.js'
 import type { Catalog, CatalogWriter } from '../../src/engine/query/catalog.js'
 import type { SeriesFrame } from '../../src/engine/query/result.js'
 import { RunningQueries } from '../../src/engine/query/running-queries.js'
 import type { RepairStatements } from '../../src/engine/repairs/repair-statements.js'
-import type { SliceLocks } from '../../src/engine/repairs/slice-locks.js'
-import { runQuery } from '../../src/engine/run-influxql.js'
+import { runQuery } from '../../src/engine/requests/run-influxql.js'
+import type { EngineState } from '../../src/engine/state/engine-state.js'
+import type { SliceLocks } from '../../src/engine/state/slice-locks.js'
 import type { StampedValue } from './newest-values.js'
 
 interface NodeParts {

@@ -1,10 +1,10 @@
 /** The engine's side of the cluster as it ships. The judge sees what it applies, and planted mistakes change what it says. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { EngineState } from '../../src/engine/engine-state.js'
 import type { MetaCommand } from '../../src/engine/index.js'
 import { LocalReplica, type LocalReplicaParts } from '../../src/engine/replica/local-replica.js'
 import type { LogPiece } from '../../src/engine/replica/replica.js'
+import type { EngineState } from '../../src/engine/state/engine-state.js'
 import { readRecordHead, splitRecords } from '../../src/engine/wal/wal-record.js'
 import type { DataJudge } from './data-judge.js'
 import type { DataPlant } from './data-plants.js'

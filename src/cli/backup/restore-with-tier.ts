@@ -1,8 +1,8 @@
 /** The parts of `restore` that use the bucket of tiering: `--tier` and `--from-tier`. */
 
-import { openBucket } from '../../client/store/open-bucket.js'
 import { toTierOptions } from '../../daemon/engine-options.js'
 import type { TierOptions } from '../../engine/index.js'
+import { openBucket } from '../../object-store/open-bucket.js'
 import { restoreFromTier } from '../../operations/restore/restore-from-tier.js'
 import { confirmDestruction } from '../confirm-destruction.js'
 import { readConfigFromFlags } from '../flags/config-flags.js'

@@ -4,7 +4,7 @@
  */
 
 import { resolve } from 'node:path'
-import type { BlobStore } from '../../client/store/blob-store.js'
+import type { BlobStore } from '../../object-store/blob-store.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import type { CreateOptions, CreateOutcome } from '../../operations/backup/create-backup.js'
 import type { SetOwner } from '../../operations/backup/history.js'

@@ -3,9 +3,9 @@
 import type { DebugDocuments, DebugOwner, DebugParams } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { tierSection } from '../../client/sections/tier-section.js'
-import { listOwners, purgeOwner } from '../../client/store/tier-owners.js'
-import { openTierStore } from '../../client/store/tier-store.js'
 import { HyperbyteError, type ObjectStore, ObjectStoreError, type Tier } from '../../engine/index.js'
+import { listOwners, purgeOwner } from '../../object-store/tier-owners.js'
+import { openTierStore } from '../../object-store/tier-store.js'
 import type { DocumentContext } from './document-context.js'
 
 export function makeTier(context: DocumentContext): DebugDocuments['tier'] {

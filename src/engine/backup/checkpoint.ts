@@ -10,11 +10,11 @@
 
 import path from 'node:path'
 import { HyperbyteError } from '../domain/errors.js'
-import type { FileState } from '../file-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { RegistrySnapshot } from '../registry/registry.js'
 import { encodeRegistry } from '../registry/registry-dump.js'
 import { withoutTier } from '../registry/tier-entries.js'
+import type { FileState } from '../state/file-state.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { FileHold } from '../storage/files/stored-files.js'
 import type { Wal, WalSnapshot } from '../wal/wal.js'

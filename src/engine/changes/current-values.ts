@@ -10,7 +10,7 @@ import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { seriesIdOf } from '../metadata/series/series-id.js'
-import type { FeedState } from './feed-history.js'
+import type { FeedState } from '../state/feed/feed-history.js'
 
 /** The series of the batch are indexes of `keys`. */
 export interface RowsOfRecord {

@@ -12,11 +12,11 @@ import { ALL_TIME } from '../domain/time-range.js'
 import { linePrinter } from '../line-protocol/print-lines.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { allRowsOf } from '../metadata/row-removals.js'
+import { removalNoteOf } from '../state/feed/removal-note.js'
 import { listedKeys } from '../wal/series-keys.js'
 import { decodeRecord, readRecordHead, type WalRecord } from '../wal/wal-record.js'
 import type { Change } from './change-header.js'
 import type { RowsOfRecord } from './current-values.js'
-import { removalNoteOf } from './removal-note.js'
 
 /** '' = all. */
 export interface ChangeFilter {

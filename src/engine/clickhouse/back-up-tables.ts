@@ -4,8 +4,8 @@
  * makes the backup void. That window is short: a BACKUP chooses its parts when it starts, and the next one starts while it copies.
  */
 
-import type { Metadata } from '../engine-metadata.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
+import type { Metadata } from '../state/engine-metadata.js'
 import { type BackupPlaces, BackupTasks, backupTablesOf, type TaskProgress } from './backup-tasks.js'
 import { syncReplica } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'

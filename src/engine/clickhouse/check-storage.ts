@@ -2,9 +2,9 @@
 
 import { existsSync } from 'node:fs'
 import { HyperbyteError } from '../domain/errors.js'
-import type { EngineOptions } from '../engine-options.js'
+import { raftDirectoryOf } from '../ports/agreement.js'
+import type { EngineOptions } from '../ports/engine-options.js'
 import type { Registry } from '../registry/registry.js'
-import { raftDirectoryOf } from '../replica/agreement.js'
 
 /** Throws `conflict` when the directory has its rows in the other store, and `unsupported` for ClickHouse with tiering. */
 export async function checkStorage({ dataDir, clickhouse, tier }: EngineOptions, registry: Registry): Promise<void> {

@@ -1,6 +1,6 @@
 /** Asks each server of a ClickHouse for its facts and the user's privileges. Changes nothing. */
 
-import type { ClickHouseAccess } from './clickhouse-options.js'
+import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import type { ServerFacts } from './read-facts.js'
 import type { Server } from './server.js'
 import { Servers } from './servers.js'

@@ -5,10 +5,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
-import type { Metadata } from '../engine-metadata.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
-import type { CheckedRows } from '../row-store.js'
-import type { ClickHouseOptions } from './clickhouse-options.js'
+import type { ClickHouseOptions } from '../ports/clickhouse-options.js'
+import type { Metadata } from '../state/engine-metadata.js'
+import type { CheckedRows } from '../state/row-store.js'
 import { countValues, encodeValues, VALUE_BYTES } from './encode-values.js'
 import type { NameListing } from './name-listing.js'
 import { type Quorum, quorumOf } from './replicas.js'

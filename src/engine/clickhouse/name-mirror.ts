@@ -6,7 +6,6 @@
  * The other 20 s are for the clocks and the lag of ClickHouse's replicas.
  */
 
-import type { DatabaseRuntime } from '../database-runtime.js'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
 import { pushAll } from '../domain/collections/push-all.js'
@@ -14,13 +13,14 @@ import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import { finishWith } from '../domain/work/steps.js'
-import type { Metadata } from '../engine-metadata.js'
 import { type ClickHouseState, epochOf, type Renewal } from '../metadata/clickhouse-state.js'
 import { isWithin } from '../metadata/field-types.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { allRowsOf } from '../metadata/row-removals.js'
 import { firstAfter } from '../metadata/shard-groups.js'
+import type { DatabaseRuntime } from '../state/database-runtime.js'
+import type { Metadata } from '../state/engine-metadata.js'
 import { pacer } from '../storage/pacer.js'
 import type { Block } from './native-format.js'
 import { FIELD_TYPES, FIRST_SHARD } from './schema.js'

@@ -1,7 +1,7 @@
 /** Asks one server of ClickHouse for its place in the cluster and the state of its tables. It refuses a server that cannot hold our rows. */
 
 import { HyperbyteError } from '../domain/errors.js'
-import type { ClickHouseAccess } from './clickhouse-options.js'
+import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import { FIRST_SHARD, layoutOf, type Place } from './schema.js'
 import type { Server } from './server.js'
 import { stringLiteral } from './sql-text.js'

@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
+import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import {
   type BackupPlaces,
   type BackupTable,
@@ -13,7 +14,6 @@ import {
   cancelTasks,
   type TaskProgress,
 } from './backup-tasks.js'
-import type { ClickHouseAccess } from './clickhouse-options.js'
 import { activePartsOf, partsOf } from './delete-values.js'
 import { syncReplica } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'

@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto'
 import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
-import type { ClickHouseAccess } from './clickhouse-options.js'
+import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import { stringLiteral } from './sql-text.js'
 
 /** The values of the column `type`. In the table of names, 0 marks a series. */

@@ -2,8 +2,8 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
+import type { ClickHouseAccess, HttpResponse } from '../ports/clickhouse-options.js'
 import { reasonOfEnd } from '../query/pace.js'
-import type { ClickHouseAccess, HttpResponse } from './clickhouse-options.js'
 import { type Block, decodeBlocks } from './native-format.js'
 
 export type Settings = Readonly<Record<string, string | number>>

@@ -5,7 +5,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import type { ClickHouseAccess } from './clickhouse-options.js'
+import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import type { Block } from './native-format.js'
 import { readFacts, type ServerFacts } from './read-facts.js'
 import { explainCreation, findLag } from './replicas.js'

@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { LevelBytes } from './level-bytes.js'
 import { readLogFile } from './read-log-file.js'
-import { type LevelEntry, readTableFile, type Uncompress } from './read-table-file.js'
+import { type LevelEntry, readTableFile } from './read-table-file.js'
 
 export interface LevelFault {
   readonly file: string
@@ -97,8 +97,7 @@ async function visitLevelDb(
   const names = (await readdir(directory).catch(() => [] as string[])).sort()
   const faults: LevelFault[] = []
   const files = await readManifest(directory, names, faults)
-  // Load this module late: only this function needs it, but every command loads this file.
-  const { decompressSnappy } = await import('hyparquet-compressors')
+
   const missing = new Set(files?.tables)
   for (const name of names) {
     const number = Number.parseInt(name, 10)
@@ -108,7 +107,7 @@ async function visitLevelDb(
     const isPart = files === null || (isTable ? files.tables.has(number) : number >= files.firstLog)
     if (!isPart || !(isTable || /^\d+\.log$/.test(name))) continue
     const bytes = await readFile(path.join(directory, name))
-    const text = isTable ? readTable(bytes, decompressSnappy, onEntry) : readLog(bytes, onEntry)
+    const text = isTable ? readTable(bytes, onEntry) : readLog(bytes, onEntry)
     if (text !== null) faults.push({ file: name, text, losesEntries: true })
   }
   for (const number of missing) {
@@ -119,10 +118,10 @@ async function visitLevelDb(
 
 function readTable(
   bytes: Uint8Array,
-  uncompress: Uncompress,
+
   onEntry: ((entry: LevelEntry) => void) | null,
 ): string | null {
-  const count = readTableFile(bytes, uncompress, onEntry)
+  const count = readTableFile(bytes, onEntry)
   if (count === 0) return null
   return count === 1 ? 'has a damaged block' : `has ${count} damaged blocks`
 }

@@ -8,6 +8,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import { decodeSnappy } from '../domain/snappy.js'
 import { maskedCrc32c } from './crc32c.js'
 import { LevelBytes } from './level-bytes.js'
 
@@ -26,18 +27,11 @@ export interface LevelEntry {
   readonly value: Uint8Array | null
 }
 
-/** Decompresses Snappy. */
-export type Uncompress = (bytes: Uint8Array, byteCount: number) => Uint8Array
-
 /**
  * Calls `onEntry` for each entry of the good blocks. With null it only checks. Returns the number of damaged blocks. The indexes are at
  * the end of the file: one that was cut off still gives its first blocks, unless they are compressed.
  */
-export function readTableFile(
-  bytes: Uint8Array,
-  uncompress: Uncompress,
-  onEntry: ((entry: LevelEntry) => void) | null,
-): number {
+export function readTableFile(bytes: Uint8Array, onEntry: ((entry: LevelEntry) => void) | null): number {
   const footer = readFooter(bytes)
   const report = (block: Uint8Array): void => {
     for (const { key, value } of entriesOf(block)) onEntry?.(toLevelEntry(key, value))
@@ -54,16 +48,16 @@ export function readTableFile(
       damagedCount++
     }
   }
-  const entriesAt = (handle: Uint8Array) => entriesOf(readBlock(bytes, handle, uncompress))
+  const entriesAt = (handle: Uint8Array) => entriesOf(readBlock(bytes, handle))
   // Check filters too, because a wrong filter hides keys. The block of a filter has no entries.
   visit(() => {
-    for (const { value } of entriesAt(footer.filters)) visit(() => void readBlock(bytes, value, uncompress))
+    for (const { value } of entriesAt(footer.filters)) visit(() => void readBlock(bytes, value))
   })
   visit(() => {
     for (const { value: handle } of entriesAt(footer.data)) {
       visit(() => {
-        if (onEntry === null) readBlock(bytes, handle, null)
-        else report(readBlock(bytes, handle, uncompress))
+        if (onEntry === null) readBlock(bytes, handle, true)
+        else report(readBlock(bytes, handle))
       })
     }
   })
@@ -80,17 +74,15 @@ function readFooter(bytes: Uint8Array): { readonly filters: Uint8Array; readonly
   return { filters: footer.subarray(0, reader.at), data: footer.subarray(reader.at) }
 }
 
-/** `handle`: offset and size. With `uncompress` null it only checks the checksum. Throws `corrupt`. */
-function readBlock(bytes: Uint8Array, handle: Uint8Array, uncompress: Uncompress | null): Uint8Array {
+/** `handle`: offset and size. With `isCheckOnly` it only checks the checksum. Throws `corrupt`. */
+function readBlock(bytes: Uint8Array, handle: Uint8Array, isCheckOnly = false): Uint8Array {
   const reader = new LevelBytes(handle)
   const start = reader.varint()
   const end = start + reader.varint()
   if (end + TRAILER_BYTES > bytes.length) throw new HyperbyteError('corrupt', 'a block is outside of its file')
   if (!isWhole(bytes, start, end)) throw new HyperbyteError('corrupt', 'a block is damaged')
   const block = bytes.subarray(start, end)
-  if (uncompress === null || bytes[end] === 0) return block
-  const head = new LevelBytes(block)
-  return uncompress(block, head.varint())
+  return isCheckOnly || bytes[end] === 0 ? block : decodeSnappy(block, Number.POSITIVE_INFINITY)
 }
 
 function isWhole(bytes: Uint8Array, start: number, end: number): boolean {

@@ -4,9 +4,9 @@
  */
 
 import type { CounterRow } from '../domain/counter-row.js'
-import type { FileState } from '../file-state.js'
 import type { LateWrites } from '../replica/late-writes.js'
-import type { SqlRunner } from '../run-sql.js'
+import type { SqlRunner } from '../requests/run-sql.js'
+import type { FileState } from '../state/file-state.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { Housekeeping } from '../upkeep/housekeeping.js'
 import type { Wal } from '../wal/wal.js'

@@ -4,8 +4,8 @@
  * `inspection` does.
  */
 
+import { REFUSAL_TEXTS } from '../disk/disk-refusal.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import { REFUSAL_TEXTS } from '../leveldb/disk-refusal.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { SelfReports } from '../query/self-report.js'

@@ -5,10 +5,10 @@
  */
 
 import type { FieldType } from '../domain/field-type.js'
-import type { FileState } from '../file-state.js'
 import type { MeasurementOrigins } from '../metadata/series/series-origins.js'
 import type { Catalog } from '../query/catalog.js'
 import type { FileEntry } from '../registry/file-entry.js'
+import type { FileState } from '../state/file-state.js'
 import type { Housekeeping, ShardGroupFacts } from '../upkeep/housekeeping.js'
 import type { RunningMerge } from '../upkeep/merge-runner.js'
 import { type PlannedMerge, toPlannedMerge } from '../upkeep/planned-merge.js'

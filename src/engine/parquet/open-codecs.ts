@@ -4,7 +4,7 @@
  */
 
 import { createRequire } from 'node:module'
-import { snappyUncompress } from 'hyparquet/src/snappy.js'
+import { decodeSnappy } from '../domain/snappy.js'
 import { CODEC } from './format.js'
 
 /** Decompresses a page that has so many bytes. A damaged one has fewer, or throws. They are valid until the next call of any codec. */
@@ -60,7 +60,7 @@ function codecsWith(zstd: Zstd): Codecs {
     return zstd.HEAPU8.subarray(target, target + Math.max(0, count))
   }
   return {
-    unpack: { [CODEC.uncompressed]: (packed) => packed, [CODEC.snappy]: unpackSnappy, [CODEC.zstd]: unpackZstd },
+    unpack: { [CODEC.uncompressed]: (packed) => packed, [CODEC.snappy]: decodeSnappy, [CODEC.zstd]: unpackZstd },
     packZstd: (bytes, level) => {
       const targetBytes = zstd._compressBound(bytes.length)
       const target = placeSource(bytes, targetBytes)
@@ -69,10 +69,4 @@ function codecsWith(zstd: Zstd): Codecs {
       return zstd.HEAPU8.subarray(target, target + count)
     },
   }
-}
-
-function unpackSnappy(packed: Uint8Array, byteCount: number): Uint8Array {
-  const bytes = new Uint8Array(byteCount)
-  snappyUncompress(packed, bytes)
-  return bytes
 }

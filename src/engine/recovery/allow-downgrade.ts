@@ -1,7 +1,7 @@
 /** Until all nodes of a cluster are upgraded, a node can go back to its earlier version. So its stop leaves a WAL that this version reads. */
 
-import type { Metadata } from '../engine-metadata.js'
 import { FIRST_LEVEL, SEGMENTS_LEVEL } from '../metadata/meta-state.js'
+import type { Metadata } from '../state/engine-metadata.js'
 import { convertToOld } from '../wal/wal-folder.js'
 import { walDirectoryOf } from './wal-place.js'
 

@@ -4,10 +4,10 @@
  */
 
 import path from 'node:path'
+import { lookAtWitness } from '../disk/witness.js'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { checkUnlocked, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
 import { type LevelFault, readLevelDb } from '../leveldb/read-leveldb.js'
-import { lookAtWitness } from '../leveldb/witness.js'
 import type { StoredItem } from '../wal/replay-records.js'
 import { type RecordsReport, reportWal, type WalRecordFacts } from '../wal/report-wal.js'
 import { directoryBytes, hasWal, readWal } from '../wal/wal-folder.js'

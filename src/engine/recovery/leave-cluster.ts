@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { HyperbyteError } from '../domain/errors.js'
+import { raftDirectoryOf } from '../ports/agreement.js'
 import { Registry } from '../registry/registry.js'
-import { raftDirectoryOf } from '../replica/agreement.js'
 import { giveToOwner } from './owners.js'
 
 /** Throws `conflict` for the directory of a single node, and `locked` while a server has it open. */

@@ -11,9 +11,9 @@ import type { MaterializedView } from '../metadata/materialized-view.js'
 import { printSeam } from '../query/rollups/rollup.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { viewQueryOf } from '../query/views/view-query.js'
+import { boundsOf } from '../state/views/view-bounds.js'
+import type { ViewState } from '../state/views/view-state.js'
 import { rollupsOf } from '../views/rollup-seams.js'
-import { boundsOf } from '../views/view-bounds.js'
-import type { ViewState } from '../views/view-state.js'
 import type { RepairPlan } from './repair-plan.js'
 
 /** The repair rewrites this range of the measurement. Throws `invalid`. */

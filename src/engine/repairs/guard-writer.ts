@@ -1,13 +1,13 @@
 /** What other statements owe to repairs: a DROP ends the repair of its points, and only repairs change their copies. */
 
-import { numberedGroupOf } from '../catalog-writers.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { isEndedBy } from '../metadata/repair.js'
 import { COPIES_REFUSAL, hasCopies, repairsOf } from '../metadata/repair-changes.js'
 import { allRowsOf } from '../metadata/row-removals.js'
-import { rowsOfGroup } from '../row-deletions.js'
-import type { RowStore } from '../row-store.js'
+import { rowsOfGroup } from '../mutations/row-deletions.js'
+import type { RowStore } from '../state/row-store.js'
+import { numberedGroupOf } from '../write/catalog-writers.js'
 import type { RepairJobs } from './repair-jobs.js'
 import type { RepairParts } from './repair-parts.js'
 

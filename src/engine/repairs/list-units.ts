@@ -2,8 +2,8 @@
 
 import { compareBytewise } from '../domain/collections/compare-bytewise.js'
 import { ALL_TIME, earlier, intersection, type TimeRange } from '../domain/time-range.js'
-import type { Metadata } from '../engine-metadata.js'
 import type { RepairCursor } from '../metadata/repair.js'
+import type { Metadata } from '../state/engine-metadata.js'
 import { openSource, type Reader, type Source } from './read-pieces.js'
 import type { GroupTypes, RepairPlan } from './repair-plan.js'
 

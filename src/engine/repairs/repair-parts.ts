@@ -1,12 +1,12 @@
 /** What repairs need from the engine. */
 
+import type { Reserve } from '../disk/reserve.js'
 import type { RecordMark } from '../domain/record-mark.js'
-import type { Reserve } from '../leveldb/reserve.js'
+import type { PointOrder, WriteOutcome } from '../ports/write-request.js'
 import type { Catalog, SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { QueryResources } from '../query/pace.js'
-import type { RowStore } from '../row-store.js'
-import type { ViewState } from '../views/view-state.js'
-import type { PointOrder, WriteOutcome } from '../write/write-request.js'
+import type { RowStore } from '../state/row-store.js'
+import type { ViewState } from '../state/views/view-state.js'
 
 export interface RepairState extends ViewState {
   readonly reserve: Pick<Reserve, 'look' | 'freeByteCount'>

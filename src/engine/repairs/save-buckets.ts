@@ -18,8 +18,8 @@ import { Cells } from '../query/rollups/cells.js'
 import { bucketsAround, type Rollup } from '../query/rollups/rollup.js'
 import { addPoints } from '../query/rollups/summarise-points.js'
 import type { Summary } from '../query/rollups/summary.js'
+import type { ViewState } from '../state/views/view-state.js'
 import { closedBefore, rollupsOf } from '../views/rollup-seams.js'
-import type { ViewState } from '../views/view-state.js'
 import {
   AS_REPAIR,
   journalTimes,

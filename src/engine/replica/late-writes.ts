@@ -9,15 +9,15 @@ import { HyperbyteError } from '../domain/errors.js'
 import { withoutFaults } from '../domain/points/parsed-points.js'
 import { batchOf, type PointBatch } from '../domain/points/point-batch.js'
 import { PointDrops } from '../domain/points/point-drops.js'
-import type { Metadata } from '../engine-metadata.js'
 import { isNoSpace } from '../leveldb/open-leveldb.js'
 import { leaveOutRemoved } from '../metadata/leave-out-removed.js'
 import { type RowRemoval, removalsAfter } from '../metadata/row-removals.js'
 import { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
+import type { Agreement } from '../ports/agreement.js'
+import type { Metadata } from '../state/engine-metadata.js'
 import type { Wal } from '../wal/wal.js'
 import { decodeRecord, isForOtherNodes, readAgreedIndex, readRecordHead } from '../wal/wal-record.js'
 import { storePoints, type WritePath } from '../write/store-points.js'
-import type { Agreement } from './agreement.js'
 
 /** So many records share a sync. */
 const WRITE_COUNT_MAX = 256

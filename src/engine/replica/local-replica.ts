@@ -1,17 +1,17 @@
 /** The engine's side of the cluster, see replica.ts. */
 
-import { storeRecord } from '../apply-record.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
-import type { EngineState } from '../engine-state.js'
 import { FIRST_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
 import type { TypeClaim } from '../metadata/type-claims.js'
-import type { MetadataChanges } from '../metadata-changes.js'
-import type { DiskRecovery } from '../recovery/disk-recovery.js'
+import { storeRecord } from '../mutations/apply-record.js'
+import type { MetadataChanges } from '../mutations/metadata-changes.js'
+import { removalBy } from '../mutations/row-deletions.js'
+import { keysInTurn } from '../recovery/replay-wal.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
-import { keysInTurn } from '../replay-wal.js'
-import { removalBy } from '../row-deletions.js'
+import type { EngineState } from '../state/engine-state.js'
 import type { Flusher } from '../upkeep/flusher.js'
+import type { DiskRecovery } from '../upkeep/full-disk/disk-recovery.js'
 import type { RowDigests } from '../upkeep/row-digests.js'
 import type { SeriesKeys } from '../wal/series-keys.js'
 import {

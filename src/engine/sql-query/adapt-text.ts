@@ -5,10 +5,10 @@
 
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SERIES_COLUMN } from '../parquet/name-columns.js'
-import { SqlError } from '../sql.js'
 import { TIME_NS_COLUMN } from './find-tables.js'
 import { type Expression, foldCase, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
+import { SqlError } from './sql.js'
 import { TokenEditor } from './token-editor.js'
 
 /** DuckDB's NUMERIC has three decimals. Here a float stays a float, and an integer or a decimal stays exact. */

@@ -12,9 +12,9 @@ import { nameColumns, SERIES_COLUMN } from '../parquet/name-columns.js'
 import type { Catalog } from '../query/catalog.js'
 import { canReadAs, preferred, tableColumns } from '../query/plan/column-kinds.js'
 import type { FileColumn } from '../registry/file-entry.js'
-import { type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from '../sql.js'
 import { type Expression, foldCase, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
+import { type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from './sql.js'
 
 /** The time in nanoseconds. Like `_series`, the column exists only in statements that name it. */
 export const TIME_NS_COLUMN = '_time_ns'

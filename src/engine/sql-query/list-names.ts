@@ -4,9 +4,9 @@ import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
 import type { UserStatement } from '../duckdb/user-statement.js'
 import type { Catalog } from '../query/catalog.js'
-import { SqlError, type SqlRequest } from '../sql.js'
 import { columnsOf, findPolicy, measurementsIn, readableDatabases, requireTable } from './find-tables.js'
 import { nameOf, type QueryNode, type SyntaxNode, type TableRef } from './parse-sql.js'
+import { SqlError, type SqlRequest } from './sql.js'
 
 /** Returns what the statement shows, or null for any other statement. DESCRIBE of a SELECT is left to DuckDB. */
 export function listingOf({ from_table: from, select_list: list = [] }: QueryNode): TableRef | null {

@@ -9,13 +9,13 @@ import { readStrings } from '../duckdb/user-statement.js'
 import type { Catalog } from '../query/catalog.js'
 import type { RunningQuery } from '../query/running-queries.js'
 import type { FileColumn } from '../registry/file-entry.js'
-import type { SqlRequest } from '../sql.js'
 import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
 import { checkSpellings, columnsOf } from './find-tables.js'
 import { foldCase } from './parse-sql.js'
 import { compileBounds, rangeOf, tagConditionOf, timeBoundsOf } from './read-bounds.js'
 import type { StatementFacts, TableUse } from './read-statement.js'
 import { compileTable } from './splice-relations.js'
+import type { SqlRequest } from './sql.js'
 
 export interface TableParts {
   readonly catalog: Catalog

@@ -4,7 +4,7 @@
  */
 
 import type { Duckdb } from '../duckdb/duckdb.js'
-import { SqlError } from '../sql.js'
+import { SqlError } from './sql.js'
 
 /** The tree is up to a hundred times as large as the text. */
 const TEXT_BYTES_MAX = 256 * 1024

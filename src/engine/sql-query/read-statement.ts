@@ -7,7 +7,6 @@
  */
 
 import { pushAll } from '../domain/collections/push-all.js'
-import { SqlError } from '../sql.js'
 import { OWN_TABLE_PREFIX } from '../storage/sql/open-relation.js'
 import { isAllowedFunction } from './allowed-functions.js'
 import {
@@ -19,6 +18,7 @@ import {
   type SyntaxNode,
   type TableRef,
 } from './parse-sql.js'
+import { SqlError } from './sql.js'
 
 export interface TableUse {
   readonly node: TableRef

@@ -11,11 +11,11 @@ import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
 import { SERIES_COLUMN } from '../parquet/name-columns.js'
 import type { FileColumn } from '../registry/file-entry.js'
-import { SqlError } from '../sql.js'
 import type { OpenRelation } from '../storage/sql/open-relation.js'
 import { TIME_NS_COLUMN } from './find-tables.js'
 import { type Expression, foldCase, type QueryNode, type SyntaxNode } from './parse-sql.js'
 import { aliasOf, readStatement, type StatementFacts } from './read-statement.js'
+import { SqlError } from './sql.js'
 import { TokenEditor } from './token-editor.js'
 
 /** Returns a SELECT with the columns as users see them. `columns` are those of the relation's request. */

@@ -2,7 +2,7 @@
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { EndedEarly } from '../duckdb/duckdb.js'
-import { SqlError } from '../sql.js'
+import { SqlError } from './sql.js'
 
 const STATE_OF_CODE: Partial<Record<ErrorCode, string>> = {
   invalid: '22023',

@@ -1,8 +1,8 @@
 /** Finds the tokens of the nodes of a tree, and prints the statement with some tokens replaced. */
 
-import { SqlError } from '../sql.js'
 import { lexSql, type SqlToken } from './lex-sql.js'
 import { foldCase, type SyntaxNode } from './parse-sql.js'
+import { SqlError } from './sql.js'
 
 /** DuckDB reads these as a space, and its offsets behind them are wrong. */
 const UNICODE_SPACE = /[\u00a0\u2000-\u200f\u202f\u205f\u2060\u3000\ufeff]/

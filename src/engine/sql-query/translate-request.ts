@@ -6,11 +6,11 @@
 import type { TableName } from '../domain/table-name.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { readStrings } from '../duckdb/user-statement.js'
-import { SqlError, type SqlNames, type SqlRequest } from '../sql.js'
 import { describeTable, requireTable } from './find-tables.js'
 import type { TableParts } from './open-tables.js'
 import { parseSql } from './parse-sql.js'
 import { readStatement } from './read-statement.js'
+import { SqlError, type SqlNames, type SqlRequest } from './sql.js'
 import { toSqlError } from './sql-errors.js'
 
 export interface TranslatedRequest {

@@ -7,17 +7,17 @@
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { intersects } from '../domain/time-range.js'
-import type { EngineLog } from '../engine-options.js'
 import type { SelectStatement } from '../influxql/ast.js'
 import type { ContinuousRun, FailedRange } from '../metadata/continuous-run.js'
 import type { ContinuousQuery, MetaState } from '../metadata/meta-state.js'
+import type { Agreement } from '../ports/agreement.js'
+import type { EngineLog } from '../ports/engine-options.js'
 import type { QueryRequest } from '../query/catalog.js'
 import { parseContinuousQuery, rangeComputedBy, scheduleOf, selectOver } from '../query/continuous/due-statement.js'
 import { withFailed, withoutComputed } from '../query/continuous/failed-ranges.js'
 import { type DueRun, planRun } from '../query/continuous/plan-run.js'
 import type { QueryEvent } from '../query/result.js'
 import type { Registry } from '../registry/registry.js'
-import type { Agreement } from '../replica/agreement.js'
 
 const PASSING_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
 const RETRY_MS = 5000

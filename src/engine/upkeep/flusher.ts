@@ -5,16 +5,16 @@
  */
 
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
-import type { DatabaseRuntime } from '../database-runtime.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
-import type { EngineState } from '../engine-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
+import type { DatabaseRuntime } from '../state/database-runtime.js'
+import type { EngineState } from '../state/engine-state.js'
+import { rememberMeasurements, storeManySeries } from '../state/stored-facts.js'
 import { type FlushResult, joinFlushes, type RowsOfTable } from '../storage/write/flush-memtable.js'
-import { rememberMeasurements, storeManySeries } from '../stored-facts.js'
 
 /** A write waits this long for memory before it is refused. Telegraf gives up after 5 s. */
 const ROOM_WAIT_MS_MAX = 4000

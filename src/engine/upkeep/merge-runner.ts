@@ -3,11 +3,11 @@
  * that a user starts share the same places. After a failed merge, the background leaves the shard group alone for a while.
  */
 
+import { REFUSAL_TEXTS, refusalOf } from '../disk/disk-refusal.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { FileState } from '../file-state.js'
-import { REFUSAL_TEXTS, refusalOf } from '../leveldb/disk-refusal.js'
 import type { FileEntry } from '../registry/file-entry.js'
+import type { FileState } from '../state/file-state.js'
 import type { IsShardGroupAtRest } from '../storage/write/merge-shard-group.js'
 import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-merge.js'
 

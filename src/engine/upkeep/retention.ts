@@ -7,11 +7,8 @@
 import { pushAll } from '../domain/collections/push-all.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
-import { holdsOfRepairs } from '../repairs/save-buckets.js'
-import type { RowStore } from '../row-store.js'
-import { groupsHeldBy } from '../views/expiry-hold.js'
-import { RollupExpiry } from '../views/rollup-expiry.js'
-import type { ViewState } from '../views/view-state.js'
+import type { RowStore } from '../state/row-store.js'
+import type { ViewState } from '../state/views/view-state.js'
 import {
   type ClockNote,
   type ClockReading,
@@ -20,6 +17,7 @@ import {
   lookAtClock,
   retentionNowNs,
 } from './retention-clock.js'
+import { RollupExpiry } from './rollup-expiry.js'
 
 const NS_PER_MS = 1_000_000n
 
@@ -42,10 +40,17 @@ export interface RetentionControl {
   acceptClock(): Promise<readonly HeldShardGroup[]>
 }
 
+/** Views and repairs may still need expired shard groups. */
+export interface ExpiryHolds {
+  /** Does the work for which some groups may be waiting. */
+  prepare(): Promise<void>
+  list(): readonly ((group: ShardGroup) => boolean)[]
+}
+
 export class Retention implements RetentionControl {
   readonly #state: ViewState
   readonly #rows: RowStore
-  readonly #prepare: () => Promise<void>
+  readonly #holds: ExpiryHolds
   /** A drop may take long, and must not be begun twice. */
   readonly #rounds = new SharedRounds(() => this.#enforce())
   readonly #rollups: RollupExpiry
@@ -55,9 +60,8 @@ export class Retention implements RetentionControl {
   /** Shard groups have expired by this node's clock, and wait for the other nodes or for a query. */
   isWaiting = false
 
-  /** `prepare` does the work for which expired groups may be waiting. */
-  constructor(state: ViewState, rows: RowStore, prepare: () => Promise<void>) {
-    this.#prepare = prepare
+  constructor(state: ViewState, rows: RowStore, holds: ExpiryHolds) {
+    this.#holds = holds
     this.#state = state
     this.#rows = rows
     this.#rollups = new RollupExpiry(state)
@@ -96,7 +100,7 @@ export class Retention implements RetentionControl {
     const { log, onEvent } = this.#state.options
     const note = await this.look()
     if (!this.#rows.isExpiring) return
-    await this.#prepare()
+    await this.#holds.prepare()
     const expired = await this.#count(await this.#groupsToDrop(note))
     for await (const group of this.#rows.expire(this.#isStopped ? [] : expired)) {
       const { database, retentionPolicy, startNs, endNs, rowCount } = group
@@ -116,11 +120,8 @@ export class Retention implements RetentionControl {
   async #groupsToDrop(note: ClockNote): Promise<readonly ShardGroup[]> {
     const { agreement } = this.#state.options
     const expired = (): ShardGroup[] => {
-      const isHeldByRepair = holdsOfRepairs(this.#state)
-      const needed = new Set(this.#state.changedBuckets.views().flatMap((view) => groupsHeldBy(this.#state, view)))
-      return this.#expiredGroups(note, ({ isHeld }) => !isHeld).filter(
-        (group) => !needed.has(group) && !isHeldByRepair(group),
-      )
+      const holds = this.#holds.list()
+      return this.#expiredGroups(note, ({ isHeld }) => !isHeld).filter((group) => !holds.some((needs) => needs(group)))
     }
     const due = expired()
     this.isWaiting = due.length > 0

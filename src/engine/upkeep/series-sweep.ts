@@ -14,11 +14,11 @@
  * docs/decisions/reused-ordinals.md lists everything that holds an ordinal.
  */
 
-import type { DatabaseRuntime } from '../database-runtime.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { finishWith, type Steps } from '../domain/work/steps.js'
-import type { FileState } from '../file-state.js'
 import type { UnusedKind } from '../metadata/series/memory-series-table.js'
+import type { DatabaseRuntime } from '../state/database-runtime.js'
+import type { FileState } from '../state/file-state.js'
 import type { Flusher } from './flusher.js'
 
 const KINDS: readonly UnusedKind[] = ['refused', 'dropped']

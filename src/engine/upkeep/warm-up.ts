@@ -5,9 +5,9 @@
  */
 
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
-import type { FileState } from '../file-state.js'
 import { openCodecs } from '../parquet/open-codecs.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
+import type { FileState } from '../state/file-state.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'
 
 /** Smaller files take no longer to read than DuckDB takes to open them. */

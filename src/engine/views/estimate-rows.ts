@@ -2,7 +2,7 @@
 
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange, TimeSpan } from '../domain/time-range.js'
-import type { ViewState } from './view-state.js'
+import type { ViewState } from '../state/views/view-state.js'
 
 export function estimateRows({ storage }: ViewState, name: TableName, range: TimeRange): number {
   const table = storage.table(name)

@@ -5,9 +5,9 @@ import { runsOf } from '../metadata/bucket-list.js'
 import { waitingUpTo } from '../metadata/materialized-view.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { viewQueryOf } from '../query/views/view-query.js'
+import { boundsOf, type PlacedView } from '../state/views/view-bounds.js'
+import type { ViewState } from '../state/views/view-state.js'
 import { workOf } from './plan-step.js'
-import { boundsOf, type PlacedView } from './view-bounds.js'
-import type { ViewState } from './view-state.js'
 
 /** The buckets that have ended, and that the view has to compute. The ranges may overlap. */
 export function waitingRanges(state: ViewState, view: PlacedView): TimeRange[] {
@@ -42,6 +42,12 @@ export function groupsHeldBy(state: ViewState, view: PlacedView): readonly Shard
   const neededNs =
     view.progress.failure === null ? firstNs : state.shardGroups.spanAt(database, target, firstNs).startNs
   return expired.filter(({ endNs }) => endNs > neededNs)
+}
+
+/** Returns whether any view needs an expired shard group. */
+export function holdsOfViews(state: ViewState): (group: ShardGroup) => boolean {
+  const needed = new Set(state.changedBuckets.views().flatMap((view) => groupsHeldBy(state, view)))
+  return (group) => needed.has(group)
 }
 
 /** The size of their files, local and cold. */

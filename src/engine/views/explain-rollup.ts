@@ -17,11 +17,11 @@ import { runSelect } from '../query/run-select.js'
 import type { SelectContext } from '../query/select-context.js'
 import { integerColumn, listFrame, textColumn } from '../query/text-frame.js'
 import { viewQueryOf } from '../query/views/view-query.js'
+import { wholeBuckets } from '../state/views/bucket-cuts.js'
+import type { ViewState } from '../state/views/view-state.js'
 import { measureRows } from '../storage/write/measure-rows.js'
 import { toPoints } from '../write/write-series-rows.js'
-import { wholeBuckets } from './bucket-cuts.js'
 import { estimateRows } from './estimate-rows.js'
-import type { ViewState } from './view-state.js'
 
 /** A sample gets shorter until it reads and returns at most so many values. */
 const READ_VALUES_MAX = 30_000_000

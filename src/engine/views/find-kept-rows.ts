@@ -17,7 +17,7 @@ import type { Tag } from '../metadata/series/series-table.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { seriesKey } from '../query/rollups/cells.js'
 import type { ViewQuery } from '../query/views/view-query.js'
-import { cutAfter, cutBefore } from './bucket-cuts.js'
+import { cutAfter, cutBefore } from '../state/views/bucket-cuts.js'
 import type { RowPlace } from './compare-rows.js'
 
 export interface KeptFacts {

@@ -15,10 +15,10 @@ import { printDispute } from '../query/rollups/late-values.js'
 import type { ViewStatus } from '../query/show/show-views.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { printView, viewQueryOf } from '../query/views/view-query.js'
+import { boundsOf, type PlacedView } from '../state/views/view-bounds.js'
+import type { ViewChanges } from '../state/views/view-changes.js'
 import { bytesOfGroups, groupsHeldBy, waitingRanges } from './expiry-hold.js'
 import { advance, errorText, runStep, type ViewParts } from './run-step.js'
-import { boundsOf, type PlacedView } from './view-bounds.js'
-import type { ViewChanges } from './view-changes.js'
 
 const TURN_MS = 1000
 /** While late rows keep coming, their buckets wait for so many turns. Otherwise each turn would compute them again. */

@@ -3,8 +3,8 @@
 import { later, type TimeRange } from '../domain/time-range.js'
 import { type BucketList, type BucketRun, bucketListOf, EACH_MEASUREMENT, runsOf } from '../metadata/bucket-list.js'
 import type { Window } from '../query/operators/window.js'
-import { cutBefore, wholeBuckets } from './bucket-cuts.js'
-import type { ViewBounds } from './view-bounds.js'
+import { cutBefore, wholeBuckets } from '../state/views/bucket-cuts.js'
+import type { ViewBounds } from '../state/views/view-bounds.js'
 
 /** Raw and stored values of one measurement. Its result is in memory as a whole, and has at most as many. */
 const SELECT_VALUES_MAX = 2_000_000

@@ -4,9 +4,9 @@ import { rangeSetOf } from '../domain/range-set.js'
 import { ALL_TIME, intersection, later } from '../domain/time-range.js'
 import { firstAfter } from '../metadata/shard-groups.js'
 import { ceilToInterval, type Rollup } from '../query/rollups/rollup.js'
+import { boundsOf, keptSince, type PlacedView } from '../state/views/view-bounds.js'
+import type { ViewState } from '../state/views/view-state.js'
 import { waitingRanges } from './expiry-hold.js'
-import { boundsOf, keptSince, type PlacedView } from './view-bounds.js'
-import type { ViewState } from './view-state.js'
 
 /** Finest first. */
 export function rollupsOf(state: ViewState, database: string, policy: string): Rollup[] {

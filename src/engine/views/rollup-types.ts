@@ -11,10 +11,10 @@ import { quoteIdent } from '../influxql/print-expr.js'
 import { type BucketRun, runsOf } from '../metadata/bucket-list.js'
 import { seriesKey } from '../query/rollups/cells.js'
 import { parseRollupField } from '../query/rollups/rollup.js'
-import { wholeBuckets } from './bucket-cuts.js'
+import { wholeBuckets } from '../state/views/bucket-cuts.js'
+import { keptSince } from '../state/views/view-bounds.js'
 import { type ComputeContext, during } from './compute-buckets.js'
 import { printTarget, sourceTypes, targetTypes } from './target-types.js'
-import { keptSince } from './view-bounds.js'
 
 export interface RetypeContext extends ComputeContext {
   /** Puts buckets on the waiting list, so that all nodes hold their raw data. */

@@ -30,13 +30,13 @@ import { NO_LIMITS } from '../query/catalog.js'
 import type { QueryEvent, SeriesFrame } from '../query/result.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
+import { boundsOf, type PlacedView, type ViewBounds } from '../state/views/view-bounds.js'
+import type { ViewState } from '../state/views/view-state.js'
 import { type ComputeContext, computeBuckets } from './compute-buckets.js'
 import { estimateRows } from './estimate-rows.js'
 import { planStep } from './plan-step.js'
 import { freeStaleTypes, type RetypeContext } from './rollup-types.js'
 import { splitByTypes } from './split-by-types.js'
-import { boundsOf, type PlacedView, type ViewBounds } from './view-bounds.js'
-import type { ViewState } from './view-state.js'
 
 /** Each further query or write might wait for a timeout. */
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])

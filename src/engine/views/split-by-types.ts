@@ -8,7 +8,7 @@ import { isInside, type TimeRange } from '../domain/time-range.js'
 import type { BucketRun } from '../metadata/bucket-list.js'
 import type { FieldTypes } from '../metadata/field-types.js'
 import type { ViewQuery } from '../query/views/view-query.js'
-import { cutBefore, cutFrom } from './bucket-cuts.js'
+import { cutBefore, cutFrom } from '../state/views/bucket-cuts.js'
 
 /** Returns adjacent ranges of whole buckets. A bucket with a change inside stands alone. */
 export function splitByTypes({ measurement, range }: BucketRun, view: ViewQuery, fieldTypes: FieldTypes): TimeRange[] {

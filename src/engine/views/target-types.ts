@@ -11,8 +11,8 @@ import type { ResultColumn } from '../query/result.js'
 import { isSample } from '../query/rollups/bucket-rows.js'
 import { parseRollupField, rollupField, SAMPLES } from '../query/rollups/rollup.js'
 import type { ViewQuery } from '../query/views/view-query.js'
-import { cutFrom } from './bucket-cuts.js'
-import type { ViewState } from './view-state.js'
+import { cutFrom } from '../state/views/bucket-cuts.js'
+import type { ViewState } from '../state/views/view-state.js'
 
 export interface ViewPlace {
   readonly state: ViewState

@@ -5,9 +5,9 @@
  */
 
 import { parseBodies } from '../line-protocol/parse-bodies.js'
+import type { WriteOutcome, WriteRequest } from '../ports/write-request.js'
 import { findPolicy, storeIfPlain, type WritePath } from './store-points.js'
 import { findDatabase, writePoints } from './write-points.js'
-import type { WriteOutcome, WriteRequest } from './write-request.js'
 
 const BODY_BYTES_MAX = 2 ** 12
 /** Parsed without a pause. */

@@ -4,7 +4,6 @@
  * the points are as durable as `data.durability` says, and the next query sees them.
  */
 
-import type { DatabaseRuntime } from '../database-runtime.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
@@ -21,11 +20,12 @@ import {
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import { COPIES_REFUSAL } from '../metadata/repair-changes.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
-import type { SliceLocks } from '../repairs/slice-locks.js'
-import { touchesOfWrite } from '../repairs/touches.js'
-import type { RowStore } from '../row-store.js'
+import type { PointOrder, WriteOutcome } from '../ports/write-request.js'
+import type { DatabaseRuntime } from '../state/database-runtime.js'
+import type { RowStore } from '../state/row-store.js'
+import type { SliceLocks } from '../state/slice-locks.js'
+import { touchesOfWrite } from '../state/touches.js'
 import type { WriteProofs } from './write-proofs.js'
-import type { PointOrder, WriteOutcome } from './write-request.js'
 
 /** A new field needs two proofs, and more only when its claim is released or dropped meanwhile. */
 const PROOF_COUNT_MAX = 6

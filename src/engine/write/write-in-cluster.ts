@@ -6,10 +6,10 @@
 
 import type { AskedConsistency } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { Metadata } from '../engine-metadata.js'
 import { isRemovalBehind } from '../metadata/row-removals.js'
-import type { Agreement } from '../replica/agreement.js'
-import type { WriteOutcome } from './write-request.js'
+import type { Agreement } from '../ports/agreement.js'
+import type { WriteOutcome } from '../ports/write-request.js'
+import type { Metadata } from '../state/engine-metadata.js'
 
 export async function writeInCluster(
   agreement: Agreement,

@@ -3,15 +3,15 @@
  * the memtable.
  */
 
-import type { DatabaseRuntime } from '../database-runtime.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints, PointParser } from '../domain/points/parsed-points.js'
 import { LineProtocolParser } from '../line-protocol/line-protocol-parser.js'
 import type { Database } from '../metadata/meta-state.js'
 import { MessagePackColumnParser } from '../msgpack-ingest/message-pack-column-parser.js'
 import { MessagePackPointParser } from '../msgpack-ingest/message-pack-point-parser.js'
+import type { WriteFormat, WriteOutcome, WriteRequest } from '../ports/write-request.js'
+import type { DatabaseRuntime } from '../state/database-runtime.js'
 import { storePoints, type WritePath } from './store-points.js'
-import type { WriteFormat, WriteOutcome, WriteRequest } from './write-request.js'
 
 /** About 2 ms of parsing, so that a 25 MB body does not hold up queries. */
 const SLICE_BYTES = 2 ** 20

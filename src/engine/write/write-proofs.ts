@@ -9,8 +9,8 @@ import type { FieldTypeEntry } from '../metadata/field-types.js'
 import { AGREED_TYPES_LEVEL, type MetaState } from '../metadata/meta-state.js'
 import { isRemovalBehind } from '../metadata/row-removals.js'
 import { claimedType, type NewFields, toNewFields } from '../metadata/type-claims.js'
+import type { Agreement } from '../ports/agreement.js'
 import { printJson } from '../registry/json-with-bigint.js'
-import type { Agreement } from '../replica/agreement.js'
 
 /** Of one change. A message between nodes has at most 4 MiB, and a character takes up to three bytes. */
 const CLAIM_CHARACTERS_MAX = 2 ** 19

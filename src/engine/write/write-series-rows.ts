@@ -12,10 +12,10 @@ import type { FieldColumn } from '../domain/points/point-columns.js'
 import { PointDrops } from '../domain/points/point-drops.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
+import type { PointOrder, WriteOutcome } from '../ports/write-request.js'
 import type { SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
 import { storePoints, type WritePath } from './store-points.js'
-import type { PointOrder, WriteOutcome } from './write-request.js'
 
 /**
  * Throws `database-not-found`, `retention-policy-not-found`, `unavailable`, `no-space`, and `invalid` for names that

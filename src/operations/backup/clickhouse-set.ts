@@ -3,8 +3,8 @@
  * passes through this program.
  */
 
-import type { BlobStore } from '../../client/store/blob-store.js'
 import { formatBytes, formatSeconds } from '../../client/text/format-number.js'
+import type { BlobStore } from '../../object-store/blob-store.js'
 import { BackupError } from './backup-error.js'
 import type { ClickHouseSet } from './repository/manifest.js'
 import { folderOf, type Repository } from './repository/repository.js'

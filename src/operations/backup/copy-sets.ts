@@ -6,7 +6,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import type { BlobStore } from '../../client/store/blob-store.js'
+import type { BlobStore } from '../../object-store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'

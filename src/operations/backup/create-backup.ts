@@ -6,7 +6,6 @@
  * is made without it and says so.
  */
 
-import type { BlobStore } from '../../client/store/blob-store.js'
 import {
   type Checkpoint,
   type CheckpointInfo,
@@ -19,6 +18,7 @@ import {
   type RegistrySelection,
   selectEntries,
 } from '../../engine/index.js'
+import type { BlobStore } from '../../object-store/blob-store.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import { chooseType } from './choose-type.js'

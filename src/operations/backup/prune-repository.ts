@@ -3,7 +3,7 @@
  * lock excludes everybody else, so no running backup loses a blob that it relies on.
  */
 
-import type { BlobStore } from '../../client/store/blob-store.js'
+import type { BlobStore } from '../../object-store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'

@@ -14,8 +14,8 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import type { BlobStore } from '../../client/store/blob-store.js'
 import { decodeRegistry, fileEntryOf, HyperbyteError, pushAll } from '../../engine/index.js'
+import type { BlobStore } from '../../object-store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'

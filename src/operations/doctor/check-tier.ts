@@ -1,8 +1,8 @@
 /** Tries each kind of request that tiering needs, with one small object. */
 
 import { randomBytes } from 'node:crypto'
-import { bytesOf, piecesOf } from '../../client/store/bytes-of.js'
 import type { ObjectStore } from '../../engine/index.js'
+import { bytesOf, piecesOf } from '../../object-store/bytes-of.js'
 import { type Finding, fail, ok, warn } from './finding.js'
 
 const CHECK = 'tier'

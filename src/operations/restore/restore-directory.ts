@@ -10,7 +10,6 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { open, readdir, readFile, rename, rm, stat, statfs, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import type { BlobStore } from '../../client/store/blob-store.js'
 import {
   abandonWal,
   addDatabases,
@@ -40,6 +39,7 @@ import {
   withEndedRepairs,
   withPastRestores,
 } from '../../engine/index.js'
+import type { BlobStore } from '../../object-store/blob-store.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { BytePace } from '../backup/byte-pace.js'
 import type { History } from '../backup/history.js'

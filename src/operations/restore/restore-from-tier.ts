@@ -6,9 +6,6 @@
 import { randomBytes } from 'node:crypto'
 import { readdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { bytesOf, piecesOf } from '../../client/store/bytes-of.js'
-import type { S3Store } from '../../client/store/s3-store.js'
-import { listOwners } from '../../client/store/tier-owners.js'
 import {
   catalogKeyOf,
   decodeRegistry,
@@ -23,6 +20,9 @@ import {
   withEndedRepairs,
   withPastRestores,
 } from '../../engine/index.js'
+import { bytesOf, piecesOf } from '../../object-store/bytes-of.js'
+import type { S3Store } from '../../object-store/s3-store.js'
+import { listOwners } from '../../object-store/tier-owners.js'
 import { BackupError } from '../backup/backup-error.js'
 import { toManifestFile } from '../backup/selection.js'
 import { describeMissing, PARTS, type RestoreOutcome } from './restore-directory.js'

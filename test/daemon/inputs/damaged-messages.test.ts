@@ -1,7 +1,6 @@
 /** Every parser gets seeded messages with flipped, inserted and missing bytes. Its lines then go through the engine's parser. */
 
 import { expect, test } from 'vitest'
-import { decodeSnappy, encodeSnappy } from '../../../src/client/codec/snappy.js'
 import { readTypes } from '../../../src/config/inputs/read-input-files.js'
 import { CollectdParser } from '../../../src/daemon/inputs/parsers/collectd-parser.js'
 import { GraphiteParser } from '../../../src/daemon/inputs/parsers/graphite-parser.js'
@@ -10,6 +9,7 @@ import { parsePutBody, TelnetParser } from '../../../src/daemon/inputs/parsers/o
 import { parseDatagram } from '../../../src/daemon/inputs/parsers/parse-datagram.js'
 import { parseWriteRequest } from '../../../src/daemon/inputs/prometheus/parse-write-request.js'
 import { parseReadRequest } from '../../../src/daemon/inputs/prometheus/remote-read.js'
+import { decodeSnappy, encodeSnappy } from '../../../src/engine/domain/snappy.js'
 import { HyperbyteError } from '../../../src/engine/index.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'

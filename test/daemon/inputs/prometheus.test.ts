@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { snappyUncompress } from 'hyparquet/src/snappy.js'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { decodeSnappy, encodeSnappy } from '../../../src/client/codec/snappy.js'
+import { decodeSnappy, encodeSnappy } from '../../../src/engine/domain/snappy.js'
 import { nested, type PromMatcher, promReadRequest, promWriteRequest } from '../../bench/input-encoders.js'
 import { Random } from '../../conformance/harness/random.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'

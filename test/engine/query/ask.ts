@@ -7,7 +7,7 @@ import { QueryShapes } from '../../../src/engine/influxql/query-shapes.js'
 import type { QueryLimits, QueryRequest } from '../../../src/engine/query/catalog.js'
 import type { QueryEvent } from '../../../src/engine/query/result.js'
 import { RunningQueries } from '../../../src/engine/query/running-queries.js'
-import { type QueryStage, runQuery } from '../../../src/engine/run-influxql.js'
+import { type QueryStage, runQuery } from '../../../src/engine/requests/run-influxql.js'
 import type { MemoryDatabase } from './memory-database.js'
 
 const NO_LIMITS: QueryLimits = {

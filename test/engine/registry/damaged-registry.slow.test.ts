@@ -2,7 +2,7 @@ import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/pr
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { Witness } from '../../../src/engine/leveldb/witness.js'
+import { Witness } from '../../../src/engine/disk/witness.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 
 const FAULT_COUNT = 60

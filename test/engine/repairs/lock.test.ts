@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
-import { Reserve } from '../../../src/engine/leveldb/reserve.js'
+import { Reserve } from '../../../src/engine/disk/reserve.js'
 import { queryRequestOf, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 import { afterEachStep, finishRepairs, linesOf, openRepairs, pauseAt, WEEK_NS } from './open-repairs.js'
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { MetadataChanges } from '../../../src/engine/metadata-changes.js'
+import { MetadataChanges } from '../../../src/engine/mutations/metadata-changes.js'
 import { openTestEngine } from '../open-test-engine.js'
 import { runTurns } from './run-turns.js'
 

@@ -1,7 +1,7 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { BlobStore } from '../../../src/client/store/blob-store.js'
+import type { BlobStore } from '../../../src/object-store/blob-store.js'
 import { BytePace } from '../../../src/operations/backup/byte-pace.js'
 import { type CopyOptions, type CopyOutcome, copySets } from '../../../src/operations/backup/copy-sets.js'
 import { listSets } from '../../../src/operations/backup/list-sets.js'

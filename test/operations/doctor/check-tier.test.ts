@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { openTierStore } from '../../../src/client/store/tier-store.js'
+import { openTierStore } from '../../../src/object-store/tier-store.js'
 import { checkTier } from '../../../src/operations/doctor/check-tier.js'
 import { FakeS3 } from '../backup/store/fake-s3.js'
 

@@ -1,6 +1,6 @@
 /** `/api/v1/prom/write` and `/api/v1/prom/read`: remote storage for Prometheus, with the logins, privileges and limits of `/write` and `/query`. */
 
-import { decodeSnappy, encodeSnappy } from '../../../client/codec/snappy.js'
+import { decodeSnappy, encodeSnappy } from '../../../engine/client.js'
 import { Ending, HyperbyteError, type WriteOutcome, type WriteRequest } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'

@@ -1,6 +1,6 @@
 /** Chooses how the pages of a file are compressed. */
 
-import { snappyCompress } from 'hyparquet-writer/src/snappy.js'
+import { encodeSnappy } from '../../domain/snappy.js'
 import type { Compression } from '../compression.js'
 import { CODEC } from '../format.js'
 import type { Codecs } from '../open-codecs.js'
@@ -26,7 +26,7 @@ const HURRIED_LEVEL = 1
 
 /** `byteCount`: of the file's values. */
 export function packerOf({ codecs, compression: { codec, level }, isHurried }: PackOptions, byteCount: number): Packer {
-  if (codec === 'snappy') return { codec: CODEC.snappy, pack: snappyCompress }
+  if (codec === 'snappy') return { codec: CODEC.snappy, pack: encodeSnappy }
   const levelNow = (): number => {
     if (byteCount < LARGE_BYTES_MIN) return Math.min(level, SMALL_LEVEL_MAX)
     return isHurried() ? HURRIED_LEVEL : level

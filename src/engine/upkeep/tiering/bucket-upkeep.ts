@@ -5,11 +5,11 @@
 
 import { createHash } from 'node:crypto'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
-import type { FileState } from '../../file-state.js'
 import type { MetaState } from '../../metadata/meta-state.js'
 import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'
 import { encodeRegistry } from '../../registry/registry-dump.js'
+import type { FileState } from '../../state/file-state.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
 import { unlessDamage } from '../../storage/cold/cold-objects.js'
 import {

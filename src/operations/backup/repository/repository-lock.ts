@@ -13,9 +13,9 @@
 
 import { randomUUID } from 'node:crypto'
 import { ClientError } from '../../../client/client-error.js'
-import { type BlobStore, MissingBlobError } from '../../../client/store/blob-store.js'
-import { bytesOf, piecesOf } from '../../../client/store/bytes-of.js'
 import { HyperbyteError } from '../../../engine/index.js'
+import { type BlobStore, MissingBlobError } from '../../../object-store/blob-store.js'
+import { bytesOf, piecesOf } from '../../../object-store/bytes-of.js'
 import { livenessOf, ownIdentity, type ProcessIdentity } from '../../process-identity.js'
 import { sleepUnlessAborted } from '../../rate-limiter.js'
 import { BackupError } from '../backup-error.js'

@@ -10,9 +10,9 @@
 
 import { createHash, randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
-import { type BlobStore, MissingBlobError } from '../../../client/store/blob-store.js'
-import { bytesOf, piecesOf } from '../../../client/store/bytes-of.js'
 import { assert } from '../../../engine/index.js'
+import { type BlobStore, MissingBlobError } from '../../../object-store/blob-store.js'
+import { bytesOf, piecesOf } from '../../../object-store/bytes-of.js'
 import { copyFileChecked } from '../../copy-file.js'
 import { runParallel } from '../../run-parallel.js'
 import { BackupError } from '../backup-error.js'

@@ -4,9 +4,9 @@
  */
 
 import { existsSync } from 'node:fs'
-import type { BlobStore } from '../../../client/store/blob-store.js'
-import { openBucket } from '../../../client/store/open-bucket.js'
-import type { Environment } from '../../../client/store/s3-settings.js'
+import type { BlobStore } from '../../../object-store/blob-store.js'
+import { openBucket } from '../../../object-store/open-bucket.js'
+import type { Environment } from '../../../object-store/s3-settings.js'
 import { BackupError } from '../backup-error.js'
 import { DirectoryStore } from './directory-store.js'
 

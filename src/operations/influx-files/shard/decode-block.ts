@@ -1,6 +1,6 @@
 /** A block of a TSM file, after its checksum: `| type u8 | length of the times varint | times | values |`. */
 
-import { decodeSnappy } from '../../../client/codec/snappy.js'
+import { decodeSnappy } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
 import { ByteReader, malformed } from './byte-reader.js'
 import { decodeFloats } from './decode-floats.js'

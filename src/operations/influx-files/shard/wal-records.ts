@@ -8,7 +8,7 @@
  * A value has 8 bytes, a boolean one, and a string is `| length u32 | bytes |`.
  */
 
-import { decodeSnappy, startsWithSnappy } from '../../../client/codec/snappy.js'
+import { decodeSnappy, startsWithSnappy } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
 import type { OpenFile } from '../shard.js'
 import { ByteReader, malformed, unlessMalformed } from './byte-reader.js'

@@ -3,7 +3,7 @@
 import { createServer, type RequestListener, type Server } from 'node:http'
 import { createServer as createTcpServer, type Socket } from 'node:net'
 import { afterAll, expect, test } from 'vitest'
-import { bytesOf } from '../../../../src/client/store/bytes-of.js'
+import { bytesOf } from '../../../../src/object-store/bytes-of.js'
 import { Repository } from '../../../../src/operations/backup/repository/repository.js'
 import { openStore } from '../../../../src/operations/backup/store/open-store.js'
 import { verifyRepository } from '../../../../src/operations/backup/verify-repository.js'

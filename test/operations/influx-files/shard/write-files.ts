@@ -2,7 +2,7 @@
 
 import { crc32, gzipSync } from 'node:zlib'
 import { putVarint } from '../../../../src/client/codec/protobuf.js'
-import { encodeSnappy } from '../../../../src/client/codec/snappy.js'
+import { encodeSnappy } from '../../../../src/engine/domain/snappy.js'
 import type { FieldType } from '../../../../src/engine/index.js'
 
 export type Value = number | bigint | boolean | string

@@ -1,0 +1,40 @@
+/**
+ * Makes the directory of a single node that of a cluster's first member. All rows go into files, and the log begins anew: its
+ * records are not for other nodes, which copy the files.
+ */
+
+import path from 'node:path'
+import { openEngine } from './load-engine.js'
+import { EMPTY_META_STATE, type MetaState } from './metadata/meta-state.js'
+import type { ShardGroup } from './metadata/shard-groups.js'
+import type { EngineOptions } from './ports/engine-options.js'
+import { walDirectoryOf } from './recovery/wal-place.js'
+import { Registry } from './registry/registry.js'
+import { Wal } from './wal/wal.js'
+
+/** Can be repeated. `options`: those of a single node. */
+export async function becomeMember(options: EngineOptions): Promise<void> {
+  const { dataDir, durability, nowNs } = options
+  const single = await openEngine({ ...options, hasHousekeeping: false })
+  await single.flush().finally(() => single.close())
+  const registry = await Registry.open(path.join(dataDir, 'meta'))
+  try {
+    const flushedSequence = await registry.flushedSequence()
+    const lockOut = () => registry.setFeature('segments', true)
+    const wal = await Wal.open({ directory: walDirectoryOf(dataDir), durability, nowNs, flushedSequence, lockOut })
+    await wal.truncate(flushedSequence).finally(() => wal.close())
+    // Clients go on with the numbers that they know. Those of an earlier cluster are in the metadata.
+    const { groups, lastId } = await registry.shardGroups()
+    const meta = ((await registry.metaState()) as MetaState | null) ?? EMPTY_META_STATE
+    const { shardNumbers = { lastId, groups: groups as ShardGroup[] } } = meta
+    await registry.apply([
+      // The level of an earlier cluster says nothing of this one.
+      { kind: 'set-meta', state: { ...meta, shardNumbers, level: undefined } },
+      await registry.withFeature('stamps'),
+      // The nodes of this cluster have the numbers of those of an earlier one, and other logs.
+      { kind: 'forget-cluster' },
+    ])
+  } finally {
+    await registry.close()
+  }
+}

@@ -1,0 +1,38 @@
+/** Applies one record of the WAL to memtables and metadata. */
+
+import { batchOf } from '../domain/points/point-batch.js'
+import type { RecordPlace } from '../domain/record-mark.js'
+import type { DatabaseRuntime } from '../state/database-runtime.js'
+import type { EngineState } from '../state/engine-state.js'
+import type { PointsRecord, WalRecord } from '../wal/wal-record.js'
+import type { MetadataChanges } from './metadata-changes.js'
+import type { RowDeletions } from './row-deletions.js'
+
+/** Returns how many rows it stored; null for a drop, and for rows whose database or policy is gone. */
+export async function applyRecord(
+  { state, changes, deletions }: { state: EngineState; changes: MetadataChanges; deletions: RowDeletions },
+  record: WalRecord,
+  { sequence, timeNs }: Pick<RecordPlace, 'sequence' | 'timeNs'>,
+): Promise<number | null> {
+  if (record.kind === 'drop') {
+    await changes.replayDrop(record)
+    return null
+  }
+  if (record.kind === 'delete') {
+    await deletions.replay(record)
+    return 0
+  }
+  const runtime = state.runtimes.get(record.database)
+  return runtime === undefined ? null : storeRecord(state, runtime, record, { sequence, timeNs })
+}
+
+/** Returns how many rows it stored; null when `runtime` or the policy is gone. */
+export function storeRecord(
+  state: EngineState,
+  runtime: DatabaseRuntime,
+  { measurements, retentionPolicy, agreedIndex }: PointsRecord,
+  place: Pick<RecordPlace, 'sequence' | 'timeNs'>,
+): number | null {
+  const batch = batchOf(measurements)
+  return state.store(runtime, retentionPolicy, batch, { ...place, agreedIndex }, null) ? batch.rowCount : null
+}

@@ -1,0 +1,303 @@
+/**
+ * Changes databases, policies, users and measurements, one at a time. A change goes into the registry first and into the WAL
+ * second. After a crash between them, a replay skips WAL records whose database or policy is gone. A drop is in force even
+ * when the WAL cannot be written. All further changes then fail until the WAL has the drop: otherwise a client could create
+ * a database of the same name, and a replay would drop its rows.
+ */
+
+import { pushAll } from '../domain/collections/push-all.js'
+import type { TableName } from '../domain/table-name.js'
+import { ALL_TIME } from '../domain/time-range.js'
+import { SerialQueue } from '../domain/work/serial-queue.js'
+import { applyMetaCommand } from '../metadata/apply-meta-command.js'
+import { hasRollups, hasTimedBuckets, hasViews } from '../metadata/materialized-view.js'
+import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
+import { COPIES_DATABASE, isRunning } from '../metadata/repair.js'
+import { hasJournals, repairsOf } from '../metadata/repair-changes.js'
+import { rememberRemoval } from '../metadata/row-removals.js'
+import { keepShardDurations } from '../metadata/shard-durations.js'
+import { rememberClaims } from '../metadata/type-claims.js'
+import type { Feature } from '../registry/directory-format.js'
+import type { MetaChange } from '../registry/registry.js'
+import type { DatabaseRuntime } from '../state/database-runtime.js'
+import type { EngineState } from '../state/engine-state.js'
+import { forgetDatabase, forgetSeries, forgetTypes } from '../state/stored-facts.js'
+import { NO_SERIES } from '../wal/series-keys.js'
+import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
+import type { RowDeletions } from './row-deletions.js'
+import { startView } from './start-view.js'
+
+export type DropRecord = Extract<WalRecord, { kind: 'drop' }>
+
+export class MetadataChanges {
+  readonly #state: EngineState
+  readonly #deletions: RowDeletions
+  readonly #isIndexMirrored: boolean
+  readonly #queue = new SerialQueue()
+  /** Drops that the WAL does not have yet. */
+  #unlogged: readonly DropRecord[] = []
+  /** Called without a pause after each change. */
+  onChange = (): void => {}
+
+  /** `isIndexMirrored`: the row store fills the series index, and says itself which series remain after a drop. */
+  constructor(state: EngineState, deletions: RowDeletions, { isIndexMirrored = false } = {}) {
+    this.#isIndexMirrored = isIndexMirrored
+    this.#state = state
+    this.#deletions = deletions
+  }
+
+  /** Completes a client's command and carries it out. In a cluster, the nodes agree on it in between. */
+  async propose(command: MetaCommand): Promise<void> {
+    const { agreement } = this.#state.options
+    if (agreement !== undefined) {
+      // A new shard duration begins after the last shard group, which another node may have made. A node that cannot get the rows
+      // goes on without them: a shorter policy makes room on its full disk.
+      const isAlter = command.kind === 'alter-retention-policy'
+      if (isAlter) await agreement.catchUp('confirmed-rows', 'this change').catch(() => {})
+      return await agreement.change(this.#complete(command))
+    }
+    return await this.#queue.run(async () => {
+      await this.#logDrops()
+      const completed = this.#complete(command)
+      await this.#carryOut(completed, applyMetaCommand(this.#state.meta, completed))
+    })
+  }
+
+  /** At a start: takes the first metadata of a row store that has some of its own. `feature` locks out programs without that store. */
+  async begin(meta: MetaState, feature: Feature): Promise<void> {
+    const { registry } = this.#state
+    await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
+    this.#state.meta = meta
+    for (const name of meta.databases.keys()) this.#state.addRuntime(name)
+  }
+
+  /** Carries out what the cluster agreed on. `index`: its place in the order of all changes. */
+  carryOutAgreed(command: MetaCommand, index: number): Promise<void> {
+    return this.#queue.run(async () => {
+      await this.#logDrops()
+      const changed = applyMetaCommand(this.#state.meta, command)
+      const meta = rememberClaims(rememberRemoval(changed, command, index), command, index)
+      if (command.kind === 'remove-rows') {
+        // From here on, records whose writer did not know of it come in without these rows.
+        this.#state.meta = meta
+        await this.#removeStored(command.rows)
+      }
+      // After a full disk, the second attempt finds no rows to remove. The registry still lacks what the first one did.
+      await this.#state.commits.recordOwed()
+      await this.#carryOut(command, meta, [{ kind: 'set-applied', index }])
+      this.#state.appliedIndex = index
+    })
+  }
+
+  /** Marks the removals up to `index` as forgotten, in memory. The agreed change that follows makes this durable. */
+  beginForgetting(index: number): void {
+    this.#state.meta = { ...this.#state.meta, forgottenIndex: index }
+  }
+
+  /** Replaces all metadata by what the changes up to `index` have made on another node. */
+  takeOver(meta: MetaState, index: number): Promise<void> {
+    return this.#queue.run(async () => {
+      await this.#logDrops()
+      const { databases } = this.#state.meta
+      const { removals = [], forgottenIndex = 0 } = meta
+      if (forgottenIndex > this.#state.appliedIndex) this.#state.feed.interrupt('this node has missed deletes')
+      // First, because a node that stops in between does all of this again.
+      this.#state.meta = { ...this.#state.meta, removals }
+      for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
+      await this.#state.commits.recordOwed()
+      await this.#addFeatures(meta)
+      await this.#state.registry.apply([
+        { kind: 'set-meta', state: meta },
+        { kind: 'set-applied', index },
+      ])
+      this.#state.meta = meta
+      this.#state.appliedIndex = index
+      for (const name of meta.databases.keys()) if (!databases.has(name)) this.#state.addRuntime(name)
+      this.onChange()
+      for (const { name, retentionPolicies } of databases.values()) {
+        if (!meta.databases.has(name)) await this.#dropDatabase(name)
+        else
+          for (const policy of retentionPolicies) {
+            if (this.#state.policy(name, policy.name) === undefined) await this.#dropPolicy(name, policy.name)
+          }
+      }
+    })
+  }
+
+  /** Adds what only this engine knows, so that the command alone determines its result. */
+  #complete(command: MetaCommand): MetaCommand {
+    if (command.kind === 'create-view') return startView(this.#state, command)
+    if (command.kind !== 'alter-retention-policy') return command
+    const { database, policy } = command
+    const existing = this.#state.policy(database, policy.name)
+    if (existing === undefined) return command
+    const groups = this.#state.shardGroups.ofPolicy(database, policy.name)
+    return { ...command, policy: keepShardDurations(policy, existing, groups) }
+  }
+
+  /** Changes the registry first, then memory and files. */
+  async #carryOut(command: MetaCommand, state: MetaState, notes: readonly MetaChange[] = []): Promise<void> {
+    const isAdoption = command.kind === 'advance-view' && command.step.kind === 'adopt'
+    if (isAdoption || command.kind === 'create-view' || command.kind === 'create-repair') await this.#addFeatures(state)
+    const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
+    const marks = isDrop ? this.#state.feed.beforeDrop() : []
+    const lists =
+      command.kind === 'drop-view' ? this.#state.changedBuckets.noteDrop(command.database, command.name) : []
+    await this.#state.registry.apply([{ kind: 'set-meta', state }, ...notes, ...marks, ...lists])
+    this.#state.meta = state
+    if (command.kind === 'drop-view') this.#state.changedBuckets.forgetDropped()
+    if (command.kind === 'create-database') this.#state.addRuntime(command.name)
+    if (command.kind === 'create-repair' && !this.#state.runtimes.has(COPIES_DATABASE))
+      this.#state.addRuntime(COPIES_DATABASE)
+    this.onChange()
+    if (command.kind === 'drop-database') await this.#dropDatabase(command.name)
+    if (command.kind === 'drop-retention-policy') await this.#dropPolicy(command.database, command.name)
+  }
+
+  /** In a turn, because tiering changes the features too. */
+  async #addFeatures(meta: MetaState): Promise<void> {
+    const { commits, registry } = this.#state
+    const add = (feature: Feature) =>
+      commits.takeTurn(async () => commits.record([await registry.withFeature(feature)]))
+    if (hasViews(meta)) await add('views')
+    if (hasRollups(meta)) await add('rollups')
+    if (hasTimedBuckets(meta)) await add('timed-buckets')
+    if (repairsOf(meta).some(isRunning)) await add('repairs')
+    if (hasJournals(meta)) await add('journals')
+  }
+
+  /** Removes the rows that are here. Their database and policy may have been made anew. */
+  async #removeStored(rows: RemovedRows): Promise<void> {
+    const { database, retentionPolicy, measurement, range, isDrop } = rows
+    if (!this.#state.runtimes.has(database)) return
+    const isWhole = isDrop && range.startNs === ALL_TIME.startNs && range.endNs === ALL_TIME.endNs
+    if (!isWhole || measurement !== '') {
+      await (isWhole ? this.#forgetMeasurement(rows) : this.#deletions.carryOut(rows))
+      // Afterwards: the feed must not find a removed row for a record behind this one.
+      return await this.#state.feed.logRemoval(rows)
+    }
+    if (retentionPolicy !== '') return await this.#dropPolicy(database, retentionPolicy)
+    await this.#dropDatabase(database)
+    this.#state.addRuntime(database)
+  }
+
+  dropMeasurement(record: DropRecord): Promise<void> {
+    return this.#queue.run(async () => {
+      await this.#logDrops()
+      await this.#append(record)
+      await this.#forgetMeasurement(record)
+    })
+  }
+
+  /** At a start: removes the field types and series that a crash in the middle of a policy's drop has left. */
+  async finishDrops(): Promise<void> {
+    for (const runtime of this.#state.runtimes.values()) {
+      for (const policy of runtime.fieldTypes.policies()) {
+        if (this.#state.policy(runtime.name, policy) === undefined) await this.#forgetPolicy(runtime, policy, [])()
+      }
+    }
+  }
+
+  /** The metadata no longer has the database or policy, or has a newer one of that name. So this removes only older rows. */
+  async replayDrop({ scope, database, retentionPolicy, measurement }: DropRecord): Promise<void> {
+    const runtime = this.#state.runtimes.get(database)
+    if (runtime === undefined) return
+    if (scope === 'measurement') return await this.#forgetMeasurement({ database, retentionPolicy, measurement })
+    // The replay has made these groups for rows that this drop removes.
+    const { unsaved } = this.#state.shardGroups
+    this.#state.forgetShardGroups(
+      (group) =>
+        unsaved.includes(group) &&
+        group.database === database &&
+        (scope === 'database' || group.retentionPolicy === retentionPolicy),
+    )
+    if (scope === 'retention-policy') return await this.#forgetPolicy(runtime, retentionPolicy, [])()
+    const removal = this.#state.storage.drop((table) => table.database === database)
+    this.#state.addRuntime(database)
+    await this.#state.commits.recordRemoval(removal, forgetDatabase(runtime))
+  }
+
+  async #dropDatabase(database: string): Promise<void> {
+    const { runtimes, storage } = this.#state
+    const runtime = runtimes.get(database)
+    runtimes.delete(database)
+    const removal = storage.drop((table) => table.database === database)
+    const groups = this.#state.forgetShardGroups((group) => group.database === database)
+    const facts = runtime === undefined ? [] : forgetDatabase(runtime)
+    const drop = { kind: 'drop', scope: 'database', database, retentionPolicy: '', measurement: '' } as const
+    await this.#logDrop(drop, () => this.#state.commits.recordRemoval(removal, [...groups, ...facts]))
+  }
+
+  async #dropPolicy(database: string, retentionPolicy: string): Promise<void> {
+    const runtime = this.#state.runtime(database)
+    const groups = this.#state.forgetShardGroups(
+      (group) => group.database === database && group.retentionPolicy === retentionPolicy,
+    )
+    const drop = { kind: 'drop', scope: 'retention-policy', database, retentionPolicy, measurement: '' } as const
+    await this.#logDrop(drop, this.#forgetPolicy(runtime, retentionPolicy, groups))
+  }
+
+  /** Takes the policy's rows and field types out of memory. The returned function tells the registry of that, and of `more`. */
+  #forgetPolicy(runtime: DatabaseRuntime, retentionPolicy: string, more: readonly MetaChange[]): () => Promise<void> {
+    const { name: database, fieldTypes } = runtime
+    const measurements = this.#isIndexMirrored ? [] : fieldTypes.measurementsOf(retentionPolicy)
+    const facts = [...more, ...forgetTypes(runtime, (entry) => entry.retentionPolicy === retentionPolicy)]
+    fieldTypes.removePolicy(retentionPolicy)
+    const removal = this.#state.storage.drop(
+      (table) => table.database === database && table.retentionPolicy === retentionPolicy,
+    )
+    const shared: string[] = []
+    for (const measurement of measurements) {
+      if (this.#isStored(database, measurement)) shared.push(measurement)
+      else pushAll(facts, forgetSeries(runtime, measurement))
+    }
+    return () => this.#deletions.recordDrop(runtime, shared, removal, facts)
+  }
+
+  /** `retentionPolicy` '' = all policies. */
+  async #forgetMeasurement(name: TableName): Promise<void> {
+    const { database, retentionPolicy, measurement } = name
+    const runtime = this.#state.runtime(database)
+    const isMeant = (each: Omit<TableName, 'database'>): boolean =>
+      each.measurement === measurement && (retentionPolicy === '' || each.retentionPolicy === retentionPolicy)
+    const facts = [...this.#state.changedBuckets.noteRange(name, ALL_TIME, 'deleted'), ...forgetTypes(runtime, isMeant)]
+    runtime.fieldTypes.removeMeasurement(measurement, retentionPolicy)
+    const removal = this.#state.storage.drop((table) => table.database === database && isMeant(table))
+    if (this.#isStored(database, measurement)) await this.#deletions.recordDrop(runtime, [measurement], removal, facts)
+    else await this.#state.commits.recordRemoval(removal, [...facts, ...forgetSeries(runtime, measurement)])
+  }
+
+  /** Calls `record`, which removes the files, even when the WAL cannot be written: the drop is in force already. */
+  async #logDrop(drop: DropRecord, record: () => Promise<void>): Promise<void> {
+    this.#unlogged = [...this.#unlogged, drop]
+    try {
+      await this.#logDrops()
+    } finally {
+      await record()
+    }
+  }
+
+  #isStored(database: string, measurement: string): boolean {
+    for (const { name } of this.#state.storage.tables()) {
+      if (name.database === database && name.measurement === measurement) return true
+    }
+    return false
+  }
+
+  async #logDrops(): Promise<void> {
+    while (this.#unlogged.length > 0) {
+      await this.#append(this.#unlogged[0])
+      this.#unlogged = this.#unlogged.slice(1)
+      if (this.#unlogged.length === 0) this.#state.feed.save()
+    }
+  }
+
+  /**
+   * Returns the WAL's own promise. A promise around it would resolve later, and rows that follow the drop in the WAL could be
+   * stored before the drop is carried out.
+   */
+  #append(record: DropRecord): Promise<bigint> {
+    return this.#state.wal.append(encodeRecord(record, NO_SERIES))
+  }
+}

@@ -1,0 +1,101 @@
+/** What an engine gets from its host. It never reads an environment variable or a clock itself. */
+
+import type { Compression } from '../parquet/compression.js'
+import type { SystemMemory } from '../query/memory-guard.js'
+import type { ReadLimits } from '../storage/plan/read-limits.js'
+import type { TierOptions } from '../tier/tier-options.js'
+import type { KeepLimits } from '../wal/kept-records.js'
+import type { Durability } from '../wal/wal.js'
+import type { Agreement } from './agreement.js'
+import type { ClickHouseOptions } from './clickhouse-options.js'
+import type { EngineEvent } from './engine-event.js'
+
+export interface EngineOptions {
+  readonly dataDir: string
+  /** The directory for the WAL, which is moved there; '' = the data directory. Absent: the WAL stays where it is. */
+  readonly walPath?: string
+  /** Of new files. Absent: `DEFAULT_COMPRESSION`. */
+  readonly compression?: Compression
+  readonly nowNs: () => bigint
+  /** Monotonic milliseconds. */
+  readonly monotonicMs: () => number
+  /** Milliseconds since the machine started, including sleep, whatever the wall clock shows. Absent: `monotonicMs`. */
+  readonly uptimeMs?: () => number
+  /** Unpredictable bytes, for password salts. */
+  readonly randomBytes: (byteCount: number) => Uint8Array
+  /** Passwords get a SCRAM verifier beside their hash, for logins over the PostgreSQL protocol. */
+  readonly isScramWanted?: boolean
+  readonly durability: Durability
+  /**
+   * Identifies the current boot of the operating system. Until the next boot, written data is kept even without a sync.
+   * Absent: the engine reports lost WAL records as damage only if they had been synced.
+   */
+  readonly bootId?: string
+  /**
+   * A flush starts when the memtable is larger than this, is older than `flushAgeMsMax`, or when the WAL reaches
+   * `walBytesMax`.
+   */
+  readonly flushBytesMax: number
+  readonly flushAgeMsMax: number
+  readonly walBytesMax: number
+  /** Bytes of memtables and queued writes above which writes are refused with `unavailable`. */
+  readonly memoryBytesMax: number
+  /** Size of the column cache. */
+  readonly columnCacheBytesMax: number
+  /** Replaces thresholds of the read plan. */
+  readonly readLimits?: Partial<ReadLimits>
+  /** Replaces the size of the rows from which a thread encodes a flush or merge. */
+  readonly threadBytesMin?: number
+  /** Replaces the number of values that a repair reads at once. */
+  readonly repairPieceSize?: number
+  readonly duckdbMemoryBytesMax: number
+  /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
+  readonly queryMemoryBytesMax?: number
+  /** Absent: no query is stopped for the memory of the process. */
+  readonly systemMemory?: SystemMemory
+  readonly duckdbThreads: number
+  /** How often the scrub reads all files and compares them with their hashes; absent or 0: never. */
+  readonly scrubIntervalMs?: number
+  /** The limits of a database, see metadata/series/series-limits.ts. 0 or absent: none. */
+  readonly maxSeriesPerDatabase: number
+  readonly maxMeasurementsPerDatabase?: number
+  readonly maxValuesPerTag: number
+  readonly log: EngineLog
+  /**
+   * Whether the open database merges files, enforces retention and flushes memtables by age; absent: yes. Turn it off when a
+   * directory is opened only to be copied or restored: retention would delete rows the user may want.
+   */
+  readonly hasHousekeeping?: boolean
+  /** The other nodes of the cluster; absent on a single node. */
+  readonly agreement?: Agreement
+  /** Absent: the rows are in the data directory. */
+  readonly clickhouse?: ClickHouseOptions
+  /** Absent: all files stay on the local disk. */
+  readonly tier?: TierOptions
+  /** Bytes of the WAL that stay on disk for other nodes when its rows are in files. Absent: none. */
+  readonly keptLogBytesMax?: number
+  /** What the WAL keeps for the change feed when its rows are in files. Absent: there is no feed. */
+  readonly changeFeed?: KeepLimits
+  /** Without `changeFeed`, a directory that has a feed keeps all its records. For commands, which may not know the server's limits. */
+  readonly isFeedSpared?: boolean
+  /** Digests for comparisons are made of files that have been the same for this long. Absent or 0: none are made. */
+  readonly digestRestMs?: number
+  /** Fault injection, for drills; absent in production. */
+  readonly faults?: EngineFaults
+  /** Called after something has happened; must not throw. */
+  readonly onEvent?: (event: EngineEvent) => void
+}
+
+/** The engine asks before it writes or flushes. An injected fault never changes stored data. */
+export interface EngineFaults {
+  readonly isDiskFull: boolean
+  /** Whether the engine refuses the next write as on a full disk. */
+  refusesWrite(): boolean
+  failsFlush(): boolean
+}
+
+export interface EngineLog {
+  info(message: string, fields?: Record<string, unknown>): void
+  warn(message: string, fields?: Record<string, unknown>): void
+  error(message: string, fields?: Record<string, unknown>): void
+}

@@ -1,0 +1,138 @@
+/**
+ * Admits a query in any language: checks privileges and the state of the cluster, lists the query, limits its time, and keeps its
+ * statistics. In a cluster a plain read may be stale. A node catches up before anything else that depends on its own state: a change, a
+ * copy, a read at quorum, and a refusal for lack of privileges.
+ */
+
+import { type Consistency, silentNodesWarning } from '../domain/consistency.js'
+import { HyperbyteError } from '../domain/errors.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import type { Agreement, CatchUpScope } from '../ports/agreement.js'
+import type { QueryRequest } from '../query/catalog.js'
+import { reasonOfEnd } from '../query/pace.js'
+import { type EndWatch, watchForEnd } from '../query/query-ending.js'
+import type { ResultMessage } from '../query/result.js'
+import type { RunningQueries, RunningQuery } from '../query/running-queries.js'
+import type { StatementStatistics } from '../query/statement-statistics.js'
+import type { RowStore } from '../state/row-store.js'
+
+export interface AdmissionParts {
+  /** Absent on a single node. */
+  readonly agreement?: Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'> | undefined
+  readonly rows?: Pick<RowStore, 'checkReadable'>
+  readonly queries: RunningQueries
+  /** Absent: the engine keeps no statistics of statements. */
+  readonly statistics?: StatementStatistics
+}
+
+/** What admission needs to know about a query. */
+export interface QueryDemands {
+  /** Returns the text without passwords. */
+  readonly printText: () => string
+  /** Throws `forbidden`. */
+  readonly checkPrivileges: () => void
+  readonly hasRead: boolean
+  /** A statement reads points, and not only metadata. */
+  readonly readsRows?: boolean
+  /** A statement changes the cluster, or finds that there is nothing to change. */
+  readonly hasChange: boolean
+  /** A statement stores what it reads. */
+  readonly hasCopy: boolean
+  /** False for drops. On a full disk, they free the space that a node needs to get the rows that it lacks. */
+  readonly needsRows: boolean
+}
+
+type Asked = Pick<QueryRequest, 'database' | 'user' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes'>
+
+interface CaughtUp {
+  /** Why the node has not caught up. It is the error of the first statement that changes something. */
+  readonly doubt: HyperbyteError | null
+  /** For each read. */
+  readonly warnings: readonly ResultMessage[]
+}
+
+export interface AdmittedQuery extends CaughtUp, RunningQuery, Pick<EndWatch, 'limit'> {
+  /** Call it before a statement. The returned function adds the statement to the statistics. */
+  measure(printText: () => string): (isFailed: boolean) => void
+}
+
+const CAUGHT_UP: CaughtUp = { doubt: null, warnings: [] }
+
+const SCOPE_OF_READ = {
+  one: null,
+  quorum: 'confirmed-rows',
+  all: 'all-rows',
+} as const satisfies Record<Consistency, CatchUpScope | null>
+
+/** Throws `unavailable`, `forbidden`, and `limit-exceeded` when too many queries run. The caller must call `finish`. */
+export async function admitQuery(demands: QueryDemands, asked: Asked, parts: AdmissionParts): Promise<AdmittedQuery> {
+  const { agreement, queries, statistics } = parts
+  const { database, user = '' } = asked
+  agreement?.checkQuery({ needsRows: demands.needsRows })
+  try {
+    demands.checkPrivileges()
+  } catch (error) {
+    if (agreement === undefined) throw error
+    await agreement.catchUp('metadata', 'a check of privileges')
+    demands.checkPrivileges()
+  }
+  if (demands.readsRows) parts.rows?.checkReadable()
+  const { maxConcurrentQueries: countMax = 0 } = asked.limits
+  if (countMax > 0 && queries.count >= countMax) {
+    throw new HyperbyteError('limit-exceeded', `max-concurrent-queries limit exceeded(${queries.count}, ${countMax})`)
+  }
+  const { id, ending, progress, finish: unlist } = queries.start({ printText: demands.printText, database, user })
+  const { limit, stop } = watchForEnd(ending, asked.signal, asked.limits.timeoutMs)
+  const finish = (): void => {
+    stop()
+    unlist()
+  }
+  const measure: AdmittedQuery['measure'] = (printText) => {
+    const startedMs = queries.nowMs()
+    const rowsBefore = progress.answeredRowCount
+    return (isFailed) => {
+      const elapsedMs = queries.nowMs() - startedMs
+      statistics?.record({ printText, database, elapsedMs, rowCount: progress.answeredRowCount - rowsBefore, isFailed })
+    }
+  }
+  try {
+    const { doubt, warnings } = agreement === undefined ? CAUGHT_UP : await catchUp(agreement, demands, asked, ending)
+    return { id, ending, progress, doubt, warnings, limit, measure, finish }
+  } catch (error) {
+    finish()
+    throw error
+  }
+}
+
+/** Throws for a read at quorum, and `forbidden` when the user has lost a privilege meanwhile. */
+async function catchUp(
+  agreement: NonNullable<AdmissionParts['agreement']>,
+  { hasRead, hasChange, hasCopy, checkPrivileges }: QueryDemands,
+  { consistency = agreement.readConsistency, onSilentNodes }: Asked,
+  signal: EndSignal,
+): Promise<CaughtUp> {
+  const readScope = hasRead ? SCOPE_OF_READ[consistency] : null
+  const scope = hasCopy ? 'all-rows' : (readScope ?? (hasChange ? 'metadata' : null))
+  if (scope === null) return CAUGHT_UP
+  const purpose = hasCopy ? 'a copy' : readScope === null ? 'this change' : `a read with consistency=${consistency}`
+  let silent: readonly number[]
+  try {
+    silent = await untilEnd(agreement.catchUp(scope, purpose), signal)
+  } catch (error) {
+    if (readScope !== null || !(error instanceof HyperbyteError)) throw error
+    return { doubt: error, warnings: [] }
+  }
+  checkPrivileges()
+  if (scope !== 'all-rows' || silent.length === 0) return CAUGHT_UP
+  onSilentNodes?.(silent)
+  return { doubt: null, warnings: [{ level: 'warning', text: silentNodesWarning(silent.join(', ')) }] }
+}
+
+function untilEnd<T>(work: Promise<T>, signal: EndSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const end = (): void => reject(reasonOfEnd(signal))
+    if (signal.aborted) end()
+    signal.addEventListener('abort', end)
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', end))
+  })
+}

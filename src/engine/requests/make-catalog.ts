@@ -1,0 +1,68 @@
+/** What queries may read of the engine's state. */
+
+import {
+  BCRYPT_LEVEL,
+  CALENDAR_LEVEL,
+  ROLLUPS_LEVEL,
+  SCRAM_LEVEL,
+  TIMED_BUCKETS_LEVEL,
+  VIEWS_LEVEL,
+} from '../metadata/meta-state.js'
+import { withNumbers } from '../metadata/shard-numbers.js'
+import type { Catalog } from '../query/catalog.js'
+import type { RowStore } from '../state/row-store.js'
+import type { ViewState } from '../state/views/view-state.js'
+import { rollupsOf } from '../views/rollup-seams.js'
+
+export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
+  return {
+    get meta() {
+      return state.meta
+    },
+    get isScramStored() {
+      return state.options.isScramWanted === true && state.hasLevel(SCRAM_LEVEL)
+    },
+    get isBcryptStored() {
+      return state.hasLevel(BCRYPT_LEVEL)
+    },
+    get isCalendarStored() {
+      return state.hasLevel(CALENDAR_LEVEL)
+    },
+    get viewRefusal() {
+      if (rows.refusals !== null) return rows.refusals.views
+      if (state.hasLevel(VIEWS_LEVEL)) return null
+      return 'materialized views need a newer version on all nodes of the cluster; finish the upgrade first'
+    },
+    get rollupRefusal() {
+      if (rows.refusals !== null) return rows.refusals.rollups
+      if (state.hasLevel(ROLLUPS_LEVEL)) return null
+      return 'rollups need a newer version on all nodes of the cluster; finish the upgrade first'
+    },
+    get isPriorStored() {
+      return state.hasLevel(ROLLUPS_LEVEL)
+    },
+    get areBucketsTimed() {
+      return state.hasLevel(TIMED_BUCKETS_LEVEL)
+    },
+    rollupsOf: (database, retentionPolicy) => rollupsOf(state, database, retentionPolicy),
+    database: (name) => state.database(name),
+    seriesTable: (database) => state.runtime(database).seriesTable,
+    seriesIndex: (database) => state.runtime(database).seriesIndex,
+    measurementsOf: (database, retentionPolicy) => state.measurementsOf(database, retentionPolicy),
+    fieldTypes: (table, range) => state.fieldTypes(table, range),
+    tableFacts: (table, range) => ({
+      shardGroupCount: state
+        .runtime(table.database)
+        .fieldTypes.shardGroupCount(table.retentionPolicy, table.measurement, range),
+      ...rows.sourceCounts(table, range),
+    }),
+    shardGroups: (database, retentionPolicy) => state.shardGroups.ofPolicy(database, retentionPolicy),
+    numberedShardGroups: (database, retentionPolicy) => {
+      const groups = state.shardGroups.ofPolicy(database, retentionPolicy)
+      return state.hasStamps ? withNumbers(groups, state.meta) : groups
+    },
+    get scanner() {
+      return rows.reader
+    },
+  }
+}

@@ -1,0 +1,338 @@
+/**
+ * Runs a query text: parses it into statements and yields, for each one, its frames and one `statement-end`. A statement
+ * that fails ends the query. So do the time limit and the request's signal.
+ */
+
+import { setImmediate } from 'node:timers/promises'
+import { HyperbyteError } from '../domain/errors.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import type { CreateRollup, SelectStatement, Statement } from '../influxql/ast.js'
+import { printStatement } from '../influxql/print-statement.js'
+import type { QueryShapes } from '../influxql/query-shapes.js'
+import type { EngineLog } from '../ports/engine-options.js'
+import type { Catalog, CatalogWriter, QueryRequest } from '../query/catalog.js'
+import { NO_LIMITS } from '../query/catalog.js'
+import { explainAnalyze, explainSelect } from '../query/explain/explain-select.js'
+import type { QueryProgress } from '../query/pace.js'
+import { explainEnd, Pace, reasonOfEnd, throwIfEnded } from '../query/pace.js'
+import { qualifyStatement } from '../query/plan/qualify-select.js'
+import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from '../query/result.js'
+import { planCreateRollup } from '../query/rollups/plan-rollup.js'
+import { withRollups } from '../query/rollups/rollup-catalog.js'
+import { rollupWarnings } from '../query/rollups/rollup-warnings.js'
+import { type IntoContext, runInto, withWrittenCount } from '../query/run-into.js'
+import { isWritingStatement, type MetaStatementContext, runMetaStatement } from '../query/run-meta-statement.js'
+import { runSelect } from '../query/run-select.js'
+import type { RunningQuery } from '../query/running-queries.js'
+import type { SelectContext } from '../query/select-context.js'
+import { missingSourceWarnings } from '../query/views/missing-sources.js'
+import { sparedViewWarnings } from '../query/views/spare-views.js'
+import { withoutTypes } from '../query/without-types.js'
+import type { RepairStatements } from '../repairs/repair-statements.js'
+import { writeCopyBack } from '../repairs/write-back.js'
+import type { Leave, SliceLocks } from '../state/slice-locks.js'
+import { touchesOfStatement } from '../state/touches.js'
+import { type AdmissionParts, type AdmittedQuery, admitQuery, type QueryDemands } from './admit-query.js'
+
+const STATEMENTS_PER_TURN = 16
+
+/** The parts of the engine that queries use. */
+export interface QueryStage extends AdmissionParts {
+  readonly log?: EngineLog
+  readonly catalog: Catalog
+  readonly writer: CatalogWriter
+  readonly shapes: QueryShapes
+  /** The server's answers to SHOW STATS and SHOW DIAGNOSTICS; absent: they are empty. */
+  readonly self?: MetaStatementContext['self']
+  readonly views?: MetaStatementContext['views']
+  readonly repairs?: RepairStatements
+  readonly explainRollup?: (statement: CreateRollup, context: SelectContext) => Promise<readonly SeriesFrame[]>
+  readonly locks?: SliceLocks
+  /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
+  readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
+  /** Called after a SELECT … INTO has succeeded. */
+  readonly onCopy?: (select: SelectStatement, nowNs: bigint) => Promise<void>
+  /** Unpredictable bytes, for password salts. */
+  readonly randomBytes: (byteCount: number) => Uint8Array
+}
+
+/** Throws `invalid` with `error parsing query: …`, `unavailable` and `forbidden` before the first event; all else is events. */
+export async function* runQuery(request: QueryRequest, stage: QueryStage): AsyncGenerator<QueryEvent> {
+  const statements = parse(request, stage.shapes)
+  const { limits } = request
+  let query: AdmittedQuery
+  try {
+    query = await admitQuery(demandsOf(statements, request), request, stage)
+  } catch (error) {
+    // As influxd does, reports too many queries in the result of the first statement.
+    if (!(error instanceof HyperbyteError) || error.code !== 'limit-exceeded') throw error
+    yield { kind: 'statement-end', statementId: 0, messages: [], error: error.message, errorCode: error.code }
+    return
+  }
+  const { ending: signal, doubt, warnings } = query
+  try {
+    if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)
+    for (let statementId = 0; statementId < statements.length; statementId++) {
+      const statement = statements[statementId]
+      const record = query.measure(() => printStatement(statement))
+      const isExempt =
+        limits.isIntoExempt === true &&
+        (isCopy(statement) || statement.kind === 'repair' || statement.kind === 'create-rollup')
+      if (isExempt) query.limit(0)
+      const ownWarnings = rollupWarnings(statement, stage.catalog)
+      const error =
+        doubt !== null && isChange(statement)
+          ? doubt
+          : yield* runStatement(statement, statementId, { ...request, signal }, stage, query, ownWarnings)
+      if (isExempt) query.limit(limits.timeoutMs)
+      record(error !== null)
+      if (error === null) {
+        const own = messagesFor(statement, request, stage.catalog)
+        const messages = own.concat(
+          ownWarnings.map(toWarning),
+          statement.kind === 'select' ? warnings : warningsFor(statement, request, stage),
+        )
+        yield { kind: 'statement-end', statementId, messages, error }
+        // A text of a megabyte can have 90,000 statements that never wait, and would block the event loop.
+        if (statementId % STATEMENTS_PER_TURN === STATEMENTS_PER_TURN - 1) await setImmediate()
+        continue
+      }
+      yield { kind: 'statement-end', statementId, messages: [], error: error.message, errorCode: error.code }
+      // As InfluxDB 1.9 does. In older versions the first `not executed` replaces the error.
+      for (let next = statementId + 1; next < statements.length; next++) {
+        yield { kind: 'statement-end', statementId: next, messages: [], error: 'not executed' }
+      }
+      return
+    }
+  } finally {
+    query.finish()
+  }
+}
+
+const DROPS: ReadonlySet<Statement['kind']> = new Set(['drop-database', 'drop-retention-policy', 'drop-measurement'])
+
+function demandsOf(statements: readonly Statement[], { authorizer, database }: QueryRequest): QueryDemands {
+  return {
+    printText: () => statements.map(printStatement).join(';\n'),
+    checkPrivileges: () => authorizer?.checkStatements(statements, database),
+    hasRead: !statements.every(isChange),
+    readsRows: statements.some(({ kind }) => kind === 'select'),
+    hasChange: statements.some(isChange),
+    hasCopy: statements.some(isCopy),
+    needsRows: !statements.every(({ kind }) => DROPS.has(kind)),
+  }
+}
+
+function isChange(statement: Statement): boolean {
+  if (statement.kind === 'select' || statement.kind === 'repair') return isCopy(statement)
+  return statement.kind !== 'explain' && statement.kind !== 'kill-query' && isWritingStatement(statement)
+}
+
+/** The statement stores what it reads. */
+function isCopy(statement: Statement): boolean {
+  if (statement.kind === 'repair' || statement.kind === 'create-rollup') return !statement.isPreview
+  return isInto(statement) || statement.kind === 'undo-repair'
+}
+
+function isInto(statement: Statement): boolean {
+  return statement.kind === 'select' && statement.target !== null
+}
+
+function parse(request: QueryRequest, shapes: QueryShapes): readonly Statement[] {
+  try {
+    return shapes.parse(request.text, request.params)
+  } catch (error) {
+    if (!(error instanceof HyperbyteError)) throw error
+    throw new HyperbyteError('invalid', `error parsing query: ${error.message}`, { cause: error })
+  }
+}
+
+/** Yields the statement's frames; returns its error, or null. */
+async function* runStatement(
+  statement: Statement,
+  statementId: number,
+  request: QueryRequest,
+  stage: QueryStage,
+  { progress, finish }: RunningQuery,
+  warnings: string[],
+): AsyncGenerator<QueryEvent, HyperbyteError | null> {
+  const copy = { writtenCount: 0 }
+  let leave: Leave | null = null
+  try {
+    throwIfEnded(request.signal)
+    const { locks } = stage
+    const touches = locks && touchesOfStatement(statement, request, stage.catalog)
+    // A DROP ends the repair, so it never waits.
+    if (touches)
+      leave = isDrop(statement)
+        ? locks.force(touches)
+        : (locks.tryEnter(touches) ?? (await locks.enter(touches, request.signal)))
+    const delivery = deliveryOf(statement)
+    const frames = framesOf(statement, request, stage, { progress, copy, statementId, warnings })
+    let isClosed = false
+    // A client that has stopped reading may never ask for the next frame. It must not keep memory and files of an ended query.
+    const close = (): void => {
+      isClosed = true
+      leave?.()
+      void frames.return(undefined).then(finish, finish)
+    }
+    for await (const frame of frames) {
+      throwIfEnded(request.signal)
+      progress.answeredRowCount += frame.rowCount
+      request.signal.addEventListener('abort', close)
+      try {
+        yield { kind: 'frame', statementId, frame: { delivery, ...frame } }
+      } finally {
+        request.signal.removeEventListener('abort', close)
+      }
+      if (isClosed) throw reasonOfEnd(request.signal)
+    }
+    if (statement.kind === 'select' && isInto(statement)) await stage.onCopy?.(statement, request.nowNs)
+    return null
+  } catch (error) {
+    if (!(error instanceof HyperbyteError) || error.code === 'internal') throw error
+    // Storage knows only that it was interrupted; the signal knows why.
+    const cause = error.code === 'query-interrupted' ? explainEnd(error, request.signal) : error
+    if (!isInto(statement)) return cause
+    const failure = withWrittenCount(cause, copy.writtenCount)
+    // The client may be gone.
+    if (failure !== cause && cause.code === 'query-interrupted') {
+      stage.log?.warn('SELECT INTO was interrupted', { query: printStatement(statement), error: failure.message })
+    }
+    return failure
+  } finally {
+    leave?.()
+  }
+}
+
+function isDrop({ kind }: Statement): boolean {
+  return DROPS.has(kind) || kind === 'drop-shard'
+}
+
+interface StatementRun {
+  readonly statementId: number
+  readonly progress: QueryProgress
+  readonly copy: IntoContext['copy']
+  readonly warnings: string[]
+}
+
+function framesOf(
+  statement: Statement,
+  request: QueryRequest,
+  stage: QueryStage,
+  { progress, copy, statementId, warnings }: StatementRun,
+): AsyncGenerator<SeriesFrame> {
+  switch (statement.kind) {
+    case 'select': {
+      const context = selectContext(request, stage, progress, warnings)
+      if (statement.target === null) return runSelect(statement, context)
+      const into = { request, copy, ...stage }
+      return writeCopyBack(statement, context, into) ?? runInto(statement.target, runSelect(statement, context), into)
+    }
+    case 'repair':
+    case 'show-repairs':
+    case 'stop-repair':
+    case 'undo-repair':
+    case 'drop-repair': {
+      if (stage.repairs === undefined) throw new HyperbyteError('unsupported', 'this engine has no repairs')
+      // As its job does, a repair reads any number of points.
+      const pace = new Pace({ signal: request.signal, pointCountMax: 0, progress, resources: stage.queries })
+      return stage.repairs.run(statement, { request, pace, warnings })
+    }
+    case 'create-rollup': {
+      const unlimited = { ...request, isStoredOnly: true, limits: NO_LIMITS }
+      return createRollup(statement, stage, selectContext(unlimited, stage, progress, warnings))
+    }
+    case 'explain': {
+      const context = selectContext(request, stage, progress, warnings)
+      if (!statement.isAnalyze) return explainSelect(statement.statement, context)
+      return explainAnalyze(statement.statement, context, { nowMs: () => stage.queries.nowMs(), progress })
+    }
+    default: {
+      const { database, retentionPolicy, nowNs, authorizer } = request
+      const { catalog, pace } = selectContext(request, stage, progress, warnings)
+      const isFirstAdmin = statementId === 0 && authorizer?.isBootstrap === true
+      const context = { database, retentionPolicy, nowNs, authorizer, pace, isFirstAdmin, ...stage, catalog }
+      return runMetaStatement(statement, context)
+    }
+  }
+}
+
+async function* createRollup(
+  statement: CreateRollup,
+  stage: QueryStage,
+  context: SelectContext,
+): AsyncGenerator<SeriesFrame> {
+  const commands = await planCreateRollup(statement, stage.views?.list() ?? [], context)
+  if (statement.isPreview) yield* (await stage.explainRollup?.(statement, context)) ?? []
+  else for (const command of commands) await stage.writer.applyMeta(command)
+}
+
+function selectContext(
+  request: QueryRequest,
+  { catalog: stored, queries }: QueryStage,
+  progress: QueryProgress,
+  warnings: string[],
+): SelectContext {
+  const { signal, limits } = request
+  const pace = new Pace({ signal, pointCountMax: limits.maxSelectPoint, progress, resources: queries })
+  const { passedTypes } = request
+  const catalog = withRollups(stored, request)
+  return { catalog: passedTypes === undefined ? catalog : withoutTypes(catalog, passedTypes), request, pace, warnings }
+}
+
+/** How influxd cuts a chunked answer. It cuts the series of statements that it runs as a SELECT, and of no others. */
+function deliveryOf({ kind }: Statement): FrameDelivery {
+  switch (kind) {
+    case 'select':
+    case 'show-field-keys':
+    case 'show-series':
+      return 'rows'
+    case 'show-tag-keys':
+    case 'show-tag-values':
+      return 'apart'
+    default:
+      return 'whole'
+  }
+}
+
+/** A statement that writes also runs in a GET request, with this warning. As in InfluxDB, DELETE gets none. */
+function messagesFor(statement: Statement, request: QueryRequest, { meta }: Catalog): readonly ResultMessage[] {
+  if (!request.isReadOnlyContext || !isWriting(statement)) return []
+  const text = printStatement(qualifyStatement(statement, meta, request))
+  return [
+    {
+      level: 'warning',
+      text: `deprecated use of '${text}' in a read only context, please use a POST request instead`,
+    },
+  ]
+}
+
+function warningsFor(
+  statement: Statement,
+  { database, isStoredOnly = false }: QueryRequest,
+  { catalog }: QueryStage,
+): ResultMessage[] {
+  const texts = [
+    ...sparedViewWarnings(statement, catalog.database(database), isStoredOnly),
+    ...missingSourceWarnings(statement, catalog),
+  ]
+  return texts.map(toWarning)
+}
+
+function toWarning(text: string): ResultMessage {
+  return { level: 'warning', text }
+}
+
+function isWriting(statement: Statement): boolean {
+  switch (statement.kind) {
+    case 'select':
+    case 'repair':
+      return isCopy(statement)
+    case 'explain':
+    case 'delete':
+      return false
+    default:
+      return isWritingStatement(statement)
+  }
+}

@@ -1,0 +1,224 @@
+/**
+ * The metadata together with the rows of this directory: WAL, memtables and files, and what follows their changes. Only the parts
+ * that move rows between these get all of it. Every other folder declares what it needs.
+ */
+
+import path from 'node:path'
+import { DamageBook } from '../damage/damage-book.js'
+import { FileDamages } from '../damage/file-damages.js'
+import { REFUSAL_TEXTS } from '../disk/disk-refusal.js'
+import type { Reserve } from '../disk/reserve.js'
+import { StorePlace } from '../disk/store-place.js'
+import type { Bucket } from '../domain/bucket.js'
+import type { PointBatch } from '../domain/points/point-batch.js'
+import type { RecordMark, RecordPlace } from '../domain/record-mark.js'
+import { StampClock } from '../domain/stamp-clock.js'
+import { withStamp } from '../domain/stamp-field.js'
+import { ALL_TIME, isInside, type TimeRange } from '../domain/time-range.js'
+import { MemoryBudget } from '../domain/work/memory-budget.js'
+import type { Duckdbs } from '../duckdb/open-duckdbs.js'
+import { checkBatch } from '../metadata/check-batch.js'
+import type { FieldTypes } from '../metadata/field-types.js'
+import { removalsAfter } from '../metadata/row-removals.js'
+import { typesInBatch } from '../metadata/types-in-batch.js'
+import { DEFAULT_COMPRESSION } from '../parquet/compression.js'
+import type { EngineOptions } from '../ports/engine-options.js'
+import type { FileEntry } from '../registry/file-entry.js'
+import type { MetaChange, Registry } from '../registry/registry.js'
+import type { TombstoneEntry } from '../registry/tombstone-entry.js'
+import type { ColdOptions } from '../storage/cold/cold-files.js'
+import { dataFolderOf } from '../storage/files/data-folder.js'
+import { READ_LIMITS } from '../storage/plan/read-limits.js'
+import { Storage } from '../storage/storage.js'
+import { THREAD_BYTES_MIN } from '../storage/write/with-encoder.js'
+import { ObjectRequests } from '../tier/object-requests.js'
+import type { Wal } from '../wal/wal.js'
+import type { DatabaseRuntime } from './database-runtime.js'
+import { EngineMetadata } from './engine-metadata.js'
+import { FeedHistory } from './feed/feed-history.js'
+import { FileCommits } from './file-commits.js'
+import type { FileState } from './file-state.js'
+import { leaveOutLate } from './late-rows.js'
+import { ReceivedPositions } from './received-positions.js'
+import { ChangedBuckets } from './views/changed-buckets.js'
+
+/** A merge of four files with ten fields decodes 5 MiB at a time. Many files, or hundreds of fields, need more. */
+const MERGE_BYTES_MAX = 128 * 2 ** 20
+
+export interface EngineStores {
+  readonly registry: Registry
+  readonly wal: Wal
+  readonly reserve: Reserve
+  readonly duckdbs: Duckdbs
+}
+
+export class EngineState extends EngineMetadata implements FileState {
+  readonly wal: Wal
+  readonly reserve: Reserve
+  readonly duckdbs: Duckdbs
+  /** load-state.ts replaces the empty one. */
+  storage: Storage
+  readonly commits: FileCommits
+  readonly damages: DamageBook
+  readonly fileDamages: FileDamages
+  readonly feed = new FeedHistory(this)
+  readonly changedBuckets = new ChangedBuckets(this)
+  readonly received = new ReceivedPositions()
+  readonly clock = new StampClock()
+  /** Shared by all queries. */
+  readonly queryMemory: MemoryBudget
+  /** While it has a fault, no file may be written: the registry would list a file that is in another directory. */
+  readonly registryPlace: StorePlace
+  readonly #cold: ColdOptions | undefined
+
+  constructor(options: EngineOptions, { registry, wal, reserve, duckdbs }: EngineStores) {
+    super(options, registry)
+    this.wal = wal
+    this.reserve = reserve
+    this.duckdbs = duckdbs
+    this.registryPlace = StorePlace.ofLevelDb('the registry', path.join(options.dataDir, 'meta'))
+    this.queryMemory = new MemoryBudget(options.queryMemoryBytesMax ?? Number.POSITIVE_INFINITY)
+    this.damages = new DamageBook({ store: registry, nowNs: options.nowNs, log: options.log })
+    const logFault = (action: string, error: unknown): void => this.logFault(action, error)
+    this.fileDamages = new FileDamages(this.damages, logFault)
+    this.commits = new FileCommits({ registry, wal, holds: this.holds.changes, logFault })
+    const { tier, dataDir: directory } = options
+    this.#cold = tier && {
+      requests: new ObjectRequests(tier, this.nowMs),
+      directory,
+      cacheBytesMax: tier.cacheBytesMax,
+    }
+    this.storage = this.makeStorage([], [])
+  }
+
+  get isReadOnly(): boolean {
+    return this.wal.isReadOnly || this.registry.isBroken || this.registryPlace.fault !== null
+  }
+
+  /** Why a store is no longer at its path; null while both are there. */
+  get placeFault(): string | null {
+    return this.registryPlace.fault ?? this.wal.placeFault
+  }
+
+  get refusalText(): string {
+    return this.placeFault ?? REFUSAL_TEXTS[this.reserve.refusal]
+  }
+
+  /** For the next record of this node. */
+  mark(): RecordMark {
+    const { nowNs, agreement } = this.options
+    const timeNs = this.hasStamps ? this.clock.next(nowNs(), agreement?.node ?? 0) : nowNs()
+    return { timeNs, agreedIndex: BigInt(this.appliedIndex) }
+  }
+
+  /**
+   * Puts the rows of a WAL record into the memtable; call it in the order of the WAL. Returns false when the database or
+   * policy was dropped, or dropped and created again, while the WAL was being written. `client` wrote the rows; null in a
+   * replay.
+   */
+  store(
+    runtime: DatabaseRuntime,
+    retentionPolicy: string,
+    written: PointBatch,
+    { sequence, timeNs, agreedIndex }: RecordPlace,
+    client: string | null,
+  ): boolean {
+    const policy = this.policy(runtime.name, retentionPolicy)
+    if (this.runtimes.get(runtime.name) !== runtime || policy === undefined) return false
+    // A write has recorded its field types and shard groups already. In a replay, or after a drop in between, they are
+    // missing: find them again as the write did.
+    const shardGroupAt = (timeNs: bigint): TimeRange => this.shardGroups.spanAt(runtime.name, policy, timeNs)
+    const removals = this.hasStamps ? removalsAfter(this.meta, agreedIndex, runtime.name, retentionPolicy) : []
+    let batch = written
+    if (removals.length > 0) {
+      const left = leaveOutLate(runtime, { retentionPolicy, written, removals, shardGroupAt })
+      batch = left.batch
+      this.commits.owe(left.changes)
+      const shortened = written.measurements.filter((part) => !left.batch.measurements.includes(part))
+      this.changedBuckets.noteRows(runtime.name, retentionPolicy, shortened, 'deleted')
+    }
+    const checked = this.hasStamps
+      ? typesInBatch(policy.name, batch, shardGroupAt)
+      : checkBatch(runtime.fieldTypes, { name: policy.name, durationNs: 0n, shardGroupAt }, batch, 0n)
+    runtime.fieldTypes.record(checked.newTypes)
+    for (const span of checked.shardGroups) this.shardGroups.open(runtime.name, policy.name, span)
+    if (runtime.fieldTypes.dormantCount > 0) wakeTypes(runtime.fieldTypes, policy.name, batch, checked.shardGroups)
+    this.changedBuckets.noteRows(runtime.name, retentionPolicy, batch.measurements)
+    for (const part of batch.measurements) {
+      this.indexSeries(runtime, part, client)
+      this.storage.append(runtime.name, retentionPolicy, this.hasStamps ? withStamp(part, timeNs) : part, sequence)
+    }
+    return true
+  }
+
+  /** Records that files hold all rows up to this record of the WAL. */
+  recordFlushed(sequence: bigint): Promise<void> {
+    return this.commits.takeTurn(() => this.commits.record(this.flushedTo(sequence)))
+  }
+
+  /** The changes of the registry that say: files hold all rows up to this record of the WAL. */
+  flushedTo(sequence: bigint): MetaChange[] {
+    const changes: MetaChange[] = [{ kind: 'set-flushed', sequence }, ...this.changedBuckets.toStore()]
+    const positions = this.received.upTo(sequence, this.wal.truncatedSequence)
+    if (positions !== null) changes.push({ kind: 'set-positions', positions })
+    if (this.hasStamps) changes.push({ kind: 'set-stamp', stamp: this.clock.read(0n) })
+    return changes
+  }
+
+  /** With the durability `none`, the WAL lacks the rows. */
+  logFlushFault(action: string, error: unknown): void {
+    this.logFault(this.options.durability === 'none' ? action : `${action}; the WAL has the rows`, error)
+  }
+
+  /** Makes the shard group of these rows, if there is none. */
+  openShardGroup({ table: { database, retentionPolicy }, bucketStartNs }: Bucket): void {
+    const policy = this.policy(database, retentionPolicy)
+    if (policy === undefined) return
+    const timeNs = bucketStartNs > ALL_TIME.startNs ? bucketStartNs : ALL_TIME.startNs
+    this.shardGroups.open(database, retentionPolicy, this.shardGroups.spanAt(database, policy, timeNs))
+  }
+
+  makeStorage(files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]): Storage {
+    const { columnCacheBytesMax, readLimits, threadBytesMin = THREAD_BYTES_MIN, monotonicMs, log } = this.options
+    return new Storage(
+      {
+        dataDir: dataFolderOf(this.options.dataDir),
+        ...this.duckdbs,
+        columnCacheBytesMax,
+        queryMemory: this.queryMemory,
+        readLimits: { ...READ_LIMITS, ...readLimits },
+        threadBytesMin,
+        mergeBytesMax: Math.min(MERGE_BYTES_MAX, this.options.duckdbMemoryBytesMax / 2),
+        compression: this.options.compression ?? DEFAULT_COMPRESSION,
+        monotonicMs,
+        nowMs: this.nowMs,
+        cold: this.#cold,
+        log,
+        fileFaults: this.fileDamages,
+        isMember: Boolean(this.options.agreement),
+        onRemoved: (file) => this.commits.noteGone(file),
+        seriesTableOf: (database) => this.runtime(database).seriesTable,
+        seriesCountOf: (database, measurement) => this.runtime(database).seriesIndex.seriesCount(measurement),
+        shardGroupsOf: (database, retentionPolicy) => this.shardGroups.ofPolicy(database, retentionPolicy),
+      },
+      files,
+      tombstones,
+    )
+  }
+}
+
+/**
+ * Shows the batch's measurements again in the shard groups that get rows from it, after a delete had hidden their field
+ * types.
+ */
+function wakeTypes(types: FieldTypes, policy: string, batch: PointBatch, shardGroups: readonly TimeRange[]): void {
+  for (const { measurement, timestamps, rowCount } of batch.measurements) {
+    for (const group of shardGroups) {
+      for (let row = 0; row < rowCount; row++) {
+        if (!isInside(group, timestamps[row])) continue
+        types.setDormant(policy, group.startNs, measurement, false)
+        break
+      }
+    }
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * Says from which positions the WAL has every change, and keeps that true.
+ *
+ * Each start begins a run with a random id. A position is valid if this directory has had its run, and the WAL still had its record
+ * at all later starts. So a position fails on another node, and after the WAL has given a sequence twice. When rows change without
+ * a record, all runs are forgotten. The runs are in the registry from the first start with a change feed on.
+ */
+
+import type { DamageBook } from '../../damage/damage-book.js'
+import { isNoSpace } from '../../leveldb/open-leveldb.js'
+import type { RemovedRows } from '../../metadata/removed-rows.js'
+import type { Scanner } from '../../query/scan.js'
+import type { FeedNote, MetaChange } from '../../registry/registry.js'
+import type { Wal } from '../../wal/wal.js'
+import type { Metadata } from '../engine-metadata.js'
+import type { FileCommits } from '../file-commits.js'
+import type { Position } from './position.js'
+import { encodeRemovalNote } from './removal-note.js'
+
+const RUN_ID_BYTES = 8
+const RUN_COUNT_MAX = 1000
+
+export interface FeedState extends Metadata {
+  readonly wal: Wal
+  readonly commits: FileCommits
+  readonly damages: Pick<DamageBook, 'list'>
+  readonly storage: { readonly reader: Scanner }
+  readonly feed: FeedHistory
+}
+
+export class FeedHistory {
+  readonly #state: FeedState
+  /** Null while the directory has no change feed, and until the replay is over. */
+  #note: FeedNote | null = null
+  /** Why the runs were forgotten since the start. */
+  #cause: string | null = null
+  /** A record up to here is missing or damaged. */
+  #gapEnd = 0n
+
+  constructor(state: FeedState) {
+    this.#state = state
+  }
+
+  get run(): string {
+    return this.#note!.runs.at(-1)!.id
+  }
+
+  /** The feed has every change behind this record. */
+  get floor(): bigint {
+    const ends = [this.#note!.runs[0].after, this.#state.wal.oldestSequence - 1n, this.#gapEnd]
+    return ends.reduce((a, b) => (a > b ? a : b))
+  }
+
+  /** Call it after the replay. `startCount`: the starts before this one. The next commit records the new run. */
+  async begin(startCount: number): Promise<void> {
+    const { options, registry, wal, damages } = this.#state
+    const stored = await registry.feedNote()
+    if (stored === null && options.changeFeed === undefined) return
+    const isMember = options.agreement !== undefined
+    const lossId = damages.list().reduce((last, { kind, id }) => (kind === 'lost-records' ? id : last), 0)
+    const isContinued =
+      stored?.isWhole === true &&
+      this.#cause === null &&
+      stored.isMember === isMember &&
+      lossId <= stored.lossId &&
+      // A program without the feed has not opened the directory meanwhile.
+      startCount <= stored.startCount
+    const runs = [...(isContinued ? stored.runs : []), this.#newRun()].slice(-RUN_COUNT_MAX)
+    this.#note = { runs, isMember, lossId, startCount: startCount + 1, isWhole: wal.isKept }
+    this.save()
+  }
+
+  /** Returns why the feed cannot go on from the position; null when it can. */
+  check({ run, sequence, itemCount }: Position): string | null {
+    const { runs } = this.#note!
+    const index = runs.findIndex(({ id }) => id === run)
+    if (index < 0) {
+      const usual = 'it is from another server or node, or from before a restore, repair, downgrade or offline import'
+      return this.#cause === null ? usual : `${this.#cause}, or ${usual}`
+    }
+    const ends = [...runs.slice(index + 1).map(({ after }) => after), this.#state.wal.acknowledgedSequence]
+    const lastRead = sequence + (itemCount > 0 ? 1n : 0n)
+    if (ends.some((end) => end < lastRead)) return 'the WAL has lost records from before it'
+    return sequence < this.floor ? 'the WAL no longer has the records after it' : null
+  }
+
+  noteGap(end: bigint): void {
+    if (end > this.#gapEnd) this.#gapEnd = end
+  }
+
+  /** Ends all positions. Call it before the commit that changes rows without a record. */
+  interrupt(cause: string): void {
+    this.#cause = cause
+    if (this.#note === null) return
+    this.#note = { ...this.#note, runs: [this.#newRun()] }
+    this.save()
+  }
+
+  /** For the batch that drops a database or policy. After a crash before the WAL has the drop, all positions end. */
+  beforeDrop(): MetaChange[] {
+    return this.#note === null ? [] : [{ kind: 'set-feed', note: { ...this.#note, isWhole: false } }]
+  }
+
+  /** The next commit records the note, after a sync of the WAL. */
+  save(): void {
+    if (this.#note !== null) this.#state.commits.owe([{ kind: 'set-feed', note: this.#note }])
+  }
+
+  /** Logs a removal that no other record shows as that of a statement. Appends at once. */
+  async logRemoval(rows: RemovedRows): Promise<void> {
+    if (this.#note === null) return
+    await this.#state.wal.append(encodeRemovalNote(rows)).catch((error) => {
+      if (!isNoSpace(error)) throw error
+      this.interrupt(UNLOGGED_REMOVAL)
+    })
+  }
+
+  #newRun(): FeedNote['runs'][number] {
+    const { options, wal } = this.#state
+    const id = Buffer.from(options.randomBytes(RUN_ID_BYTES)).toString('hex')
+    return { id, after: wal.acknowledgedSequence }
+  }
+}
+
+export const UNLOGGED_REMOVAL = 'a full disk had no space for the record of a delete or drop'

@@ -1,0 +1,30 @@
+/**
+ * A record of the WAL that only the change feed reads. It is a delete in the database with the empty name, so every replay skips
+ * it. Its measurement is the removal as JSON.
+ */
+
+import { ALL_TIME } from '../../domain/time-range.js'
+import type { RemovedRows } from '../../metadata/removed-rows.js'
+import { parseJson, printJson } from '../../registry/json-with-bigint.js'
+import { NO_SERIES } from '../../wal/series-keys.js'
+import { encodeRecord, type WalRecord } from '../../wal/wal-record.js'
+
+const NOTE = {
+  kind: 'delete',
+  database: '',
+  retentionPolicy: '',
+  range: ALL_TIME,
+  shardGroupId: 0,
+  series: null,
+} as const
+
+export function encodeRemovalNote(rows: RemovedRows): Uint8Array {
+  const { database, retentionPolicy, measurement, range, condition, isDrop } = rows
+  const text = printJson({ database, retentionPolicy, measurement, range, condition, isDrop })
+  return encodeRecord({ measurement: text, ...NOTE }, NO_SERIES)
+}
+
+/** Null for any other record. */
+export function removalNoteOf(record: WalRecord): RemovedRows | null {
+  return record.kind === 'delete' && record.database === '' ? (parseJson(record.measurement) as RemovedRows) : null
+}

@@ -1,0 +1,125 @@
+/**
+ * Commits changes of the set of files to the registry, one after the other. A change that is in force but that the disk refused stays
+ * owed, and the next commit records it too.
+ */
+
+import { SerialQueue } from '../domain/work/serial-queue.js'
+import type { Holds } from '../metadata/series/series-holds.js'
+import type { FileEntry } from '../registry/file-entry.js'
+import type { MetaChange, Registry } from '../registry/registry.js'
+import type { FileChange, FileRemoval } from '../storage/write/file-change.js'
+import type { Wal } from '../wal/wal.js'
+
+interface CommitParts {
+  readonly registry: Registry
+  readonly wal: Wal
+  readonly holds: Holds
+  readonly logFault: (action: string, error: unknown) => void
+}
+
+export class FileCommits {
+  readonly #parts: CommitParts
+  /** Called after each drop, delete and expiry. */
+  onRemoval: () => void = () => {}
+  readonly #turns = new SerialQueue()
+  /** Changes that are in force already but that the registry does not have yet. */
+  #owed: readonly MetaChange[] = []
+  /** Removed files that are no longer on the disk. The next change tells the registry. */
+  readonly #goneIds: number[] = []
+  /** Removed files that may still be on the disk. */
+  readonly #removedIds = new Set<number>()
+
+  constructor(parts: CommitParts) {
+    this.#parts = parts
+  }
+
+  owe(changes: readonly MetaChange[]): void {
+    this.#noteRemoved(changes)
+    this.#owed = [...this.#owed, ...changes]
+  }
+
+  /** Call it when a file has left the disk. One that has only moved does not count: that would erase the note of its later removal. */
+  noteGone({ id }: FileEntry): void {
+    if (this.#removedIds.delete(id)) this.#goneIds.push(id)
+  }
+
+  #noteRemoved(changes: readonly MetaChange[]): void {
+    for (const change of changes) if (change.kind === 'remove-file') this.#removedIds.add(change.id)
+  }
+
+  /** Runs changes of the set of files, and deletes of rows, one after the other. The task may keep ordinals of series. */
+  takeTurn<T>(task: () => Promise<T>): Promise<T> {
+    return this.#parts.holds.during(() => this.#turns.run(task))
+  }
+
+  /**
+   * Records a change of the set of files and what `more` returns, then makes the change visible. Calls `more` inside its
+   * turn.
+   */
+  applyChange(change: FileChange, more: () => readonly MetaChange[]): Promise<void> {
+    return this.takeTurn(() => this.applyInTurn(change, more))
+  }
+
+  /** As `applyChange`, for a caller that is inside `takeTurn`. */
+  async applyInTurn(change: FileChange, more: () => readonly MetaChange[]): Promise<void> {
+    const tombstones = change.begin()
+    if (tombstones === null) return
+    const further = more()
+    try {
+      await this.record([...changesOfFiles(change.added, change.removed), ...tombstones, ...further])
+    } catch (error) {
+      // `more` returns new series and field types only once, so they must not get lost.
+      const facts = further.filter(({ kind }) => kind === 'put-series' || kind === 'put-types')
+      this.owe([...change.undo(), ...facts])
+      throw error
+    }
+    this.owe(changesOfFiles([], change.finish()))
+    // The change is done and must not be repeated: if the disk refuses this record, the next change records it too.
+    await this.record([]).catch((error) => this.#parts.logFault('remove dropped files from the registry', error))
+  }
+
+  /** Records changes that are in force already. If the disk refuses them, the next change records them too. */
+  recordRemoval(removal: FileRemoval, facts: readonly MetaChange[]): Promise<void> {
+    return this.takeTurn(() => this.recordInTurn(removal, facts))
+  }
+
+  /** As `recordRemoval`, for a caller that is inside `takeTurn`. */
+  async recordInTurn({ removed, tombstones, finish }: FileRemoval, facts: readonly MetaChange[]): Promise<void> {
+    this.owe([...changesOfFiles([], removed), ...tombstones, ...facts])
+    try {
+      await this.record([])
+    } finally {
+      // Delete files after the registry has dropped them, or it would list files that are gone. Delete them also when the
+      // registry cannot be written: a full disk needs their space.
+      finish()
+    }
+    this.onRemoval()
+  }
+
+  /** Records the changes that the disk has refused before. */
+  async recordOwed(): Promise<void> {
+    if (this.#owed.length > 0) await this.takeTurn(() => this.record([]))
+  }
+
+  /** Records these changes after those that are owed. */
+  async record(changes: readonly MetaChange[]): Promise<void> {
+    this.#noteRemoved(changes)
+    const owedCount = this.#owed.length
+    const all = [...this.#owed, ...changes]
+    const gone = this.#goneIds.map((id): MetaChange => ({ kind: 'forget-removed', id }))
+    if (all.length > 0) {
+      await this.#parts.wal.syncAcknowledged()
+      // Last, because a removal that the disk refused before may be among the others.
+      await this.#parts.registry.apply([...all, ...gone])
+      this.#goneIds.splice(0, gone.length)
+    }
+    this.#owed = this.#owed.slice(owedCount)
+  }
+}
+
+export function changesOfFiles(added: readonly FileEntry[], removed: readonly FileEntry[]): MetaChange[] {
+  return [
+    ...added.map((file): MetaChange => ({ kind: 'put-file', file })),
+    ...removed.map(({ id, sha256, cold }): MetaChange => ({ kind: 'remove-file', id, sha256, coldKey: cold?.key })),
+  ]
+}

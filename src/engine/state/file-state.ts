@@ -1,0 +1,21 @@
+/** What merges, tiering, digests, the warm-up and the checks of files work on. They change no row, so they get no WAL. */
+
+import type { DamageBook } from '../damage/damage-book.js'
+import type { FileDamages } from '../damage/file-damages.js'
+import type { Duckdbs } from '../duckdb/open-duckdbs.js'
+import type { Storage } from '../storage/storage.js'
+import type { Metadata } from './engine-metadata.js'
+import type { FileCommits } from './file-commits.js'
+
+export interface FileState extends Metadata {
+  readonly storage: Storage
+  readonly commits: FileCommits
+  readonly duckdbs: Duckdbs
+  /** Stored points that are lost or unreadable. */
+  readonly damages: DamageBook
+  readonly fileDamages: FileDamages
+  /** Rows are refused, because the disk has refused a write. disk-recovery.ts ends that. */
+  readonly isReadOnly: boolean
+  /** Why rows are refused, while `isReadOnly`. */
+  readonly refusalText: string
+}

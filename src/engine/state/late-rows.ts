@@ -1,0 +1,39 @@
+/** Rows of a record whose writer did not know of some removals. A DELETE leaves their field types behind, a DROP does not. */
+
+import type { PointBatch } from '../domain/points/point-batch.js'
+import type { TimeRange } from '../domain/time-range.js'
+import type { FieldTypeEntry } from '../metadata/field-types.js'
+import { leaveOutRemoved } from '../metadata/leave-out-removed.js'
+import type { RowRemoval } from '../metadata/row-removals.js'
+import { typesInBatch } from '../metadata/types-in-batch.js'
+import type { MetaChange } from '../registry/registry.js'
+import type { DatabaseRuntime } from './database-runtime.js'
+import { rememberTypes } from './stored-facts.js'
+
+export interface LateRows {
+  readonly retentionPolicy: string
+  readonly written: PointBatch
+  readonly removals: readonly RowRemoval[]
+  shardGroupAt(timeNs: bigint): TimeRange
+}
+
+export interface LeftRows {
+  readonly batch: PointBatch
+  /** For the registry: no file will have the removed rows, and so no flush stores their types. */
+  readonly changes: readonly MetaChange[]
+}
+
+export function leaveOutLate(runtime: DatabaseRuntime, late: LateRows): LeftRows {
+  const { retentionPolicy, written, removals, shardGroupAt } = late
+  const { seriesTable, fieldTypes } = runtime
+  const drops = removals.filter(({ isDrop }) => isDrop)
+  const kept = leaveOutRemoved(written, drops, seriesTable)
+  const { newTypes } = typesInBatch(retentionPolicy, kept, shardGroupAt)
+  const isKnown = ({ startNs, measurement }: FieldTypeEntry): boolean =>
+    fieldTypes.shardGroup(retentionPolicy, startNs)?.measurements.has(measurement) ?? false
+  const isChanged = fieldTypes.record(newTypes.map((entry) => (isKnown(entry) ? entry : { ...entry, isDormant: true })))
+  return {
+    batch: leaveOutRemoved(kept, removals, seriesTable),
+    changes: isChanged ? rememberTypes(runtime, newTypes) : [],
+  }
+}

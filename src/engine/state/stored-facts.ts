@@ -1,0 +1,135 @@
+/**
+ * Makes the registry's changes for a database's series and field types: those that a flush adds and those that a drop
+ * removes.
+ */
+
+import { groupBy } from '../domain/collections/group-by.js'
+import { keepNumbers } from '../domain/collections/keep-numbers.js'
+import type { FieldTypeEntry, TypeScope } from '../metadata/field-types.js'
+import type { MetaChange } from '../registry/registry.js'
+import type { DatabaseRuntime } from './database-runtime.js'
+
+/** Series in one change of the registry: a few milliseconds of the event loop. */
+const SERIES_AT_A_TIME = 4096
+
+/**
+ * Stores the measurement's new series in the registry, thousands at a time, until the rest fits the batch of a flush. Call it
+ * before the registry gets the files with their rows. After a crash in between, the WAL still has rows and series.
+ */
+export async function storeManySeries(
+  runtime: DatabaseRuntime,
+  measurement: string,
+  store: (changes: readonly MetaChange[]) => Promise<void>,
+): Promise<void> {
+  const { name: database, seriesIndex } = runtime
+  let fresh: number[] = []
+  for (const ordinal of seriesIndex.ordinalsOf(measurement).slice()) {
+    if (runtime.isStored(ordinal) || !seriesIndex.has(ordinal)) continue
+    if (fresh.push(ordinal) < SERIES_AT_A_TIME) continue
+    // Mark them before they are stored, so that a drop in the meantime removes them.
+    for (const each of fresh) runtime.setStored(each, true)
+    try {
+      await store([{ kind: 'put-series', database, keys: keysOf(runtime, fresh) }])
+    } catch (error) {
+      for (const each of fresh) runtime.setStored(each, false)
+      throw error
+    }
+    fresh = []
+  }
+}
+
+/** The series and field types of these measurements that the registry does not have yet. Returns each of them only once. */
+export function rememberMeasurements(runtime: DatabaseRuntime, measurements: ReadonlySet<string>): MetaChange[] {
+  const fresh: number[] = []
+  const { name: database, seriesIndex } = runtime
+  for (const measurement of measurements) {
+    for (const ordinal of seriesIndex.ordinalsOf(measurement)) {
+      if (runtime.isStored(ordinal)) continue
+      runtime.setStored(ordinal, true)
+      fresh.push(ordinal)
+    }
+  }
+  const types = putTypes(database, runtime.fieldTypes.takeChanged(measurements))
+  return fresh.length === 0 ? types : [{ kind: 'put-series', database, keys: keysOf(runtime, fresh) }, ...types]
+}
+
+/** The current types in these scopes. A scope may be named more than once. */
+export function rememberTypes({ name, fieldTypes }: DatabaseRuntime, scopes: readonly TypeScope[]): MetaChange[] {
+  const distinct = new Map(scopes.map((scope) => [typesKey(name, scope), scope]))
+  return putTypes(
+    name,
+    [...distinct.values()].flatMap((scope) => fieldTypes.entriesIn(scope)),
+  )
+}
+
+function putTypes(database: string, entries: readonly FieldTypeEntry[]): MetaChange[] {
+  return [...groupBy(entries, (entry) => typesKey(database, entry))].map(([key, types]) => ({
+    kind: 'put-types',
+    key,
+    types,
+  }))
+}
+
+/** Takes the measurement's series out of the index. */
+export function forgetSeries(runtime: DatabaseRuntime, measurement: string): MetaChange[] {
+  runtime.origins.forget(measurement)
+  const changes = forgetStored(runtime, runtime.seriesIndex.ordinalsOf(measurement))
+  runtime.seriesIndex.removeMeasurement(measurement)
+  return changes
+}
+
+/** Call it for series that the index no longer has. */
+export function forgetStored(runtime: DatabaseRuntime, ordinals: Uint32Array): MetaChange[] {
+  const stored = keepNumbers(ordinals, (ordinal) => runtime.isStored(ordinal))
+  for (const ordinal of stored) runtime.setStored(ordinal, false)
+  // Until the registry writes this, a series may get rows again, and a flush may store it.
+  const keys = keysOf(runtime, stored, (id) => !isStoredId(runtime, id))
+  return stored.length === 0 ? [] : [{ kind: 'remove-series', database: runtime.name, keys }]
+}
+
+/** By id, because the series may have another ordinal by now. */
+function isStoredId(runtime: DatabaseRuntime, id: bigint): boolean {
+  const ordinal = runtime.seriesTable.findId(id)
+  return ordinal >= 0 && runtime.isStored(ordinal)
+}
+
+/**
+ * Reads each key only when the registry writes it: copying a million keys would block the event loop for half a second. On a full
+ * disk that is much later, so it reads the keys as they are now.
+ */
+function keysOf(
+  { seriesTable: { keys } }: DatabaseRuntime,
+  ordinals: Iterable<number>,
+  isMeant: (id: bigint) => boolean = () => true,
+): Iterable<Uint8Array> {
+  return {
+    *[Symbol.iterator]() {
+      for (const ordinal of ordinals) if (isMeant(keys.idOf(ordinal))) yield keys.keyOf(ordinal)
+    },
+  }
+}
+
+/** Removes the types that `isForgotten` chooses from the registry. The caller removes them from memory. */
+export function forgetTypes(runtime: DatabaseRuntime, isForgotten: (scope: TypeScope) => boolean): MetaChange[] {
+  const changes: MetaChange[] = []
+  for (const scope of runtime.fieldTypes.scopes()) {
+    if (isForgotten(scope)) changes.push({ kind: 'remove-types', key: typesKey(runtime.name, scope) })
+  }
+  return changes
+}
+
+export function forgetDatabase(runtime: DatabaseRuntime): MetaChange[] {
+  const types = forgetTypes(runtime, () => true)
+  return [
+    ...types,
+    ...[...runtime.seriesIndex.measurements()].flatMap((measurement) => forgetSeries(runtime, measurement)),
+  ]
+}
+
+export function databaseOfTypesKey(key: string): string {
+  return (JSON.parse(key) as string[])[0]
+}
+
+function typesKey(database: string, { retentionPolicy, measurement, startNs }: TypeScope): string {
+  return JSON.stringify([database, retentionPolicy, measurement, String(startNs)])
+}

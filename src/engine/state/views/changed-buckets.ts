@@ -1,0 +1,237 @@
+/**
+ * Notes which buckets of which views change on this node, and why. It is fed where rows enter or leave the node. The registry gets the
+ * lists in the batch of each flush, delete and copied file, and a replay of the WAL makes the rest anew.
+ */
+
+import type { MeasurementBatch } from '../../domain/points/point-batch.js'
+import { type RangeSet, rangeSetOf } from '../../domain/range-set.js'
+import type { TableName } from '../../domain/table-name.js'
+import { ALL_TIME, intersection, later, type TimeRange } from '../../domain/time-range.js'
+import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../../metadata/bucket-list.js'
+import { keptByMeasurement } from '../../metadata/kept-list.js'
+import { hasViews, type MaterializedView, type ViewDefinition } from '../../metadata/materialized-view.js'
+import { KEPT_ROWS_LEVEL } from '../../metadata/meta-state.js'
+import type { ShardGroup } from '../../metadata/shard-groups.js'
+import { viewQueryOf } from '../../query/views/view-query.js'
+import type { MetaChange } from '../../registry/registry.js'
+import type { Metadata } from '../engine-metadata.js'
+import type { FileCommits } from '../file-commits.js'
+import { wholeBuckets } from './bucket-cuts.js'
+import { type DroppedView, DroppedViews } from './dropped-views.js'
+import { ViewChanges } from './view-changes.js'
+
+/** Why stored rows have gone: a statement or expiry, an accepted loss, or files of another node in their place. */
+export type RemovalCause = 'deleted' | 'lost' | 'replaced'
+
+/** As the registry stores it. See `ViewChanges`. */
+interface StoredChanges extends Pick<ViewDefinition, 'name' | 'createdNs'> {
+  readonly database: string
+  readonly buckets: BucketList
+  /** Absent: all of `buckets`. */
+  readonly deleted?: BucketList
+  readonly lost?: BucketList
+  readonly floorNs: bigint
+  /** The length of `MetaState.restores`. */
+  readonly restoreCount: number
+  /** Present in the entry of a dropped view. */
+  readonly dropped?: Pick<DroppedView, 'sourcePolicy' | 'targetPolicy'>
+}
+
+interface BucketState extends Metadata {
+  readonly commits: Pick<FileCommits, 'takeTurn' | 'record'>
+}
+
+export class ChangedBuckets {
+  readonly droppedViews = new DroppedViews()
+  readonly #state: BucketState
+  /** By `keyOf`. A snapshot of the metadata replaces the objects of all definitions, so they cannot be the keys. */
+  readonly #byView = new Map<string, ViewChanges>()
+  #isAnyStored = false
+
+  constructor(state: BucketState) {
+    this.#state = state
+  }
+
+  /** False in a cluster with older nodes. They take each waiting bucket for a deleted one, and know no kept rows. */
+  get areRowsKept(): boolean {
+    return this.#state.hasLevel(KEPT_ROWS_LEVEL)
+  }
+
+  /** Call it before the replay of the WAL. */
+  async load(isWalKept: boolean): Promise<void> {
+    const { registry, meta, hasStamps } = this.#state
+    const stored = (await registry.changedBuckets()) as readonly StoredChanges[]
+    this.#isAnyStored = stored.length > 0
+    for (const { database, name, createdNs, buckets, deleted, lost = NO_BUCKETS, floorNs, dropped } of stored) {
+      if (dropped !== undefined) this.droppedViews.add({ database, name, createdNs, lost, ...dropped })
+      if (dropped !== undefined) continue
+      const changes = this.of(database, { name, createdNs })
+      changes.changed.addAll(buckets)
+      changes.deleted.addAll(deleted ?? buckets)
+      changes.lost.addAll(lost)
+      changes.floorNs = floorNs
+    }
+    // This node may have written rows that the next leader has not seen.
+    for (const { database, definition, progress } of this.views()) {
+      this.of(database, definition).changed.addAll(progress.running?.buckets ?? NO_BUCKETS)
+    }
+    // Only the whole backup of a single node has all rows that its progress counts. Without a WAL, each crash loses rows.
+    const restores = meta.restores?.slice(stored[0]?.restoreCount ?? 0) ?? []
+    if (restores.some(({ lastSequence }) => hasStamps || lastSequence === null) || !isWalKept) this.noteAll()
+  }
+
+  /** The views of all databases, in order of creation. */
+  views(): (MaterializedView & { readonly database: string })[] {
+    const databases = [...this.#state.meta.databases.values()]
+    return databases.flatMap(({ name, views = [] }) => views.map((view) => ({ database: name, ...view })))
+  }
+
+  of(database: string, view: Pick<ViewDefinition, 'name' | 'createdNs'>): ViewChanges {
+    const key = keyOf(database, view)
+    return this.#byView.get(key) ?? this.#byView.set(key, new ViewChanges()).get(key)!
+  }
+
+  /** Notes late rows of a source. `deleted`: a delete has overtaken these rows, but another node may have counted them. */
+  noteRows(
+    database: string,
+    retentionPolicy: string,
+    parts: readonly MeasurementBatch[],
+    cause: 'deleted' | null = null,
+  ): void {
+    for (const { definition, progress } of this.#viewsOf(database)) {
+      if (definition.sourcePolicy !== retentionPolicy) continue
+      const { reads, window } = viewQueryOf(definition)
+      const changes = this.of(database, definition)
+      const endNs = changes.lateBefore(window, progress.completeNs, this.#state.options.nowNs())
+      for (const part of parts) if (reads(part.measurement)) changes.addRows(part, window, endNs, cause)
+    }
+  }
+
+  /** Notes rows in the measurements of views that others may have written. `lost`: their raw points may be lost. */
+  noteViewRows(
+    database: string,
+    retentionPolicy: string,
+    parts: readonly MeasurementBatch[],
+    cause: 'lost' | null = null,
+  ): void {
+    for (const { definition } of this.#viewsOf(database)) {
+      if (definition.targetPolicy !== retentionPolicy || !this.areRowsKept) continue
+      const { sourceOf, window } = viewQueryOf(definition)
+      const changes = this.of(database, definition)
+      for (const part of parts) {
+        const measurement = sourceOf(part.measurement)
+        if (measurement !== null) changes.addRows({ ...part, measurement }, window, ALL_TIME.endNs, cause)
+      }
+    }
+  }
+
+  /**
+   * Notes that rows of a source or of a view have gone. Call it while their field types exist, and record the returned changes together
+   * with that. `retentionPolicy` '' = all policies.
+   */
+  noteRange(table: TableName, range: TimeRange, cause: RemovalCause): MetaChange[] {
+    const { database, retentionPolicy, measurement } = table
+    const views = this.#viewsOf(database)
+    for (const { definition } of views) {
+      const { sourcePolicy, targetPolicy, reads, sourceOf, window } = viewQueryOf(definition)
+      const isSource = ['', sourcePolicy].includes(retentionPolicy) && reads(measurement)
+      const source = isSource ? measurement : ['', targetPolicy].includes(retentionPolicy) && sourceOf(measurement)
+      if (!source) continue
+      // Older nodes would delete the rows of a waiting bucket without raw data.
+      const isByTarget = !isSource && this.areRowsKept
+      const place = isByTarget
+        ? { retentionPolicy: targetPolicy }
+        : { retentionPolicy: sourcePolicy, measurement: source }
+      const stored = this.#storedIn({ ...table, ...place }, range)
+      const buckets = stored.map((each) => wholeBuckets(window, each))
+      this.of(database, definition).add(source, buckets, isSource && cause !== 'replaced' ? cause : null)
+    }
+    const storedIn = (policy: string) => this.#storedIn({ ...table, retentionPolicy: policy }, range)
+    const isNoted = cause !== 'replaced' && this.droppedViews.noteRemoval(table, storedIn)
+    return views.length > 0 || isNoted ? this.toStore() : []
+  }
+
+  /** Notes that any row may differ from its SELECT. */
+  noteAll(): void {
+    for (const { database, definition } of this.views()) this.of(database, definition).add(EACH_MEASUREMENT, [ALL_TIME])
+  }
+
+  /** Call it before the groups are dropped. A replay of the WAL cannot tell expiry from DROP SHARD. */
+  async noteExpiry(groups: readonly ShardGroup[]): Promise<void> {
+    let isNoted = false
+    for (const { database, retentionPolicy, endNs } of groups) {
+      for (const { definition } of this.#viewsOf(database)) {
+        if (definition.sourcePolicy !== retentionPolicy) continue
+        const changes = this.of(database, definition)
+        changes.floorNs = later(changes.floorNs, endNs)
+        isNoted = true
+      }
+    }
+    if (isNoted) await this.save()
+  }
+
+  /** Call it while the view exists, and record the returned changes together with its drop. */
+  noteDrop(database: string, name: string): MetaChange[] {
+    const view = this.#viewsOf(database).find(({ definition }) => definition.name === name)
+    if (view === undefined) return []
+    const { createdNs, sourcePolicy, targetPolicy } = view.definition
+    const changes = this.of(database, view.definition)
+    const range = { startNs: ALL_TIME.startNs, endNs: later(view.progress.floorNs, changes.floorNs) }
+    const expired = bucketListOf([{ measurement: EACH_MEASUREMENT, range }])
+    const lost = [changes.lost.list, keptByMeasurement(view.progress.kept ?? NO_BUCKETS)].reduce(addBuckets, expired)
+    this.droppedViews.add({ database, name, createdNs, sourcePolicy, targetPolicy, lost })
+    return this.toStore()
+  }
+
+  /** Forgets the changes of the views that no longer exist. */
+  forgetDropped(): void {
+    const keys = new Set(this.views().map(({ database, definition }) => keyOf(database, definition)))
+    for (const key of this.#byView.keys()) if (!keys.has(key)) this.#byView.delete(key)
+  }
+
+  /** Never rejects: on a full disk, the next flush or delete stores the list. */
+  async save(): Promise<void> {
+    const { commits } = this.#state
+    await commits
+      .takeTurn(() => commits.record(this.toStore()))
+      .catch((error) => this.#state.logFault('store the changed buckets of materialized views', error))
+  }
+
+  /** The registry reads the list when it writes, so a change that had to wait cannot store an older list. */
+  toStore(): MetaChange[] {
+    if (!this.#isAnyStored && !hasViews(this.#state.meta)) return []
+    return [{ kind: 'set-changed-buckets', read: () => this.#read() }]
+  }
+
+  #read(): StoredChanges[] {
+    const { meta } = this.#state
+    const views = this.views()
+    const restoreCount = meta.restores?.length ?? 0
+    this.forgetDropped()
+    const stored = views.map(({ database, definition: { name, createdNs } }): StoredChanges => {
+      const { changed, deleted, lost, floorNs } = this.of(database, { name, createdNs })
+      const lists = { buckets: changed.list, deleted: deleted.list, lost: lost.list }
+      return { database, name, createdNs, floorNs, restoreCount, ...lists }
+    })
+    for (const { sourcePolicy, targetPolicy, ...view } of this.droppedViews.list(meta)) {
+      const dropped = { sourcePolicy, targetPolicy }
+      stored.push({ buckets: NO_BUCKETS, floorNs: ALL_TIME.startNs, restoreCount, dropped, ...view })
+    }
+    this.#isAnyStored = stored.length > 0
+    return stored
+  }
+
+  /** The parts of the range that lie in shard groups with this measurement. */
+  #storedIn({ database, retentionPolicy, measurement }: TableName, range: TimeRange): RangeSet {
+    const groups = this.#state.runtime(database).fieldTypes.groupsIn(retentionPolicy, measurement, range)
+    return rangeSetOf(groups.map((group) => intersection(intersection(range, ALL_TIME), group)))
+  }
+
+  #viewsOf(database: string): readonly MaterializedView[] {
+    return this.#state.database(database)?.views ?? []
+  }
+}
+
+function keyOf(database: string, { name, createdNs }: Pick<ViewDefinition, 'name' | 'createdNs'>): string {
+  return `${createdNs} ${database.length} ${database}${name}`
+}

@@ -1,0 +1,58 @@
+/**
+ * The rows of a dropped view stay, but no longer follow their source. So each node remembers where their raw data is missing, and notes
+ * further deletes. A new view with the same policies then keeps these rows. An entry ends with its target policy, or when a view of
+ * that name exists again.
+ */
+
+import type { RangeSet } from '../../domain/range-set.js'
+import type { TableName } from '../../domain/table-name.js'
+import type { TimeRange } from '../../domain/time-range.js'
+import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT } from '../../metadata/bucket-list.js'
+import type { ViewDefinition } from '../../metadata/materialized-view.js'
+import type { MetaState } from '../../metadata/meta-state.js'
+
+type Policies = Pick<ViewDefinition, 'sourcePolicy' | 'targetPolicy'>
+
+export interface DroppedView extends Policies, Pick<ViewDefinition, 'name' | 'createdNs'> {
+  readonly database: string
+  /** Times of missing raw data. */
+  readonly lost: BucketList
+}
+
+export class DroppedViews {
+  #views: readonly DroppedView[] = []
+
+  add(view: DroppedView): void {
+    const others = this.#views.filter(({ database, name }) => database !== view.database || name !== view.name)
+    this.#views = [...others, view]
+  }
+
+  /** Returns whether any dropped view has read this policy. `retentionPolicy` '' = all policies. */
+  noteRemoval({ database, retentionPolicy, measurement }: TableName, rangesIn: (policy: string) => RangeSet): boolean {
+    const isMeant = (view: DroppedView) =>
+      view.database === database && ['', view.sourcePolicy].includes(retentionPolicy)
+    this.#views = this.#views.map((view) => {
+      if (!isMeant(view)) return view
+      const removed = bucketListOf(rangesIn(view.sourcePolicy).map((range) => ({ measurement, range })))
+      return { ...view, lost: addBuckets(view.lost, removed) }
+    })
+    return this.#views.some(isMeant)
+  }
+
+  lostIn(database: string, { sourcePolicy, targetPolicy }: Policies, measurement: string): TimeRange[] {
+    return this.#views
+      .filter((view) => view.database === database)
+      .filter((view) => view.sourcePolicy === sourcePolicy && view.targetPolicy === targetPolicy)
+      .flatMap(({ lost }) => [EACH_MEASUREMENT, measurement].flatMap((name) => lost.get(name) ?? []))
+  }
+
+  /** Forgets the entries that have ended, and returns the others. */
+  list({ databases }: MetaState): readonly DroppedView[] {
+    this.#views = this.#views.filter(({ database, name, createdNs, targetPolicy }) => {
+      const { retentionPolicies = [], views = [] } = databases.get(database) ?? {}
+      const isReplaced = views.some(({ definition }) => definition.name === name && definition.createdNs !== createdNs)
+      return !isReplaced && retentionPolicies.some((policy) => policy.name === targetPolicy)
+    })
+    return this.#views
+  }
+}

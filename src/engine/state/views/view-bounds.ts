@@ -1,0 +1,85 @@
+/** The times between which a view may change its buckets. */
+
+import { ALL_TIME, earlier, later } from '../../domain/time-range.js'
+import type { MaterializedView, ViewDefinition } from '../../metadata/materialized-view.js'
+import type { RetentionPolicy } from '../../metadata/meta-state.js'
+import { type ViewQuery, viewQueryOf } from '../../query/views/view-query.js'
+import { cutBefore, cutFrom } from './bucket-cuts.js'
+import type { ViewState } from './view-state.js'
+
+export interface PlacedView extends MaterializedView {
+  readonly database: string
+}
+
+export interface ViewBounds {
+  /** The end of the source's expired data, as far as it is certain. The metadata keeps it. */
+  readonly floorNs: bigint
+  /** Buckets that begin before it are frozen. */
+  readonly frozenNs: bigint
+  /** The first bucket that is not frozen, and that the target policy accepts. */
+  readonly firstNs: bigint
+  /** The start of the first bucket that can have raw data or rows. */
+  readonly oldestNs: bigint
+  /** The start of the bucket that has not ended yet. */
+  readonly openNs: bigint
+}
+
+/** Both policies of the view must exist. */
+export function boundsOf(state: ViewState, { database, definition, progress }: PlacedView, nowNs: bigint): ViewBounds {
+  const view = viewQueryOf(definition)
+  const { window, sourcePolicy, targetPolicy } = view
+  const openNs = cutBefore(window, nowNs)
+  const storedSince = (policy: string): bigint => oldestGroupNs(state, database, policy) ?? openNs
+  const storedNs = storedSince(sourcePolicy)
+  const expiredNs = expiredBefore(state, database, definition, nowNs)
+  let floorNs = later(progress.floorNs, state.changedBuckets.of(database, definition).floorNs)
+  // CREATE ROLLUP has compared the rows, and needs no guess.
+  if (progress.completeNs === ALL_TIME.startNs && view.rollup === undefined) {
+    // A new view has seen no expiry. Older rows in its target show that there was one, whatever the policy's duration is today.
+    const wholeNs = earlier(storedNs, openNs)
+    if (hasRowsBefore(state, database, view, cutBefore(window, wholeNs))) floorNs = later(floorNs, wholeNs)
+    // Below `KEPT_ROWS_LEVEL`, CREATE sets no floor.
+    if (progress.kept === undefined) floorNs = later(floorNs, expiredNs)
+  }
+  // Shard groups may have expired on a node that has not reported it yet.
+  const frozenNs = expiredNs === ALL_TIME.startNs ? floorNs : later(floorNs, cutBefore(window, expiredNs))
+  const firstNs = cutFrom(window, later(frozenNs, keptSince(state.policy(database, targetPolicy)!, nowNs)))
+  return {
+    floorNs,
+    frozenNs,
+    firstNs,
+    oldestNs: cutBefore(window, earlier(storedNs, storedSince(targetPolicy))),
+    openNs,
+  }
+}
+
+/** The time before which shard groups of the source may have expired already. */
+export function expiredBefore(
+  state: ViewState,
+  database: string,
+  { sourcePolicy }: ViewDefinition,
+  nowNs: bigint,
+): bigint {
+  const policy = state.policy(database, sourcePolicy)
+  if (policy === undefined || policy.durationNs === 0n) return ALL_TIME.startNs
+  const expirableNs = state.shardGroups.spanAt(database, policy, keptSince(policy, nowNs)).startNs
+  return later(ALL_TIME.startNs, earlier(expirableNs, oldestGroupNs(state, database, sourcePolicy) ?? nowNs))
+}
+
+export function keptSince({ durationNs }: RetentionPolicy, nowNs: bigint): bigint {
+  return durationNs === 0n ? ALL_TIME.startNs : later(ALL_TIME.startNs, nowNs - durationNs)
+}
+
+function oldestGroupNs({ shardGroups }: ViewState, database: string, policy: string): bigint | null {
+  const [oldest] = shardGroups.ofPolicy(database, policy)
+  return oldest === undefined ? null : later(ALL_TIME.startNs, oldest.startNs)
+}
+
+function hasRowsBefore({ storage }: ViewState, database: string, view: ViewQuery, timeNs: bigint): boolean {
+  return [...storage.tables()].some((table) => {
+    const { name, files } = table
+    if (name.database !== database || name.retentionPolicy !== view.targetPolicy) return false
+    const spans = view.sourceOf(name.measurement) === null ? [] : [...files, ...storage.inMemory(table).spans]
+    return spans.some(({ minNs }) => minNs < timeNs)
+  })
+}

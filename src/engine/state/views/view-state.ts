@@ -1,0 +1,12 @@
+/** What views read of the engine. They change it only through statements, writes and metadata commands. */
+
+import type { Storage } from '../../storage/storage.js'
+import type { Metadata } from '../engine-metadata.js'
+import type { ChangedBuckets } from './changed-buckets.js'
+
+export interface ViewState extends Metadata {
+  readonly changedBuckets: ChangedBuckets
+  readonly storage: Pick<Storage, 'tables' | 'table' | 'inMemory' | 'pause'>
+  readonly isReadOnly: boolean
+  readonly refusalText: string
+}

@@ -1,0 +1,111 @@
+/**
+ * Checks stored files in the background, also those that no query reads. Within about a minute it checks that each file
+ * exists and has the right size. The scrub (damage/file-scrub.ts) slowly compares every byte. Cold files have a
+ * daily check of their own (upkeep/tiering/bucket-upkeep.ts).
+ */
+
+import { type FileEntry, isCold } from '../registry/file-entry.js'
+import type { FileState } from '../state/file-state.js'
+import { FileScrub, type ScrubProgress } from './file-scrub.js'
+
+const LOOK_MS = 1000
+/** Files per look. Each takes 5 µs, so all together take a thousandth of a core. */
+const LOOK_COUNT_MAX = 200
+/** Missing and damaged files are checked this often, because an operator may restore them. */
+const FAULTY_LOOK_MS = 10_000
+/** The check of a cold file downloads it. */
+const FAULTY_COLD_LOOK_MS = 3_600_000
+
+export class FileWatch {
+  readonly #state: FileState
+  readonly #scrub: FileScrub
+  readonly #takeLocalCopies: () => Promise<void>
+  #timer: NodeJS.Timeout | null = null
+  /** Files that were checked since the current pass started with the first one. */
+  #position = 0
+  #faultyLookMs = Number.NEGATIVE_INFINITY
+  #faultyColdLookMs = Number.NEGATIVE_INFINITY
+  #faultyLook: Promise<void> | null = null
+
+  /** `takeLocalCopies`: see `Tiering`. It must not reject. */
+  constructor(state: FileState, isBusy: () => boolean, takeLocalCopies: () => Promise<void>) {
+    this.#state = state
+    this.#takeLocalCopies = takeLocalCopies
+    const { monotonicMs, nowNs, scrubIntervalMs = 0 } = state.options
+    this.#scrub = new FileScrub({
+      intervalMs: scrubIntervalMs,
+      isStored: (file) => state.storage.filesOf(file.table).includes(file),
+      files: () => this.#files().filter((file) => !isCold(file)),
+      read: (file, pause) => state.storage.files.scrub(file, pause),
+      isBusy,
+      monotonicMs,
+      nowNs,
+      store: state.registry,
+    })
+  }
+
+  load(): Promise<void> {
+    return this.#scrub.load()
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => this.#look(), LOOK_MS)
+    this.#timer.unref()
+    this.#scrub.start()
+  }
+
+  async stop(): Promise<void> {
+    if (this.#timer !== null) clearInterval(this.#timer)
+    await this.#scrub.stop()
+    await this.#faultyLook
+  }
+
+  scrubProgress(): ScrubProgress {
+    return this.#scrub.progress()
+  }
+
+  #look(): void {
+    const { options } = this.#state
+    this.#lookAtNext()
+    if (this.#faultyLook !== null || options.monotonicMs() - this.#faultyLookMs < FAULTY_LOOK_MS) return
+    this.#faultyLookMs = options.monotonicMs()
+    this.#faultyLook = this.#lookAtFaulty().finally(() => {
+      this.#faultyLook = null
+    })
+  }
+
+  #lookAtNext(): void {
+    const { storage } = this.#state
+    let remainingCount = LOOK_COUNT_MAX
+    let passedCount = 0
+    for (const { files } of storage.tables()) {
+      const first = Math.max(0, this.#position - passedCount)
+      passedCount += files.length
+      for (const file of files.slice(first, first + remainingCount)) {
+        storage.files.checkForChange(file)
+        this.#position++
+        remainingCount--
+      }
+      if (remainingCount === 0) return
+    }
+    this.#position = 0
+  }
+
+  async #lookAtFaulty(): Promise<void> {
+    const { storage, damages, fileDamages } = this.#state
+    if (damages.list().length === 0) return
+    await this.#takeLocalCopies()
+    const isColdDue = this.#faultyLookMs - this.#faultyColdLookMs >= FAULTY_COLD_LOOK_MS
+    if (isColdDue) this.#faultyColdLookMs = this.#faultyLookMs
+    for (const file of this.#files().filter(fileDamages.isFaulty)) {
+      if (isCold(file) && !isColdDue) continue
+      await storage.files.check(file).catch(() => {})
+      // Let the event loop run: a thousand missing files in a row would block it.
+      await new Promise((resolve) => setImmediate(resolve))
+    }
+  }
+
+  #files(): FileEntry[] {
+    return [...this.#state.storage.tables()].flatMap(({ files }) => files)
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * How statements change the catalog. A single node changes its own WAL and registry, also on a full disk. A member of a cluster proposes
+ * each change, and all members apply it from the Raft log.
+ */
+
+import { ALL_TIME } from '../domain/time-range.js'
+import { FREED_TYPES_LEVEL, type MetaCommand } from '../metadata/meta-state.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
+import { allRowsOf, freesTypes } from '../metadata/row-removals.js'
+import type { ShardGroup } from '../metadata/shard-groups.js'
+import { planShardNumbers } from '../metadata/shard-numbers.js'
+import type { MetadataChanges } from '../mutations/metadata-changes.js'
+import { type RowDeletions, removalBy, removalOf, rowsOfGroup } from '../mutations/row-deletions.js'
+import type { Metadata } from '../state/engine-metadata.js'
+import type { RowStore } from '../state/row-store.js'
+import type { DiskRecovery } from '../upkeep/full-disk/disk-recovery.js'
+
+type Writer = RowStore['writer']
+
+export interface WriterParts {
+  readonly state: Metadata
+  readonly changes: MetadataChanges
+  readonly deletions: RowDeletions
+  readonly disk: DiskRecovery
+}
+
+const ALL_ROWS = { retentionPolicy: '', measurement: '', range: ALL_TIME, series: null } as const
+
+export function singleNodeWriter({ state, changes, deletions, disk }: WriterParts): Writer {
+  const applyMeta = (command: MetaCommand) => disk.change(() => changes.propose(command), removalBy(command))
+  return {
+    applyMeta,
+    numberShardGroups: () => numberShardGroups(state, applyMeta),
+    dropMeasurement: (database, measurement, retentionPolicy = '') => {
+      const record = { kind: 'drop', scope: 'measurement', database, retentionPolicy, measurement } as const
+      const rows = { ...ALL_ROWS, database, retentionPolicy, measurement }
+      return disk.change(() => changes.dropMeasurement(record), { rows, record })
+    },
+    deleteRows: async (each) => {
+      for (const deletion of each) await disk.change(() => deletions.run(deletion), removalOf(deletion, 0))
+    },
+    dropShard: (id) => {
+      const group = ownGroupOf(state, Number(id))
+      const rows = group && {
+        ...ALL_ROWS,
+        database: group.database,
+        retentionPolicy: group.retentionPolicy,
+        range: group,
+      }
+      return disk.change(
+        () => deletions.dropShardGroup(group?.id ?? 0, 'statement'),
+        rows ? removalOf(rows, group.id) : null,
+      )
+    },
+  }
+}
+
+export function clusterWriter({ state, changes }: WriterParts): Writer {
+  const applyMeta = (command: MetaCommand) => changes.propose(command)
+  const remove = (rows: RemovedRows) => applyMeta({ kind: 'remove-rows', rows })
+  return {
+    applyMeta,
+    numberShardGroups: () => numberShardGroups(state, applyMeta),
+    dropMeasurement: (database, measurement, retentionPolicy = '') =>
+      remove({ ...allRowsOf(database), retentionPolicy, measurement }),
+    deleteRows: (_, everywhere) => {
+      const rows = everywhere()
+      const isKnown = state.hasLevel(FREED_TYPES_LEVEL)
+      return remove({ ...rows, isDrop: isKnown && rows.condition === null && freesTypes(rows) })
+    },
+    dropShard: async (id) => {
+      const group = numberedGroupOf(state, Number(id))
+      if (group !== undefined) await remove(rowsOfGroup(group))
+    },
+  }
+}
+
+export async function numberShardGroups(state: Metadata, applyMeta: Writer['applyMeta']): Promise<void> {
+  const groupsOf = (database: string, policy: string) => state.shardGroups.ofPolicy(database, policy)
+  while (state.hasStamps) {
+    const command = planShardNumbers(state.meta, groupsOf, state.options.nowNs())
+    if (command === null) return
+    await applyMeta(command)
+  }
+}
+
+/** `id` is the number that clients see. */
+export function numberedGroupOf({ meta, hasStamps, shardGroups }: Metadata, id: number): ShardGroup | undefined {
+  return hasStamps ? meta.shardNumbers?.groups.find((group) => group.id === id) : shardGroups.find(id)
+}
+
+/** A node that was restored from a cluster keeps the cluster's numbers. */
+function ownGroupOf(state: Metadata, id: number): ShardGroup | undefined {
+  const numbered = numberedGroupOf(state, id)
+  const groups = numbered === undefined ? [] : state.shardGroups.ofPolicy(numbered.database, numbered.retentionPolicy)
+  return groups.find(({ startNs }) => startNs === numbered?.startNs)
+}

@@ -1,0 +1,83 @@
+/** Keeps rows in the data directory: first in the WAL and a memtable, then in Parquet files. Each node of a cluster has all rows. */
+
+import { setImmediate } from 'node:timers/promises'
+import { SEGMENTS_LEVEL } from '../metadata/meta-state.js'
+import { firstAfter, type ShardGroup } from '../metadata/shard-groups.js'
+import type { EngineState } from '../state/engine-state.js'
+import type { CheckedRows, RowStore } from '../state/row-store.js'
+import type { Flusher } from '../upkeep/flusher.js'
+import { encodeOldPoints, encodeRecord } from '../wal/wal-record.js'
+import { clusterWriter, singleNodeWriter, type WriterParts } from './catalog-writers.js'
+
+export function parquetRows(
+  parts: WriterParts & { readonly state: EngineState },
+  flusher: Pick<Flusher, 'waitForRoom'>,
+): RowStore {
+  const { state, deletions } = parts
+  return {
+    refusals: null,
+    open: async () => {},
+    close: async () => {},
+    get reader() {
+      return state.storage.reader
+    },
+    sourceCounts: (table, range) => state.storage.reader.sourceCounts(table, range),
+    writer: (state.options.agreement === undefined ? singleNodeWriter : clusterWriter)(parts),
+    checkReadable: () => {},
+    waitForRoom: () => flusher.waitForRoom(),
+    put: (rows) => logAndStore(state, rows),
+    countRows: (groups) => countRows(state, groups),
+    isExpiring: true,
+    async *expire(groups) {
+      for (const group of groups) {
+        await state.changedBuckets.noteExpiry([group])
+        await deletions.dropShardGroup(group.id, 'expiry')
+        yield group
+      }
+    },
+  }
+}
+
+async function logAndStore(state: EngineState, { runtime, policy, batch, order }: CheckedRows): Promise<void> {
+  const { wal } = state
+  const mark = order.mark?.() ?? state.mark()
+  const record = {
+    kind: 'points',
+    database: runtime.name,
+    retentionPolicy: policy.name,
+    agreedIndex: mark.agreedIndex,
+    measurements: batch.measurements,
+  } as const
+  const encode = state.hasLevel(SEGMENTS_LEVEL) ? encodeRecord : encodeOldPoints
+  const sequence = await (wal.isKept ? wal.append(encode(record, runtime.seriesTable), mark.timeNs) : wal.skip())
+  // No pause follows, so rows enter the memtable in the order of the WAL.
+  const isStored = state.store(runtime, policy.name, batch, { sequence, ...mark }, order.client ?? '')
+  if (!isStored) return
+  runtime.writtenRowCount += batch.rowCount
+  if (!order.isView) state.changedBuckets.noteViewRows(runtime.name, policy.name, batch.measurements)
+}
+
+async function countRows({ storage }: EngineState, groups: readonly ShardGroup[]): Promise<readonly number[]> {
+  const counted = groups.map((group) => ({ ...group, rowCount: 0 }))
+  for (const table of storage.tables()) {
+    const { database, retentionPolicy } = table.name
+    const own = counted.filter((group) => group.database === database && group.retentionPolicy === retentionPolicy)
+    if (own.length === 0) continue
+    const groupAt = (timeNs: bigint) => {
+      const group = own[firstAfter(own, timeNs) - 1]
+      return group !== undefined && timeNs < group.endNs ? group : null
+    }
+    for (const { bucketStartNs, rowCount } of table.files) {
+      const group = groupAt(bucketStartNs)
+      if (group !== null) group.rowCount += rowCount
+    }
+    for (const times of storage.timesInMemory(table)) {
+      for (const timeNs of times) {
+        const group = groupAt(timeNs)
+        if (group !== null) group.rowCount++
+      }
+      await setImmediate()
+    }
+  }
+  return counted.map(({ rowCount }) => rowCount)
+}
