@@ -167,6 +167,7 @@ export class LocalEngine implements Engine, WritePath {
     this.sql = new SqlRunner({
       agreement,
       queries,
+      resources: queries,
       statistics: this.#statistics,
       catalog: this.catalog,
       locks: state.locks,

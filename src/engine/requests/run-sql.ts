@@ -16,7 +16,13 @@ import { explainEnd, reasonOfEnd } from '../query/pace.js'
 import { adaptText, NUMERIC_MACROS } from '../sql-query/adapt-text.js'
 import { requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.js'
 import { compileListing, listingOf } from '../sql-query/list-names.js'
-import { emptyTables, openTables, type TableParts, type TableReading } from '../sql-query/open-tables.js'
+import {
+  emptyTables,
+  type OpenedTables,
+  openTables,
+  type TableParts,
+  type TableReading,
+} from '../sql-query/open-tables.js'
 import { foldCase, parseSql, positionOf, type TableRef } from '../sql-query/parse-sql.js'
 import { readStatement, type StatementFacts } from '../sql-query/read-statement.js'
 import { checkSpliced, spliceRelations, withoutRelations } from '../sql-query/splice-relations.js'
@@ -105,9 +111,9 @@ export class SqlRunner implements SqlEngine {
       throw error
     })
     const running = new RunningStatement(admitted, countError)
-    await running.start(async (relations) => {
+    await running.start(async (opened) => {
       // An open relation no longer changes.
-      const statement = await this.#betweenSlices(admitted, () => this.#compile(admitted, relations))
+      const statement = await this.#betweenSlices(admitted, () => this.#compile(admitted, opened))
       return await openRows(this.#parts.duckdb, statement, admitted.query.ending)
     })
     return running
@@ -189,7 +195,7 @@ export class SqlRunner implements SqlEngine {
     return this.#macros
   }
 
-  async #compile(admitted: Admitted, relations: OpenRelation[]): Promise<UserStatement> {
+  async #compile(admitted: Admitted, opened: OpenedTables): Promise<UserStatement> {
     const { request, listing, facts } = admitted
     const { parameters, nowNs, timeZone } = request
     if (listing !== null) return compileListing(listing, this.#parts.catalog, request)
@@ -205,7 +211,7 @@ export class SqlRunner implements SqlEngine {
     }
     const reading = await this.#readingOf(admitted)
     const text = await this.#splice(reading, parameters.length)
-    const selects = await openTables(this.#parts, reading, relations)
+    const selects = await openTables(this.#parts, reading, opened)
     admitted.checkTypes()
     return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs, timeZone }
   }
@@ -236,7 +242,7 @@ export class SqlRunner implements SqlEngine {
 /** Holds the relations and the place among the running queries until the statement ends, however it ends. */
 class RunningStatement implements SqlResult {
   columns: readonly SqlColumn[] = []
-  readonly warnings: SqlResult['warnings']
+  warnings: SqlResult['warnings'] = []
   readonly #admitted: Admitted
   readonly #relations: OpenRelation[] = []
   readonly #record: (isFailed: boolean) => void
@@ -246,7 +252,6 @@ class RunningStatement implements SqlResult {
 
   constructor(admitted: Admitted, onError: () => void) {
     this.#admitted = admitted
-    this.warnings = admitted.query.warnings
     const record = admitted.query.measure(admitted.printText)
     this.#record = (isFailed) => {
       record(isFailed)
@@ -254,15 +259,17 @@ class RunningStatement implements SqlResult {
     }
   }
 
-  async start(open: (relations: OpenRelation[]) => Promise<StatementRows>): Promise<void> {
-    const { ending } = this.#admitted.query
+  async start(open: (opened: OpenedTables) => Promise<StatementRows>): Promise<void> {
+    const { ending, warnings } = this.#admitted.query
+    const notices = new Set<string>()
     try {
-      this.#rows = await open(this.#relations)
+      this.#rows = await open({ relations: this.#relations, notices })
       if (ending.aborted) throw reasonOfEnd(ending)
     } catch (error) {
       throw await this.#fail(error)
     }
     this.columns = this.#rows.columns.map(renameColumn)
+    this.warnings = [...warnings, ...Array.from(notices, (text) => ({ level: 'warning' as const, text }))]
     // A client that has stopped reading may never ask again.
     ending.addEventListener('abort', () => void this.#end(!this.#isClosed))
   }

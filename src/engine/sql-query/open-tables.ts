@@ -7,6 +7,7 @@ import type { EndSignal } from '../domain/work/ending.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { readStrings } from '../duckdb/user-statement.js'
 import type { Catalog } from '../query/catalog.js'
+import { Pace, type QueryResources } from '../query/pace.js'
 import type { RunningQuery } from '../query/running-queries.js'
 import type { FileColumn } from '../registry/file-entry.js'
 import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
@@ -14,12 +15,14 @@ import { checkSpellings, columnsOf } from './find-tables.js'
 import { foldCase } from './parse-sql.js'
 import { compileBounds, rangeOf, tagConditionOf, timeBoundsOf } from './read-bounds.js'
 import type { StatementFacts, TableUse } from './read-statement.js'
+import { rollupNotice } from './rollup-notice.js'
 import { compileTable } from './splice-relations.js'
 import type { SqlRequest } from './sql.js'
 
 export interface TableParts {
   readonly catalog: Catalog
   readonly duckdb: Duckdb
+  readonly resources: QueryResources
   readonly openRelation: (request: RelationRequest, signal: EndSignal) => Promise<OpenRelation>
 }
 
@@ -33,12 +36,19 @@ export interface TableReading {
   readonly query: Pick<RunningQuery, 'ending' | 'progress'>
 }
 
+/** What a statement gathers while its tables are opened. */
+export interface OpenedTables {
+  readonly relations: OpenRelation[]
+  readonly notices: Set<string>
+}
+
 /** Returns a SELECT for each table. Adds each relation to `opened` at once, so that the caller can release it after an error. */
-export async function openTables(parts: TableParts, reading: TableReading, opened: OpenRelation[]): Promise<string[]> {
-  const { catalog } = parts
+export async function openTables(parts: TableParts, reading: TableReading, opened: OpenedTables): Promise<string[]> {
+  const { catalog, resources } = parts
   const { request, facts, tables, query } = reading
   const { maxSelectSeries, maxSelectPoint } = request.limits
   const ranges = await evaluateRanges(parts.duckdb, reading)
+  const pace = new Pace({ signal: query.ending, pointCountMax: 0, progress: query.progress, resources })
   const selects: string[] = []
   for (const [i, table] of tables.entries()) {
     // It may have been dropped meanwhile.
@@ -55,11 +65,13 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
     const fields = columns.filter(({ kind }) => kind === 'field')
     const tagKeys = columns.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
     const relation = await parts.openRelation({ table, range: ranges[i], series, fields, tagKeys }, query.ending)
-    opened.push(relation)
+    opened.relations.push(relation)
     // DuckDB does not tell how many rows it reads.
     query.progress.readRowCount += Math.round((relation.estimatedRowCount * seriesCount) / Math.max(1, allCount))
     checkLimit('max-select-point', query.progress.readRowCount, maxSelectPoint)
     selects.push(compileTable(relation, columns, facts))
+    const notice = await rollupNotice(table, ranges[i], { catalog, pace })
+    if (notice !== null) opened.notices.add(notice)
   }
   return selects
 }
