@@ -144,12 +144,16 @@ test('commands about files say that the rows are in ClickHouse', async () => {
   expect(await (await fetch(`${server.url}/stats`)).json()).toMatchObject({ row_count: null, byte_count: null })
 })
 
-test('views, rollups and the change feed are refused by name', async () => {
+test('views, rollups, repairs and the change feed are refused by name', async () => {
   const q = 'CREATE MATERIALIZED VIEW v ON db AS SELECT mean(f) INTO v FROM m GROUP BY time(1h)'
   const created = await fetch(`${server.url}/query`, { method: 'POST', body: new URLSearchParams({ q }) })
   expect(await created.text()).toContain('with ClickHouse, use a continuous query')
   const body = new URLSearchParams({ q: 'CREATE ROLLUP ON db EVERY 1h DURATION INF' })
   expect(await (await fetch(`${server.url}/query`, { method: 'POST', body })).text()).toMatch(/rollups .*ClickHouse/)
+  for (const text of ['REPAIR db.autogen.m DELETE WITH ROLLUPS', 'STOP REPAIR 1', 'UNDO REPAIR 1']) {
+    const refused = await fetch(`${server.url}/query`, { method: 'POST', body: new URLSearchParams({ q: text }) })
+    expect(await refused.text()).toContain('REPAIR needs storage = parquet')
+  }
   const changes = await fetch(`${server.url}/api/v1/changes?from=now`)
   expect([changes.status, await changes.text()]).toEqual([400, expect.stringContaining('storage = clickhouse')])
 })

@@ -1,31 +1,47 @@
 /** Prints the result of EXPLAIN REPAIR for people: the sample like a diff, the warnings, and last the counts. Pure. */
 
+/** Line protocol with dates. `after` is '' for a row that goes. */
+export type Sample = readonly { readonly before: string; readonly after: string }[]
+
 export interface Preview {
   readonly pointCount: number
   readonly conflictCount: number
-  /** As line protocol. `after` is '' for a point that goes. */
-  readonly sample: readonly { readonly before: string; readonly after: string }[]
+  readonly sample: Sample
+  /** Null without WITH ROLLUPS. */
+  readonly bucketCount: number | null
+  readonly bucketSample: Sample
   readonly warnings: readonly string[]
 }
 
-/** A string field may have a megabyte. */
+/** A string field may have a megabyte. A warning is never cut, because it may end with a statement to run. */
 const LINE_CHARACTERS_MAX = 1000
 
-export function renderPreview({ pointCount, conflictCount, sample, warnings }: Preview): string {
-  const lines = sample.flatMap(({ before, after }) => [`- ${before}`, ...(after === '' ? [] : [`+ ${after}`])])
-  const rest = pointCount - sample.length
+export function renderPreview(preview: Preview): string {
+  const { pointCount, conflictCount, sample, bucketCount, bucketSample, warnings } = preview
+  const buckets = bucketCount === null ? '' : ` and ${counted(bucketCount, 'bucket')}`
   return [
-    ...lines.map((line) => `  ${asOneLine(line)}`),
-    ...(rest > 0 ? [`  … and ${rest.toLocaleString('en-US')} more`] : []),
+    ...diffLines(sample, pointCount),
+    ...(bucketCount ? ['Buckets of rollups', ...diffLines(bucketSample, bucketCount)] : []),
     ...warnings.map((text) => `warning: ${asOneLine(text)}`),
-    `${counted(pointCount, 'point')} would change, with ${counted(conflictCount, 'conflict')}`,
+    `${counted(pointCount, 'point')}${buckets} would change, with ${counted(conflictCount, 'conflict')}`,
   ].join('\n')
+}
+
+function diffLines(sample: Sample, count: number): string[] {
+  const lines = sample.flatMap(({ before, after }) => [`- ${before}`, ...(after === '' ? [] : [`+ ${after}`])])
+  if (count > sample.length) lines.push(`… and ${(count - sample.length).toLocaleString('en-US')} more`)
+  return lines.map((line) => `  ${shorten(asOneLine(line))}`)
 }
 
 /** A line feed in a string field must not look like another line of the preview. */
 function asOneLine(text: string): string {
-  const line = text.replaceAll('\n', '\\n')
-  return line.length > LINE_CHARACTERS_MAX ? `${line.slice(0, LINE_CHARACTERS_MAX)}…` : line
+  return text.replaceAll('\n', '\\n')
+}
+
+/** Keeps the time at the end. */
+function shorten(line: string): string {
+  const timeAt = line.lastIndexOf(' ')
+  return timeAt > LINE_CHARACTERS_MAX ? `${line.slice(0, LINE_CHARACTERS_MAX)}…${line.slice(timeAt)}` : line
 }
 
 function counted(count: number, noun: string): string {

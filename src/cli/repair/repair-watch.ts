@@ -1,5 +1,5 @@
 /**
- * Follows the job of a REPAIR that has not answered yet, by SHOW REPAIRS. Only the answer has the job's id. But a database has at most
+ * Follows the job of a REPAIR or an UNDO REPAIR that has not answered yet, by SHOW REPAIRS. Only the answer has the job's id. But a database has at most
  * one running repair, and a second one is refused at once.
  */
 
@@ -19,13 +19,19 @@ interface RunningRepair {
   readonly error: string
 }
 
+/** A REPAIR is known by its database. An undo names none, and is known by its statement. */
+export interface WatchedJobs {
+  readonly databases: readonly string[]
+  readonly undos: readonly string[]
+}
+
 export class RepairWatch {
   readonly #target: QueryTarget
-  readonly #databases: readonly string[]
+  readonly #jobs: WatchedJobs
 
-  constructor(target: QueryTarget, databases: readonly string[]) {
+  constructor(target: QueryTarget, jobs: WatchedJobs) {
     this.#target = target
-    this.#databases = databases
+    this.#jobs = jobs
   }
 
   /** Shows a bar until `answer` settles, and each new reason why the job waits. */
@@ -45,9 +51,9 @@ export class RepairWatch {
   /** Says what remains of the statement after the client has left it. */
   async describeRest(): Promise<string> {
     const running = await this.#find(AbortSignal.timeout(LAST_POLL_MS_MAX))
-    if (running === null) return 'a repair that has begun goes on; SHOW REPAIRS lists it, and DROP REPAIR ID stops it'
+    if (running === null) return 'a repair that has begun goes on; SHOW REPAIRS lists it, and STOP REPAIR ID stops it'
     const fate = this.#target.kind === 'server' ? 'goes on' : 'goes on when a server opens this directory'
-    const stop = `DROP REPAIR ${running.id} stops it, and drops the copy for undoing it`
+    const stop = `STOP REPAIR ${running.id} stops it after its current slice`
     return `repair ${running.id} ${fate}; SHOW REPAIRS shows its progress\n${stop}`
   }
 
@@ -68,8 +74,10 @@ export class RepairWatch {
   /** Null also when the server does not tell. The statement's own request reports the server's troubles. */
   async #find(signal: AbortSignal): Promise<RunningRepair | null> {
     const series = await runStatement(this.#target, 'SHOW REPAIRS', { signal }).catch(() => [])
+    const { databases, undos } = this.#jobs
     const row = rowsOf(series).find(
-      ({ state, database }) => state === 'running' && this.#databases.includes(String(database)),
+      ({ state, database, statement }) =>
+        state === 'running' && (databases.includes(String(database)) || undos.includes(String(statement))),
     )
     if (row === undefined) return null
     return { id: Number(row['id']), pointCount: Number(row['points']), error: String(row['last_error'] ?? '') }

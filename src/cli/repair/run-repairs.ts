@@ -6,6 +6,7 @@ import { isNotConnected } from '../../client/connection-failure.js'
 import type { QueryCall } from '../../client/http-client.js'
 import type { QueryAnswer } from '../../client/query-answer.js'
 import type { QueryTarget } from '../../client/target.js'
+import { printStatement } from '../../engine/index.js'
 import { statementsOf } from '../query/statements-of.js'
 import type { RepairConsole } from './repair-console.js'
 import { RepairWatch } from './repair-watch.js'
@@ -19,11 +20,13 @@ export async function* runRepairs(
   const statements = statementsOf(given)
   const call = { ...given, isUntimed: statements.some(({ kind }) => kind.endsWith('repair')) }
   const repairs = statements.filter((each) => each.kind === 'repair').filter(({ isPreview }) => !isPreview)
-  if (repairs.length === 0) return yield* target.query(call)
+  const undos = statements.filter(({ kind }) => kind === 'undo-repair').map((each) => printStatement(each))
+  if (repairs.length + undos.length === 0) return yield* target.query(call)
   const expectedCount = await showPreviews(target, call, statements, console)
-  await console.confirm?.(statements.length === 1 ? 'run this repair' : `run these ${statements.length} statements`)
+  const question = statements.length === 1 ? 'run this repair' : `run these ${statements.length} statements`
+  if (repairs.length > 0) await console.confirm?.(question)
   const databases = repairs.map(({ source }) => source.database || call.database)
-  const watch = new RepairWatch(target, databases)
+  const watch = new RepairWatch(target, { databases, undos })
   yield await console.interruptible(async (signal) => {
     try {
       const pending = mergeAnswers(target.query({ ...call, signal }))

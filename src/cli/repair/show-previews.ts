@@ -3,13 +3,13 @@
 import { ClientError } from '../../client/client-error.js'
 import { mergeAnswers } from '../../client/codec/merge-answers.js'
 import type { QueryCall } from '../../client/http-client.js'
-import { rowsOf } from '../../client/run-statement.js'
+import { type AnswerRow, rowsOf } from '../../client/run-statement.js'
 import type { QueryTarget } from '../../client/target.js'
 import { maskControls } from '../../client/text/mask-controls.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { printStatement, type Statement } from '../../engine/index.js'
 import { OperationError } from '../failure/operation-error.js'
-import { type Preview, renderPreview } from './render-preview.js'
+import { type Preview, renderPreview, type Sample } from './render-preview.js'
 import type { RepairConsole } from './repair-console.js'
 
 type Repair = Extract<Statement, { kind: 'repair' }>
@@ -54,9 +54,20 @@ async function askPreview(target: QueryTarget, call: QueryCall, repair: Repair):
   return {
     pointCount: Number(counts['points']),
     conflictCount: Number(counts['conflicts']),
-    sample: rowsOf(series, 'sample').map(({ before, after }) => ({ before: `${before}`, after: `${after ?? ''}` })),
+    sample: sampleOf(rowsOf(series, 'sample')),
+    bucketCount: repair.hasRollups ? Number(counts['buckets']) : null,
+    bucketSample: sampleOf(rowsOf(series, 'buckets')),
     warnings: messages.map((message) => message.text),
   }
+}
+
+/** Replaces the timestamp of each line with its date. An older server sends no dates. */
+function sampleOf(rows: readonly AnswerRow[]): Sample {
+  const lineOf = (row: AnswerRow, side: string): string => {
+    const [line, date] = [String(row[side] ?? ''), row[`${side}_time`]]
+    return date ? `${line.slice(0, line.lastIndexOf(' '))} ${date}` : line
+  }
+  return rows.map((row) => ({ before: lineOf(row, 'before'), after: lineOf(row, 'after') }))
 }
 
 function conflictsRefusal(): OperationError {

@@ -1,6 +1,6 @@
 /**
  * Wraps the queries of `query` and `shell`. A text with a REPAIR gets a preview, a question and progress, if the console has them.
- * The text then goes to the server once and unchanged, and no timeout of the client ends it. Other texts pass through.
+ * An UNDO REPAIR gets progress. The text then goes to the server once and unchanged, and no timeout of the client ends it. Other texts pass through.
  */
 
 import type { QueryCall } from '../../client/http-client.js'

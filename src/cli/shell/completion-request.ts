@@ -57,6 +57,8 @@ const STATEMENT_WORDS = [
   'SELECT',
   'SET',
   'SHOW',
+  'STOP REPAIR',
+  'UNDO REPAIR',
 ]
 
 const SHOW_WORDS = [
@@ -161,7 +163,12 @@ function candidatesAfter(context: string, quote: string, measurement: string | n
   // The line may have several statements.
   const statement = context.slice(context.lastIndexOf(';') + 1).trim()
   if (statement === '') return { words: context === '' ? [...META_WORDS, ...STATEMENT_WORDS] : STATEMENT_WORDS }
-  return afterMetaWord(statement) ?? inRepair(statement, measurement) ?? afterKeyword(statement, measurement)
+  return (
+    afterMetaWord(statement) ??
+    inRepair(statement, measurement) ??
+    afterRollup(statement) ??
+    afterKeyword(statement, measurement)
+  )
 }
 
 function afterMetaWord(statement: string): Candidates | null {
@@ -201,16 +208,28 @@ function inRepair(statement: string, measurement: string | null): Candidates | n
   if (rest === '') return /(^|\.)$/.test(source) ? { sources: [{ kind: 'measurements' }] } : { words: REPAIR_ACTIONS }
   const fields: NameSource = { kind: 'fields', measurement }
   const names: NameSource[] = [{ kind: 'tags', measurement }, fields]
+  if (/\bWITH$/i.test(rest)) return { words: ['ROLLUPS'] }
+  if (/\bWITH\s+ROLLUPS$/i.test(rest)) return {}
+  if (/\bCONFLICT\s+\w+$|^CAST\b.*\bAS\s+\w+$/i.test(rest)) return { words: ['WITH ROLLUPS'] }
   if (/\bON$/i.test(rest)) return { words: ['CONFLICT'] }
   if (/\bON\s+CONFLICT$/i.test(rest)) return { words: ['KEEP', 'REPLACE'] }
-  if (/\b(WHERE|AND|OR)$/i.test(rest)) return { sources: names, words: ['time'] }
-  if (/\bWHERE\b/i.test(rest)) return { words: ['AND', 'ON CONFLICT', 'OR'] }
+  if (/\b(WHERE|AND|OR)$|^SET(\s+time\s*=)?$/i.test(rest)) return { sources: names, words: ['time'] }
+  if (/\bWHERE\b/i.test(rest)) return { words: ['AND', 'ON CONFLICT', 'OR', 'WITH ROLLUPS', 'tz('] }
   if (/^CAST$/i.test(rest)) return { sources: [fields] }
   if (/^CAST\b/i.test(rest)) return { words: /\bAS$/i.test(rest) ? FIELD_TYPES : /\bAS\b/i.test(rest) ? [] : ['AS'] }
   if (/^MOVE\s+TO$/i.test(rest)) return { sources: [{ kind: 'measurements' }] }
-  if (/^(DROP|SET|RENAME)$|(\bTO|[,=(+*/-])$/i.test(rest)) return { sources: names }
+  if (/^(DROP|RENAME)$|(\bTO|[,=(+*/-])$/i.test(rest)) return { sources: names }
   if (/^(MOVE|RENAME)\b/i.test(rest) && !/\bTO\b/i.test(rest)) return { words: ['TO'] }
-  return { words: ['ON CONFLICT', 'WHERE'] }
+  return { words: ['ON CONFLICT', 'WHERE', 'WITH ROLLUPS'] }
+}
+
+/** Completes the ending of CREATE ROLLUP. Null elsewhere. */
+function afterRollup(statement: string): Candidates | null {
+  const [, rest] = /^(?:EXPLAIN\s+)?CREATE\s+ROLLUP\b.*\bDURATION\s+\w+(.*)$/is.exec(statement) ?? []
+  if (rest === undefined) return null
+  if (/\bCONFLICT$/i.test(rest)) return { words: ['ADD', 'KEEP', 'REPLACE'] }
+  if (/\bON$/i.test(rest)) return { words: ['CONFLICT'] }
+  return { words: /\bCONFLICT\b/i.test(rest) ? [] : ['ON CONFLICT'] }
 }
 
 function afterKeyword(statement: string, measurement: string | null): Candidates {
@@ -224,6 +243,7 @@ function afterKeyword(statement: string, measurement: string | null): Candidates
   if (/^SHOW$/i.test(statement)) return { words: SHOW_WORDS }
   if (/^DROP$/i.test(statement)) return { words: [...OBJECT_WORDS, 'REPAIR'] }
   if (/^CREATE$/i.test(statement)) return { words: [...OBJECT_WORDS, 'ROLLUP ON'] }
+  if (/^(STOP|UNDO)$/i.test(statement)) return { words: ['REPAIR'] }
   if (/^ALTER$/i.test(statement)) return { words: OBJECT_WORDS }
   if (/^EXPLAIN$/i.test(statement)) return { words: ['ANALYZE', 'REPAIR', 'SELECT'] }
   if (['WHERE', 'AND', 'OR'].includes(last)) return { sources: [tags, fields], words: ['time'] }

@@ -80,13 +80,15 @@ export const SHELL_HELP = `Usage:
         show databases        show measurements        show series
         show tag keys         show field keys          show retention policies
 
-        repair <measurement> <action> [where <condition>] [on conflict keep|replace]
+        repair <measurement> <action> [where <condition>] [on conflict keep|replace] [with rollups]
                               changes stored points, after a preview and a question. The actions are:
                               delete | drop <name> | set <name> = <value> | rename <name> to <name> |
                               cast <field> as <type> | move to <measurement>
         explain repair ...    shows only the preview
         show repairs          lists repairs with their progress
-        drop repair <id>      stops a repair, and drops the copy for undoing it
+        stop repair <id>      stops a repair after its current slice
+        undo repair <id>      takes back what a repair has changed
+        drop repair <id>      drops a repair, and the copy for undoing it
 
         Enter runs a line. An input continues on the next line inside quotes or parentheses, or after a backslash at the
         end of the line. An empty line ends it. In SQL, a statement continues until a semicolon or an empty line.

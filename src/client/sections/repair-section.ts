@@ -68,7 +68,7 @@ function notices(repairs: readonly RepairState[]): Omit<Trouble, 'severity'>[] {
   return running(repairs).flatMap((repair) => {
     if (repair.lastError !== null) return []
     const text = `${nameOf(repair)} is at ${progressOf(repair)}: ${shorten(repair.statement)}`
-    return [{ code: 'repair_runs', text, hint: `it changes the newest points first; ${wayOut(repair)}` }]
+    return [{ code: 'repair_runs', text, hint: wayOut(repair) }]
   })
 }
 
@@ -87,7 +87,7 @@ function progressOf({ points, expectedPoints }: RepairState): string {
 }
 
 function wayOut({ id }: RepairState): string {
-  return `DROP REPAIR ${id} stops it, and drops the copy for undoing it`
+  return `STOP REPAIR ${id} stops it after its current slice`
 }
 
 function shorten(statement: string): string {

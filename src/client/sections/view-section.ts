@@ -15,6 +15,8 @@ const readView = object({
   name: text,
   bucketsWaiting: count,
   lastError: optional(text),
+  /** Raw values that wait for ON CONFLICT. `lastError` then ends with the choices. */
+  disputedValues: count,
   /** Expired raw data that stays until the view has computed it. */
   heldShardGroups: count,
   heldBytes: count,
@@ -59,6 +61,7 @@ function measure(engine: Engine): ViewState[] | null {
     name: view.name,
     bucketsWaiting: view.waitingCount,
     lastError: view.error,
+    disputedValues: view.disputedCount,
     heldShardGroups: view.heldGroupCount,
     heldBytes: view.heldByteCount,
     keptRows: view.keptRanges.map(({ startNs, endNs }) => ({ from: formatTime(startNs), to: formatTime(endNs) })),
@@ -69,6 +72,7 @@ function measure(engine: Engine): ViewState[] | null {
 function reasons(views: readonly ViewState[]): Trouble[] {
   return views.flatMap((view) => {
     if (view.lastError === null) return []
+    if (view.disputedValues > 0) return [disputeOf(view, view.lastError)]
     const text = `${nameOf(view)} fails${holdOf(view)}: ${view.lastError}`
     const drop = `DROP MATERIALIZED VIEW ${quoteName(view.name)} ON ${quoteName(view.database)}`
     const more =
@@ -78,6 +82,13 @@ function reasons(views: readonly ViewState[]): Trouble[] {
     const hint = `correct the cause, and the view catches up by itself; ${more}`
     return [{ code: 'view_fails', severity: 'warning', text, hint }]
   })
+}
+
+/** The first sentence of the error is the problem, and the rest is the remedy. */
+function disputeOf(view: ViewState, error: string): Trouble {
+  const [problem, ...remedy] = error.split('. ')
+  const text = `rollup ${view.name} of ${view.database} waits for your choice${holdOf(view)}: ${problem}`
+  return { code: 'view_fails', severity: 'warning', text, hint: remedy.join('. ') }
 }
 
 function notices(views: readonly ViewState[]): Omit<Trouble, 'severity'>[] {

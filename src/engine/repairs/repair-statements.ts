@@ -73,9 +73,8 @@ export class RepairStatements {
   }
 
   async #repair(statement: RepairStatement, { request, pace, warnings }: RepairRequest): Promise<SeriesFrame[]> {
-    const { state, catalog, rows } = this.#parts
+    const { state, catalog } = this.#parts
     const { isPreview, hasRollups } = statement
-    if (rows.refusals !== null) throw new HyperbyteError('unsupported', rows.refusals.repairs)
     this.#requireLevel(REPAIRS_LEVEL, 'REPAIR')
     if (hasRollups || statement.timeZone !== null || shiftOf(statement.action))
       this.#requireLevel(JOURNALS_LEVEL, 'this form of REPAIR')
@@ -124,7 +123,9 @@ export class RepairStatements {
   }
 
   #requireLevel(level: number, what: string): void {
-    if (this.#parts.state.hasLevel(level)) return
+    const { state, rows } = this.#parts
+    if (rows.refusals !== null) throw new HyperbyteError('unsupported', rows.refusals.repairs)
+    if (state.hasLevel(level)) return
     throw new HyperbyteError(
       'unsupported',
       `${what} needs a newer version on all nodes of the cluster; finish the upgrade first`,

@@ -187,6 +187,7 @@ export class MaterializedViews {
     const held = groupsHeldBy(state, view)
     const text = printView(state.database(database)!, definition)
     const dispute = definition.rollup?.dispute && printDispute(definition.rollup.dispute, text)
+    const error = obstacle ?? progress.failure?.error ?? dispute ?? this.#attemptsOf(view).serverError
     const { lost, deleted } = state.changedBuckets.of(database, definition)
     return {
       database,
@@ -199,7 +200,8 @@ export class MaterializedViews {
       hasDeletes: waiting.length > 0 && deleted.list.size + (progress.deleted ?? progress.waiting).size > 0,
       heldGroupCount: held.length,
       heldByteCount: bytesOfGroups(state, held),
-      error: obstacle ?? progress.failure?.error ?? dispute ?? this.#attemptsOf(view).serverError,
+      disputedCount: error === dispute ? definition.rollup!.dispute!.valueCount : 0,
+      error,
     }
   }
 

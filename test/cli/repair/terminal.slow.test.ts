@@ -37,7 +37,7 @@ function onTerminal(...args: string[]) {
 test.each(['query', 'shell'])('%s -e asks, and repairs only after a yes or with --yes', async (command) => {
   const { url, db } = await serveRepairs(POINTS)
   const declined = onTerminal(command, '-H', url, '-e', SPIKE)
-  await declined.type('', '- m v=850 2')
+  await declined.type('', '- m v=850 1970-01-01T')
   await declined.type('', '[y/N]')
   await declined.type('\r', 'nothing was done')
   expect([await declined.exit, db.engine.repairs.list()]).toEqual([1, []])
@@ -68,7 +68,7 @@ test('Ctrl-C in query leaves the job running, and exits with 130', async () => {
   const query = onTerminal('query', '-H', url, '--yes', '-e', SPIKE)
   await query.type('', '0/1 points')
   await query.type('', 'repair 1 waits')
-  await query.type('\u0003', 'DROP REPAIR 1 stops it')
+  await query.type('\u0003', 'STOP REPAIR 1 stops it')
   expect(await query.exit).toBe(130)
 })
 

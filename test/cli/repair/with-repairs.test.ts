@@ -6,6 +6,7 @@ import { ClientError } from '../../../src/client/client-error.js'
 import { mergeAnswers } from '../../../src/client/codec/merge-answers.js'
 import type { QueryTarget } from '../../../src/client/target.js'
 import { openTestClient } from '../../client/open-test-client.js'
+import { HOURLY, KEEP_A_WEEK, pointsOfDays, RollupUnderTest } from '../../engine/rollups/open-rollup.js'
 import { serveRepairs } from './serve-repairs.js'
 
 const POINTS = 'm,h=a v=1 1\nm,h=a v=850 2\nm,h=b v=2 2'
@@ -47,8 +48,8 @@ test('the preview and the question come first, and then the text goes unchanged'
   const { results } = await run(text, {}, '{"limit":95}')
   expect(seen.screen.split('\n').slice(0, 6)).toEqual([
     'Preview of REPAIR m SET v = v / 10 WHERE v > 95 OR w::field = 1',
-    '  - m,h=a v=850 2',
-    '  + m,h=a v=85 2',
+    '  - m,h=a v=850 1970-01-01T00:00:00.000000002Z',
+    '  + m,h=a v=85 1970-01-01T00:00:00.000000002Z',
     'warning: db.autogen.m has no field w',
     '1 point would change, with 0 conflicts',
     expect.stringContaining('run this repair?'),
@@ -93,7 +94,9 @@ test('without a terminal there is no preview', async () => {
 test('stored strings cannot control the terminal, or add lines to the preview', async () => {
   const { run, seen } = await open('m s="\u001b[2J\n0 points would change" 1')
   await run('REPAIR m DELETE')
-  expect(seen.screen).toContain('  - m s="\ufffd[2J\\n0 points would change" 1\n1 point would change')
+  expect(seen.screen).toContain(
+    '  - m s="\ufffd[2J\\n0 points would change" 1970-01-01T00:00:00.000000001Z\n1 point would change',
+  )
 })
 
 test('a repair that waits says why, and outlasts the timeout of the client', async () => {
@@ -114,14 +117,38 @@ test('Ctrl-C names the job that goes on', async () => {
   await expect.poll(() => db.engine.repairs.list()).toHaveLength(1)
   ctrlC.abort()
   await expect(answer).rejects.toThrow()
-  expect(seen.screen).toContain('repair 1 goes on; SHOW REPAIRS shows its progress\nDROP REPAIR 1 stops it')
+  expect(seen.screen).toContain('repair 1 goes on; SHOW REPAIRS shows its progress\nSTOP REPAIR 1 stops it')
 })
 
-test('after a lost connection, the hint warns against sending the repair again', async () => {
-  const { run, target } = await open()
-  const query = () => {
-    throw new ClientError('unreachable', 'the connection was closed', { cause: { code: 'ECONNRESET' } })
-  }
-  const failure = await run('REPAIR m DELETE', { screen: null }, '', { ...target, query }).catch(describeFailure)
-  expect(failure).toMatchObject({ exit: 4, hint: expect.stringContaining('SHOW REPAIRS before you send it again') })
+test.each(['REPAIR m DELETE', 'UNDO REPAIR 1'])(
+  'after a lost connection, the hint warns against sending %s again',
+  async (text) => {
+    const { run, target } = await open()
+    const query = () => {
+      throw new ClientError('unreachable', 'the connection was closed', { cause: { code: 'ECONNRESET' } })
+    }
+    const failure = await run(text, { screen: null }, '', { ...target, query }).catch(describeFailure)
+    expect(failure).toMatchObject({ exit: 4, hint: expect.stringContaining('SHOW REPAIRS before you send it again') })
+  },
+)
+
+test('an undo shows its progress, and is sent once', async () => {
+  const { run, seen, holdPoints, db } = await open()
+  await db.ask('REPAIR m DELETE WHERE v > 95')
+  const release = await holdPoints()
+  const answer = run('undo repair 1')
+  await expect.poll(() => seen.screen).toMatch(/repair 2 .*0 points/)
+  await release()
+  expect((await answer).results?.[0].series?.[0].values).toEqual([[2, 1, 0]])
+  expect(seen.sent).toEqual(['undo repair 1'])
+})
+
+test('a preview shows buckets, and the whole statement of a warning', async () => {
+  const { run, seen, db } = await open(pointsOfDays(9, 7))
+  await new RollupUnderTest(db).settle(`${HOURLY}; ${KEEP_A_WEEK}`)
+  const condition = `host != '${'x'.repeat(1000)}'`
+  await run(`REPAIR cpu SET v = v * 2 WHERE ${condition} AND time >= '2023-11-05T00:30:00Z' WITH ROLLUPS`)
+  expect(seen.screen).toMatch(/Buckets of rollups\n {2}- cpu.*sum_v=9.* 2023-11-05T\S+Z\n {2}\+ cpu.*sum_v=18/)
+  expect(seen.screen).toContain('72 points and 23 buckets would change')
+  expect(seen.screen).toMatch(new RegExp(`^warning: .*${condition}.* WITH ROLLUPS`, 'm'))
 })

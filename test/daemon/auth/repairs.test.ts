@@ -1,4 +1,4 @@
-/** Who may run, see and drop a repair, and who may read its copy. */
+/** Who may run, see, stop, undo and drop a repair, and who may read its copy. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
@@ -36,12 +36,11 @@ afterAll(async () => {
   await data.remove()
 })
 
-test.each(['reader', 'writer'])('a %s can neither run, see nor drop a repair', async (user) => {
+test.each(['reader', 'writer'])('a %s can neither run, see, stop nor drop a repair', async (user) => {
   for (const text of ['REPAIR m DELETE', 'EXPLAIN REPAIR m DELETE'])
     expect(await ask(user, text)).toMatch(/^403 .*requires (READ|WRITE) on db/)
   expect(await ask(user, 'SHOW REPAIRS')).not.toContain('v >')
-  const refusal = await ask(user, 'DROP REPAIR 1')
-  expect(refusal).toContain('repair not found: 1')
+  for (const verb of ['STOP', 'DROP']) expect(await ask(user, `${verb} REPAIR 1`)).toContain('repair not found: 1')
   expect(await ask('owner', 'SHOW REPAIRS')).toContain('REPAIR db.autogen.m DELETE')
 })
 
@@ -56,4 +55,11 @@ test('only an admin reads the copy, despite a grant', async () => {
   expect(await send('owner', '/sql', { db: '_repairs', q: 'SELECT v FROM m' })).toContain('you lack the READ privilege')
   expect(await send('owner', '/api/v1/changes', { db: '_repairs' })).toMatch(/^403/)
   expect(await send('owner', '/write', { db: '_repairs' }, 'm v=2')).toMatch(/^403/)
+})
+
+test('the owner of a database may stop a repair, and only an admin may undo it', async () => {
+  expect(await ask('owner', 'STOP REPAIR 1')).toBe('200 {"results":[{"statement_id":0}]}')
+  expect(await ask('owner', 'UNDO REPAIR 1')).toMatch(/^403 .*requires admin privilege/)
+  expect(await ask('root', 'UNDO REPAIR 1')).toContain('"values":[[2,1,0]]')
+  expect(await ask('owner', 'STOP REPAIR 2')).toContain('repair not found: 2')
 })

@@ -23,6 +23,8 @@ export interface ViewStatus {
   /** The expired shard groups of the source that stay until the view has computed them, and the size of their files. */
   readonly heldGroupCount: number
   readonly heldByteCount: number
+  /** The raw values that wait for ON CONFLICT, while `error` is about them. */
+  readonly disputedCount: number
   readonly error: string | null
 }
 
