@@ -74,7 +74,7 @@ test('rollups=off, export, backfill and debug diff see the stored points', async
   await command('backfill', 'run', ...ends, '--yes')
   await command('backfill', 'verify', ...ends, '--sample', '0%')
   const verified = JSON.parse(await command('backfill', 'verify', ...ends, '--json'))
-  expect(verified).toMatchObject({ points: rawCount + 6 * rowCount, differences: [] })
+  expect(verified).toMatchObject({ points: rawCount + 9 * rowCount, differences: [] })
   await command('debug', 'diff', source.url, copy.url, '--level', 'row')
   expect(await copy.totals()).toContain(`count=${rawCount} `)
   await command('query', '--host', copy.url, HOURLY)
@@ -108,6 +108,7 @@ describe.each([
       expect(await restored.totals()).toBe(TOTALS)
       await restored.settle()
       expect(await restored.totals()).toBe(TOTALS)
+      expect(restored.db.engine.views.list()[0].error).toBeNull()
     } finally {
       if (server === null) await restored.db.engine.close()
     }
@@ -135,4 +136,37 @@ test('restore --host keeps the seam of a rollup that got older history later', a
   await command('restore', '--repo', 'repo', '--host', target.url, '--temp-dir', folder)
   await target.settle()
   expect(await target.totals()).toBe('count=2161 sum=6500')
+})
+
+test('a running rollup adopts an imported export when it is created again', async () => {
+  const [source, target] = [await serveMonth(), await serveEmpty()]
+  await source.settle(`${HOURLY}; ${KEEP_A_WEEK}`)
+  await command('export', '--host', source.url, '-d', 'db', '--all-policies', '--out', 'points')
+  await target.settle(`CREATE DATABASE db; ${HOURLY}`)
+  await command('import', '--host', target.url, 'points')
+  await target.settle()
+  await command('query', '--host', target.url, HOURLY)
+  for (const statements of ['', KEEP_A_WEEK]) {
+    await target.settle(statements)
+    expect(await target.totals()).toBe(TOTALS)
+  }
+})
+
+test('debug status names a dispute and its choices, and a merge says how many buckets it keeps', async () => {
+  const server = await serveEmpty()
+  const write = (minute: bigint) => server.db.write(`cpu v=1 ${(NOW_NS / DAY_NS - 20n) * DAY_NS + minute * MINUTE_NS}`)
+  await server.db.ask(`CREATE DATABASE db; ${HOURLY}`)
+  await write(0n)
+  await command('backup', '--repo', 'repo', '--host', server.url)
+  await write(40n)
+  await server.settle(KEEP_A_WEEK)
+  const merge = ['--repo', 'repo', '--host', server.url, '--temp-dir', folder, '--if-exists', 'merge']
+  expect(await command('restore', ...merge)).toContain('kept 1 rollup bucket of the target')
+  await server.db.ask('ALTER RETENTION POLICY autogen ON db DURATION INF; DROP MATERIALIZED VIEW autogen_1h ON db')
+  await write(20n)
+  await command('query', '--host', server.url, HOURLY)
+  const { exit, stdout } = await runHere(['debug', 'status', '--check', '--host', server.url])
+  expect(exit).toBe(8)
+  expect(stdout).toContain('rollup autogen_1h of db waits for your choice: 1 raw value overlaps 1 bucket')
+  expect(stdout).toContain(`${HOURLY} ON CONFLICT ADD`)
 })

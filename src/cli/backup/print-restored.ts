@@ -75,10 +75,14 @@ function describePlan(restored: Restored, size: string): string {
 }
 
 function describeRows(rows: RestoreRowsOutcome): string[] {
-  const { databases, writtenRows, skippedSlices, expiredRows, leftOut } = rows
+  const { databases, writtenRows, skippedSlices, expiredRows, keptBuckets, leftOut } = rows
   const lines = [`  wrote ${formatCount(writtenRows)} rows into ${databases.join(', ')}`]
   if (skippedSlices > 0) lines.push('  continued an interrupted restore')
   if (expiredRows > 0) lines.push(`  left out ${formatCount(expiredRows)} rows that are older than their policy keeps`)
+  if (keptBuckets > 0) {
+    const buckets = `${formatCount(keptBuckets)} rollup bucket${keptBuckets === 1 ? '' : 's'}`
+    lines.push(`  kept ${buckets} of the target, whose values the set does not cover`)
+  }
   for (const text of leftOut) lines.push(`  left out ${text}`)
   return lines
 }
@@ -103,6 +107,7 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     databases: rowOutcome?.databases ?? null,
     written_rows: rowOutcome === null ? null : String(rowOutcome.writtenRows),
     expired_rows: rowOutcome === null ? null : String(rowOutcome.expiredRows),
+    kept_buckets: rowOutcome === null ? null : String(rowOutcome.keptBuckets),
     left_out: rowOutcome?.leftOut ?? null,
     resumed: rowOutcome === null ? null : rowOutcome.skippedSlices > 0,
     elapsed_s: Number((elapsedMs / 1000).toFixed(3)),

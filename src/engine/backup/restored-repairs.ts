@@ -1,4 +1,4 @@
-/** A repair goes on only in a restore that has all its rows as they were at the checkpoint. Any other restore ends it. */
+/** A repair goes on only in a restore that has all its rows as they were at the checkpoint. Any other restore ends it, and rules out UNDO REPAIR. */
 
 import { bytesText } from '../domain/collections/bytes-text.js'
 import type { MetaState } from '../metadata/meta-state.js'
@@ -35,7 +35,8 @@ function endRepairs(meta: MetaState, warn: (text: string) => void): MetaState {
         `repair ${repair.id} was running, and does not go on: ${repair.text} has changed only some of its points${printReach(repair)}`,
       )
     if (!isRestored || !copies.includes(copyPolicyOf(repair))) return []
-    return [isRunning(repair) ? { ...repair, slice: null, failure: null, stop: 'a restore has ended it' } : repair]
+    const ended = isRunning(repair) && { slice: null, failure: null, stop: 'a restore has ended it' }
+    return [{ ...repair, ...ended, isPartlyRestored: true }]
   })
   // A restore to a point in time may have the copies of later repairs.
   return { ...meta, repairs: { lastId: Math.max(meta.repairs?.lastId ?? 0, ...copies.map(repairIdOf)), list } }

@@ -73,6 +73,8 @@ export interface Repair extends RepairDefinition {
   /** The keys are the names of rollups. */
   readonly saved?: ReadonlyMap<string, SavedBuckets>
   readonly isUndone?: true
+  /** A restore may have left out some of its journals or points, or the entries of later repairs. */
+  readonly isPartlyRestored?: true
   /** Null before the first slice is done. */
   readonly cursor: RepairCursor | null
   readonly slice: Slice | null
@@ -201,6 +203,11 @@ export function journalPolicyOf(repair: Pick<Repair, 'id' | 'tables'>, role: Jou
 /** Takes the name of a policy of `_repairs`. */
 export function repairIdOf(policy: string): number {
   return Number.parseInt(policy, 10)
+}
+
+/** Whether the slices of a running repair write this policy of `_repairs`. Expiry writes the others. */
+export function isOfSlices(policy: string): boolean {
+  return !['was', 'became'].includes(policy.split('.')[1])
 }
 
 /** Whether its changes are in force, and its copy is there to revert them. */

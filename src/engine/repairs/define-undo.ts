@@ -55,6 +55,8 @@ export async function previewUndo(reader: StateReader, undone: Repair): Promise<
     throw undoRefusal(undone, undone.isUndone ? 'it is undone already' : 'its copy is being dropped')
   if (undone.stages === undefined)
     throw undoRefusal(undone, 'an earlier version has made it, and recorded only the old points; write its copy back')
+  if (undone.isPartlyRestored)
+    throw undoRefusal(undone, 'a restore may have brought back only a part of what it recorded; write its copy back')
   const stages = undoStages(state, undone)
   const gone = undone.stages.find(
     ({ policy }) => stages.every((stage) => stage.policy !== policy) && state.policy(undone.database, policy),

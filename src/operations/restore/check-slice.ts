@@ -5,7 +5,7 @@
 
 import type { Target } from '../../client/target.js'
 import { formatDay } from '../../client/text/format-number.js'
-import type { PointColumns } from '../../engine/index.js'
+import { type PointColumns, parseRollupField } from '../../engine/index.js'
 import { compareDigests, digestOf } from '../rows/digest.js'
 import { BY_DAY, countByDay, type Reading, readRows } from '../rows/read-rows.js'
 import { selectCounts, selectText } from '../rows/select-text.js'
@@ -19,15 +19,16 @@ export interface CheckSliceOptions {
 
 /**
  * The first difference, with measurement, day and field; null when there is none. `isMerged`: the target had rows before, so it
- * may have more than the slice.
+ * may have more than the slice. `isRollup`: a merged bucket may lack an area or times, so its count stands for it.
  */
 export async function checkSlice(
   slice: Slice,
-  options: CheckSliceOptions & { readonly isMerged: boolean },
+  options: CheckSliceOptions & { readonly isMerged: boolean; readonly isRollup?: boolean },
 ): Promise<string | null> {
-  const { staged, target, isMerged } = options
+  const { staged, target, isMerged, isRollup } = options
   const reading = readingOf(slice, options)
-  const fields = [...reading.types.keys()]
+  const fields = [...reading.types.keys()].filter((name) => !isRollup || parseRollupField(name)?.value === 'count')
+  if (fields.length === 0) return null
   const [expected, found] = await Promise.all([
     readCounts(staged, slice, selectText(selectCounts(fields), reading) + BY_DAY),
     countByDay(reading, fields),

@@ -7,8 +7,10 @@
 import {
   COPIES_DATABASE,
   decodeRegistry,
+  isOfSlices,
   placeholderRecord,
   readRecordHead,
+  repairIdOf,
   type StoredDatabase,
   storedDatabasesOf,
 } from '../../engine/index.js'
@@ -37,7 +39,7 @@ export interface LogPlan {
    */
   readonly hasGap: boolean
   /** The ids of the repairs that wrote records behind those of the set. The log may end in the middle of a slice. */
-  readonly repairIds: readonly string[]
+  readonly repairIds: readonly number[]
 }
 
 /** Which records follow those of the set. */
@@ -99,12 +101,13 @@ export class RestoredLog {
     const own = await this.#databasesOf(this.#manifest)
     /** Database → policy that is needed → the set that knows it. */
     const needed = new Map<string, Map<string, Manifest>>()
-    const repairIds = new Set<string>()
+    const repairIds = new Set<number>()
     const log = new RestoredLog(this.#repository, this.#manifest, this.#later, this.#goal)
     for await (const { manifest, record } of log.#read(null)) {
       const { kind, database, retentionPolicy } = readRecordHead(record)
       if (kind !== 'points' || database === '') continue
-      if (database === COPIES_DATABASE && manifest !== this.#manifest) repairIds.add(retentionPolicy)
+      if (database === COPIES_DATABASE && manifest !== this.#manifest && isOfSlices(retentionPolicy))
+        repairIds.add(repairIdOf(retentionPolicy))
       const isKnown = own.get(database)?.retentionPolicies.some(({ name }) => name === retentionPolicy) === true
       if (!isKnown) needed.set(database, (needed.get(database) ?? new Map()).set(retentionPolicy, manifest))
     }

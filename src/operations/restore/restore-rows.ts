@@ -19,7 +19,9 @@ import {
   COPIES_DATABASE,
   type Database,
   type Engine,
+  earlier,
   HyperbyteError,
+  later,
   makeDirectory,
   type PointColumns,
   type ViewStatus,
@@ -31,6 +33,7 @@ import { ColumnWriter, type RefusalHandler } from '../column-writer.js'
 import { runParallel } from '../run-parallel.js'
 import { checkSlice, compareSlice } from './check-slice.js'
 import { chooseSet } from './choose-set.js'
+import { mergeBuckets } from './merge-buckets.js'
 import {
   type IfExists,
   type RestoreDirectoryOptions,
@@ -63,6 +66,8 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
   readonly writtenRows: number
   /** Rows that the target left out because they are older than the retention policy keeps. */
   readonly expiredRows: number
+  /** Buckets of rollups that a merge has left as they were, although the set has other values for them. */
+  readonly keptBuckets: number
   /** Slices that an earlier restore had written before it was cut off. */
   readonly skippedSlices: number
   /** Users, continuous queries and subscriptions that the target did not get, and why. */
@@ -71,7 +76,7 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
 
 const OUTCOME = 'outcome'
 const BEGUN = 'begun'
-const NOTHING_WRITTEN = { writtenRows: 0, expiredRows: 0, skippedSlices: 0, leftOut: [] }
+const NOTHING_WRITTEN = { writtenRows: 0, expiredRows: 0, keptBuckets: 0, skippedSlices: 0, leftOut: [] }
 
 export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreRowsOutcome> {
   const startedMs = performance.now()
@@ -212,6 +217,8 @@ interface WrittenSlice {
   readonly key: string
   readonly writtenRows: number
   readonly expiredRows: number
+  /** Absent in the notes of an earlier version. */
+  readonly keptBuckets?: number
 }
 
 class RowRestore {
@@ -221,6 +228,8 @@ class RowRestore {
   readonly #target: TargetDatabases
   readonly #journal: string
   readonly #stage: string
+  /** The policies whose buckets are merged with the target's, by database. */
+  readonly #mergedRollups = new Map<string, readonly string[]>()
 
   constructor(options: RestoreRowsOptions, engine: Engine, stage: string) {
     this.#options = options
@@ -245,12 +254,17 @@ class RowRestore {
     const { copy, replaced, grants = [] } = await this.#makeRoom(databases, done.size > 0)
     for (const database of databases) await this.#target.create(database)
     await this.#target.grant(grants)
+    if (this.#options.ifExists === 'merge') await this.#findRollups(databases)
     const skippedSlices = done.size
     await this.#writeSlices(slices, done)
     const { isVerified, readShare } = this.#options
     if (isVerified || readShare > 0) await this.#checkSlices(slices, done)
     const written = [...done.values()]
-    const leftOut = await this.#defineTheRest(databases, isWhole)
+    const partlyExpired = slices.filter((slice) => {
+      const { writtenRows, expiredRows } = done.get(keyOf(slice))!
+      return writtenRows > 0 && expiredRows > 0
+    })
+    const leftOut = await this.#defineTheRest(databases, isWhole, partlyExpired)
     if (databases.length < this.#engine.catalog.meta.databases.size) {
       this.#options.pace.warn(
         `the copies of repairs are not restored; to get them, use --database ${COPIES_DATABASE} --to-database NAME`,
@@ -262,27 +276,46 @@ class RowRestore {
       replaced: replaced.length > 0,
       writtenRows: written.reduce((sum, { writtenRows }) => sum + writtenRows, 0),
       expiredRows: written.reduce((sum, { expiredRows }) => sum + expiredRows, 0),
+      keptBuckets: written.reduce((sum, { keptBuckets = 0 }) => sum + keptBuckets, 0),
       skippedSlices,
       leftOut,
     }
   }
 
-  /** The target's views know no delete, and get no point that is past its policy's duration on arrival. So the set's views compute first. */
+  /**
+   * The target's views know no delete, and get no point that is past its policy's duration on arrival. A rollup also disputes a stale
+   * bucket. So the set's views compute first.
+   */
   async #catchUpViews(): Promise<void> {
-    const { views, catalog } = this.#engine
+    const { views, repairs, catalog } = this.#engine
     const { signal } = this.#options.pace
     const isBehind = ({ database, name, error, hasDeletes, waitingCount }: ViewStatus): boolean => {
       const { views: defined = [], retentionPolicies } = catalog.database(database)!
-      const { sourcePolicy } = defined.find(({ definition }) => definition.name === name)!.definition
+      const { sourcePolicy, rollup } = defined.find(({ definition }) => definition.name === name)!.definition
       const canExpire = retentionPolicies.some((policy) => policy.name === sourcePolicy && policy.durationNs > 0n)
-      return error === null && (hasDeletes || (canExpire && waitingCount > 0))
+      const lacksTimes = rollup !== undefined && !rollup.isTimed && catalog.areBucketsTimed
+      return error === null && (hasDeletes || lacksTimes || ((canExpire || rollup !== undefined) && waitingCount > 0))
     }
     while (views.list().some(isBehind)) {
       signal.throwIfAborted()
+      // A rollup rests until the repair that the restore has stopped is over.
+      await repairs.runTurn(signal)
       await views.runTurn(signal)
       // A view that fails or pauses must not keep signals from being handled.
       await setImmediate()
     }
+  }
+
+  /** Either side may have a rollup's policy without its view. */
+  async #findRollups(databases: readonly Database[]): Promise<void> {
+    for (const { name, views = [] } of databases) {
+      const staged = views.flatMap(({ definition }) => (definition.rollup ? [definition.targetPolicy] : []))
+      this.#mergedRollups.set(name, [...staged, ...(await this.#target.rollupsOf(name))])
+    }
+  }
+
+  #isMergedRollup({ database, retentionPolicy }: Slice): boolean {
+    return this.#mergedRollups.get(database)?.includes(retentionPolicy) === true
   }
 
   /** Drops databases that the restore replaces, after a copy of them. Throws `conflict` when `ifExists` is `fail`. */
@@ -317,7 +350,7 @@ class RowRestore {
     const { pace } = this.#options
     const rowCount = slices.reduce((sum, slice) => sum + slice.rowCount, 0)
     pace.begin('write', rowCount, slices.length, 'rows')
-    await runParallel(slices, this.#jobCount, async (slice) => {
+    const write = async (slice: Slice): Promise<void> => {
       const key = keyOf(slice)
       if (done.has(key)) pace.count(slice.rowCount)
       else {
@@ -327,7 +360,11 @@ class RowRestore {
         done.set(key, written)
       }
       pace.endFile()
-    })
+    }
+    // Buckets go first, so that none overwrites what the target's rollup computes from the merged raw points.
+    const buckets = slices.filter((slice) => this.#isMergedRollup(slice))
+    const points = slices.filter((slice) => !this.#isMergedRollup(slice))
+    for (const each of [buckets, points]) await runParallel(each, this.#jobCount, write)
   }
 
   /**
@@ -364,7 +401,8 @@ class RowRestore {
     const isRead = Math.floor((index + 1) * readShare) > Math.floor(index * readShare)
     if (isRead) return await compareSlice(slice, { staged, target, signal: pace.signal })
     if (!this.#options.isVerified) return null
-    return await checkSlice(slice, { staged, target, signal: pace.signal, isMerged: ifExists === 'merge' })
+    const isRollup = this.#isMergedRollup(slice)
+    return await checkSlice(slice, { staged, target, signal: pace.signal, isMerged: ifExists === 'merge', isRollup })
   }
 
   get #jobCount(): number {
@@ -380,23 +418,33 @@ class RowRestore {
     const place = { target, database, retentionPolicy }
     const writer = new ColumnWriter({ ...place, isCompressed: false, isRestore: true, refusals, signal })
     let rowCount = 0
-    for await (const columns of this.#staged.read(slice)) {
+    const write = async (columns: PointColumns): Promise<void> => {
       await pace.limit(byteCountOf(columns))
       await writer.add(columns)
       rowCount += columns.rowCount
       pace.count(columns.rowCount)
     }
+    const staged = this.#staged
+    let keptBuckets = 0
+    if (this.#isMergedRollup(slice)) keptBuckets = await mergeBuckets(slice, { staged, target, signal }, write)
+    else for await (const columns of staged.read(slice)) await write(columns)
     await writer.drain()
     const { expiredRows } = refusals
-    return { key: keyOf(slice), writtenRows: rowCount - expiredRows, expiredRows }
+    return { key: keyOf(slice), writtenRows: rowCount - expiredRows, expiredRows, keptBuckets }
   }
 
   /** Runs after the rows are written: a subscription made earlier would forward every one of them. */
-  async #defineTheRest(databases: readonly Database[], isWhole: boolean): Promise<string[]> {
+  async #defineTheRest(
+    databases: readonly Database[],
+    isWhole: boolean,
+    partlyExpired: readonly Slice[],
+  ): Promise<string[]> {
     const leftOut: string[] = []
     // Any row of a view may count points of a file that the set lacks.
     const keptRanges = [{ startNs: ALL_TIME.startNs, endNs: this.#options.now() }]
-    const views = this.#engine.views.list().map((view) => (isWhole ? view : { ...view, keptRanges }))
+    const views = this.#engine.views
+      .list()
+      .map((view) => (isWhole ? this.#withExpiry(view, partlyExpired) : { ...view, keptRanges }))
     for (const database of databases) leftOut.push(...(await this.#target.define(database, views)))
     for (const { database, name, error } of views.filter(({ heldGroupCount }) => heldGroupCount > 0)) {
       const cause = error === null ? '' : ` (${error})`
@@ -408,6 +456,22 @@ class RowRestore {
     }
     for (const text of leftOut) this.#options.pace.warn(`left out: ${text}`)
     return leftOut
+  }
+
+  /**
+   * The target takes an expired point only beside a younger one of its shard group, so it may have any part of a bucket's points. A rollup
+   * would dispute them, unless the bucket is frozen. After a merge, they may be the target's own points, which must be compared.
+   */
+  #withExpiry(view: ViewStatus, partlyExpired: readonly Slice[]): ViewStatus {
+    const { views = [], retentionPolicies } = this.#engine.catalog.database(view.database)!
+    const { sourcePolicy, rollup } = views.find(({ definition }) => definition.name === view.name)!.definition
+    const isHit = partlyExpired.some(
+      (slice) => slice.database === view.database && slice.retentionPolicy === sourcePolicy,
+    )
+    if (!isHit || rollup === undefined || view.error !== null || this.#options.ifExists === 'merge') return view
+    const { durationNs } = retentionPolicies.find(({ name }) => name === sourcePolicy)!
+    const expiredNs = earlier(this.#options.now() - durationNs, view.completeNs ?? ALL_TIME.startNs)
+    return { ...view, frozenNs: later(view.frozenNs ?? expiredNs, expiredNs) }
   }
 }
 

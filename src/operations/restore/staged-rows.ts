@@ -8,11 +8,13 @@ import {
   type Column,
   decodeRegistry,
   type Engine,
+  earlier,
   type FieldColumn,
   type FieldType,
   type FileEntry,
   fileEntryOf,
   isValid,
+  later,
   type PointColumns,
   type ScanRequest,
   type SeriesFrame,
@@ -94,6 +96,13 @@ export class StagedRows {
     return new Map([...types].map(([name, all]) => [name, [...all]]))
   }
 
+  /** Cuts the selected rows of a slice by time, into slices with about so many values. */
+  *cut(slice: Slice, valueCountMax: number): Generator<Slice> {
+    const count = Math.ceil((slice.rowCount * this.typesOf(slice).size) / valueCountMax)
+    const rowCount = Math.ceil(slice.rowCount / count)
+    for (const range of cutRange(this.#spanOf(slice), count)) yield { ...slice, ...range, rowCount }
+  }
+
   /** Yields pieces of one series each; the rows of a series come in order of time. */
   async *read(slice: Slice): AsyncGenerator<PointColumns> {
     const { catalog } = this.#engine
@@ -133,8 +142,7 @@ export class StagedRows {
     for (let i = 0; i <= series.length; i++) {
       const isFull = rowCount > 0 && rowCount + (counts[i] ?? 0) > rowsPerScan
       if (i === series.length || isFull) {
-        const span = { startNs: latest(range.startNs, slice.minNs), endNs: earliest(range.endNs, slice.maxNs + 1n) }
-        for (const part of cutRange(span, Math.ceil(rowCount / rowsPerScan))) {
+        for (const part of cutRange(this.#spanOf(slice), Math.ceil(rowCount / rowsPerScan))) {
           yield { series: series.subarray(from, i), range: part }
         }
         from = i
@@ -192,9 +200,15 @@ export class StagedRows {
   rangeOf({ startNs, endNs }: Slice): TimeRange {
     const { start = null, end = null } = this.#options.selection ?? {}
     return {
-      startNs: start === null ? startNs : latest(startNs, BigInt(start)),
-      endNs: end === null ? endNs : earliest(endNs, BigInt(end)),
+      startNs: start === null ? startNs : later(startNs, BigInt(start)),
+      endNs: end === null ? endNs : earlier(endNs, BigInt(end)),
     }
+  }
+
+  /** The selected time from the first row to the last. */
+  #spanOf(slice: Slice): TimeRange {
+    const { startNs, endNs } = this.rangeOf(slice)
+    return { startNs: later(startNs, slice.minNs), endNs: earlier(endNs, slice.maxNs + 1n) }
   }
 
   /** A shard group keeps its bounds when the policy's shard duration changes, so they come from the group. */
@@ -228,7 +242,7 @@ export class StagedRows {
 }
 
 function join(a: Slice, b: Slice): Slice {
-  const [minNs, maxNs] = [earliest(a.minNs, b.minNs), latest(a.maxNs, b.maxNs)]
+  const [minNs, maxNs] = [earlier(a.minNs, b.minNs), later(a.maxNs, b.maxNs)]
   return { ...a, minNs, maxNs, rowCount: a.rowCount + b.rowCount, mayRepeat: a.mayRepeat || b.mayRepeat }
 }
 
@@ -238,14 +252,6 @@ function* cutRange({ startNs, endNs }: TimeRange, count: number): Generator<Time
   const divisor = BigInt(Math.max(1, count))
   const stepNs = (endNs - startNs + divisor - 1n) / divisor
   for (let fromNs = startNs; fromNs < endNs; fromNs += stepNs) {
-    yield { startNs: fromNs, endNs: earliest(fromNs + stepNs, endNs) }
+    yield { startNs: fromNs, endNs: earlier(fromNs + stepNs, endNs) }
   }
-}
-
-function latest(a: bigint, b: bigint): bigint {
-  return a > b ? a : b
-}
-
-function earliest(a: bigint, b: bigint): bigint {
-  return a < b ? a : b
 }

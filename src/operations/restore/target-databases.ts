@@ -103,6 +103,15 @@ export class TargetDatabases {
     return refused
   }
 
+  /** The names of the database's rollups. A server without views refuses the question. */
+  async rollupsOf(database: string): Promise<string[]> {
+    const views = await this.#rowsOf('SHOW MATERIALIZED VIEWS', database).catch((error) => {
+      if (isRefused(error)) return []
+      throw error
+    })
+    return views.filter(({ query }) => String(query).startsWith('CREATE ROLLUP')).map(({ name }) => String(name))
+  }
+
   /** The names of users that the target does not have. */
   async missingUsers(names: readonly string[]): Promise<string[]> {
     if (names.length === 0) return []

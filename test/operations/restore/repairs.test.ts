@@ -1,15 +1,13 @@
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { BytePace } from '../../../src/operations/backup/byte-pace.js'
-import { NO_RENAMES, toSelection } from '../../../src/operations/backup/selection.js'
+import { toSelection } from '../../../src/operations/backup/selection.js'
 import { NO_PROGRESS } from '../../../src/operations/progress.js'
 import type { RestoreDirectoryOptions } from '../../../src/operations/restore/restore-directory.js'
-import { restoreRows } from '../../../src/operations/restore/restore-rows.js'
-import { openTestClient } from '../../client/open-test-client.js'
-import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { openAt } from '../../engine/open-test-engine.js'
 import { finishRepairs, linesOf, openRepairs, pauseAt, WEEK_NS } from '../../engine/repairs/open-repairs.js'
-import { openTestRepository, withEngine } from '../backup/open-test-repository.js'
+import { openTestRepository } from '../backup/open-test-repository.js'
+import { restoreIntoServer } from './restore-into-server.js'
 
 const LATER = 2n * WEEK_NS
 const HALF = ['m v=1 1', `m v=5 ${LATER}`]
@@ -46,6 +44,21 @@ test('a restored directory resumes the repair', async () => {
   const restored = await restore({ isVerified: true })
   expect([await linesOf(restored), warnings]).toEqual([['m v=3 1', `m v=5 ${LATER}`], []])
   expect(await linesOf(restored, '1', '_repairs')).toEqual(['m v=1 1', `m v=2 ${LATER}`])
+  await restored.ask('UNDO REPAIR 1')
+  expect(await linesOf(restored)).toEqual(['m v=1 1', `m v=2 ${LATER}`])
+})
+
+test('an undo is refused after a restore that has left out a journal', async () => {
+  const { repo, finish, restore } = await backUpInMidJob()
+  await finish()
+  await repo.create()
+  const retentionPolicies = ['autogen', '1']
+  const restored = await restore({
+    selection: toSelection({ databases: [], excluded: [], retentionPolicies, startNs: null, endNs: null }),
+  })
+  await expect(restored.ask('UNDO REPAIR 1')).rejects.toThrow('only a part of what it recorded; write its copy back')
+  await restored.ask('SELECT *::field INTO db.autogen.:MEASUREMENT FROM _repairs."1"./.*/ GROUP BY *')
+  expect(await linesOf(restored)).toEqual(['m v=1 1', `m v=2 ${LATER}`])
 })
 
 test('a restore of one database warns, and leaves the repair half done', async () => {
@@ -86,22 +99,7 @@ test("a restore into a server leaves that server's own copies alone", async () =
   await db.ask('DROP DATABASE db; CREATE DATABASE own')
   await db.write('m v=9 9', 'own')
   await db.ask('REPAIR m DELETE', 'own')
-  const { server } = await openServerFor(db.engine)
-  const target = await openTestClient(server.url)
-  await restoreRows({
-    ...{
-      store: repo.store,
-      choice: { kind: 'latest' },
-      selection: null,
-      renames: NO_RENAMES,
-      target,
-      pace,
-      withEngine,
-    },
-    ...{ isResumed: false, isSkippingDamaged: false, isVerified: true, isDryRun: false, jobCount: 2, waitLockMs: 0 },
-    ...{ ifExists: 'fail', stageIn: repo.folder, readShare: 0, now: repo.nowNs },
-    ...{ safeguard: async () => 'nowhere', forgetSafeguard: async () => {}, undoCommand: String },
-  }).finally(() => target.close().then(() => server.close()))
+  await restoreIntoServer(db, repo, { pace })
   expect([await linesOf(db), await linesOf(db, '1', '_repairs')]).toEqual([HALF, ['m v=9 9']])
   expect(warnings).toEqual([ENDED, expect.stringContaining('the copies of repairs are not restored')])
 })

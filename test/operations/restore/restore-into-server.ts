@@ -1,0 +1,36 @@
+/** Restores the newest set of `FOLDER/repo` into an engine over HTTP, on the tests' clock, and verifies it. */
+
+import path from 'node:path'
+import { vi } from 'vitest'
+import { NO_RENAMES } from '../../../src/operations/backup/selection.js'
+import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
+import { type RestoreRowsOptions, restoreRows } from '../../../src/operations/restore/restore-rows.js'
+import { openTestClient } from '../../client/open-test-client.js'
+import { openServerFor } from '../../daemon/http/open-test-server.js'
+import { TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
+import { testPace, withEngine } from '../backup/open-test-repository.js'
+
+export async function restoreIntoServer(
+  { engine }: TestEngine,
+  { folder }: { readonly folder: string },
+  options: Partial<RestoreRowsOptions> = {},
+) {
+  // The server gives each request the system's time.
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(Number(TEST_NOW_NS / 1_000_000n))
+  const { server } = await openServerFor(engine)
+  const target = await openTestClient(server.url)
+  try {
+    return await restoreRows({
+      store: new DirectoryStore(path.join(folder, 'repo')),
+      ...{ choice: { kind: 'latest' }, selection: null, renames: NO_RENAMES, target, pace: testPace(), withEngine },
+      ...{ isResumed: false, isSkippingDamaged: false, isVerified: true, isDryRun: false, jobCount: 2, waitLockMs: 0 },
+      ...{ ifExists: 'fail', stageIn: folder, readShare: 0, now: () => TEST_NOW_NS },
+      ...{ safeguard: async () => 'nowhere', forgetSafeguard: async () => {}, undoCommand: String },
+      ...options,
+    })
+  } finally {
+    clock.mockRestore()
+    await target.close()
+    await server.close()
+  }
+}

@@ -1,0 +1,102 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { HttpClient } from '../../../src/client/http-client.js'
+import { toSelection } from '../../../src/operations/backup/selection.js'
+import { halveRows } from '../../../src/operations/halve-rows.js'
+import { pauseAt } from '../../engine/repairs/open-repairs.js'
+import {
+  HOURLY,
+  hourly,
+  KEEP_A_WEEK,
+  MINUTE_NS,
+  pointsOfDays,
+  RollupUnderTest,
+} from '../../engine/rollups/open-rollup.js'
+import { day } from '../../engine/views/open-view.js'
+import { openTestRepository } from '../backup/open-test-repository.js'
+import { restoreIntoServer } from './restore-into-server.js'
+
+const DAILY = 'CREATE ROLLUP ON db EVERY 1d DURATION INF'
+const MERGE = { ifExists: 'merge' } as const
+
+async function backUp(lines: string, statements = HOURLY) {
+  const repo = await openTestRepository()
+  onTestFinished(() => repo.remove())
+  await repo.source.write(lines)
+  await new RollupUnderTest(repo.source).settle(statements)
+  await repo.create()
+  return repo
+}
+
+function at(minutes: readonly number[], line: string, daysAgo = 20): string {
+  return minutes.map((minute) => `${line} ${day(daysAgo) + BigInt(minute) * MINUTE_NS}`).join('\n')
+}
+
+test.each([
+  ['replaces one with the same times', at([10, 20, 30], 'cpu v=2'), 'count=3 sum=6 integral=40', 0],
+  ['replaces one that it spans', at([0, 10, 20, 30], 'cpu v=2'), 'count=4 sum=8 integral=60', 0],
+  ['is added before one', at([0], 'cpu v=3'), 'count=4 sum=6 integral=40', 0],
+  ['is added after one', at([40, 50], 'cpu v=3'), 'count=5 sum=9 integral=70', 0],
+  ['leaves one with more values', at([10, 30], 'cpu v=2'), 'count=3 sum=3 integral=20', 1],
+  ['leaves one that it overlaps', at([20, 30, 40, 50], 'cpu v=2'), 'count=3 sum=3 integral=20', 1],
+  ['leaves one of another type', at([10, 20, 30], 'cpu v="a"'), 'count=3 sum=3 integral=20', 1],
+  ['gets the floats of the target', at([90], 'cpu v=1i'), 'count=4 sum=4 integral=80', 0],
+])('a merged bucket %s, also in a second merge', async (_, lines, totals, keptBuckets) => {
+  const repo = await backUp(lines)
+  const target = await RollupUnderTest.open(at([10, 20, 30], 'cpu v=1'))
+  for (const outcome of [{ keptBuckets }, { leftOut: [] }]) {
+    expect(await restoreIntoServer(target.db, repo, MERGE)).toMatchObject(outcome)
+    await target.settle()
+    expect(await target.row('SELECT count(v), sum(v), integral(v, 1m) FROM cpu')).toBe(totals)
+  }
+})
+
+test.each([[[]], [['autogen_1d']]])(
+  'half a day does not shrink a whole one, with the policies %j',
+  async (retentionPolicies) => {
+    const repo = await backUp(hourly('cpu v=1,w=1').split('\n').slice(0, 228).join('\n'), DAILY)
+    const target = await RollupUnderTest.byDay(hourly('cpu v=1'), `${DAILY}; ${KEEP_A_WEEK}`)
+    const selection = toSelection({ databases: [], excluded: [], retentionPolicies, startNs: null, endNs: null })
+    expect(await restoreIntoServer(target.db, repo, { selection, ...MERGE })).toMatchObject({ keptBuckets: 1 })
+    expect(await target.row('SELECT count(*) FROM cpu')).toBe('count_v=720 count_w=228')
+  },
+)
+
+test.each([2, 20])('after the seam, a bucket of %d days ago follows the merged raw points', async (daysAgo) => {
+  const repo = await backUp(at([0, 20, 40], 'cpu v=2', daysAgo))
+  const target = await RollupUnderTest.open(at([10, 30], 'cpu v=1', daysAgo), HOURLY)
+  await restoreIntoServer(target.db, repo, MERGE)
+  await target.settle(KEEP_A_WEEK)
+  expect(await target.row('SELECT count_v, sum_v FROM autogen_1h.cpu')).toBe('count_v=5 sum_v=8')
+})
+
+test('a bucket whose raw points have partly expired raises no dispute', async () => {
+  const repo = await backUp(pointsOfDays(9, 5), `${HOURLY}; ${DAILY}; ${KEEP_A_WEEK}`)
+  const target = await RollupUnderTest.open('', 'DROP DATABASE db')
+  // As in a large set, the points arrive in several requests. The one with only expired points is refused.
+  const { writeColumns } = HttpClient.prototype
+  const spy = vi.spyOn(HttpClient.prototype, 'writeColumns').mockImplementation(async function (
+    this: HttpClient,
+    call,
+  ) {
+    if (call.retentionPolicy !== 'autogen') return await writeColumns.call(this, call)
+    const [older, young] = halveRows(call.columns[0])!
+    const [first, middle] = halveRows(older)!
+    await writeColumns.call(this, { ...call, columns: [first, young] })
+    return await writeColumns.call(this, { ...call, columns: [middle] })
+  })
+  onTestFinished(() => spy.mockRestore())
+  expect((await restoreIntoServer(target.db, repo)).expiredRows).toBe(64)
+  await target.settle()
+  expect(target.db.engine.views.list().map(({ error }) => error)).toEqual([null, null])
+  expect(await target.totals()).toBe('count=288 sum=864')
+})
+
+test('the rollup of a set catches up with a repair that the restore ends', async () => {
+  const repo = await backUp(`${at([0], 'cpu v=1')}\n${at([0], 'cpu v=2', 2)}`, `${HOURLY}; ${KEEP_A_WEEK}`)
+  const { finish } = await pauseAt(repo.source, 'REPAIR cpu SET v = v * 10 WITH ROLLUPS', 'unlock')
+  await repo.create()
+  await finish()
+  const target = await RollupUnderTest.open('', 'DROP DATABASE db')
+  await restoreIntoServer(target.db, repo)
+  expect(await target.row('SELECT sum(sum_v) FROM autogen_1h.cpu')).toBe('sum=21')
+})
