@@ -5,8 +5,8 @@ import { existsSync, mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { prepare, ROOT } from './prepare.mjs'
 
-/** Oldest first. All but the first have materialized views. */
-const RELEASES = ['f0c6fa6d', '2f0555ec']
+/** Oldest first. All but the first have materialized views. From the third on, they have rollups and repairs. */
+const RELEASES = ['f0c6fa6d', '2f0555ec', '7f31d582']
 
 const bins = RELEASES.map(buildRelease)
 prepare()

@@ -20,6 +20,7 @@ const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.
 const OLDER = { bin: RELEASED_BIN ?? BIN, environment: RELEASED_BIN === undefined ? SPEAK_OLDER : {} }
 const NEWER = { environment: { HYPERBYTE_POSTGRES_BIND_ADDRESS: '127.0.0.1:0' } }
 const ROLLUP = 'CREATE ROLLUP ON db EVERY 1h DURATION INF'
+const KEEP_SINCE_1965 = `ALTER RETENTION POLICY autogen ON db DURATION ${Math.round((Date.now() - Date.parse('1965-01-01')) / 86_400_000)}d`
 const PRIOR_QUERY =
   'CREATE CONTINUOUS QUERY held ON db BEGIN SELECT last(v) INTO held FROM m GROUP BY time(1h) fill(prior) END'
 
@@ -175,12 +176,7 @@ test.for(BINS_WITH_VIEWS)(
     const frozen = [['1960-01-01T00:00:00Z', 7]]
     await cluster.writeSurely(1, `old v=7 ${Date.parse('1960-01-01')}000000`)
     await expectEverywhere(cluster, 'SELECT v FROM years.old', frozen)
-    // The policy now ends in 1965.
-    await change(
-      cluster,
-      1,
-      `ALTER RETENTION POLICY autogen ON db DURATION ${Math.round((Date.now() - Date.parse('1965-01-01')) / 86_400_000)}d`,
-    )
+    await change(cluster, 1, KEEP_SINCE_1965)
     await expectEverywhere(cluster, 'SHOW FIELD KEYS FROM autogen.old', undefined)
     const writers = writeThroughAll(cluster)
     // The second step goes back.
@@ -204,5 +200,48 @@ test.for(BINS_WITH_VIEWS)(
     for (const node of NODES) await cluster.waitForCount(node, count)
     await expectEverywhere(cluster, 'SELECT v FROM years.m', [['1970-01-01T00:00:00Z', count]])
     await expectEverywhere(cluster, 'SELECT v FROM years.old', frozen)
+  },
+)
+
+test.for(BINS_WITH_VIEWS.slice(1))(
+  'a rollup and repairs go on during an upgrade from %s, and their new forms wait for the last node',
+  { timeout: 900_000 },
+  async (bin) => {
+    const older = { bin, environment: {} }
+    const cluster = await TestCluster.start({}, undefined, older)
+    const expectSum = (sum: number) =>
+      expectEverywhere(cluster, 'SELECT sum(sum_v) FROM autogen_1h.m', [['1970-01-01T00:00:00Z', sum]])
+    await cluster.ask(1, 'CREATE DATABASE db')
+    await change(cluster, 1, ROLLUP)
+    await cluster.writeSurely(1, `m v=100 ${Date.parse('1960-01-01')}000000\nm v=1 0\nm v=3 1000000000`)
+    await change(cluster, 1, KEEP_SINCE_1965)
+    await expectEverywhere(cluster, 'SELECT v FROM m WHERE time < 0', undefined)
+    await change(cluster, 1, 'REPAIR m SET v = 5 WHERE time > 0')
+    await expectSum(106)
+    const double = 'REPAIR m SET v = v * 2 WITH ROLLUPS'
+    for (const node of [1, 2]) {
+      await restart(cluster, node, NEWER)
+      await change(cluster, node, `REPAIR m SET v = ${5 + node} WHERE time > 0`)
+      await expectSum(106 + node)
+      for (const text of [
+        double,
+        'REPAIR m SET time = time + 1h',
+        'UNDO REPAIR 1',
+        'STOP REPAIR 1',
+        `${ROLLUP} ON CONFLICT ADD`,
+      ]) {
+        await expect(cluster.ask(node, text), text).rejects.toThrow('finish the upgrade first')
+      }
+    }
+    await restart(cluster, 2, older)
+    await expectEverywhere(cluster, 'SELECT area_v FROM autogen_1h.m', undefined)
+    for (const node of [2, 3]) await restart(cluster, node, NEWER)
+    await expectEverywhere(cluster, 'SELECT area_v FROM autogen_1h.m', [['1970-01-01T00:00:00Z', 4]])
+    const [[id]] = await cluster.ask(3, double)
+    await expectSum(216)
+    await cluster.ask(2, `UNDO REPAIR ${id}`)
+    await expectSum(108)
+    await cluster.ask(1, 'SELECT *::field INTO db.autogen.:MEASUREMENT FROM _repairs."1"./.*/ GROUP BY *')
+    await expectSum(104)
   },
 )

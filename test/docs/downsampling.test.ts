@@ -6,7 +6,9 @@ import { openTestEngine, TEST_NOW_NS } from '../engine/open-test-engine.js'
 import { runTurns } from '../engine/views/run-turns.js'
 
 const PAGE = readFileSync(new URL('../../docs/downsampling.md', import.meta.url), 'utf8')
-const [RECIPE, [PRIOR], VIEW] = [...PAGE.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) => text.split('\n'))
+const [RECIPE, LATE, [PRIOR], VIEW] = [...PAGE.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) =>
+  text.split('\n'),
+)
 const DAY_NS = 86_400_000_000_000n
 
 test('the recipes answer for expired raw data under the same names', async () => {
@@ -28,4 +30,11 @@ test('the recipes answer for expired raw data under the same names', async () =>
   expect(await ask(RECIPE.at(-1)!)).toEqual([`cpu host=a | time=${dayNs} mean=15`])
   expect(await ask(VIEW.at(-1)!)).toEqual([`cpu host=a | time=${dayNs} usage_idle=20`])
   expect(await ask(PRIOR)).toEqual(Array(7).fill(expect.stringMatching(/last=7$/)))
+  await ask('DROP RETENTION POLICY autogen_5m ON telegraf')
+  for (const line of LATE) {
+    if (line.startsWith('--')) await db.write(`cpu,host=a usage_idle=60 ${dayNs + 2n}`, 'telegraf')
+    else await ask(line)
+  }
+  await runTurns(db)
+  expect(await ask(RECIPE.at(-1)!)).toEqual([`cpu host=a | time=${dayNs} mean=30`])
 })

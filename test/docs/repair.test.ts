@@ -19,6 +19,7 @@ const UNDO: Readonly<Record<string, string>> = {
   'A renamed host': `DELETE WHERE host = 'web1' AND time < 1709251200s; ${WRITE_BACK}`,
   'Integer to float': 'REPAIR dimmer CAST value AS integer',
   'A tag with too many values': 'REPAIR http RENAME url::field TO url::tag',
+  'A wrong clock': 'REPAIR logger SET time = time + 4h',
 }
 
 /** Sorted, with nanoseconds. */
@@ -27,7 +28,7 @@ function sideOf(diff: string, sign: '-' | '+'): string[] {
   return lines.map((line) => `${line.slice(2)}000000000`).sort()
 }
 
-test('the page has its five recipes', () => {
+test('the page has its six recipes', () => {
   expect(RECIPES.map(({ title }) => title)).toEqual(Object.keys(UNDO))
 })
 
@@ -39,8 +40,10 @@ test.each(RECIPES)('$title', async ({ title, statement, before, after }) => {
   const points = () => linesOf(db, 'autogen', 'home')
   await ask('CREATE DATABASE home')
   await db.write(before.join('\n'), 'home')
-  await ask(statement)
-  expect(await points()).toEqual(after)
-  await ask(UNDO[title])
-  expect(await points()).toEqual(before)
+  for (const undo of ['UNDO REPAIR 1', UNDO[title].replace('"1"', '"3"')]) {
+    await ask(statement)
+    expect(await points()).toEqual(after)
+    await ask(undo)
+    expect(await points()).toEqual(before)
+  }
 })

@@ -1,11 +1,15 @@
 /**
- * Data directories and a backup repository written by released versions, opened by this one. Both directories were left by `kill -9`.
+ * Data directories and a backup repository written by released versions, opened by this one. The directories are as `kill -9` leaves them.
  *
  * Commit 3293569 wrote `data-directory` and `repository`. One week is in files, one delete hides rows of a file, later writes are in the
  * log only. Its subscription points to 127.0.0.1:9, so open the directory with the engine and not with a server.
  *
  * Commit 2f0555ec wrote `views-cold-feed`, on 2026-12-27. Of three days of raw data, the first has expired, the second is in a bucket,
  * and the third is in the log only. A view has all three. The file `position` is from before the last write and the delete.
+ *
+ * Commit 7f31d582 wrote `rollups-repairs` on the tests' clock: a directory, its backup, and that version's answers. Two hosts have three
+ * hours of points on each of three days, under an hourly and a daily rollup. Repair 1 has multiplied values of the first day, which has
+ * expired since. Repair 2 has deleted points of the second. The third day and one late point are only in the WAL, and in no bucket yet.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -19,11 +23,13 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { NO_RENAMES } from '../../src/operations/backup/selection.js'
 import { DirectoryStore } from '../../src/operations/backup/store/directory-store.js'
 import { restoreDirectory } from '../../src/operations/restore/restore-directory.js'
-import { openAt, type TestEngine } from '../engine/open-test-engine.js'
+import { openAt, openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
+import { RollupUnderTest } from '../engine/rollups/open-rollup.js'
 import { MemoryBucket } from '../engine/tier/memory-bucket.js'
 import { DAY_MS, tierOptionsOf } from '../engine/tier/open-tiered.js'
 import { runTurns } from '../engine/views/run-turns.js'
 import { testPace, withEngine } from './backup/open-test-repository.js'
+import { restoreIntoServer } from './restore/restore-into-server.js'
 
 const FIXTURES = fileURLToPath(new URL('../fixtures/released', import.meta.url))
 
@@ -93,8 +99,7 @@ test('a data directory of the released version opens whole, after a crash too, a
   }
 })
 
-test('a backup of the released version restores', async () => {
-  unpack('repository.tar.gz')
+async function restore(): Promise<void> {
   await restoreDirectory({
     store: new DirectoryStore(path.join(folder, 'repo')),
     into: path.join(folder, 'restored'),
@@ -111,6 +116,11 @@ test('a backup of the released version restores', async () => {
     pace: testPace(),
     withEngine,
   })
+}
+
+test('a backup of the released version restores', async () => {
+  unpack('repository.tar.gz')
+  await restore()
   const restored = await openAt(path.join(folder, 'restored'), { hasHousekeeping: false })
   try {
     await expectRows(restored, [])
@@ -179,3 +189,65 @@ test('a position of the released change feed gives the changes after it, and tho
       'valve open=true 1798243200000000000',
     ])
   }))
+
+async function withRollupsRepairs(place: string, use: (rollup: RollupUnderTest) => Promise<void>): Promise<void> {
+  unpack('rollups-repairs.tar.gz')
+  if (place === 'restored') await restore()
+  const opened = await openAt(path.join(folder, place), { hasHousekeeping: false })
+  await use(new RollupUnderTest(opened)).finally(() => opened.engine.close())
+}
+
+function releasedAnswers(): [text: string, rows: string[]][] {
+  return Object.entries(JSON.parse(readFileSync(path.join(folder, 'answers.json'), 'utf8')))
+}
+
+test.each(['data', 'restored'])(
+  'released rollups give the same answers, and gain areas where raw data is left: %s',
+  (place) =>
+    withRollupsRepairs(place, async (rollup) => {
+      for (const [text, rows] of releasedAnswers()) expect(await rollup.db.ask(text), text).toEqual(rows)
+      await rollup.settle()
+      for (const [text, rows] of releasedAnswers()) expect(await rollup.db.ask(text), text).toEqual(rows)
+      expect(await rollup.row('SELECT count(/^(area|count|end|start)_w/) FROM autogen_1h.meter')).toBe(
+        'count_area_w=12 count_count_w=18 count_end_w=12 count_start_w=12',
+      )
+      const integral = "SELECT integral(w) FROM meter WHERE time >= '2023-11-12' GROUP BY host"
+      const fromRaw = await rollup.rounded(integral)
+      await rollup.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d')
+      expect(await rollup.db.ask("SELECT w FROM meter WHERE time < '2023-11-13'")).toEqual([])
+      expect(await rollup.rounded(integral)).toEqual(fromRaw)
+      await expect(rollup.db.ask(integral.replace('11-12', '11-01'))).rejects.toThrow('only rollup autogen_1h has data')
+    }),
+)
+
+test.each(['7d', '1d'])('writing released copies back undoes their repairs, with raw data for %s', (duration) =>
+  withRollupsRepairs('data', async (rollup) => {
+    await rollup.settle(`ALTER RETENTION POLICY autogen ON db DURATION ${duration}`)
+    for (const id of [2, 1]) {
+      await expect(rollup.db.ask(`UNDO REPAIR ${id}`)).rejects.toThrow('write its copy back')
+      await rollup.settle(`SELECT *::field INTO db.autogen.:MEASUREMENT FROM _repairs."${id}"./.*/ GROUP BY *`)
+    }
+    expect(await rollup.row('SELECT count(w), sum(w) FROM meter')).toBe('count=55 sum=262')
+    for (const policy of ['autogen_1h', 'autogen_1d']) {
+      expect(await rollup.row(`SELECT sum(count_w), sum(sum_w) FROM ${policy}.meter`)).toBe('sum=55 sum_1=262')
+    }
+  }),
+)
+
+test('a released backup whose rollups are behind restores into a server, and merges into it, without a dispute', async () => {
+  unpack('rollups-repairs.tar.gz')
+  const db = await openTestEngine({ hasHousekeeping: false })
+  try {
+    await db.ask('DROP DATABASE db')
+    for (const ifExists of ['fail', 'merge'] as const) {
+      const outcome = await restoreIntoServer(db, { folder }, { ifExists })
+      expect(outcome).toMatchObject({ expiredRows: 0, keptBuckets: 0, leftOut: [] })
+      await runTurns(db)
+      expect(db.engine.views.list().map(({ error }) => error)).toEqual([null, null])
+      for (const [text, rows] of releasedAnswers())
+        if (!/repairs/i.test(text)) expect(await db.ask(text), text).toEqual(rows)
+    }
+  } finally {
+    await db.remove()
+  }
+})

@@ -82,10 +82,13 @@ export class DataJudge implements History {
     this.values.push(...values.map((value) => ({ storedMs, ...value })))
   }
 
-  /** The result of a repair's slice has the stamp of its copy, whichever leader writes it. */
+  /** The result of a repair's slice has the stamps of its copy, whichever leader writes it. */
   #isOfSlice(stampNs: bigint): boolean {
     return [...this.changes.values()].some(
-      (each) => each.kind === 'advance-repair' && each.step.kind === 'copy' && each.step.copy.stampNs === stampNs,
+      (each) =>
+        each.kind === 'advance-repair' &&
+        each.step.kind === 'copy' &&
+        [each.step.copy.stampNs, each.step.copy.movedStampNs].includes(stampNs),
     )
   }
 

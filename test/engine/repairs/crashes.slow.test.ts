@@ -4,13 +4,26 @@ import { cpSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { openAt } from '../open-test-engine.js'
+import { openAt, type TestEngine } from '../open-test-engine.js'
+import { MINUTE_NS, RollupUnderTest } from '../rollups/open-rollup.js'
+import { day } from '../views/open-view.js'
 import { afterEachStep, finishRepairs, linesOf, openRepairs, WEEK_NS } from './open-repairs.js'
 
 const TIMES = [1n, 2n, 2n * WEEK_NS]
 const linesWith = (print: (host: string, v: number, time: bigint) => string | null): string[] =>
   TIMES.flatMap((time, i) => ['a', 'b'].flatMap((host, k) => print(host, 2 * i + k, time) ?? [])).sort()
 const BEFORE = linesWith((host, v, time) => `m,h=${host} v=${v}i,w=1 ${time}`)
+
+function killAfterEachStep(db: TestEngine) {
+  const kills: { step: string; dataDir: string }[] = []
+  afterEachStep(db, (step) => {
+    const dataDir = mkdtempSync(path.join(tmpdir(), 'hyperbyte-killed-'))
+    cpSync(db.dataDir, dataDir, { recursive: true, filter: (file) => path.basename(file) !== 'reserve' })
+    kills.push({ step, dataDir })
+    return undefined
+  })
+  return kills
+}
 
 test.each([
   ['SET v = v * 2 + 1', 6, linesWith((host, v, time) => `m,h=${host} v=${2 * v + 1}i,w=1 ${time}`)],
@@ -29,13 +42,7 @@ test.each([
   const options = { repairPieceSize: 100, hasHousekeeping: false }
   const { db } = await openRepairs(BEFORE.join('\n'), options)
   await db.engine.flush()
-  const kills: { step: string; dataDir: string }[] = []
-  afterEachStep(db, (step) => {
-    const dataDir = mkdtempSync(path.join(tmpdir(), 'hyperbyte-killed-'))
-    cpSync(db.dataDir, dataDir, { recursive: true, filter: (file) => path.basename(file) !== 'reserve' })
-    kills.push({ step, dataDir })
-    return undefined
-  })
+  const kills = killAfterEachStep(db)
   await db.ask(`REPAIR m ${action}`)
   expect(kills.filter(({ step }) => step === 'copy').length).toBeGreaterThan(1)
   for (const { step, dataDir } of kills) {
@@ -51,6 +58,51 @@ test.each([
       expect(await linesOf(killed), step).toEqual(after)
       expect(killed.engine.repairs.list()[0].pointCount, step).toBe(pointCount)
       expect(BEFORE, step).toEqual(expect.arrayContaining(await linesOf(killed, '1', '_repairs')))
+    } finally {
+      await killed.remove()
+    }
+  }
+})
+
+/** The first day has expired. It shares a shard group of the rollup with the second. */
+const AROUND_SEAM = [day(8), day(6)].flatMap((time) => [`cpu,h=a v=1i ${time}`, `cpu,h=b v=2i ${time + MINUTE_NS}`])
+const MERGE = "REPAIR cpu SET h = 'b' WHERE h = 'a' WITH ROLLUPS"
+const SHIFT = 'REPAIR cpu SET time = time + 1h WITH ROLLUPS'
+
+test.each([
+  { name: 'a merge of buckets', text: MERGE, where: "h = 'b'", totals: 'count=4 sum=6' },
+  { name: 'SET time', text: SHIFT, where: `time >= ${day(8, 1)} AND time < ${day(6, 1)}`, totals: 'count=2 sum=3' },
+  { name: 'the undo of a merge', before: MERGE, text: 'UNDO REPAIR 1', where: "h = 'b'", totals: 'count=2 sum=4' },
+  {
+    name: 'the undo of SET time',
+    before: SHIFT,
+    text: 'UNDO REPAIR 1',
+    where: `time < ${day(6, 1)}`,
+    totals: 'count=4 sum=6',
+  },
+  { name: "a rollup's own cast", line: `cpu,h=a v=0.5 ${day(5)}`, where: "h = 'a'", totals: 'count=3 sum=2.5' },
+])('a kill after any step of $name', { timeout: 240_000 }, async ({ before, line, text, where, totals }) => {
+  const rollup = await RollupUnderTest.byDay(AROUND_SEAM.join('\n'))
+  await rollup.settle(before)
+  if (line !== undefined) await rollup.db.write(line)
+  await rollup.db.engine.flush()
+  const kills = killAfterEachStep(rollup.db)
+  await rollup.settle(text)
+  expect(await rollup.totals(`WHERE ${where}`)).toBe(totals)
+  expect(kills.map(({ step }) => step)).toContain('copy')
+  const stateOf = async (db: TestEngine) => [
+    await linesOf(db),
+    await linesOf(db, 'autogen_1h'),
+    db.engine.repairs.list(),
+  ]
+  const wanted = await stateOf(rollup.db)
+  for (const [index, { step, dataDir }] of kills.entries()) {
+    const killed = await openAt(dataDir, { hasHousekeeping: false })
+    try {
+      await finishRepairs(killed)
+      await new RollupUnderTest(killed).settle()
+      await finishRepairs(killed)
+      expect(await stateOf(killed), `step ${index}: ${step}`).toEqual(wanted)
     } finally {
       await killed.remove()
     }

@@ -117,13 +117,19 @@ function randomQuery(random: Random): { text: string; fitted: string | null } {
   const has = (...names: string[]): boolean =>
     calls.some(({ name, transform }) => names.includes(name) || names.includes(transform))
   const length = Math.min(end, Number(day(0, 22) / MINUTE_NS) + 13) - start
+  const bucketOf = (minute: number): number => Math.floor((localMinute(minute, zone) - offset) / wide)
+  const isTotal = has('count', 'sum', 'spread') && (interval === 0 || bucketOf(end - 1) - bucketOf(start) < 2)
   const isRefused =
     has('mode') ||
     zone === 'Asia/Kathmandu' ||
     offset === 10 ||
     (wide !== interval && (isInner || has('count', 'sum', 'spread', 'difference', 'cumulative_sum'))) ||
-    (interval === 0 && has('count', 'sum') && Math.max(Math.abs(from - start), Math.abs(to - end)) > length / 100)
+    (isTotal && Math.max(Math.abs(from - start), Math.abs(to - end)) > length / 100)
   return { text: print(start, end, interval, ''), fitted: isRefused ? null : print(from, to, wide, `, ${interval}m`) }
+}
+
+function localMinute(minute: number, zone: string): number {
+  return Date.parse(`${new Date(minute * 60_000).toLocaleString('sv', { timeZone: zone || 'UTC' })}Z`) / 60_000
 }
 
 async function ask(url: string, db: string, q: string): Promise<{ series?: unknown; error?: string }> {
