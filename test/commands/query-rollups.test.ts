@@ -46,3 +46,9 @@ test.each([
   const { results } = await (await fetch(`${server.httpUrl}/sql?db=db`, { method: 'POST', body: text })).json()
   expect(results[0].messages ?? []).toEqual(notices.map((text) => ({ level: 'warning', text })))
 })
+
+test('SQL names the rollup of a measurement whose points have all expired', async () => {
+  const server = await openTestPostgres((await RollupUnderTest.open(pointsOfDays(10, 9))).db)
+  onTestFinished(() => server.close())
+  await expect(textRows(await server.connect(), 'SELECT * FROM cpu')).rejects.toThrow(SEAM)
+})

@@ -11,9 +11,11 @@ import type { Database } from '../metadata/meta-state.js'
 import { nameColumns, SERIES_COLUMN } from '../parquet/name-columns.js'
 import type { Catalog } from '../query/catalog.js'
 import { canReadAs, preferred, tableColumns } from '../query/plan/column-kinds.js'
+import { bucketsBeforeSeam, tableIn } from '../query/rollups/rollup.js'
 import type { FileColumn } from '../registry/file-entry.js'
 import { type Expression, foldCase, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
+import { printNotice } from './rollup-notice.js'
 import { type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from './sql.js'
 
 /** The time in nanoseconds. Like `_series`, the column exists only in statements that name it. */
@@ -70,8 +72,14 @@ export function requireTable(catalog: Catalog, request: SqlRequest, use: Written
     measurementsIn(catalog, policy).map((name) => ({ name })),
     written,
   )
-  if (found === undefined) throw noSuchTable(catalog, request, use)
-  return { measurement: found.name, ...policy }
+  if (found !== undefined) return { measurement: found.name, ...policy }
+  const rollup = catalog.rollupsOf(policy.database, policy.retentionPolicy).find((each) => {
+    const buckets = bucketsBeforeSeam(each, ALL_TIME)
+    return buckets !== null && catalog.fieldTypes(tableIn(each, { measurement: written, ...policy }), buckets).size > 0
+  })
+  if (rollup === undefined) throw noSuchTable(catalog, request, use)
+  const message = `table "${use.name.join('.')}" does not exist: ${printNotice(rollup)}`
+  throw new SqlError('invalid', '42P01', message, { position: positionOf(request.text, use.node) })
 }
 
 export function measurementsIn(catalog: Catalog, policy: Policy): string[] {

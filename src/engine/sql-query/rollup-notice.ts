@@ -3,7 +3,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
-import { bucketsBeforeSeam, printSeam, tableIn } from '../query/rollups/rollup.js'
+import { bucketsBeforeSeam, printSeam, type Rollup, tableIn } from '../query/rollups/rollup.js'
 import { hasPoints, type PointsContext } from '../query/rollups/rollup-points.js'
 
 /** Names the finest rollup with buckets in the range before its seam. Returns null when there is none. */
@@ -16,9 +16,11 @@ export async function rollupNotice(table: TableName, range: TimeRange, context: 
       if (error instanceof HyperbyteError && !context.pace.signal.aborted) return true
       throw error
     })
-    if (hasBuckets) {
-      return `${printSeam(rollup)}; SQL returns only the stored points, so use InfluxQL, or read the schema ${rollup.name}`
-    }
+    if (hasBuckets) return printNotice(rollup)
   }
   return null
+}
+
+export function printNotice(rollup: Rollup): string {
+  return `${printSeam(rollup)}; SQL returns only the stored points, so use InfluxQL, or read the schema ${rollup.name}`
 }
