@@ -105,12 +105,15 @@ async function survey(reader: StateReader, unit: UndoUnit, mayRetype: boolean): 
   const found = await findChanges(reader, { table, range: group, journals })
   if (found === null) return null
   const [before, after] = [ROLES_BEFORE, ROLES_AFTER].map((roles) => typesIn(reader.catalog, journals, roles))
+  const stored = [...wholeSource(reader.catalog, table, group).types]
   const freed = [...after.keys()].filter(
     (name) => !before.has(name) || (mayRetype && before.get(name) !== after.get(name)),
   )
-  const current = [...wholeSource(reader.catalog, table, group).types].filter(
-    ([name]) => !(freed.includes(name) && before.has(name)),
-  )
+  // Without the floats that the repair has removed, a rollup may have stored integers.
+  for (const [name, type] of stage.kind === 'buckets' ? stored : []) {
+    if (before.get(name) === 'float' && (type === 'integer' || type === 'unsigned')) freed.push(name)
+  }
+  const current = stored.filter(([name]) => !(freed.includes(name) && before.has(name)))
   const kind = stage.kind !== 'points' ? 'bucket' : new RepairPlan(undone).shiftNs === 0n ? 'point' : 'shift'
   const rules = { kind, types: new Map([...before, ...current]) } as const
   const isWhole = freed.length > 0

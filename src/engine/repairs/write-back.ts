@@ -7,7 +7,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import { isNumeric } from '../domain/field-type.js'
 import { subtractRanges } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
-import { ALL_TIME, earlier, intersection, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, earlier, intersection, isInside, type TimeRange } from '../domain/time-range.js'
 import type { Expr, MeasurementRef, SelectStatement } from '../influxql/ast.js'
 import { withTime } from '../influxql/split-time.js'
 import { hasCall, type VarRef, varRefsOf } from '../influxql/walk-expr.js'
@@ -16,7 +16,7 @@ import { findRepair, hasCopies } from '../metadata/repair-changes.js'
 import { resolveSources } from '../query/plan/resolve-sources.js'
 import type { SeriesFrame } from '../query/result.js'
 import { decodeBuckets, encodeBuckets, overwriting } from '../query/rollups/bucket-rows.js'
-import { Cells } from '../query/rollups/cells.js'
+import { type CellPlace, Cells } from '../query/rollups/cells.js'
 import { sliceBuckets } from '../query/rollups/compare-adopted.js'
 import {
   AGGREGATES,
@@ -33,6 +33,7 @@ import { type IntoContext, runInto, seriesOf } from '../query/run-into.js'
 import { runSelect } from '../query/run-select.js'
 import type { SelectContext } from '../query/select-context.js'
 import { measurementRef } from '../query/views/view-query.js'
+import type { ComputeContext } from '../views/compute-buckets.js'
 import { RepairPlan, splitRange, targetsOf } from './repair-plan.js'
 
 interface WriteBack {
@@ -40,14 +41,14 @@ interface WriteBack {
   /** Its source, with database and policy. */
   readonly copy: MeasurementRef
   readonly context: SelectContext
-  readonly into: IntoContext
+  readonly into: IntoContext & { readonly repairs?: { readonly castToFloats: ComputeContext['castToFloats'] } }
 }
 
 /** Returns null for a statement that is no plain copy from one repair. */
 export function writeCopyBack(
   statement: SelectStatement,
   context: SelectContext,
-  into: IntoContext,
+  into: WriteBack['into'],
 ): AsyncGenerator<SeriesFrame> | null {
   const { sources, fields, limit, offset, seriesLimit, seriesOffset } = statement
   const { catalog, request } = into
@@ -127,11 +128,7 @@ async function restoreBuckets(job: WriteBack, rollup: Rollup): Promise<void> {
           const there = stored.get(place)
           const verdict = judge(place.field, summary, there)
           if (verdict !== 'unchanged') counts[verdict]++
-          if (verdict !== 'written') continue
-          const isWidened =
-            isNumeric(summary.type) &&
-            catalog.fieldTypes(own, slice).get(rollupField('last', place.field))?.has('float')
-          written.set(place, overwriting(there, isWidened ? asFloats(summary) : summary))
+          if (verdict === 'written') written.set(place, overwriting(there, await fitType(job, own, place, summary)))
         }
         const rows = [...encodeBuckets(written, own.measurement, catalog.areBucketsTimed ? ROLLUP_VALUES : AGGREGATES)]
         const { message } = await job.into.writer.writeRows({ isUndo: true, ...own }, rows, request.nowNs)
@@ -149,6 +146,27 @@ async function restoreBuckets(job: WriteBack, rollup: Rollup): Promise<void> {
   if (counts.refused === 0) return
   const problem = `${counts.refused} of its buckets stay repaired, because the copy has only some of their points`
   throw new HyperbyteError('invalid', `${printSeam(rollup)}; ${problem}`)
+}
+
+/** A shard group of a rollup stores floats where a field has several types of numbers. */
+async function fitType(
+  { into }: WriteBack,
+  table: TableName,
+  { field, timeNs }: CellPlace,
+  summary: Summary,
+): Promise<Summary> {
+  const bucket = { startNs: timeNs, endNs: timeNs + 1n }
+  const [type = summary.type] = into.catalog.fieldTypes(table, bucket).get(rollupField('last', field)) ?? []
+  if (type === summary.type || !isNumeric(type) || !isNumeric(summary.type)) return summary
+  if (type !== 'float') {
+    const groups = into.catalog.shardGroups(table.database, table.retentionPolicy)
+    await into.repairs?.castToFloats(
+      table,
+      field,
+      intersection(groups.find((group) => isInside(group, timeNs))!, ALL_TIME),
+    )
+  }
+  return asFloats(summary)
 }
 
 /** Raw points can expire without saved buckets, as under an earlier version. Then only a copy of all its points restores a bucket. */

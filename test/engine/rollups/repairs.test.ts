@@ -135,3 +135,12 @@ test('a rollup follows a CAST to float beside its frozen integers', async () => 
   expect(rollup.db.engine.views.list()).toMatchObject([{ error: null, frozenNs: day(1) }])
   expect(await rollup.row('SELECT count(n), min(n), max(n) FROM m')).toBe('count=24 min=1 max=9.5')
 })
+
+test.each(['UNDO REPAIR 1', WRITE_BACK])('%s brings expired floats back beside integers', async (undo) => {
+  const rollup = await RollupUnderTest.byDay(`cpu v=1i ${day(20)}`, HOURLY)
+  await rollup.db.write(`cpu v=2.5 ${day(19)}`)
+  await rollup.settle(`REPAIR cpu DELETE WHERE time >= ${day(19)}`)
+  await rollup.settle(KEEP_A_WEEK)
+  await rollup.settle(undo)
+  expect(await rollup.row('SELECT count(v), max(v) FROM cpu')).toBe('count=2 max=2.5')
+})
