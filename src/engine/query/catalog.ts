@@ -85,6 +85,8 @@ export interface WriteTarget {
   readonly retentionPolicy: string
   /** A materialized view writes its own rows. */
   readonly isView?: boolean
+  /** The rows may be older than the duration of the policy. */
+  readonly isAnyAge?: boolean
   /** The rows are the copy of a repair. They were accepted once, so no limit applies. */
   readonly isUndo?: boolean
   /** The caller brings the rollups' frozen buckets in line with these rows. */

@@ -47,9 +47,14 @@ export function checkViews(state: ViewState, plan: RepairPlan, measurement: stri
 }
 
 function checkShiftedBuckets(state: ViewState, plan: RepairPlan, moved: TimeRange): void {
-  const rollup = rollupsOf(state, plan.database, plan.statement.source.retentionPolicy).find(
-    ({ name }) => name === plan.sourcePolicy,
-  )!
+  const rollups = rollupsOf(state, plan.database, plan.statement.source.retentionPolicy)
+  const rollup = rollups.find(({ name }) => name === plan.sourcePolicy)!
+  // A finite rollup would lack the buckets that come from before its oldest one.
+  for (const { name, keptNs } of rollups) {
+    if (plan.shiftNs < 0n || !intersects(moved, { startNs: keptNs, endNs: keptNs + plan.shiftNs })) continue
+    const problem = `rollup ${name} has expired before ${formatTime(keptNs)}, so no bucket can move past that time`
+    throw new HyperbyteError('invalid', `${problem}; leave these times out with WHERE`)
+  }
   if (plan.shiftNs % rollup.intervalNs === 0n && moved.endNs <= rollup.seamNs) return
   const rule = `its buckets move only by a multiple of ${formatDuration(rollup.intervalNs)}, and not past that time`
   throw new HyperbyteError('invalid', `${printSeam(rollup)}; ${rule}; leave these times out with WHERE`)

@@ -237,13 +237,14 @@ async function write(changed: readonly SeriesRows[], run: BucketRun, context: Co
     const isEmpty = targetTypes({ ...run, range }, context).size === 0
     if (isEmpty) await ask(`DELETE FROM ${printTarget(run, context)} WHERE ${during(range)}`)
   }
+  const target = { database, retentionPolicy: view.targetPolicy, isView: true, isAnyAge: view.rollup !== undefined }
   let batch: SeriesRows[] = []
   let rowCount = 0
   for (const [i, part] of rows.entries()) {
     batch.push(part)
     rowCount += part.rowCount
     if (rowCount < BATCH_ROW_COUNT && i < rows.length - 1) continue
-    const { message } = await writeRows({ database, retentionPolicy: view.targetPolicy, isView: true }, batch, nowNs)
+    const { message } = await writeRows(target, batch, nowNs)
     if (message !== null) {
       const remedies = refusingGroups(batch, run, context).map((group) => printRemedy(group, run, context))
       throw new HyperbyteError('invalid', [message, ...remedies.slice(0, 1)].join('; '))

@@ -4,7 +4,7 @@ import { rangeSetOf } from '../domain/range-set.js'
 import { ALL_TIME, intersection, later } from '../domain/time-range.js'
 import { firstAfter } from '../metadata/shard-groups.js'
 import { ceilToInterval, type Rollup } from '../query/rollups/rollup.js'
-import { boundsOf, keptSince, type PlacedView } from '../state/views/view-bounds.js'
+import { boundsOf, keptGroupsSince, keptSince, type PlacedView } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { waitingRanges } from './expiry-hold.js'
 
@@ -22,7 +22,7 @@ export function rollupsOf(state: ViewState, database: string, policy: string): R
       name: target.name,
       intervalNs,
       seamNs: seamAfter(view, frozenNs),
-      keptNs: later(ALL_TIME.startNs, state.shardGroups.spanAt(database, target, keptSince(target, nowNs)).startNs),
+      keptNs: keptGroupsSince(state, database, target, nowNs),
       pending: rangeSetOf(pending.map((range) => intersection(range, { ...ALL_TIME, endNs: adoptedNs }))),
     }
   })

@@ -89,7 +89,7 @@ async function checkAndStore(
   for (let proofCount = 0; ; proofCount++) {
     const policy = currentPolicy(path, runtime, policyName)
     const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
-    const rules = rulesOf(path, runtime, order.isRestore ? withoutWriteLimits(policy, order) : policy, order)
+    const rules = rulesOf(path, runtime, withoutLiftedLimits(policy, order), order)
     const checked = checkBatch(runtime.fieldTypes, { claimedType, ...rules }, limited.batch, order.nowNs)
     const storedCount = checked.batch.rowCount
     const hasNewTypes = checked.newTypes.length > 0
@@ -113,11 +113,11 @@ function typesChanging(): HyperbyteError {
   return new HyperbyteError('unavailable', 'other clients are changing these measurements; try again')
 }
 
-function withoutWriteLimits(
-  { futureLimitNs, pastLimitNs, ...policy }: RetentionPolicy,
-  order: PointOrder,
-): RetentionPolicy {
-  return order.isAnyAge ? { ...policy, durationNs: 0n } : policy
+function withoutLiftedLimits(policy: RetentionPolicy, { isRestore, isAnyAge }: PointOrder): RetentionPolicy {
+  const lasting = isAnyAge ? { ...policy, durationNs: 0n } : policy
+  if (!isRestore) return lasting
+  const { futureLimitNs, pastLimitNs, ...unlimited } = lasting
+  return unlimited
 }
 
 /** `name` '' = the default. */

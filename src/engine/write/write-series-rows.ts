@@ -28,7 +28,7 @@ export async function writeSeriesRows(
   nowNs: bigint,
   rules: Partial<PointOrder> = target.isUndo
     ? { isRestore: true, isAnyAge: true, passesSeam: target.passesSeam ?? false }
-    : {},
+    : { isAnyAge: target.isAnyAge ?? false },
 ): Promise<WriteOutcome> {
   const database = path.database(target.database)
   // InfluxDB does not quote the name here.

@@ -91,3 +91,16 @@ test.each([true, false])(
     }
   },
 )
+
+test('late history gives no gap to a rollup that was created after raw data had expired', async () => {
+  const daily = HOURLY.replace('1h', '1d')
+  const lines = [26, 20, 12, 3].map((daysAgo) => `cpu v=1 ${day(daysAgo)}`)
+  const rollup = await RollupUnderTest.open(lines.join('\n'), `${daily}; ${KEEP_A_WEEK}`)
+  await rollup.settle(HOURLY)
+  await rollup.db.ask(`${REOPEN}; DROP MATERIALIZED VIEW autogen_1d ON db`)
+  await rollup.db.write(`cpu v=1 ${day(25)}`)
+  const clause = "FROZEN BEFORE '2023-11-03T00:00:00Z'"
+  await expect(rollup.db.ask(HOURLY)).rejects.toThrow(`only autogen_1d has all data; add ${clause}`)
+  await rollup.settle(`${HOURLY} ${clause}; ${daily}; ${KEEP_A_WEEK}`)
+  expect(await rollup.totals(`WHERE time >= ${day(25)}`)).toBe('count=4 sum=4')
+})

@@ -4,7 +4,7 @@ import { HyperbyteError } from '../../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../../domain/range-set.js'
 import { ALL_TIME, earlier, floorToInterval, intersection, later, type TimeRange } from '../../domain/time-range.js'
 import type { CreateRollup, SelectStatement } from '../../influxql/ast.js'
-import { formatDuration } from '../../influxql/duration.js'
+import { formatDuration, parseDuration } from '../../influxql/duration.js'
 import { parseStatement } from '../../influxql/parse-query.js'
 import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import { requireDatabase } from '../../metadata/apply-meta-command.js'
@@ -22,7 +22,7 @@ import type { ViewStatus } from '../show/show-views.js'
 import { checkViewPolicies } from '../views/check-view.js'
 import { printView, viewQueryOf } from '../views/view-query.js'
 import { compareAdopted } from './compare-adopted.js'
-import { printDispute } from './late-values.js'
+import { NO_LATE_RULES, printDispute } from './late-values.js'
 import { bucketsAround, ceilToInterval, parseRollupField, printRollupSelect, printSeam, rollupField } from './rollup.js'
 import { firstTime } from './rollup-points.js'
 import { selectAllOf } from './summarise-points.js'
@@ -128,6 +128,7 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
   const { frozenNs, keptRanges } = statement
   if ((frozenNs ?? 0n) > context.request.nowNs) throw refusal(name, 'FROZEN BEFORE is in the future')
   checkFields(defined, context.catalog)
+  if (frozenNs === null) await refuseEarlierStart(defined, context)
   const { rollup, found } = await adopt(
     statement,
     defined,
@@ -290,6 +291,35 @@ async function refuseGap(
       const problem = `its old points end at ${formatTime(startNs)}, and only rollup ${retentionPolicy} has the data after that`
       throw refusal(target.name, `${problem}; move or drop these points first`)
     }
+  }
+}
+
+/**
+ * A query takes a rollup to be complete from its first bucket on. So late history must not move that bucket to before the times that only
+ * a coarser rollup has. That one may be dropped at the moment, so this goes by the names of the policies.
+ */
+async function refuseEarlierStart(defined: NewRollup, context: SelectContext): Promise<void> {
+  const { database, source, target, definition } = defined
+  const { catalog, request } = context
+  for (const { name } of database.retentionPolicies) {
+    const every = name.startsWith(source.name) && /^_(\d+[smhd])$/.exec(name.slice(source.name.length))
+    const intervalNs = every ? parseDuration(every[1]) : 0n
+    if (typeof intervalNs !== 'bigint' || intervalNs <= definition.rollup!.intervalNs) continue
+    let firstNs = ALL_TIME.endNs
+    for (const measurement of catalog.measurementsOf(database.name, target.name)) {
+      const table = { database: database.name, retentionPolicy: target.name, measurement }
+      firstNs = (await firstTime(table, { ...ALL_TIME, endNs: firstNs }, context)) ?? firstNs
+    }
+    if (firstNs === ALL_TIME.endNs) return
+    const keptNs = target.durationNs === 0n ? ALL_TIME.startNs : request.nowNs - target.durationNs
+    const startNs = ceilToInterval(await endOfFirstRawBucket(defined, keptNs, context), intervalNs)
+    const ranges = rangeSetOf([{ startNs, endNs: floorToInterval(firstNs, intervalNs) }])
+    const place = { database: database.name, retentionPolicy: source.name }
+    const { lacking } = await compareAdopted({ source: place, name, intervalNs, ranges, rules: NO_LATE_RULES }, context)
+    if (lacking.length === 0) continue
+    const end = formatTime(lacking.at(-1)!.endNs)
+    const problem = `it would have a gap before ${end}, where only ${name} has all data`
+    throw refusal(target.name, `${problem}; add FROZEN BEFORE '${end}' to leave the earlier raw points to that rollup`)
   }
 }
 

@@ -16,7 +16,7 @@ export interface ViewBounds {
   readonly floorNs: bigint
   /** Buckets that begin before it are frozen. */
   readonly frozenNs: bigint
-  /** The first bucket that is not frozen, and that the target policy accepts. */
+  /** The first bucket that is not frozen, and that the target policy keeps. */
   readonly firstNs: bigint
   /** The start of the first bucket that can have raw data or rows. */
   readonly oldestNs: bigint
@@ -43,7 +43,9 @@ export function boundsOf(state: ViewState, { database, definition, progress }: P
   }
   // Shard groups may have expired on a node that has not reported it yet.
   const frozenNs = expiredNs === ALL_TIME.startNs ? floorNs : later(floorNs, cutBefore(window, expiredNs))
-  const firstNs = cutFrom(window, later(frozenNs, keptSince(state.policy(database, targetPolicy)!, nowNs)))
+  const target = state.policy(database, targetPolicy)!
+  const keptNs = view.rollup === undefined ? keptSince(target, nowNs) : keptGroupsSince(state, database, target, nowNs)
+  const firstNs = cutFrom(window, later(frozenNs, keptNs))
   return {
     floorNs,
     frozenNs,
@@ -62,12 +64,17 @@ export function expiredBefore(
 ): bigint {
   const policy = state.policy(database, sourcePolicy)
   if (policy === undefined || policy.durationNs === 0n) return ALL_TIME.startNs
-  const expirableNs = state.shardGroups.spanAt(database, policy, keptSince(policy, nowNs)).startNs
-  return later(ALL_TIME.startNs, earlier(expirableNs, oldestGroupNs(state, database, sourcePolicy) ?? nowNs))
+  const expirableNs = keptGroupsSince(state, database, policy, nowNs)
+  return earlier(expirableNs, oldestGroupNs(state, database, sourcePolicy) ?? nowNs)
 }
 
 export function keptSince({ durationNs }: RetentionPolicy, nowNs: bigint): bigint {
   return durationNs === 0n ? ALL_TIME.startNs : later(ALL_TIME.startNs, nowNs - durationNs)
+}
+
+/** The start of the oldest shard group that is not due to expire. Queries read a rollup from there on, so it must be complete there. */
+export function keptGroupsSince(state: ViewState, database: string, policy: RetentionPolicy, nowNs: bigint): bigint {
+  return later(ALL_TIME.startNs, state.shardGroups.spanAt(database, policy, keptSince(policy, nowNs)).startNs)
 }
 
 function oldestGroupNs({ shardGroups }: ViewState, database: string, policy: string): bigint | null {
