@@ -19,6 +19,8 @@ export const isChosenByHand = ['HYPERBYTE_HISTORY', 'HYPERBYTE_SEED'].some((name
 
 export interface Plan {
   readonly name: string
+  /** Default: `generateHistory`. */
+  readonly generate?: typeof generateHistory
   readonly roundCount: number
   /** It runs so many histories, and further ones until the time is over. */
   readonly historyCount: number
@@ -33,13 +35,14 @@ export function timeoutOf({ seconds }: Plan): { timeout: number } {
 /** Returns the kinds of the steps that did something. */
 export async function checkHistories(world: World, plan: Plan): Promise<Set<string>> {
   const { HYPERBYTE_HISTORY: file, HYPERBYTE_SEED: firstSeed = 1 } = process.env
+  const { generate = generateHistory } = plan
   const seconds = Number(process.env['HYPERBYTE_SECONDS'] ?? plan.seconds)
   const endMs = performance.now() + 1000 * seconds
   const done = new Set<string>()
   let count = 0
   for (; count < plan.historyCount || performance.now() < endMs; count++) {
     const seed = Number(firstSeed) + count
-    const history = file ? parseHistory(readFileSync(file, 'utf8')) : generateHistory(seed, plan.roundCount)
+    const history = file ? parseHistory(readFileSync(file, 'utf8')) : generate(seed, plan.roundCount)
     const failure = await runHistory(world, history, done)
     if (failure !== null) throw new Error(await report(world, history, failure, `${plan.name}-${seed}`))
     if (file) break

@@ -10,6 +10,7 @@ import type { Every } from './model/rollup.js'
 import type { Range } from './model/times.js'
 import type { FieldType } from './model/values.js'
 import type { View } from './model/view.js'
+import type { SeamStep } from './seam/seam-step.js'
 
 export interface History {
   readonly setting: Setting
@@ -107,6 +108,7 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'create-rollup'; readonly every: Every }
   | { readonly kind: 'adopt-rollup'; readonly missed: Write }
   | RepairStep
+  | SeamStep
   | { readonly kind: 'undo-repair' | 'drop-repair' }
   | { readonly kind: 'backup' }
   | Restore

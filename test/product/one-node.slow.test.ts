@@ -4,13 +4,27 @@ import { expect, test } from 'vitest'
 import { repetitions } from '../support/repetitions.js'
 import { checkHistories, isChosenByHand, timeoutOf } from './check-histories.js'
 import { STEP_KINDS } from './history.js'
+import { generateSeamHistory } from './seam/generate-seam-history.js'
+import { SEAM_STEP_KINDS } from './seam/seam-step.js'
 import { ONE_NODE, takenWays } from './sites/in-process.js'
 
-const PLAN = { name: 'one-node', historyCount: 9, roundCount: 2, seconds: repetitions({ short: 0, long: 600 }) }
+const PLAN = { name: 'one-node', historyCount: 9, roundCount: 2, seconds: repetitions({ short: 0, long: 400 }) }
+const SEAM = {
+  name: 'seam',
+  generate: generateSeamHistory,
+  historyCount: 3,
+  roundCount: 3,
+  seconds: repetitions({ short: 0, long: 200 }),
+}
 
 test('after any history, every reader of one node agrees with the model', timeoutOf(PLAN), async () => {
   const done = await checkHistories(ONE_NODE, PLAN)
   if (isChosenByHand) return
   expect(STEP_KINDS.filter((kind) => !done.has(kind))).toEqual([])
   expect([...takenWays].sort()).toEqual(['blocks', 'ends', 'first-rows', 'kernel', 'peaks', 'sql', 'sql-aggregate'])
+})
+
+test('expiry changes no number on one node', timeoutOf(SEAM), async () => {
+  const done = await checkHistories(ONE_NODE, SEAM)
+  if (!isChosenByHand) expect(SEAM_STEP_KINDS.filter((kind) => !done.has(kind))).toEqual([])
 })

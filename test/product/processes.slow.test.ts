@@ -5,6 +5,7 @@ import { requireBuild } from '../support/built-bin.js'
 import { needs } from '../support/needs.js'
 import { repetitions } from '../support/repetitions.js'
 import { checkHistories, type Plan, timeoutOf } from './check-histories.js'
+import { generateSeamHistory } from './seam/generate-seam-history.js'
 import { INFLUXD } from './sites/influxd.js'
 import { ONE_PROCESS, THREE_NODES } from './sites/processes.js'
 
@@ -15,7 +16,8 @@ function planOf(name: string, seconds: number): Plan {
   return { name, historyCount: 1, roundCount, seconds: repetitions({ short: 0, long: seconds }) }
 }
 
-const [ONE, THREE, REFERENCE] = [planOf('process', 200), planOf('cluster', 450), planOf('influxd', 200)]
+const [ONE, THREE, REFERENCE] = [planOf('process', 200), planOf('cluster', 300), planOf('influxd', 200)]
+const SEAM = { generate: generateSeamHistory, ...planOf('cluster-seam', 150) }
 
 needs('the long form').test('one process agrees with the model, through kill -9', timeoutOf(ONE), async () => {
   expect(await checkHistories(ONE_PROCESS, ONE)).toContain('read')
@@ -23,6 +25,10 @@ needs('the long form').test('one process agrees with the model, through kill -9'
 
 test('each of three nodes agrees with the model', timeoutOf(THREE), async () => {
   expect(await checkHistories(THREE_NODES, THREE)).toContain('read')
+})
+
+needs('the long form').test('expiry changes no number on three nodes, through kill -9', timeoutOf(SEAM), async () => {
+  expect(await checkHistories(THREE_NODES, SEAM)).toContain('seam-expire')
 })
 
 needs('influxd').test(

@@ -6,6 +6,8 @@ import path from 'node:path'
 import { FakeS3 } from '../operations/backup/store/fake-s3.js'
 import type { History, Step } from './history.js'
 import { Run } from './run.js'
+import { SeamRun } from './seam/seam-run.js'
+import { isSeamStep, type SeamStep } from './seam/seam-step.js'
 import type { World } from './sites/site.js'
 import * as change from './steps/change-rows.js'
 import { FeedCopy } from './steps/feed-copy.js'
@@ -27,13 +29,15 @@ export async function runHistory(world: World, history: History, done = new Set<
   const s3 = await FakeS3.start()
   const run = new Run(world, history.setting, await mkdtemp(path.join(tmpdir(), 'history-')), s3)
   const copy = new FeedCopy(run)
+  const seam = new SeamRun(run)
   let index = 0
   try {
     await run.start()
     for (; index < history.steps.length; index++) {
       const step = history.steps[index]
       run.node = (step.node ?? 0) % run.site.urls.length
-      if (run.has(step.kind) && (await runStep(run, copy, step))) done.add(step.kind)
+      if (run.has(step.kind) && (await (isSeamStep(step) ? seam.step(step) : runStep(run, copy, step))))
+        done.add(step.kind)
       // The product's views may have a turn after any step.
       if (run.model.db.hasKeptRows) run.model.db.computeViews()
     }
@@ -53,7 +57,7 @@ export async function runHistory(world: World, history: History, done = new Set<
   }
 }
 
-async function runStep(run: Run, copy: FeedCopy, step: Step): Promise<boolean> {
+async function runStep(run: Run, copy: FeedCopy, step: Exclude<Step, SeamStep>): Promise<boolean> {
   if ('repair' in step) return await repair(run, step)
   switch (step.kind) {
     case 'write':

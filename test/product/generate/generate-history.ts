@@ -168,7 +168,7 @@ function closeUp(dice: Dice): Step[] {
   ]
 }
 
-function upkeep(dice: Dice): Step {
+export function upkeep(dice: Dice): Step {
   const [isAwaited, tuning] = [dice.chance(0.6), dice.below(1000)]
   return dice.choice<Step>([
     ...times(3, () => ({ kind: 'flush' as const, isAwaited })),
@@ -288,6 +288,6 @@ function drop(dice: Dice, views: readonly View[]): Step[] {
   ]
 }
 
-function times<T>(count: number, make: () => T): T[] {
+export function times<T>(count: number, make: () => T): T[] {
   return Array.from({ length: count }, make)
 }

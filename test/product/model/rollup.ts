@@ -10,12 +10,12 @@ import { type Point, Table } from './table.js'
 import { DAY, floorTo, HOUR, MINUTE, type Range } from './times.js'
 import { type Cell, type FieldType, groupBy, isNumeric, type Value } from './values.js'
 
-export const ROLLUP_INTERVALS = { '5m': 5n * MINUTE, '15m': 15n * MINUTE, '3h': 3n * HOUR, '1d': DAY }
+export const ROLLUP_INTERVALS = { '5m': 5n * MINUTE, '15m': 15n * MINUTE, '1h': HOUR, '3h': 3n * HOUR, '1d': DAY }
 
 export type Every = keyof typeof ROLLUP_INTERVALS
 
 /** Before all points. */
-const NEVER = -(2n ** 63n)
+export const NEVER = -(2n ** 63n)
 
 /** By the points of a raw table, which are a new list after each change. */
 const knownRows = new WeakMap<readonly Point[], Table>()

@@ -27,38 +27,56 @@ export async function expire(
   const series = { firstHost: 0, hostCount: 1, hasRack: false, order: 'by-time' as const }
   await write(run, { ...place, ...series, fields, hasJitter: false, hasConflict: false, seed: 1 })
   // The limit lies in the middle of a shard group, so the passing of time drops no further one.
-  const seconds = BigInt(Math.floor(Date.now() / 1000)) - (end + table.groupLength / 2n) / SECOND
-  const alter = (url: string, duration: string) =>
-    run.say(`ALTER RETENTION POLICY ${policy} ON db DURATION ${duration}`, 'db', url)
-  const enforce = async (url: string): Promise<void> => {
-    if (!run.isInfluxd) await post(`${url}/api/v1/debug/accept-clock`)
-  }
-  const checkGone = async (url: string): Promise<void> => {
-    await enforce(url)
-    const [groups] = await ask(url, 'db', ['SHOW SHARD GROUPS'])
-    const own = [...groups.values()]
-      .flat()
-      .filter((row) => row['database'] === 'db' && row['retention_policy'] === policy)
-    const left = own.find((row) => BigInt(Date.parse(row['end_time'] as string)) * 1_000_000n <= end)
-    if (left !== undefined) throw new Error(`the shard group that ends at ${left['end_time']} does not expire`)
-  }
-  await alter(run.url, `${seconds}s`)
-  await enforce(run.url)
-  if (isKilled) await run.restart('kill')
-  await run.eventually(async () => {
-    for (const url of run.site.urls) await checkGone(url)
-  })
-  await alter(run.url, 'INF')
+  const duration = durationSince(end + table.groupLength / 2n)
+  await shortenPolicy(run, policy, duration, { end, isKilled })
+  await alter(run, policy, 'INF')
   run.model.db.expire(policy, end)
   await copy.alsoDo(
     async (url) => {
-      await alter(url, `${seconds}s`)
-      await checkGone(url)
-      await alter(url, 'INF')
+      await alter(run, policy, duration, url)
+      await checkGone(run, policy, end, url)
+      await alter(run, policy, 'INF', url)
     },
     { isCheckedBefore: false },
   )
   return true
+}
+
+export function durationSince(time: bigint): string {
+  return `${BigInt(Math.floor(Date.now() / 1000)) - time / SECOND}s`
+}
+
+/** Waits until the shard groups up to `end` are gone. */
+export async function shortenPolicy(
+  run: Run,
+  policy: string,
+  duration: string,
+  { end, isKilled }: { readonly end: bigint; readonly isKilled: boolean },
+): Promise<void> {
+  await alter(run, policy, duration)
+  await enforce(run, run.url)
+  if (isKilled) await run.restart('kill')
+  await run.eventually(async () => {
+    for (const url of run.site.urls) await checkGone(run, policy, end, url)
+  })
+}
+
+async function alter(run: Run, policy: string, duration: string, url = run.url): Promise<void> {
+  await run.say(`ALTER RETENTION POLICY ${policy} ON db DURATION ${duration}`, 'db', url)
+}
+
+async function enforce(run: Run, url: string): Promise<void> {
+  if (!run.isInfluxd) await post(`${url}/api/v1/debug/accept-clock`)
+}
+
+async function checkGone(run: Run, policy: string, end: bigint, url: string): Promise<void> {
+  await enforce(run, url)
+  const [groups] = await ask(url, 'db', ['SHOW SHARD GROUPS'])
+  const own = [...groups.values()]
+    .flat()
+    .filter((row) => row['database'] === 'db' && row['retention_policy'] === policy)
+  const left = own.find((row) => BigInt(Date.parse(row['end_time'] as string)) * 1_000_000n <= end)
+  if (left !== undefined) throw new Error(`the shard group that ends at ${left['end_time']} does not expire`)
 }
 
 interface ListedFile {

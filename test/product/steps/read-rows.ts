@@ -146,7 +146,7 @@ export async function checkAll(url: string, database: string, checks: readonly C
   for (const [i, check] of checks.entries()) compare(check, answers[i])
 }
 
-function compare({ text, expected }: Check, answer: Answer): void {
+export function compare({ text, expected }: Check, answer: Answer): void {
   const difference = findDifference(expected, answer)
   if (difference !== null) throw new Error(`${text}\n${difference}`)
 }

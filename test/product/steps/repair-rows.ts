@@ -8,6 +8,7 @@ import { Table } from '../model/table.js'
 import { titleOf } from '../model/values.js'
 import { printRepair } from '../print-statement.js'
 import type { Run } from '../run.js'
+import { interruptJob } from './interrupt-job.js'
 import { checkRepairs, storedPoints } from './read-rows.js'
 
 /** The docs leave open which rows between the changed ones a repair deletes and writes again. */
@@ -38,7 +39,7 @@ export async function repair(run: Run, step: RepairStep): Promise<boolean> {
   if (refusals.length === 0 && outcome.conflictCount > 0 && outcome.repair.onConflict === undefined)
     refusals.push(`fails: ${outcome.conflictCount} conflict`)
   const isInterrupted = step.isInterrupted && isPreviewed && refusals.length === 0 && !db.hasKeptRows
-  const id = isInterrupted ? await interrupt(run, text) : await send(text, refusals)
+  const id = isInterrupted ? await interruptJob(run, text) : await send(text, refusals)
   if (id === null) return false
   const copy = await readCopy(run, id, outcome)
   outcome.apply()
@@ -51,32 +52,6 @@ function readsItsTarget({ action }: Repair): boolean {
   if (action.kind !== 'set') return false
   const targets = action.assignments.flatMap(({ target }) => ('field' in target ? target.field : []))
   return action.assignments.some(({ value }) => 'field' in value && targets.includes(value.field))
-}
-
-/** The client leaves as soon as the repair is listed, and its node stops. Returns the id when the repair is done. */
-async function interrupt(run: Run, text: string): Promise<bigint> {
-  const { length } = run.model.db.repairs
-  const listed = async () => (await ask(run.url, 'db', ['SHOW REPAIRS']))[0].get('repairs')?.at(length)
-  run.transcript.push(`db> ${text}, without waiting`)
-  const client = new AbortController()
-  const request = { method: 'POST', body: new URLSearchParams({ db: 'db', q: text }), signal: client.signal }
-  let answer: string | undefined
-  void fetch(`${run.url}/query`, request)
-    .then((response) => response.text())
-    .catch(String)
-    .then((body) => {
-      answer = body
-    })
-  for (let before = answer; (await listed()) === undefined; before = answer)
-    if (before !== undefined) throw new Error(`${text}\nresponds with ${before}`)
-  client.abort()
-  // A site in this process can be killed only while it rests.
-  await run.restart(run.site.isSelfRunning ? 'kill' : 'restart')
-  await run.eventually(async () => {
-    const { state, last_error } = (await listed())!
-    if (state !== 'done') throw new Error(`${text}\ndoes not end: ${last_error}`)
-  })
-  return (await listed())!['id'] as bigint
 }
 
 /** The copy must have the points that change, and may have other old points. Returns the tables that it should equal then. */

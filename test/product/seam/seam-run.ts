@@ -1,0 +1,195 @@
+/** Runs the steps of a seam history on the product and on the ledger. Each returns whether it did anything. */
+
+import { SeededRandom } from '../../bench/seeded-random.js'
+import { type Selection, selected } from '../model/edit-ledger.js'
+import { Ledger, lastWins, type Reading, RollupLayer, within, without } from '../model/ledger.js'
+import { NEVER } from '../model/rollup.js'
+import { shardGroupStart } from '../model/times.js'
+import { printDuration } from '../print-statement.js'
+import type { Run } from '../run.js'
+import { durationSince, shortenPolicy } from '../steps/lose-rows.js'
+import { printSelection } from './print-edit.js'
+import { checkProbe, checkStored, keepingIntegrals, settle } from './read-seam.js'
+import { SeamRepairs } from './seam-repairs.js'
+import { type Batch, type LateStep, LIMIT, type SeamStep, WHOLE_FIELDS } from './seam-step.js'
+
+/** Finite, and longer than the age of any point. */
+const CENTURY = '5200w'
+
+export class SeamRun {
+  readonly #run: Run
+  readonly #ledger = new Ledger()
+  readonly #repairs: SeamRepairs
+
+  constructor(run: Run) {
+    this.#run = run
+    this.#repairs = new SeamRepairs(run, this.#ledger)
+  }
+
+  async step(step: SeamStep): Promise<boolean> {
+    const [run, ledger] = [this.#run, this.#ledger]
+    switch (step.kind) {
+      case 'seam-rollup':
+        return await this.#addRollup(new RollupLayer(step.every, step.groupLength, step.isFinite ? CENTURY : 'INF'))
+      case 'seam-write':
+        return await this.#write(within(readingsOf(step.batch), { start: ledger.seam }), step.batch)
+      case 'seam-delete':
+        return await this.#delete({ ...step.selection, ...ledger.rounded(step.selection) })
+      case 'seam-expire':
+        if (!this.#canExpire(step.time)) return false
+        await keepingIntegrals(run, ledger, () => this.#expire(step.time, step.isKilled))
+        return true
+      case 'seam-shorten':
+        return await this.#shorten(step.time)
+      case 'seam-late':
+        return await this.#importLate(step)
+      case 'seam-repair':
+        return await this.#repairs.repair(step.edit, step.patience)
+      case 'seam-stop':
+        return await this.#repairs.stopAndUndo(step.edit, step.patience, async () => {
+          if (step.time !== undefined && this.#canExpire(step.time)) await this.#expire(step.time)
+        })
+      case 'seam-undo':
+        return await this.#repairs.undo(step.patience)
+      case 'seam-write-back':
+        return await this.#repairs.writeBack()
+      case 'seam-read':
+        run.transcript.push('read')
+        for (const probe of step.probes) await checkProbe(run, ledger, probe)
+        await this.#checkSettled()
+        return true
+    }
+  }
+
+  async #addRollup(rollup: RollupLayer): Promise<boolean> {
+    if (this.#ledger.expiredEnd > NEVER) return false
+    const settings = `DURATION ${rollup.duration} REPLICATION 1 SHARD DURATION ${printDuration(rollup.groupLength)}`
+    await this.#run.say(`CREATE RETENTION POLICY ${rollup.name} ON db ${settings}`)
+    await this.#run.say(printRollup(rollup))
+    this.#ledger.addRollup(rollup)
+    this.#repairs.forget()
+    return true
+  }
+
+  /** Each line has one field. After a conflict, a second request brings the other type for the lines that were refused. */
+  async #write(readings: readonly Reading[], { isInteger }: Batch): Promise<boolean> {
+    if (readings.length === 0) return false
+    const send = (suffix: string): Promise<boolean> =>
+      this.#run
+        .write(
+          'db',
+          'autogen',
+          readings.map((each) => printReading(each, suffix)),
+        )
+        .then(
+          () => true,
+          (error: Error) => (error.message.includes('field type conflict') ? false : Promise.reject(error)),
+        )
+    for (const suffix of isInteger ? ['i', ''] : ['', 'i']) if (await send(suffix)) break
+    this.#ledger.setRaw(lastWins([...this.#ledger.raw.readings, ...readings]))
+    this.#repairs.noteWrite(readings)
+    return true
+  }
+
+  async #delete(selection: Selection): Promise<boolean> {
+    await this.#run.say(`DELETE FROM ${selection.measurement} ${printSelection(selection)}`)
+    for (const layer of this.#ledger.layers)
+      layer.readings = without(layer.readings, selected(layer.readings, selection))
+    this.#repairs.forget()
+    return true
+  }
+
+  #canExpire(time: bigint): boolean {
+    return this.#ledger.rollups.length > 0 && time >= this.#ledger.expiredEnd
+  }
+
+  /** The shard group of `time` expires with all older ones. */
+  async #expire(time: bigint, isKilled = false): Promise<void> {
+    const length = this.#run.setting.groupLengths.autogen
+    const end = shardGroupStart(time, length) + length
+    if (end > this.#ledger.seam) await this.#mark(end)
+    await shortenPolicy(this.#run, 'autogen', durationSince(end + length / 2n), { end, isKilled })
+    await this.#run.say('ALTER RETENTION POLICY autogen ON db DURATION INF')
+    this.#ledger.expire(end)
+  }
+
+  /** Only a shard group that exists can expire. This fills those from the one that ends at `end` to the end of its coarsest bucket. */
+  async #mark(end: bigint): Promise<void> {
+    const ends = [end]
+    while (ends.at(-1)! % this.#ledger.interval !== 0n) ends.push(ends.at(-1)! + this.#run.setting.groupLengths.autogen)
+    await this.#run.write(
+      'db',
+      'autogen',
+      ends.map((each) => `mark,end=${each} v=1 ${each - 1n}`),
+    )
+  }
+
+  /** The finite rollup keeps only the times from `time` on, and the rest of their shard group. */
+  async #shorten(time: bigint): Promise<boolean> {
+    const rollup = this.#ledger.rollups.find(({ duration }) => duration !== 'INF')
+    if (rollup === undefined || time >= this.#ledger.expiredEnd || time < rollup.keptStart) return false
+    const end = shardGroupStart(time, rollup.groupLength)
+    // The passing of time must not reach the next shard group.
+    const latest = end + (rollup.groupLength * 2n) / 3n
+    rollup.duration = durationSince(time < latest ? time : latest)
+    rollup.keptStart = end
+    await shortenPolicy(this.#run, rollup.name, rollup.duration, { end, isKilled: false })
+    return true
+  }
+
+  /** Follows the recipe for late history. First, the raw points of partly expired buckets expire too. */
+  async #importLate({ batch, corrected, choice, isKilled }: LateStep): Promise<boolean> {
+    const [run, ledger] = [this.#run, this.#ledger]
+    const { rollups, seam } = ledger
+    if (seam === NEVER) return false
+    if (ledger.expiredEnd < seam) await this.#expire(seam - 1n)
+    await settle(run, ledger)
+    for (const { name } of rollups) await run.say(`DROP MATERIALIZED VIEW ${name} ON db`)
+    const again = corrected && selected(rollups.at(-1)!.readings, { ...corrected, ...ledger.rounded(corrected) })
+    const readings = readingsOf(batch, again)
+    await this.#write(readings, batch)
+    await this.#mark(seam)
+    for (const rollup of rollups) await run.say(printRollup(rollup))
+    if (isKilled) await run.restart('kill')
+    const disputed = rollups.map((rollup) => rollup.mergeLate(within(readings, { end: seam }), null))
+    const counts = rollups.map(({ keptStart }, i) => within(disputed[i], { start: keptStart }).length)
+    await this.#checkSettled(counts)
+    for (const [i, rollup] of rollups.entries()) {
+      // Without a dispute, the same statement again must add nothing twice.
+      await run.say(`${printRollup(rollup)} ON CONFLICT ${choice}`)
+      rollup.mergeLate(disputed[i], choice)
+    }
+    await this.#expire(seam - 1n)
+    await this.#checkSettled()
+    return true
+  }
+
+  async #checkSettled(disputes: readonly number[] = []): Promise<void> {
+    await settle(this.#run, this.#ledger, disputes)
+    await this.#run.eventually(() => checkStored(this.#run, this.#ledger))
+  }
+}
+
+/** Gives new values to the points of the batch, and to `others`. Values hardly ever repeat, so an undo can tell who wrote them. */
+function readingsOf(batch: Batch, others: readonly Reading[] = []): Reading[] {
+  const { measurement, hosts, fields, start, step, count } = batch
+  const random = new SeededRandom(batch.seed)
+  const times = Array.from({ length: count }, (_, i) => start + BigInt(i) * step)
+  const places = times.flatMap((time) =>
+    hosts.flatMap((host) => fields.map((field) => ({ measurement, host, field, time }))),
+  )
+  const readings = [...places.filter(() => random.float() < 0.9), ...others].map((place): Reading => {
+    const whole = (batch.isHigh ? 5 * LIMIT : 0) + LIMIT / 10 + random.below(LIMIT / 10)
+    const value = place.field === 's' ? `s${whole}` : whole + (WHOLE_FIELDS.includes(place.field) ? 0 : 0.3)
+    return { ...place, value, isOverlapping: false }
+  })
+  return lastWins(readings)
+}
+
+function printReading({ measurement, host, field, value, time }: Reading, suffix: string): string {
+  return `${measurement},host=${host} ${field}=${JSON.stringify(value)}${WHOLE_FIELDS.includes(field) ? suffix : ''} ${time}`
+}
+
+function printRollup({ every, duration }: RollupLayer): string {
+  return `CREATE ROLLUP ON db.autogen EVERY ${every} DURATION ${duration}`
+}

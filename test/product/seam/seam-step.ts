@@ -1,0 +1,66 @@
+/** The steps of seam histories, as data. Their model is the ledger, so a history mixes them only with steps that change no row. */
+
+import type { Edit, Selection } from '../model/edit-ledger.js'
+import type { Choice } from '../model/ledger.js'
+import type { Every } from '../model/rollup.js'
+
+export const MEASUREMENTS = ['meter', 'pump']
+export const HOSTS = ['a', 'b', 'c']
+/** These fields have whole numbers, as integers or floats. `f` and `g` have fractions, and `s` has strings. */
+export const WHOLE_FIELDS = ['v', 'w']
+/** The numbers of one batch are all below this limit, or all above it. So a condition on it decides most buckets. */
+export const LIMIT = 100_000_000
+
+export interface Batch {
+  readonly measurement: string
+  readonly hosts: readonly string[]
+  readonly fields: readonly string[]
+  readonly start: bigint
+  readonly step: bigint
+  readonly count: number
+  /** The type of whole numbers, in the shard groups that have none for the field yet. */
+  readonly isInteger: boolean
+  readonly isHigh: boolean
+  readonly seed: number
+}
+
+/** The six aggregates of a field, or its integral for each series. */
+export interface Probe extends Selection {
+  readonly field: string
+  readonly isIntegral: boolean
+  readonly isByHost: boolean
+  /** The interval of GROUP BY time, in coarsest buckets; 0 for a total. */
+  readonly bucketCount: number
+}
+
+/** `patience`: the job is interrupted after so many further looks at SHOW REPAIRS. */
+export type SeamStep =
+  | { readonly kind: 'seam-rollup'; readonly every: Every; readonly groupLength: bigint; readonly isFinite: boolean }
+  | { readonly kind: 'seam-write'; readonly batch: Batch }
+  | { readonly kind: 'seam-delete'; readonly selection: Selection }
+  | { readonly kind: 'seam-expire'; readonly time: bigint; readonly isKilled: boolean }
+  | { readonly kind: 'seam-shorten'; readonly time: bigint }
+  | LateStep
+  | { readonly kind: 'seam-repair'; readonly edit: Edit; readonly patience?: number | undefined }
+  /** STOP REPAIR, the expiry of the shard group of `time`, and UNDO REPAIR. */
+  | { readonly kind: 'seam-stop'; readonly edit: Edit; readonly patience: number; readonly time?: bigint | undefined }
+  | { readonly kind: 'seam-undo'; readonly patience?: number | undefined }
+  | { readonly kind: 'seam-write-back' }
+  | { readonly kind: 'seam-read'; readonly probes: readonly Probe[] }
+
+export interface LateStep {
+  readonly kind: 'seam-late'
+  readonly batch: Batch
+  /** These points are written again, with other values. */
+  readonly corrected?: Selection | undefined
+  readonly choice: Choice
+  readonly isKilled: boolean
+}
+
+export const SEAM_STEP_KINDS: readonly SeamStep['kind'][] = (
+  ['rollup', 'write', 'delete', 'expire', 'shorten', 'late', 'repair', 'stop', 'undo', 'write-back', 'read'] as const
+).map((name) => `seam-${name}` as const)
+
+export function isSeamStep(step: { readonly kind: string }): step is SeamStep {
+  return step.kind.startsWith('seam-')
+}
