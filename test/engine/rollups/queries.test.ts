@@ -79,6 +79,7 @@ test('a query reads the finest rollup that has all of its range', async () => {
   const late = `late v=1 ${day(10) + 25n * MINUTE_NS}`
   const fine = 'CREATE ROLLUP ON db EVERY 5m DURATION 14d'
   const rollup = await RollupUnderTest.open(`${MONTH}\n${late}`, `${fine}; ${HOURLY}; ${KEEP_A_WEEK}`)
+  await rollup.settle(`DELETE FROM autogen_5m.cpu WHERE time < ${day(14, 22) + 15n * MINUTE_NS}`)
   for (const [from, name] of [
     [`cpu WHERE time >= ${day(12)}`, '5m'],
     // The five minutes begin inside this hour.
