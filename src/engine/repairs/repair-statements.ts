@@ -96,10 +96,11 @@ export class RepairStatements {
       throw new HyperbyteError('invalid', defined.doubt)
     if (isPreview) return previewFrames(previews, hasRollups)
     if (plan.onConflict === null) for (const { conflicts } of previews) conflicts.refuse()
-    await this.#awaitTurn(plan.database, hasRollups, request)
-    this.#checkNotTwice(plan, lastId)
-    if (stages !== undefined && !isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()
-    const id = await this.#create(definition, plan.database, tablesOf(definition), previews[0].pointCount)
+    const id = await this.#inTurn(plan.database, hasRollups, request, () => {
+      this.#checkNotTwice(plan, lastId)
+      if (stages !== undefined && !isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()
+      return this.#create(definition, plan.database, tablesOf(definition), previews[0].pointCount)
+    })
     return [outcomeFrame(await this.#awaitEnd(id, request), hasRollups)]
   }
 
@@ -110,16 +111,36 @@ export class RepairStatements {
     const hasRollups = tables.some(({ retentionPolicy }) => rollupsOf(state, database, retentionPolicy).length > 0)
     await this.#awaitTurn(database, hasRollups, request)
     const pointCount = await previewUndo(readerOf(this.#parts, pace), this.#find(undoneId, request))
-    await this.#awaitTurn(database, hasRollups, request)
-    const stages = undoStages(state, this.#find(undoneId, request))
-    const definition = { text: `UNDO REPAIR ${undoneId}`, nowNs: request.nowNs, names: [], stages, undoneId }
-    const all = stages.flatMap(({ policy }) =>
-      tables.slice(0, 2).map((table) => ({ ...table, retentionPolicy: policy })),
-    )
-    return outcomeFrame(
-      await this.#awaitEnd(await this.#create(definition, database, all, pointCount), request),
-      hasRollups,
-    )
+    const id = await this.#inTurn(database, hasRollups, request, () => {
+      const stages = undoStages(state, this.#find(undoneId, request))
+      const definition = { text: `UNDO REPAIR ${undoneId}`, nowNs: request.nowNs, names: [], stages, undoneId }
+      const all = stages.flatMap(({ policy }) =>
+        tables.slice(0, 2).map((table) => ({ ...table, retentionPolicy: policy })),
+      )
+      return this.#create(definition, database, all, pointCount)
+    })
+    return outcomeFrame(await this.#awaitEnd(id, request), hasRollups)
+  }
+
+  /** Creates a job when its turn has come. A rollup's own repair can get into the log first, and then the job waits again. */
+  async #inTurn(
+    database: string,
+    needsSeams: boolean,
+    request: QueryRequest,
+    create: () => Promise<number>,
+  ): Promise<number> {
+    const { state } = this.#parts
+    for (;;) {
+      await this.#awaitTurn(database, needsSeams, request)
+      const { lastId = 0 } = state.meta.repairs ?? {}
+      try {
+        return await create()
+      } catch (error) {
+        const isConflict = error instanceof HyperbyteError && error.code === 'conflict'
+        if (isConflict) await state.options.agreement?.catchUp('metadata', 'a repair')
+        if (!isConflict || !findRepair(state.meta, lastId + 1)?.isAutomatic) throw error
+      }
+    }
   }
 
   #requireLevel(level: number, what: string): void {

@@ -1,6 +1,8 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import type { LocalEngine } from '../../../src/engine/local-engine.js'
 import { pauseAt } from '../repairs/open-repairs.js'
 import { day } from '../views/open-view.js'
+import { runTurns } from '../views/run-turns.js'
 import { HOURLY, hourly, KEEP_A_WEEK, MINUTE_NS, RollupUnderTest } from './open-rollup.js'
 
 const BOTH = `${HOURLY}; CREATE ROLLUP ON db EVERY 1d DURATION INF`
@@ -143,4 +145,27 @@ test.each(['UNDO REPAIR 1', WRITE_BACK])('%s brings expired floats back beside i
   await rollup.settle(KEEP_A_WEEK)
   await rollup.settle(undo)
   expect(await rollup.row('SELECT count(v), max(v) FROM cpu')).toBe('count=2 max=2.5')
+})
+
+test('a REPAIR waits when the conversion of a rollup overtakes it', async () => {
+  const rollup = await RollupUnderTest.byDay(`cpu v=1i ${day(20)}`, HOURLY)
+  await rollup.db.write(`cpu v=2.5 ${day(19)}`)
+  const { writer } = (rollup.db.engine as LocalEngine).rows
+  const apply = writer.applyMeta.bind(writer)
+  let turns: Promise<void> | undefined
+  let overtake = (): void => {}
+  vi.spyOn(writer, 'applyMeta').mockImplementation(async (command) => {
+    if (command.kind === 'create-repair' && turns === undefined) {
+      turns = runTurns(rollup.db)
+      await new Promise<void>((resolve) => {
+        overtake = resolve
+      })
+    }
+    await apply(command)
+    if (command.kind === 'create-repair') overtake()
+  })
+  expect(await rollup.row('REPAIR cpu SET v = v * 2')).toBe('id=2 points=2 conflicts=0')
+  await turns
+  await rollup.settle(KEEP_A_WEEK)
+  expect(await rollup.totals()).toBe('count=2 sum=7')
 })
