@@ -21,6 +21,7 @@ export interface Plan {
   readonly name: string
   /** Default: `generateHistory`. */
   readonly generate?: typeof generateHistory
+  readonly firstSeed?: number
   readonly roundCount: number
   /** It runs so many histories, and further ones until the time is over. */
   readonly historyCount: number
@@ -34,7 +35,7 @@ export function timeoutOf({ seconds }: Plan): { timeout: number } {
 
 /** Returns the kinds of the steps that did something. */
 export async function checkHistories(world: World, plan: Plan): Promise<Set<string>> {
-  const { HYPERBYTE_HISTORY: file, HYPERBYTE_SEED: firstSeed = 1 } = process.env
+  const { HYPERBYTE_HISTORY: file, HYPERBYTE_SEED: firstSeed = plan.firstSeed ?? 1 } = process.env
   const { generate = generateHistory } = plan
   const seconds = Number(process.env['HYPERBYTE_SECONDS'] ?? plan.seconds)
   const endMs = performance.now() + 1000 * seconds

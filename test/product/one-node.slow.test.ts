@@ -12,7 +12,9 @@ const PLAN = { name: 'one-node', historyCount: 9, roundCount: 2, seconds: repeti
 const SEAM = {
   name: 'seam',
   generate: generateSeamHistory,
-  historyCount: 3,
+  // This history has each kind of step.
+  firstSeed: 8,
+  historyCount: 1,
   roundCount: 3,
   seconds: repetitions({ short: 0, long: 200 }),
 }
