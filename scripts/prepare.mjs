@@ -29,7 +29,10 @@ export function prepare() {
     ...listFiles('scripts').filter((name) => path.basename(name).startsWith('build')),
     ...listFiles('src'),
   ]
-  stampedStep('building', BUILD_STAMP, hashFiles(sources), () => run('npm', ['run', '--silent', 'build']))
+  // The bundle has code that this version of Node has compiled.
+  stampedStep('building', BUILD_STAMP, `${process.version} ${hashFiles(sources)}`, () =>
+    run('npm', ['run', '--silent', 'build']),
+  )
 }
 
 /** Ends this process when the command fails; its own output says why. */

@@ -22,13 +22,13 @@ export async function succeeds([command, ...args], env = {}) {
 }
 
 /** `mode` is the value of HYPERBYTE_TEST. */
-export async function runVitest(args, { mode, niceness = 0 }) {
+export async function runVitest(args, { mode }) {
   const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-test-'))
   const file = path.join(folder, 'report.json')
   const costs = path.join(folder, 'costs.txt')
   writeFileSync(costs, '')
-  const vitest = ['npx', '--no-install', 'vitest', 'run', ...args, `--outputFile.json=${file}`]
-  const isGreen = await succeeds(['nice', '-n', String(niceness), ...vitest], {
+  const vitest = [process.execPath, 'node_modules/vitest/vitest.mjs', 'run', ...args, `--outputFile.json=${file}`]
+  const isGreen = await succeeds(vitest, {
     HYPERBYTE_TEST: mode,
     TEST_COSTS: costs,
   })

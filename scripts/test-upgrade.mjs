@@ -11,7 +11,7 @@ const RELEASES = ['f0c6fa6d', '2f0555ec', '7f31d582']
 const bins = RELEASES.map(buildRelease)
 prepare()
 const env = { ...process.env, HYPERBYTE_TEST: 'all', HYPERBYTE_RELEASED_BINS: bins.join(path.delimiter) }
-const args = ['--no-install', 'vitest', 'run', 'test/cluster/upgrade.slow.test.ts', ...process.argv.slice(2)]
+const args = ['--no-install', 'vitest', 'run', 'test/cluster/upgrade.heavy.test.ts', ...process.argv.slice(2)]
 process.exit(spawnSync('npx', args, { cwd: ROOT, stdio: 'inherit', env }).status ?? 1)
 
 /** Returns its entry. */

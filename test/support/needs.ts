@@ -1,6 +1,6 @@
 /**
  * What tests need beyond `npm ci`. A test that is declared with `needs('minio').test(…)` is skipped on a machine without MinIO, and
- * its name then ends with `[needs minio]`. `npm test` prints these needs at its end. CI fails on a skip that `.ci/allowed-skips.json`
+ * its name then ends with `[needs minio]`. `npm run test:all` prints these needs at its end. CI fails on a skip that `.ci/allowed-skips.json`
  * does not list.
  */
 

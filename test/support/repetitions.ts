@@ -1,4 +1,4 @@
-/** How often a seeded test repeats, or how large its data is. `npm test` takes the short number, `npm run test:long` the long one. */
+/** How often a seeded test repeats, or how large its data is. `npm run test:all` takes the short number, `npm run test:long` the long one. */
 
 export const isLongTest = process.env['HYPERBYTE_TEST'] === 'long'
 

@@ -1,5 +1,5 @@
 /**
- * How much a run does. The short form is part of `npm test`; `npm run test:faults` runs the long one. Every choice in a test comes
+ * How much a run does. The short form is part of `npm run test:all`; `npm run test:faults` runs the long one. Every choice in a test comes
  * from the seed, so the same seed makes the same choices.
  */
 

@@ -1,5 +1,5 @@
 -- Tableau (https://www.tableau.com). It is closed, so the expressions follow the PostgreSQL dialect in its Connector SDK (MIT License),
--- in statements like those that it generates. It lists tables and columns through JDBC, which clients.slow.test.ts runs.
+-- in statements like those that it generates. It lists tables and columns through JDBC, which clients.servers.test.ts runs.
 SELECT "cpu"."host" AS "host", "cpu"."time" AS "time", "cpu"."usage" AS "usage" FROM "autogen"."cpu" "cpu" LIMIT 10000;
 
 SELECT "COL" FROM (SELECT 1 AS "COL") AS "SUBQUERY" GROUP BY 1;
