@@ -4,6 +4,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import type { EndSignal } from '../domain/work/ending.js'
 import type { Statement } from '../influxql/ast.js'
 import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
@@ -50,7 +51,10 @@ export interface MetaStatementContext extends ShowContext {
   readonly queries: RunningQueries
   /** When absent, SHOW STATS and SHOW DIAGNOSTICS return nothing. */
   readonly self?: { readonly reports: SelfReports; readonly indexBytes: () => number }
-  readonly views?: { list(): readonly ViewStatus[] }
+  readonly views?: {
+    list(): readonly ViewStatus[]
+    prepareDrop(database: string, name: string, signal: EndSignal): Promise<void>
+  }
   /** Returns unpredictable bytes, for the salts of passwords. */
   readonly randomBytes: (byteCount: number) => Uint8Array
   /** The statement may create an admin only if there is none. */
@@ -121,6 +125,7 @@ export async function* runMetaStatement(
     case 'create-view':
       return await applyPlan(() => planCreateView(statement, context), context)
     case 'drop-view':
+      await context.views?.prepareDrop(statement.database, statement.name, context.pace.signal)
       return await applyPlan((meta) => planDropView(statement, meta), context)
     case 'show-stats':
       if (context.self !== undefined) yield* showStats(statement.module, context.self.reports, context.self.indexBytes)

@@ -2,7 +2,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { coarsenRanges, type RangeSet, rangeSetOf } from '../domain/range-set.js'
-import { ALL_TIME, earlier, intersection, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, earlier, intersection, intersects, later, shiftRange, type TimeRange } from '../domain/time-range.js'
 import { parseExpr } from '../influxql/parse-query.js'
 import { formatTime, printExpr, quoteIdent, quoteString } from '../influxql/print-expr.js'
 import { printStatement } from '../influxql/print-statement.js'
@@ -12,12 +12,14 @@ import type { SeriesRows } from '../query/catalog.js'
 import type { Coverage } from '../query/rollups/bucket-condition.js'
 import { bucketsAround, commonInterval, parseRollupField, type Rollup } from '../query/rollups/rollup.js'
 import { groupsWith } from '../query/rollups/rollup-points.js'
+import { offsetIn } from '../query/rollups/scan-buckets.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { rollupsOf } from '../views/rollup-seams.js'
+import { rawFieldsOf, summaryColumns } from './covered-buckets.js'
 import type { StateReader } from './journals.js'
 import { openSource, readPieces, wholeSource } from './read-pieces.js'
 import { plansOf, type RepairPlan } from './repair-plan.js'
-import { forEachRow } from './row-masks.js'
+import { forEachRow, hasValue } from './row-masks.js'
 
 /** The metadata stores the skipped times. Beyond this many ranges, close ones are joined. */
 const SKIPPED_RANGES_MAX = 200
@@ -79,6 +81,8 @@ export async function findSkipped(
   const [raw, ...plans] = plansOf(definition)
   const rollups = rollupsOf(reader.state, raw.database, raw.sourcePolicy)
   const starts = new Map<bigint, SeriesRows | null>()
+  /** Buckets that a time bound cuts, and whose points all lie outside the bounds. They need no repair, and no warning. */
+  const beside: TimeRange[] = []
   for (const plan of plans) {
     const { intervalNs, seamNs } = rollups.find(({ name }) => name === plan.sourcePolicy)!
     const bounds = [raw.range.startNs, raw.range.endNs].filter((timeNs) => timeNs > ALL_TIME.startNs && timeNs < seamNs)
@@ -86,11 +90,14 @@ export async function findSkipped(
     if (hasFilter)
       for await (const [timeNs, rows] of bucketsWith(reader, plan, plan.reach, 'some')) starts.set(timeNs, rows)
     for (const range of bounds.map((timeNs) => bucketsAround({ startNs: timeNs, endNs: timeNs }, intervalNs))) {
-      for await (const [timeNs] of bucketsWith(reader, plan, range, 'all')) starts.set(timeNs, null)
+      for await (const [timeNs, , span] of bucketsWith(reader, plan, range, 'all')) {
+        if (span === null || intersects(span, raw.range)) starts.set(timeNs, null)
+        else beside.push(range)
+      }
       for await (const [timeNs, rows] of bucketsWith(reader, plan, range, 'some')) starts.set(timeNs, rows)
     }
   }
-  if (starts.size === 0) return { skipped: [], warnings: [] }
+  if (starts.size === 0) return { skipped: rangeSetOf(beside), warnings: [] }
   const gridAt = (timeNs: bigint): TimeRange =>
     bucketsAround(
       { startNs: timeNs, endNs: timeNs + 1n },
@@ -106,11 +113,10 @@ export async function findSkipped(
       ? `, and ${skipped.length - named.length} more up to ${formatTime(skipped.at(-1)!.endNs)}`
       : ''
   const problem = `the condition covers only a part of some expired buckets, so these times stay unrepaired: ${named.join(', ')}${more}`
+  const choice = 'If ALL points of the first bucket need this repair, also those that the condition leaves out, run'
   return {
-    skipped,
-    warnings: [
-      `${problem}. To repair all points of the first bucket, run ${printForBucket(raw, gridAt(firstNs), starts.get(firstNs)!)}`,
-    ],
+    skipped: rangeSetOf([...skipped, ...beside]),
+    warnings: [`${problem}. ${choice} ${printForBucket(raw, gridAt(firstNs), starts.get(firstNs)!)}`],
   }
 }
 
@@ -125,13 +131,25 @@ async function* bucketsWith(reader: StateReader, plan: RepairPlan, range: TimeRa
       if (plan.isIdle(plan.fieldsIn(types))) continue
       const source = await pace.run(openSource(catalog, plan, table, types, coverage))
       for await (const piece of readPieces(reader, [source], intersection(group, range))) {
-        const found: [bigint, SeriesRows][] = []
+        const found: [bigint, SeriesRows, TimeRange | null][] = []
         for (const rows of piece.rows)
-          forEachRow(rows.matches, (row) => found.push([rows.timestamps[row], { ...rows, fields: [] }]))
+          forEachRow(rows.matches, (row) =>
+            found.push([rows.timestamps[row], { ...rows, fields: [] }, coverage === 'all' ? spanOf(rows, row) : null]),
+          )
         yield* found
       }
     }
   }
+}
+
+/** The times from a bucket's first point to its last; null when they are unknown. */
+function spanOf(rows: SeriesRows, row: number): TimeRange | null {
+  const present = rawFieldsOf(rows)
+    .map((field) => summaryColumns(rows, field))
+    .filter((columns) => hasValue(columns('count'), row))
+  const offsets = present.flatMap((columns) => [offsetIn(columns('start'), row), offsetIn(columns('end'), row)])
+  if (offsets.length === 0 || !offsets.every((offsetNs) => offsetNs !== null)) return null
+  return shiftRange({ startNs: offsets.reduce(earlier), endNs: offsets.reduce(later) + 1n }, rows.timestamps[row])
 }
 
 /** `split` is the series whose bucket a condition on fields has split. Null: a time bound has cut the bucket. */

@@ -70,7 +70,13 @@ function rowBytesOf({ catalog }: RepairContext, { table, types }: Source, { grou
 }
 
 function checkAge({ state, plan }: RepairContext, moved: readonly SeriesRows[], nowNs: bigint): void {
-  const { oldestNs, window } = boundsOf(state.policy(plan.database, plan.targetPolicy)!, nowNs)
+  const policy = state.policy(plan.database, plan.targetPolicy)!
+  const { oldestNs: acceptedNs, window } = boundsOf(policy, nowNs)
+  // A policy keeps its points until their whole shard group has expired, so a shift may reach all of that group.
+  const oldestNs =
+    acceptedNs === null || plan.shiftNs === 0n
+      ? acceptedNs
+      : state.shardGroups.spanAt(plan.database, policy, acceptedNs).startNs
   if (oldestNs === null && window === null) return
   for (const rows of moved) {
     forEachRow(presentRows(rows), (row) => {

@@ -1,6 +1,7 @@
 /** Runs REPAIR, EXPLAIN REPAIR, SHOW REPAIRS, and STOP, UNDO and DROP REPAIR. */
 
 import { isDeepStrictEqual } from 'node:util'
+import { pushAll } from '../domain/collections/push-all.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
@@ -52,7 +53,7 @@ export class RepairStatements {
   async *run(statement: StatementOfRepairs, asked: RepairRequest): AsyncGenerator<SeriesFrame> {
     if (statement.kind === 'repair') yield* await this.#repair(statement, asked)
     else if (statement.kind === 'drop-repair') await this.#drop(Number(statement.id), asked.request)
-    else if (statement.kind === 'stop-repair') await this.#stop(Number(statement.id), asked.request)
+    else if (statement.kind === 'stop-repair') await this.#stop(Number(statement.id), asked)
     else if (statement.kind === 'undo-repair') yield await this.#undo(Number(statement.id), asked)
     else yield showRepairs(repairsOf(this.#parts.state.meta).filter((repair) => isAllowed(repair, asked.request)))
   }
@@ -88,7 +89,7 @@ export class RepairStatements {
     const staged = { ...defined.definition, ...(stages && { stages }) }
     const { skipped, warnings: ofSkipped } = await findSkipped(reader, staged)
     const definition = skipped.length === 0 ? staged : { skipped, ...staged }
-    warnings.push(...defined.warnings, ...repairWarnings(plan, catalog), ...ofSkipped)
+    pushAll(warnings, [...defined.warnings, ...repairWarnings(plan, catalog, isPreview), ...ofSkipped])
     const previews: Preview[] = []
     for (const each of plansOf(definition))
       previews.push(await previewRepair(this.#parts, { plan: each, ...reader }, request.nowNs))
@@ -250,9 +251,9 @@ export class RepairStatements {
     return repair
   }
 
-  async #stop(id: number, request: QueryRequest): Promise<void> {
+  async #stop(id: number, { request, warnings }: RepairRequest): Promise<void> {
     this.#requireLevel(JOURNALS_LEVEL, 'STOP REPAIR')
-    if (!isRunning(this.#find(id, request))) return
+    if (!isRunning(this.#find(id, request))) return void warnings.push(`repair ${id} has ended already`)
     await this.#parts.rows.writer.applyMeta({ kind: 'advance-repair', id, step: { kind: 'stop' } })
     await this.#jobs.waitFor(id, (repair) => !isRunning(repair), request.signal)
   }

@@ -11,7 +11,7 @@ import { printSeam } from '../query/rollups/rollup.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import type { RepairPlan } from './repair-plan.js'
 
-export function repairWarnings(plan: RepairPlan, catalog: Catalog): string[] {
+export function repairWarnings(plan: RepairPlan, catalog: Catalog, isPreview: boolean): string[] {
   const { retentionPolicies, views = [] } = catalog.database(plan.database)!
   const measurements = catalog.measurementsOf(plan.database, plan.sourcePolicy).filter((name) => plan.isSource(name))
   const warnings: string[] = []
@@ -35,12 +35,16 @@ export function repairWarnings(plan: RepairPlan, catalog: Catalog): string[] {
       `the view ${quoteIdent(view.name)} reads these points; it follows them, but keeps its definition and its frozen buckets`,
     )
   }
-  for (const rollup of catalog.rollupsOf(plan.database, plan.sourcePolicy)) {
-    const [oldest] = catalog.shardGroups(plan.database, rollup.name)
-    if (plan.statement.hasRollups || oldest === undefined || later(oldest.startNs, plan.range.startNs) >= rollup.seamNs)
-      continue
+  const missed = catalog.rollupsOf(plan.database, plan.sourcePolicy).filter(({ name, seamNs }) => {
+    const [oldest] = catalog.shardGroups(plan.database, name)
+    return oldest !== undefined && later(oldest.startNs, plan.range.startNs) < seamNs
+  })
+  if (missed.length > 0 && !plan.statement.hasRollups) {
+    const remedy = isPreview
+      ? 'add WITH ROLLUPS'
+      : 'take it back with UNDO REPAIR and its id, and repeat it WITH ROLLUPS'
     warnings.push(
-      `${printSeam(rollup)}; this repair does not cover it, unless you add WITH ROLLUPS. If it has run, UNDO REPAIR it first`,
+      `${missed.map(printSeam).join(', and ')}; this repair does not cover those times. To reach them, ${remedy}`,
     )
   }
   for (const owner of catalog.meta.databases.values()) {

@@ -85,7 +85,12 @@ export function revertRows(versions: Versions, { kind, types }: RevertRules): Re
         return true
       if (value === undefined || isSameValue(value, oldValue)) return kind === 'shift'
       if (kind !== 'point')
-        throw refusalAt(frame, row, `${quoteIdent(name)} has changed since the repair`, 'write the copy back instead')
+        throw refusalAt(
+          frame,
+          row,
+          `${quoteIdent(name)} has changed since the repair`,
+          'correct the values with another REPAIR',
+        )
       newerCount++
       return false
     }

@@ -5,7 +5,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { isNumeric } from '../domain/field-type.js'
-import { subtractRanges } from '../domain/range-set.js'
+import { type RangeSet, rangeSetOf, subtractRanges } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME, earlier, intersection, isInside, type TimeRange } from '../domain/time-range.js'
 import type { Expr, MeasurementRef, SelectStatement } from '../influxql/ast.js'
@@ -65,9 +65,11 @@ export function writeCopyBack(
 async function* run(job: WriteBack): AsyncGenerator<SeriesFrame> {
   const { statement, copy, into } = job
   const seams = rollupsReached(job).map(({ seamNs }) => seamNs)
-  const range = { ...ALL_TIME, startNs: seams.length === 0 ? ALL_TIME.startNs : seams.reduce(earlier) }
+  const ranges = seams.length === 0 ? [ALL_TIME] : unexpiredTimes(job, seams.reduce(earlier))
   async function* points(): AsyncGenerator<SeriesFrame> {
-    for (const { table, group } of groupsOf(job, copy.retentionPolicy, range)) yield* select(job, table, group)
+    for (const range of ranges) {
+      for (const { table, group } of groupsOf(job, copy.retentionPolicy, range)) yield* select(job, table, group)
+    }
   }
   for await (const frame of runInto(statement.target!, points(), {
     ...into,
@@ -77,6 +79,13 @@ async function* run(job: WriteBack): AsyncGenerator<SeriesFrame> {
     for (const rollup of rollupsReached(job)) await restoreBuckets(job, rollup)
     yield frame
   }
+}
+
+/** Raw points can be left before the seam, and a SELECT without functions shows them. */
+function unexpiredTimes({ copy, into: { catalog } }: WriteBack, seamNs: bigint): RangeSet {
+  const { database, tables } = findRepair(catalog.meta, Number(copy.retentionPolicy))!
+  const groups = catalog.shardGroups(database, tables[0].retentionPolicy).map((group) => intersection(group, ALL_TIME))
+  return rangeSetOf([...groups, { ...ALL_TIME, startNs: seamNs }])
 }
 
 /** The rollups of the repair's source, if the statement writes whole buckets of whole series back to their place. */
@@ -123,7 +132,7 @@ async function restoreBuckets(job: WriteBack, rollup: Rollup): Promise<void> {
           else decodeBuckets(seriesOf(frame, frame.name), old)
         }
         for await (const frame of select(job, own, slice)) decodeBuckets(seriesOf(frame, frame.name), stored)
-        const judge = isRaw ? judgeOf(repair) : () => 'written' as const
+        const judge = judgeOf(repair, isRaw)
         for (const [place, summary] of old) {
           const there = stored.get(place)
           const verdict = judge(place.field, summary, there)
@@ -144,7 +153,7 @@ async function restoreBuckets(job: WriteBack, rollup: Rollup): Promise<void> {
   if (counts.written > 0)
     job.context.warnings?.push(`${printSeam(rollup)}; ${counts.written} of its buckets have their old values again`)
   if (counts.refused === 0) return
-  const problem = `${counts.refused} of its buckets stay repaired, because the copy has only some of their points`
+  const problem = `${counts.refused} of its buckets stay repaired, because the copy has only some of their points; correct them with another REPAIR … WITH ROLLUPS`
   throw new HyperbyteError('invalid', `${printSeam(rollup)}; ${problem}`)
 }
 
@@ -169,11 +178,17 @@ async function fitType(
   return asFloats(summary)
 }
 
-/** Raw points can expire without saved buckets, as under an earlier version. Then only a copy of all its points restores a bucket. */
-function judgeOf(repair: Repair) {
+/**
+ * A saved bucket must not replace one that has got late history since. `isRaw`: the raw points have expired without saved buckets, as
+ * under an earlier version. Then only a copy of all its points restores a bucket.
+ */
+function judgeOf(repair: Repair, isRaw: boolean) {
   const { isInPlace, action } = new RepairPlan(repair)
+  const addsNoPoints = isInPlace || action.kind === 'delete'
   return (field: string, old: Summary, stored: Summary | undefined): 'written' | 'unchanged' | 'refused' => {
     if (stored === undefined) return 'written'
+    const hasLateValues = (stored.late ?? old.late) !== old.late || (addsNoPoints && stored.count! > old.count!)
+    if (!isRaw) return hasLateValues ? 'refused' : 'written'
     const isOther = isInPlace && targetsOf(action).every(({ name }) => name !== field)
     if (isOther || haveSameAggregates(old, stored)) return 'unchanged'
     return isInPlace && old.count === stored.count ? 'written' : 'refused'

@@ -3,14 +3,20 @@
  * metadata. Then the leader runs steps of all views in rotation. The program that opened the engine starts a turn each second.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
+import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
 import { ALL_TIME } from '../domain/time-range.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import { SerialQueue } from '../domain/work/serial-queue.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
 import { hasRollups, hasTimedBuckets, hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
 import { TIMED_BUCKETS_LEVEL, VIEWS_LEVEL } from '../metadata/meta-state.js'
-import { isBeingRepaired } from '../metadata/repair-changes.js'
+import { changesPolicy, isRunning } from '../metadata/repair.js'
+import { isBeingRepaired, repairsOf } from '../metadata/repair-changes.js'
 import { bucketCount } from '../query/operators/window.js'
+import { throwIfEnded } from '../query/pace.js'
 import { printDispute } from '../query/rollups/late-values.js'
 import type { ViewStatus } from '../query/show/show-views.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
@@ -21,6 +27,7 @@ import { bytesOfGroups, groupsHeldBy, waitingRanges } from './expiry-hold.js'
 import { advance, errorText, runStep, type ViewParts } from './run-step.js'
 
 const TURN_MS = 1000
+const DROP_POLL_MS = 50
 /** While late rows keep coming, their buckets wait for so many turns. Otherwise each turn would compute them again. */
 const GATHER_TURNS_MAX = 10
 const RETRY_MS_MIN = 2000
@@ -45,6 +52,7 @@ class Attempts {
 export class MaterializedViews {
   readonly #parts: ViewParts
   readonly #attempts = new WeakMap<ViewChanges, Attempts>()
+  readonly #turns = new SerialQueue()
   #stepCount = 0
   #writtenCount = 0
 
@@ -62,8 +70,46 @@ export class MaterializedViews {
     return this.#parts.state.changedBuckets.views().map((view) => this.#statusOf(view))
   }
 
+  /**
+   * Lets a rollup follow the deletes and repairs so far. The next CREATE ROLLUP would take their buckets for history, and bring the
+   * points back. A failing rollup does not wait, because dropping it is a remedy.
+   */
+  async prepareDrop(database: string, name: string, signal: EndSignal): Promise<void> {
+    const { state } = this.#parts
+    const stop = new AbortController()
+    const abort = (): void => stop.abort()
+    signal.addEventListener('abort', abort)
+    try {
+      for (;;) {
+        const view = state.changedBuckets
+          .views()
+          .find((each) => each.database === database && each.definition.name === name)
+        if (view?.definition.rollup === undefined || state.isReadOnly) return
+        if (this.#obstacleOf(view) ?? view.progress.failure ?? this.#attemptsOf(view).serverError) return
+        const repair = repairsOf(state.meta).find(
+          (each) => isRunning(each) && changesPolicy(each, database, view.definition.sourcePolicy),
+        )
+        if (repair !== undefined) {
+          throw new HyperbyteError(
+            'conflict',
+            `rollup ${name} has to follow repair ${repair.id}; wait for it, or end it with STOP REPAIR ${repair.id}`,
+          )
+        }
+        if (!this.#statusOf(view).hasDeletes) return
+        if (!(await this.runTurn(stop.signal))) await sleep(DROP_POLL_MS)
+        throwIfEnded(signal)
+      }
+    } finally {
+      signal.removeEventListener('abort', abort)
+    }
+  }
+
   /** See `JobRunner`. */
-  async runTurn(signal: AbortSignal): Promise<boolean> {
+  runTurn(signal: AbortSignal): Promise<boolean> {
+    return this.#turns.run(() => this.#runTurn(signal))
+  }
+
+  async #runTurn(signal: AbortSignal): Promise<boolean> {
     const { changedBuckets, options } = this.#parts.state
     if (!this.#parts.state.hasLevel(VIEWS_LEVEL)) return false
     const clientCount = (): number => this.#parts.writtenCount() - this.#writtenCount

@@ -3,6 +3,7 @@
  * floats, which an older shard group of the view may refuse. So a view computes the times before and after such a change of type apart.
  */
 
+import { pushAll } from '../domain/collections/push-all.js'
 import { type FieldType, hasOutrankedType } from '../domain/field-type.js'
 import { isInside, type TimeRange } from '../domain/time-range.js'
 import type { BucketRun } from '../metadata/bucket-list.js'
@@ -34,7 +35,10 @@ export function splitByTypes({ measurement, range }: BucketRun, view: ViewQuery,
   if (view.rollup !== undefined) cuts.push(view.rollup.adoptedNs)
   if (view.rollup !== undefined || mixed.length > 0 || mixedIn(targetPolicy, target).length > 0) {
     const bounds = fieldTypes.groupsIn(targetPolicy, target, range).flatMap(({ startNs, endNs }) => [startNs, endNs])
-    cuts.push(...bounds.filter((timeNs) => isInside(range, timeNs)).map((timeNs) => cutFrom(window, timeNs)))
+    pushAll(
+      cuts,
+      bounds.filter((timeNs) => isInside(range, timeNs)).map((timeNs) => cutFrom(window, timeNs)),
+    )
   }
   const inner = cuts.filter((cutNs) => isInside(range, cutNs))
   const sorted = [...new Set([range.startNs, ...inner, range.endNs])].sort((a, b) => Number(a - b))

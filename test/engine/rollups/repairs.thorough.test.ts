@@ -169,3 +169,37 @@ test('a REPAIR waits when the conversion of a rollup overtakes it', async () => 
   await rollup.settle(KEEP_A_WEEK)
   expect(await rollup.totals()).toBe('count=2 sum=7')
 })
+
+test('a rollup follows a repair before it is dropped, so the next one brings no old point back', async () => {
+  const rollup = await RollupUnderTest.open(POINTS)
+  await rollup.db.ask("REPAIR m SET id = 'c' WHERE id = 'a'", 'all')
+  await rollup.settle(
+    `REPAIR m SET id = 'c' WHERE id = 'a' WITH ROLLUPS; DROP MATERIALIZED VIEW autogen_1h ON db; ${HOURLY}`,
+  )
+  await rollup.expectAsRaw(SUMMARY)
+})
+
+test('writing the copy back costs a bucket none of its late history', async () => {
+  const rollup = await RollupUnderTest.open(`m v=1 ${day(20)}\nm v=1 ${day(1)}`)
+  await rollup.settle('REPAIR m SET v = v * 3 WITH ROLLUPS')
+  await rollup.db.ask('ALTER RETENTION POLICY autogen ON db DURATION INF; DROP MATERIALIZED VIEW autogen_1h ON db')
+  await rollup.db.write(`m v=100 ${day(20) + MINUTE_NS}`)
+  await rollup.settle(`${HOURLY}; ${KEEP_A_WEEK}`)
+  await expect(rollup.db.ask(WRITE_BACK)).rejects.toThrow('1 of its buckets stay repaired')
+  expect(await rollup.row('SELECT count(v), sum(v) FROM m')).toBe('count=3 sum=104')
+})
+
+test('a time bound beside all points of a bucket needs no warning', async () => {
+  const rollup = await RollupUnderTest.open(hourly('m v=1', 20))
+  expect(await rollup.messages(`REPAIR m SET v = v * 2 WHERE time < ${day(29)} + 19m WITH ROLLUPS`)).toEqual([])
+  expect(await rollup.row('SELECT sum(v) FROM m')).toBe('sum=744')
+})
+
+test('the time bound that a refused shift names works', async () => {
+  const { db } = await RollupUnderTest.open(hourly('m v=1'))
+  const refusal = await db.ask('REPAIR m SET time = time - 30m').catch(String)
+  expect(refusal).toContain('no point can move across that time')
+  expect(await db.ask(`REPAIR m SET time = time - 30m ${/WHERE .*/.exec(`${refusal}`)![0]}`)).toEqual([
+    'repair | id=1 points=191 conflicts=0',
+  ])
+})
