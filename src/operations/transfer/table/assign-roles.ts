@@ -47,6 +47,9 @@ export function assignRoles(
   const set = (name: string, role: Role): void => {
     const index = indexOfName(names, name)
     if (index === -1) missing.push(name)
+    // InfluxDB's leading columns `name` and `tags` may share their name with a data column. A flag means the data column.
+    else if (said[index]?.kind === 'measurement' || said[index]?.kind === 'tags')
+      roles[names.lastIndexOf(names[index])] = role
     else roles[index] = role
   }
   const times = timesOf(names, wishes.timestampColumns)

@@ -22,14 +22,17 @@ export function knownRoles(
 ): readonly (Role | null)[] {
   const none = names.map(() => null)
   const lower = names.map((name) => name.toLowerCase())
+  if (names[0] === 'name' && names[1] === 'time')
+    return [{ kind: 'measurement' }, { kind: 'time', unit: 'auto' }, ...none.slice(2)]
   if (['name', 'tags', 'time'].every((name) => lower.includes(name))) {
     const next = rows.findIndex((row) => row.includes('time'))
     const own = next === -1 ? rows : rows.slice(0, next)
     if (!own.every((row) => /^(?:[^,=]+=.*)?$/s.test(String(row[lower.indexOf('tags')] ?? '')))) return none
-    return lower.map((name) => INFLUXD_ROLES.get(name) ?? null)
+    // A later column with one of these names is a tag or a field.
+    return lower.map((name, index) =>
+      INFLUXD_ROLES.has(name) && lower.indexOf(name) === index ? INFLUXD_ROLES.get(name)! : null,
+    )
   }
-  if (names[0] === 'name' && names[1] === 'time')
-    return [{ kind: 'measurement' }, { kind: 'time', unit: 'auto' }, ...none.slice(2)]
   if (lower.join() === 'series,time,value')
     return [{ kind: 'tag', key: names[0] }, { kind: 'time', unit: 'auto' }, null]
   // The answer of a query of InfluxDB 2, without its annotations.
