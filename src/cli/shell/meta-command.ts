@@ -72,7 +72,7 @@ export function parseMetaCommand(line: string): MetaCommand {
     case 'use':
       return parseUse(argument, text)
     case 'insert':
-      return parseInsert(rest)
+      return parseInsert(rest.replace(/;\s*$/, '').trimEnd())
     case 'precision':
       return choose('precision', PRECISIONS, argument, (precision) => ({ kind: 'precision', precision }))
     case 'language':

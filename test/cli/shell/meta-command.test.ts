@@ -11,6 +11,7 @@ test.each([
   ['USE "my db"."a \\"b\\""', { kind: 'use', database: 'my db', retentionPolicy: 'a "b"' }],
   ['use', { kind: 'mistake', text: 'Could not parse database name from "use".' }],
   ['use a b', { kind: 'mistake', text: 'Could not parse database name from "use a b".' }],
+  ['insert m v=3 3;', { kind: 'insert', place: null, line: 'm v=3 3' }],
   ['insert cpu,host=a v="x;"', { kind: 'insert', place: null, line: 'cpu,host=a v="x;"' }],
   [
     'insert into autogen cpu v=1',
