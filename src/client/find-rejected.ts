@@ -5,6 +5,7 @@
  */
 
 import { ClientError } from './client-error.js'
+import { splitLines } from './codec/split-lines.js'
 
 export interface RejectedLine {
   readonly line: string
@@ -25,12 +26,37 @@ export function isRefusal(error: unknown): error is ClientError {
   )
 }
 
+/** Like `findRejected`, but an open quote costs only its own line. Returns the lines that it swallowed, to be sent again. */
+export async function recoverLines(
+  lines: readonly string[],
+  refusal: string,
+  { send, onRejected }: FindRejectedOptions,
+): Promise<string[]> {
+  const swallowed: string[] = []
+  await findRejected(lines, refusal, {
+    send,
+    onRejected: (one) => {
+      const [line, rest] = cutOpenQuote(one)
+      onRejected({ line, reason: one.reason })
+      swallowed.push(rest)
+    },
+  })
+  return swallowed.flatMap(splitLines)
+}
+
+/** A quote that is left open makes a string of the lines after it, up to the next quote. Returns the line, and what follows it. */
+function cutOpenQuote({ line, reason }: RejectedLine): [line: string, rest: string] {
+  const end = line.indexOf('\n')
+  const isWellFormed = /^(?:partial write|field type conflict)/.test(reason) && !reason.includes('unable to parse')
+  return end === -1 || isWellFormed ? [line, ''] : [line.slice(0, end), line.slice(end + 1)]
+}
+
 export async function findRejected(
   lines: readonly string[],
   refusal: string,
   options: FindRejectedOptions,
 ): Promise<void> {
-  const quoted = quotedLines(refusal)
+  const quoted = quotedLines(refusal).map((one) => uncut(one, lines))
   const isQuoted = quoted.length > 0 && unquotedCount(refusal) === 0 && !quoted.some((one) => isCut(one, lines))
   const isAll = lines.length <= 1 || droppedCount(refusal) >= lines.length
   if (isQuoted || isAll) {
@@ -56,6 +82,14 @@ export function droppedCount(refusal: string): number {
 /** Number of further lines that could not be parsed. The server quotes only some, to keep its message short. */
 export function unquotedCount(refusal: string): number {
   return Number(/^(\d+) more lines could not be parsed/m.exec(refusal)?.[1] ?? 0)
+}
+
+/** The server quotes only the start of a long line. If one line alone starts so, nothing has to be sent again to find it. */
+function uncut(quoted: RejectedLine, lines: readonly string[]): RejectedLine {
+  if (!isCut(quoted, lines)) return quoted
+  const start = quoted.line.slice(0, -1)
+  const matches = lines.filter((line) => line.startsWith(start))
+  return matches.length === 1 ? { ...quoted, line: matches[0] } : quoted
 }
 
 function isCut({ line }: RejectedLine, lines: readonly string[]): boolean {

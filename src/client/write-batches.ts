@@ -9,6 +9,7 @@ import {
   isRefusal,
   quotedLines,
   type RejectedLine,
+  recoverLines,
   unquotedCount,
 } from './find-rejected.js'
 
@@ -22,6 +23,8 @@ export interface BatchWriterOptions {
   /** Resolves when all lines are stored; throws `ClientError`. */
   readonly send: (lines: readonly string[]) => Promise<void>
   readonly batchLineCount: number
+  /** Called once for each batch, before it is sent. */
+  readonly onBatch?: (lines: readonly string[]) => void
   /** Called for each refused line. Null: only count refused lines. */
   readonly onRejected: ((rejected: RejectedLine) => void) | null
   /** Called once for each refusal with the server's text. */
@@ -48,6 +51,7 @@ export class BatchWriter {
     const lines = this.#lines
     this.#lines = []
     if (lines.length === 0) return
+    this.#options.onBatch?.(lines)
     const refusal = await this.#trySend(lines)
     this.totals.batchCount++
     this.totals.lineCount += lines.length
@@ -55,7 +59,12 @@ export class BatchWriter {
     this.#options.onRefusal(refusal)
     this.totals.rejectedCount += countRejected(refusal, lines.length)
     const { onRejected, send } = this.#options
-    if (onRejected !== null) await findRejected(lines, refusal, { send, onRejected })
+    // The refusal does not tell: a type conflict may hide a parse error of the same batch.
+    const mayHaveOpenQuote = lines.some((line) => line.includes('\n'))
+    if (mayHaveOpenQuote) {
+      await this.add(await recoverLines(lines, refusal, { send, onRejected: onRejected ?? (() => {}) }))
+      await this.flush()
+    } else if (onRejected !== null) await findRejected(lines, refusal, { send, onRejected })
   }
 
   /** The server's message when it refused some or all lines; null when it stored them. */

@@ -15,10 +15,8 @@ import { LineSplitter } from '../client/codec/split-lines.js'
 import type { RejectedLine } from '../client/find-rejected.js'
 import type { Target } from '../client/target.js'
 import { BatchWriter, type WriteTotals } from '../client/write-batches.js'
-import { isPipe } from '../operations/transfer/open-input.js'
-
-/** The capacity of a pipe on Linux. */
-const PIPE_BYTES = 2 ** 16
+import { isDrainedBy, isPipe } from '../operations/transfer/open-input.js'
+import { checkOverwrites } from '../operations/transfer/overwritten-lines.js'
 
 export default class Write extends BaseCommand {
   static override summary = 'Write points in line protocol'
@@ -89,7 +87,7 @@ EXIT CODES
       return await withTarget(flags, async (target) => {
         const batching = {
           batchLineCount: flags.batch,
-          onRefusal: (reason: string) => this.trouble(`refused: ${reason.split('\n')[0]}`),
+          onRefusal: (reason: string) => this.trouble(`refused: ${firstReasonOf(reason)}`),
           onRejected: errorsFile === null ? null : (rejected: RejectedLine) => errorsFile.add(rejected),
         }
         if (flags.changes) {
@@ -105,6 +103,10 @@ EXIT CODES
         }
         const writer = new BatchWriter({
           ...batching,
+          onBatch: (lines) => {
+            const warning = checkOverwrites(lines)
+            if (warning !== null) this.trouble(`warning: ${warning}`)
+          },
           send: async (lines) => {
             if (flags.rate !== undefined) await sleepToRate(writer.totals.lineCount, flags.rate, startedMs)
             if (flags['dry-run']) return
@@ -157,6 +159,11 @@ function nothingToWrite(): OperationError {
   })
 }
 
+/** The reason follows the quoted line, which may contain newlines. */
+function firstReasonOf(refusal: string): string {
+  return refusal.replace(/(?<=unable to parse ').*?(?=': )/s, (line) => line.split('\n')[0]).split('\n')[0]
+}
+
 function countOf(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
@@ -179,8 +186,7 @@ async function writeText(
   const splitter = new LineSplitter()
   for await (const piece of pieces) {
     await writer.add(splitter.push(piece))
-    // The pipe is drained, and the next line may take minutes. In one request, lines without a timestamp overwrite each other.
-    if (isLive && piece.length < PIPE_BYTES && piece.endsWith('\n')) await writer.flush()
+    if (isLive && isDrainedBy(piece)) await writer.flush()
   }
   await writer.add(splitter.finish())
 }
@@ -212,8 +218,10 @@ async function sleepToRate(lineCount: number, linesPerSecond: number, startedMs:
 /** The file for refused lines. It is opened before the first line is sent, so a wrong path stops the command in time. */
 class ErrorsFile {
   readonly #handle: number
+  readonly #path: string
 
   constructor(path: string) {
+    this.#path = path
     try {
       this.#handle = openSync(path, 'w')
     } catch (cause) {
@@ -222,7 +230,11 @@ class ErrorsFile {
   }
 
   add({ line, reason }: RejectedLine): void {
-    writeFileSync(this.#handle, `# ${reason.replaceAll('\n', ' ')}\n${line}\n`)
+    try {
+      writeFileSync(this.#handle, `# ${reason.replaceAll('\n', ' ')}\n${line}\n`)
+    } catch (cause) {
+      throw fileFailure('write', this.#path, cause)
+    }
   }
 
   close(): void {

@@ -87,15 +87,41 @@ test('empty input is a usage error for write, unless "-" asks for stdin', async 
   expect(await runHere([...write, '-'])).toMatchObject({ exit: 0 })
 })
 
-test('lines of a slow pipe are stored as they arrive, each with its own time', async () => {
-  const child = spawnBin(['write', '--host', server.url, '-d', 'demo'])
-  const ended = outcomeOf(child)
-  for (const count of [1, 2]) {
-    child.stdin!.write('live v=1\n')
-    await expect.poll(() => countOf('live')).toBe(count)
-  }
-  child.stdin!.end()
-  expect(await ended).toMatchObject({ exit: 0 })
+test.each(['write', 'import'])(
+  '%s stores the lines of a slow pipe as they arrive, each with its own time',
+  async (command) => {
+    const child = spawnBin([command, '--host', server.url, '-d', 'demo', '-'])
+    const ended = outcomeOf(child)
+    for (const count of [1, 2]) {
+      child.stdin!.write(`live_${command} v=1\n`)
+      await expect.poll(() => countOf(`live_${command}`)).toBe(count)
+    }
+    child.stdin!.end()
+    expect(await ended).toMatchObject({ exit: 0 })
+  },
+)
+
+test.each(['write', 'import'])('%s warns of lines that overwrite each other', async (command) => {
+  expect(await bash(`seq -f 'merged v=%.0f' 4 | hyperbyte ${command} -d demo -`)).toMatchObject({
+    exit: 0,
+    stderr: expect.stringMatching(/3 lines without a timestamp overwrite.*add timestamps/),
+  })
+})
+
+test.each(['write', 'import'])(
+  '%s loses only the line with an open quote, and stores no other twice',
+  async (command) => {
+    const name = `quote_${command}`
+    const outcome = await bash(`{ echo '${name} v=1'; echo '${name} s="oops 1'; points ${name} 999; } > p.lp
+    hyperbyte ${command} -d demo --max-errors 5 - < p.lp`)
+    expect(outcome).toMatchObject({ exit: 3, stderr: expect.stringContaining('unbalanced quotes') })
+    expect(await countOf(name)).toBe(1000)
+  },
+)
+
+needs('linux').test('write names an errors file that is full', async () => {
+  const { stderr } = await bash('hyperbyte write -d demo --errors-file /dev/full bad')
+  expect(stderr).toContain('cannot write /dev/full')
 })
 
 test('a directory on stdin is refused', async () => {

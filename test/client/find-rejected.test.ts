@@ -51,5 +51,5 @@ test('of a line that the server quotes in part, the whole is told', async () => 
     if (lines.includes(line)) throw new ClientError('partial', refusal, { status: 400 })
   }
   await findRejected(['good', line], refusal, { send, onRejected: (one) => rejected.push(one) })
-  expect(rejected).toEqual([{ line, reason: refusal }])
+  expect(rejected).toEqual([{ line, reason: 'missing fields' }])
 })

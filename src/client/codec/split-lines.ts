@@ -30,6 +30,11 @@ export class LineSplitter {
   }
 }
 
+export function splitLines(text: string): string[] {
+  const splitter = new LineSplitter()
+  return [...splitter.push(text), ...splitter.finish()]
+}
+
 function addLine(lines: string[], raw: string): void {
   const line = raw.endsWith('\r') ? raw.slice(0, -1) : raw
   if (line.trim() !== '' && !line.trimStart().startsWith('#')) lines.push(line)

@@ -55,6 +55,7 @@ export async function importLineFiles(options: ImportLineFilesOptions): Promise<
     const tally = await importLines({
       ...options,
       pieces: input.pieces,
+      isPipe: input.byteCount === null,
       start: state.positionIn(path) ?? { ...context, byteCount: 0 },
       bodyBytes: BODY_BYTES[target?.kind ?? 'directory'],
       warn: (text) => options.progress.warn(`${path}: ${text}`),

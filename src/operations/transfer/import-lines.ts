@@ -5,9 +5,9 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import { LineSplitter } from '../../client/codec/split-lines.js'
+import { splitLines } from '../../client/codec/split-lines.js'
 import { ignoreConflict } from '../../client/ensure-policy.js'
-import { findRejected, isRefusal, type RejectedLine } from '../../client/find-rejected.js'
+import { isRefusal, recoverLines } from '../../client/find-rejected.js'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../engine/client.js'
@@ -15,11 +15,14 @@ import type { RateLimiter } from '../rate-limiter.js'
 import type { RejectedLines } from '../rejected-lines.js'
 import { retryBusy } from '../retry.js'
 import { type ExportContext, type ExportPart, ExportSections } from './export-sections.js'
-import { countLines, LineCutter, withoutCarriageReturns } from './line-cutter.js'
+import { areAllTimed, countLines, LineCutter, withoutCarriageReturns } from './line-cutter.js'
 import { makePlace } from './make-place.js'
+import { isDrainedBy } from './open-input.js'
+import { checkOverwrites } from './overwritten-lines.js'
 
 export interface ImportLinesOptions {
   readonly pieces: AsyncIterable<Buffer>
+  readonly isPipe?: boolean
   /** null = only read and count. */
   readonly target: Target | null
   readonly start: ImportPosition
@@ -62,7 +65,7 @@ export async function importLines(options: ImportLinesOptions): Promise<ImportTa
   let storing: Promise<void> = Promise.resolve()
   // A failure to store a body is thrown when the next body waits for it.
   const settle = async () => await storing
-  for await (const body of cutBodies(skipBytes(options.pieces, start.byteCount), options.bodyBytes)) {
+  for await (const body of cutBodies(skipBytes(options.pieces, start.byteCount), options)) {
     await settle()
     signal.throwIfAborted()
     if (byteCount === 0) refuseReturns(body)
@@ -89,10 +92,13 @@ function refuseReturns(body: Buffer): void {
   })
 }
 
-async function* cutBodies(pieces: AsyncIterable<Buffer>, bodyBytes: number): AsyncGenerator<Buffer> {
+async function* cutBodies(
+  pieces: AsyncIterable<Buffer>,
+  { bodyBytes, isPipe = false }: ImportLinesOptions,
+): AsyncGenerator<Buffer> {
   const cutter = new LineCutter(bodyBytes)
   for await (const piece of pieces) {
-    const body = cutter.push(piece)
+    const body = cutter.push(piece, isPipe && isDrainedBy(piece))
     if (body !== null) yield body
   }
   const rest = cutter.finish()
@@ -155,9 +161,10 @@ async function storeParts(
 
 async function storePoints(
   { database, retentionPolicy, body }: Extract<ExportPart, { kind: 'points' }>,
-  { target, precision, isCompressed, rejected, signal }: ImportLinesOptions,
+  { target, precision, isCompressed, rejected, warn, signal }: ImportLinesOptions,
 ): Promise<void> {
   if (database === '') throw new ClientError('rejected', 'the file names no database for its points')
+  warnOfOverwrites(body, warn)
   if (target === null) return
   const place = { database, retentionPolicy, precision, isCompressed }
   const write = (bytes: Uint8Array) => retryBusy(() => target.write({ ...place, body: bytes }), signal)
@@ -165,22 +172,18 @@ async function storePoints(
   while (rest.length > 0) {
     const refusal = await refusalOf(() => write(rest))
     if (refusal === null) return
-    const swallowed: string[] = []
-    await findRejected(splitLines(rest.toString()), refusal, {
+    const swallowed = await recoverLines(splitLines(rest.toString()), refusal, {
       send: (part) => write(Buffer.from(part.join('\n') + '\n')),
-      onRejected: (one) => {
-        const [line, behind] = cutOpenQuote(one)
-        rejected.add(line, one.reason)
-        if (behind !== '') swallowed.push(behind)
-      },
+      onRejected: ({ line, reason }) => rejected.add(line, reason),
     })
     rest = Buffer.from(swallowed.join('\n'))
+    warnOfOverwrites(rest, warn)
   }
 }
 
-function splitLines(text: string): string[] {
-  const splitter = new LineSplitter()
-  return [...splitter.push(text), ...splitter.finish()]
+function warnOfOverwrites(body: Buffer, warn: (text: string) => void): void {
+  const warning = areAllTimed(body) ? null : checkOverwrites(splitLines(body.toString()))
+  if (warning !== null) warn(warning)
 }
 
 /** Null when the target takes all. */
@@ -192,13 +195,6 @@ async function refusalOf(send: () => Promise<void>): Promise<string | null> {
     if (!isRefusal(error)) throw error
     return error.message
   }
-}
-
-/** A quote that is left open makes a string of the lines behind it, up to the next quote. Returns the line, and what follows it. */
-function cutOpenQuote({ line, reason }: RejectedLine): [line: string, rest: string] {
-  const end = line.indexOf('\n')
-  const isWellFormed = /^(?:partial write|field type conflict)/.test(reason) && !reason.includes('unable to parse')
-  return end === -1 || isWellFormed ? [line, ''] : [line.slice(0, end), line.slice(end + 1)]
 }
 
 function isPolicyMissing(error: unknown): boolean {

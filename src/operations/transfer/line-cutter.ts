@@ -22,11 +22,11 @@ export class LineCutter {
     this.#bodyBytes = bodyBytes
   }
 
-  /** Returns a body once enough bytes are gathered; it ends with a newline. Throws when a line does not end. */
-  push(piece: Buffer): Buffer | null {
+  /** Returns a body once enough bytes are gathered, or at once if `isDue`; it ends with a newline. Throws when a line does not end. */
+  push(piece: Buffer, isDue = false): Buffer | null {
     this.#pieces.push(piece)
     this.#byteCount += piece.length
-    if (this.#byteCount < this.#bodyBytes) return null
+    if (this.#byteCount < this.#bodyBytes && !isDue) return null
     const bytes = this.#join()
     const end = lastLineEnd(bytes)
     this.#pieces = [bytes.subarray(end)]
@@ -67,6 +67,8 @@ const SPACE = 0x20
 const EQUALS = 0x3d
 const COMMA = 0x2c
 const HASH = 0x23
+const ZERO = 0x30
+const NINE = 0x39
 
 /** Index behind the newline that ends the line at `start`; 0 when it is not here. */
 export function lineEnd(bytes: Uint8Array, start: number): number {
@@ -122,4 +124,17 @@ export function countLines(bytes: Buffer): number {
     start = end + 1
   }
   return count
+}
+
+/** A quick check of the line ends alone. True means that each line has a timestamp; false means that one may lack it. */
+export function areAllTimed(bytes: Buffer): boolean {
+  for (let start = 0; start < bytes.length; ) {
+    const newline = bytes.indexOf(NEWLINE, start)
+    const end = newline === -1 ? bytes.length : newline
+    let at = end - 1
+    while (at > start && bytes[at] >= ZERO && bytes[at] <= NINE) at--
+    if (end > start && bytes[start] !== HASH && (at === end - 1 || bytes[at] !== SPACE)) return false
+    start = end + 1
+  }
+  return true
 }

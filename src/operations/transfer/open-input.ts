@@ -15,6 +15,8 @@ export interface Input {
   readonly readCount: () => number
 }
 
+/** The capacity of a pipe on Linux. */
+const PIPE_BYTES = 2 ** 16
 const PIECE_BYTES = 1 << 20
 /** Enough for a byte order mark and for the magic number of gzip, and less than any point. */
 const START_BYTES_MIN = 4
@@ -25,6 +27,11 @@ export function isPipe(path: string): boolean {
   if (!existsSync(path)) return false
   const facts = statSync(path)
   return !facts.isFile() && !facts.isDirectory()
+}
+
+/** Whether a pipe is empty after this piece, at the end of a line. The next line may take minutes. */
+export function isDrainedBy(piece: Buffer | string): boolean {
+  return piece.length < PIPE_BYTES && piece.includes('\n', piece.length - 1)
 }
 
 /** `-` is stdin, which may be gzip too. Fails with the file system's error, or says that the packed file is damaged. */
