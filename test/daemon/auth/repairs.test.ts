@@ -58,7 +58,7 @@ test('only an admin reads the copy, despite a grant', async () => {
 })
 
 test('the owner of a database may stop a repair, and only an admin may undo it', async () => {
-  expect(await ask('owner', 'STOP REPAIR 1')).toBe('200 {"results":[{"statement_id":0}]}')
+  expect(await ask('owner', 'STOP REPAIR 1')).toMatch(/^200 .*repair 1 has ended already/)
   expect(await ask('owner', 'UNDO REPAIR 1')).toMatch(/^403 .*requires admin privilege/)
   expect(await ask('root', 'UNDO REPAIR 1')).toContain('"values":[[2,1,0]]')
   expect(await ask('owner', 'STOP REPAIR 2')).toContain('repair not found: 2')
