@@ -218,10 +218,11 @@ export class DiskFiles implements FileBytes {
   /** Null when there is no file. */
   #stat(file: FileEntry): FileStat | null {
     try {
-      const found = statSync(this.pathOf(file), { throwIfNoEntry: false })
-      if (found === undefined) return null
+      // Not `throwIfNoEntry`, which on Node 24 also takes ENOTDIR for a missing file.
+      const found = statSync(this.pathOf(file))
       return { byteCount: found.size, text: `${found.size} ${found.mtimeMs} ${found.ino}` }
     } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
       // Reading the file will show the actual fault.
       return { byteCount: file.byteCount, text: (error as Error).message }
     }
