@@ -90,6 +90,19 @@ test('--dry-run writes nothing, and the time before the first point has no slice
   expect(await results()).toEqual([])
 })
 
+test('a failed interval that begins before the first point is no longer listed once it is computed', async () => {
+  const { continuousQueries } = db.engine
+  await db.write(`t v="text" ${Date.parse('2023-08-01')}000000`, 'db', 'kept')
+  await create('time(1d) fill(none)')
+  for (const day of ['2023-07-30', '2023-08-02'])
+    await continuousQueries.runDue(BigInt(Date.parse(day)) * 1_000_000n, new AbortController().signal)
+  expect(continuousQueries.list()[0].run?.failedRanges).toMatchObject([{ startNs: 1_690_675_200_000_000_000n }])
+  await db.ask('DROP MEASUREMENT t')
+  await run('q', '--start', '2023-07-01', '--end', '2023-08-02')
+  expect(await results()).toEqual(['08-01T00 v=24'])
+  expect(continuousQueries.list()[0].run?.failedRanges).toEqual([])
+})
+
 test('buckets that begin before the retention of the source keep their results', async () => {
   await create('time(1d)')
   await db.write(`t v=99 ${Date.parse('2023-11-11')}000000`, 'db', 'kept')

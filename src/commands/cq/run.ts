@@ -78,17 +78,16 @@ EXIT CODES
     try {
       const { database, ...totals } = await runInterruptible(resume, (signal) =>
         withTarget(flags, async (target) => {
-          const { database, query: text } = await findContinuousQuery(target, {
-            name: args.name,
-            database: flags.database,
-          })
-          const query = readPastQuery(text)
+          const found = await findContinuousQuery(target, { name: args.name, database: flags.database })
+          const { database, failedIntervals } = found
+          const query = readPastQuery(found.query)
           if (query.rangeDependence !== null && flags.slice === undefined) {
             const message = `${args.name} has ${query.rangeDependence}, so its results depend on the time range of each run`
             throw new OperationError(message, { exit: 'usage', hint: 'choose that range with --slice DURATION' })
           }
           const sliceNs = BigInt(flags.slice ?? SLICE_MS_DEFAULT) * 1_000_000n
-          const request = { target, database, query, range, sliceNs, nowNs, signal }
+          const failedFromNs = failedIntervals.length === 0 ? null : await parseTimeFlag(failedIntervals[0].start)
+          const request = { target, database, query, range, failedFromNs, sliceNs, nowNs, signal }
           const onSlice = (startNs: bigint): void => {
             reachedNs = startNs
           }

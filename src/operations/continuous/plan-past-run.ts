@@ -17,6 +17,8 @@ export interface PastRunRequest {
   readonly database: string
   readonly query: PastQuery
   readonly range: TimeRange
+  /** The start of the oldest interval that the server lists as failed, or null. */
+  readonly failedFromNs: bigint | null
   /** A slice is at most this long, unless it is one bucket. */
   readonly sliceNs: bigint
   readonly nowNs: () => bigint
@@ -81,8 +83,8 @@ async function readRetention({ target, query, nowNs }: PastRunRequest): Promise<
 }
 
 /**
- * Returns the start of the bucket with the oldest source point, or null without points. Older results show that the source
- * has lost points, even if its policy was made longer since. Then that bucket may be partial, and there is a floor.
+ * Returns the start of the first bucket to compute, or null without points. Results before the oldest source point show that the source
+ * has lost points, even if its policy was made longer since. Then that point's bucket may be partial, and there is a floor.
  */
 async function readSourceStart(request: PastRunRequest, askedNs: bigint) {
   const { query } = request
@@ -92,7 +94,9 @@ async function readSourceStart(request: PastRunRequest, askedNs: bigint) {
   const wholeNs = firstWholeBucket(query, oldestNs)
   const hasOlderResults = askedNs < wholeNs && ((await readOldest(request, query.targets)) ?? startNs) < startNs
   const reason = 'the results are older than the oldest source point, so the source has lost points'
-  return { startNs, floor: hasOlderResults ? { startNs: wholeNs, reason } : null }
+  // A failed run may have begun with empty buckets. They stay listed until they are computed.
+  const firstNs = earlier(startNs, request.failedFromNs ?? startNs)
+  return { startNs: firstNs, floor: hasOlderResults ? { startNs: wholeNs, reason } : null }
 }
 
 async function readOldest({ target, database, signal }: PastRunRequest, from: string): Promise<bigint | null> {
