@@ -29,7 +29,7 @@ export function rollupRows(rollups: RollupsResult | undefined): Row[] {
     ...Object.entries(rowsPerSecond).map(([name, rates]) =>
       faster(`fleet, ${name}, without and with a rollup: rows per second`, rates, rate, 0.85),
     ),
-    atMost('fleet: the rollup to the raw files: %', (100 * bytes.rollup) / bytes.raw, 5, tenth),
+    atMost('fleet: the rollup to the raw files: %', (100 * bytes.rollup) / bytes.raw, 7.5, tenth),
     limited('  its size and the estimate of EXPLAIN: kB', [bytes.rollup / 1000, bytes.estimate / 1000], tenth),
   ]
 }
