@@ -70,7 +70,7 @@ export class SeamRepairs {
   async undo(patience: number | undefined): Promise<boolean> {
     const last = this.#stack.pop()
     if (last === undefined) return false
-    const refusals = last.mayBeRefused ? ['write the copy back'] : []
+    const refusals = last.mayBeRefused ? ['write the copy back', 'has changed since the repair'] : []
     const id = await this.#unlessRefused(this.#send(`UNDO REPAIR ${last.id}`, patience), refusals)
     if (id === null) this.forget()
     else this.#ledger.undo(last.differences)
