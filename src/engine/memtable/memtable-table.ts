@@ -16,7 +16,7 @@ import type { Field, Shape } from '../domain/points/shape.js'
 import { ALL_TIME, type TimeSpan, widenSpan } from '../domain/time-range.js'
 import { subsumes, type Tombstone } from '../domain/tombstone.js'
 import type { NewestTimes } from './newest-times.js'
-import { PAGE_ENTRY_MASK, PagedInt32 } from './paged-int32.js'
+import { SeriesNumbers, withRoom } from './series-numbers.js'
 
 const CHUNK_ROWS_MIN = 64
 /** Only a single row can make a chunk larger. */
@@ -69,9 +69,12 @@ export class MemtableTable {
   hidden: readonly HiddenRows[] = []
 
   #wordCount = 0
-  readonly #newestRow = new PagedInt32(-1)
-  /** By series: the row behind which its last overtaken row was linked. A request that was overtaken has more rows for that place. */
-  readonly #fingers = new PagedInt32(-1)
+  readonly #numbers = new SeriesNumbers()
+  /**
+   * Two rows for each series, or -1. The first is its newest row. The second is a finger: the row after which its last overtaken row was
+   * linked. A request that was overtaken has more rows for that place.
+   */
+  #heads: Int32Array = new Int32Array(0)
   readonly #newest: NewestTimes
   readonly #generation: number
 
@@ -82,12 +85,13 @@ export class MemtableTable {
 
   /** Row index of the newest row of a series, or -1. */
   newestRowOf(series: number): number {
-    return this.#newestRow.get(series)
+    const number = this.#numbers.find(series)
+    return number < 0 ? -1 : this.#heads[2 * number]
   }
 
   /** The series with rows in this table, ascending. */
   series(): number[] {
-    return this.#newestRow.indexesSet()
+    return Array.from(this.#numbers.ordinals.toSorted())
   }
 
   /** Applies the tombstone to the rows that are here now. */
@@ -155,22 +159,31 @@ export class MemtableTable {
   /** Links rows `[at, at + count)` of the chunk into their series, and finds late rows. */
   #linkRows(chunk: MemtableChunk, at: number, count: number): void {
     const { series, previous, timestamps, timeHalves, firstRow } = chunk
-    const bytesBefore = this.#newestRow.byteCount + this.#fingers.byteCount
+
     for (let i = at; i < at + count; i++) {
       const ordinal = series[i]
-      const page = this.#newestRow.page(ordinal)
-      const newest = page[ordinal & PAGE_ENTRY_MASK]
+      const number = this.#numbers.find(ordinal)
+      const head = 2 * (number < 0 ? this.#addSeries(ordinal) : number)
+      const newest = this.#heads[head]
       const low = timeHalves[2 * i]
       const high = timeHalves[2 * i + 1]
       if (newest < 0 || this.#compareTime(newest, low, high) < 0 || !this.isOrdered) {
         previous[i] = newest
-        page[ordinal & PAGE_ENTRY_MASK] = firstRow + i
+        this.#heads[head] = firstRow + i
       } else {
-        this.#insertByTime(page, ordinal & PAGE_ENTRY_MASK, chunk, i)
+        this.#insertByTime(head, chunk, i)
       }
       if (this.#newest.observe(ordinal, low, high, this.#generation)) this.late = widenSpan(this.late, timestamps[i])
     }
-    this.byteCount += this.#newestRow.byteCount + this.#fingers.byteCount - bytesBefore
+  }
+
+  #addSeries(ordinal: number): number {
+    const bytesBefore = this.#numbers.byteCount + this.#heads.byteLength
+    const number = this.#numbers.add(ordinal)
+    this.#heads = withRoom(this.#heads, 2 * number + 2)
+    this.#heads[2 * number] = this.#heads[2 * number + 1] = -1
+    this.byteCount += this.#numbers.byteCount + this.#heads.byteLength - bytesBefore
+    return number
   }
 
   #widenSpan(chunk: MemtableChunk, at: number, count: number): void {
@@ -185,13 +198,13 @@ export class MemtableTable {
   }
 
   /** Links row `i` of the chunk after all newer rows of its series. Its time must not be after that of the newest row. */
-  #insertByTime(page: Int32Array, pageAt: number, chunk: MemtableChunk, i: number): void {
+  #insertByTime(head: number, chunk: MemtableChunk, i: number): void {
     const low = chunk.timeHalves[2 * i]
     const high = chunk.timeHalves[2 * i + 1]
-    const fingers = this.#fingers.page(chunk.series[i])
-    const isNear = fingers[pageAt] >= 0 && this.#compareTime(fingers[pageAt], low, high) > 0
+    const heads = this.#heads
+    const isNear = heads[head + 1] >= 0 && this.#compareTime(heads[head + 1], low, high) > 0
     let newer = -1
-    let row = isNear ? fingers[pageAt] : page[pageAt]
+    let row = isNear ? heads[head + 1] : heads[head]
     let order = 1
     for (let step = 0; row >= 0; step++) {
       const holder = this.chunkOf(row)
@@ -201,7 +214,7 @@ export class MemtableTable {
         this.isOrdered = false
         this.duplicates = ANY_TIME
         newer = -1
-        row = page[pageAt]
+        row = heads[head]
         break
       }
       newer = row
@@ -209,9 +222,9 @@ export class MemtableTable {
     }
     if (row >= 0 && order === 0) this.duplicates = widenSpan(this.duplicates, chunk.timestamps[i])
     chunk.previous[i] = row
-    fingers[pageAt] = newer
+    heads[head + 1] = newer
     if (newer < 0) {
-      page[pageAt] = chunk.firstRow + i
+      heads[head] = chunk.firstRow + i
     } else {
       const holder = this.chunkOf(newer)
       holder.previous[newer - holder.firstRow] = chunk.firstRow + i

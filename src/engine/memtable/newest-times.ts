@@ -7,13 +7,15 @@
  * halves, because comparing BigInts from a BigInt64Array takes ten times as long.
  */
 
-import { PAGE_ENTRY_MASK, PagedInt32 } from './paged-int32.js'
+import { SeriesNumbers, withRoom } from './series-numbers.js'
+
+/** The words of a series: the two halves of each time, and the last generation with its rows. */
+const [NEWEST, EARLIER, GENERATION, SERIES_WORDS] = [0, 2, 4, 5]
 
 export class NewestTimes {
-  /** Four entries for each series: the newest time (low, high), and the newest of earlier generations (low, high). */
-  readonly #halves = new PagedInt32(0)
-  /** The last generation with rows of the series; -1 = no row since the start. */
-  readonly #generation = new PagedInt32(-1)
+  /** The series with a row since the start. */
+  #numbers = new SeriesNumbers()
+  #words: Int32Array = new Int32Array(0)
   /** For series without a row since the start: the newest time in the table's files at the start. */
   readonly #floorLow: number
   readonly #floorHigh: number
@@ -26,10 +28,6 @@ export class NewestTimes {
     this.#floorHigh = Number(floorNs >> 32n)
   }
 
-  get byteCount(): number {
-    return this.#halves.byteCount + this.#generation.byteCount
-  }
-
   /** Files that do not come from these rows now have rows up to this time. */
   raise(timeNs: bigint): void {
     const [low, high] = [Number(BigInt.asIntN(32, timeNs)), Number(timeNs >> 32n)]
@@ -40,8 +38,18 @@ export class NewestTimes {
 
   /** Forgets series that have no visible row, so that other series can get their ordinals. */
   forget(isGone: (series: number) => boolean): void {
-    this.#generation.reset(isGone)
-    this.#halves.reset((at) => isGone(at >>> 2))
+    const { ordinals } = this.#numbers
+    if (!ordinals.some((series) => isGone(series))) return
+    this.#numbers = new SeriesNumbers()
+    for (let old = 0; old < ordinals.length; old++) {
+      if (isGone(ordinals[old])) continue
+      this.#words.copyWithin(
+        SERIES_WORDS * this.#numbers.add(ordinals[old]),
+        SERIES_WORDS * old,
+        SERIES_WORDS * (old + 1),
+      )
+    }
+    this.#words = this.#words.slice(0, SERIES_WORDS * this.#numbers.count)
   }
 
   /**
@@ -49,29 +57,32 @@ export class NewestTimes {
    * `generation` may have a row of the same time or a newer one.
    */
   observe(series: number, timeLow: number, timeHigh: number, generation: number): boolean {
-    const generations = this.#generation.page(series)
-    const generationAt = series & PAGE_ENTRY_MASK
-    const at = series << 2
-    const halves = this.#halves.page(at)
-    const base = at & PAGE_ENTRY_MASK
-    const seen = generations[generationAt]
-    if (seen !== generation) {
-      halves[base + 2] = seen === -1 ? this.#floorLow : halves[base]
-      halves[base + 3] = seen === -1 ? this.#floorHigh : halves[base + 1]
-      if (seen === -1) {
-        halves[base] = this.#floorLow
-        halves[base + 1] = this.#floorHigh
-      }
-      generations[generationAt] = generation
+    const number = this.#numbers.find(series)
+    const at = SERIES_WORDS * (number < 0 ? this.#add(series) : number)
+    const words = this.#words
+    if (words[at + GENERATION] !== generation) {
+      words[at + EARLIER] = words[at + NEWEST]
+      words[at + EARLIER + 1] = words[at + NEWEST + 1]
+      words[at + GENERATION] = generation
     }
-    if (isAfter(timeLow, timeHigh, halves[base], halves[base + 1])) {
-      halves[base] = timeLow
-      halves[base + 1] = timeHigh
+    if (isAfter(timeLow, timeHigh, words[at + NEWEST], words[at + NEWEST + 1])) {
+      words[at + NEWEST] = timeLow
+      words[at + NEWEST + 1] = timeHigh
     }
     return (
-      !isAfter(timeLow, timeHigh, halves[base + 2], halves[base + 3]) ||
+      !isAfter(timeLow, timeHigh, words[at + EARLIER], words[at + EARLIER + 1]) ||
       !isAfter(timeLow, timeHigh, this.#raisedLow, this.#raisedHigh)
     )
+  }
+
+  #add(series: number): number {
+    const number = this.#numbers.add(series)
+    const at = SERIES_WORDS * number
+    this.#words = withRoom(this.#words, at + SERIES_WORDS)
+    this.#words[at + NEWEST] = this.#floorLow
+    this.#words[at + NEWEST + 1] = this.#floorHigh
+    this.#words[at + GENERATION] = -1
+    return number
   }
 }
 

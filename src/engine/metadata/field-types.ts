@@ -6,6 +6,7 @@
  * there still apply to new points, but queries and SHOW statements do not see them.
  */
 
+import { Interner } from '../domain/collections/interner.js'
 import { FIELD_TYPE_PRECEDENCE, type FieldType } from '../domain/field-type.js'
 import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
 
@@ -43,6 +44,18 @@ type Fields = ReadonlyMap<string, FieldType>
 type TypeSets = ReadonlyMap<string, ReadonlySet<FieldType>>
 
 const ONLY_TYPE: TypeSets = new Map(FIELD_TYPE_PRECEDENCE.map((type) => [type, new Set([type])]))
+
+/** Most shard groups of a measurement have the same fields. They share one map, which is copied on write. */
+const schemas = new Interner<Map<string, FieldType>>()
+const sharedSchemas = new WeakSet<Fields>()
+/** The registry gives equal entries as one list. */
+const loadedSchemas = new WeakMap<object, Map<string, FieldType>>()
+
+/** The types of a scope at one moment. */
+export interface ScopeTypes extends TypeScope {
+  readonly fields: Fields
+  readonly isDormant: boolean
+}
 
 export class FieldTypes {
   /** How many pairs of measurement and shard group are dormant. */
@@ -138,8 +151,8 @@ export class FieldTypes {
   load(range: TimeRange, entries: readonly Omit<FieldTypeEntry, 'startNs' | 'endNs'>[]): void {
     const [{ retentionPolicy, measurement, isDormant }] = entries
     const group = this.#groupOf(retentionPolicy, range)
-    const fields = new Map<string, FieldType>()
-    for (const { field, type } of entries) fields.set(field, type)
+    const fields = loadedSchemas.get(entries) ?? share(new Map(entries.map(({ field, type }) => [field, type])))
+    loadedSchemas.set(entries, fields)
     group.measurements.set(measurement, fields)
     this.#names.delete(retentionPolicy)
     if (!isDormant) return
@@ -153,11 +166,15 @@ export class FieldTypes {
    */
   record(entries: Iterable<FieldTypeEntry>): boolean {
     let isChanged = false
+    const begun: (readonly [MutableShardGroup, string])[] = []
     for (const entry of entries) {
       const group = this.#groupOf(entry.retentionPolicy, entry)
-      const fields = getOrSet(group.measurements, entry.measurement, () => new Map<string, FieldType>())
-      const known = fields.get(entry.field)
+      let fields = group.measurements.get(entry.measurement)
+      const known = fields?.get(entry.field)
       if (known === undefined || isBefore(entry.type, known)) {
+        if (fields === undefined) begun.push([group, entry.measurement])
+        if (fields === undefined || sharedSchemas.has(fields))
+          group.measurements.set(entry.measurement, (fields = new Map(fields)))
         fields.set(entry.field, entry.type)
         this.#typeSets.delete(fields)
         group.changed.add(entry.measurement)
@@ -166,13 +183,16 @@ export class FieldTypes {
       }
       if (entry.isDormant) this.setDormant(entry.retentionPolicy, entry.startNs, entry.measurement, true)
     }
+    // A map that grows field by field is shared at the next flush, so that it is not copied each time.
+    for (const [{ measurements }, name] of begun) measurements.set(name, share(measurements.get(name)!))
     return isChanged
   }
 
   *entries(): Generator<FieldTypeEntry> {
     for (const [retentionPolicy, groups] of this.#policies) {
       for (const group of groups.values()) {
-        for (const measurement of group.measurements.keys()) yield* entriesOf(retentionPolicy, group, measurement)
+        for (const measurement of group.measurements.keys())
+          yield* entriesOf(snapshotOf(retentionPolicy, group, measurement))
       }
     }
   }
@@ -185,24 +205,25 @@ export class FieldTypes {
     }
   }
 
-  entriesIn({ retentionPolicy, startNs, measurement }: TypeScope): FieldTypeEntry[] {
+  /** Returns undefined when the scope has no types. */
+  typesOf({ retentionPolicy, startNs, measurement }: TypeScope): ScopeTypes | undefined {
     const group = this.#policies.get(retentionPolicy)?.get(startNs)
-    return group === undefined ? [] : [...entriesOf(retentionPolicy, group, measurement)]
+    return group?.measurements.has(measurement) ? snapshotOf(retentionPolicy, group, measurement) : undefined
   }
 
   /** Returns all types of these measurements in the shard groups where they have changed since the last call. */
-  takeChanged(measurements: ReadonlySet<string>): FieldTypeEntry[] {
-    const entries: FieldTypeEntry[] = []
+  takeChanged(measurements: ReadonlySet<string>): ScopeTypes[] {
+    const changed: ScopeTypes[] = []
     for (const [retentionPolicy, groups] of this.#policies) {
       for (const group of groups.values()) {
         for (const measurement of group.changed) {
           if (!measurements.has(measurement)) continue
           group.changed.delete(measurement)
-          for (const entry of entriesOf(retentionPolicy, group, measurement)) entries.push(entry)
+          if (group.measurements.has(measurement)) changed.push(snapshotOf(retentionPolicy, group, measurement))
         }
       }
     }
-    return entries
+    return changed
   }
 
   /** Removes the measurement from one policy, or from all (''), for DROP MEASUREMENT. */
@@ -258,12 +279,41 @@ export class FieldTypes {
   }
 }
 
-function* entriesOf(retentionPolicy: string, group: MutableShardGroup, measurement: string): Generator<FieldTypeEntry> {
-  const { startNs, endNs } = group
-  const state = group.dormant.has(measurement) ? { isDormant: true } : {}
-  for (const [field, type] of group.measurements.get(measurement) ?? []) {
-    yield { retentionPolicy, startNs, endNs, measurement, field, type, ...state }
-  }
+export function entriesOf({
+  retentionPolicy,
+  startNs,
+  endNs,
+  measurement,
+  fields,
+  isDormant,
+}: ScopeTypes): FieldTypeEntry[] {
+  const state = isDormant ? { isDormant } : {}
+  return Array.from(fields, ([field, type]) => ({
+    retentionPolicy,
+    startNs,
+    endNs,
+    measurement,
+    field,
+    type,
+    ...state,
+  }))
+}
+
+function snapshotOf(
+  retentionPolicy: string,
+  { startNs, endNs, measurements, dormant }: MutableShardGroup,
+  measurement: string,
+): ScopeTypes {
+  const fields = share(measurements.get(measurement)!)
+  measurements.set(measurement, fields)
+  return { retentionPolicy, startNs, endNs, measurement, fields, isDormant: dormant.has(measurement) }
+}
+
+function share(fields: Map<string, FieldType>): Map<string, FieldType> {
+  if (sharedSchemas.has(fields)) return fields
+  const shared = schemas.intern(JSON.stringify([...fields]), fields)
+  sharedSchemas.add(shared)
+  return shared
 }
 
 function uniteTypes(groups: readonly TypeSets[]): TypeSets {

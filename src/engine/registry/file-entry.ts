@@ -1,5 +1,6 @@
 /** The registry's entry for one Parquet file. Entries are immutable, because a file's content never changes. */
 
+import { Interner } from '../domain/collections/interner.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeSpan } from '../domain/time-range.js'
@@ -54,4 +55,11 @@ export interface ColdPlace {
 
 export function isCold({ cold }: FileEntry): boolean {
   return cold !== undefined
+}
+
+const columnLists = new Interner<readonly FileColumn[]>()
+
+/** Most files of a table have the same columns, and their list can be a hundred times as large as the rest of an entry. */
+export function shareColumns(columns: readonly FileColumn[]): readonly FileColumn[] {
+  return columnLists.intern(JSON.stringify(columns), columns)
 }

@@ -3,9 +3,8 @@
  * removes.
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
-import type { FieldTypeEntry, TypeScope } from '../metadata/field-types.js'
+import { entriesOf, type FieldTypeEntry, type ScopeTypes, type TypeScope } from '../metadata/field-types.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { DatabaseRuntime } from './database-runtime.js'
 
@@ -58,16 +57,28 @@ export function rememberTypes({ name, fieldTypes }: DatabaseRuntime, scopes: rea
   const distinct = new Map(scopes.map((scope) => [typesKey(name, scope), scope]))
   return putTypes(
     name,
-    [...distinct.values()].flatMap((scope) => fieldTypes.entriesIn(scope)),
+    [...distinct.values()].flatMap((scope) => fieldTypes.typesOf(scope) ?? []),
   )
 }
 
-function putTypes(database: string, entries: readonly FieldTypeEntry[]): MetaChange[] {
-  return [...groupBy(entries, (entry) => typesKey(database, entry))].map(([key, types]) => ({
-    kind: 'put-types',
-    key,
-    types,
-  }))
+function putTypes(database: string, scopes: readonly ScopeTypes[]): MetaChange[] {
+  return scopes.map((scope) => new PutTypes(typesKey(database, scope), scope))
+}
+
+/** Makes the entries only when the registry writes them. A flush of a long history has millions. */
+class PutTypes {
+  readonly kind = 'put-types'
+  readonly key: string
+  readonly #scope: ScopeTypes
+
+  constructor(key: string, scope: ScopeTypes) {
+    this.key = key
+    this.#scope = scope
+  }
+
+  get types(): readonly FieldTypeEntry[] {
+    return entriesOf(this.#scope)
+  }
 }
 
 /** Takes the measurement's series out of the index. */

@@ -10,7 +10,7 @@ import { touchesSpan } from '../../domain/tombstone.js'
 import { finishWith } from '../../domain/work/steps.js'
 import type { Memtable } from '../../memtable/memtable.js'
 import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
-import type { FileEntry } from '../../registry/file-entry.js'
+import { type FileEntry, shareColumns } from '../../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
 import type { StorageParts } from '../storage-parts.js'
 import type { TableState } from '../table-state.js'
@@ -22,6 +22,8 @@ import { type Encoder, withEncoder } from './with-encoder.js'
 
 /** A thread gets further tables while those that it has are smaller than this. Each answer waits for a turn of the event loop. */
 const BEGUN_BYTES_MAX = 8 * 2 ** 20
+/** About what a column takes in the footer and in the entry of an encoded file. */
+const COLUMN_BYTES = 300
 
 /** The files of a frozen memtable. `tables` are the keys of its tables, `flushedSequence` the last WAL record in them. */
 export interface FlushResult extends FileChange {
@@ -70,7 +72,11 @@ export async function flushMemtable(
       if (rows.span !== null && isLeftOut({ ...rows.span, table: table.name })) continue
       left.set(key, rows.hidden)
       begun.push(await beginTable(context, encoder, parts, { memtable, table, rows, unregistered }))
-      for (begunBytes += rows.byteCount; begunBytes > BEGUN_BYTES_MAX; begunBytes -= begun.shift()!.byteCount) {
+      for (
+        begunBytes += begun.at(-1)!.byteCount;
+        begunBytes > BEGUN_BYTES_MAX;
+        begunBytes -= begun.shift()!.byteCount
+      ) {
         written.push(await begun[0].place())
       }
     }
@@ -120,6 +126,8 @@ async function beginTable(
     .filter((group) => span !== null && clipSpan(span, group) !== null)
   const series = await finishWith(listSeries(rows.series(), options.seriesTableOf(table.database)), pause)
   const notes = { table, origin }
+  // A file takes memory for each of its columns, however few rows it has.
+  const fileBytes = COLUMN_BYTES * (rows.fields.length + 2) * Math.min(shardGroups.length, rows.rowCount)
   const encoded = await encoder.beginRows({ notes, chunks, shapes: slots.shapes, series, hidden, shardGroups })
   const place = async (): Promise<FileEntry[]> => {
     const entries: FileEntry[] = []
@@ -139,11 +147,12 @@ async function beginTable(
         origin: 0,
         late: late !== null && olderFiles.some((older) => spansOverlap(older, late)) ? late : null,
         ...written,
+        columns: shareColumns(written.columns),
       })
     }
     return entries
   }
-  return { byteCount, place }
+  return { byteCount: byteCount + fileBytes, place }
 }
 
 function finishFlush(

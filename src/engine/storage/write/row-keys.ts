@@ -6,7 +6,7 @@
 import type { FieldSlots } from '../../domain/points/field-slots.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { MemtableChunk } from '../../memtable/memtable-table.js'
-import { PAGE_ENTRY_MASK, PagedInt32 } from '../../memtable/paged-int32.js'
+import { SeriesNumbers } from '../../memtable/series-numbers.js'
 import type { SeriesList } from './series-list.js'
 
 /** What a flush reads of a chunk. */
@@ -39,8 +39,8 @@ export interface RowKeys {
 }
 
 export function* readKeys(chunks: readonly RowChunk[], { ordinals, ids }: SeriesList): Steps<RowKeys> {
-  const rankOf = new PagedInt32(0)
-  for (let rank = 0; rank < ids.length; rank++) rankOf.page(ordinals[rank])[ordinals[rank] & PAGE_ENTRY_MASK] = rank
+  const rankOf = new SeriesNumbers()
+  for (let rank = 0; rank < ids.length; rank++) rankOf.add(ordinals[rank])
   const next = new Uint32Array(ids.length + 1)
   for (const chunk of chunks) countRows(chunk, rankOf, next)
   for (let rank = 1; rank < next.length; rank++) next[rank] += next[rank - 1]
@@ -52,14 +52,14 @@ export function* readKeys(chunks: readonly RowChunk[], { ordinals, ids }: Series
   return { ids, ends: next, words, times: new BigInt64Array(words.buffer) }
 }
 
-function countRows({ series, rowCount }: RowChunk, rankOf: PagedInt32, counts: Uint32Array): void {
-  for (let i = 0; i < rowCount; i++) counts[rankOf.get(series[i]) + 1]++
+function countRows({ series, rowCount }: RowChunk, rankOf: SeriesNumbers, counts: Uint32Array): void {
+  for (let i = 0; i < rowCount; i++) counts[rankOf.find(series[i]) + 1]++
 }
 
-function placeKeys(chunk: RowChunk, index: number, rankOf: PagedInt32, next: Uint32Array, words: Int32Array): void {
+function placeKeys(chunk: RowChunk, index: number, rankOf: SeriesNumbers, next: Uint32Array, words: Int32Array): void {
   const { firstRow, rowCount, series, timeHalves, shapeOfRow, starts } = chunk
   for (let i = 0; i < rowCount; i++) {
-    const rank = rankOf.get(series[i])
+    const rank = rankOf.find(series[i])
     const key = KEY_WORDS * next[rank]++
     words[key + TIME_LOW] = timeHalves[2 * i]
     words[key + TIME_HIGH] = timeHalves[2 * i + 1]
